@@ -60,7 +60,8 @@ fn main() {
         None if is_release && !is_cargo_checkout => find_built_page(root.join("dist")),
         None => Err(NOT_BUILT_MESSAGE.to_owned()),
     };
-    fs::write(out.join("page.rs"), generate_page_source(&page.map(|folder| files_in(&folder)))).expect("OUT_DIR is writable");
+    fs::write(out.join("page.rs"), generate_page_source(&page.map(|folder| files_in(&folder))))
+        .expect("OUT_DIR is writable");
 }
 
 /// Returns `folder` if it contains a page, and tells cargo to watch it.
@@ -91,7 +92,8 @@ fn build_page(root: &Path, folder: &Path) -> Result<PathBuf, String> {
         return Ok(folder.to_owned());
     }
     let stderr = String::from_utf8_lossy(&output.stderr);
-    let reason = stderr.lines().rev().find_map(|line| line.strip_prefix("error: ")).unwrap_or("the page failed to build");
+    let reason =
+        stderr.lines().rev().find_map(|line| line.strip_prefix("error: ")).unwrap_or("the page failed to build");
     let message = format!("missing web page in this installation: {reason}; then reinstall with --force");
     println!("cargo::warning={message}");
     Err(message)

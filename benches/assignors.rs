@@ -117,11 +117,19 @@ fn topics(has_racks: bool) -> PartitionsPerTopic {
 }
 
 /// Returns a member's JoinGroup data as the group leader receives it.
-fn join_group_member(assignor: Assignor, shape: Shape, index: usize, previous: Option<&Vec<TopicPartition>>) -> JoinGroupResponseMember {
+fn join_group_member(
+    assignor: Assignor,
+    shape: Shape,
+    index: usize,
+    previous: Option<&Vec<TopicPartition>>,
+) -> JoinGroupResponseMember {
     let is_cooperative = assignor.protocol() == RebalanceProtocol::Cooperative;
     let last = LastAssignment { partitions: previous.cloned(), generation: if previous.is_some() { 7 } else { -1 } };
     let subscription = Subscription {
-        topics: (0..TOPICS).filter(|t| !shape.has_unequal_subscriptions || (t + index) % TOPICS < TOPICS / 2).map(topic).collect(),
+        topics: (0..TOPICS)
+            .filter(|t| !shape.has_unequal_subscriptions || (t + index) % TOPICS < TOPICS / 2)
+            .map(topic)
+            .collect(),
         user_data: assignor.user_data(&last),
         owned_partitions: previous.filter(|_| is_cooperative).cloned().unwrap_or_default(),
         generation_id: previous.map(|_| 7),

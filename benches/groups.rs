@@ -140,7 +140,9 @@ fn rebalance(bencher: Bencher, members: usize) {
         let leader = group.shard.groups().next().and_then(|group| group.leader().cloned()).expect("a leader");
         let members = std::mem::take(&mut group.members);
         group.join(leader.clone());
-        members.into_iter().filter(|member_id| *member_id != leader).for_each(|member_id| group.join(member_id));
+        for member_id in members.into_iter().filter(|member_id| *member_id != leader) {
+            group.join(member_id);
+        }
         group.sync();
         assert_eq!(group.generation, 2);
         group
@@ -206,7 +208,9 @@ fn consumer_group_settles(members: usize) {
         (0..members).map(|number| (StrBytes::from_string(format!("{number:05}")), 0, None)).collect();
     let mut rounds = 0;
     while group.shard.consumer_groups().next().is_none_or(|group| group.state() != ConsumerGroupState::Stable) {
-        consumers.iter_mut().for_each(|consumer| group.heartbeat(consumer));
+        for consumer in consumers.iter_mut() {
+            group.heartbeat(consumer);
+        }
         rounds += 1;
         assert!(rounds < 10, "it does not settle");
     }

@@ -265,7 +265,11 @@ impl LargeGroup {
     }
 
     /// Sends a request from every member, and runs the simulation until they all have a response.
-    fn send_from_all(&mut self, world: &mut World, build_request: impl Fn(&Self, usize) -> RequestKind) -> Vec<ResponseKind> {
+    fn send_from_all(
+        &mut self,
+        world: &mut World,
+        build_request: impl Fn(&Self, usize) -> RequestKind,
+    ) -> Vec<ResponseKind> {
         self.correlation_id += 1;
         let api = |body: &RequestKind| match body {
             RequestKind::JoinGroup(_) => (ApiKey::JoinGroup, 5),

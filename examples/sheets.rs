@@ -51,7 +51,8 @@ fn stops(name: &str) -> Result<(String, Vec<Stop>), Box<dyn std::error::Error>> 
         let session = Session::start(&fs::read_to_string(name)?, STORY_SEED)?;
         return Ok((stem.into(), Stop::of_steps(&Watch::start(session).0)));
     }
-    let text = terrarium_course::lesson_source(name).map_or_else(|| fs::read_to_string(name), |text| Ok(text.into()))?;
+    let text =
+        terrarium_course::lesson_source(name).map_or_else(|| fs::read_to_string(name), |text| Ok(text.into()))?;
     let lesson = Lesson::named(&text, 1)?;
     Ok((lesson.heading.id.clone(), Stop::of_lesson(&lesson, 1)?))
 }

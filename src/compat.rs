@@ -7,9 +7,16 @@
 
 /// What the page shows, as plain values, and the code that reads them from a world.
 pub mod view {
-    pub use terrarium_legacy::renamed::view::{Annals, Beat, Before, Blank, Cargo, Catalogue, Chapter, Chronicle, Holding, Judging, LawView, News, Offer, PairNews, PairWish, Placed, Printed, RIDERS, Replayed, Share, Sought, Standing, Stored, Toward, Unwatched, Words, beside, done, offers, shown, term_of_law, tool_offer};
-pub use crate::sim::MemberInfo;
+    pub use crate::sim::MemberInfo;
     pub use terrarium_legacy::address::{Address, Dialog, Tab, View};
+    pub use terrarium_legacy::hall::{
+        Hall, HallClient, HallFlight, HallLane, HallMark, HallRow, HallShape, HallSpot, HallTape,
+    };
+    pub use terrarium_legacy::renamed::view::{
+        Annals, Beat, Before, Blank, Cargo, Catalogue, Chapter, Chronicle, Holding, Judging, LawView, News, Offer,
+        PairNews, PairWish, Placed, Printed, RIDERS, Replayed, Share, Sought, Standing, Stored, Toward, Unwatched,
+        Words, beside, done, offers, shown, term_of_law, tool_offer,
+    };
     pub use terrarium_model::caption::{
         Caption as Story, CaptionSpan, CaptionWeight as StoryWeight, Captioner as Storyteller, names, pieces,
     };
@@ -22,8 +29,8 @@ pub use crate::sim::MemberInfo;
     };
     pub use terrarium_model::inspector::{
         BrowsedRecord, Cause, CauseKind, ConsoleEntry, Dissection, Format, From, Instance, Link, Note, Query,
-        Rebalances, RecordView, Records, Round, Row, SegmentView, Setting, Sheet, Table, Why, ZnodeRow, send_line,
-        sheet, format_bytes, watched_absent, znode_rows,
+        Rebalances, RecordView, Records, Round, Row, SegmentView, Setting, Sheet, Table, Why, ZnodeRow, format_bytes,
+        send_line, sheet, watched_absent, znode_rows,
     };
     pub use terrarium_model::link::{Answer, Question};
     pub use terrarium_model::metrics::{Drain, Gauge, Gauges, LagSample, Lags, Metric, Stretch};
@@ -31,27 +38,28 @@ pub use crate::sim::MemberInfo;
         Frame, Goal, HOP_MS, NotableEvent, Pace, Piece, Player, Position, Ribbon, SeekResult, Speed, ToolOutputUpdate,
         Undoable,
     };
-    pub use terrarium_legacy::hall::{Hall, HallClient, HallFlight, HallLane, HallMark, HallRow, HallShape, HallSpot, HallTape};
     pub use terrarium_model::presentation::{Cues, Subject};
     pub use terrarium_model::scenarios::{STORY_SEED, Scenario};
     /// The first 36 scenarios. [`Scenario::named`] also finds the others.
     pub const SCENARIOS: [Scenario; 36] = *terrarium_model::scenarios::SCENARIOS.first_chunk().unwrap();
+    pub use terrarium_legacy::layout::{
+        Band, ClientBox, Column, Density, Field, GroupBox, INFO, Item, Layout, Level, Pane, QuorumBox, Room, Shelf,
+        TAB, Way, layout, rows,
+    };
     #[cfg(feature = "gallery")]
     pub use terrarium_model::scene::fixture;
     pub use terrarium_model::scene::{
         AssignmentStatus, BROKERS_ZNODE, BrokerPhase, BrokerView, CONTROLLER_ZNODE, Cell, ConsumerView, ControllerView,
-        CutView, Delta, Election, EnsembleView, GroupState, GroupView, Health, HostView, GuaranteeView, LinkView, MapDelta,
-        MessagePayload, PacketView, PartitionView, Process, ProducerView, ProgramView, QuorumRecord, QuorumView,
-        MAX_DRAWN_RECORDS, Race, RaftRole, ReplicaKey, ReplicaStatus, ReplicaView, Role, Scene, SetConfig, Shape, TAIL, Token,
-        Tone, TopicView, TransactionPart, TransactionStage, TwoClusters, Wait, WaitKind, ZnodeChange, ZnodeView,
-        ZnodeWrite, ZooKeeperRole, ZooKeeperView, acks_label, is_recent, is_system_topic, key_label, partition_words,
-        records_text, replica_sentence, replica_word, replica_words, waits,
-    };
-    pub use terrarium_legacy::layout::{
-        Band, ClientBox, Column, Density, Field, GroupBox, INFO, Item, Layout, Level, Pane, QuorumBox, Room, Shelf, TAB, Way, layout, rows,
+        CutView, Delta, Election, EnsembleView, GroupState, GroupView, GuaranteeView, Health, HostView, LinkView,
+        MAX_DRAWN_RECORDS, MapDelta, MessagePayload, PacketView, PartitionView, Process, ProducerView, ProgramView,
+        QuorumRecord, QuorumView, Race, RaftRole, ReplicaKey, ReplicaStatus, ReplicaView, Role, Scene, SetConfig,
+        Shape, TAIL, Token, Tone, TopicView, TransactionPart, TransactionStage, TwoClusters, Wait, WaitKind,
+        ZnodeChange, ZnodeView, ZnodeWrite, ZooKeeperRole, ZooKeeperView, acks_label, is_recent, is_system_topic,
+        key_label, partition_words, records_text, replica_sentence, replica_word, replica_words, waits,
     };
     pub use terrarium_model::stage::{
-        NavDirection, Place, Rect, Route, Selection, StageAction, Station, Tool, available_actions, group_word, node_words, process_word, tool_action,
+        NavDirection, Place, Rect, Route, Selection, StageAction, Station, Tool, available_actions, group_word,
+        node_words, process_word, tool_action,
     };
     pub use terrarium_model::terminal::{Completion, Completions, changes, is_command, reads_lines, tool_called};
     pub use terrarium_model::terms::{
@@ -60,12 +68,12 @@ pub use crate::sim::MemberInfo;
     };
     pub use terrarium_model::text::quoted;
     pub use terrarium_model::timeline::{
-        Assignment, TimelineDelta, TimelineLog, Lane, Leadership, Line, Mark, MarkGroup, MarkKind, MemberLane, MemberSpan,
-        Outage, ProcessChange, Span, Timeline, Weight, Write, Writes, beginning, picture, timeline,
+        Assignment, Lane, Leadership, Line, Mark, MarkGroup, MarkKind, MemberLane, MemberSpan, Outage, ProcessChange,
+        Span, Timeline, TimelineDelta, TimelineLog, Weight, Write, Writes, beginning, picture, timeline,
     };
     pub use terrarium_watch::branches::{Branches, BranchesLoader, Track};
     pub use terrarium_watch::compare::Pair;
-    pub use terrarium_watch::history::{HistoryCollector, HistoryAnalyzer, Playback, Replay, ReplayProgress, Watch};
+    pub use terrarium_watch::history::{HistoryAnalyzer, HistoryCollector, Playback, Replay, ReplayProgress, Watch};
     pub use terrarium_watch::narrate::{PreviousPartitions, confirmation, narrate};
     pub use terrarium_watch::observe::{Observer, TraceDigest, position};
     pub use terrarium_watch::queries::{complete, help};
@@ -76,7 +84,7 @@ pub use crate::sim::MemberInfo;
 /// The messages between the page and its worker.
 pub mod link {
     pub use terrarium_legacy::renamed::link::{Act, Kept, Refusal};
-pub use terrarium_model::link::{
+    pub use terrarium_model::link::{
         CommandRejection, Entry, JournalAction, Notice, Opened, SaveStatus, SavedSessionEntry, SetUp, Shared, ToPage,
         ToWorker, decode, encode,
     };
@@ -85,9 +93,9 @@ pub use terrarium_model::link::{
 /// The store that keeps saved sessions.
 pub mod save {
     pub use terrarium_legacy::renamed::save::{Current, Saved, Shelf, when_begun};
-pub use terrarium_model::save::{
-        CURRENT, Change, Condition, FOLLOWED, Mark, Memory, ORIGINAL, REPLACED, SaveOutcome, SessionStore, Store, StoreError,
-        StoredSession, UNREADABLE, free_name, when_started, when_followed, when_opened,
+    pub use terrarium_model::save::{
+        CURRENT, Change, Condition, FOLLOWED, Mark, Memory, ORIGINAL, REPLACED, SaveOutcome, SessionStore, Store,
+        StoreError, StoredSession, UNREADABLE, free_name, when_followed, when_opened, when_started,
     };
 }
 

@@ -9,8 +9,13 @@
 /// The foundation of every other crate: virtual time, identifiers, named random streams, the trace hasher, and Kafka's
 /// partitioning hash.
 pub mod base {
-    pub use terrarium_legacy::renamed::base::{KeptOnce};
-pub use terrarium_base::{ConnId, Countdown, Endpoint, EventId, Files, HostId, Interner, Json, OrdMap, OrdSet, ParseDurationError, Rng, SimDuration, SimTime, Slots, Sort, SortedMap, SortedSet, TopicPartition, TraceHasher, Vector, by_topic, earlier, exponential_backoff, murmur2, natural_order, nearest, partition_for_key, re2, uuid_from_text, uuid_text};
+    pub use terrarium_base::{
+        ConnId, Countdown, Endpoint, EventId, Files, HostId, Interner, Json, OrdMap, OrdSet, ParseDurationError, Rng,
+        SimDuration, SimTime, Slots, Sort, SortedMap, SortedSet, TopicPartition, TraceHasher, Vector, by_topic,
+        earlier, exponential_backoff, murmur2, natural_order, nearest, partition_for_key, re2, uuid_from_text,
+        uuid_text,
+    };
+    pub use terrarium_legacy::renamed::base::KeptOnce;
 
     #[doc(hidden)]
     pub mod compat {
@@ -19,8 +24,8 @@ pub use terrarium_base::{ConnId, Countdown, Endpoint, EventId, Files, HostId, In
 
     /// The envelope of a link that contains a session or a lesson.
     pub mod link {
-        pub use terrarium_legacy::renamed::base_link::{LONGEST_LINK};
-pub use terrarium_base::link::{MAX_LINK_LEN, UnpackError, link_in, packed, part_of, unpacked};
+        pub use terrarium_base::link::{MAX_LINK_LEN, UnpackError, link_in, packed, part_of, unpacked};
+        pub use terrarium_legacy::renamed::base_link::LONGEST_LINK;
     }
 
     /// Names for group members.
@@ -37,24 +42,32 @@ pub use terrarium_base::link::{MAX_LINK_LEN, UnpackError, link_in, packed, part_
 
     /// Plain data that the engine produces and the page shows.
     pub mod reports {
+        pub use terrarium_base::reports::{
+            AcknowledgeType, Allowance, AnomalyExample, AnomalyGroup, ApplicationKind, ArchiveCause, Branch,
+            ChangedSetting, ConsumerInterval, Counterexample, DirInfo, Experiment, FaultKind, FaultMarker, Fork,
+            HistoryAnalysis, Hit, Loss, Measure, MemberChange, MemberInfo, NEVER, Options, Outcome, Parameter,
+            PartitionOutcome, ProcessReport, Progress, QUESTIONS, Quantity, Rebalancing, RunMetrics, RunResult,
+            SIMULATED, Sample, SearchGoal, SegmentDeletion, Series, ShareGroupInfo, SharePartitionInfo,
+            ShareRecordState, ShareRecords, TRIAL_GROUP, TaskHealth, TaskReport, Trial, TrialResult, Unit, due_to,
+            trial_cluster,
+        };
         pub use terrarium_legacy::renamed::base_reports::{Course, Fate, Found, Judgement, Promise, Reading, Told};
-pub use terrarium_base::reports::{AcknowledgeType, Allowance, AnomalyExample, AnomalyGroup, ApplicationKind, ArchiveCause, Branch, ChangedSetting, ConsumerInterval, Counterexample, DirInfo, Experiment, FaultKind, FaultMarker, Fork, Hit, HistoryAnalysis, Loss, Measure, MemberChange, MemberInfo, NEVER, Options, Outcome, Parameter, PartitionOutcome, ProcessReport, Progress, QUESTIONS, Quantity, Rebalancing, RunMetrics, RunResult, SIMULATED, Sample, SearchGoal, SegmentDeletion, Series, ShareGroupInfo, SharePartitionInfo, ShareRecordState, ShareRecords, TRIAL_GROUP, TaskHealth, TaskReport, Trial, TrialResult, Unit, due_to, trial_cluster};
     }
 
     /// The lexical layer of the script language: where a command ends, and whether it calls a tool.
     pub mod syntax {
-        pub use terrarium_legacy::renamed::base_syntax::{goes_on};
-pub use terrarium_base::syntax::{
-            Continuation, Error, FileKind, Position, bare_line, is_incomplete, is_describe_output, is_topic_line,
+        pub use terrarium_base::syntax::{
+            Continuation, Error, FileKind, Position, bare_line, is_describe_output, is_incomplete, is_topic_line,
             text_of_file,
         };
+        pub use terrarium_legacy::renamed::base_syntax::goes_on;
 
         /// Names of the Kafka tools and shell programs that a script line can call.
         pub mod commands {
-            pub use terrarium_legacy::renamed::base_syntax_commands::{without_ending};
-pub use terrarium_base::syntax::commands::{
+            pub use terrarium_base::syntax::commands::{
                 SHELL_PROGRAMS, TOOLS, reads_input, tool_named, without_extension,
             };
+            pub use terrarium_legacy::renamed::base_syntax_commands::without_ending;
         }
 
         /// Script errors and their source positions.
@@ -64,19 +77,19 @@ pub use terrarium_base::syntax::commands::{
 
         /// Handles lines pasted from tutorials.
         pub mod pasted {
-            pub use terrarium_legacy::renamed::base_syntax_pasted::{not_here, nothing_to_do, sets_up};
-pub use terrarium_base::syntax::pasted::{
-                ContainerCall, before_command, calls_tool, container_call, is_for_shell, is_long_dash, is_shell,
-                unsupported_program_hint, setup_command_reply, plain, is_setup_command, without_prompt,
+            pub use terrarium_base::syntax::pasted::{
+                ContainerCall, before_command, calls_tool, container_call, is_for_shell, is_long_dash,
+                is_setup_command, is_shell, plain, setup_command_reply, unsupported_program_hint, without_prompt,
             };
+            pub use terrarium_legacy::renamed::base_syntax_pasted::{not_here, nothing_to_do, sets_up};
         }
 
         /// Splits a script into commands and notes.
         pub mod source {
-            pub use terrarium_legacy::renamed::base_syntax_source::{goes_on};
-pub use terrarium_base::syntax::source::{
+            pub use terrarium_base::syntax::source::{
                 Char, Continuation, Item, MAX_SCRIPT_BYTES, Source, is_incomplete, quoted, read, text_of_file,
             };
+            pub use terrarium_legacy::renamed::base_syntax_source::goes_on;
         }
     }
 }
@@ -117,8 +130,14 @@ pub mod network {
 
 /// Kafka's wire protocol, built on the types from the `kafka-protocol` crate.
 pub mod wire {
-    pub use terrarium_legacy::renamed::wire::{Treatment};
-pub use terrarium_protocol::wire::{ApiKey, ApiRange, BROKER_APIS, BrokerId, CODECS, CONTROLLER_APIS, Compression, ErrorCode, ErrorHandling, FrameError, GroupRecord, MAX_DECOMPRESSED, MAX_STRING_BYTES, Message, MetadataRecord, RecordError, Request, RequestKind, Response, ResponseKind, StrBytes, TopicName, TransactionRecord, VersionedRecord, all_apis, api_key_name, api_name, api_range, api_versions, api_versions_refusal, client_range, error_response, is_share_api, messages, negotiate, range_in, request_head, zookeeper_broker_apis};
+    pub use terrarium_legacy::renamed::wire::Treatment;
+    pub use terrarium_protocol::wire::{
+        ApiKey, ApiRange, BROKER_APIS, BrokerId, CODECS, CONTROLLER_APIS, Compression, ErrorCode, ErrorHandling,
+        FrameError, GroupRecord, MAX_DECOMPRESSED, MAX_STRING_BYTES, Message, MetadataRecord, RecordError, Request,
+        RequestKind, Response, ResponseKind, StrBytes, TopicName, TransactionRecord, VersionedRecord, all_apis,
+        api_key_name, api_name, api_range, api_versions, api_versions_refusal, client_range, error_response,
+        is_share_api, messages, negotiate, range_in, request_head, zookeeper_broker_apis,
+    };
 
     /// Access control lists (ACLs), as they appear in requests and metadata records.
     pub mod acl {
@@ -222,10 +241,10 @@ pub use terrarium_protocol::wire::{ApiKey, ApiRange, BROKER_APIS, BrokerId, CODE
 
     /// Record batches in format v2, which producers build, logs store, and consumers read.
     pub mod records {
-        pub use terrarium_legacy::renamed::wire_records::{look_at_records};
-pub use terrarium_protocol::wire::records::{
+        pub use terrarium_legacy::renamed::wire_records::look_at_records;
+        pub use terrarium_protocol::wire::records::{
             BatchError, BatchHeader, HEADER_LEN, ProducerStamp, Record, RecordRef, build, build_with, check_crc,
-            check_records, decode, header, in_transaction, for_each_record, record_size, restamp, rewritten,
+            check_records, decode, for_each_record, header, in_transaction, record_size, restamp, rewritten,
             size_upper_bound, split, stamp,
         };
     }
@@ -275,7 +294,11 @@ pub use terrarium_protocol::wire::records::{
     /// ZooKeeper's protocol: operations on the znode tree, and their results.
     pub mod zookeeper {
         pub use terrarium_legacy::renamed::wire_zookeeper::{Answer, Refusal, Stance};
-pub use terrarium_protocol::wire::zookeeper::{ANY_VERSION, Call, Change, CreateMode, Op, Peer, Reply, Snapshot, Stat, Transaction, Vote, WatchEvent, WatchKind, Watches, ZOOKEEPER_API, ZkElectionState, ZkError, ZkMessage, ZkOpFailure, ZkOpResult, Znode, kind_name};
+        pub use terrarium_protocol::wire::zookeeper::{
+            ANY_VERSION, Call, Change, CreateMode, Op, Peer, Reply, Snapshot, Stat, Transaction, Vote, WatchEvent,
+            WatchKind, Watches, ZOOKEEPER_API, ZkElectionState, ZkError, ZkMessage, ZkOpFailure, ZkOpResult, Znode,
+            kind_name,
+        };
     }
 }
 
@@ -319,8 +342,11 @@ pub mod broker {
     /// Implements the transaction coordinator for one partition of `__transaction_state` (Kafka's
     /// `TransactionCoordinator`, `TransactionStateManager`, and `TransactionMetadata`).
     pub mod transaction {
-        pub use terrarium_legacy::renamed::broker_transaction::{Answer};
-pub use terrarium_server::broker::transaction::{Effect, Event, Markers, Transaction, TransactionConfig, TransactionShard, TransactionState, Turn, TxnShardResponse, Writer};
+        pub use terrarium_legacy::renamed::broker_transaction::Answer;
+        pub use terrarium_server::broker::transaction::{
+            Effect, Event, Markers, Transaction, TransactionConfig, TransactionShard, TransactionState, Turn,
+            TxnShardResponse, Writer,
+        };
     }
 }
 
@@ -328,17 +354,29 @@ pub use terrarium_server::broker::transaction::{Effect, Event, Markers, Transact
 /// features.
 pub mod cluster {
     pub use terrarium_legacy::renamed::cluster::{HeartbeatWish, features_refused};
-pub use terrarium_server::cluster::{AclControl, ApiError, BrokerRegistration, BrokerState, ClientQuotas, ClusterControl, ConfigControl, ConfigMap, ConfigSource, Controller, ControllerRandom, ControllerSettings, DIRECTORY_LOST, DIRECTORY_MIGRATING, DIRECTORY_UNASSIGNED, ELR_FEATURE, EffectiveConfig, Election, ElectionResult, FeatureControl, GROUP_FEATURE, HeartbeatIntent, HeartbeatReply, Heartbeats, KRAFT_FEATURE, LEADER_NO_CHANGE, LEADER_NONE, LeaderRecoveryState, MetadataVersion, MutationQuota, Outcome, PRODUCER_ID_BLOCK_SIZE, PartitionChangeBuilder, PartitionRegistration, PlacementRandom, Quota, ReplicationControl, Resource, ResourceType, STANDARD_AUTHORIZER, TRANSACTION_FEATURE, TopicInfo, UsableBroker, check_authorizer_config, check_dynamic_broker_configs, check_topic_name, default_directory, double_text, update_features_error_response, place_replicas, supported_features, uuid_text};
+    pub use terrarium_server::cluster::{
+        AclControl, ApiError, BrokerRegistration, BrokerState, ClientQuotas, ClusterControl, ConfigControl, ConfigMap,
+        ConfigSource, Controller, ControllerRandom, ControllerSettings, DIRECTORY_LOST, DIRECTORY_MIGRATING,
+        DIRECTORY_UNASSIGNED, ELR_FEATURE, EffectiveConfig, Election, ElectionResult, FeatureControl, GROUP_FEATURE,
+        HeartbeatIntent, HeartbeatReply, Heartbeats, KRAFT_FEATURE, LEADER_NO_CHANGE, LEADER_NONE, LeaderRecoveryState,
+        MetadataVersion, MutationQuota, Outcome, PRODUCER_ID_BLOCK_SIZE, PartitionChangeBuilder, PartitionRegistration,
+        PlacementRandom, Quota, ReplicationControl, Resource, ResourceType, STANDARD_AUTHORIZER, TRANSACTION_FEATURE,
+        TopicInfo, UsableBroker, check_authorizer_config, check_dynamic_broker_configs, check_topic_name,
+        default_directory, double_text, place_replicas, supported_features, update_features_error_response, uuid_text,
+    };
 
     /// Defines and validates configs (Kafka's `ConfigDef`).
     pub mod config_defs {
-        pub use terrarium_legacy::renamed::cluster_config_defs::{broker_config_meaning, is_built_for, is_built_for_brokers, is_built_for_topics, is_built_in_mode, is_built_quota, topic_config_meaning, why_unbuilt};
-pub use terrarium_server::cluster::config_defs::{
-            BrokerConfigKey, ConfigKey, ConfigType, Scope, Valid, broker_config, broker_config_description, broker_configs,
-            client_metrics_configs, dynamic_broker_configs, file_config, find, group_configs, invalid, is_simulated_config,
-            is_simulated_broker_config, is_simulated_topic_config, is_simulated_in_mode, is_simulated_quota, list_parts, missing_feature,
-            reset_duration_ms, topic_config, topic_config_description, topic_configs, topic_configs_as_checked,
-            unsimulated_reason, zookeeper_config,
+        pub use terrarium_legacy::renamed::cluster_config_defs::{
+            broker_config_meaning, is_built_for, is_built_for_brokers, is_built_for_topics, is_built_in_mode,
+            is_built_quota, topic_config_meaning, why_unbuilt,
+        };
+        pub use terrarium_server::cluster::config_defs::{
+            BrokerConfigKey, ConfigKey, ConfigType, Scope, Valid, broker_config, broker_config_description,
+            broker_configs, client_metrics_configs, dynamic_broker_configs, file_config, find, group_configs, invalid,
+            is_simulated_broker_config, is_simulated_config, is_simulated_in_mode, is_simulated_quota,
+            is_simulated_topic_config, list_parts, missing_feature, reset_duration_ms, topic_config,
+            topic_config_description, topic_configs, topic_configs_as_checked, unsimulated_reason, zookeeper_config,
         };
     }
 }
@@ -350,8 +388,12 @@ pub mod controller {
 
 /// KRaft's version of Raft, which replicates the metadata log (KIP-595, with pre-votes from KIP-996).
 pub mod quorum {
-    pub use terrarium_legacy::renamed::quorum::{Durable};
-pub use terrarium_server::quorum::{AppendError, DurableRaftState, Effect, ElectionState, LogBatch, METADATA_TOPIC, METADATA_TOPIC_ID, MetadataLog, OffsetAndEpoch, Progress, QuorumConfig, RaftEvent, RaftManager, Replica, ReplicaKey, RequestToken, Role, Turn, Validity, Voter, Voters};
+    pub use terrarium_legacy::renamed::quorum::Durable;
+    pub use terrarium_server::quorum::{
+        AppendError, DurableRaftState, Effect, ElectionState, LogBatch, METADATA_TOPIC, METADATA_TOPIC_ID, MetadataLog,
+        OffsetAndEpoch, Progress, QuorumConfig, RaftEvent, RaftManager, Replica, ReplicaKey, RequestToken, Role, Turn,
+        Validity, Voter, Voters,
+    };
 }
 
 /// A cluster node: its process, in KRaft mode (`kraft`) or ZooKeeper mode (`KafkaServer`), and its durable state.
@@ -362,13 +404,21 @@ pub mod server {
 /// The simulated disk and its logs.
 pub mod storage {
     pub use terrarium_legacy::renamed::storage::{Amount, Cleaned, Cleaning, Departure, Survives};
-pub use terrarium_server::storage::{AbortedTransaction, AppendError, AppendInfo, Batches, Checkpoint, Checkpointed, Cleanable, CleanerParams, CleanerResult, CompactionConfig, CompletedTransaction, DirInfo, DirMove, Disk, DiskFault, DiskSpeed, EndMarker, Entry, EpochEnd, EpochEntry, FetchPosition, FileInfo, FollowerAppend, Index, IoWork, LeaderEpochs, Log, LogConfig, LogId, LogRecovery, LogSectionSize, OffsetEntry, OffsetIndex, OffsetPosition, Origin, ProducerAppend, ProducerEntry, Producers, ReadLimit, Recovery, RememberedBatch, Segment, SegmentExpiry, SegmentsDeleted, SequencedBatch, Snapshot, StoredBatch, SurvivingBytes, TimeEntry, TimeIndex, TransactionIndex, Truncation, Verification, sequence_after, sequence_before};
+    pub use terrarium_server::storage::{
+        AbortedTransaction, AppendError, AppendInfo, Batches, Checkpoint, Checkpointed, Cleanable, CleanerParams,
+        CleanerResult, CompactionConfig, CompletedTransaction, DirInfo, DirMove, Disk, DiskFault, DiskSpeed, EndMarker,
+        Entry, EpochEnd, EpochEntry, FetchPosition, FileInfo, FollowerAppend, Index, IoWork, LeaderEpochs, Log,
+        LogConfig, LogId, LogRecovery, LogSectionSize, OffsetEntry, OffsetIndex, OffsetPosition, Origin,
+        ProducerAppend, ProducerEntry, Producers, ReadLimit, Recovery, RememberedBatch, Segment, SegmentExpiry,
+        SegmentsDeleted, SequencedBatch, Snapshot, StoredBatch, SurvivingBytes, TimeEntry, TimeIndex, TransactionIndex,
+        Truncation, Verification, sequence_after, sequence_before,
+    };
 }
 
 /// ZooKeeper mode, as in Kafka 3.9 and earlier (`KafkaServer`).
 pub mod zk_mode {
-    pub use terrarium_legacy::renamed::zk_mode::{Ended};
-pub use terrarium_server::zk_mode::{KafkaController, KafkaServer, ServerExit};
+    pub use terrarium_legacy::renamed::zk_mode::Ended;
+    pub use terrarium_server::zk_mode::{KafkaController, KafkaServer, ServerExit};
 }
 
 /// A ZooKeeper ensemble and client.
@@ -380,8 +430,16 @@ pub mod zookeeper {
 
 /// Kafka's producer, consumer, and admin clients, modeled on the Java clients.
 pub mod client {
-    pub use terrarium_legacy::renamed::client::{Death};
-pub use terrarium_clients::client::{AVRO_DESERIALIZER, ApplicationConfig, ApplicationKind, ApplicationProcess, AvroConfig, Burst, CachedLeaders, Call, Commits, CommonClientConfigs, ConfigError, Consumer, ConsumerChanges, ConsumerConfig, ConsumerRecord, Copier, CopierChanges, CopierConfig, GroupMetadata, GroupProtocol, HttpCall, HttpError, Keys, LoadStats, OffsetReset, OnClose, OnFailure, Outcome, PartitionQueue, PlannedCrash, ProcessReport, Producer, ProducerChanges, ProducerConfig, ProducerRecord, ProducerState, Reads, RebalanceStep, SeekTo, SendError, ShareConfig, TaskHealth, TaskReport, TransactionError, TransactionManager, TransactionOffset, TransactionStatus, TransactionalRequest, Workload, compile_pattern};
+    pub use terrarium_clients::client::{
+        AVRO_DESERIALIZER, ApplicationConfig, ApplicationKind, ApplicationProcess, AvroConfig, Burst, CachedLeaders,
+        Call, Commits, CommonClientConfigs, ConfigError, Consumer, ConsumerChanges, ConsumerConfig, ConsumerRecord,
+        Copier, CopierChanges, CopierConfig, GroupMetadata, GroupProtocol, HttpCall, HttpError, Keys, LoadStats,
+        OffsetReset, OnClose, OnFailure, Outcome, PartitionQueue, PlannedCrash, ProcessReport, Producer,
+        ProducerChanges, ProducerConfig, ProducerRecord, ProducerState, Reads, RebalanceStep, SeekTo, SendError,
+        ShareConfig, TaskHealth, TaskReport, TransactionError, TransactionManager, TransactionOffset,
+        TransactionStatus, TransactionalRequest, Workload, compile_pattern,
+    };
+    pub use terrarium_legacy::renamed::client::Death;
 
     /// The admin client (`KafkaAdminClient`), which Kafka's command-line tools use to talk to a cluster.
     pub mod admin {
@@ -406,8 +464,8 @@ pub use terrarium_clients::client::{AVRO_DESERIALIZER, ApplicationConfig, Applic
 
     /// Runs several clients in one process.
     pub mod process {
-        pub use terrarium_legacy::renamed::client_process::{give};
-pub use terrarium_clients::client::process::{Client, route_input, next_deadline};
+        pub use terrarium_clients::client::process::{Client, next_deadline, route_input};
+        pub use terrarium_legacy::renamed::client_process::give;
     }
 
     /// A schema registry modeled on Confluent's: a Kafka client that serves HTTP.
@@ -450,32 +508,40 @@ pub mod streams {
 
 /// Simulates Kafka's command-line tools.
 pub mod tools {
-    pub use terrarium_legacy::renamed::tools::{NotBuilt};
-pub use terrarium_tools::tools::{
-        Invocation, UnsimulatedFeature, Reading, Tool, ToolInput, ToolOutput, names, numbered_properties, other_names,
+    pub use terrarium_legacy::renamed::tools::NotBuilt;
+    pub use terrarium_tools::tools::{
+        Invocation, Reading, Tool, ToolInput, ToolOutput, UnsimulatedFeature, names, numbered_properties, other_names,
     };
 }
 
 /// Continuously checks Kafka's guarantees, which the code calls laws.
 pub mod check {
-    pub use terrarium_legacy::renamed::check::{CONNECT_LAW, LAWS, LOSS_LAW, LawReport, Laws, METADATA_LAW, MIRROR_LAW, SHARE_LAWS, STREAMS_LAW};
-pub use terrarium_sim::check::{
-        Allowance, Breach, CONNECT_GUARANTEE, Evidence, Failover, GUARANTEES, LOSS_GUARANTEE, GuaranteeReport, Guarantees, Loss, METADATA_GUARANTEE,
-        MIRROR_GUARANTEE, SHARE_GUARANTEE_PREFIX, STREAMS_GUARANTEE, newest_committed,
+    pub use terrarium_legacy::renamed::check::{
+        CONNECT_LAW, LAWS, LOSS_LAW, LawReport, Laws, METADATA_LAW, MIRROR_LAW, SHARE_LAWS, STREAMS_LAW,
+    };
+    pub use terrarium_sim::check::{
+        Allowance, Breach, CONNECT_GUARANTEE, Evidence, Failover, GUARANTEES, GuaranteeReport, Guarantees,
+        LOSS_GUARANTEE, Loss, METADATA_GUARANTEE, MIRROR_GUARANTEE, SHARE_GUARANTEE_PREFIX, STREAMS_GUARANTEE,
+        newest_committed,
     };
 
     /// Finds Jepsen's queue anomalies in a history of operations (`jepsen.tests.kafka`).
     pub mod jepsen {
         pub use terrarium_legacy::renamed::check_jepsen::{Judgement, KindOfAnomaly, Told, judge};
-pub use terrarium_sim::check::jepsen::{Action, Anomaly, AnomalyExample, AnomalyGroup, Cycle, HistoryAnalysis, Kind, Lag, Moment, Op, Outcome, Step, Unseen, anomalies, analyze_history, realtime_lags, unseen_series, worst_realtime_lag};
-
+        pub use terrarium_sim::check::jepsen::{
+            Action, Anomaly, AnomalyExample, AnomalyGroup, Cycle, HistoryAnalysis, Kind, Lag, Moment, Op, Outcome,
+            Step, Unseen, analyze_history, anomalies, realtime_lags, unseen_series, worst_realtime_lag,
+        };
     }
 }
 
 /// Tests the engine with random clusters, workloads, and faults, all derived from one seed.
 pub mod explore {
     pub use terrarium_legacy::renamed::explore::{Case, Found, Promise, Sickness, promises};
-pub use terrarium_sim::explore::{Clue, Counterexample, FaultKind, Finding, IncidentCase, IncidentCause, Options, Outcome, Progress, Search, SearchGoal, Verdict, explore, suggested_goals};
+    pub use terrarium_sim::explore::{
+        Clue, Counterexample, FaultKind, Finding, IncidentCase, IncidentCause, Options, Outcome, Progress, Search,
+        SearchGoal, Verdict, explore, suggested_goals,
+    };
 
     /// Plans and runs experiments.
     pub mod experiment {
@@ -499,19 +565,39 @@ pub mod import {
 /// The script language, used by scenario files, golden tests, and the page's terminal and command log.
 pub mod script {
     pub use terrarium_legacy::renamed::script::{Chosen, Named, Said, Seen, Stated, goes_on};
-pub use terrarium_sim::script::{BREAKPOINTS, BreakCommand, Breakpoint, Breakpoints, CommandResult, Comparison, Continuation, Error, Evaluated, ExplicitSettings, Expression, ExpressionKind, FUNCTIONS, Fault, Function, Hit, Kind, Line, LocatedNode, MAX_SCRIPT_BYTES, Node, NodeChoice, Operator, Origin, Output, Pattern, Pipeline, Position, Program, Query, ReadOffsets, Reply, Roll, Runner, Script, ShareQuery, Statement, Summary, ToolOutput, Turn, VERBS, Value, Verb, ZooKeeperQuery, format_utc, is_incomplete, quoted, text_of_file};
+    pub use terrarium_sim::script::{
+        BREAKPOINTS, BreakCommand, Breakpoint, Breakpoints, CommandResult, Comparison, Continuation, Error, Evaluated,
+        ExplicitSettings, Expression, ExpressionKind, FUNCTIONS, Fault, Function, Hit, Kind, Line, LocatedNode,
+        MAX_SCRIPT_BYTES, Node, NodeChoice, Operator, Origin, Output, Pattern, Pipeline, Position, Program, Query,
+        ReadOffsets, Reply, Roll, Runner, Script, ShareQuery, Statement, Summary, ToolOutput, Turn, VERBS, Value, Verb,
+        ZooKeeperQuery, format_utc, is_incomplete, quoted, text_of_file,
+    };
 }
 
 /// A session: one interactive run of the simulation.
 pub mod session {
-    pub use terrarium_legacy::renamed::session::{Course, Described, Fate, FromOutside, LONGEST_LINK, Ladder, Reading, Typed, reading};
-pub use terrarium_sim::session::{Branch, ChangedSetting, ConsumerInterval, Difference, External, ExternalInput, FORMAT_VERSION, Fork, MAX_LINK_LEN, LinkError, LoadError, Loading, MemberChange, Observation, PartitionOutcome, Rebalancing, SaveSummary, Session, SessionLoader, SnapshotLadder, Tree, Trial, TrialResult, TypedCommand, describe, engine, is_save, link_in, link_of, packed, part_of, observe_group, retitled, save_of_link, unpacked};
+    pub use terrarium_legacy::renamed::session::{
+        Course, Described, Fate, FromOutside, LONGEST_LINK, Ladder, Reading, Typed, reading,
+    };
+    pub use terrarium_sim::session::{
+        Branch, ChangedSetting, ConsumerInterval, Difference, External, ExternalInput, FORMAT_VERSION, Fork, LinkError,
+        LoadError, Loading, MAX_LINK_LEN, MemberChange, Observation, PartitionOutcome, Rebalancing, SaveSummary,
+        Session, SessionLoader, SnapshotLadder, Tree, Trial, TrialResult, TypedCommand, describe, engine, is_save,
+        link_in, link_of, observe_group, packed, part_of, retitled, save_of_link, unpacked,
+    };
 }
 
 /// The simulator: a `World` of hosts, the network between them, and a single clock.
 pub mod sim {
-    pub use terrarium_legacy::renamed::sim::{Place};
-pub use terrarium_sim::sim::{Applied, BrokerSpec, Cluster, ClusterCommand, ClusterSpec, Command, CommandError, ConnectCommand, Container, ControllerInfo, Controllers, Counts, FIRST_CONTROLLER_ID, Fault, GATEWAY_LISTENER, GroupInfo, History, Impairments, LinkFault, LinkInfo, LinkLimits, MemberInfo, NetworkLocation, NetworkProfile, NewBroker, NewController, NodesFault, Packet, PartitionInfo, Permission, REGISTRY, RackFault, Restart, Route, Scheduler, ShareProgress, StreamsCommand, TopicInfo, TraceEvent, TraceKind, Unreachable, World, client_of, is_loopback, process_of};
+    pub use terrarium_legacy::renamed::sim::Place;
+    pub use terrarium_sim::sim::{
+        Applied, BrokerSpec, Cluster, ClusterCommand, ClusterSpec, Command, CommandError, ConnectCommand, Container,
+        ControllerInfo, Controllers, Counts, FIRST_CONTROLLER_ID, Fault, GATEWAY_LISTENER, GroupInfo, History,
+        Impairments, LinkFault, LinkInfo, LinkLimits, MemberInfo, NetworkLocation, NetworkProfile, NewBroker,
+        NewController, NodesFault, Packet, PartitionInfo, Permission, REGISTRY, RackFault, Restart, Route, Scheduler,
+        ShareProgress, StreamsCommand, TopicInfo, TraceEvent, TraceKind, Unreachable, World, client_of, is_loopback,
+        process_of,
+    };
 
     /// Runs a user's JavaScript program as a process on its own host.
     pub mod program {

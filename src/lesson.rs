@@ -5,17 +5,20 @@
 
 use std::sync::LazyLock;
 
-#[expect(deprecated, reason = "released names stay exported after a rename")]
-pub use terrarium_legacy::renamed::lesson::{Bars, Begun, Checking, Elsewhere, Found, Had, Made, Making, Offers, Sure, Told, ToldChoice, ToldTask, ToldTool, Unread, Wrong, answer};
 pub use terrarium_course::{Class, LessonResult, PredictionTally, Progress, Results, ResultsFileError};
+#[expect(deprecated, reason = "released names stay exported after a rename")]
+pub use terrarium_legacy::renamed::lesson::{
+    Bars, Begun, Checking, Elsewhere, Found, Had, Made, Making, Offers, Sure, Told, ToldChoice, ToldTask, ToldTool,
+    Unread, Wrong, answer,
+};
 pub use terrarium_model::lesson::{
     Confidence, Draft, DraftProblem, DraftReport, DraftSuggestions, Fact, Field, LEFT_OUT, LessonFinding, Moments,
     OptionVariant, Phase, Reading, ResolvedChoice, ResolvedLesson, ResolvedTask, ResolvedToolOutput, SEEDS, Slide,
     Step, file_name, lesson_in, lesson_of_link, letter, link_of_lesson,
 };
 pub use terrarium_watch::lesson::{
-    Choice, DraftRuns, Heading, Lesson, LessonCheck, Marks, Recorded, Search, Stage, StartedLesson, Task, Text, run_to_completion,
-    check, lesson_of, lesson_of_file,
+    Choice, DraftRuns, Heading, Lesson, LessonCheck, Marks, Recorded, Search, Stage, StartedLesson, Task, Text, check,
+    lesson_of, lesson_of_file, run_to_completion,
 };
 
 /// A module of the course.

@@ -254,14 +254,18 @@ fn main() -> ExitCode {
             }
         }
     }
-    EXTENDED_SET_EXCEPTIONS.iter().for_each(|rule| println!("  any excepted in {}: {}", rule.file, rule.reason));
+    for rule in EXTENDED_SET_EXCEPTIONS.iter() {
+        println!("  any excepted in {}: {}", rule.file, rule.reason);
+    }
     for (rule, count) in EXCEPTIONS.iter().zip(used) {
         println!("{count:>5} excepted in {}: {}", rule.file, rule.reason);
         if count == 0 && override_dir.is_none() {
             failures.push(format!("the rule {:?} matches nothing", rule.reason));
         }
     }
-    failures.iter().for_each(|failure| println!("FAILED {failure}"));
+    for failure in failures.iter() {
+        println!("FAILED {failure}");
+    }
     println!("vectors: {passed} passed, {} failed, {excepted} excepted", failures.len());
     if failures.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
@@ -342,7 +346,8 @@ fn check_transaction_marker(bytes: &Bytes, expected: &Value) -> Result<(), Strin
     let producer = (int(&expected["producer_id"]), int(&expected["producer_epoch"]) as i16);
     let marker =
         end_transaction(header.base_timestamp_ms, producer, is_commit, int(&expected["coordinator_epoch"]) as i32);
-    let actual = records::stamp(&marker, int(&expected["base_offset"]), int(&expected["partition_leader_epoch"]) as i32);
+    let actual =
+        records::stamp(&marker, int(&expected["base_offset"]), int(&expected["partition_leader_epoch"]) as i32);
     check_eq("bytes", &actual, bytes)
 }
 

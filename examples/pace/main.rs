@@ -122,7 +122,9 @@ fn tell(lines: &[String]) -> Result<(), Error> {
             println!("{:5.1} {}", f64::from(half) / 2.0, words(playback.player()));
             playback.seconds_until(0.5, |_| false);
             let all = playback.player().timeline().marks();
-            all[marks.min(all.len())..].iter().for_each(|mark| println!("          {} {}", mark.at, mark.text));
+            for mark in all[marks.min(all.len())..].iter() {
+                println!("          {} {}", mark.at, mark.text);
+            }
             marks = all.len();
         }
     }

@@ -3,12 +3,12 @@
 use super::help_text;
 use crate::base::SimTime;
 use crate::explore::{FaultKind, Options};
-use terrarium_model::link::Format;
 use crate::session::{MemberChange, Trial};
 use lexopt::{Arg, Parser, ValueExt as _};
 use std::ffi::OsString;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
+use terrarium_model::link::Format;
 
 /// A parsed command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -326,7 +326,8 @@ fn parse_explore(parser: &mut Parser) -> Result<Call, String> {
     let defaults = ExploreArguments { seeds: 1, from: 1, verbose: false, script: false };
     let (mut arguments, mut options) = (defaults, Options::default());
     let (mut file, mut never, mut first_seed) = (None, None, None);
-    let parse_u32 = |parser: &mut Parser| parse_whole_number(parser).map(|number| u32::try_from(number).unwrap_or(u32::MAX));
+    let parse_u32 =
+        |parser: &mut Parser| parse_whole_number(parser).map(|number| u32::try_from(number).unwrap_or(u32::MAX));
     while let Some(argument) = parser.next().map_err(error_text)? {
         match argument {
             Arg::Long("help") | Arg::Short('h') => return Ok(Call::Print(help_text::HELP_EXPLORE)),
@@ -383,7 +384,10 @@ fn parse_export(parser: &mut Parser) -> Result<Call, String> {
             Arg::Long("seed") => first_seed = Some(parse_seed(parser)?),
             Arg::Value(value) if file.is_none() => file = Some(PathBuf::from(value)),
             other => {
-                return Err(format!("{}: `export` takes a file, --as, --to, and --seed", error_text(other.unexpected())));
+                return Err(format!(
+                    "{}: `export` takes a file, --as, --to, and --seed",
+                    error_text(other.unexpected())
+                ));
             }
         }
     }
@@ -447,7 +451,9 @@ fn parse_serve(parser: &mut Parser) -> Result<Call, String> {
                 let expected = "expected a number from 0 (any free port) to 65535";
                 arguments.port = value.parse().map_err(|_| format!("invalid port `{value}`: {expected}"))?;
             }
-            other => return Err(format!("{}: `serve` takes --open, --port, and --lan", error_text(other.unexpected()))),
+            other => {
+                return Err(format!("{}: `serve` takes --open, --port, and --lan", error_text(other.unexpected())));
+            }
         }
     }
     Ok(Call::Serve(arguments))
@@ -520,8 +526,9 @@ fn parse_run(parser: &mut Parser, is_check: bool) -> Result<Call, String> {
             Arg::Long("show") => arguments.show.push(value_text(parser)?),
             Arg::Long("until") => {
                 let value = value_text(parser)?;
-                let span =
-                    value.parse().map_err(|expected| format!("invalid time `{value}` for `--until`: expected {expected}"))?;
+                let span = value
+                    .parse()
+                    .map_err(|expected| format!("invalid time `{value}` for `--until`: expected {expected}"))?;
                 arguments.until = Some(SimTime::ZERO + span);
             }
             Arg::Long("trace") => arguments.trace = Some(parser.value().map_err(error_text)?.into()),

@@ -30,7 +30,8 @@ pub(super) fn run(arguments: &CompareArguments, console: &mut Console<'_>) -> St
 }
 
 fn format_result(protocol: Rebalancing, result: &TrialResult) -> String {
-    let settled = result.settled().map_or("did not settle".into(), |span| format!("settled after {}", format_seconds(span)));
+    let settled =
+        result.settled().map_or("did not settle".into(), |span| format!("settled after {}", format_seconds(span)));
     let mut text = format!("\n{}: {settled}\n", protocol.name());
     for outcome in &result.partitions {
         let readers: Vec<&str> = outcome.readings.iter().map(|reading| &*reading.consumer).collect();

@@ -1,7 +1,7 @@
 //! `terrarium experiment`: runs every variant of an experiment on all cores, and reports the results.
 
 use super::arguments::ExperimentArguments;
-use super::run::{display_name, decode_nonempty_text, read_bytes, decode_text};
+use super::run::{decode_nonempty_text, decode_text, display_name, read_bytes};
 use super::run_queue::RunQueue;
 use super::{Console, Status};
 use crate::base::link::{part_of, unpacked};
@@ -101,7 +101,9 @@ fn load_experiment(arguments: &ExperimentArguments, console: &mut Console<'_>) -
     }
     experiment.seeds = arguments.seeds.map_or(experiment.seeds, |seeds| u32::try_from(seeds).unwrap_or(u32::MAX));
     text = experiment.to_script();
-    arguments.expect.iter().for_each(|condition| text += &format!("expect {condition}\n"));
+    for condition in arguments.expect.iter() {
+        text += &format!("expect {condition}\n");
+    }
     plan(&text).map_err(|error| format!("terrarium: {}", error.message))
 }
 
@@ -201,8 +203,12 @@ fn results_text(results: &Results) -> String {
         text += &format!("{}\n", cells.join("   ").trim_end());
     }
     text += "\nAssumptions:\n";
-    assumptions(experiment).for_each(|assumption| text += &format!("- {assumption}\n"));
-    results.failures().iter().for_each(|failure| text += &format!("\nFAILED: {failure}"));
+    for assumption in assumptions(experiment) {
+        text += &format!("- {assumption}\n");
+    }
+    for failure in results.failures().iter() {
+        text += &format!("\nFAILED: {failure}");
+    }
     text.trim_end().to_owned() + "\n"
 }
 

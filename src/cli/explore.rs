@@ -77,7 +77,9 @@ impl SeedTotals {
     fn record_failure(&mut self, seed: u64, problems: &[String], script: &str, console: &mut Console<'_>) {
         self.failed += 1;
         console.out(&format!("seed {seed} failed:\n"));
-        problems.iter().for_each(|problem| console.out(&format!("  {problem}\n")));
+        for problem in problems.iter() {
+            console.out(&format!("  {problem}\n"));
+        }
         console
             .out(&format!("--- to reproduce, run this script with `terrarium run FILE --seed {seed}`:\n{script}---\n"));
     }

@@ -3,10 +3,10 @@
 use super::arguments::ExportArguments;
 use super::run::{display_name, open_session};
 use super::{Console, Status};
-use terrarium_model::link::File;
-use terrarium_watch::export::export;
 use std::path::Path;
+use terrarium_model::link::File;
 use terrarium_sim::session::limits;
+use terrarium_watch::export::export;
 
 pub(super) fn run(arguments: &ExportArguments, console: &mut Console<'_>) -> Status {
     match try_run(arguments, console) {

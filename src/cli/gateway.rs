@@ -2,7 +2,7 @@
 
 mod stdin;
 
-use super::arguments::{GatewayArguments, DEFAULT_LISTEN};
+use super::arguments::{DEFAULT_LISTEN, GatewayArguments};
 use super::import::ImportReports;
 use super::json_lines::JsonLines;
 use super::run::{display_name, read_setup};
@@ -33,9 +33,11 @@ fn try_run(arguments: &GatewayArguments, console: &mut Console<'_>) -> Result<St
     let name = arguments.file.as_deref().map_or("script".into(), display_name);
     let mut reports = ImportReports::default();
     let uses_host_ports = arguments.listen == DEFAULT_LISTEN && arguments.advertised_host.is_none();
-    let script = arguments.file.as_deref().map(|file| reports.to_script(file, read_setup(file, console)?, uses_host_ports));
+    let script =
+        arguments.file.as_deref().map(|file| reports.to_script(file, read_setup(file, console)?, uses_host_ports));
     let script = script.transpose()?.unwrap_or_else(|| if arguments.live { DEFAULT_LIVE_SCRIPT } else { "" }.into());
-    let page = arguments.live.then(serve::page_handler).transpose().map_err(|message| format!("terrarium: {message}"))?;
+    let page =
+        arguments.live.then(serve::page_handler).transpose().map_err(|message| format!("terrarium: {message}"))?;
     reports.check_clients(&arguments.clients, &script)?;
     reports.print(console, arguments.quiet);
     let wire = arguments.wire.as_deref().map(JsonLines::create).transpose()?.map(|file| (file, WireLog::default()));

@@ -18,7 +18,8 @@ pub(super) fn apply_default_limit() -> Result<(), String> {
         Some(value) => {
             let value = value.to_string_lossy();
             let megabytes = value.parse::<u64>().ok().filter(|megabytes| *megabytes > 0);
-            let invalid = || format!("invalid {MEMORY_ENV_VAR} `{value}`: expected a number of megabytes, such as 4000");
+            let invalid =
+                || format!("invalid {MEMORY_ENV_VAR} `{value}`: expected a number of megabytes, such as 4000");
             Some(megabytes.ok_or_else(invalid)?.saturating_mul(MEGABYTE))
         }
         None => host_limit(&|path| std::fs::read_to_string(path).ok()),

@@ -117,15 +117,17 @@ pub(crate) fn respond_with(mut stream: &TcpStream, handler: &dyn Fn(&str, bool) 
     let (mut line, mut accepts_gzip) = (String::new(), false);
     while head.read_line(&mut line)? > 2 {
         line.make_ascii_lowercase();
-        accepts_gzip |=
-            line.strip_prefix("accept-encoding:").is_some_and(|encodings| encodings.split(',').any(|it| it.trim() == "gzip"));
+        accepts_gzip |= line
+            .strip_prefix("accept-encoding:")
+            .is_some_and(|encodings| encodings.split(',').any(|it| it.trim() == "gzip"));
         line.clear();
     }
     let HttpResponse { status, cache_control, headers, body } = match request.split(' ').collect::<Vec<_>>()[..] {
         ["GET", url, _] => handler(url, accepts_gzip),
-        _ => {
-            HttpResponse { status: "405 Method Not Allowed", ..HttpResponse::file("error.txt", b"only GET is supported\n".to_vec()) }
-        }
+        _ => HttpResponse {
+            status: "405 Method Not Allowed",
+            ..HttpResponse::file("error.txt", b"only GET is supported\n".to_vec())
+        },
     };
     write!(stream, "HTTP/1.1 {status}\r\nCache-Control: {cache_control}\r\n{headers}")?;
     write!(stream, "Content-Length: {}\r\nConnection: close\r\n\r\n", body.len())?;

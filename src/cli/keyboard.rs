@@ -27,7 +27,8 @@ pub(super) fn on_input(mut handler: impl FnMut(InputEvent) -> bool + Send + 'sta
             let mut line = Vec::new();
             let is_eof = stdin.read_until(b'\n', &mut line).unwrap_or(0) == 0;
             let text = String::from_utf8_lossy(&line);
-            let input = if is_eof { InputEvent::Eof } else { InputEvent::Line(text.trim_end_matches(['\n', '\r']).to_owned()) };
+            let input =
+                if is_eof { InputEvent::Eof } else { InputEvent::Line(text.trim_end_matches(['\n', '\r']).to_owned()) };
             // A terminal can still deliver input after Ctrl+D.
             if !handler(input) || (is_eof && !std::io::stdin().is_terminal()) {
                 return;

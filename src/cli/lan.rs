@@ -19,7 +19,8 @@ const QR_QUIET_ZONE: i32 = 4;
 /// no field for this.
 pub(super) fn take_flag(arguments: &mut Vec<OsString>) -> Option<String> {
     let words: Vec<String> = arguments.iter().map(|word| word.to_string_lossy().into()).collect();
-    let index = words.iter().position(|word| word.split('=').next() == Some("--lan")).filter(|_| words[0] == "serve")?;
+    let index =
+        words.iter().position(|word| word.split('=').next() == Some("--lan")).filter(|_| words[0] == "serve")?;
     arguments.remove(index);
     if let Some((_, address)) = words[index].split_once('=') {
         return Some(address.into());

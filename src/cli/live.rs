@@ -40,7 +40,11 @@ struct Server {
 ///
 /// # Errors
 /// Fails if there is no free port or no source of entropy.
-pub(super) fn start(page: Arc<Handler>, updates: Arc<Mutex<UpdateBuffer>>, commander: Commander) -> Result<String, String> {
+pub(super) fn start(
+    page: Arc<Handler>,
+    updates: Arc<Mutex<UpdateBuffer>>,
+    commander: Commander,
+) -> Result<String, String> {
     let mut random = [0; 16];
     getrandom::fill(&mut random).map_err(|error| format!("cannot generate a token: {error}"))?;
     let token = format!("{:032x}", u128::from_le_bytes(random));

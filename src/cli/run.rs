@@ -64,8 +64,11 @@ fn try_run(arguments: &RunArguments, console: &mut Console<'_>) -> Result<Status
         false => {
             // `run -` accepts empty input, because it gives no verdict.
             let may_be_empty = arguments.file == Path::new("-") && !arguments.judged;
-            let text =
-                if may_be_empty { decode_text(&arguments.file, bytes)? } else { decode_nonempty_text(&arguments.file, bytes)? };
+            let text = if may_be_empty {
+                decode_text(&arguments.file, bytes)?
+            } else {
+                decode_nonempty_text(&arguments.file, bytes)?
+            };
             let script = reports.to_script(&arguments.file, text, false)?;
             let seed = arguments.seed.unwrap_or(DEFAULT_SEED);
             (Session::start(&script, seed).map_err(|error| error.in_file(&name))?, None)
@@ -179,7 +182,9 @@ impl Run<'_, '_> {
             recorder.on_turn(&self.session, &events);
         }
         if let Some(history) = &mut self.history {
-            events.iter().for_each(|event| history.read(event));
+            for event in events.iter() {
+                history.read(event);
+            }
         }
         while let Some(output) = self.session.outputs().get(self.printed_outputs).cloned() {
             self.printed_outputs += 1;
@@ -246,7 +251,9 @@ impl Run<'_, '_> {
             if !show.is_empty() {
                 object["show"] = show.iter().cloned().zip(values.iter().map(value_json)).collect();
             }
-            self.reports.json_fields().into_iter().for_each(|(name, list)| object[name] = list);
+            for (name, list) in self.reports.json_fields() {
+                object[name] = list;
+            }
             if let Some(difference) = difference {
                 object["difference"] = difference.into();
             }
@@ -265,8 +272,7 @@ impl Run<'_, '_> {
         for tp in &unwritable {
             self.console.err(&format!("{}: {tp} still has too few in-sync replicas for acks=all writes\n", self.name));
         }
-        let is_good =
-            summary.is_good() && unwritable.is_empty() && analysis.is_none_or(|analysis| analysis.is_good());
+        let is_good = summary.is_good() && unwritable.is_empty() && analysis.is_none_or(|analysis| analysis.is_good());
         Ok(if is_good { Status::Good } else { Status::Failed })
     }
 
@@ -282,7 +288,8 @@ impl Run<'_, '_> {
     /// Reports the first line that didn't run because of `--until`.
     fn report_unreached_line(&mut self) {
         let next = self.session.script().lines[self.session.next_line()..].iter();
-        let unreached = next.into_iter().find(|line| !matches!(line.kind, Statement::Note(_) | Statement::SetUp { .. }));
+        let unreached =
+            next.into_iter().find(|line| !matches!(line.kind, Statement::Note(_) | Statement::SetUp { .. }));
         let Some(line) = unreached else { return };
         let message = format!("not reached: --until ended the run at {}", self.session.world().now());
         self.console.err(&format!("{}:{}:{}: {message}\n", self.name, line.at.line, line.at.column));
@@ -346,7 +353,11 @@ fn is_blank(text: &str) -> bool {
 }
 
 /// Opens a save at its saved position, or a script at its start. The flag is `true` for a script.
-pub(super) fn open_session(file: &Path, seed: Option<u64>, console: &mut Console<'_>) -> Result<(Session, bool), String> {
+pub(super) fn open_session(
+    file: &Path,
+    seed: Option<u64>,
+    console: &mut Console<'_>,
+) -> Result<(Session, bool), String> {
     let (name, bytes) = (display_name(file), read_bytes(file)?);
     match is_save(&bytes) {
         true if seed.is_some() => {

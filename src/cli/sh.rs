@@ -14,11 +14,11 @@ use crate::script::{
     Breakpoints, CommandResult, Continuation, Expression, Hit, Line, Origin, ReadOffsets, Reply, Statement,
 };
 use crate::session::Session;
-use terrarium_watch::narrate::confirmation;
-use terrarium_watch::queries::help;
 use std::sync::mpsc::{Receiver, channel};
 use std::time::{Duration, Instant};
 use terrarium_sim::session::{is_rolling, limits};
+use terrarium_watch::narrate::confirmation;
+use terrarium_watch::queries::help;
 use terrarium_watch::queries::vocabulary;
 
 /// Simulated seconds per real second while an interactive tool is running.
@@ -97,7 +97,16 @@ impl<'a, 'b> Shell<'a, 'b> {
         keyboard::on_input(move |input| sender.send(input).is_ok());
         let is_interactive = keyboard::is_terminal();
         let (printed_outputs, breakpoints) = (session.outputs().len(), Breakpoints::default());
-        Ok(Self { session, breakpoints, console, inputs: inputs, type_ahead: Vec::new(), printed_outputs, is_interactive, is_input_closed: false })
+        Ok(Self {
+            session,
+            breakpoints,
+            console,
+            inputs: inputs,
+            type_ahead: Vec::new(),
+            printed_outputs,
+            is_interactive,
+            is_input_closed: false,
+        })
     }
 
     fn run(mut self) {
@@ -152,7 +161,9 @@ impl<'a, 'b> Shell<'a, 'b> {
                 Err(message) => self.console.err(&format!("{message}\n")),
             },
             Ok(Statement::Run(span)) if has_breakpoints => self.run_to_breakpoint(span, None),
-            Ok(Statement::RunUntil { predicate, within }) if has_breakpoints => self.run_to_breakpoint(within, Some(&predicate)),
+            Ok(Statement::RunUntil { predicate, within }) if has_breakpoints => {
+                self.run_to_breakpoint(within, Some(&predicate))
+            }
             Ok(Statement::Roll(_)) => {
                 let was_rolling = is_rolling(&self.session);
                 self.execute(text);
@@ -312,8 +323,9 @@ impl<'a, 'b> Shell<'a, 'b> {
         let outputs: Vec<_> = self.session.outputs().iter().skip(self.printed_outputs).cloned().collect();
         self.printed_outputs += outputs.len();
         for output in outputs {
-            let seen =
-                streamed.filter(|(origin, _)| *origin == output.origin).map_or(ReadOffsets::default(), |(_, seen)| seen);
+            let seen = streamed
+                .filter(|(origin, _)| *origin == output.origin)
+                .map_or(ReadOffsets::default(), |(_, seen)| seen);
             match output.origin {
                 Origin::Typed(_) => self.print_result(&output.said, seen),
                 Origin::Script | Origin::At => self.console.out(&output.printed().unwrap_or_default()),

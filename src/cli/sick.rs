@@ -60,7 +60,9 @@ impl IncidentProgress {
                 ([], _) => continue,
                 (["exit" | "quit"], _) => return,
                 (["case"], _) => self.question(),
-                (["help"], false) => format!("{}\n{DIAGNOSE_HELP}", vocabulary().help_for("help tools").unwrap_or_default()),
+                (["help"], false) => {
+                    format!("{}\n{DIAGNOSE_HELP}", vocabulary().help_for("help tools").unwrap_or_default())
+                }
                 (["help"], true) => format!("{}\n{FIX_HELP}", help()),
                 (["answer", rest @ ..], false) => self.answer(&rest.concat()),
                 ([number], false) if number.parse::<usize>().is_ok() => self.answer(number),

@@ -47,7 +47,9 @@ fn try_run(arguments: &ToolArguments, console: &mut Console<'_>) -> Result<Statu
     };
     for path in file_arguments(&arguments.words) {
         let text = std::fs::read_to_string(path).map_err(|error| format!("terrarium: {path}: {error}"))?;
-        socket.write_all(with_heredoc(&format!("cat > {}", quoted(path)), &text).as_bytes()).map_err(connection_error)?;
+        socket
+            .write_all(with_heredoc(&format!("cat > {}", quoted(path)), &text).as_bytes())
+            .map_err(connection_error)?;
         next_response()?;
     }
     let command = arguments.words.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" ");
@@ -59,7 +61,8 @@ fn try_run(arguments: &ToolArguments, console: &mut Console<'_>) -> Result<Statu
     }
     socket.write_all(command.as_bytes()).map_err(connection_error)?;
     let is_shell = arguments.words[0].contains("zookeeper-shell") && arguments.words.len() == 2;
-    forward_input(&socket, is_shell || arguments.words[0].contains("kafka-console-producer")).map_err(connection_error)?;
+    forward_input(&socket, is_shell || arguments.words[0].contains("kafka-console-producer"))
+        .map_err(connection_error)?;
     loop {
         let response = next_response()?;
         let text = |part: &Value, name: &str| part[name].as_str().unwrap_or_default().to_owned();
@@ -93,7 +96,8 @@ fn forward_input(socket: &TcpStream, reads_stdin: bool) -> std::io::Result<()> {
         return Ok(());
     }
     let prompt = if keyboard::is_terminal() { ">" } else { "" };
-    let show_prompt = move || drop(std::io::stdout().write_all(prompt.as_bytes()).and_then(|()| std::io::stdout().flush()));
+    let show_prompt =
+        move || drop(std::io::stdout().write_all(prompt.as_bytes()).and_then(|()| std::io::stdout().flush()));
     show_prompt();
     keyboard::on_input(move |input| {
         let InputEvent::Line(line) = input else {
@@ -110,7 +114,8 @@ fn forward_input(socket: &TcpStream, reads_stdin: bool) -> std::io::Result<()> {
 /// Returns the files named in the arguments, as `FILE` or `--option=FILE`.
 fn file_arguments(words: &[String]) -> impl Iterator<Item = &str> {
     let names = words[1..].iter().flat_map(|word| [Some(word.as_str()), word.split_once('=').map(|(_, value)| value)]);
-    let is_file = |name: &&str| std::fs::metadata(name).is_ok_and(|file| file.is_file() && file.len() <= MAX_FILE_BYTES);
+    let is_file =
+        |name: &&str| std::fs::metadata(name).is_ok_and(|file| file.is_file() && file.len() <= MAX_FILE_BYTES);
     names.flatten().filter(is_file)
 }
 

@@ -115,7 +115,10 @@ impl Gateway {
     }
 
     /// Like [`Gateway::start`], but it also adds the live view's updates to `updates`.
-    pub(crate) fn start_with(spec: GatewaySpec, updates: Option<Arc<Mutex<UpdateBuffer>>>) -> Result<Self, GatewayError> {
+    pub(crate) fn start_with(
+        spec: GatewaySpec,
+        updates: Option<Arc<Mutex<UpdateBuffer>>>,
+    ) -> Result<Self, GatewayError> {
         let (requests, incoming) = channel();
         let Booted { event_loop, ready, services, waker } = sockets::boot(spec, incoming, updates)?;
         let thread = std::thread::Builder::new().name("gateway".into()).spawn(move || event_loop.run());

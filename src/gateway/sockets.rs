@@ -9,7 +9,7 @@ use std::net::SocketAddr;
 use std::sync::mpsc::{Receiver, Sender};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
-use terrarium_gateway::{Driver, Options, UpdateBuffer, System, plan_addresses};
+use terrarium_gateway::{Driver, Options, System, UpdateBuffer, plan_addresses};
 
 /// The OS poll may only have millisecond resolution, but a hop between brokers takes less than that. Shorter waits use
 /// a sleep instead, which delays the sockets too.
@@ -85,9 +85,12 @@ pub(super) fn boot(
         let address = SocketAddr::new(listen.ip(), port);
         Port::reserve(address).map_err(|error| cannot_listen(address, &error))
     };
-    let mut brokers = plan_addresses(&script, &advertised_host.unwrap_or_else(|| listen.ip().to_string()), listen.port())?;
+    let mut brokers =
+        plan_addresses(&script, &advertised_host.unwrap_or_else(|| listen.ip().to_string()), listen.port())?;
     let ports = brokers.iter().map(|broker| reserve(broker.port)).collect::<Result<Vec<_>, _>>()?;
-    brokers.iter_mut().zip(&ports).for_each(|(broker, port)| broker.port = port.address().port());
+    for (broker, port) in brokers.iter_mut().zip(&ports) {
+        broker.port = port.address().port();
+    }
     let poll = Poll::new().map_err(os_error)?;
     let waker = Arc::new(Waker::new(poll.registry(), WAKER).map_err(os_error)?);
     let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as i64);
@@ -136,11 +139,15 @@ impl EventLoop {
                 match event.token() {
                     WAKER => {}
                     token if listeners.contains(&token.0) => self.accept(token),
-                    Token(n) => self.driver.mark_ready(n, event.is_readable() || event.is_read_closed() || event.is_error()),
+                    Token(n) => {
+                        self.driver.mark_ready(n, event.is_readable() || event.is_read_closed() || event.is_error())
+                    }
                 }
             }
             if self.accept_retry_at.take_if(|at| *at <= Instant::now()).is_some() {
-                listeners.clone().for_each(|token| self.accept(Token(token)));
+                for token in listeners.clone() {
+                    self.accept(Token(token));
+                }
             }
             self.driver.serve()?;
             if !self.handle_requests() || self.driver.is_stopping() {
@@ -208,7 +215,9 @@ impl EventLoop {
         while let Ok(request) = self.requests.try_recv() {
             match request {
                 // The caller may have gone away.
-                LoopRequest::Command(text, sender) => self.driver.command(&text, move |response| drop(sender.send(response))),
+                LoopRequest::Command(text, sender) => {
+                    self.driver.command(&text, move |response| drop(sender.send(response)))
+                }
                 LoopRequest::Live(text) => self.driver.live_command(&text),
                 LoopRequest::Stop => is_running = false,
             }

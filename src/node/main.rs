@@ -7,7 +7,7 @@
 use std::io::{self, Read, Write};
 use std::rc::Rc;
 use std::time::Duration;
-use terrarium_gateway::{DEFAULT_LIVE_SCRIPT, Driver, Narrator, Options, UpdateBuffer, Service, System, summary_json};
+use terrarium_gateway::{DEFAULT_LIVE_SCRIPT, Driver, Narrator, Options, Service, System, UpdateBuffer, summary_json};
 use wasm_bindgen::prelude::*;
 
 #[cfg(target_family = "wasm")]

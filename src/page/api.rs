@@ -341,8 +341,9 @@ fn add_control_functions(api: &Object) {
             JsValue::UNDEFINED
         });
     }
-    let restart =
-        move |script: Option<String>, seed: Option<f64>| current_session().start_new_session(script, seed.map(|seed| seed as u64));
+    let restart = move |script: Option<String>, seed: Option<f64>| {
+        current_session().start_new_session(script, seed.map(|seed| seed as u64))
+    };
     set_property(api, "restart", &Closure::<dyn Fn(Option<String>, Option<f64>)>::new(restart).into_js_value());
     add_function(api, "step", move || {
         current_session().step();
@@ -357,8 +358,9 @@ fn add_control_functions(api: &Object) {
         promise_until_done(&current_session())
     };
     set_property(api, "advance", &Closure::<dyn Fn(f64) -> JsValue>::new(advance).into_js_value());
-    let command =
-        move |line: String, starts_branch: JsValue| promise(&current_session(), current_session().run_awaited(&line, starts_branch.is_truthy()));
+    let command = move |line: String, starts_branch: JsValue| {
+        promise(&current_session(), current_session().run_awaited(&line, starts_branch.is_truthy()))
+    };
     set_property(api, "command", &Closure::<dyn Fn(String, JsValue) -> JsValue>::new(command).into_js_value());
     let speed = move |factor: f64| match Speed::of(factor) {
         Some(speed) => current_session().set_speed(speed),

@@ -1,7 +1,7 @@
 //! The root component. It routes, and it holds the preferences and the notices. Everything else belongs to a view.
 
-mod embedding;
 mod drop_and_paste;
+mod embedding;
 mod help;
 mod navigation;
 mod routing;
@@ -174,10 +174,14 @@ impl App {
             Screen::Teach => html! { <Teach {key} ..page /> },
             Screen::Sandbox | Screen::Experiments | Screen::Explain | Screen::Cover => Html::default(),
         };
-        let mounted_props = |target: Screen, route: &Route| self.props(route.clone(), screen == target && detour.is_none());
+        let mounted_props =
+            |target: Screen, route: &Route| self.props(route.clone(), screen == target && detour.is_none());
         // A lesson has its own worker, so the sandbox's can start later.
         let source = Source::Sandbox {
-            is_deferred: matches!(screen, Screen::Lesson | Screen::Task | Screen::Cause | Screen::Maker | Screen::Incident),
+            is_deferred: matches!(
+                screen,
+                Screen::Lesson | Screen::Task | Screen::Cause | Screen::Maker | Screen::Incident
+            ),
         };
         let experiments = mounted_props(Screen::Experiments, &self.router.experiments);
         html! {

@@ -240,7 +240,12 @@ impl Session {
             ToPage::Recorded(lesson) => self.emit(&Event::Recorded(lesson)),
             ToPage::ExportedAs(format, files) => self.on_exported(format, files),
             ToPage::Made(report) => self.on_draft_report(*report),
-            ToPage::Checked { done, of, over, wrong } => self.on_lesson_check_progress(LessonCheckProgress { done, total: of, is_finished: over, problems: wrong }),
+            ToPage::Checked { done, of, over, wrong } => self.on_lesson_check_progress(LessonCheckProgress {
+                done,
+                total: of,
+                is_finished: over,
+                problems: wrong,
+            }),
             ToPage::Searched { permille, over, found } => {
                 self.on_lesson_search_progress(LessonSearchProgress { permille, is_finished: over, found })
             }
@@ -260,7 +265,9 @@ impl Session {
                 }
                 self.emit(&Event::Changed);
             }
-            ToPage::Sought { goal, sought: seek_result } => self.on_seek_result(goal, seek_result.map(|seek_result| *seek_result)),
+            ToPage::Sought { goal, sought: seek_result } => {
+                self.on_seek_result(goal, seek_result.map(|seek_result| *seek_result))
+            }
             ToPage::Forgot { events } => {
                 self.queries.invalidate_event_ids();
                 if let Some(player) = self.player.borrow_mut().as_mut() {
@@ -321,7 +328,9 @@ impl Session {
         self.reports.reset();
         self.grading.reset();
         self.programs.reset();
-        self.switch.take().into_iter().for_each(|switch| self.commands.leave_session(switch.last_line));
+        if let Some(switch) = self.switch.take() {
+            self.commands.leave_session(switch.last_line);
+        }
         self.stepping.clear();
         let mut player = Player::new(opened.scene, opened.position, opened.hop);
         player.load_history(opened.recent, opened.history);

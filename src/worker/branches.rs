@@ -29,7 +29,9 @@ impl Worker {
 
     pub(super) fn start_what_if(self: Rc<Self>, what_if: &WhatIf) {
         self.finish_seeking();
-        self.run.borrow_mut().iter_mut().for_each(|run| run.branches.what_if(what_if));
+        for run in self.run.borrow_mut().iter_mut() {
+            run.branches.what_if(what_if);
+        }
         self.seek(Goal::WhatIf);
     }
 
@@ -47,7 +49,8 @@ impl Worker {
     pub(super) fn handle_pair_request(self: Rc<Self>, request: PairRequest) {
         match request {
             PairRequest::Open(sides) => {
-                let pair = self.create_pair(sides).map_err(|reason| self.send_pair_response(PairResponse::Refused(reason)));
+                let pair =
+                    self.create_pair(sides).map_err(|reason| self.send_pair_response(PairResponse::Refused(reason)));
                 self.comparison.pair.replace(pair.ok());
                 self.comparison.is_preparing.set(true);
                 self.prepare_pair();

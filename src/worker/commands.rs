@@ -1,10 +1,10 @@
 //! Runs the commands that the user types.
 
 use super::Worker;
-use crate::tasks::Task;
 use crate::explore::IncidentCase;
 use crate::run::{CommandOutcome, format_result};
 use crate::script::{Line, Statement};
+use crate::tasks::Task;
 use std::rc::Rc;
 use terrarium_model::link::{CommandRejection, ToPage};
 use terrarium_watch::lesson::run_to_completion;
@@ -16,8 +16,9 @@ impl Worker {
         let command = match Line::parse(line).map(|line| line.kind) {
             Ok(Statement::Break(command)) => command,
             other => {
-                let (message, column) =
-                    other.err().map_or(("expected a `break` command".into(), None), |error| (error.message, Some(error.column)));
+                let (message, column) = other
+                    .err()
+                    .map_or(("expected a `break` command".into(), None), |error| (error.message, Some(error.column)));
                 return self.send(&ToPage::Commanded { id, result: Err(CommandRejection { message, column }) });
             }
         };

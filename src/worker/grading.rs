@@ -11,7 +11,9 @@ impl Worker {
     /// Tests the session as it is at the playhead, and sends the page its grade.
     pub(super) async fn grade(self: Rc<Self>, file: String, seed: u64) {
         match self.start_grading(&file, seed).await {
-            Ok(mut grading) => self.run_in_slices(move |worker| grading.advance().map(|it| worker.send_grade(it)).is_none()),
+            Ok(mut grading) => {
+                self.run_in_slices(move |worker| grading.advance().map(|it| worker.send_grade(it)).is_none())
+            }
             Err(reason) => self.send_grade(Grade { seed, failures: vec![reason], link: None }),
         }
     }

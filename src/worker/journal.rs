@@ -3,9 +3,9 @@
 
 use super::Worker;
 use crate::base::SimTime;
-use crate::tasks::Task;
 use crate::run::Run;
 use crate::script::{Line, Statement};
+use crate::tasks::Task;
 use std::cell::{Cell, RefCell};
 use terrarium_model::link::{Entry, JournalAction};
 use terrarium_model::playback::Goal;
@@ -53,7 +53,9 @@ impl Worker {
     pub(super) fn replay_journal(&self, run: &mut Run, saved: Mark) -> bool {
         let mut unsaved = self.journal.unsaved.take();
         unsaved.retain(|entry| entry.session == saved.session && entry.number > saved.up_to);
-        unsaved.iter().for_each(|entry| replay_entry(entry, run));
+        for entry in unsaved.iter() {
+            replay_entry(entry, run);
+        }
         !unsaved.is_empty()
     }
 }

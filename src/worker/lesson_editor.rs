@@ -22,13 +22,17 @@ impl Worker {
     /// Turns the session into a lesson draft, leaving its text blank.
     pub(super) fn record_lesson(&self) {
         let lesson = self.run.borrow().as_ref().map(|run| lesson_of(run.full_session(), None));
-        lesson.into_iter().for_each(|lesson| self.send(&ToPage::Recorded(lesson)));
+        if let Some(lesson) = lesson {
+            self.send(&ToPage::Recorded(lesson));
+        }
     }
 
     /// Exports the session as files to download.
     pub(super) fn export_as(&self, format: terrarium_model::link::Format) {
         let files = self.run.borrow().as_ref().map(|run| terrarium_watch::export::export(run.full_session(), format));
-        files.into_iter().for_each(|files| self.send(&ToPage::ExportedAs(format, files)));
+        if let Some(files) = files {
+            self.send(&ToPage::ExportedAs(format, files));
+        }
     }
 
     /// Runs a draft if its script has changed, and reports what is still missing.
@@ -71,7 +75,9 @@ impl Worker {
         let result = self.editor.draft_runs.borrow().as_ref().map(|runs| runs.analyze(text));
         let Some((report, lesson)) = result else { return false };
         let moments = lesson.as_ref().map(|lesson| lesson.moments.clone());
-        lesson.into_iter().for_each(|lesson| self.send(&ToPage::Lesson(Box::new(lesson))));
+        if let Some(lesson) = lesson {
+            self.send(&ToPage::Lesson(Box::new(lesson)));
+        }
         if let Some(moments) = &moments {
             show(moments);
         }
@@ -84,8 +90,11 @@ impl Worker {
         let mut check = LessonCheck::without_pictures(&text, SEEDS);
         self.run_in_slices(move |worker| {
             let has_more = check.check_next_seed();
-            let problems =
-                if has_more { Vec::new() } else { Draft::read(&text).problems_from_findings(std::mem::take(&mut check.found)) };
+            let problems = if has_more {
+                Vec::new()
+            } else {
+                Draft::read(&text).problems_from_findings(std::mem::take(&mut check.found))
+            };
             worker.send(&ToPage::Checked { done: check.done, of: SEEDS, over: !has_more, wrong: problems });
             has_more
         });
@@ -97,7 +106,11 @@ impl Worker {
         let mut search = Search::new(lesson);
         self.run_in_slices(move |worker| {
             let has_more = search.try_next_change();
-            worker.send(&ToPage::Searched { permille: search.permille(), over: !has_more, found: search.found.clone() });
+            worker.send(&ToPage::Searched {
+                permille: search.permille(),
+                over: !has_more,
+                found: search.found.clone(),
+            });
             has_more
         });
     }

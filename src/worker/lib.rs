@@ -4,13 +4,13 @@
 //! automatically every few seconds. Outside a worker (under Node.js), only the exported functions run.
 
 mod branches;
-mod tasks;
+mod commands;
 mod explorer;
 mod grading;
 mod incident;
 mod journal;
-mod lock;
 mod lesson_editor;
+mod lock;
 mod opening;
 mod programs;
 mod run;
@@ -18,16 +18,16 @@ mod saved_sessions;
 mod saver;
 mod sharing;
 mod storage;
-mod commands;
+mod tasks;
 
 use crate::session::{Observation, Rebalancing, Session, Trial};
-use tasks::Task;
 use journal::Journal;
 use run::Run;
 use saver::Saver;
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::rc::Rc;
+use tasks::Task;
 use terrarium_base as base;
 use terrarium_errors::{annotate, explain};
 use terrarium_model::detour::Request;
@@ -111,7 +111,9 @@ pub fn start() {
                 }
                 Some(Request::OperatorMetrics) => {
                     worker.send_report(|track| {
-                        Parsed::OperatorMetrics(terrarium_sim::sim::operator_metrics(track.watch.full_session().world()))
+                        Parsed::OperatorMetrics(terrarium_sim::sim::operator_metrics(
+                            track.watch.full_session().world(),
+                        ))
                     });
                 }
                 Some(Request::Logs(at, filter)) => {
@@ -178,8 +180,8 @@ impl Worker {
     }
 
     fn handle(self: Rc<Self>, message: ToWorker) {
-        let can_run_early =
-            message.initializes_worker() || matches!(message, ToWorker::Journal { .. } | ToWorker::Ping | ToWorker::Parse(_));
+        let can_run_early = message.initializes_worker()
+            || matches!(message, ToWorker::Journal { .. } | ToWorker::Ping | ToWorker::Parse(_));
         if let (false, Some(early)) = (can_run_early, self.early_messages.borrow_mut().as_mut()) {
             return early.push(message);
         }
@@ -201,7 +203,9 @@ impl Worker {
                 let skips_save = self.take_early_removal();
                 wasm_bindgen_futures::spawn_local(self.open(script, seed, is_temporary, skips_save));
             }
-            ToWorker::Teach { id, seed, still: reduced_motion, text } => self.start_lesson(&id, seed, reduced_motion, text),
+            ToWorker::Teach { id, seed, still: reduced_motion, text } => {
+                self.start_lesson(&id, seed, reduced_motion, text)
+            }
             ToWorker::Record => self.record_lesson(),
             ToWorker::Make { text, at_end } => self.run_draft(text, at_end),
             ToWorker::CheckLesson { text } => self.check_lesson(text),
@@ -236,7 +240,8 @@ impl Worker {
                 }
                 if let Some(run) = self.run.borrow().as_ref() {
                     let mut response = run.query(&question);
-                    if let (Some(case), Answer::Holds(results)) = (self.incident_case.borrow().as_ref(), &mut response) {
+                    if let (Some(case), Answer::Holds(results)) = (self.incident_case.borrow().as_ref(), &mut response)
+                    {
                         explore::check_durability(case, run.watch().session().world(), results);
                     }
                     self.send(&ToPage::Told(Box::new(response)));
@@ -254,7 +259,9 @@ impl Worker {
             }
             ToWorker::Break { id, line } => self.change_breakpoints(id, &line),
             ToWorker::SetUp => self.send_setup(),
-            ToWorker::Explore { set_up: setup, never: failure_condition, options } => self.explore(&setup, &failure_condition, options),
+            ToWorker::Explore { set_up: setup, never: failure_condition, options } => {
+                self.explore(&setup, &failure_condition, options)
+            }
             ToWorker::StopExploring => self.should_stop_exploring.set(true),
             ToWorker::Saves => wasm_bindgen_futures::spawn_local(self.send_saves(None)),
             ToWorker::Keep { title } => wasm_bindgen_futures::spawn_local(self.save_copy(title)),

@@ -3,7 +3,7 @@
 use super::{Worker, folder};
 use crate::explore::IncidentCase;
 use crate::lock;
-use crate::run::{LoadProgress, RunLoader, Run, format_result};
+use crate::run::{LoadProgress, Run, RunLoader, format_result};
 use crate::saver::{Saver, SetAsideReason};
 use crate::script::{CommandResult, Output};
 use crate::session::describe;
@@ -69,11 +69,15 @@ impl Worker {
                         wasm_bindgen_futures::spawn_local(self.clone().import(save));
                     }
                 }
-                run.action_start().into_iter().for_each(|at| run.seek_blocking(Goal::Time(at)));
+                if let Some(at) = run.action_start() {
+                    run.seek_blocking(Goal::Time(at));
+                }
                 self.journal.session.set(self.new_mark().session);
                 let problem = run.tour_problem();
                 self.show(run, false);
-                problem.into_iter().for_each(|reason| self.send(&ToPage::Notice(Notice::TourProblem { reason })));
+                if let Some(reason) = problem {
+                    self.send(&ToPage::Notice(Notice::TourProblem { reason }));
+                }
                 self.save_soon();
             }
             Err(error) if self.run.borrow().is_some() => {
@@ -184,7 +188,8 @@ impl Worker {
     /// Replays the saved session and any journal entries after it. An unreadable save is set aside by the next save.
     async fn resume(&self, saver: &Saver, skips_save: bool) -> Option<(Run, Mark)> {
         // On a full disk the migration fails, but the old session can still be read.
-        let old = if saver.can_write() && migrate_shared_saves(saver).await.is_err() { shared_session().await } else { None };
+        let old =
+            if saver.can_write() && migrate_shared_saves(saver).await.is_err() { shared_session().await } else { None };
         let stored = match saver.shelf.load().await {
             Ok(stored) => stored,
             Err(error) => {
@@ -233,7 +238,9 @@ fn in_memory_saver() -> Saver {
 /// Seeks to the time that was being shown when the session was saved.
 pub(super) fn seek_to_saved_time(run: &mut Run, save: &[u8]) {
     let shown = describe(save).ok().and_then(|summary| summary.shown);
-    shown.into_iter().for_each(|at| run.seek_blocking(Goal::Time(at)));
+    if let Some(at) = shown {
+        run.seek_blocking(Goal::Time(at));
+    }
 }
 
 /// Migrates, once, the saves that earlier versions shared among all pages on this host.

@@ -243,7 +243,8 @@ impl Run {
         // Anything that tools printed during the seek has been sent before.
         self.seen_outputs = self.watch().session().outputs().len();
         let printing = self.watch().session().printing();
-        self.sent_bytes = printing.map(|(origin, output)| (origin, [output.stdout.len(), output.stderr.len()])).collect();
+        self.sent_bytes =
+            printing.map(|(origin, output)| (origin, [output.stdout.len(), output.stderr.len()])).collect();
         Some(result)
     }
 
@@ -285,7 +286,8 @@ impl Run {
             let result = format_result(&output.said).map_err(|rejection| rejection.message);
             Some((*self.pending_commands.get(&output.origin)?, ToolOutputUpdate::All(result)))
         };
-        let mut updates: Vec<(u32, ToolOutputUpdate)> = outputs.iter().skip(self.seen_outputs).filter_map(to_update).collect();
+        let mut updates: Vec<(u32, ToolOutputUpdate)> =
+            outputs.iter().skip(self.seen_outputs).filter_map(to_update).collect();
         self.seen_outputs = outputs.len();
         for (origin, output) in session.printing() {
             let Some(id) = self.pending_commands.get(&origin) else { continue };
@@ -310,7 +312,9 @@ pub(super) fn format_result(result: &CommandResult) -> Result<String, CommandRej
     match result {
         // Exit code 130 means that the user pressed Ctrl+C.
         CommandResult::Tool(tool) if matches!(tool.exit, 0 | 130) => Ok(tool.combined_output()),
-        CommandResult::Tool(tool) => Err(CommandRejection { message: tool.combined_output().trim_end().to_owned(), column: None }),
+        CommandResult::Tool(tool) => {
+            Err(CommandRejection { message: tool.combined_output().trim_end().to_owned(), column: None })
+        }
         CommandResult::Value(value) => Ok(value.rounded()),
         CommandResult::Status(text) => Ok(text.clone()),
         CommandResult::Met => Ok("as expected".into()),

@@ -2,7 +2,7 @@
 
 use super::Worker;
 use crate::opening::seek_to_saved_time;
-use crate::run::{RunLoader, Run};
+use crate::run::{Run, RunLoader};
 use crate::session::{describe, retitled};
 use std::rc::Rc;
 use terrarium_model::link::{Notice, SavedSessionEntry, ToPage};
@@ -71,7 +71,8 @@ impl Worker {
         let result = match replayed {
             Ok(run) => {
                 let differs = run.difference().is_some();
-                let extra_changes = |current: &Self| current.current_save().map(|save| when_opened(key.clone(), save, differs));
+                let extra_changes =
+                    |current: &Self| current.current_save().map(|save| when_opened(key.clone(), save, differs));
                 self.switch_session(&key, run, false, |worker| extra_changes(worker).unwrap_or_default()).await
             }
             Err(failure) => Err(failure),

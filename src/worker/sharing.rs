@@ -71,7 +71,8 @@ impl Worker {
             return Ok(false);
         }
         let original = run.difference().map(|_| save);
-        self.switch_session(FOLLOWED, run, true, |worker| when_followed(worker.save_if_worth_keeping(), original)).await?;
+        self.switch_session(FOLLOWED, run, true, |worker| when_followed(worker.save_if_worth_keeping(), original))
+            .await?;
         Ok(saver.status() == SaveStatus::Saved)
     }
 

@@ -37,8 +37,11 @@ impl Storage {
     /// error, because the database may open later.
     pub(super) async fn open(folder: &str) -> Result<Self, StoreError> {
         Factory::new().map_err(to_store_error)?;
-        let connection =
-            Connection { name: format!("{SHARED_DATABASE} {folder}"), database: RefCell::default(), is_closed: Rc::default() };
+        let connection = Connection {
+            name: format!("{SHARED_DATABASE} {folder}"),
+            database: RefCell::default(),
+            is_closed: Rc::default(),
+        };
         match connection.begin_transaction(TransactionMode::ReadOnly).await {
             Err(error) if is_permanent(&error) => Err(to_store_error(error)),
             Ok(_) | Err(_) => Ok(Self::Browser(connection)),
@@ -55,7 +58,8 @@ impl Connection {
     /// Begins a transaction, opening the connection if necessary.
     async fn begin_transaction(&self, mode: TransactionMode) -> Result<Transaction, Error> {
         if !self.is_closed.get()
-            && let Some(Ok(transaction)) = self.database.borrow().as_ref().map(|database| database.transaction(&[SAVES_STORE], mode))
+            && let Some(Ok(transaction)) =
+                self.database.borrow().as_ref().map(|database| database.transaction(&[SAVES_STORE], mode))
         {
             return Ok(transaction);
         }

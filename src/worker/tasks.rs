@@ -121,7 +121,9 @@ impl Worker {
         let run = self.run.borrow();
         let Some(run) = run.as_ref() else { return };
         self.send(&ToPage::Batch { frames, computed: run.position(), tip: run.history_end(), done: is_done });
-        if let (Some(reason), false) = (run.script_error(), self.has_reported_stop.replace(run.script_error().is_some())) {
+        if let (Some(reason), false) =
+            (run.script_error(), self.has_reported_stop.replace(run.script_error().is_some()))
+        {
             self.send(&ToPage::Notice(Notice::ScriptStopped { reason }));
         }
     }
@@ -150,9 +152,12 @@ impl Worker {
 
     /// Starts simulating a membership change with each rebalance protocol, abandoning any trial in progress.
     pub(super) fn run_trial(self: Rc<Self>, trial: Trial, group: Option<&str>) {
-        let observe_group = |protocol| Observation::of_group(self.run.borrow().as_ref()?.full_session().world(), group?, trial.change, protocol);
-        let remaining =
-            Rebalancing::COMPARED.map(|protocol| (protocol, observe_group(protocol).unwrap_or_else(|| Observation::of_trial(&trial, protocol))));
+        let observe_group = |protocol| {
+            Observation::of_group(self.run.borrow().as_ref()?.full_session().world(), group?, trial.change, protocol)
+        };
+        let remaining = Rebalancing::COMPARED.map(|protocol| {
+            (protocol, observe_group(protocol).unwrap_or_else(|| Observation::of_trial(&trial, protocol)))
+        });
         if self.trial.replace(Some((trial, remaining.into()))).is_none() {
             self.run_trial_slice();
         }
@@ -168,7 +173,8 @@ impl Worker {
                 return;
             };
             // A copied consumer can exit early, as the original would, and then there is nothing to show.
-            let empty_result = |_| Some(TrialResult { at: SimTime::ZERO, until: SimTime::ZERO, partitions: Vec::new() });
+            let empty_result =
+                |_| Some(TrialResult { at: SimTime::ZERO, until: SimTime::ZERO, partitions: Vec::new() });
             if let Some(result) = observation.advance().unwrap_or_else(empty_result) {
                 self.send(&ToPage::Compared(*trial, *protocol, Box::new(result)));
                 remaining.pop_front();

@@ -32,7 +32,9 @@ pub(crate) fn play(branches: &mut Branches, to: SimTime) {
     let track = branches.open_mut();
     loop {
         let (frame, has_arrived) = track.watch.play_toward(to);
-        frame.into_iter().for_each(|frame| track.chronicle.apply(frame.chapter));
+        for frame in frame {
+            track.chronicle.apply(frame.chapter);
+        }
         if has_arrived {
             return;
         }
@@ -78,7 +80,8 @@ fn end_positions(branches: &Branches) -> Vec<Position> {
 
 pub(crate) fn assert_loads_unchanged(branches: &Branches, save: &[u8]) {
     let mut loader = BranchesLoader::new(save).expect("a save");
-    let loaded = std::iter::repeat_with(|| loader.advance(500).expect("it is whole")).flatten().next().expect("it ends");
+    let loaded =
+        std::iter::repeat_with(|| loader.advance(500).expect("it is whole")).flatten().next().expect("it ends");
     assert_eq!((loaded.list(), end_positions(&loaded)), (branches.list(), end_positions(branches)));
 }
 
@@ -124,7 +127,8 @@ fn undo_removes_commands_then_the_branch_and_redo_restores_them() {
     fork(&mut branches, 11, "crash broker 3");
     branches.command("start broker 3", false).expect("it is down");
     let (list, before) = (branches.list(), end_positions(&branches));
-    for (label, branch_count) in [("start broker 3", 2), ("the branch “what if”", 1), ("cut broker 1 broker 3", 1)] {
+    for (label, branch_count) in [("start broker 3", 2), ("the branch “what if”", 1), ("cut broker 1 broker 3", 1)]
+    {
         assert_eq!(branches.undoable().undo.as_deref(), Some(label));
         seek_to(&mut branches, Goal::Undo);
         assert_eq!((branches.undoable().redo.as_deref(), branches.all().len()), (Some(label), branch_count));
@@ -145,8 +149,14 @@ fn saves_and_links_contain_the_branch_tree() {
     let link = link_of(&retitled(&save, "Other").expect("a save")).expect("a save");
     assert!(link.len() < 1_500, "{}", link.len());
     assert_loads_unchanged(&branches, &save_of_link(&link).expect("a link"));
-    assert_eq!(position(Session::from_save(&save).expect("a save").world()), end_positions(&branches)[2], "the open one");
-    (0..3).for_each(|id| branches.edit(&BranchEdit::Remove(id)));
+    assert_eq!(
+        position(Session::from_save(&save).expect("a save").world()),
+        end_positions(&branches)[2],
+        "the open one"
+    );
+    for id in 0..3 {
+        branches.edit(&BranchEdit::Remove(id));
+    }
     assert_eq!((branches.all().len(), branches.list().pair()), (2, Some([0, 2])), "the first and the open one stay");
     assert_loads_unchanged(&branches, &branches.to_save());
 }
@@ -182,7 +192,8 @@ fn the_tree_loads_unchanged_after_random_actions() {
         for _ in 0..50 {
             let (end, id) = (branches.open().end().0, random(4) as u32);
             let line = format!("{} broker {}", ["crash", "start", "stop"][random(3) as usize], 1 + random(3));
-            let goal = [Goal::Undo, Goal::Redo, Goal::Branch(id), Goal::Time(SimTime(random(end + 1)))][random(4) as usize];
+            let goal =
+                [Goal::Undo, Goal::Redo, Goal::Branch(id), Goal::Time(SimTime(random(end + 1)))][random(4) as usize];
             match random(12) {
                 0 => branches.edit(&BranchEdit::Remove(id)),
                 1 => drop(what_if(&mut branches, &WhatIf::command(SimTime(random(end + 1)), &line))),
@@ -200,14 +211,18 @@ fn the_tree_loads_unchanged_after_random_actions() {
 fn a_what_if_reruns_later_commands_and_the_comparison_shows_the_effect() {
     let mut branches = session_with_loss();
     assert_eq!(what_if(&mut branches, &acks("all")), None);
-    let log = |n: usize| branches.all()[n].watch.full_session().log().iter().map(|it| (it.at, &it.line)).collect::<Vec<_>>();
+    let log =
+        |n: usize| branches.all()[n].watch.full_session().log().iter().map(|it| (it.at, &it.line)).collect::<Vec<_>>();
     assert_eq!(log(0), log(1)[1..]);
     let (mut pair, mut player) = compare(&branches);
     let comparison = player.comparison.clone();
     assert_eq!(comparison.sentence, "In this run, Kafka lost 6 orders with `acks=1` and none with `acks=all`.");
     assert!(comparison.contrasts.is_sorted_by_key(|row| row.at));
     assert!(
-        comparison.contrasts.iter().any(|row| row.sides == ["Writes to `orders-0` continue", "Writes to `orders-0` stop"]),
+        comparison
+            .contrasts
+            .iter()
+            .any(|row| row.sides == ["Writes to `orders-0` continue", "Writes to `orders-0` stop"]),
         "{comparison:#?}"
     );
     assert!(comparison.contrasts.iter().all(|row| !row.sides.concat().contains("crash")), "both have it");
@@ -219,7 +234,13 @@ fn a_what_if_reruns_later_commands_and_the_comparison_shows_the_effect() {
         play_frame(&mut pair, &mut player);
         assert!(player.players().iter().all(|side| side.now() == player.now()), "one playhead");
     }
-    assert!(player.players().iter().map(|side| side.position().hash).eq(end_positions(&branches).iter().map(|end| end.hash)));
+    assert!(
+        player
+            .players()
+            .iter()
+            .map(|side| side.position().hash)
+            .eq(end_positions(&branches).iter().map(|end| end.hash))
+    );
     fork(&mut branches, 35, "crash broker 2");
     assert!(
         compare(&branches).1.comparison.sentence.contains(" in “main” and "),
@@ -233,7 +254,10 @@ fn a_what_if_without_a_loss_says_that_it_describes_one_run() {
     play(&mut branches, second(12));
     assert_eq!(what_if(&mut branches, &acks("all")), None);
     let comparison = compare(&branches).1.comparison;
-    assert_eq!(comparison.sentence, "In this run, `acks=1` didn’t wait for the followers, but happened to lose no orders.");
+    assert_eq!(
+        comparison.sentence,
+        "In this run, `acks=1` didn’t wait for the followers, but happened to lose no orders."
+    );
     assert_eq!(
         comparison.detail,
         "No leader was replaced. `acks=1` can lose orders if the leader fails before its followers fetch them."
@@ -262,7 +286,8 @@ fn both_sides_show_the_same_clients() {
                 player.comparison.subject = Some(subject);
                 for side in 0..2 {
                     let picture = player.hall(side, true).expect("a picture");
-                    let mut names: Vec<&str> = picture.clients.iter().chain(&picture.readers).map(|it| &*it.name).collect();
+                    let mut names: Vec<&str> =
+                        picture.clients.iter().chain(&picture.readers).map(|it| &*it.name).collect();
                     names.sort_unstable();
                     assert_eq!(names, expected, "side {side} at {} after `{}`", player.now(), change.line);
                 }
@@ -307,5 +332,8 @@ fn a_wrong_prediction_is_compared_to_a_cluster_where_it_is_right() {
     assert_eq!(comparison.sentence, "In this cluster, your prediction would be right.");
     assert_eq!(comparison.contrasts[0].sides, ["`crash broker 1`", "`stop broker 1`"]);
     assert!(comparison.sides[1].end < second(12) && comparison.sides[0].end > second(17));
-    assert!(lesson.compare_with_option(1, 1).is_err() && lesson.compare_with_option(9, 1).is_err(), "the right answer, and none");
+    assert!(
+        lesson.compare_with_option(1, 1).is_err() && lesson.compare_with_option(9, 1).is_err(),
+        "the right answer, and none"
+    );
 }

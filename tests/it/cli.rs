@@ -112,7 +112,11 @@ fn a_link_replays_the_session_it_contains() {
 fn show_prints_a_value_at_the_end_of_the_run() {
     let script = "kafka-topics.sh --create --topic t --partitions 2\n";
     let result = terrarium(&["run", "-", "--show", "leader(t-1) = none", "--until", "5s"], script);
-    assert!(result.out.contains("Created topic t.\nshow leader(t-1) = none\nfalse\nseed 1 · 5.000 s"), "{}", result.out);
+    assert!(
+        result.out.contains("Created topic t.\nshow leader(t-1) = none\nfalse\nseed 1 · 5.000 s"),
+        "{}",
+        result.out
+    );
     for (expression, error) in [
         (
             "leader(t-0",
@@ -413,7 +417,11 @@ fn invalid_arguments_exit_with_2() {
         ),
     ] {
         let result = terrarium(arguments, "");
-        assert_eq!((result.err.as_str(), result.status), (format!("terrarium: {error}\n").as_str(), 2), "{arguments:?}");
+        assert_eq!(
+            (result.err.as_str(), result.status),
+            (format!("terrarium: {error}\n").as_str(), 2),
+            "{arguments:?}"
+        );
         assert_eq!(result.out, "", "{arguments:?}");
     }
 }
@@ -465,7 +473,10 @@ fn the_shell_runs_commands_in_order() {
     assert_eq!(result.out, "3\n");
     let messages: Vec<&str> = result.err.lines().collect();
     assert!(messages[0].starts_with("Crashed controller 10"), "{messages:?}");
-    assert_eq!(messages[1..], ["Crashed broker 2.", "Started every node that was down.", "broker 2 is already running"]);
+    assert_eq!(
+        messages[1..],
+        ["Crashed broker 2.", "Started every node that was down.", "broker 2 is already running"]
+    );
 }
 
 #[test]
@@ -527,7 +538,12 @@ fn an_allowed_loss_is_not_a_failure() {
         let result = terrarium(&[command, "-", "--json"], script);
         assert!(result.status == 0 && result.out.contains("\"laws_broken\":[]"), "{}{}", result.out, result.err);
         let result = terrarium(&[command, "-", "--json"], &without_allow.join("\n"));
-        assert!(result.status == 1 && result.out.contains("\"laws_broken\":[\"acked-lost\"]"), "{}{}", result.out, result.err);
+        assert!(
+            result.status == 1 && result.out.contains("\"laws_broken\":[\"acked-lost\"]"),
+            "{}{}",
+            result.out,
+            result.err
+        );
     }
 }
 
@@ -668,7 +684,8 @@ fn search_prints_a_script_that_reproduces_the_failure() {
     assert!(found.status == 1 && found.out.contains("terrarium run FILE --seed 1\n"), "{}{}", found.out, found.err);
     assert!(run(&found.out).out.contains("1 of 1 expectations · laws broken: acked-lost"));
     assert_eq!(search("-", "crash", &format!("{script}{load}")).status, 0);
-    for (result, message) in [(search("-", "crash", script), "no load"), (search("-", "fire", ""), "unknown kind of fault")]
+    for (result, message) in
+        [(search("-", "crash", script), "no load"), (search("-", "fire", ""), "unknown kind of fault")]
     {
         assert!(result.status == 2 && result.err.contains(message), "{}", result.err);
     }

@@ -16,7 +16,10 @@ pub(crate) const ERRORS_DIR: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/www/er
 /// Each scenario's name and script.
 pub(crate) fn scenarios() -> Vec<(&'static str, String)> {
     let names = BTreeSet::from_iter(MESSAGES.iter().flat_map(|it| it.article().causes).map(|cause| cause.scenario));
-    names.into_iter().map(|name| (name, fs::read_to_string(format!("{ERRORS_DIR}/{name}.terra")).expect(name))).collect()
+    names
+        .into_iter()
+        .map(|name| (name, fs::read_to_string(format!("{ERRORS_DIR}/{name}.terra")).expect(name)))
+        .collect()
 }
 
 #[test]
@@ -36,7 +39,11 @@ fn every_message_is_complete() {
             assert!(identify(text).contains(&entry), "{id}: {text}");
         }
     }
-    assert_eq!(fs::read_dir(ERRORS_DIR).unwrap().count(), scenarios().len() + 1, "only `pages` and the causes' scenarios");
+    assert_eq!(
+        fs::read_dir(ERRORS_DIR).unwrap().count(),
+        scenarios().len() + 1,
+        "only `pages` and the causes' scenarios"
+    );
 }
 
 /// What a scenario's processes logged and its tools printed.
@@ -122,7 +129,11 @@ mod full_tier {
 fn the_command_explains_a_file_or_its_input() {
     let file = format!("{ERRORS_DIR}/pages/example.txt");
     let result = terrarium(&["explain", &file], "");
-    assert!(result.out.starts_with("Start with the poll timeout.\n\nLikely cause\n") && result.status == 0, "{}", result.out);
+    assert!(
+        result.out.starts_with("Start with the poll timeout.\n\nLikely cause\n") && result.status == 0,
+        "{}",
+        result.out
+    );
     let log = fs::read_to_string(file).unwrap();
     let json: serde_json::Value = serde_json::from_str(&terrarium(&["explain", "-", "--json"], &log).out).unwrap();
     let first = &json["findings"][0];
@@ -135,7 +146,8 @@ fn the_command_explains_a_file_or_its_input() {
 
 #[test]
 fn a_consumer_logs_its_deserializers_and_then_the_record_that_it_cannot_read() {
-    let mut session = Session::start(&fs::read_to_string(format!("{ERRORS_DIR}/wrong-format.terra")).unwrap(), 1).unwrap();
+    let mut session =
+        Session::start(&fs::read_to_string(format!("{ERRORS_DIR}/wrong-format.terra")).unwrap(), 1).unwrap();
     session.run_lines(u64::MAX);
     let lines = Vec::from_iter(logs::lines(session.world()).filter(|line| line.message.contains("Deserializ")));
     let [client, application] = &lines[..] else { panic!("{lines:?}") };
@@ -154,7 +166,11 @@ fn the_command_says_why_it_cannot_read_a_log() {
         (&["explain", "-"], &huge, "larger than 100 MB"),
     ] {
         let result = terrarium(arguments, input);
-        assert!(result.err.contains(problem) && result.out.is_empty() && result.status == 2, "{problem}: {}", result.err);
+        assert!(
+            result.err.contains(problem) && result.out.is_empty() && result.status == 2,
+            "{problem}: {}",
+            result.err
+        );
     }
 }
 

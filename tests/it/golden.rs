@@ -11,7 +11,7 @@
 
 use kafka_terrarium::script::{CommandResult, Output, Runner, Script, Summary};
 use kafka_terrarium::session::Session;
-use kafka_terrarium::view::{TimelineDelta, STORY_SEED, Watch};
+use kafka_terrarium::view::{STORY_SEED, TimelineDelta, Watch};
 use regex_lite::Regex;
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -79,7 +79,12 @@ fn record(path: &Path) -> (String, String) {
     let (watch, delta) = Watch::start(Session::start(&text, SEED).expect("a script that can be read"));
     let (session, summary) = (watch.session(), watch.session().summary());
     let stopped = session.stopped().map(|error| format!("{error}\n")).unwrap_or_default();
-    let recording = printed_text(session.outputs()) + &stopped + "--\n" + &format_notable_events(&delta) + "--\n" + &summary_line(&summary);
+    let recording = printed_text(session.outputs())
+        + &stopped
+        + "--\n"
+        + &format_notable_events(&delta)
+        + "--\n"
+        + &summary_line(&summary);
     (recording, format!("{} messages, trace {:016x}", summary.messages, summary.trace_hash))
 }
 

@@ -321,7 +321,8 @@ fn a_throttled_producer_does_not_make_the_brokers_look_slow_or_idle() {
 
 #[test]
 fn a_destroyed_machine_does_not_respond() {
-    let mut incident = open(&edited_example("run 90s", "crash broker 3\ndestroyed \"broker 3\" \"it's gone\"\nrun 90s"));
+    let mut incident =
+        open(&edited_example("run 90s", "crash broker 3\ndestroyed \"broker 3\" \"it's gone\"\nrun 90s"));
     for (command, expected) in [("disks", "no response"), ("ping", "timeout")] {
         let output = run(&mut incident, command);
         assert!(output.lines().any(|row| row.starts_with("broker 3") && row.contains(expected)), "{output}");
@@ -330,7 +331,8 @@ fn a_destroyed_machine_does_not_respond() {
 
 #[test]
 fn a_destroyed_broker_stays_down() {
-    let mut incident = open(&edited_example("run 90s", "power-loss broker 3\ndestroyed \"broker 3\" \"it's gone\"\nrun 90s"));
+    let mut incident =
+        open(&edited_example("run 90s", "power-loss broker 3\ndestroyed \"broker 3\" \"it's gone\"\nrun 90s"));
     for command in ["start broker 3", "restart broker 3", "start all"] {
         assert_eq!(run(&mut incident, command), "cannot start broker 3: it's gone");
     }

@@ -70,7 +70,8 @@ fn the_metadata_of_empty_partitions_counts() {
 #[test]
 fn the_limit_is_reached_at_the_same_step_however_a_run_is_driven() {
     let script = with_memory_limit(&format!("{PRODUCER}\nrun 1h"));
-    let end_state = |session: &Session| (session.stopped().cloned(), session.world().steps(), session.world().trace_hash());
+    let end_state =
+        |session: &Session| (session.stopped().cloned(), session.world().steps(), session.world().trace_hash());
     let mut session = run_to_end(&script);
     let expected = end_state(&session);
     assert_eq!(session.stopped().map(|error| error.line), Some(5));
@@ -129,7 +130,10 @@ fn the_state_of_streams_and_connect_counts() {
     for lines in [streams, connect] {
         let session = run_to_end(&with_memory_limit(&lines));
         let error = session.stopped().unwrap_or_else(|| panic!("{lines:.100}"));
-        assert!(error.message.contains(&format!("{MEMORY_ERROR}the state of Streams and Connect")), "{lines:.100}: {error}");
+        assert!(
+            error.message.contains(&format!("{MEMORY_ERROR}the state of Streams and Connect")),
+            "{lines:.100}: {error}"
+        );
     }
 }
 

@@ -101,7 +101,8 @@ fn lines_and_their_order_match_real_kafka() {
             let simulated: Vec<_> = simulated.filter(|line| !ignored.iter().any(|text| line.contains(text))).collect();
             let real: Vec<_> = recording.lines().filter_map(|it| it.strip_prefix(&format!("{process} | "))).collect();
             let name = path.file_stem().unwrap().display();
-            failures.extend(differences(&simulated, &real, required).iter().map(|it| format!("{name}, {process}: {it}")));
+            failures
+                .extend(differences(&simulated, &real, required).iter().map(|it| format!("{name}, {process}: {it}")));
         }
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));

@@ -25,7 +25,8 @@ fn files_in(folder: &Path) -> Vec<PathBuf> {
 /// Every Markdown page, with its text.
 fn pages() -> Vec<(PathBuf, String)> {
     let top = ["README.md", "CONTRIBUTING.md", "ARCHITECTURE.md"].map(|name| root().join(name));
-    let markdown_files = files_in(&root().join("docs")).into_iter().filter(|path| path.extension().is_some_and(|it| it == "md"));
+    let markdown_files =
+        files_in(&root().join("docs")).into_iter().filter(|path| path.extension().is_some_and(|it| it == "md"));
     markdown_files.chain(top).map(|path| (path.clone(), fs::read_to_string(path).unwrap())).collect()
 }
 
@@ -110,7 +111,9 @@ fn every_example_works() {
                             }
                             _ => kafka_terrarium::cli::parse(arguments.into_iter().map(Into::into)).err(),
                         };
-                        error.into_iter().for_each(|error| fail(line, error));
+                        for error in error {
+                            fail(line, error);
+                        }
                     }
                 }
                 _ => {}
@@ -172,13 +175,18 @@ fn script_language() -> String {
              and\narguments in brackets are optional.\n";
     page += &table(
         ["Function", "Result"],
-        terrarium_sim::script::all_functions().map(|it| [format!("`{}({})`", it.name, it.takes), capitalized(it.about)]),
+        terrarium_sim::script::all_functions()
+            .map(|it| [format!("`{}({})`", it.name, it.takes), capitalized(it.about)]),
     );
     page += "\n## Breakpoints\n\n`break when` takes any condition, or one of these events.\n";
-    page += &table(["Event", "Stops when"], BREAKPOINTS.map(|(event, about)| [format!("`{event}`"), capitalized(about)]));
+    page +=
+        &table(["Event", "Stops when"], BREAKPOINTS.map(|(event, about)| [format!("`{event}`"), capitalized(about)]));
     page += "\n## Kafka's tools\n\nRun a tool with `--help` to see its flags.\n";
     let tools = &terrarium_watch::queries::vocabulary().tools;
-    page + &table(["Tool", "Description"], tools.iter().map(|tool| [format!("`{}`", tool.name), capitalized(&tool.about)]))
+    page + &table(
+        ["Tool", "Description"],
+        tools.iter().map(|tool| [format!("`{}`", tool.name), capitalized(&tool.about)]),
+    )
 }
 
 fn guarantees() -> String {

@@ -124,7 +124,8 @@ fn open(released: &ReleasedSave) -> Session {
     let save = fs::read(path(&format!("{file}.save"))).unwrap();
     let session = Session::from_save(&save).unwrap_or_else(|error| panic!("{file}: {error}"));
     assert_eq!((session.title(), session.seed()), (released.title, released.seed), "{file}");
-    let commands: Vec<(u64, &str)> = session.log().iter().map(|commands| (commands.at.0, commands.line.as_str())).collect();
+    let commands: Vec<(u64, &str)> =
+        session.log().iter().map(|commands| (commands.at.0, commands.line.as_str())).collect();
     assert_eq!((&commands[..], session.world().now()), (released.commands, released.saved_at), "{file}");
     let nodes: Vec<i32> = session.chosen().iter().map(|chosen| chosen.node).collect();
     assert!(released.nodes.is_empty() || nodes == released.nodes, "{file}: {nodes:?}");
@@ -231,7 +232,9 @@ fn a_recording_shows_its_real_clients_after_playing_or_seeking() {
     let (mut playing, mut digest, mut roles) = (Observer::default(), TraceDigest::default(), Vec::new());
     while let Loading::Fraction(_) = loader.poll(50).unwrap() {
         let events = loader.take_trace();
-        events.iter().for_each(|event| digest.on_event(event));
+        for event in events.iter() {
+            digest.on_event(event);
+        }
         playing.frame(loader.session().world(), &events);
         let mut seeking = Observer::default();
         seeking.rebuild(loader.session().world(), digest.clone());

@@ -123,7 +123,8 @@ fn every_error_encodes_and_the_simulated_clients_handle_it() {
             assert_eq!(unfired_faults(session.world()), [""; 0]);
             let has_error = session.take_trace().iter().any(|event| match &event.kind {
                 TraceKind::Sent { message: Message::Response(response), .. } if api_name(response.api) == api => {
-                    let decoded = Response::decode(&response.frame().slice(4..), response.api, response.version).unwrap();
+                    let decoded =
+                        Response::decode(&response.frame().slice(4..), response.api, response.version).unwrap();
                     format!("{decoded:?}").contains(&format!("error_code: {},", error.0))
                 }
                 _ => false,

@@ -1,6 +1,6 @@
 //! Tests what leads a beginner through the sandbox: answers, ready questions, filters, and the gallery.
 
-use crate::branches::{assert_loads_unchanged, compare, seek_to, session_with_loss, play, second, start, what_if};
+use crate::branches::{assert_loads_unchanged, compare, play, second, seek_to, session_with_loss, start, what_if};
 use kafka_terrarium::base::{SimTime, TopicPartition};
 use kafka_terrarium::view::{Branches, Goal, WhatIf};
 use terrarium_base::reports::{FaultMarker, Series};
@@ -73,7 +73,10 @@ fn a_crash_says_who_took_over_and_when() {
     assert_eq!(takeover_text(19), None);
     assert_eq!(takeover_text(22).unwrap(), "Broker 2 crashed, and no new leader has been elected for `orders-0` yet.");
     let reason = "The controller first waited for `broker.session.timeout.ms`.";
-    assert_eq!(takeover_text(35).unwrap(), format!("Broker 3 took over `orders-0`, {delay} after broker 2 crashed. {reason}"));
+    assert_eq!(
+        takeover_text(35).unwrap(),
+        format!("Broker 3 took over `orders-0`, {delay} after broker 2 crashed. {reason}")
+    );
 
     let subject = Selection::Partition(tp);
     let explained_at = |at| event_to_explain(&subject, track.watch.scene(), &track.chronicle, at).unwrap().at;
@@ -230,7 +233,8 @@ fn crowded_fault_markers_share_a_label() {
     {
         let marker = |at: &u64| FaultMarker { at: second(*at), until: None, command: "crash broker 1".into() };
         metrics.faults = times.iter().map(marker).collect();
-        let chart = Chart { axes: Axes::of(Series::Lag, &[&metrics]), run: Some(&metrics), all_runs: &[], color: "key-0" };
+        let chart =
+            Chart { axes: Axes::of(Series::Lag, &[&metrics]), run: Some(&metrics), all_runs: &[], color: "key-0" };
         assert!(chart.svg(240.0, 96.0).contains(&format!(">{label}<")), "{label}");
     }
 }
@@ -261,7 +265,8 @@ fn every_scenario_version_is_listed() {
 fn a_partition_offers_to_heal_only_while_it_has_stalled_replicas() {
     let tp = TopicPartition::new("orders", 0);
     let heal = |branches: &Branches| {
-        let offers = terrarium_model::stage::available_actions(&Selection::Partition(tp.clone()), branches.open().watch.scene());
+        let offers =
+            terrarium_model::stage::available_actions(&Selection::Partition(tp.clone()), branches.open().watch.scene());
         offers.into_iter().map(|offer| offer.line).find(|line| line.starts_with("heal"))
     };
     let mut branches = start_shop("");

@@ -223,7 +223,8 @@ fn a_loaded_session_continues_like_the_original() {
         }
         assert_same(&session, &loaded);
         assert_eq!(session.to_save(), loaded.to_save());
-        let is_produce = |input: &ExternalInput| matches!(&input.what, External::Send { frame, .. } if frame.len() > 80);
+        let is_produce =
+            |input: &ExternalInput| matches!(&input.what, External::Send { frame, .. } if frame.len() > 80);
         assert!(session.outside().filter(|came| is_produce(came)).count() > 3, "clients outside wrote");
     }
 }

@@ -218,7 +218,11 @@ fn copied_prompts_are_skipped() {
         r"PS C:\Program Files\kafka> ",
         r"C:\kafka>",
     ] {
-        assert_eq!(type_line(&mut session, &format!("{prompt}bin/kafka-topics.sh \\\n> --list # all")), "t\n", "{prompt}");
+        assert_eq!(
+            type_line(&mut session, &format!("{prompt}bin/kafka-topics.sh \\\n> --list # all")),
+            "t\n",
+            "{prompt}"
+        );
         assert_eq!(Script::parse(&format!("{prompt}\n{prompt}status")).expect(prompt).lines.len(), 1);
     }
     check(

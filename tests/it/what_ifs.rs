@@ -256,8 +256,12 @@ fn a_cluster_without_clients_gets_no_verdict() {
 
 #[test]
 fn a_setting_is_not_blamed_for_the_restart_that_applies_it() {
-    let comparison =
-        compare_setting(scenario("poll-too-slow", "run 9s"), Owner::Group("billing".into()), "max.poll.interval.ms", "30000");
+    let comparison = compare_setting(
+        scenario("poll-too-slow", "run 9s"),
+        Owner::Group("billing".into()),
+        "max.poll.interval.ms",
+        "30000",
+    );
     let headline = "the restart that applied the setting may have caused the difference.";
     assert_verdict(&comparison, headline, "from its start");
     assert!(!comparison.detail.contains("heartbeats"), "{}", comparison.detail);
@@ -304,7 +308,8 @@ fn an_open_transaction_stalls_a_read_committed_consumer() {
         "`g` stalled for 60..71 s with `transaction.timeout.ms=60000` and stalled for 5..16 s with it set to `5000`.",
         "an open transaction held back `orders-0`",
     );
-    let uncommitted = compare_setting_from_start(branches(), Owner::Consumer("rc".into()), "isolation.level", "read_uncommitted");
+    let uncommitted =
+        compare_setting_from_start(branches(), Owner::Consumer("rc".into()), "isolation.level", "read_uncommitted");
     assert!(uncommitted.detail.contains("aborted transactions"), "{}", uncommitted.detail);
 }
 
@@ -340,7 +345,12 @@ fn a_shift_in_timing_is_not_a_settings_effect() {
         "Timing alone",
     );
     assert_verdict(
-        &compare_setting_from_start(scenario("first", "run 3s\ncrash consumer bill-1\nrun 60s"), producer("kiosk"), "acks", "all"),
+        &compare_setting_from_start(
+            scenario("first", "run 3s\ncrash consumer bill-1\nrun 60s"),
+            producer("kiosk"),
+            "acks",
+            "all",
+        ),
         "`acks=1` didn’t wait for the followers, but happened to lose no orders.",
         "`billing` stalled",
     );
@@ -348,7 +358,9 @@ fn a_shift_in_timing_is_not_a_settings_effect() {
 
 #[test]
 fn a_groups_setting_also_reaches_the_consumers_that_join_later() {
-    let compare_with = |name, value| compare_setting_from_start(scenario("group-eager", ""), Owner::Group("billing".into()), name, value);
+    let compare_with = |name, value| {
+        compare_setting_from_start(scenario("group-eager", ""), Owner::Group("billing".into()), name, value)
+    };
     assert_verdict(
         &compare_with("group.protocol", "consumer"),
         "after the last join, consumers revoked 3 partitions with `group.protocol=classic` and 1 with `group.protocol=consumer`.",
@@ -382,7 +394,12 @@ crash consumer c
 restart consumer c
 run 60s";
     assert_verdict(
-        &compare_setting_from_start(scenario("one-broker", script), Owner::Consumer("c".into()), "auto.commit.interval.ms", "65000"),
+        &compare_setting_from_start(
+            scenario("one-broker", script),
+            Owner::Consumer("c".into()),
+            "auto.commit.interval.ms",
+            "65000",
+        ),
         "consumers reprocessed 400..460 orders with `auto.commit.interval.ms=60000` and 350..410 with it set to `65000`.",
         "resumed from an earlier offset",
     );
@@ -399,7 +416,8 @@ fn records_are_skipped_even_if_nothing_is_committed() {
         "consumers skipped no orders with `enable.auto.commit=true` and 1..30 with `enable.auto.commit=false`.",
         "reset past them",
     );
-    let latest = compare_setting_from_start(scenario("crash-before-commit", ""), billing(), "auto.offset.reset", "latest");
+    let latest =
+        compare_setting_from_start(scenario("crash-before-commit", ""), billing(), "auto.offset.reset", "latest");
     assert!(latest.detail.contains("`latest` skips"), "{}", latest.detail);
     assert_ne!(tones(&latest)[1], Tone::Plain);
 }
@@ -407,7 +425,12 @@ fn records_are_skipped_even_if_nothing_is_committed() {
 #[test]
 fn a_failover_repeats_records_but_does_not_skip_the_processed_ones() {
     assert_verdict(
-        &compare_setting_from_start(scenario("cluster-failover", ""), Owner::Consumer("bill-a".into()), "enable.auto.commit", "false"),
+        &compare_setting_from_start(
+            scenario("cluster-failover", ""),
+            Owner::Consumer("bill-a".into()),
+            "enable.auto.commit",
+            "false",
+        ),
         "consumers reprocessed 20..40 records with `enable.auto.commit=true` and none with `enable.auto.commit=false`.",
         "",
     );

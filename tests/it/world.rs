@@ -41,7 +41,9 @@ fn busy_world(seed: u64) -> World {
     world.run_until(seconds(0));
     world.apply("", &create_topic("orders", 3)).unwrap();
     world.run_until(seconds(1));
-    for command in [producer("p1", "all", steady_workload(50)), producer("p2", "1", steady_workload(30)), consumer("c1")] {
+    for command in
+        [producer("p1", "all", steady_workload(50)), producer("p2", "1", steady_workload(30)), consumer("c1")]
+    {
         world.apply("", &command).unwrap();
     }
     world.run_until(seconds(5));

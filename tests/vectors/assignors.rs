@@ -1,6 +1,6 @@
 //! Checks the assignments that a group leader computes with each of Kafka's four assignors.
 
-use crate::{hex, int, optional_hex, check_eq, text};
+use crate::{check_eq, hex, int, optional_hex, text};
 use bytes::Bytes;
 use kafka_terrarium::base::TopicPartition;
 use kafka_terrarium::client::assignor::{AssignError, Assignor, Member, PartitionsPerTopic, read_members};
@@ -59,7 +59,11 @@ pub(crate) fn check_wire(entry: &Value) -> Result<(), String> {
     assignments.iter().try_for_each(|assignment| {
         let expected = Bytes::from(hex(&expected["assignment_hex"][&*assignment.member_id]));
         if assignor == Assignor::Range {
-            return check_eq(&assignment.member_id, sorted_by_topic(&assignment.assignment)?, sorted_by_topic(&expected)?);
+            return check_eq(
+                &assignment.member_id,
+                sorted_by_topic(&assignment.assignment)?,
+                sorted_by_topic(&expected)?,
+            );
         }
         check_eq(&assignment.member_id, &assignment.assignment, &expected)
     })

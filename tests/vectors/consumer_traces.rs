@@ -9,7 +9,7 @@
 use crate::client_lab::text;
 use crate::group::json;
 use crate::lab::{HeldCoordinatorRequest, Lab};
-use crate::{Rule, int, check_eq};
+use crate::{Rule, check_eq, int};
 use kafka_terrarium::base::TopicPartition;
 use kafka_terrarium::client::{Call, ConsumerConfig, Reads, SeekTo};
 use kafka_terrarium::machine::Fact;
@@ -148,8 +148,11 @@ fn create_lab(entry: &Value) -> Lab {
     }
     let subscribed = topics(joins[0]);
     let subscription_changes = joins.iter().any(|join| topics(join) != subscribed);
-    let reads =
-        if subscription_changes || subscribed.is_empty() { Reads::Pattern(".*".into()) } else { Reads::Topics(subscribed.clone()) };
+    let reads = if subscription_changes || subscribed.is_empty() {
+        Reads::Pattern(".*".into())
+    } else {
+        Reads::Topics(subscribed.clone())
+    };
     let existing_topics: Vec<(&str, i32)> = subscribed.iter().map(|topic| (topic.as_str(), 1)).collect();
     Lab::reading(reads, config, &existing_topics)
 }
@@ -204,7 +207,9 @@ impl Replay<'_> {
             while !self.lab.held_requests.is_empty() {
                 let held = self.lab.held_requests.remove(0);
                 match &held.request.body {
-                    RequestKind::Heartbeat(_) if api != "HEARTBEAT" => self.lab.respond_with_error(&held, ErrorCode::NONE),
+                    RequestKind::Heartbeat(_) if api != "HEARTBEAT" => {
+                        self.lab.respond_with_error(&held, ErrorCode::NONE)
+                    }
                     RequestKind::OffsetFetch(_) => {
                         self.lab.held_requests.insert(0, held);
                         self.lab.respond_to_offset_fetch();
@@ -278,7 +283,8 @@ impl Replay<'_> {
 
     /// Checks for a rebalance listener call, either immediately or when the consumer closes.
     fn check_callback(&mut self, index: usize, listener: &str, partitions: &Value) -> Result<(), String> {
-        let names = |partitions: &[TopicPartition]| partitions.iter().map(TopicPartition::to_string).collect::<Vec<_>>();
+        let names =
+            |partitions: &[TopicPartition]| partitions.iter().map(TopicPartition::to_string).collect::<Vec<_>>();
         let expected: Vec<String> =
             partitions.as_array().into_iter().flatten().map(|tp| crate::text(tp).to_owned()).collect();
         let as_callback = |fact: &Fact| match fact {
@@ -301,7 +307,8 @@ impl Replay<'_> {
             }
         }
         self.callbacks_checked += 1;
-        let (callback, mut partitions) = actual.ok_or_else(|| format!("the listener is not told: {listener} {expected:?}"))?;
+        let (callback, mut partitions) =
+            actual.ok_or_else(|| format!("the listener is not told: {listener} {expected:?}"))?;
         partitions.sort_unstable();
         check_eq("the listener's call", (callback, partitions), (listener, expected))
     }

@@ -60,7 +60,8 @@ fn check_errors(history: &[Op], expected: &Map<String, Value>) -> Result<(), Str
     for (name, list) in expected.iter().filter(|(name, _)| *name != "unseen_series") {
         let list: Vec<Value> = list.as_array().cloned().unwrap_or_default();
         let actual = found.get(name).cloned().unwrap_or_default();
-        let is_match = list.len() == actual.len() && list.iter().all(|wanted| actual.iter().any(|candidate| fields_match(wanted, candidate)));
+        let is_match = list.len() == actual.len()
+            && list.iter().all(|wanted| actual.iter().any(|candidate| fields_match(wanted, candidate)));
         if !is_match {
             return Err(format!("{name}: expected {list:?}, found {actual:?}"));
         }
@@ -72,7 +73,8 @@ fn check_errors(history: &[Op], expected: &Map<String, Value>) -> Result<(), Str
 fn fields_match(expected: &Value, actual: &Value) -> bool {
     let Some(fields) = expected.as_object() else { return false };
     fields.iter().all(|(name, value)| {
-        *value == actual[name.as_str()] || name == "count" && value == &json!(actual["offsets"].as_array().map(Vec::len))
+        *value == actual[name.as_str()]
+            || name == "count" && value == &json!(actual["offsets"].as_array().map(Vec::len))
     })
 }
 
@@ -152,9 +154,10 @@ fn anomaly_to_json(anomaly: &Anomaly) -> (&'static str, Value) {
             json!({"key": number_or_text(key), "value": number_or_text(value), "index": index, "max-read-index": max_read_index,
                    "writer": writer, "max-read": max_read}),
         ),
-        Anomaly::AbortedRead { key, value, writer, reader } => {
-            ("G1a", json!({"key": number_or_text(key), "value": number_or_text(value), "writer": writer, "reader": reader}))
-        }
+        Anomaly::AbortedRead { key, value, writer, reader } => (
+            "G1a",
+            json!({"key": number_or_text(key), "value": number_or_text(value), "writer": writer, "reader": reader}),
+        ),
         Anomaly::PrecommittedRead { key, value, op } => {
             ("precommitted-read", json!({"key": number_or_text(key), "value": number_or_text(value), "op": op}))
         }
@@ -175,6 +178,8 @@ fn anomaly_to_json(anomaly: &Anomaly) -> (&'static str, Value) {
             )
         }
         Anomaly::Cycle(cycle) => (cycle.name, json!({"cycle": cycle.ops, "edges": cycle.edges})),
-        Anomaly::Unseen { key, value } => ("unseen", json!({"key": number_or_text(key), "value": number_or_text(value)})),
+        Anomaly::Unseen { key, value } => {
+            ("unseen", json!({"key": number_or_text(key), "value": number_or_text(value)}))
+        }
     }
 }

@@ -1,6 +1,6 @@
 //! Checks the producer's decisions against those of Kafka's classes.
 
-use super::{Rule, int, check_eq, text};
+use super::{Rule, check_eq, int, text};
 use kafka_terrarium::base::TopicPartition;
 use kafka_terrarium::client::admin::Throwable;
 use kafka_terrarium::client::{
@@ -91,11 +91,15 @@ impl Fixture {
         if before == "READY" {
             return Ok(fixture);
         }
-        let discard_ticket = |result: Result<u32, TransactionError>| result.map(drop).map_err(|error| error.to_string());
+        let discard_ticket =
+            |result: Result<u32, TransactionError>| result.map(drop).map_err(|error| error.to_string());
         fixture.manager.begin().map_err(|error| error.to_string())?;
         // An abort only skips EndTxn if nothing was added to the transaction.
-        let partition_count = if api == "ADD_OFFSETS_TO_TXN" && before == "ABORTING_TRANSACTION" { 0 } else { partition_count };
-        (0..partition_count).for_each(|index| fixture.manager.add_partition(&TopicPartition::new("t", index)));
+        let partition_count =
+            if api == "ADD_OFFSETS_TO_TXN" && before == "ABORTING_TRANSACTION" { 0 } else { partition_count };
+        for index in 0..partition_count {
+            fixture.manager.add_partition(&TopicPartition::new("t", index));
+        }
         if ["ADD_OFFSETS_TO_TXN", "TXN_OFFSET_COMMIT", "FIND_COORDINATOR"].contains(&api) {
             let offset = TransactionOffset::new(TopicPartition::new("t", 0), 5);
             discard_ticket(fixture.manager.send_offsets(vec![offset], &GroupMetadata::non_member("g")))?;

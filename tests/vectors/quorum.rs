@@ -4,7 +4,7 @@
 //! fetches. Anything the recording omits (epoch start offsets, the other replicas' progress, and its own directory) is
 //! chosen to be consistent with the rest.
 
-use super::{int, check_eq, text};
+use super::{check_eq, int, text};
 use bytes::Bytes;
 use kafka_terrarium::base::{Endpoint, Rng, SimDuration, SimTime};
 use kafka_terrarium::quorum::{
@@ -140,8 +140,11 @@ impl Lab {
 
     /// Delivers a fetch response so that a follower learns its high watermark.
     fn learn_high_watermark(&mut self, before: &Value) -> Result<(), String> {
-        let body =
-            as_json::empty_fetch_response(int(&before["leader_id"]), int(&before["epoch"]), int(&before["high_watermark"]));
+        let body = as_json::empty_fetch_response(
+            int(&before["leader_id"]),
+            int(&before["epoch"]),
+            int(&before["high_watermark"]),
+        );
         self.deliver(int(&before["leader_id"]) as i32, ApiKey::Fetch, body)
     }
 
@@ -212,11 +215,13 @@ fn config_of(entry: &Value) -> Arc<QuorumConfig> {
     let request = &input["request"]["topics"][0]["partitions"][0];
     let response = &entry["expected"]["response"]["topics"][0]["partitions"][0];
     let addressed = request.get("voterDirectoryId").map(as_json::uuid).unwrap_or_default();
-    let is_for_this_voter = input["request"]["voterId"] == local_id && response["errorCode"] != ErrorCode::INVALID_VOTER_KEY.0;
+    let is_for_this_voter =
+        input["request"]["voterId"] == local_id && response["errorCode"] != ErrorCode::INVALID_VOTER_KEY.0;
     let directory = if is_for_this_voter && !addressed.is_nil() { addressed } else { OTHER_DIRECTORY };
     let cluster = input["request"]["clusterId"].as_str();
     let is_same_cluster = entry["expected"]["response"]["errorCode"] != ErrorCode::INCONSISTENT_CLUSTER_ID.0;
-    let mut config = QuorumConfig::new(local_id, directory, cluster.filter(|_| is_same_cluster).unwrap_or("$U1"), &voters);
+    let mut config =
+        QuorumConfig::new(local_id, directory, cluster.filter(|_| is_same_cluster).unwrap_or("$U1"), &voters);
     config.topic = "metadata".into();
     config.topic_id = METADATA_TOPIC_ID;
     // A non-voter with a voter's ID must have a different directory from that voter.

@@ -1,6 +1,6 @@
 //! `transaction_coordinator`: requests and clock advances for a transactional ID in a given state.
 
-use crate::{Rule, int, check_eq, text};
+use crate::{Rule, check_eq, int, text};
 use kafka_terrarium::base::{SimDuration, SimTime, TopicPartition};
 use kafka_terrarium::broker::ConfigLayers;
 use kafka_terrarium::broker::group::{MemberIdRandom, RequestToken, WriteId};
@@ -261,7 +261,11 @@ fn check_init_producer_id(input: &Value, expected: &Value) -> Result<(), String>
     check_eq("error", error_name(lab.last_result()), text(&expected["error"]))?;
     if !expected["side_effect"].is_null() {
         let transaction = lab.shard.transaction(&ID).expect("it is known");
-        check_eq("the fence", (transaction.state.name(), transaction.epoch), ("PrepareAbort", stored_producer(input).1.saturating_add(1)))?;
+        check_eq(
+            "the fence",
+            (transaction.state.name(), transaction.epoch),
+            ("PrepareAbort", stored_producer(input).1.saturating_add(1)),
+        )?;
         let Some((_, retried)) = text(&expected["side_effect"]).split_once("then gets epoch ") else { return Ok(()) };
         lab.with_turn(|shard, turn| shard.markers_written(turn, &ID, &[TopicPartition::new("t", 0)]));
         lab.commit();
@@ -295,7 +299,11 @@ fn check_add_partitions(input: &Value, expected: &Value) -> Result<(), String> {
             .verify_partitions(&writer, &[TopicPartition::new("t", i32::from(input["partition_in_txn"] == false))]);
         // The entry has what an old client sees. Kafka's coordinator returns this, and the leader converts it.
         let expected_error = text(&expected["error"]).replace("INVALID_TXN_STATE", "TRANSACTION_ABORTABLE");
-        return check_eq("error", errors.map_or_else(|error| error, |errors| errors[0]).name(), expected_error.as_str());
+        return check_eq(
+            "error",
+            errors.map_or_else(|error| error, |errors| errors[0]).name(),
+            expected_error.as_str(),
+        );
     }
     lab.add_partition(requester, if input["new_partitions"] == true { 1 } else { 0 });
     check_eq(

@@ -1,6 +1,6 @@
 //! Decodes messages written by Kafka's classes with both the inspector and the codec, then re-encodes them.
 
-use super::{hex, int, check_eq, text};
+use super::{check_eq, hex, int, text};
 use bytes::Bytes;
 use kafka_protocol::messages::{ApiKey, RequestKind, ResponseKind};
 use kafka_terrarium::base::TopicPartition;
@@ -152,7 +152,9 @@ pub(crate) fn base64(bytes: &[u8]) -> String {
     let mut text = String::new();
     for chunk in bytes.chunks(3) {
         let group = (0..3).fold(0, |group, n| group << 8 | u32::from(chunk.get(n).copied().unwrap_or(0)));
-        (0..=chunk.len() as u32).for_each(|n| text.push(digit(group, n)));
+        for n in 0..=chunk.len() as u32 {
+            text.push(digit(group, n));
+        }
         (chunk.len()..3).for_each(|_| text.push('='));
     }
     text

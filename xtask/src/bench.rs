@@ -9,7 +9,11 @@ use anyhow::Result;
 
 pub fn run_all(project: &Project) -> Result<()> {
     step("native benchmarks", || run(&mut project.cargo(&["bench", "--bench=*"])))?;
-    let site = pack::build_site(project, pack::BuildOptions { release: true, ..pack::BuildOptions::default() }, CargoOutput::Inherit)?;
+    let site = pack::build_site(
+        project,
+        pack::BuildOptions { release: true, ..pack::BuildOptions::default() },
+        CargoOutput::Inherit,
+    )?;
     step("WebAssembly vs. native", || browser::bench_against_native(project, site.clone()))?;
     sizes::print(&site, true)
 }

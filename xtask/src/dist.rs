@@ -45,7 +45,11 @@ pub fn run_all(project: &Project) -> Result<()> {
 
 /// Builds the release page, including the code lab and the service worker.
 pub fn build_page(project: &Project) -> Result<Site> {
-    let mut site = pack::build_site(project, pack::BuildOptions { release: true, ..pack::BuildOptions::default() }, CargoOutput::Inherit)?;
+    let mut site = pack::build_site(
+        project,
+        pack::BuildOptions { release: true, ..pack::BuildOptions::default() },
+        CargoOutput::Inherit,
+    )?;
     offline::add(&mut site);
     Ok(site)
 }

@@ -3,7 +3,7 @@
 use crate::pack::{Site, add_folder};
 use crate::project::Project;
 use crate::report::Outcome;
-use crate::steps::{succeeds, run, run_capturing_stderr, step};
+use crate::steps::{run, run_capturing_stderr, step, succeeds};
 use crate::{setup, test};
 use anyhow::{Context, Result};
 use std::fs;

@@ -143,7 +143,8 @@ fn run_command() -> Result<bool> {
 }
 
 fn build(project: &Project, arguments: &mut lexopt::Parser) -> Result<()> {
-    let (mut options, mut folder, mut extras) = (pack::BuildOptions::default(), project.root.join("dist"), Extras::default());
+    let (mut options, mut folder, mut extras) =
+        (pack::BuildOptions::default(), project.root.join("dist"), Extras::default());
     let mut url = None;
     while let Some(argument) = arguments.next()? {
         match argument {

@@ -5,7 +5,7 @@
 
 use crate::bindgen::{BindgenTarget, Job};
 use crate::html::{self, Tag};
-use crate::pack::{ERRORS, INCIDENTS, BuildOptions, RESULTS, Site, wasm_dir};
+use crate::pack::{BuildOptions, ERRORS, INCIDENTS, RESULTS, Site, wasm_dir};
 use crate::project::{ENGINE_BIN, PAGE_BIN, Project};
 use crate::steps::step;
 use anyhow::{Context, Result};

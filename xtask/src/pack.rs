@@ -129,7 +129,13 @@ fn assemble(project: &Project, html: &str, built: &Path, options: BuildOptions) 
             Directive::Rust { bin, wasm_opt } => {
                 let wasm = built.join(format!("{bin}.wasm"));
                 let wasm_opt_args = options.release.then_some(if options.without_node { &[][..] } else { &wasm_opt });
-                let job = Job { bin: &bin, wasm, target: BindgenTarget::Browser, wasm_opt_args, keep_names: options.keep_names };
+                let job = Job {
+                    bin: &bin,
+                    wasm,
+                    target: BindgenTarget::Browser,
+                    wasm_opt_args,
+                    keep_names: options.keep_names,
+                };
                 add_folder(&mut site, &job.run(project)?, "")?;
             }
             Directive::CopyDir(folder) => add_folder(&mut site, &project.root.join(&folder), &format!("{folder}/"))?,

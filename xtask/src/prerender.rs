@@ -233,7 +233,8 @@ fn marked_up(text: &str, delimiter: char, tag: &str, render_rest: fn(&str) -> St
     if text.matches(delimiter).count() % 2 == 1 {
         return render_rest(text);
     }
-    let piece = |(n, piece)| if n % 2 == 1 { format!("<{tag}>{}</{tag}>", escape_html(piece)) } else { render_rest(piece) };
+    let piece =
+        |(n, piece)| if n % 2 == 1 { format!("<{tag}>{}</{tag}>", escape_html(piece)) } else { render_rest(piece) };
     text.split(delimiter).enumerate().map(piece).collect()
 }
 

@@ -1,7 +1,7 @@
 //! `cargo xtask serve`: serves the page locally, and rebuilds and reloads it whenever its sources change.
 
 use crate::http;
-use crate::pack::{self, CargoOutput, BuildOptions, Site};
+use crate::pack::{self, BuildOptions, CargoOutput, Site};
 use crate::project::Project;
 use crate::server::{self, LiveSite};
 use crate::watch::Sources;

@@ -2,7 +2,7 @@
 
 use crate::clients::{install_once, python, venv_python};
 use crate::project::{Project, WASM_TARGET};
-use crate::steps::{succeeds, output, run, step};
+use crate::steps::{output, run, step, succeeds};
 use anyhow::{Context, Result, bail};
 use std::fs;
 use std::path::{Path, PathBuf};

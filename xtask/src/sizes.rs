@@ -61,7 +61,9 @@ pub fn print(site: &Site, release: bool) -> Result<()> {
         }
         if name != LAB_BUDGET.1 {
             let totals = if name.starts_with(lab::FOLDER) { &mut lab } else { &mut page };
-            totals.iter_mut().zip(sizes).for_each(|(sum, size)| *sum += size);
+            for (sum, size) in totals.iter_mut().zip(sizes) {
+                *sum += size;
+            }
         }
         if name.ends_with(".wasm") || name.ends_with(".js") {
             print_row(name, sizes);
@@ -69,9 +71,11 @@ pub fn print(site: &Site, release: bool) -> Result<()> {
     }
     print_row("the page", page);
     print_row("the lab, without Avro", lab);
-    for (label, size, budget) in
-        [("page's wasm", page_wasm, PAGE_WASM_BUDGET.1), ("page", page[2], RELEASE_BUDGET), ("code lab", lab[2], LAB_BUDGET.0)]
-    {
+    for (label, size, budget) in [
+        ("page's wasm", page_wasm, PAGE_WASM_BUDGET.1),
+        ("page", page[2], RELEASE_BUDGET),
+        ("code lab", lab[2], LAB_BUDGET.0),
+    ] {
         if release && size > budget {
             bail!("the {label} is {size} bytes as brotli, but its budget is {budget} (xtask/src/sizes.rs)");
         }
@@ -94,7 +98,8 @@ fn check(site: &Site, budget: usize) -> Result<()> {
     if !(1..=budget).contains(&size) {
         bail!("the development wasm files are {size} bytes, but their budget is {budget} (xtask/src/sizes.rs)");
     }
-    if let Some((name, bytes)) = site.iter().find(|(name, bytes)| name.starts_with(LESSON_BUDGET.0) && bytes.len() > LESSON_BUDGET.1)
+    if let Some((name, bytes)) =
+        site.iter().find(|(name, bytes)| name.starts_with(LESSON_BUDGET.0) && bytes.len() > LESSON_BUDGET.1)
     {
         bail!("{name} is {} bytes, but its budget is {} (xtask/src/sizes.rs)", bytes.len(), LESSON_BUDGET.1);
     }

@@ -16,7 +16,7 @@ use crate::project::{Project, WASM_PACKAGES, WASM_TARGET};
 use crate::report::{self, Outcome, Row};
 use crate::setup;
 use crate::sizes;
-use crate::steps::{succeeds, output, run};
+use crate::steps::{output, run, succeeds};
 use crate::swarm;
 use crate::webkit;
 use anyhow::{Context, Result, bail};
@@ -216,7 +216,8 @@ fn clippy(project: &Project) -> Result<Outcome> {
 
 /// Checks that clippy.toml catches what it lists: exactly the marked lines of the fixture must be errors.
 fn check_forbidden_apis(project: &Project) -> Result<()> {
-    let fixture = fs::read_to_string(project.root.join(FORBIDDEN_FIXTURE)).with_context(|| format!("reading {FORBIDDEN_FIXTURE}"))?;
+    let fixture = fs::read_to_string(project.root.join(FORBIDDEN_FIXTURE))
+        .with_context(|| format!("reading {FORBIDDEN_FIXTURE}"))?;
     let mut clippy = project.command("clippy-driver");
     clippy.args(["--edition=2024", "--crate-type=lib", "--emit=metadata", "--error-format=short", FORBIDDEN_FIXTURE]);
     clippy.args(["-Dclippy::disallowed_methods", "-Dclippy::disallowed_types", "--out-dir"]).arg(&project.target);
@@ -259,7 +260,8 @@ fn core(project: &Project, tier: Tier) -> Result<Outcome> {
         output(tree.args(["--prefix=none", "--depth", depth])).map(|tree| package_names(&tree))
     };
     let all = tree("kafka-terrarium", "99")?;
-    let own_crates: BTreeSet<&str> = all.iter().map(String::as_str).filter(|name| name.starts_with("terrarium-")).collect();
+    let own_crates: BTreeSet<&str> =
+        all.iter().map(String::as_str).filter(|name| name.starts_with("terrarium-")).collect();
     for package in own_crates.into_iter().chain(["kafka-terrarium"]) {
         let direct = tree(package, "1")?.into_iter().filter(|name| !name.starts_with("terrarium-"));
         check_core_dependencies(&direct.collect::<Vec<_>>(), &all)?;
@@ -327,7 +329,8 @@ fn determinism(project: &Project, tier: Tier) -> Result<Outcome> {
         return Ok(skipped);
     }
     setup::wasm_target(project)?;
-    let module = pack::build_for_node(project, &pack::compile(project, pack::BuildOptions::default(), CargoOutput::Inherit)?)?;
+    let module =
+        pack::build_for_node(project, &pack::compile(project, pack::BuildOptions::default(), CargoOutput::Inherit)?)?;
     run(&mut project.build_terrarium())?;
     let terrarium = project.terrarium("debug");
     let seeds: &[&str] = tier.pick(&["1"], &["1", "7"]);

@@ -35,7 +35,9 @@ impl TopicPartition {
 /// Groups partition indexes by topic, as requests and records list them.
 pub fn by_topic<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) -> SortedMap<Arc<str>, Vec<i32>> {
     let mut topics: SortedMap<Arc<str>, Vec<i32>> = SortedMap::new();
-    partitions.into_iter().for_each(|tp| topics.entry(tp.topic.clone()).or_default().push(tp.partition));
+    for tp in partitions {
+        topics.entry(tp.topic.clone()).or_default().push(tp.partition);
+    }
     topics
 }
 

@@ -351,7 +351,8 @@ mod tests {
 
     #[test]
     fn rejects_invalid_json() {
-        for invalid in ["", "+1", ".5", "1.", "1-2", "{", "[1,]", "{\"a\"}", "tru", "\"open", "1 2", &"[".repeat(1_000)] {
+        for invalid in ["", "+1", ".5", "1.", "1-2", "{", "[1,]", "{\"a\"}", "tru", "\"open", "1 2", &"[".repeat(1_000)]
+        {
             assert!(Json::parse(invalid).is_err(), "{invalid}");
         }
     }

@@ -45,7 +45,10 @@ mod tests {
         let client_generated = "4AjxQIRkRdm5tZE18a67IQ";
         assert_eq!(of("c1", client_generated), format!("c1-{client_generated}"));
         assert_eq!(split(&of("c1", client_generated)), ("c1", Some(client_generated)));
-        assert_eq!((split(client_generated), of("", client_generated)), (("", Some(client_generated)), client_generated.into()));
+        assert_eq!(
+            (split(client_generated), of("", client_generated)),
+            (("", Some(client_generated)), client_generated.into())
+        );
         for other in ["i1", "", "a-static-member-of-some-service", &"ü".repeat(40)] {
             assert_eq!(split(other), (other, None));
         }

@@ -27,7 +27,10 @@ fn to_re2_message(error: &regex_lite::Error) -> String {
         ("look-around", "invalid or unsupported Perl syntax"),
         ("a min bigger than its max", "invalid repeat count"),
     ];
-    let found = translations.iter().find(|(fragment, _)| text.contains(fragment)).map(|(_, re2_message)| (*re2_message).to_owned());
+    let found = translations
+        .iter()
+        .find(|(fragment, _)| text.contains(fragment))
+        .map(|(_, re2_message)| (*re2_message).to_owned());
     found.unwrap_or_else(|| text.lines().last().unwrap_or_default().trim_start_matches("error: ").to_owned())
 }
 

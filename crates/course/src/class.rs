@@ -2,8 +2,8 @@
 //!
 //! This is the released library's API. The page uses [`crate::gradebook`].
 
-use crate::result_code::{LEARNER_MASK, ResultCode, ResultWithConfidence};
 use crate::csv::{self, as_text};
+use crate::result_code::{LEARNER_MASK, ResultCode, ResultWithConfidence};
 use crate::results::{LessonResult, Results, ResultsFileError};
 use crate::{Outline, lesson, retired};
 use terrarium_model::lesson::{Confidence, letter};
@@ -88,14 +88,16 @@ impl Class {
 
     /// Names the teacher's own lessons, and limits the report to the `covered` lessons unless that list is empty.
     pub fn report_on(&mut self, custom_lessons: Vec<Outline>, covered: Vec<String>) {
-        (self.custom_lessons, self.covered_ids) = (custom_lessons, covered);
+        self.custom_lessons = custom_lessons;
+        self.covered_ids = covered;
     }
 
     /// Returns the name and the results of each learner in the report.
     pub fn learners(&self) -> Vec<(String, Vec<ResultWithConfidence>)> {
         let ids = self.lesson_ids();
         let learner_row = |(index, results): (usize, &Results)| {
-            let lessons = ids.iter().filter_map(|id| Some((find_result(results, id)?.clone(), self.confidence_of(index, id))));
+            let lessons =
+                ids.iter().filter_map(|id| Some((find_result(results, id)?.clone(), self.confidence_of(index, id))));
             (display_name(results), lessons.collect())
         };
         self.reported_learners().into_iter().map(learner_row).collect()
@@ -103,13 +105,17 @@ impl Class {
 
     /// Returns the learners who have taken a covered lesson, each with their index.
     fn reported_learners(&self) -> Vec<(usize, &Results)> {
-        let is_covered =
-            |results: &Results| self.covered_ids.is_empty() || self.covered_ids.iter().any(|id| find_result(results, id).is_some());
+        let is_covered = |results: &Results| {
+            self.covered_ids.is_empty() || self.covered_ids.iter().any(|id| find_result(results, id).is_some())
+        };
         self.files.iter().map(|(_, results)| results).enumerate().filter(|(_, results)| is_covered(results)).collect()
     }
 
     fn confidence_of(&self, learner: usize, id: &str) -> Option<Confidence> {
-        self.confidence.iter().rfind(|(index, lesson_id, _)| *index == learner && lesson_id == id).map(|(.., confidence)| *confidence)
+        self.confidence
+            .iter()
+            .rfind(|(index, lesson_id, _)| *index == learner && lesson_id == id)
+            .map(|(.., confidence)| *confidence)
     }
 
     fn add(&mut self, file: &str, results: Results) -> Option<String> {
@@ -125,7 +131,8 @@ impl Class {
         };
         let previous_file = counted_file.clone();
         if results.saved > other.saved {
-            (*counted_file, *other) = (file.to_owned(), results);
+            *counted_file = file.to_owned();
+            *other = results;
             return Some(format!("is a newer file from {} and replaces “{previous_file}”.", other.name));
         }
         let relation = if results.saved == other.saved { "a duplicate of" } else { "older than" };
@@ -160,8 +167,9 @@ impl Class {
                 ids.push(&result.id);
             }
         }
-        let sort_key =
-            |id: &str| current_lesson(id).or_else(|| retired(id)).and_then(Outline::place).unwrap_or((u32::MAX, 0, false));
+        let sort_key = |id: &str| {
+            current_lesson(id).or_else(|| retired(id)).and_then(Outline::place).unwrap_or((u32::MAX, 0, false))
+        };
         ids.sort_by(|a, b| (sort_key(a), a).cmp(&(sort_key(b), b)));
         ids
     }
@@ -172,8 +180,11 @@ impl Class {
     }
 
     fn tally_of(&self, id: &str) -> PredictionTally {
-        let results: Vec<&LessonResult> = self.files.iter().filter_map(|(_, results)| find_result(results, id)).collect();
-        let lesson = current_lesson(id).or_else(|| retired(id)).or_else(|| self.custom_lessons.iter().find(|custom| custom.id == id));
+        let results: Vec<&LessonResult> =
+            self.files.iter().filter_map(|(_, results)| find_result(results, id)).collect();
+        let lesson = current_lesson(id)
+            .or_else(|| retired(id))
+            .or_else(|| self.custom_lessons.iter().find(|custom| custom.id == id));
         let plain = |(id, text): &(usize, String)| (*id, text.replace('`', ""));
         let mut answers: Vec<(usize, String)> = lesson.iter().flat_map(|lesson| &lesson.answers).map(plain).collect();
         // An option that the lesson no longer has appears only if a learner chose it.
@@ -203,7 +214,13 @@ impl Class {
     pub fn csv(&self, separator: char) -> String {
         let ids = self.lesson_ids();
         let first = ["Name", "Saved", "Predictions", "Correct", "Tasks"].into_iter().map(str::to_owned);
-        let label = |id: &str| self.custom_lessons.iter().find(|custom| custom.id == id).map_or(id, |custom| &custom.title).replace('`', "");
+        let label = |id: &str| {
+            self.custom_lessons
+                .iter()
+                .find(|custom| custom.id == id)
+                .map_or(id, |custom| &custom.title)
+                .replace('`', "")
+        };
         let headings =
             ids.iter().flat_map(|id| ["prediction", "correct", "task"].map(|column| format!("{} {column}", label(id))));
         // These columns come last, so the others keep the positions they had before result codes were added.
@@ -214,14 +231,25 @@ impl Class {
                 ids.iter().filter(|id| find_result(results, id).is_some_and(predicate)).count().to_string()
             };
             let saved = results.saved.get(..16).unwrap_or(&results.saved).replace('T', " ");
-            let first =
-                [as_text(&display_name(results)), saved, count(|_| true), count(|result| result.held), count(|result| result.solved)];
+            let first = [
+                as_text(&display_name(results)),
+                saved,
+                count(|_| true),
+                count(|result| result.held),
+                count(|result| result.solved),
+            ];
             let yes_no = |value: bool| if value { "yes" } else { "no" }.to_owned();
             let lesson = |id: &&str| match find_result(results, id) {
-                Some(result) => [result.answer.map(letter).map(String::from).unwrap_or_default(), yes_no(result.held), yes_no(result.solved)],
+                Some(result) => [
+                    result.answer.map(letter).map(String::from).unwrap_or_default(),
+                    yes_no(result.held),
+                    yes_no(result.solved),
+                ],
                 None => Default::default(),
             };
-            let confidence = |id: &&str| self.confidence_of(index, id).map_or("", |confidence| Confidence::ALL[confidence as usize].1).to_owned();
+            let confidence = |id: &&str| {
+                self.confidence_of(index, id).map_or("", |confidence| Confidence::ALL[confidence as usize].1).to_owned()
+            };
             first
                 .into_iter()
                 .chain(ids.iter().flat_map(lesson))
@@ -274,7 +302,9 @@ mod tests {
 
     fn class(files: &[(&str, Results)]) -> Class {
         let mut class = Class::default();
-        files.iter().for_each(|(file, results)| class.take(file, results.write().as_bytes()));
+        for (file, results) in files.iter() {
+            class.take(file, results.write().as_bytes());
+        }
         class
     }
 
@@ -306,7 +336,8 @@ mod tests {
 
     #[test]
     fn results_from_before_a_rewrite_keep_their_meaning() {
-        let bars = class(&[("a", results_of(1, "Ada", "15", &[("1.4", 0, false, false), ("7.4", 2, false, false)]))]).bars();
+        let bars =
+            class(&[("a", results_of(1, "Ada", "15", &[("1.4", 0, false, false), ("7.4", 2, false, false)]))]).bars();
         let chosen = |bars: &PredictionTally| bars.answers.iter().find(|it| it.2 == 1).map(|it| (it.0, it.1.clone()));
         assert_eq!((bars[0].id.as_str(), &bars[0].title), ("1.4", &retired("1.4").unwrap().title.replace('`', "")));
         assert_eq!(chosen(&bars[1]), Some(('C', "Earlier version: They fail".into())));

@@ -2,8 +2,8 @@
 
 use crate::{MAX_PLAYLIST_ITEMS, Playlist, lesson};
 use serde::{Deserialize, Serialize};
-use terrarium_model::url::percent_encode;
 use terrarium_model::route::Route;
+use terrarium_model::url::percent_encode;
 
 /// Starts the name of a text slide among a class's items.
 pub const SLIDE_PREFIX: &str = "slide-";
@@ -166,7 +166,12 @@ impl ClassPlan {
     pub fn route(&self, is_homework: bool) -> Route {
         let items = self.items.iter().filter(|item| !item.starts_with(SLIDE_PREFIX)).cloned().collect();
         let mut route = Playlist { title: String::new(), items }.apply_to(&Route::default());
-        route.rest.extend(self.disabled_options_parameter("skip", if is_homework { &["challenges"] } else { &["challenges", "codes"] }));
+        route.rest.extend(
+            self.disabled_options_parameter(
+                "skip",
+                if is_homework { &["challenges"] } else { &["challenges", "codes"] },
+            ),
+        );
         if is_homework {
             route.rest.insert(0, format!("homework={}", self.id));
         }

@@ -49,7 +49,10 @@ impl Student {
     fn is_author_of(&self, submission: &Submission) -> bool {
         let existing = &self.submission;
         (existing.learner, existing.homework.is_some()) == (submission.learner, submission.homework.is_some())
-            && (submission.homework.is_some() || existing.name == submission.name || existing.name.is_empty() || submission.name.is_empty())
+            && (submission.homework.is_some()
+                || existing.name == submission.name
+                || existing.name.is_empty()
+                || submission.name.is_empty())
     }
 
     /// Adds a later submission. An earlier code that arrives late must not take anything away.

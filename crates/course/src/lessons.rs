@@ -47,7 +47,8 @@ pub fn lesson_source(id: &str) -> Option<&'static str> {
 /// Returns a retired outline that stored results can still refer to: a lesson that was merged, or the options that a
 /// lesson no longer has.
 pub fn retired(id: &str) -> Option<&'static Outline> {
-    static RETIRED: LazyLock<Vec<Outline>> = LazyLock::new(|| parse_retired(include_str!("../../../www/lessons/retired.txt")));
+    static RETIRED: LazyLock<Vec<Outline>> =
+        LazyLock::new(|| parse_retired(include_str!("../../../www/lessons/retired.txt")));
     RETIRED.iter().find(|lesson| lesson.id == id)
 }
 

@@ -15,7 +15,8 @@ const RENAMED_FLAGS: [(&str, &str, &str); 7] = [
 
 /// Rewrites shell commands for Kafka 4.1 and earlier.
 pub fn with_older_flags(script: &str) -> String {
-    let rewrite_pipeline = |rewrite_pipeline: &String| rewrite_pipeline.split_inclusive('|').map(rewrite).collect::<String>();
+    let rewrite_pipeline =
+        |rewrite_pipeline: &String| rewrite_pipeline.split_inclusive('|').map(rewrite).collect::<String>();
     split_commands(script).iter().map(rewrite_pipeline).collect::<Vec<_>>().join("\n")
 }
 

@@ -95,7 +95,8 @@ impl Path {
         };
         let (module, next) = (path_lessons[index].module()?, path_lessons.get(index + 1).copied());
         let members = || lessons().iter().filter(|lesson| lesson.module() == Some(module));
-        let ends_module = members().next_back() == Some(path_lessons[index]) && members().all(|lesson| path_lessons.contains(&lesson));
+        let ends_module = members().next_back() == Some(path_lessons[index])
+            && members().all(|lesson| path_lessons.contains(&lesson));
         Some(if ends_module { Next::Summary(module) } else { self.lesson_or_exam(next) })
     }
 

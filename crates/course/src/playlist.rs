@@ -10,10 +10,10 @@
 use crate::result_code::ALPHABET;
 use crate::{INCIDENTS, incident_id, lesson};
 use terrarium_base::Rng;
-use terrarium_model::url::percent_encode;
 use terrarium_model::lesson::{SEEDS, lesson_of_link, link_of_lesson};
 use terrarium_model::route::{Route, View};
 use terrarium_model::scenarios::Scenario;
+use terrarium_model::url::percent_encode;
 
 pub const MAX_PLAYLIST_ITEMS: usize = 100;
 
@@ -120,7 +120,9 @@ pub(crate) fn custom_lesson_number(id: &str) -> Option<u32> {
 pub fn stable_lesson_id(text: &str) -> String {
     let heading = text.lines().find_map(|line| line.strip_prefix("lesson ")).unwrap_or_default();
     let name = heading.split("\" --").next().unwrap_or_default();
-    custom_lesson_id(name.split(' ').next().and_then(custom_lesson_number).unwrap_or_else(|| crc32c::crc32c(name.as_bytes())))
+    custom_lesson_id(
+        name.split(' ').next().and_then(custom_lesson_number).unwrap_or_else(|| crc32c::crc32c(name.as_bytes())),
+    )
 }
 
 /// Encodes lessons as the part of a URL after `#lessons=`.
@@ -135,7 +137,10 @@ pub fn encode_lessons_link(texts: &[String]) -> String {
 pub fn decode_lessons_link(link: &str) -> Result<Vec<String>, String> {
     let joined = lesson_of_link(link)?;
     if joined.len() > MAX_LINK_LESSON_BYTES || joined.split('\0').count() > MAX_PLAYLIST_ITEMS {
-        return Err(format!("a link can contain at most {MAX_PLAYLIST_ITEMS} lessons and {} kB", MAX_LINK_LESSON_BYTES >> 10));
+        return Err(format!(
+            "a link can contain at most {MAX_PLAYLIST_ITEMS} lessons and {} kB",
+            MAX_LINK_LESSON_BYTES >> 10
+        ));
     }
     Ok(joined.split('\0').map(str::to_owned).collect())
 }
@@ -161,10 +166,12 @@ pub fn has_ipv4_host(address: &str) -> bool {
 /// Returns a sentence that says what's wrong with it.
 pub fn public_address(input: &str) -> Result<String, &'static str> {
     let typed = input.trim().split(['?', '#']).next().unwrap_or_default();
-    let (scheme, rest) = typed.split_once("://").unwrap_or((if has_ipv4_host(typed) { "http" } else { "https" }, typed));
+    let (scheme, rest) =
+        typed.split_once("://").unwrap_or((if has_ipv4_host(typed) { "http" } else { "https" }, typed));
     let (scheme, (host, path)) = (scheme.to_ascii_lowercase(), rest.split_once('/').unwrap_or((rest, "")));
     let is_invalid_char = |c: char| c.is_whitespace() || c.is_control() || "<>\"'\\@".contains(c);
-    let is_port_valid = host.rsplit_once(':').is_none_or(|(_, port)| port.parse::<u16>().is_ok() || port.ends_with(']'));
+    let is_port_valid =
+        host.rsplit_once(':').is_none_or(|(_, port)| port.parse::<u16>().is_ok() || port.ends_with(']'));
     if !["http", "https"].contains(&&*scheme)
         || host.is_empty()
         || !is_port_valid

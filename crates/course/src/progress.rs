@@ -6,7 +6,7 @@ use crate::results::LessonResult;
 use crate::{lesson, retired};
 use serde::{Deserialize, Serialize};
 use terrarium_base::Sort;
-use terrarium_model::lesson::{Confidence, SEEDS, NAME_SET_COUNT};
+use terrarium_model::lesson::{Confidence, NAME_SET_COUNT, SEEDS};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Progress {
@@ -64,7 +64,8 @@ impl Progress {
         if entry.bets == 0 || entry.day != day {
             entry.bets += 1;
         }
-        (entry.day, entry.right) = (day, is_correct);
+        entry.day = day;
+        entry.right = is_correct;
     }
 
     /// Notes that the learner is certain of the prediction that [`Self::record_prediction`] is about to record.
@@ -76,7 +77,8 @@ impl Progress {
     pub fn set_confidence(&mut self, id: &str, confidence: Confidence) {
         let entry = self.entry(id);
         if entry.bets == 0 {
-            (entry.certain, entry.sure) = (confidence == Confidence::Certain, Some(confidence));
+            entry.certain = confidence == Confidence::Certain;
+            entry.sure = Some(confidence);
         }
     }
 
@@ -88,7 +90,10 @@ impl Progress {
     /// Returns the result of any lesson in which the learner has made a prediction.
     pub fn result(&self, id: &str) -> Option<ResultWithConfidence> {
         let entry = self.lessons.iter().find(|entry| entry.id == id && entry.bets > 0)?;
-        let (answer, is_correct) = (entry.first.map(|prediction| prediction.answer), entry.first.map_or(entry.right, |prediction| prediction.held));
+        let (answer, is_correct) = (
+            entry.first.map(|prediction| prediction.answer),
+            entry.first.map_or(entry.right, |prediction| prediction.held),
+        );
         let confidence = entry.sure.or(entry.certain.then_some(Confidence::Certain));
         Some((LessonResult { id: entry.id.clone(), answer, held: is_correct, solved: entry.task }, confidence))
     }
@@ -154,13 +159,19 @@ impl Progress {
     }
 
     #[deprecated(note = "renamed to `record_prediction`")]
-    pub fn bet(&mut self, id: &str, day: u32, answer: usize, is_correct: bool) { self.record_prediction(id, day, answer, is_correct) }
+    pub fn bet(&mut self, id: &str, day: u32, answer: usize, is_correct: bool) {
+        self.record_prediction(id, day, answer, is_correct)
+    }
 
     #[deprecated(note = "renamed to `mark_certain`")]
-    pub fn be_certain(&mut self, id: &str) { self.mark_certain(id) }
+    pub fn be_certain(&mut self, id: &str) {
+        self.mark_certain(id)
+    }
 
     #[deprecated(note = "renamed to `has_taken`")]
-    pub fn has_had(&self, id: &str) -> bool { self.has_taken(id) }
+    pub fn has_had(&self, id: &str) -> bool {
+        self.has_taken(id)
+    }
 }
 
 /// Records the answer to a lesson's Check question, unless it already has one.
@@ -216,10 +227,17 @@ mod tests {
         assert_eq!(progress.seed("1.1", 100), 1);
         for (first, predictions) in (100..130).flat_map(|day| [(day, 1), (day, 2), (day, 3)]) {
             progress = Progress::default();
-            (0..predictions).for_each(|n| progress.record_prediction("1.1", first + n, 0, true));
-            let (next, later) = (progress.seed("1.1", first + predictions), progress.seed("1.1", first + predictions + 7));
+            for n in 0..predictions {
+                progress.record_prediction("1.1", first + n, 0, true);
+            }
+            let (next, later) =
+                (progress.seed("1.1", first + predictions), progress.seed("1.1", first + predictions + 7));
             assert!([next, later].iter().all(|seed| (2..=SEEDS).contains(seed)), "{next} {later}");
-            assert_eq!((next - 1) % NAME_SET_COUNT as u64, u64::from(predictions) % NAME_SET_COUNT as u64, "each time the next names");
+            assert_eq!(
+                (next - 1) % NAME_SET_COUNT as u64,
+                u64::from(predictions) % NAME_SET_COUNT as u64,
+                "each time the next names"
+            );
         }
     }
 

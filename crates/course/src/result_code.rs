@@ -145,7 +145,9 @@ impl Submission {
         push_bits(&mut bits, count, 7);
         bits.append(&mut lessons);
         let name: String = self.name.trim().chars().take(MAX_NAME_CHARS).collect();
-        name.bytes().for_each(|byte| push_bits(&mut bits, byte.into(), 8));
+        for byte in name.bytes() {
+            push_bits(&mut bits, byte.into(), 8);
+        }
         bits.resize(bits.len().next_multiple_of(5), 0);
         let sum = checksum(&bits, self.homework.is_some());
         push_bits(&mut bits, sum, 20);
@@ -199,7 +201,8 @@ impl Submission {
                 module => format!("{module}.{}", next(4)?),
             };
             let answer = Some(next(3)? as usize).filter(|answer| *answer != NO_ANSWER as usize);
-            let (is_correct, confidence) = (next(1)? == 1, Confidence::ALL.get(next(2)? as usize).map(|(confidence, _)| *confidence));
+            let (is_correct, confidence) =
+                (next(1)? == 1, Confidence::ALL.get(next(2)? as usize).map(|(confidence, _)| *confidence));
             let result = LessonResult { id, answer, held: is_correct, solved: next(1)? == 1 };
             let check = if is_homework { Some((next(3)? as usize, next(1)? == 1)) } else { None };
             code.answers.push(Answer {
@@ -234,7 +237,8 @@ mod tests {
     use terrarium_base::Rng;
 
     fn sample_code() -> ResultCode {
-        let result = |id: &str, answer, is_correct, solved| LessonResult { id: id.into(), answer, held: is_correct, solved };
+        let result =
+            |id: &str, answer, is_correct, solved| LessonResult { id: id.into(), answer, held: is_correct, solved };
         let lessons = vec![
             (result("6.1", Some(1), true, true), Some(Confidence::Certain)),
             (result("own-4f9k2a", None, false, false), None),

@@ -146,7 +146,8 @@ lesson 1.2 - right
     }
 
     fn sample_results() -> Results {
-        let result = |id: &str, answer, is_correct, solved| LessonResult { id: id.into(), answer, held: is_correct, solved };
+        let result =
+            |id: &str, answer, is_correct, solved| LessonResult { id: id.into(), answer, held: is_correct, solved };
         Results {
             learner: 0x5f0c_2a9b_e1d3,
             name: "Jörg Müller".into(),

@@ -84,7 +84,8 @@ pub fn zip(files: &[(&str, &[u8])]) -> Option<Vec<u8>> {
             directory.extend_from_slice(part);
         }
     }
-    let (count, offset) = (u16::try_from(files.len()).ok()?.to_le_bytes(), u32::try_from(out.len()).ok()?.to_le_bytes());
+    let (count, offset) =
+        (u16::try_from(files.len()).ok()?.to_le_bytes(), u32::try_from(out.len()).ok()?.to_le_bytes());
     let size = u32::try_from(directory.len()).ok()?.to_le_bytes();
     for part in [&directory, b"PK\x05\x06\0\0\0\0".as_slice(), &count, &count, &size, &offset, &[0, 0]] {
         out.extend_from_slice(part);

@@ -53,14 +53,19 @@ pub fn search(text: &str, fragments: &str) -> Vec<Hit> {
             vec![scenario.name, scenario.group?],
         ))
     });
-    let [terms, lessons, scenarios] = [glossary.collect(), lessons, scenarios.collect()].map(|candidates| best_hits(&query, candidates));
+    let [terms, lessons, scenarios] =
+        [glossary.collect(), lessons, scenarios.collect()].map(|candidates| best_hits(&query, candidates));
     [terms, search_errors(text, &query, fragments), lessons, scenarios].concat()
 }
 
 /// Finds error messages in a whole log line, or else by their words.
 fn search_errors(line: &str, query: &[String], fragments: &str) -> Vec<Hit> {
-    let hit =
-        |message: &Message| Hit { kind: Kind::Error, id: message.id, title: message.title.into(), summary: message.verdict.label().into() };
+    let hit = |message: &Message| Hit {
+        kind: Kind::Error,
+        id: message.id,
+        title: message.title.into(),
+        summary: message.verdict.label().into(),
+    };
     let mut keywords = fragments.lines();
     match Matcher::new(fragments).identify(line) {
         found if found.is_empty() => {

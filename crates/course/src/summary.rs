@@ -79,7 +79,7 @@ impl Summary {
 #[expect(clippy::disallowed_methods, reason = "summaries are files")]
 mod tests {
     use super::*;
-    use crate::{modules, lesson_source};
+    use crate::{lesson_source, modules};
     use terrarium_base::Rng;
 
     fn file(module: u32) -> String {

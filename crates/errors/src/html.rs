@@ -42,8 +42,10 @@ pub fn article(message: &Message, lesson_title: impl Fn(&str) -> String) -> Stri
             icon("copy")
         )
     };
-    let lessons =
-        article.lessons.iter().map(|id| format!(r#"<a href="./?lesson={id}">{}</a>"#, inline_markup(&lesson_title(id))));
+    let lessons = article
+        .lessons
+        .iter()
+        .map(|id| format!(r#"<a href="./?lesson={id}">{}</a>"#, inline_markup(&lesson_title(id))));
     let earlier = message.meaning().follows.iter().filter_map(|id| self::message(id)).map(link);
     let parts = [
         format!("<h1>{}</h1>", samp(message.title)),
@@ -94,7 +96,8 @@ fn cards(causes: &[Cause], content: impl Fn(&Cause) -> String) -> String {
 
 /// Messages share scenarios, so the links say which message to return to.
 fn scenario(cause: &Cause, id: &str) -> String {
-    let nearest = cause.nearest.map(|text| format!("<p><small><b>Nearest scenario.</b> {}</small></p>", inline_markup(text)));
+    let nearest =
+        cause.nearest.map(|text| format!("<p><small><b>Nearest scenario.</b> {}</small></p>", inline_markup(text)));
     let (text, nearest, name, play) =
         (paragraph(cause.text), nearest.unwrap_or_default(), cause.scenario, icon("play"));
     format!(

@@ -91,7 +91,8 @@ impl Fragment {
         let mut rest = text.strip_prefix(self.parts[0].as_slice())?;
         for part in &self.parts[1..] {
             let mut gap = rest.iter().take(MAX_GAP_BYTES + 1).take_while(|byte| **byte != b'\n').enumerate();
-            let (skipped, _) = gap.find(|(offset, byte)| Some(*byte) == part.first() && rest[*offset..].starts_with(part))?;
+            let (skipped, _) =
+                gap.find(|(offset, byte)| Some(*byte) == part.first() && rest[*offset..].starts_with(part))?;
             rest = &rest[skipped + part.len()..];
         }
         Some(text.len() - rest.len())

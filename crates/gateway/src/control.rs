@@ -167,7 +167,8 @@ impl CommandSplitter {
     pub fn extend(&mut self, bytes: &[u8]) {
         let taken = std::mem::take(&mut self.start);
         self.buffer.drain(..taken);
-        (self.line_start, self.searched) = (self.line_start - taken, self.searched - taken);
+        self.line_start = self.line_start - taken;
+        self.searched = self.searched - taken;
         self.buffer.extend_from_slice(bytes);
     }
 
@@ -184,7 +185,8 @@ impl CommandSplitter {
     pub fn take(&mut self) -> Option<Result<String, Refusal>> {
         while let Some(length) = self.buffer[self.searched..].iter().position(|byte| *byte == b'\n') {
             let (line, end) = (self.line_start, self.searched + length);
-            (self.line_start, self.searched) = (end + 1, end + 1);
+            self.line_start = end + 1;
+            self.searched = end + 1;
             let command = match std::str::from_utf8(&self.buffer[line..end]) {
                 Ok(text) if self.continuation.continues_after(text) => continue,
                 Ok(_) => Ok(String::from_utf8_lossy(&self.buffer[self.start..end]).into_owned()),
@@ -196,7 +198,8 @@ impl CommandSplitter {
                     })
                 }
             };
-            (self.start, self.continuation) = (end + 1, Continuation::default());
+            self.start = end + 1;
+            self.continuation = Continuation::default();
             return Some(command);
         }
         self.searched = self.buffer.len();

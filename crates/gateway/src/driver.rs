@@ -413,8 +413,10 @@ impl<S: System> Driver<S> {
 
     /// Rechecks some of the waiting peers, round-robin, in case their servers are now ready.
     fn recheck_waiting(&mut self) {
-        let tokens: Vec<usize> = self.waiting.range(self.recheck_cursor..).copied().take(MAX_RECHECKS_PER_ITERATION).collect();
-        self.recheck_cursor = if tokens.len() < MAX_RECHECKS_PER_ITERATION { 0 } else { tokens[MAX_RECHECKS_PER_ITERATION - 1] + 1 };
+        let tokens: Vec<usize> =
+            self.waiting.range(self.recheck_cursor..).copied().take(MAX_RECHECKS_PER_ITERATION).collect();
+        self.recheck_cursor =
+            if tokens.len() < MAX_RECHECKS_PER_ITERATION { 0 } else { tokens[MAX_RECHECKS_PER_ITERATION - 1] + 1 };
         for token in tokens {
             if self.peers.get(&token).is_none_or(|peer| self.is_ready(peer)) {
                 self.waiting.remove(&token);
@@ -481,9 +483,10 @@ impl<S: System> Driver<S> {
     /// Returns a broker's connection limits. They are read at startup and never change.
     fn limits(&self, broker: i32) -> Limits {
         // A machine without power reads nothing.
-        let (request_max_bytes, max_idle) = self.session.world().broker(broker).map_or((0, NO_IDLE_TIMEOUT), |broker| {
-            (broker.config().socket_request_max_bytes, broker.config().connections_max_idle)
-        });
+        let (request_max_bytes, max_idle) =
+            self.session.world().broker(broker).map_or((0, NO_IDLE_TIMEOUT), |broker| {
+                (broker.config().socket_request_max_bytes, broker.config().connections_max_idle)
+            });
         Limits { is_http: false, request_max_bytes, max_idle }
     }
 
@@ -493,11 +496,15 @@ impl<S: System> Driver<S> {
         if self.next_idle_expiry.is_none_or(|until| until > now) {
             return;
         }
-        let is_active = |port: &Port| matches!(port.server, Server::Broker(id) if self.session.world().is_broker_working(id));
+        let is_active =
+            |port: &Port| matches!(port.server, Server::Broker(id) if self.session.world().is_broker_working(id));
         let active_ports: Vec<bool> = self.ports.iter().map(is_active).collect();
         let is_expired = |peer: &Peer<S::Stream>| peer.expires_at() <= now && active_ports[peer.port];
-        let expired: Vec<usize> = self.peers.iter().filter(|(_, peer)| is_expired(peer)).map(|(token, _)| *token).collect();
-        expired.into_iter().for_each(|token| self.close_peer(token));
+        let expired: Vec<usize> =
+            self.peers.iter().filter(|(_, peer)| is_expired(peer)).map(|(token, _)| *token).collect();
+        for token in expired {
+            self.close_peer(token);
+        }
         let next = self.peers.values().map(Peer::expires_at).min();
         self.next_idle_expiry = next.map(|next| next.max(now + IDLE_RECHECK_DELAY));
     }

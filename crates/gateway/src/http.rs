@@ -83,7 +83,8 @@ impl Exchange {
         };
         buffer.advance(head_size + body_size);
         if !request.target.starts_with(['/', '*']) {
-            request.target = Url::parse(&request.target).map_err(|reason| (400, format!("invalid URL: {reason}")))?.target;
+            request.target =
+                Url::parse(&request.target).map_err(|reason| (400, format!("invalid URL: {reason}")))?.target;
         }
         if self.is_head {
             request.method = "GET".into();
@@ -119,7 +120,8 @@ fn parse_head(bytes: &[u8]) -> Result<Option<(HttpRequest, bool, usize)>, Reject
         Err(error) => return Err((400, format!("cannot parse the request: {error}"))),
     };
     let (method, target) = parsed.method.zip(parsed.path).expect("the head is complete");
-    let header = |header: &httparse::Header<'_>| (header.name.into(), String::from_utf8_lossy(header.value).trim().into());
+    let header =
+        |header: &httparse::Header<'_>| (header.name.into(), String::from_utf8_lossy(header.value).trim().into());
     let request =
         HttpRequest { headers: parsed.headers.iter().map(header).collect(), ..HttpRequest::new(method, target) };
     Ok(Some((request, parsed.version == Some(0), size)))
@@ -155,7 +157,8 @@ fn parse_chunks(bytes: &[u8], max: usize) -> Result<Option<(Vec<u8>, usize)>, Re
     let invalid = || (400, "invalid chunk".to_owned());
     let (mut body, mut offset) = (Vec::new(), 0);
     loop {
-        let Status::Complete((prefix, size)) = httparse::parse_chunk_size(&bytes[offset..]).map_err(|_| invalid())? else {
+        let Status::Complete((prefix, size)) = httparse::parse_chunk_size(&bytes[offset..]).map_err(|_| invalid())?
+        else {
             return Ok(None);
         };
         offset += prefix;
@@ -219,7 +222,9 @@ mod tests {
             ("\x16\x03\x01".into(), 400, "TLS"),
         ] {
             let mut exchange = Exchange::default();
-            let Progress::Response(response) = exchange.take_request(&mut text.as_str().into(), 100) else { panic!("{text}") };
+            let Progress::Response(response) = exchange.take_request(&mut text.as_str().into(), 100) else {
+                panic!("{text}")
+            };
             let response = String::from_utf8_lossy(&response);
             assert!(response.starts_with(&format!("HTTP/1.1 {status} ")) && response.contains(reason), "{response}");
             assert!(exchange.is_finished, "{text}");

@@ -22,7 +22,6 @@
 //! | `live` | samples the cluster for the live view |
 //! | `clock` | maps wall-clock time to simulated time |
 
-mod response;
 mod clock;
 mod control;
 mod driver;
@@ -31,13 +30,14 @@ mod live;
 mod narrator;
 mod peer;
 mod requests;
+mod response;
 mod setup;
 
-pub use response::{Answer, Refusal, answer_line, summary_json, value_json};
 pub use control::{CommandSplitter, take_command};
 pub use driver::{Driver, Options};
 pub use live::DEFAULT_LIVE_SCRIPT;
 pub use narrator::Narrator;
+pub use response::{Answer, Refusal, answer_line, summary_json, value_json};
 pub use setup::{authority, plan_addresses};
 pub use sim::request_faults::unfired_warning;
 pub use terrarium_model::live::UpdateBuffer;

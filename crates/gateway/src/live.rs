@@ -4,8 +4,8 @@
 //! frequent, so they never take more than a small share of the gateway's time.
 
 use crate::System;
-use crate::response::{Answer, Refusal};
 use crate::base::SimTime;
+use crate::response::{Answer, Refusal};
 use crate::sim::{TraceEvent, TraceKind, World, operator_metrics};
 use std::time::Duration;
 use terrarium_model::link::encode;
@@ -74,7 +74,11 @@ impl Live {
     pub(crate) fn print(&mut self, at: SimTime, answer: &Result<Answer, Refusal>) {
         match answer {
             Ok(Answer { value, out, err, .. }) => {
-                self.add_terminal_line(at, Weight::Routine, &value.as_ref().map(|value| value.rounded()).unwrap_or_default());
+                self.add_terminal_line(
+                    at,
+                    Weight::Routine,
+                    &value.as_ref().map(|value| value.rounded()).unwrap_or_default(),
+                );
                 self.add_terminal_line(at, Weight::Routine, out.as_deref().unwrap_or_default());
                 self.add_terminal_line(at, Weight::Alarm, err.as_deref().unwrap_or_default());
             }
@@ -94,7 +98,11 @@ impl Live {
 
     /// Returns the wall-clock time of the next sample.
     pub(crate) fn next_sample_at(&self) -> Duration {
-        if self.has_updates { self.earliest_sample_at } else { self.earliest_sample_at + (QUIET_INTERVAL - MIN_INTERVAL) }
+        if self.has_updates {
+            self.earliest_sample_at
+        } else {
+            self.earliest_sample_at + (QUIET_INTERVAL - MIN_INTERVAL)
+        }
     }
 
     /// Publishes an update if one is due.
@@ -107,7 +115,8 @@ impl Live {
         keep_recent(&mut self.log, log.iter().cloned());
         let is_keyframe = self.update_count.is_multiple_of(KEYFRAME_INTERVAL);
         if is_keyframe {
-            (delta, log) = (Delta::between(&Scene::default(), self.sampler.scene()), self.log.clone());
+            delta = Delta::between(&Scene::default(), self.sampler.scene());
+            log = self.log.clone();
         }
         let metrics = (start >= self.metrics_due).then(|| operator_metrics(world));
         if metrics.is_some() {
@@ -126,7 +135,8 @@ impl Live {
         // The first sample covers the whole script, so it says little about the next one. A pause of the whole process
         // doesn't either, so the wait has a limit.
         let interval = if self.update_count == 0 { MIN_INTERVAL } else { (end - start) * SAMPLE_COST_FACTOR };
-        (self.earliest_sample_at, self.has_updates) = (end + interval.clamp(MIN_INTERVAL, 5 * QUIET_INTERVAL), false);
+        self.earliest_sample_at = end + interval.clamp(MIN_INTERVAL, 5 * QUIET_INTERVAL);
+        self.has_updates = false;
         self.update_count += 1;
     }
 }

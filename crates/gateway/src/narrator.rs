@@ -39,7 +39,9 @@ impl Narrator {
             if self.suppressed_count > 0 {
                 (self.print)(&format!("{at}  and {} more like these.", self.suppressed_count));
             }
-            (self.second, self.line_count, self.suppressed_count) = (second, 0, 0);
+            self.second = second;
+            self.line_count = 0;
+            self.suppressed_count = 0;
         }
         match self.line_count < MAX_LINES_PER_SECOND {
             true => (self.print)(&format!("{at}  {text}")),

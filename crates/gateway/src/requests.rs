@@ -197,7 +197,8 @@ fn committed_batches<'a>(world: &'a World, tp: &TopicPartition, from: i64) -> Ve
     let is_data = |bytes: &&Bytes| {
         records::header(bytes).is_ok_and(|header| {
             let mut producer_aborts = aborted.iter().filter(|it| it.producer_id == header.producer_id);
-            !header.is_control() && !producer_aborts.any(|it| (it.first_offset..it.last_offset).contains(&header.base_offset))
+            !header.is_control()
+                && !producer_aborts.any(|it| (it.first_offset..it.last_offset).contains(&header.base_offset))
         })
     };
     log.batches_from(from)
@@ -212,7 +213,8 @@ fn records_from<'a>(world: &'a World, tp: &TopicPartition, from: i64) -> impl It
     // DeleteRecords can move the log start offset into the middle of a batch.
     let leader = world.partition(tp).and_then(|info| world.replica(info.leader?, tp));
     let from = from.max(leader.map_or(0, |log| log.log_start_offset()));
-    let decoded = committed_batches(world, tp, from).into_iter().flat_map(|batch| records::decode(batch).unwrap_or_default());
+    let decoded =
+        committed_batches(world, tp, from).into_iter().flat_map(|batch| records::decode(batch).unwrap_or_default());
     decoded.filter(move |(offset, _)| *offset >= from)
 }
 
@@ -242,9 +244,11 @@ fn lag(world: &World, group: &str, topics: Option<Vec<String>>) -> Result<Option
     let assigned = group.members.iter().flat_map(|member| &member.assigned);
     let used: SortedSet<&str> = assigned.chain(group.committed.iter().map(|(tp, _)| tp)).map(|tp| &*tp.topic).collect();
     // A topic may have been deleted since then.
-    let tps = if topics.is_some() { named } else { used.iter().flat_map(|topic| topic_partitions(world, topic)).collect() };
+    let tps =
+        if topics.is_some() { named } else { used.iter().flat_map(|topic| topic_partitions(world, topic)).collect() };
     let partition_lag = |tp: &TopicPartition| {
-        let offset = group.committed.iter().find(|(committed_tp, _)| committed_tp == tp).map_or(0, |(_, offset)| *offset);
+        let offset =
+            group.committed.iter().find(|(committed_tp, _)| committed_tp == tp).map_or(0, |(_, offset)| *offset);
         records_from(world, tp, offset).count()
     };
     Ok((!tps.is_empty()).then(|| tps.iter().flatten().map(partition_lag).sum()))
@@ -256,7 +260,8 @@ mod tests {
     use crate::base::Rng;
 
     fn session(extra_lines: &str) -> Session {
-        let script = format!("kafka-topics.sh --create --topic orders --partitions 3 --replication-factor 3\n{extra_lines}");
+        let script =
+            format!("kafka-topics.sh --create --topic orders --partitions 3 --replication-factor 3\n{extra_lines}");
         let mut session = Session::start(&script, 1).unwrap();
         while !session.run_lines(1_000) {}
         assert_eq!(session.stopped(), None);

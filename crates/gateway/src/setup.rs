@@ -156,7 +156,9 @@ fn first_line(script: &Script, matches: impl Fn(&Line) -> bool) -> Option<usize>
 /// Inserts lines before `index`, and records their line numbers.
 fn insert_lines(lines: &mut Vec<String>, added: &mut Vec<u32>, index: usize, new: Vec<String>) {
     let count = new.len() as u32;
-    added.iter_mut().filter(|line| **line > index as u32).for_each(|line| *line += count);
+    for line in added.iter_mut().filter(|line| **line > index as u32) {
+        *line += count;
+    }
     added.extend((1..=count).map(|nth| index as u32 + nth));
     lines.splice(index..index, new);
 }
@@ -192,7 +194,8 @@ mod tests {
              broker 1 --host 127.0.0.1 --port 40001\nbroker 2 --host 127.0.0.1 --port 40002\n\
              broker 3 --host 127.0.0.1 --port 40003\nkafka-topics.sh --list\nstatus"
         );
-        let original_lines: Vec<u32> = script.lines.iter().map(|line| composed.original_position(line.at).line).collect();
+        let original_lines: Vec<u32> =
+            script.lines.iter().map(|line| composed.original_position(line.at).line).collect();
         assert_eq!(original_lines, [1, 3, 3, 3, 3, 4, 5], "the original lines keep their numbers");
         assert_eq!(script.spec.start_ms, 1_767_225_600_123);
         assert_eq!(script.spec.network, NetworkProfile::DATACENTER);

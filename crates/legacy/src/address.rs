@@ -379,7 +379,10 @@ mod tests {
         assert_eq!((Address::parse("").view, Address::default().query()), (View::Course, String::new()));
         assert!(Address::parse("embed=1").embed);
         let scenario_address = Address::parse("?embed&scenario=leader-crash");
-        assert_eq!((&scenario_address.view, scenario_address.scenario.as_deref()), (&View::Sandbox, Some("leader-crash")));
+        assert_eq!(
+            (&scenario_address.view, scenario_address.scenario.as_deref()),
+            (&View::Sandbox, Some("leader-crash"))
+        );
         assert_eq!(scenario_address.query(), "?sandbox&embed&scenario=leader-crash");
         assert_eq!(Address::parse("?lesson=1.1&notes&seed=3").query(), "?lesson=1.1&notes&seed=3");
         assert_eq!(Address::parse("?handout=6").view, View::Handout(6));
@@ -461,7 +464,8 @@ mod tests {
     fn every_released_url_means_what_it_meant() {
         let (parameters, mut rng) = (released_parameters(), Rng::stream(7, "routes"));
         let mixed = (0..5_000).map(|_| {
-            let parts: Vec<&str> = (0..rng.below(6)).map(|_| &*parameters[rng.below(parameters.len() as u64) as usize]).collect();
+            let parts: Vec<&str> =
+                (0..rng.below(6)).map(|_| &*parameters[rng.below(parameters.len() as u64) as usize]).collect();
             parts.join("&")
         });
         for query in parameters.iter().cloned().chain(mixed) {

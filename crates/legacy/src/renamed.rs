@@ -37,9 +37,9 @@ pub mod base_syntax_commands {
 }
 
 pub mod base_syntax_pasted {
-    pub use terrarium_base::syntax::pasted::unsupported_program_hint as not_here;
-    pub use terrarium_base::syntax::pasted::setup_command_reply as nothing_to_do;
     pub use terrarium_base::syntax::pasted::is_setup_command as sets_up;
+    pub use terrarium_base::syntax::pasted::setup_command_reply as nothing_to_do;
+    pub use terrarium_base::syntax::pasted::unsupported_program_hint as not_here;
 }
 
 pub mod base_syntax_source {
@@ -91,11 +91,11 @@ pub mod cluster {
 
 pub mod cluster_config_defs {
     pub use terrarium_server::cluster::config_defs::broker_config_description as broker_config_meaning;
-    pub use terrarium_server::cluster::config_defs::is_simulated_config as is_built_for;
     pub use terrarium_server::cluster::config_defs::is_simulated_broker_config as is_built_for_brokers;
-    pub use terrarium_server::cluster::config_defs::is_simulated_topic_config as is_built_for_topics;
+    pub use terrarium_server::cluster::config_defs::is_simulated_config as is_built_for;
     pub use terrarium_server::cluster::config_defs::is_simulated_in_mode as is_built_in_mode;
     pub use terrarium_server::cluster::config_defs::is_simulated_quota as is_built_quota;
+    pub use terrarium_server::cluster::config_defs::is_simulated_topic_config as is_built_for_topics;
     pub use terrarium_server::cluster::config_defs::topic_config_description as topic_config_meaning;
     pub use terrarium_server::cluster::config_defs::unsimulated_reason as why_unbuilt;
 }
@@ -112,8 +112,8 @@ pub mod explore {
 }
 
 pub mod lesson {
-    pub use terrarium_model::lesson::Confidence as Sure;
     pub use terrarium_course::ResultsFileError as Unread;
+    pub use terrarium_model::lesson::Confidence as Sure;
     pub use terrarium_watch::lesson::run_to_completion as answer;
     #[deprecated(note = "renamed to `PredictionTally`")]
     pub type Bars = terrarium_course::PredictionTally;
@@ -221,23 +221,23 @@ pub mod tools {
 }
 
 pub mod view {
-    pub use terrarium_model::scene::MessagePayload as Cargo;
-    pub use terrarium_model::scene::AssignmentStatus as Holding;
-    pub use terrarium_model::playback::NotableEvent as News;
-    pub use terrarium_model::compare::PairResponse as PairNews;
+    pub use terrarium_model::caption::CaptionSpan as Words;
     pub use terrarium_model::compare::PairRequest as PairWish;
+    pub use terrarium_model::compare::PairResponse as PairNews;
+    pub use terrarium_model::inspector::format_bytes as shown;
+    pub use terrarium_model::playback::NotableEvent as News;
     pub use terrarium_model::playback::ToolOutputUpdate as Printed;
+    pub use terrarium_model::scene::AssignmentStatus as Holding;
     pub use terrarium_model::scene::MAX_DRAWN_RECORDS as RIDERS;
-    pub use terrarium_watch::history::ReplayProgress as Replayed;
+    pub use terrarium_model::scene::MessagePayload as Cargo;
     pub use terrarium_model::scene::ReplicaStatus as Standing;
     pub use terrarium_model::stage::NavDirection as Toward;
-    pub use terrarium_model::caption::CaptionSpan as Words;
-    pub use terrarium_model::terms::position_card as beside;
-    pub use terrarium_watch::narrate::confirmation as done;
     pub use terrarium_model::stage::available_actions as offers;
-    pub use terrarium_model::inspector::format_bytes as shown;
-    pub use terrarium_model::terms::term_for_guarantee as term_of_law;
     pub use terrarium_model::stage::tool_action as tool_offer;
+    pub use terrarium_model::terms::position_card as beside;
+    pub use terrarium_model::terms::term_for_guarantee as term_of_law;
+    pub use terrarium_watch::history::ReplayProgress as Replayed;
+    pub use terrarium_watch::narrate::confirmation as done;
     #[deprecated(note = "renamed to `TraceDigest`")]
     pub type Annals = terrarium_watch::observe::TraceDigest;
     #[deprecated(note = "renamed to `HeartbeatFigure`")]
@@ -279,8 +279,8 @@ pub mod wire_records {
 }
 
 pub mod wire_zookeeper {
-    pub use terrarium_protocol::wire::zookeeper::ZkOpResult as Answer;
     pub use terrarium_protocol::wire::zookeeper::ZkElectionState as Stance;
+    pub use terrarium_protocol::wire::zookeeper::ZkOpResult as Answer;
     #[deprecated(note = "renamed to `ZkOpFailure`")]
     pub type Refusal = terrarium_protocol::wire::zookeeper::ZkOpFailure;
 }

@@ -5,7 +5,7 @@ use crate::compare::WhatIf;
 use crate::forms::Owner;
 use crate::scene::{Scene, is_system_topic};
 use crate::stage::Selection;
-use crate::timeline::{TimelineLog, Mark, MarkDetail, MarkKind};
+use crate::timeline::{Mark, MarkDetail, MarkKind, TimelineLog};
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -65,7 +65,8 @@ pub fn suggested_what_ifs(
     ranked.order_by_key(|action| Reverse((action.is_fault, action.at)));
     let mut questions = Vec::new();
     for action in ranked.into_iter().take(MAX_OMISSION_QUESTIONS) {
-        questions.push((action.question.clone(), WhatIf::command(action.at, &format!("{WITHOUT_PREFIX}{}", action.line))));
+        questions
+            .push((action.question.clone(), WhatIf::command(action.at, &format!("{WITHOUT_PREFIX}{}", action.line))));
     }
     let partitions = || scene.partitions.iter().filter(|(tp, _)| !is_system_topic(&tp.topic));
     let leader = partitions().filter_map(|(_, view)| view.leader).find(|id| scene.broker_process(*id).is_up());
@@ -118,7 +119,8 @@ pub fn event_to_explain<'a>(
     };
     let commands = timeline.marks().iter().filter(|mark| mark.at <= now && mark.kind.is_command());
     let mut faults = commands.filter(|mark| mark.kind != MarkKind::Command);
-    let on_broker = faults.rfind(|mark| partition.is_some_and(|view| view.replicas.iter().any(|id| affects(mark, *id))));
+    let on_broker =
+        faults.rfind(|mark| partition.is_some_and(|view| view.replicas.iter().any(|id| affects(mark, *id))));
     let group = if let Selection::Group(id) = subject { scene.groups.get(id) } else { None };
     let members = group.into_iter().flat_map(|view| &view.members).map(|member| member.client.to_string());
     let named = members.chain([subject.name(scene)]).filter_map(|name| timeline.last_about(&name, now.0 as f64));

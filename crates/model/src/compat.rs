@@ -4,11 +4,11 @@ use crate::base::compat::Moved;
 use crate::base::{SimTime, SortedMap, TopicPartition};
 use crate::caption::{Caption, Captioner};
 use crate::compare::PairPlayer;
-use crate::stage::{NavDirection, Selection};
 use crate::forms::{ConfigCatalog, Draft, Owner, Settings, Verdict};
 use crate::inspector::{Dissection, Instance};
 use crate::scene::{PartitionView, Scene};
-use crate::timeline::{TimelineDelta, Line, Write};
+use crate::stage::{NavDirection, Selection};
+use crate::timeline::{Line, TimelineDelta, Write};
 use std::sync::Arc;
 
 impl Captioner {

@@ -77,7 +77,8 @@ pub fn time_of_day(seconds: u32) -> String {
 
 /// Finds the first word of a menu's command that the player still has to replace.
 pub fn placeholder(command: &str) -> Option<std::ops::Range<usize>> {
-    const PLACEHOLDERS: [&str; 9] = ["COUNT", "GROUP", "ID", "KEY=VALUE", "NAME", "OFFSET", "PARTITION", "PRODUCER", "TOPIC"];
+    const PLACEHOLDERS: [&str; 9] =
+        ["COUNT", "GROUP", "ID", "KEY=VALUE", "NAME", "OFFSET", "PARTITION", "PRODUCER", "TOPIC"];
     let mut start = 0;
     // A filter can search for one of these words, and a heredoc can contain them.
     for word in command.split(['|', '\n']).next()?.split([' ', ':']) {

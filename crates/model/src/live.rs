@@ -9,7 +9,7 @@ use crate::caption::{CaptionContext, CaptionWeight, caption};
 use crate::link::decode;
 use crate::scene::{self, Delta, Process, Scene};
 use crate::stage::Selection;
-use crate::timeline::{TimelineLog, Line};
+use crate::timeline::{Line, TimelineLog};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -165,7 +165,8 @@ impl LiveState {
     /// Returns the headline and the detail of a caption about the trouble at `at`, if there is any.
     pub fn problem_caption(&self, at: SimTime) -> Option<(String, String)> {
         let (scene, timeline) = (&self.scene, &TimelineLog::default());
-        let current = caption(&CaptionContext { scene, at, timeline, waits: &scene::waits(scene, at), notable_events: &[] });
+        let current =
+            caption(&CaptionContext { scene, at, timeline, waits: &scene::waits(scene, at), notable_events: &[] });
         let is_urgent = current.weight >= CaptionWeight::Wait && !matches!(current.about, Some(Selection::Group(_)));
         let Some(Departure { group, client, has_expired, .. }) = self.departure.as_ref().filter(|_| !is_urgent) else {
             return (current.weight > CaptionWeight::Calm).then_some((current.headline, current.detail));
@@ -196,7 +197,8 @@ impl LiveState {
             let Some(new) = self.scene.groups.get(id) else { continue };
             if new.members.iter().any(|member| old.members.iter().all(|it| it.id != member.id)) {
                 self.departure.take_if(|it| it.group == *id);
-            } else if let Some(departed) = old.members.iter().find(|member| new.members.iter().all(|it| it.id != member.id))
+            } else if let Some(departed) =
+                old.members.iter().find(|member| new.members.iter().all(|it| it.id != member.id))
             {
                 let has_expired = departed.session.is_some_and(|session| session.until <= update.at);
                 self.departure =
@@ -233,7 +235,9 @@ impl LivePlayer {
     /// Takes in an encoded update. Returns `false` if it can't be read.
     pub fn handle_update(&mut self, bytes: Arc<[u8]>) -> bool {
         let Some(mut update) = decode::<Update>(&bytes) else { return false };
-        update.keyframe.iter().for_each(|addresses| self.addresses = addresses.clone());
+        for addresses in update.keyframe.iter() {
+            self.addresses = addresses.clone();
+        }
         keep_recent(&mut self.printed, std::mem::take(&mut update.printed));
         if let Some(metrics) = update.metrics.take() {
             self.metrics = metrics;
@@ -301,7 +305,11 @@ impl LivePlayer {
         let (start, end) = self.time_range();
         let keyframe = self.updates.entries.iter().rposition(|entry| entry.is_keyframe && entry.at <= at.max(start));
         self.past = keyframe.filter(|_| at < end).map(|index| {
-            let mut past = PastState { state: LiveState::default(), next: self.updates.first_number + index as u64, is_playing: false };
+            let mut past = PastState {
+                state: LiveState::default(),
+                next: self.updates.first_number + index as u64,
+                is_playing: false,
+            };
             past.play_until(&self.updates, at.max(start).0 as f64);
             past
         });
@@ -320,18 +328,24 @@ impl LivePlayer {
             let is_disruption = |from, to| {
                 matches!((from, to), (Health::Fine, _) | (_, Health::Offline) | (Health::Degraded, Health::Rebalancing))
             };
-            let disruption_at = changes.windows(2).rfind(|pair| is_disruption(pair[0].1, pair[1].1)).map(|pair| pair[1].0);
-            let (from, before) = disruption_at.map_or((self.time_range().1, DEFAULT_REPLAY_LENGTH), |at| (at, REPLAY_LEAD_IN));
+            let disruption_at =
+                changes.windows(2).rfind(|pair| is_disruption(pair[0].1, pair[1].1)).map(|pair| pair[1].0);
+            let (from, before) =
+                disruption_at.map_or((self.time_range().1, DEFAULT_REPLAY_LENGTH), |at| (at, REPLAY_LEAD_IN));
             self.seek(SimTime(from.0.saturating_sub(before.0)));
         }
-        self.past.iter_mut().for_each(|past| past.is_playing = !past.is_playing);
+        for past in self.past.iter_mut() {
+            past.is_playing = !past.is_playing;
+        }
     }
 }
 
 impl PastState {
     fn play_until(&mut self, updates: &UpdateBuffer, now: f64) {
         while let Some(entry) = updates.get(self.next).filter(|entry| entry.at.0 as f64 <= now) {
-            decode(&entry.bytes).into_iter().for_each(|update| self.state.apply(update));
+            if let Some(update) = decode(&entry.bytes) {
+                self.state.apply(update);
+            }
             self.next += 1;
         }
         self.state.now = now;
@@ -406,7 +420,9 @@ mod tests {
                 let mut bytes = encode(&(at(n), Health::Fine, n % 10 == 0));
                 bytes.resize(bytes.len() + size, 0);
                 buffer.push(bytes.into());
-                assert!(buffer.entries.len() <= MAX_UPDATES && buffer.bytes <= MAX_BYTES && buffer.entries[0].is_keyframe);
+                assert!(
+                    buffer.entries.len() <= MAX_UPDATES && buffer.bytes <= MAX_BYTES && buffer.entries[0].is_keyframe
+                );
             }
             assert!(buffer.first_number() > 0 && buffer.get(buffer.first_number() - 1).is_none());
             assert_eq!(buffer.get(count as u64 - 1).map(|entry| entry.at), Some(at(count - 1)));

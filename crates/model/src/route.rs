@@ -33,11 +33,11 @@
 //!
 //! Unknown parameters are preserved.
 
-use crate::url::{STEPS, percent_decode, percent_encode, parse_time, format_time};
 use crate::base::SimTime;
 use crate::base::reports::MemberChange;
 use crate::compare::Sides;
 use crate::forms::Owner;
+use crate::url::{STEPS, format_time, parse_time, percent_decode, percent_encode};
 
 /// Starts the name that an incident has in a playlist, and in [`View::Lesson`].
 pub const INCIDENT_PREFIX: &str = "incident-";
@@ -255,7 +255,9 @@ impl Dialog {
     fn from_keyword(word: &str) -> Option<Self> {
         let parts: Vec<&str> = word.splitn(3, ':').collect();
         Some(match parts[..] {
-            [kind @ "rebalancing", argument, _] | [kind, argument, ""] => return Self::from_keyword(&format!("{kind}:{argument}")),
+            [kind @ "rebalancing", argument, _] | [kind, argument, ""] => {
+                return Self::from_keyword(&format!("{kind}:{argument}"));
+            }
             ["compare", "bet", option] => Self::Compare(Sides::Bet(option.parse().ok()?)),
             ["compare", left, right] => Self::Compare(Sides::Branches([left.parse().ok()?, right.parse().ok()?])),
             ["send", producer] => Self::Send(producer.into()),

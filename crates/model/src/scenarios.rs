@@ -82,7 +82,8 @@ impl Scenario {
 pub fn search(query: &str) -> Vec<&'static Scenario> {
     let query = query.to_lowercase().replace('’', "'");
     let matches = |scenario: &&Scenario| {
-        let text = [scenario.name, scenario.group.unwrap_or(""), scenario.title(), &scenario.text()].join(" ").to_lowercase();
+        let text =
+            [scenario.name, scenario.group.unwrap_or(""), scenario.title(), &scenario.text()].join(" ").to_lowercase();
         query.split_whitespace().all(|word| text.contains(word))
     };
     SCENARIOS.iter().filter(matches).collect()
@@ -143,7 +144,8 @@ impl<'a> BuiltIn<'a> {
 const fn fnv(text: &str) -> u64 {
     let (mut hash, mut rest) = (0xcbf2_9ce4_8422_2325_u64, text.as_bytes());
     while let [byte, after @ ..] = rest {
-        (hash, rest) = ((hash ^ *byte as u64).wrapping_mul(0x0100_0000_01b3), after);
+        hash = (hash ^ *byte as u64).wrapping_mul(0x0100_0000_01b3);
+        rest = after;
     }
     hash
 }

@@ -7,7 +7,8 @@ use terrarium_model::incident::{AREAS, Attempt, Briefing, Marker, Postmortem};
 use terrarium_sim::script::{Continuation, Error};
 use terrarium_watch::incident::OnCall;
 
-const CONTROLS_HELP: &str = "Type `charts` for the dashboard, `run 1m` to wait, `help`, `hint`, `give up`, or `exit`.\n";
+const CONTROLS_HELP: &str =
+    "Type `charts` for the dashboard, `run 1m` to wait, `help`, `hint`, `give up`, or `exit`.\n";
 
 /// The simulated seconds after which a tool is interrupted.
 const TOOL_TIMEOUT_SECONDS: u32 = 90;
@@ -105,7 +106,9 @@ fn sparkline(path: &str) -> String {
 }
 
 fn format_timeline(markers: &[Marker], briefing: &Briefing) -> String {
-    let entry = |marker: &Marker| format!("{} {}\n         {}", briefing.clock(marker.at), marker.title, marker.note.replace('*', ""));
+    let entry = |marker: &Marker| {
+        format!("{} {}\n         {}", briefing.clock(marker.at), marker.title, marker.note.replace('*', ""))
+    };
     markers.iter().map(|it| format!("{}\n", entry(it).trim_end())).collect()
 }
 

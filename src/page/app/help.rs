@@ -59,7 +59,8 @@ const LESSON_SHORTCUTS: [(&str, &str); 10] = [
 pub(super) fn shortcuts_dialog(close: Callback<()>) -> Html {
     let on_close_click = close.reform(drop);
     let tools: Vec<(String, &str)> = Tool::ALL.map(|tool| (tool.key().to_string(), tool.label())).into();
-    let rows = |list: &[(&str, &str)]| -> Html { list.iter().map(|(key, description)| row(key, description)).collect() };
+    let rows =
+        |list: &[(&str, &str)]| -> Html { list.iter().map(|(key, description)| row(key, description)).collect() };
     let body = html! {
         <div class="keymap">
             <h3>{ "In a lesson" }</h3><dl>{ rows(&LESSON_SHORTCUTS) }</dl>

@@ -2,7 +2,7 @@
 
 use super::navigation::Navigation;
 use super::topbar::Section;
-use crate::store::{classes, incidents, custom_lessons, playlist};
+use crate::store::{classes, custom_lessons, incidents, playlist};
 use crate::views::presenter::is_on_cover;
 use crate::widgets::detour::Detour;
 use crate::widgets::links::module_title;
@@ -217,7 +217,9 @@ impl Router {
             // A link to a merged lesson opens its replacement.
             View::Lesson(id) if let Some(lesson) = terrarium_course::lesson(id) => id.clone_from(&lesson.id),
             // Editing a lesson from a link makes a copy.
-            View::Make(name) if let Some(text) = custom_lessons::text(name).filter(|_| custom_lessons::is_received(name)) => {
+            View::Make(name)
+                if let Some(text) = custom_lessons::text(name).filter(|_| custom_lessons::is_received(name)) =>
+            {
                 *name = custom_lessons::add(&text);
             }
             View::Task(module) if module_title(*module).is_empty() => route.view = View::Course,

@@ -97,7 +97,13 @@ fn help_menu(page: &ViewProps, close: &Callback<()>) -> Html {
     let ViewProps { shell, preferences, .. } = page;
     let switches = [
         ("say", "Announcements", "Screen readers read each new caption.", Preference::Mute, !preferences.is_muted),
-        ("keys", "Letter shortcuts", "Single letters add and break things.", Preference::Letters, preferences.letter_shortcuts),
+        (
+            "keys",
+            "Letter shortcuts",
+            "Single letters add and break things.",
+            Preference::Letters,
+            preferences.letter_shortcuts,
+        ),
         (
             "flag",
             "Suggestions",
@@ -107,7 +113,9 @@ fn help_menu(page: &ViewProps, close: &Callback<()>) -> Html {
         ),
     ];
     let switch = |(symbol, label, description, change, is_on)| {
-        Tool::new(symbol, label, description, shell.preference_callback(change)).pressed(is_on).button(&Callback::noop())
+        Tool::new(symbol, label, description, shell.preference_callback(change))
+            .pressed(is_on)
+            .button(&Callback::noop())
     };
     html! {
         <div class="popup help" role="group" aria-label="Help">

@@ -42,7 +42,11 @@ impl PlaybackAction {
             Self::Mark(next) => session.seek_mark(next),
             Self::Slide(next) => step_slide(session, next, reduced_motion),
             Self::Rewind => session.seek(Goal::Time(
-                session.tour().map(|tour| tour.start).or_else(|| session.with_player(presentation_start)).unwrap_or_default(),
+                session
+                    .tour()
+                    .map(|tour| tour.start)
+                    .or_else(|| session.with_player(presentation_start))
+                    .unwrap_or_default(),
             )),
             Self::Seek(at) => session.seek(Goal::Time(at)),
             Self::Branch(id) => session.seek(Goal::Branch(id)),

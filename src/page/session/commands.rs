@@ -99,7 +99,9 @@ impl Session {
             // A promise's resolve and reject functions don't throw.
             let _ = match &outcome {
                 Ok(text) => resolve.call1(&JsValue::NULL, &text.as_str().into()),
-                Err(rejection) => reject.call1(&JsValue::NULL, &js_sys::Error::new(&format_rejection(rejection)).into()),
+                Err(rejection) => {
+                    reject.call1(&JsValue::NULL, &js_sys::Error::new(&format_rejection(rejection)).into())
+                }
             };
         }
         self.record_result(id, outcome);
@@ -231,7 +233,9 @@ impl Session {
         let (Some(text), Some(tool)) = (line.strip_prefix("input "), self.input_tool()) else { return false };
         let mut entries = self.commands.entries.borrow_mut();
         let found = entries.iter_mut().find(|entry| entry.id == tool.id);
-        found.into_iter().for_each(|entry| Rc::make_mut(entry).input_lines.push(text.to_owned()));
+        if let Some(entry) = found {
+            Rc::make_mut(entry).input_lines.push(text.to_owned());
+        }
         true
     }
 

@@ -29,9 +29,8 @@ impl Session {
 
     /// Stores the setup. If it has changed, the search results no longer apply and are dropped.
     pub(super) fn on_setup(&self, setup: SetUp) {
-        let is_same = |known: Rc<SetUp>| {
-            (&known.script, known.seed, &known.typed) == (&setup.script, setup.seed, &setup.typed)
-        };
+        let is_same =
+            |known: Rc<SetUp>| (&known.script, known.seed, &known.typed) == (&setup.script, setup.seed, &setup.typed);
         if !self.setup().is_some_and(is_same) {
             self.discard_search();
         }
@@ -69,14 +68,16 @@ impl Session {
         };
         match Host::start(on_message, false) {
             Ok(host) => drop(self.explorer.host.replace(Some(host))),
-            Err(error) => {
-                self.on_search_progress(Outcome::Unfit(format!("Cannot start a second worker in this browser: {error:?}")).into())
-            }
+            Err(error) => self.on_search_progress(
+                Outcome::Unfit(format!("Cannot start a second worker in this browser: {error:?}")).into(),
+            ),
         }
     }
 
     fn send_to_explorer(&self, message: &ToWorker) {
-        self.explorer.host.borrow().iter().for_each(|host| host.send(message));
+        for host in self.explorer.host.borrow().iter() {
+            host.send(message);
+        }
     }
 
     pub(super) fn on_search_progress(&self, progress: Progress) {

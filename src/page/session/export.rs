@@ -23,6 +23,11 @@ impl Session {
 
     /// Returns the exported files, once they have arrived.
     pub(crate) fn exported_files(&self, format: Format) -> Option<Rc<[File]>> {
-        self.exported.0.borrow().clone().filter(|(exported_format, _)| *exported_format == format).map(|(_, files)| files)
+        self.exported
+            .0
+            .borrow()
+            .clone()
+            .filter(|(exported_format, _)| *exported_format == format)
+            .map(|(_, files)| files)
     }
 }

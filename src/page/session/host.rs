@@ -1,9 +1,9 @@
 //! The page's connection to the worker.
 
-pub(crate) mod persistent_storage;
 pub(super) mod engine;
 mod journal;
 mod page_cache;
+pub(crate) mod persistent_storage;
 pub(crate) mod release;
 
 use crate::browser::files::version_query;
@@ -40,7 +40,9 @@ impl Drop for Host {
         self.worker.set_onmessage(None);
         self.worker.set_onerror(None);
         self.worker.terminate();
-        self.journal.iter().for_each(|journal| journal.borrow_mut().drop_suspect_entries());
+        for journal in self.journal.iter() {
+            journal.borrow_mut().drop_suspect_entries();
+        }
     }
 }
 
@@ -56,7 +58,9 @@ impl Host {
         let deliver = {
             let (journal, notify) = (journal.clone(), notify.clone());
             move |message: ToPage| {
-                journal.iter().for_each(|journal| journal.borrow_mut().on_message(&message));
+                for journal in journal.iter() {
+                    journal.borrow_mut().on_message(&message);
+                }
                 notify(message);
             }
         };

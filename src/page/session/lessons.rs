@@ -59,8 +59,11 @@ impl LessonState {
             return Some(ToWorker::Make { text, at_end });
         }
         let picks = self.picks.borrow();
-        let text =
-            self.text.borrow().as_ref().map(|text| if picks.is_empty() { text.clone() } else { substitute_choices(text, &picks) });
+        let text = self
+            .text
+            .borrow()
+            .as_ref()
+            .map(|text| if picks.is_empty() { text.clone() } else { substitute_choices(text, &picks) });
         let (id, seed, reduced_motion) = (self.id.borrow().clone(), self.seed.get(), self.reduced_motion.get());
         (!self.is_downloading.get()).then_some(ToWorker::Teach { id, seed, still: reduced_motion, text })
     }
@@ -108,7 +111,9 @@ impl Session {
     }
 
     pub(super) fn set_lesson_details(&self, details: LessonDetails) {
-        self.lesson_state.iter().for_each(|state| state.details.borrow_mut().clone_from(&details));
+        for state in self.lesson_state.iter() {
+            state.details.borrow_mut().clone_from(&details);
+        }
     }
 
     /// The lesson's commands and par.
@@ -154,7 +159,9 @@ impl Session {
         if state.is_downloading.get() {
             let (session, id) = (self.weak_self.clone(), id.to_owned());
             fetch_course_file(&format!("{id}.lesson"), move |text| {
-                session.upgrade().iter().for_each(|session| session.on_lesson_file(&id, &text))
+                for session in session.upgrade().iter() {
+                    session.on_lesson_file(&id, &text);
+                }
             });
         }
         self.open_lesson();
@@ -179,7 +186,9 @@ impl Session {
         // A worker that is still starting asks for the lesson when it's ready.
         if matches!(self.phase(), Phase::Open) || state.maker.is_worker_ready.get() {
             self.commands.clear();
-            state.open_request().iter().for_each(|message| self.send(message));
+            for message in state.open_request().iter() {
+                self.send(message);
+            }
         }
         self.start_once();
         self.emit(&Event::Changed);
@@ -188,13 +197,17 @@ impl Session {
     /// Runs the same lesson again, without anything that the learner did. Its text stays on the page in the meantime.
     pub(crate) fn reopen_lesson(&self) {
         self.set_playing(false);
-        self.lesson_state.iter().for_each(|state| state.reduced_motion.set(true));
+        for state in self.lesson_state.iter() {
+            state.reduced_motion.set(true);
+        }
         self.open_lesson();
     }
 
     /// Runs the same lesson with these values for its variables.
     pub(crate) fn reopen_lesson_with(&self, picks: &[usize]) {
-        self.lesson_state.iter().for_each(|state| picks.clone_into(&mut state.picks.borrow_mut()));
+        for state in self.lesson_state.iter() {
+            picks.clone_into(&mut state.picks.borrow_mut());
+        }
         self.reopen_lesson();
     }
 
@@ -260,7 +273,9 @@ impl Session {
     /// Fast-forwards by `span` and then keeps playing. Returns the time at which the fast-forward ends.
     pub(crate) fn fast_forward(&self, span: SimDuration) -> SimTime {
         let now = SimTime(self.with_player(Player::now).unwrap_or_default() as u64);
-        self.player.borrow_mut().iter_mut().for_each(|player| player.set_pauses(&[(now, now + span)]));
+        for player in self.player.borrow_mut().iter_mut() {
+            player.set_pauses(&[(now, now + span)]);
+        }
         self.set_playing(true);
         now + span
     }
@@ -273,12 +288,16 @@ impl Session {
 
     /// Finishes the fast-forward to `until` within a second, instead of slowing down for what happens on the way.
     pub(crate) fn rush_fast_forward(&self, until: SimTime) {
-        self.player.borrow_mut().iter_mut().for_each(|player| player.rush(until, 1_000.0));
+        for player in self.player.borrow_mut().iter_mut() {
+            player.rush(until, 1_000.0);
+        }
     }
 
     /// Sets whether the learner is in the challenge, where time can go past the end of the run.
     pub(crate) fn set_in_task(&self, is_in_task: bool) {
-        self.lesson_state.iter().for_each(|state| state.is_in_task.set(is_in_task));
+        for state in self.lesson_state.iter() {
+            state.is_in_task.set(is_in_task);
+        }
     }
 
     /// Records a command that runs at the playhead, if it's part of a challenge.

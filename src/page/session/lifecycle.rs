@@ -93,7 +93,9 @@ impl Session {
             Ok(host) => {
                 self.host.replace(Some(host));
             }
-            Err(error) => self.set_phase(Phase::Failed(format!("Cannot start a web worker in this browser: {error:?}"))),
+            Err(error) => {
+                self.set_phase(Phase::Failed(format!("Cannot start a web worker in this browser: {error:?}")))
+            }
         }
     }
 
@@ -122,7 +124,8 @@ impl Session {
     /// Only the first report counts, because later ones are just the browser repeating it.
     pub(super) fn on_worker_failure(&self, message: String) {
         let now = now_ms();
-        let is_too_soon = self.lifecycle.last_recovery_ms.get().is_some_and(|before| now < before + MIN_RECOVERY_INTERVAL_MS);
+        let is_too_soon =
+            self.lifecycle.last_recovery_ms.get().is_some_and(|before| now < before + MIN_RECOVERY_INTERVAL_MS);
         if self.lifecycle.is_recovering.get() || matches!(self.phase(), Phase::Failed(_)) {
             return;
         }

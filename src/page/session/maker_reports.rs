@@ -64,8 +64,15 @@ impl Session {
 
     /// Checks a lesson with many seeds.
     pub(crate) fn check_lesson(&self, text: String) {
-        self.lesson_state.iter().for_each(|state| state.maker.text_being_checked.borrow_mut().clone_from(&text));
-        self.on_lesson_check_progress(LessonCheckProgress { done: 0, total: 1, is_finished: false, problems: Vec::new() });
+        for state in self.lesson_state.iter() {
+            state.maker.text_being_checked.borrow_mut().clone_from(&text);
+        }
+        self.on_lesson_check_progress(LessonCheckProgress {
+            done: 0,
+            total: 1,
+            is_finished: false,
+            problems: Vec::new(),
+        });
         self.send(&ToWorker::CheckLesson { text });
     }
 

@@ -80,7 +80,8 @@ impl Session {
         // The worker saves any session that's more than an untouched built-in scenario.
         let scenario =
             Scenario::titled(&self.title()).filter(|_| !self.has_commands() && self.branches().all.len() < 2);
-        let replaced = scenario.map_or(ReplacedSession::Saved, |scenario| ReplacedSession::Fresh(scenario, self.seed()));
+        let replaced =
+            scenario.map_or(ReplacedSession::Saved, |scenario| ReplacedSession::Fresh(scenario, self.seed()));
         self.metadata.pending_replaced.replace(Some(replaced));
         self.stepping.stops_at_last_step.take();
         self.send(&ToWorker::Restart { script: script.unwrap_or_else(|| FIRST_SCRIPT.into()), seed });
@@ -89,7 +90,9 @@ impl Session {
     /// Runs a script as a new session and shows its output. `title` names a session whose script has no title.
     pub(crate) fn open_script(&self, script: String, seed: u64, title: Option<String>) {
         self.start_new_session(Some(script), Some(seed));
-        title.into_iter().for_each(|title| self.send(&ToWorker::Rename { key: None, title }));
+        if let Some(title) = title {
+            self.send(&ToWorker::Rename { key: None, title });
+        }
         self.send(&ToWorker::ScriptOutput);
     }
 
@@ -187,8 +190,10 @@ impl Session {
         };
         if is_brief {
             let (session, index) = (self.weak_self.clone(), self.metadata.notices.borrow().len());
-            Timeout::new(BRIEF_NOTICE_MS, move || session.upgrade().into_iter().for_each(|session| session.dismiss_notice(index)))
-                .forget();
+            Timeout::new(BRIEF_NOTICE_MS, move || {
+                session.upgrade().into_iter().for_each(|session| session.dismiss_notice(index))
+            })
+            .forget();
         }
         self.metadata.notices.borrow_mut().push(notice.clone());
         self.emit(&Event::Notice(notice));
@@ -198,8 +203,11 @@ impl Session {
     /// Updates the list of saved sessions.
     pub(super) fn on_saved_sessions(&self, sessions: Vec<SavedSessionEntry>, error: Option<String>) {
         if let Some(reply) = self.metadata.import_reply.take() {
-            let is_persistent = self.is_stored() && !self.notices().iter().any(|it| matches!(it, Notice::NoStorage { .. }));
-            reply(error.clone().map_or(Ok(if is_persistent { SaveStatus::Saved } else { SaveStatus::MemoryOnly }), Err));
+            let is_persistent =
+                self.is_stored() && !self.notices().iter().any(|it| matches!(it, Notice::NoStorage { .. }));
+            reply(
+                error.clone().map_or(Ok(if is_persistent { SaveStatus::Saved } else { SaveStatus::MemoryOnly }), Err),
+            );
         }
         self.metadata.saved_sessions.replace((sessions, error));
         self.emit(&Event::Changed);

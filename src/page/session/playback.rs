@@ -82,7 +82,9 @@ impl PlaybackState {
         self.queued_seek.take();
         player.set_auto_tempo(self.auto_tempo.get());
         let speed = local_storage::get(SPEED_KEY).and_then(Speed::nth).filter(|speed| *speed != Speed::ONE);
-        speed.into_iter().for_each(|speed| player.set_speed(speed));
+        if let Some(speed) = speed {
+            player.set_speed(speed);
+        }
         if self.wants_play.get() {
             player.play();
         }
@@ -138,7 +140,10 @@ impl Session {
             match update {
                 ToolOutputUpdate::More(from, text) => self.update_output(id, from as usize, &text),
                 ToolOutputUpdate::All(result) => {
-                    self.on_command_result(id, result.map(Some).map_err(|message| CommandRejection { message, column: None }));
+                    self.on_command_result(
+                        id,
+                        result.map(Some).map_err(|message| CommandRejection { message, column: None }),
+                    );
                 }
             }
         }
@@ -240,7 +245,9 @@ impl Session {
             match self.playback.seeking.get() {
                 Some(goal) => self.send(&ToWorker::Seek { goal }),
                 None => {
-                    self.playback.message_to_decode.take().into_iter().for_each(|id| self.dissect(id));
+                    if let Some(id) = self.playback.message_to_decode.take() {
+                        self.dissect(id);
+                    }
                     self.store_in_tab(None);
                     self.on_seek_finished();
                 }

@@ -159,9 +159,12 @@ impl Session {
             return;
         }
         let is_pending = |entry: &Rc<TerminalEntry>| entry.result.is_none() && !entry.runs_until_stopped();
-        let is_busy = self.prompt.fast_forwarding.get().is_some() || self.terminal_entries().last().is_some_and(is_pending);
+        let is_busy =
+            self.prompt.fast_forwarding.get().is_some() || self.terminal_entries().last().is_some_and(is_pending);
         let next = if is_busy { None } else { self.prompt.waiting.borrow_mut().pop_front() };
-        next.into_iter().for_each(|line| self.submit_line(&line));
+        if let Some(line) = next {
+            self.submit_line(&line);
+        }
     }
 
     /// Returns the running tool that sends typed lines, if any.

@@ -69,7 +69,9 @@ impl Session {
             Answer::Setting(owner, name, value) => drop(self.queries.setting.replace(Some((owner, name, value)))),
             Answer::Verdict(verdict) => drop(self.queries.verdict.replace(Some(Rc::new(verdict)))),
             Answer::Why(causes) => drop(self.queries.causes.replace(causes.map(Rc::new))),
-            Answer::Record(record) if *self.queries.tooltip_offset.borrow() == Some((record.tp.clone(), record.offset)) => {
+            Answer::Record(record)
+                if *self.queries.tooltip_offset.borrow() == Some((record.tp.clone(), record.offset)) =>
+            {
                 self.queries.tooltip_offset.take();
                 self.queries.tooltip_record.replace(Some(Rc::new(record)));
             }
@@ -148,7 +150,10 @@ impl Session {
     /// Returns a config's value once it has arrived. `Some(None)` means that it isn't set.
     pub(crate) fn setting(&self, owner: &Owner, name: &str) -> Option<Option<Arc<str>>> {
         let known = self.queries.setting.borrow();
-        known.as_ref().filter(|(known_owner, known_name, _)| known_owner == owner && known_name == name).map(|(.., value)| value.clone())
+        known
+            .as_ref()
+            .filter(|(known_owner, known_name, _)| known_owner == owner && known_name == name)
+            .map(|(.., value)| value.clone())
     }
 
     /// Returns the worker's latest validation of what the user is typing.

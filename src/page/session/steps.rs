@@ -117,11 +117,15 @@ impl Session {
         let last = self.with_tour(|tour| tour.steps[tour.steps.len() - 1].key);
         let last = last.filter(|key| self.stepping.stops_at_last_step.get() && self.playhead() < key.0 as f64);
         let stop = key.or(self.playable_range().map(|(_, to)| to)).or(last);
-        self.player.borrow_mut().iter_mut().for_each(|player| player.stop_at(stop));
+        for player in self.player.borrow_mut().iter_mut() {
+            player.stop_at(stop);
+        }
     }
 
     pub(super) fn on_seek_finished(&self) {
-        self.stepping.after_seek.take().into_iter().for_each(|key| self.play_until(key));
+        if let Some(key) = self.stepping.after_seek.take() {
+            self.play_until(key);
+        }
     }
 
     /// Pauses if playback has reached its stop, so that the player never claims to be playing while time is stopped.

@@ -59,7 +59,11 @@ pub(crate) fn new() -> ClassPlan {
 pub(crate) fn open(id: Option<u32>) -> Rc<ClassPlan> {
     modify(&mut |classes| {
         if classes.is_empty() {
-            classes.push(Rc::new(if local_storage::get::<u32>(OPEN_CLASS_KEY).is_none() { from_single_playlist() } else { new() }));
+            classes.push(Rc::new(if local_storage::get::<u32>(OPEN_CLASS_KEY).is_none() {
+                from_single_playlist()
+            } else {
+                new()
+            }));
         }
     });
     let class = id.or_else(|| local_storage::get(OPEN_CLASS_KEY)).and_then(get).unwrap_or_else(|| all()[0].clone());

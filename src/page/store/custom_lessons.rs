@@ -9,7 +9,8 @@ use crate::browser::local_storage;
 use crate::browser::url;
 use std::cell::RefCell;
 use terrarium_course::{
-    LOCAL_PREFIX, CUSTOM_PREFIX, stable_lesson_id, incident_title, incident_id, lesson, decode_lessons_link, custom_lesson_id,
+    CUSTOM_PREFIX, LOCAL_PREFIX, custom_lesson_id, decode_lessons_link, incident_id, incident_title, lesson,
+    stable_lesson_id,
 };
 use terrarium_model::lesson::case_seed;
 use terrarium_model::lesson::{Draft, Field};
@@ -67,12 +68,18 @@ pub(crate) fn exists_after_reload(name: &str) -> bool {
 pub(crate) fn add(text: &str) -> String {
     let mut name = String::new();
     modify(|lessons| {
-        if let Some((stored_name, _)) = lessons.iter().find(|(stored_name, other)| other == text && !is_received(stored_name)) {
+        if let Some((stored_name, _)) =
+            lessons.iter().find(|(stored_name, other)| other == text && !is_received(stored_name))
+        {
             return name.clone_from(stored_name);
         }
         let number = |name: &String| name.strip_prefix(LOCAL_PREFIX).and_then(|number| number.parse::<u32>().ok());
-        let last =
-            lessons.iter().filter_map(|(stored_name, _)| number(stored_name)).chain(local_storage::get(LAST_NUMBER_KEY)).max().unwrap_or_default();
+        let last = lessons
+            .iter()
+            .filter_map(|(stored_name, _)| number(stored_name))
+            .chain(local_storage::get(LAST_NUMBER_KEY))
+            .max()
+            .unwrap_or_default();
         local_storage::set(LAST_NUMBER_KEY, last + 1);
         name = format!("{LOCAL_PREFIX}{}", last + 1);
         lessons.push((name.clone(), text.to_owned()));

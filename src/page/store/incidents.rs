@@ -3,7 +3,7 @@
 use crate::browser::local_storage;
 use serde::{Deserialize, Serialize};
 use std::cell::RefCell;
-use terrarium_course::{INCIDENTS, incident_title, incident_id, custom_incident_id};
+use terrarium_course::{INCIDENTS, custom_incident_id, incident_id, incident_title};
 use terrarium_model::incident::Attempt;
 use terrarium_model::route::{INCIDENT_PREFIX, Route, View};
 

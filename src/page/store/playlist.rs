@@ -2,9 +2,9 @@
 //!
 //! A scenario or an incident in a playlist has the view [`View::Lesson`], with its name.
 
-use super::{classes, incidents, custom_lessons};
+use super::{classes, custom_lessons, incidents};
 use crate::browser::{tab_storage, url};
-use terrarium_course::{Playlist, stable_lesson_id, incident_id, encode_lessons_link, short_link};
+use terrarium_course::{Playlist, encode_lessons_link, incident_id, short_link, stable_lesson_id};
 use terrarium_model::route::{Route, View};
 use terrarium_model::scenarios::Scenario;
 use terrarium_model::text;

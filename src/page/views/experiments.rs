@@ -108,8 +108,11 @@ impl Component for Experiments {
             let send = send.clone();
             EventListener::new(&gloo::utils::window(), event, move |_| send.emit(action.clone()))
         };
-        let events =
-            [("hashchange", Action::FragmentChanged), ("pagehide", Action::Leaving), ("visibilitychange", Action::Leaving)];
+        let events = [
+            ("hashchange", Action::FragmentChanged),
+            ("pagehide", Action::Leaving),
+            ("visibilitychange", Action::Leaving),
+        ];
         let mut view = Self { _listeners: events.map(listen).into(), send, ..Self::default() };
         view.load();
         view.open_route(ctx.props());
@@ -159,7 +162,8 @@ impl Component for Experiments {
             Action::Run => {
                 self.set_editor(None, shell);
                 self.run(self.location.question);
-                self.focus = (page.size.0 < report::NARROW_WIDTH || !self.location.is_form_open).then_some("#results h1");
+                self.focus =
+                    (page.size.0 < report::NARROW_WIDTH || !self.location.is_form_open).then_some("#results h1");
             }
             Action::Stop => self.stop(self.location.question),
             Action::Select(variant) => self.current_mut().selected = Some(variant),
@@ -178,7 +182,8 @@ impl Component for Experiments {
         if !page.is_shown {
             return Html::default();
         }
-        let panel = match self.current().draft().filter(|_| self.location.is_form_open && self.opening_link().is_none()) {
+        let panel = match self.current().draft().filter(|_| self.location.is_form_open && self.opening_link().is_none())
+        {
             Some(draft) => form::form(self.current(), draft, &self.send),
             None => questions::questions(self, &page.shell),
         };

@@ -244,7 +244,9 @@ impl IncidentView {
         let is_known = incidents::title(id(ctx)).is_some();
         match incidents::custom_file(id(ctx)) {
             Some(file) => loaded.emit(Ok(file)),
-            None if is_known => fetch_static_file(&format!("incidents/{}.incident", id(ctx)), move |it| loaded.emit(it)),
+            None if is_known => {
+                fetch_static_file(&format!("incidents/{}.incident", id(ctx)), move |it| loaded.emit(it))
+            }
             None => {}
         }
         let keys = dom::on_key(KeyOrder::View, move |event| {

@@ -1,13 +1,13 @@
 //! A lesson, an incident, or an assessment's question, for a learner or in presenter mode.
 
 mod assessment;
+mod bookmark;
 mod challenge;
 mod explain;
 mod hands;
 mod learner;
 mod moves;
 mod panel;
-mod bookmark;
 mod preview;
 mod slides;
 mod watch;
@@ -161,7 +161,8 @@ impl LessonView {
 
     /// Turns an action on the stage into a move, in a challenge that pauses between moves.
     fn stage_move(&self, line: &str) -> Option<String> {
-        let lesson = self.cluster.session.lesson().filter(|lesson| lesson.format > 1 && self.learner.step == Step::Task)?;
+        let lesson =
+            self.cluster.session.lesson().filter(|lesson| lesson.format > 1 && self.learner.step == Step::Task)?;
         Some(stage_action_commands(lesson.tasks.first()?, line))
     }
 
@@ -243,7 +244,12 @@ impl LessonView {
         let mut tools = Vec::from_iter(self.cluster.detour_tool());
         // The lesson maker shows the answers too.
         if custom_lessons::text(&self.id).is_some() && playlist::can_present(&self.cluster.route) {
-            tools.push(Tool::new("gear", "Edit", "Edit this lesson", shell.visit_callback(View::Make(self.id.clone()))));
+            tools.push(Tool::new(
+                "gear",
+                "Edit",
+                "Edit this lesson",
+                shell.visit_callback(View::Make(self.id.clone())),
+            ));
         }
         let share = sender.callback(|()| Action::Open(Dialog::Share));
         let mut footer = vec![Tool::share("Share a link to this step", share)];

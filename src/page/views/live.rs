@@ -123,10 +123,13 @@ impl Component for Live {
             }
             LiveMsg::Frame(now) => return self.on_frame(ctx, now),
             LiveMsg::Run(line) => {
-                self.socket.iter().for_each(|socket| socket.send(&line));
+                for socket in self.socket.iter() {
+                    socket.send(&line);
+                }
                 self.player.go_live();
                 self.selected.take_if(|_| self.menu.is_some());
-                (self.menu, self.has_run_command) = (None, true);
+                self.menu = None;
+                self.has_run_command = true;
             }
             LiveMsg::Click(x, y) => {
                 self.selected = self.canvas.screen.actor_at(x, y);
@@ -138,8 +141,13 @@ impl Component for Live {
                 self.selected = next.or(self.selected.take()).or_else(|| rows.into_iter().flatten().next());
             }
             LiveMsg::Menu(is_open) => {
-                let menu_at =
-                    |selection: Selection| self.canvas.screen.area_of(&selection).map(|area| Menu { subject: selection, x: area.x, y: area.middle() });
+                let menu_at = |selection: Selection| {
+                    self.canvas.screen.area_of(&selection).map(|area| Menu {
+                        subject: selection,
+                        x: area.x,
+                        y: area.middle(),
+                    })
+                };
                 self.menu = self.selected.clone().filter(|_| is_open).and_then(menu_at);
             }
             LiveMsg::Seek(at) => self.player.seek(at),

@@ -52,7 +52,8 @@ impl Component for MakerView {
                 self.cluster.update(action)
             }
             Msg::Make(action) => {
-                let (is_replaced, changes) = (matches!(action, MakerAction::ReplaceCommands(_)), self.maker.undo_stack.len());
+                let (is_replaced, changes) =
+                    (matches!(action, MakerAction::ReplaceCommands(_)), self.maker.undo_stack.len());
                 let link = ctx.link().clone();
                 self.maker
                     .update(action, &self.cluster.session, move || link.send_message(Msg::Make(MakerAction::Run)));
@@ -90,7 +91,8 @@ impl MakerView {
         let mut tools = vec![
             Tool::new("undo", "Undo", "Undo the last change", action_callback(MakerAction::Undo))
                 .enabled(!self.maker.undo_stack.is_empty()),
-            Tool::new("redo", "Redo", "Redo the change", action_callback(MakerAction::Redo)).enabled(!self.maker.redo_stack.is_empty()),
+            Tool::new("redo", "Redo", "Redo the change", action_callback(MakerAction::Redo))
+                .enabled(!self.maker.redo_stack.is_empty()),
         ];
         tools.extend(self.cluster.detour_tool());
         let share = self.cluster.sender.callback(|()| Action::Open(Dialog::Share));

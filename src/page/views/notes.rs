@@ -13,8 +13,8 @@ use crate::session::{Phase, Session, SessionOptions};
 use crate::store::custom_lessons;
 use crate::store::preferences::{Preference, Preferences};
 use crate::widgets::presentation::channel::{ItemNotes, NotesChannel, NotesMessage, PresentedContent};
-use crate::widgets::stage::caption::render_caption;
 use crate::widgets::stage::announcer::Announcer;
+use crate::widgets::stage::caption::render_caption;
 use gloo::events::{EventListener, EventListenerOptions};
 use gloo::timers::callback::{Interval, Timeout};
 use gloo::utils::{document, window};
@@ -117,7 +117,8 @@ impl Component for Notes {
             Msg::Press(key) if self.is_following => {
                 self.send(&NotesMessage::Pressed(key.clone()));
                 let link = ctx.link().clone();
-                self.response_timeout = Some(Timeout::new(RESPONSE_TIMEOUT_MS, move || link.send_message(Msg::NoResponse(key))));
+                self.response_timeout =
+                    Some(Timeout::new(RESPONSE_TIMEOUT_MS, move || link.send_message(Msg::NoResponse(key))));
                 return false;
             }
             Msg::Press(key) => self.turn_slide(&key),
@@ -153,7 +154,9 @@ impl Component for Notes {
 
 impl Notes {
     fn send(&self, message: &NotesMessage) {
-        self.channel.iter().for_each(|channel| channel.broadcast(message));
+        for channel in self.channel.iter() {
+            channel.broadcast(message);
+        }
     }
 
     /// Prepares a lesson's notes by running it.
@@ -192,7 +195,8 @@ impl Notes {
         if !self.is_following && !self.session.is_for_lessons() && self.session.phase() == Phase::Open {
             let link = ctx.link().clone();
             self.speech.update(&self.session, move || link.send_message(Msg::Changed));
-            self.cues = self.session.with_player(|player| Cues::new(&self.session.title(), self.speech.caption(), player));
+            self.cues =
+                self.session.with_player(|player| Cues::new(&self.session.title(), self.speech.caption(), player));
         }
     }
 
@@ -214,7 +218,8 @@ impl Notes {
                         if !is_open || self.view != View::Lesson(id.clone()) {
                             self.open_lesson(ctx, &id, seed);
                         }
-                        (self.slide, self.marked) = (slide, marked);
+                        self.slide = slide;
+                        self.marked = marked;
                     }
                     PresentedContent::Caption(cues) => (self.view, self.cues) = (View::Sandbox, Some(cues)),
                 }
@@ -276,8 +281,10 @@ impl Notes {
     fn footer(&self, ctx: &Context<Self>, lesson: Option<&ResolvedLesson>) -> Html {
         let press = |key: &'static str| ctx.link().callback(move |_| Msg::Press(key.to_owned()));
         let restart = ctx.link().callback(|_| Msg::RestartTimer);
-        let minutes =
-            lesson.and_then(|lesson| custom_lessons::heading(&lesson.id)).map(|(_, minutes)| minutes).or(self.item.minutes);
+        let minutes = lesson
+            .and_then(|lesson| custom_lessons::heading(&lesson.id))
+            .map(|(_, minutes)| minutes)
+            .or(self.item.minutes);
         let seconds = ((Date::now() - self.since.0) / 1e3).max(0.0) as u32;
         let is_late = minutes.is_some_and(|minutes| seconds > minutes * 60);
         html! {

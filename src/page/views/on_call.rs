@@ -94,7 +94,11 @@ fn status(id: &str) -> (&'static str, String) {
                 if hints == 0 { "without hints".into() } else { format!("with {}", count(hints.into(), "hint")) };
             (
                 "solved",
-                format!("Solved in {}, {hints}{}", format_stopwatch(seconds), if is_costly { ", but at a cost" } else { "" }),
+                format!(
+                    "Solved in {}, {hints}{}",
+                    format_stopwatch(seconds),
+                    if is_costly { ", but at a cost" } else { "" }
+                ),
             )
         }
         (None, Some(true)) => ("", "Not fixed yet".into()),

@@ -149,8 +149,9 @@ impl Component for Presenter {
         let (is_cover, shows_qr_code) = (is_on_cover(route), self.shows_qr_code);
         let handle = move |event: &KeyboardEvent| {
             let is_taken = |key: &String| dom::is_in(event, if key == " " { "a, button" } else { ".menu, .typed" });
-            let msg =
-                dom::shortcut(event).filter(|key| !is_taken(key)).and_then(|key| message_for_key(&key, is_cover, shows_qr_code));
+            let msg = dom::shortcut(event)
+                .filter(|key| !is_taken(key))
+                .and_then(|key| message_for_key(&key, is_cover, shows_qr_code));
             msg.map(|msg| link.send_message(msg)).is_some()
         };
         self.keys = (route.present && route.dialog.is_none()).then(|| dom::on_key(KeyOrder::First, handle));
@@ -211,7 +212,9 @@ fn message_for_key(key: &str, is_cover: bool, shows_qr_code: bool) -> Option<Msg
         "n" | "N" => Msg::OpenNotes,
         "q" | "Q" => Msg::ToggleQrCode,
         // A key that would change the slide only hides the QR code.
-        " " | "PageDown" | "ArrowRight" | "PageUp" | "ArrowLeft" | "Home" | "Escape" if shows_qr_code => Msg::ToggleQrCode,
+        " " | "PageDown" | "ArrowRight" | "PageUp" | "ArrowLeft" | "Home" | "Escape" if shows_qr_code => {
+            Msg::ToggleQrCode
+        }
         " " | "PageDown" | "ArrowRight" if is_cover => Msg::TurnSlide(true),
         "PageUp" | "ArrowLeft" if is_cover => Msg::TurnSlide(false),
         "Escape" | "f" | "F" if is_cover => Msg::Exit,

@@ -197,11 +197,17 @@ fn create_session(page: &ViewProps, source: &Source) -> Rc<Session> {
             let Route { seed, scenario, embed, .. } = &page.route;
             let is_ephemeral = scenario.is_some() || *embed && *is_deferred;
             let scenario = scenario.as_deref().and_then(Scenario::named);
-            Session::new(!page.preferences.reduced_motion, SessionOptions { seed: *seed, scenario, is_ephemeral, is_illustration: false })
+            Session::new(
+                !page.preferences.reduced_motion,
+                SessionOptions { seed: *seed, scenario, is_ephemeral, is_illustration: false },
+            )
         }
-        Source::Scenario(scenario) => {
-            Session::in_tab(format!("terrarium-scenario {}", scenario.name), None, scenario.script.into(), scenario.seed())
-        }
+        Source::Scenario(scenario) => Session::in_tab(
+            format!("terrarium-scenario {}", scenario.name),
+            None,
+            scenario.script.into(),
+            scenario.seed(),
+        ),
         Source::Task(module, file) => {
             Session::in_tab(format!("terrarium-task {module}"), None, setup_of(file), Some(1))
         }

@@ -1,10 +1,10 @@
 //! The page for teachers: their classes, each with its playlist, its links, and its results.
 
 mod catalog;
-mod importing;
 mod controls;
 mod exporting;
 mod guide;
+mod importing;
 mod managing;
 mod order;
 mod results;

@@ -12,11 +12,11 @@ pub(crate) mod parts;
 mod update;
 
 use super::shell::{Shell, ShellAction, ViewProps};
+use super::stage::announcer::Announcer;
 use super::stage::canvas::Canvas;
-use super::stage::selection::SelectionState;
 use super::stage::export::Exporter;
 use super::stage::screen::Screen;
-use super::stage::announcer::Announcer;
+use super::stage::selection::SelectionState;
 use super::stage::{self, breakpoints, menu, tooltip};
 use super::terminal::prompt::Prompt;
 use super::terms::{CardSubject, TermCards};

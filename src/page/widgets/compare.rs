@@ -14,7 +14,7 @@ use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::detour::banner;
 use crate::widgets::rail::{Rail, Tool, tools_button};
 use crate::widgets::shell::Shell;
-use crate::widgets::stage::screen::{CastSource, StageOptions, Screen, text_size};
+use crate::widgets::stage::screen::{CastSource, Screen, StageOptions, text_size};
 use crate::widgets::stage::suggestions::Suggestion;
 use crate::widgets::text::plain_prose;
 use gloo::events::EventListener;
@@ -40,7 +40,8 @@ pub(crate) fn page(cluster: &Cluster) -> Option<Html> {
     let (Some(Dialog::Compare(sides)), Phase::Open) = (cluster.route.dialog.clone(), cluster.session.phase()) else {
         return None;
     };
-    let (is_presenting, is_dark, reduced_motion) = (cluster.route.present, cluster.preferences.is_dark, cluster.preferences.reduced_motion);
+    let (is_presenting, is_dark, reduced_motion) =
+        (cluster.route.present, cluster.preferences.is_dark, cluster.preferences.reduced_motion);
     let settings = CompareSettings {
         sides,
         is_presenting,
@@ -149,7 +150,11 @@ impl Component for Compare {
 
     fn create(ctx: &Context<Self>) -> Self {
         ctx.link().send_message_batch(vec![CompareMsg::Response(None), CompareMsg::Frame(0.0)]);
-        Self { in_presentation: ctx.props().settings.is_presenting, _keys: Some(listen_for_keys(ctx)), ..Self::default() }
+        Self {
+            in_presentation: ctx.props().settings.is_presenting,
+            _keys: Some(listen_for_keys(ctx)),
+            ..Self::default()
+        }
     }
 
     fn changed(&mut self, ctx: &Context<Self>, old: &Props) -> bool {
@@ -165,7 +170,9 @@ impl Component for Compare {
         match (action, &mut self.player) {
             (CompareMsg::Frame(now), _) => return self.draw_frame(ctx, now),
             (CompareMsg::Response(None), _) => self.open(ctx),
-            (CompareMsg::Response(Some(PairResponse::Refused(reason))), _) => (self.player, self.rejection) = (None, Some(reason)),
+            (CompareMsg::Response(Some(PairResponse::Refused(reason))), _) => {
+                (self.player, self.rejection) = (None, Some(reason))
+            }
             (CompareMsg::Response(Some(response @ PairResponse::Opened(..))), _) => {
                 self.player = PairPlayer::new(response);
                 self.rebuild(ctx);
@@ -177,7 +184,9 @@ impl Component for Compare {
             (CompareMsg::ToggleOverview, _) => self.is_overview ^= true,
             (CompareMsg::Leave, _) if !settings.is_presenting || self.in_presentation => send.emit(Action::Close),
             (CompareMsg::Present | CompareMsg::Leave, _) => send.emit(Action::Present),
-            (CompareMsg::Flip | CompareMsg::SeekDifference(_), _) if settings.takes_turns() => self.shows_lesson ^= true,
+            (CompareMsg::Flip | CompareMsg::SeekDifference(_), _) if settings.takes_turns() => {
+                self.shows_lesson ^= true
+            }
             (_, None) | (CompareMsg::Flip, _) => {}
             (CompareMsg::Response(Some(response)), Some(player)) => {
                 player.handle_response(response);
@@ -255,7 +264,8 @@ impl Component for Compare {
 impl Compare {
     fn open(&mut self, ctx: &Context<Self>) {
         let Props { session, settings, .. } = ctx.props();
-        (self.player, self.rejection) = (None, None);
+        self.player = None;
+        self.rejection = None;
         session.pause_if_playing();
         session.set_comparison_listener(ctx.link().callback(CompareMsg::Response));
         session.send_comparison_request(PairRequest::Open(settings.sides));
@@ -279,7 +289,9 @@ impl Compare {
         let elapsed_ms = (now - std::mem::replace(&mut self.last_frame_ms, now)).clamp(0.0, 100.0);
         let Some(player) = &mut self.player else { return false };
         let was_playing = player.playing();
-        player.tick(elapsed_ms).into_iter().for_each(|request| ctx.props().session.send_comparison_request(request));
+        if let Some(request) = player.tick(elapsed_ms) {
+            ctx.props().session.send_comparison_request(request);
+        }
         let settings = &ctx.props().settings;
         let options = StageOptions {
             text_size: text_size(settings.size, false, settings.is_presenting)
@@ -295,7 +307,8 @@ impl Compare {
             is_stale |= stage.show(side, &options, player.playing()) && !was_playing;
         }
         if was_playing && now - self.rendered_ms >= REFRESH_MS {
-            (self.rendered_ms, is_stale) = (now, true);
+            self.rendered_ms = now;
+            is_stale = true;
         }
         is_stale
     }
@@ -328,7 +341,8 @@ impl Compare {
         });
         let description = format!("Comparing two versions of {}.", settings.place_name);
         let buttons = html! { <>{ switch }{ tools_button(&settings.shell) }</> };
-        let back = if settings.is_presenting && !self.in_presentation { "Exit presenter mode" } else { &settings.back_label };
+        let back =
+            if settings.is_presenting && !self.in_presentation { "Exit presenter mode" } else { &settings.back_label };
         banner("What if", &description, buttons, back, ctx.link().callback(|_| CompareMsg::Leave))
     }
 

@@ -98,7 +98,8 @@ pub(crate) fn request_data(dialog: &Dialog, cluster: &Cluster) {
 /// Renders the open dialog.
 pub(crate) fn dialogs(cluster: &Cluster) -> Html {
     // A lesson that doesn't run still gets its warning.
-    let is_lesson_shared = cluster.route.dialog == Some(Dialog::Share) && share::custom_lesson_source(cluster).is_some();
+    let is_lesson_shared =
+        cluster.route.dialog == Some(Dialog::Share) && share::custom_lesson_source(cluster).is_some();
     match &cluster.route.dialog {
         Some(dialog) if cluster.session.phase() == Phase::Open || is_lesson_shared => self::dialog(dialog, cluster),
         Some(dialog) if !dialog.is_global() && cluster.session.download_progress().is_some() => waiting_dialog(cluster),
@@ -241,7 +242,8 @@ impl Focus {
             focus_first();
             return;
         }
-        let previous = self.previous_element.take().filter(|element| element.is_connected() && element.tag_name() != "BODY");
+        let previous =
+            self.previous_element.take().filter(|element| element.is_connected() && element.tag_name() != "BODY");
         match previous {
             // A removed element doesn't need focus.
             Some(element) => drop(element.focus()),

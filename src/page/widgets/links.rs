@@ -2,7 +2,7 @@
 
 use super::shell::Shell;
 use super::text::plain_prose;
-use crate::browser::files::{take_chosen_file, fetch_static_file};
+use crate::browser::files::{fetch_static_file, take_chosen_file};
 use crate::browser::icons::icon;
 use crate::store::progress::{exam_route, lesson_route};
 use crate::store::{custom_lessons, playlist};

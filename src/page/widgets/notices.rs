@@ -75,8 +75,9 @@ fn category(notice: &Notice) -> Option<&'static str> {
 /// Renders the notices that haven't been dismissed.
 pub(crate) fn notices(cluster: &Cluster) -> Html {
     let notices = cluster.session.notices();
-    let is_latest =
-        |n: usize| category(&notices[n]).is_none_or(|kind| notices[n + 1..].iter().all(|later| category(later) != Some(kind)));
+    let is_latest = |n: usize| {
+        category(&notices[n]).is_none_or(|kind| notices[n + 1..].iter().all(|later| category(later) != Some(kind)))
+    };
     let is_outdated = |n: usize| {
         matches!((&notices[n], cluster.session.phase()), (Notice::Recovered { .. }, Phase::Failed(_))) || !is_latest(n)
     };
@@ -143,7 +144,9 @@ pub(crate) fn crash_notice(cluster: &Cluster) -> Html {
     }
     let notices = cluster.session.notices();
     let last = notices.iter().rposition(|notice| matches!(notice, Notice::Recovered { .. }));
-    last.filter(|n| !cluster.session.is_notice_dismissed(*n)).map(|n| render_notice(cluster, n, &notices[n])).unwrap_or_default()
+    last.filter(|n| !cluster.session.is_notice_dismissed(*n))
+        .map(|n| render_notice(cluster, n, &notices[n]))
+        .unwrap_or_default()
 }
 
 /// Renders the button that follows a failure.

@@ -104,8 +104,9 @@ fn problem_banner(cluster: &Cluster) -> Html {
     if cluster.session.is_for_lessons() && cluster.lesson.step != Step::Task {
         return Html::default();
     }
-    let broken =
-        cluster.session.with_player(|player| player.scene().laws.iter().find(|it| !it.holds).map(|it| it.title.clone()));
+    let broken = cluster
+        .session
+        .with_player(|player| player.scene().laws.iter().find(|it| !it.holds).map(|it| it.title.clone()));
     let text =
         broken.flatten().map(|title| format!("Broken guarantee: {title}")).or(cluster.session.branches().refused);
     html! { if let Some(text) = text { <p class="broken" role="status">{ icon("x", 20) }{ text }</p> } }
@@ -157,11 +158,15 @@ pub(crate) fn neighbor(route: &Route, is_forward: bool) -> Option<Route> {
             false => playlist::is_lesson(&item).then_some(Step::Why),
         };
         if !is_text {
-            parts.push(Route { step: step.map(|step| step.css_class().into()), ..playlist::route_of(route, Some(&item)) });
+            parts.push(Route {
+                step: step.map(|step| step.css_class().into()),
+                ..playlist::route_of(route, Some(&item))
+            });
         }
     }
     parts.push(slide("end".into()));
-    let key = |route: &Route| (route.view.clone(), route.extra_param(playlist::SLIDE_PARAMETER), route.extra_param("end"));
+    let key =
+        |route: &Route| (route.view.clone(), route.extra_param(playlist::SLIDE_PARAMETER), route.extra_param("end"));
     let index = parts.iter().position(|part| key(part) == key(route)).or((route.view == View::Course).then_some(0))?;
     Some(parts.swap_remove(if is_forward { (index + 1).min(parts.len() - 1) } else { index.saturating_sub(1) }))
 }

@@ -69,14 +69,20 @@ impl Tool {
                 "Run KafkaJS code here, in your browser.",
                 shell.visit_callback(View::Lab(String::new())),
             ),
-            Self::new("plug", "Live", "Connect your own app, in any language.", shell.visit_callback(View::Live(String::new()))),
+            Self::new(
+                "plug",
+                "Live",
+                "Connect your own app, in any language.",
+                shell.visit_callback(View::Live(String::new())),
+            ),
         ];
         Self::menu("code", "Your app", "Code lab and Live", menu)
     }
 
     fn detail(shell: &Shell, current: Detail) -> Self {
         let level = |(detail, label, description)| {
-            Self::new("check", label, description, shell.preference_callback(Preference::Detail(detail))).pressed(detail == current)
+            Self::new("check", label, description, shell.preference_callback(Preference::Detail(detail)))
+                .pressed(detail == current)
         };
         Self::menu("layers", DETAIL_LABEL, "Level of detail", LEVELS.map(level).into())
     }

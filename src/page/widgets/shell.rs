@@ -178,9 +178,8 @@ impl Shell {
                 shell.show_error(format!("Cannot open {name}: the limit for an incident is 64 kB."))
             }
             Some(_) => shell.visit(incidents::receive(&text)),
-            None => {
-                shell.show_error(format!("Cannot open {name}: expected `incident` and a quoted title on its first line."))
-            }
+            None => shell
+                .show_error(format!("Cannot open {name}: expected `incident` and a quoted title on its first line.")),
         });
     }
 

@@ -1,10 +1,10 @@
 //! The stage: one canvas, which contains a list of everything on it for screen readers. It's a single tab stop, and the arrow
 //! keys move between its actors.
 
+pub(crate) mod announcer;
 pub(crate) mod breakpoints;
 pub(crate) mod canvas;
 pub(crate) mod caption;
-pub(crate) mod selection;
 mod damage;
 pub(crate) mod export;
 pub(crate) mod guarantees;
@@ -14,7 +14,7 @@ mod long_press;
 pub(crate) mod menu;
 pub(crate) mod playbar;
 pub(crate) mod screen;
-pub(crate) mod announcer;
+pub(crate) mod selection;
 pub(crate) mod suggestions;
 mod surface;
 pub(crate) mod tools;
@@ -22,8 +22,8 @@ pub(crate) mod tooltip;
 pub(crate) mod zoom;
 
 use crate::widgets::cluster::{Action, Cluster};
-use selection::SelectAction;
 use screen::{CastSource, StageOptions, text_size};
+use selection::SelectAction;
 use terrarium_model::lesson::Step;
 use terrarium_model::picture::Detail;
 use terrarium_model::scene::Scene;
@@ -34,8 +34,7 @@ use yew::prelude::*;
 
 pub(crate) fn stage(cluster: &Cluster) -> Html {
     let onkeydown = cluster.sender.batch_callback(|event: KeyboardEvent| {
-        stage_key(&event)
-            .map(|direction| Action::from(direction.map_or(SelectAction::Menu(None), SelectAction::Move)))
+        stage_key(&event).map(|direction| Action::from(direction.map_or(SelectAction::Menu(None), SelectAction::Move)))
     });
     let position = |event: &MouseEvent| (f64::from(event.offset_x()), f64::from(event.offset_y()));
     let (long_press, sender) = (cluster.canvas.long_press.clone(), cluster.sender.clone());
@@ -118,8 +117,10 @@ impl Cluster {
             || self.canvas.cast_source.clone(),
             |lesson| {
                 let task_stage = lesson.tasks.iter().find_map(|task| task.stage.as_ref());
-                let cast =
-                    || self.session.with_player(|player| Some(player.tour()?.cast.for_challenge(task_stage, lesson.moments.end)))?;
+                let cast = || {
+                    self.session
+                        .with_player(|player| Some(player.tour()?.cast.for_challenge(task_stage, lesson.moments.end)))?
+                };
                 let challenge = (self.lesson.step == Step::Task).then(cast).flatten();
                 challenge.map_or_else(|| CastSource::Lesson(lesson.stage.clone()), CastSource::Fixed)
             },
@@ -127,7 +128,11 @@ impl Cluster {
         // The toolbox and the inspector work on a default selection, so they need it to be visible.
         let shows_default = self.has_panels() && (self.panels.toolbox || self.panels.inspector);
         StageOptions {
-            text_size: text_size((self.canvas.width, self.canvas.height), self.session.is_for_lessons(), self.route.present),
+            text_size: text_size(
+                (self.canvas.width, self.canvas.height),
+                self.session.is_for_lessons(),
+                self.route.present,
+            ),
             zoom: zoom::LEVELS[self.canvas.zoom],
             detail: self.preferences.detail,
             cast_source,

@@ -181,7 +181,10 @@ fn transcript(cluster: &Cluster) -> Html {
     let entries = cluster.session.terminal_entries();
     let seek = cluster.sender.callback(Action::from);
     let item = |entry: &Rc<TerminalEntry>| {
-        let progress = cluster.session.fast_forward_progress(entry).map(|fraction| fast_forward_progress(&cluster.sender, entry, fraction));
+        let progress = cluster
+            .session
+            .fast_forward_progress(entry)
+            .map(|fraction| fast_forward_progress(&cluster.sender, entry, fraction));
         html! { <li key={entry.id}><Block entry={entry.clone()} seek={seek.clone()} />{ progress }</li> }
     };
     html! {
@@ -242,7 +245,8 @@ fn prompt_line(cluster: &Cluster) -> Html {
             false => Action::Terminal(TerminalAction::Paste(text)),
         })
     });
-    let (session, is_searching, has_completions) = (cluster.session.clone(), cluster.prompt.is_searching, cluster.prompt.has_completions());
+    let (session, is_searching, has_completions) =
+        (cluster.session.clone(), cluster.prompt.is_searching, cluster.prompt.has_completions());
     let onkeydown = cluster.sender.batch_callback(move |event: KeyboardEvent| {
         let input: HtmlInputElement = event.target_dyn_into()?;
         let can_complete = |line: &str| {
@@ -262,7 +266,8 @@ fn prompt_line(cluster: &Cluster) -> Html {
         None => ("$", ""),
     };
     let now = SimTime(cluster.session.with_player(Player::now).unwrap_or_default() as u64);
-    let chosen = (cluster.prompt.has_completions()).then(|| format!("offer-{}", cluster.prompt.selected_completion.unwrap_or(0)));
+    let chosen = (cluster.prompt.has_completions())
+        .then(|| format!("offer-{}", cluster.prompt.selected_completion.unwrap_or(0)));
     html! {
         <form class="cmd now" onsubmit={submit}>
             <span class="mono" aria-hidden="true">{ format_time(now) }</span>
@@ -291,7 +296,9 @@ fn action_for_key(
         _ if event.ctrl_key() || event.meta_key() || event.alt_key() => return None,
         "ArrowUp" => TerminalAction::Recall(true),
         "ArrowDown" => TerminalAction::Recall(false),
-        "Tab" if !event.shift_key() && (has_completions || !line.trim().is_empty() && can_complete(&line)) => TerminalAction::NextCompletion,
+        "Tab" if !event.shift_key() && (has_completions || !line.trim().is_empty() && can_complete(&line)) => {
+            TerminalAction::NextCompletion
+        }
         "Escape" if has_completions => TerminalAction::Escape,
         "Escape" => TerminalAction::Leave,
         _ => return None,
@@ -305,7 +312,8 @@ fn completion_list(cluster: &Cluster) -> Html {
     }
     let chosen = cluster.prompt.selected_completion.unwrap_or(0);
     let option = |(index, item): (usize, &terrarium_model::terminal::Completion)| {
-        let accept = cluster.sender.callback(move |_: MouseEvent| Action::Terminal(TerminalAction::AcceptCompletion(index)));
+        let accept =
+            cluster.sender.callback(move |_: MouseEvent| Action::Terminal(TerminalAction::AcceptCompletion(index)));
         html! {
             <li id={format!("offer-{index}")} role="option" aria-selected={(index == chosen).to_string()} onclick={accept}>
                 <code>{ &item.text }</code><span>{ &item.about }</span>
@@ -338,8 +346,9 @@ fn shortcut_buttons(cluster: &Cluster) -> Html {
 /// Shows the first line of the last command's error, if it failed. The full output is in the terminal.
 pub(crate) fn error_bar(cluster: &Cluster) -> Html {
     let entries = cluster.session.terminal_entries();
-    let shown =
-        entries.last().filter(|entry| cluster.prompt.dismissed_error != Some(entry.id) && cluster.route.tab != Tab::Terminal);
+    let shown = entries
+        .last()
+        .filter(|entry| cluster.prompt.dismissed_error != Some(entry.id) && cluster.route.tab != Tab::Terminal);
     let Some((line, rejection)) = shown.and_then(|entry| Some((&entry.line, entry.result.as_ref()?.as_ref().err()?)))
     else {
         return Html::default();

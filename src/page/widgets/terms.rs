@@ -84,7 +84,10 @@ impl CardSubject {
             screen: cluster.canvas.screen.clone(),
             canvas: cluster.canvas.node.clone(),
             selected: cluster.selected(),
-            group: (cluster.route.tab == Tab::Groups).then(|| groups::selected_group(cluster)).flatten().map(Selection::Group),
+            group: (cluster.route.tab == Tab::Groups)
+                .then(|| groups::selected_group(cluster))
+                .flatten()
+                .map(Selection::Group),
             hides_causes: cluster.lesson.hides_causes,
         }
     }
@@ -202,7 +205,8 @@ impl TermCards {
 
     fn show(&mut self, open: OpenCard) {
         self.pointer.set_opened_by(Some(open.opened_by));
-        (self.open, self.positioned_size) = (Some(open), (0, 0));
+        self.open = Some(open);
+        self.positioned_size = (0, 0);
     }
 
     /// Positions the card next to its term, once its size is known. In a narrow window, it's a bottom sheet instead.
@@ -245,7 +249,10 @@ impl Props {
         let (name, area) = screen.term_at(x, y)?;
         let about = screen.actor_at(x, y);
         let actor_area = about.as_ref().and_then(|about| screen.area_of(about));
-        let areas = (to_window_area(canvas, area), to_window_area(canvas, actor_area.map_or(area, |around| area.around(&around))));
+        let areas = (
+            to_window_area(canvas, area),
+            to_window_area(canvas, actor_area.map_or(area, |around| area.around(&around))),
+        );
         Some(self.card(term(name)?, opened_by, areas, about, canvas.cast()))
     }
 

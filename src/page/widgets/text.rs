@@ -13,7 +13,10 @@ pub(crate) fn prose(text: &str, lesson: &ResolvedLesson) -> Html {
     if terrarium_course::lesson(&lesson.id).is_none() && case_seed(&lesson.id).is_none() {
         return render(text);
     }
-    split_at_references(text).into_iter().map(|(text, other)| html! { <>{ render(text) }{ other.map(lesson_link) }</> }).collect()
+    split_at_references(text)
+        .into_iter()
+        .map(|(text, other)| html! { <>{ render(text) }{ other.map(lesson_link) }</> })
+        .collect()
 }
 
 /// A lesson's title, as a link that opens in another tab so that the reader keeps their place.

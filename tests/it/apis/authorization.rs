@@ -83,7 +83,12 @@ fn other_users_cannot_access_alices_resources() {
         (ApiKey::Fetch, 17, fetch_body(17, id, 0, -1), topic_denied),
         (ApiKey::ListOffsets, 7, ListOffsetsRequest::default().with_topics(vec![offset]).into(), topic_denied),
         (ApiKey::Metadata, 12, MetadataRequest::default().with_topics(Some(vec![metadata_topic])).into(), topic_denied),
-        (ApiKey::DescribeConfigs, 4, DescribeConfigsRequest::default().with_resources(vec![config]).into(), topic_denied),
+        (
+            ApiKey::DescribeConfigs,
+            4,
+            DescribeConfigsRequest::default().with_resources(vec![config]).into(),
+            topic_denied,
+        ),
         (
             ApiKey::DeleteTopics,
             6,
@@ -110,7 +115,12 @@ fn other_users_cannot_access_alices_resources() {
             OffsetCommitRequest::default().with_group_id(group.clone()).with_topics(vec![commit]).into(),
             group_denied,
         ),
-        (ApiKey::DescribeGroups, 5, DescribeGroupsRequest::default().with_groups(vec![group.clone()]).into(), group_denied),
+        (
+            ApiKey::DescribeGroups,
+            5,
+            DescribeGroupsRequest::default().with_groups(vec![group.clone()]).into(),
+            group_denied,
+        ),
         (ApiKey::DeleteGroups, 2, DeleteGroupsRequest::default().with_groups_names(vec![group]).into(), group_denied),
         (
             ApiKey::InitProducerId,
@@ -147,7 +157,8 @@ fn unauthorized_topics_are_hidden() {
     client.wait(1_000);
     let all = MetadataRequest::default().with_topics(None).with_include_topic_authorized_operations(true);
     let ResponseKind::Metadata(response) = client.request(ApiKey::Metadata, 12, all.into()) else { panic!() };
-    let names: Vec<&str> = response.topics.iter().filter_map(|topic| topic.name.as_ref()).map(|name| &***name).collect();
+    let names: Vec<&str> =
+        response.topics.iter().filter_map(|topic| topic.name.as_ref()).map(|name| &***name).collect();
     assert_eq!(names, ["open"]);
     // READ, WRITE, CREATE, DELETE, ALTER, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS.
     assert_eq!(response.topics[0].topic_authorized_operations, 0b1101_1111_1000);

@@ -46,13 +46,15 @@ fn without_an_authorizer_there_are_no_acls() {
         let message = response.error_message.as_deref();
         assert_eq!((response.error_code, message), (disabled, Some("No Authorizer is configured on the broker")));
         let create_request = CreateAclsRequest::default().with_creations(vec![AclCreation::default(); 2]);
-        let ResponseKind::CreateAcls(response) = client.request(ApiKey::CreateAcls, version, create_request.into()) else {
+        let ResponseKind::CreateAcls(response) = client.request(ApiKey::CreateAcls, version, create_request.into())
+        else {
             panic!()
         };
         let results = response.results.iter().map(|result| (result.error_code, result.error_message.as_deref()));
         assert_eq!(results.collect::<Vec<_>>(), [(disabled, Some("No Authorizer is configured.")); 2]);
         let delete_request = DeleteAclsRequest::default().with_filters(vec![DeleteAclsFilter::default()]);
-        let ResponseKind::DeleteAcls(response) = client.request(ApiKey::DeleteAcls, version, delete_request.into()) else {
+        let ResponseKind::DeleteAcls(response) = client.request(ApiKey::DeleteAcls, version, delete_request.into())
+        else {
             panic!()
         };
         let results = response.filter_results.iter().map(|result| (result.error_code, result.error_message.as_deref()));
@@ -79,7 +81,9 @@ fn a_plaintext_listener_supports_neither_sasl_nor_tokens() {
 fn without_an_authorizer_all_operations_are_allowed() {
     const NOT_REQUESTED: i32 = i32::MIN;
     let mut client = Client::connect();
-    for (is_requested, topic_operations, cluster_operations) in [(true, 3576, 8096), (false, NOT_REQUESTED, NOT_REQUESTED)] {
+    for (is_requested, topic_operations, cluster_operations) in
+        [(true, 3576, 8096), (false, NOT_REQUESTED, NOT_REQUESTED)]
+    {
         let topics = [orders(), TopicName(StrBytes::from_static_str("unknown"))];
         let topics = topics.map(|name| MetadataRequestTopic::default().with_name(Some(name)));
         let request = MetadataRequest::default()

@@ -39,7 +39,8 @@ impl FetchSession {
 
     fn fetch(&mut self) -> FetchedBatches {
         let topic = |index: usize| {
-            let partition = FetchPartition::default().with_fetch_offset(self.offsets[index]).with_partition_max_bytes(300);
+            let partition =
+                FetchPartition::default().with_fetch_offset(self.offsets[index]).with_partition_max_bytes(300);
             FetchTopic::default().with_topic_id(self.topics[index]).with_partitions(vec![partition])
         };
         let request = FetchRequest::default()
@@ -58,7 +59,8 @@ impl FetchSession {
         }
         let response = Response::decode(&frames[0].slice(4..), ApiKey::Fetch, 18).expect("it is an answer");
         let ResponseKind::Fetch(response) = response.body else { panic!("Fetch") };
-        (self.session_id, self.epoch) = (response.session_id, self.epoch + 1);
+        self.session_id = response.session_id;
+        self.epoch = self.epoch + 1;
         let mut fetched = [Vec::new(), Vec::new()];
         for topic in &response.responses {
             let index = self.topics.iter().position(|id| *id == topic.topic_id).expect("it was asked for");

@@ -54,9 +54,15 @@ impl Client {
         let body = FindCoordinatorRequest::default();
         let body = if version >= 4 { body.with_coordinator_keys(vec![text(key)]) } else { body.with_key(text(key)) };
         let body = RequestKind::FindCoordinator(if version >= 1 { body.with_key_type(kind) } else { body });
-        let ResponseKind::FindCoordinator(response) = self.request(ApiKey::FindCoordinator, version, body) else { panic!() };
+        let ResponseKind::FindCoordinator(response) = self.request(ApiKey::FindCoordinator, version, body) else {
+            panic!()
+        };
         match response.coordinators.first() {
-            Some(coordinator) => (ErrorCode(coordinator.error_code), coordinator.node_id.0, coordinator.error_message.as_ref().map(|m| m.to_string())),
+            Some(coordinator) => (
+                ErrorCode(coordinator.error_code),
+                coordinator.node_id.0,
+                coordinator.error_message.as_ref().map(|m| m.to_string()),
+            ),
             None => {
                 let message = response.error_message.as_ref().map(|message| message.to_string());
                 (ErrorCode(response.error_code), response.node_id.0, message)
@@ -87,7 +93,8 @@ impl Client {
             .with_protocols(vec![protocol]);
         let body = if version >= 1 { body.with_rebalance_timeout_ms(20_000) } else { body };
         let body = if version >= 8 { body.with_reason(Some(text("a test"))) } else { body };
-        let ResponseKind::JoinGroup(response) = self.request(ApiKey::JoinGroup, version, RequestKind::JoinGroup(body)) else {
+        let ResponseKind::JoinGroup(response) = self.request(ApiKey::JoinGroup, version, RequestKind::JoinGroup(body))
+        else {
             panic!()
         };
         response
@@ -105,7 +112,8 @@ impl Client {
 
     fn sync(&mut self, version: i16, name: &str, generation: i32, member: &str) -> SyncGroupResponse {
         let assignment = Assignment { partitions: vec![TopicPartition::new("orders", 0)], user_data: None }.encode(1);
-        let member_assignment = SyncGroupRequestAssignment::default().with_member_id(text(member)).with_assignment(assignment);
+        let member_assignment =
+            SyncGroupRequestAssignment::default().with_member_id(text(member)).with_assignment(assignment);
         let body = SyncGroupRequest::default()
             .with_group_id(group(name))
             .with_generation_id(generation)
@@ -116,7 +124,8 @@ impl Client {
         } else {
             body
         };
-        let ResponseKind::SyncGroup(response) = self.request(ApiKey::SyncGroup, version, RequestKind::SyncGroup(body)) else {
+        let ResponseKind::SyncGroup(response) = self.request(ApiKey::SyncGroup, version, RequestKind::SyncGroup(body))
+        else {
             panic!()
         };
         response
@@ -127,7 +136,8 @@ impl Client {
             .with_group_id(group(name))
             .with_generation_id(generation)
             .with_member_id(text(member));
-        let ResponseKind::Heartbeat(response) = self.request(ApiKey::Heartbeat, version, RequestKind::Heartbeat(body)) else {
+        let ResponseKind::Heartbeat(response) = self.request(ApiKey::Heartbeat, version, RequestKind::Heartbeat(body))
+        else {
             panic!()
         };
         ErrorCode(response.error_code)
@@ -139,7 +149,8 @@ impl Client {
             0..=2 => body.with_member_id(text(member)),
             _ => body.with_members(vec![MemberIdentity::default().with_member_id(text(member))]),
         };
-        let ResponseKind::LeaveGroup(response) = self.request(ApiKey::LeaveGroup, version, RequestKind::LeaveGroup(body))
+        let ResponseKind::LeaveGroup(response) =
+            self.request(ApiKey::LeaveGroup, version, RequestKind::LeaveGroup(body))
         else {
             panic!()
         };
@@ -180,12 +191,14 @@ impl Client {
         match response.groups.first() {
             Some(group) => {
                 let partitions = group.topics.iter().flat_map(|topic| &topic.partitions);
-                let offsets = partitions.map(|partition| (partition.partition_index, partition.committed_offset)).collect();
+                let offsets =
+                    partitions.map(|partition| (partition.partition_index, partition.committed_offset)).collect();
                 (ErrorCode(group.error_code), offsets)
             }
             None => {
                 let partitions = response.topics.iter().flat_map(|topic| &topic.partitions);
-                let offsets = partitions.map(|partition| (partition.partition_index, partition.committed_offset)).collect();
+                let offsets =
+                    partitions.map(|partition| (partition.partition_index, partition.committed_offset)).collect();
                 (ErrorCode(response.error_code), offsets)
             }
         }
@@ -211,7 +224,11 @@ fn find_coordinator_creates_the_offsets_topic() {
 #[test]
 fn only_groups_transactions_and_share_partitions_have_coordinators() {
     let mut client = connect().with_coordinator();
-    assert_eq!(client.find_coordinator(6, 1, "t").0, ErrorCode::COORDINATOR_NOT_AVAILABLE, "its topic is being created");
+    assert_eq!(
+        client.find_coordinator(6, 1, "t").0,
+        ErrorCode::COORDINATOR_NOT_AVAILABLE,
+        "its topic is being created"
+    );
     client.wait(1_000);
     assert_eq!(client.find_coordinator(6, 1, "t").1, 1);
     // These messages match a Kafka 4.1.1 broker's.
@@ -340,7 +357,8 @@ fn offset_fetch_supports_multiple_groups() {
         assert_eq!(client.commit(9, name, "orders", 0, at as i64), ErrorCode::NONE);
     }
     for stable in [false, true] {
-        let request_group = |name: &&str| OffsetFetchRequestGroup::default().with_group_id(group(name)).with_topics(None);
+        let request_group =
+            |name: &&str| OffsetFetchRequestGroup::default().with_group_id(group(name)).with_topics(None);
         let body = OffsetFetchRequest::default().with_groups(names.iter().map(request_group).collect());
         let body = RequestKind::OffsetFetch(body.with_require_stable(stable));
         let ResponseKind::OffsetFetch(response) = client.request(ApiKey::OffsetFetch, 9, body) else { panic!() };
@@ -358,7 +376,9 @@ fn groups_are_listed_described_and_deleted() {
         let body = DescribeGroupsRequest::default().with_groups(vec![group("busy"), group("nobody")]);
         let body = if version >= 3 { body.with_include_authorized_operations(true) } else { body };
         let body = RequestKind::DescribeGroups(body);
-        let ResponseKind::DescribeGroups(response) = client.request(ApiKey::DescribeGroups, version, body) else { panic!() };
+        let ResponseKind::DescribeGroups(response) = client.request(ApiKey::DescribeGroups, version, body) else {
+            panic!()
+        };
         let (busy, unknown_group) = (&response.groups[0], &response.groups[1]);
         assert_eq!((&*busy.group_state, &*busy.protocol_data, busy.members.len()), ("Stable", "range", 1));
         assert_eq!((&*busy.members[0].client_id, &*busy.members[0].client_host), ("outside", "/127.0.0.1"));
@@ -373,7 +393,9 @@ fn groups_are_listed_described_and_deleted() {
         assert_eq!(listed, ["busy", name.as_str()]);
         let names = vec![group(&name), group("busy"), group("nobody")];
         let body = RequestKind::DeleteGroups(DeleteGroupsRequest::default().with_groups_names(names));
-        let ResponseKind::DeleteGroups(response) = client.request(ApiKey::DeleteGroups, version, body) else { panic!() };
+        let ResponseKind::DeleteGroups(response) = client.request(ApiKey::DeleteGroups, version, body) else {
+            panic!()
+        };
         let error = |name: &str| {
             let is_group = |result: &&DeletableGroupResult| &**result.group_id == name;
             ErrorCode(response.results.iter().find(is_group).unwrap().error_code)
@@ -413,7 +435,8 @@ fn offsets_are_deleted() {
     let topics = vec![topic(orders(), &[0, 1, 2]), topic(TopicName(text("nowhere")), &[0])];
     for (name, expected) in [("g", ErrorCode::NONE), ("nobody", ErrorCode::GROUP_ID_NOT_FOUND)] {
         let body = OffsetDeleteRequest::default().with_group_id(group(name)).with_topics(topics.clone());
-        let ResponseKind::OffsetDelete(response) = client.request(ApiKey::OffsetDelete, 0, RequestKind::OffsetDelete(body))
+        let ResponseKind::OffsetDelete(response) =
+            client.request(ApiKey::OffsetDelete, 0, RequestKind::OffsetDelete(body))
         else {
             panic!()
         };
@@ -450,7 +473,10 @@ fn a_new_coordinator_reports_load_in_progress() {
             if errors.last() != Some(&error) {
                 errors.push(error);
                 let heartbeat_error = client.heartbeat(4, "g", 1, "nobody");
-                assert!(error != ErrorCode::COORDINATOR_LOAD_IN_PROGRESS || heartbeat_error == ErrorCode::NONE, "{heartbeat_error}");
+                assert!(
+                    error != ErrorCode::COORDINATOR_LOAD_IN_PROGRESS || heartbeat_error == ErrorCode::NONE,
+                    "{heartbeat_error}"
+                );
             }
         }
     }
@@ -488,7 +514,9 @@ fn only_coordinators_can_write_to_the_offsets_topic() {
     let body = super::produce_body(9, 1, uuid::Uuid::nil(), super::batch(10));
     let RequestKind::Produce(mut body) = body else { panic!() };
     body.topic_data[0].name = TopicName(text("__consumer_offsets"));
-    let ResponseKind::Produce(response) = client.request(ApiKey::Produce, 9, RequestKind::Produce(body)) else { panic!() };
+    let ResponseKind::Produce(response) = client.request(ApiKey::Produce, 9, RequestKind::Produce(body)) else {
+        panic!()
+    };
     let error = response.responses[0].partition_responses[0].error_code;
     assert_eq!(ErrorCode(error), ErrorCode::INVALID_TOPIC_EXCEPTION);
 }
@@ -512,7 +540,9 @@ fn unused_offsets_expire_along_with_their_group() {
 #[test]
 fn an_unreadable_offsets_partition_has_no_coordinator() {
     let mut client = connect_with(&[("offsets.topic.num.partitions", "1")]).with_coordinator();
-    let RequestKind::Produce(mut body) = super::produce_body(9, 1, uuid::Uuid::nil(), unreadable_batch()) else { panic!() };
+    let RequestKind::Produce(mut body) = super::produce_body(9, 1, uuid::Uuid::nil(), unreadable_batch()) else {
+        panic!()
+    };
     body.topic_data[0].name = TopicName(text("__consumer_offsets"));
     client.correlation_id += 1;
     let request = Request {

@@ -87,7 +87,10 @@ fn requests_without_a_deadline_never_time_out() {
     let elect = ElectLeadersRequest::default().with_topic_partitions(Some(Vec::new())).with_timeout_ms(0);
     assert_eq!(request_error(client, ApiKey::ElectLeaders, 2, elect), (ErrorCode::NONE, None));
     let reassign = AlterPartitionReassignmentsRequest::default().with_timeout_ms(0);
-    assert_eq!(request_error(client, ApiKey::AlterPartitionReassignments, 1, reassign), (ErrorCode::NONE, Some(String::new())));
+    assert_eq!(
+        request_error(client, ApiKey::AlterPartitionReassignments, 1, reassign),
+        (ErrorCode::NONE, Some(String::new()))
+    );
     let list = ListPartitionReassignmentsRequest::default().with_timeout_ms(0);
     assert_eq!(request_error(client, ApiKey::ListPartitionReassignments, 0, list), (ErrorCode::NONE, None));
 }
@@ -101,7 +104,10 @@ fn zookeeper_mode_times_out_but_still_makes_the_change() {
     assert_eq!(request_error(client, ApiKey::DeleteTopics, 5, delete(-1)), TIMED_OUT);
     assert_eq!(client.world.topics().iter().map(|topic| &*topic.name).collect::<Vec<_>>(), ["hasty"]);
 
-    assert_eq!(request_error(client, ApiKey::DeleteTopics, 5, delete(0)), (ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, None));
+    assert_eq!(
+        request_error(client, ApiKey::DeleteTopics, 5, delete(0)),
+        (ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, None)
+    );
     let no_error = (ErrorCode::NONE, Some(String::new()));
     assert_eq!(
         request_error(client, ApiKey::ListPartitionReassignments, 0, ListPartitionReassignmentsRequest::default()),

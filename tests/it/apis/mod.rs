@@ -2,14 +2,14 @@
 
 mod advertised;
 mod authorization;
-mod transaction_coordinator;
+mod disabled_features;
 mod fetching;
 mod groups;
 mod limits;
-mod sasl;
 mod quotas;
+mod sasl;
 mod shares;
-mod disabled_features;
+mod transaction_coordinator;
 mod transactions;
 
 use bytes::{BufMut, Bytes, BytesMut};
@@ -181,7 +181,9 @@ fn metadata_auto_creates_a_topic_that_the_next_request_finds() {
     };
     let unknown = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
     for (allow, expected) in [(false, unknown), (true, unknown), (false, ErrorCode::NONE)] {
-        let ResponseKind::Metadata(response) = client.request(ApiKey::Metadata, 13, build_request(allow)) else { panic!() };
+        let ResponseKind::Metadata(response) = client.request(ApiKey::Metadata, 13, build_request(allow)) else {
+            panic!()
+        };
         assert_eq!(ErrorCode(response.topics[0].error_code), expected);
     }
 }
@@ -200,7 +202,9 @@ fn create_topics() {
         {
             request.validate_only = validate_only;
             let body = RequestKind::CreateTopics(request.clone());
-            let ResponseKind::CreateTopics(response) = client.request(ApiKey::CreateTopics, version, body) else { panic!() };
+            let ResponseKind::CreateTopics(response) = client.request(ApiKey::CreateTopics, version, body) else {
+                panic!()
+            };
             assert_eq!(ErrorCode(response.topics[0].error_code), expected);
         }
     }
@@ -373,7 +377,9 @@ fn list_offsets() {
             let topic = ListOffsetsTopic::default().with_name(orders()).with_partitions(vec![partition]);
             let request = ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![topic]);
             let body = RequestKind::ListOffsets(request);
-            let ResponseKind::ListOffsets(response) = client.request(ApiKey::ListOffsets, version, body) else { panic!() };
+            let ResponseKind::ListOffsets(response) = client.request(ApiKey::ListOffsets, version, body) else {
+                panic!()
+            };
             let partition = &response.topics[0].partitions[0];
             assert_eq!((partition.error_code, partition.offset), (0, expected), "v{version} {timestamp}");
         }
@@ -494,7 +500,9 @@ fn a_fetch_session_returns_only_changes() {
         let RequestKind::Fetch(full) = fetch_body(18, topic_id, 0, 0) else { panic!() };
         let topics = if includes_topics { full.topics.clone() } else { Vec::new() };
         let request = full.with_topics(topics).with_session_id(id).with_session_epoch(epoch);
-        let ResponseKind::Fetch(response) = client.request(ApiKey::Fetch, 18, RequestKind::Fetch(request)) else { panic!() };
+        let ResponseKind::Fetch(response) = client.request(ApiKey::Fetch, 18, RequestKind::Fetch(request)) else {
+            panic!()
+        };
         (response.session_id, ErrorCode(response.error_code), response.responses.len())
     };
     let (id, error, topic_count) = fetch(&mut client, 0, 0, true);
@@ -579,7 +587,9 @@ fn describe_configs() {
             .with_resource_name(StrBytes::from_static_str(name))
             .with_configuration_keys(None);
         let body = RequestKind::DescribeConfigs(DescribeConfigsRequest::default().with_resources(vec![resource]));
-        let ResponseKind::DescribeConfigs(response) = client.request(ApiKey::DescribeConfigs, 4, body) else { panic!() };
+        let ResponseKind::DescribeConfigs(response) = client.request(ApiKey::DescribeConfigs, 4, body) else {
+            panic!()
+        };
         let result = &response.results[0];
         assert_eq!(ErrorCode(result.error_code), error, "{name}");
         let found = result.error_message.as_deref().expect("a message, empty or not");
@@ -592,7 +602,8 @@ fn list_config_resources_and_log_directories_and_reassignments() {
     let mut client = Client::connect();
     for version in versions(ApiKey::ListConfigResources) {
         let body = RequestKind::ListConfigResources(ListConfigResourcesRequest::default());
-        let ResponseKind::ListConfigResources(response) = client.request(ApiKey::ListConfigResources, version, body) else {
+        let ResponseKind::ListConfigResources(response) = client.request(ApiKey::ListConfigResources, version, body)
+        else {
             panic!()
         };
         let listed: Vec<_> = response.config_resources.iter().map(|resource| &*resource.resource_name).collect();
@@ -673,7 +684,9 @@ fn a_thread_pool_can_at_most_double_in_size() {
         let ResponseKind::IncrementalAlterConfigs(response) = response else { panic!() };
         let message = response.responses[0].error_message.as_deref().unwrap_or_default().to_owned();
         let rejection = message.strip_prefix("Invalid value org.apache.kafka.common.config.ConfigException: ");
-        rejection.and_then(|reason| reason.strip_suffix(" for configuration Invalid dynamic configuration")).map(str::to_owned)
+        rejection
+            .and_then(|reason| reason.strip_suffix(" for configuration Invalid dynamic configuration"))
+            .map(str::to_owned)
     };
     let failed = "Dynamic thread count update validation failed for num.io.threads";
     let too_many = format!("{failed}=17, value should not be greater than double the current value 8");

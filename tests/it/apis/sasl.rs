@@ -31,14 +31,18 @@ impl Client {
         self.conn = self.world.external_connect(1).expect("broker 1");
         self.wait(1);
         let body = SaslHandshakeRequest::default().with_mechanism(mechanism.into()).into();
-        let ResponseKind::SaslHandshake(response) = self.request(ApiKey::SaslHandshake, version, body) else { panic!() };
+        let ResponseKind::SaslHandshake(response) = self.request(ApiKey::SaslHandshake, version, body) else {
+            panic!()
+        };
         response
     }
 
     /// Sends a SASL token. Returns the broker's token, or its error message.
     fn authenticate(&mut self, token: &str) -> Result<Bytes, String> {
         let body = SaslAuthenticateRequest::default().with_auth_bytes(token.to_owned().into()).into();
-        let ResponseKind::SaslAuthenticate(response) = self.request(ApiKey::SaslAuthenticate, 2, body) else { panic!() };
+        let ResponseKind::SaslAuthenticate(response) = self.request(ApiKey::SaslAuthenticate, 2, body) else {
+            panic!()
+        };
         match (ErrorCode(response.error_code), self.world.external_is_open(self.conn)) {
             (ErrorCode::NONE, true) => Ok(response.auth_bytes),
             (ErrorCode::SASL_AUTHENTICATION_FAILED, false) => Err(response.error_message.expect("why").to_string()),

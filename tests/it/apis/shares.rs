@@ -1,6 +1,6 @@
 //! Tests the share APIs from an external client. The expected values come from Kafka 4.4.
 
-use super::transactions::{write_markers, markers, write};
+use super::transactions::{markers, write, write_markers};
 use super::*;
 use kafka_terrarium::script::{Runner, Script};
 use kafka_terrarium::wire::all_apis;
@@ -110,7 +110,9 @@ impl Client {
 
     fn acknowledge(&mut self, member: &'static str, epoch: i32, acks: &[(i64, i64, AcknowledgeType)]) -> ErrorCode {
         let body = RequestKind::ShareAcknowledge(self.share_request(member, epoch, acks));
-        let ResponseKind::ShareAcknowledge(response) = self.request(ApiKey::ShareAcknowledge, 2, body) else { panic!() };
+        let ResponseKind::ShareAcknowledge(response) = self.request(ApiKey::ShareAcknowledge, 2, body) else {
+            panic!()
+        };
         ErrorCode(response.responses.first().map_or(response.error_code, |topic| topic.partitions[0].error_code))
     }
 
@@ -118,11 +120,17 @@ impl Client {
     fn share_offsets(&mut self) -> Vec<(i64, i64)> {
         let groups = vec![share::DescribeOffsetsGroup { group_id: "g".into(), topics: None }];
         let body = RequestKind::DescribeShareGroupOffsets(share::DescribeShareGroupOffsetsRequest { groups });
-        let ResponseKind::DescribeShareGroupOffsets(response) = self.request(ApiKey::DescribeShareGroupOffsets, 1, body)
+        let ResponseKind::DescribeShareGroupOffsets(response) =
+            self.request(ApiKey::DescribeShareGroupOffsets, 1, body)
         else {
             panic!()
         };
-        response.groups[0].topics.iter().flat_map(|topic| &topic.partitions).map(|it| (it.start_offset, it.lag)).collect()
+        response.groups[0]
+            .topics
+            .iter()
+            .flat_map(|topic| &topic.partitions)
+            .map(|it| (it.start_offset, it.lag))
+            .collect()
     }
 
     fn reconnect(&mut self) {
@@ -134,8 +142,11 @@ impl Client {
 
 fn acquired(response: &ShareFetchResponse) -> Vec<Acquired> {
     assert_eq!(response.error_code, 0);
-    let partitions =
-        response.responses.iter().flat_map(|topic| &topic.partitions).inspect(|partition| assert_eq!(partition.error_code, 0));
+    let partitions = response
+        .responses
+        .iter()
+        .flat_map(|topic| &topic.partitions)
+        .inspect(|partition| assert_eq!(partition.error_code, 0));
     partitions
         .flat_map(|partition| &partition.acquired_records)
         .map(|range| (range.first_offset, range.last_offset, range.delivery_count))
@@ -227,7 +238,9 @@ fn members_share_a_partition_and_are_fenced_or_expire() {
 #[test]
 fn the_acquire_mode_decides_whether_a_batch_is_split() {
     let mut client = connect("");
-    [4, 4, 4].into_iter().for_each(|count| client.append(count));
+    for count in [4, 4, 4] {
+        client.append(count);
+    }
     assert_eq!(client.acquire("a", 0, 1, false), [(0, 3, 1)]);
     assert_eq!(client.acquire("b", 0, 1, true), [(4, 4, 1)]);
     let old = ShareFetchRequest { max_records: 500, ..client.share_request("c", 0, &[]) };
@@ -326,7 +339,8 @@ fn an_empty_groups_offsets_can_be_reset_and_deleted() {
         let partitions = vec![share::PartitionOffset { start_offset: 3, ..Default::default() }];
         let topics = vec![share::TopicOffsets { topic_name: "orders".into(), partitions, ..Default::default() }];
         let body = RequestKind::AlterShareGroupOffsets(share::ChangeOffsetsRequest { group_id: "g".into(), topics });
-        let ResponseKind::AlterShareGroupOffsets(response) = client.request(ApiKey::AlterShareGroupOffsets, 0, body) else {
+        let ResponseKind::AlterShareGroupOffsets(response) = client.request(ApiKey::AlterShareGroupOffsets, 0, body)
+        else {
             panic!()
         };
         ErrorCode(response.error_code)

@@ -38,7 +38,8 @@ fn init_producer_id(client: &mut Client) -> Producer {
         .with_producer_id(ProducerId(-1))
         .with_producer_epoch(-1);
     for _ in 0..3 {
-        let ResponseKind::InitProducerId(response) = client.request(ApiKey::InitProducerId, 5, body.clone().into()) else {
+        let ResponseKind::InitProducerId(response) = client.request(ApiKey::InitProducerId, 5, body.clone().into())
+        else {
             panic!()
         };
         if response.error_code == 0 {
@@ -118,7 +119,9 @@ fn older_clients_add_the_group_themselves() {
         .with_producer_id(ProducerId(id))
         .with_producer_epoch(epoch)
         .with_group_id(GroupId(GROUP));
-    let ResponseKind::AddOffsetsToTxn(response) = client.request(ApiKey::AddOffsetsToTxn, 3, body.into()) else { panic!() };
+    let ResponseKind::AddOffsetsToTxn(response) = client.request(ApiKey::AddOffsetsToTxn, 3, body.into()) else {
+        panic!()
+    };
     assert_eq!(response.error_code, 0);
     assert_eq!(commit(&mut client, (id, epoch), 5, 3), ErrorCode::NONE);
     assert_eq!(end_transaction(&mut client, (id, epoch), true, 3), (ErrorCode::NONE, (-1, -1)));
@@ -169,7 +172,10 @@ fn the_tool_lists_describes_and_ends_transactions() {
                    detail.\n";
     assert_eq!(run_transactions_tool(&mut client, "describe --transactional-id no"), (unknown.to_owned(), 1));
 
-    assert_eq!(run_transactions_tool(&mut client, "forceTerminateTransaction --transactionalId tx"), (String::new(), 0));
+    assert_eq!(
+        run_transactions_tool(&mut client, "forceTerminateTransaction --transactionalId tx"),
+        (String::new(), 0)
+    );
     assert_eq!(run_transactions_tool(&mut client, "list"), (listed("Empty"), 0));
     assert_eq!(commit(&mut client, (id, 0), 6, 5), ErrorCode::INVALID_PRODUCER_EPOCH);
 }

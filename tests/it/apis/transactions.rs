@@ -22,7 +22,8 @@ fn connect() -> Client {
 
 /// Writes `count` records in a producer's transaction, or non-transactional records if the epoch is -1.
 pub(super) fn write(client: &mut Client, (producer_id, epoch): (i64, i16), base_sequence: i32, count: usize) -> i64 {
-    let records = vec![Record { timestamp_ms: RECORD_TIMESTAMP_MS, value: Some("v".into()), ..Record::default() }; count];
+    let records =
+        vec![Record { timestamp_ms: RECORD_TIMESTAMP_MS, value: Some("v".into()), ..Record::default() }; count];
     let batch = records::build(&records);
     let stamp = ProducerStamp { producer_id, epoch, base_sequence };
     let batch = if epoch < 0 { batch } else { records::in_transaction(&records::restamp(&batch, stamp)) };
@@ -94,7 +95,10 @@ fn read_committed_consumers_wait_for_the_marker() {
     assert_eq!(write(&mut client, (7, 0), 0, 2), 0);
     assert_eq!(write(&mut client, (-1, -1), -1, 1), 2);
     let open = fetch(&mut client, 0);
-    assert_eq!((open.high_watermark, open.last_stable_offset, base_offsets(&open), aborted(&open)), (3, 0, vec![], vec![]));
+    assert_eq!(
+        (open.high_watermark, open.last_stable_offset, base_offsets(&open), aborted(&open)),
+        (3, 0, vec![], vec![])
+    );
     assert_eq!((latest_offset(&mut client, 0), latest_offset(&mut client, 1)), (3, 0));
 
     assert_eq!(write_markers(&mut client, markers((7, 1), false, 3, 0)), ErrorCode::NONE);
@@ -148,7 +152,9 @@ fn a_leader_describes_its_producers() {
         let name = TopicName(StrBytes::from_static_str(topic));
         let topic = TopicRequest::default().with_name(name).with_partition_indexes(vec![partition]);
         let body = RequestKind::DescribeProducers(DescribeProducersRequest::default().with_topics(vec![topic]));
-        let ResponseKind::DescribeProducers(response) = client.request(ApiKey::DescribeProducers, 0, body) else { panic!() };
+        let ResponseKind::DescribeProducers(response) = client.request(ApiKey::DescribeProducers, 0, body) else {
+            panic!()
+        };
         response.topics[0].partitions[0].clone()
     };
     let state = |epoch, last_sequence, timestamp, coordinator_epoch, start| {
@@ -196,7 +202,10 @@ fn a_hanging_transaction_can_be_found_and_aborted_manually() {
     let find = "find-hanging --topic orders --max-transaction-timeout 0";
     assert_eq!(run_transactions_tool(&mut client, find), (hanging.to_owned(), 0));
     let error = "Could not find any open transactions starting at offset 1 on partition orders-0\n";
-    assert_eq!(run_transactions_tool(&mut client, "abort --topic orders --partition 0 --start-offset 1"), (error.to_owned(), 1));
+    assert_eq!(
+        run_transactions_tool(&mut client, "abort --topic orders --partition 0 --start-offset 1"),
+        (error.to_owned(), 1)
+    );
     let abort = "abort --topic orders --partition 0 --start-offset 0";
     assert_eq!(run_transactions_tool(&mut client, abort), (String::new(), 0));
     assert_eq!((latest_offset(&mut client, 1), aborted(&fetch(&mut client, 0))), (3, vec![(7, 0)]));

@@ -15,7 +15,9 @@ fn test_dir(name: &str, files: &[(&str, &str)]) -> PathBuf {
     // The directory may not exist yet.
     let _ = fs::remove_dir_all(&folder);
     fs::create_dir_all(&folder).expect("a folder");
-    files.iter().for_each(|(name, text)| fs::write(folder.join(name), text).expect("a file"));
+    for (name, text) in files.iter() {
+        fs::write(folder.join(name), text).expect("a file");
+    }
     folder
 }
 

@@ -23,7 +23,8 @@ fn a_file_is_read_as_compose_reads_it() {
         let case: Value = serde_json::from_str(line).expect(line);
         let stored = variables_of(case["dotenv"].as_str().expect(line));
         let variables = |name: &str| stored.iter().rfind(|it| it.0 == name).map(|it| it.1.clone());
-        let imported = Imported::read("c.yml", &format!("{MINIMAL_FILE}{}", case["text"].as_str().expect(line)), &variables);
+        let imported =
+            Imported::read("c.yml", &format!("{MINIMAL_FILE}{}", case["text"].as_str().expect(line)), &variables);
         let is_rejected = |it: &Imported| it.report.warnings.iter().any(|it| it.reason.contains("Docker Compose"));
         let result = imported.as_ref().ok().filter(|it| !is_rejected(it)).map(|imported| {
             let broker = Script::parse(&imported.script()).expect(line).spec.brokers.remove(0);
@@ -119,7 +120,8 @@ fn separate_clusters_are_checked_separately() {
         "KAFKA_ZOOKEEPER_CONNECT=zk-east:2181/NAME",
     ] {
         let node = |name: &str, port: u16, extra_variables: &str| {
-            let mut variables = format!("{} {} {extra_variables}", base_variables(name, port), mode.replace("NAME", name));
+            let mut variables =
+                format!("{} {} {extra_variables}", base_variables(name, port), mode.replace("NAME", name));
             if mode.contains("ROLES") {
                 variables = variables.replacen("IN://", "CONTROLLER://:9093,IN://", 1)
                     + " KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER";
@@ -130,7 +132,10 @@ fn separate_clusters_are_checked_separately() {
             environment: [A_BOOTSTRAP=east:29092, B_BOOTSTRAP=west:29092], \
             command: 'kafka-topics --bootstrap-server west:29092 --create --topic t'}\n";
         let file = |extra_variables: &str| {
-            read("c.yml", &format!("services:\n{}{}{others}", node("east", 9092, ""), node("west", 9192, extra_variables)))
+            read(
+                "c.yml",
+                &format!("services:\n{}{}{others}", node("east", 9092, ""), node("west", 9192, extra_variables)),
+            )
         };
         assert_messages(&file("").report, &[]);
         assert!(file("").summary.starts_with("1 broker, ") && !file("").summary.contains("topic"), "{mode}");

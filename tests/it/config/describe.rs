@@ -444,7 +444,10 @@ fn damaged_output_gives_an_error_or_a_script_that_runs() {
                 assert!(all.flat_map(|it| it.also.iter().chain([&it.line])).all(|line| lines.contains(line)), "{text}");
                 // A line that's added to the text is either read or reported.
                 let with_stray_line = read("t", &format!("{text}\n\nstray words"));
-                assert!(with_stray_line.report.warnings.iter().any(|it| it.message == "`stray words` was ignored."), "{text}");
+                assert!(
+                    with_stray_line.report.warnings.iter().any(|it| it.message == "`stray words` was ignored."),
+                    "{text}"
+                );
                 imports += 1;
                 if imports % 100 == 0 {
                     run(&imported.script());
@@ -467,7 +470,10 @@ fn output_that_cannot_be_restored_gets_a_warning_with_the_cause() {
         (complete.clone() + "[...]\n", "The output was shortened here"),
         (complete.clone() + &wrapped_table, "This table's lines were wrapped"),
         (complete.clone() + "Topic: b/c\n\nPartition: 1 Leader: 1 Replicas: 1 Isr: 1", "its topic above it"),
-        (complete.clone() + "Consumer group 'g' has no active members.", "no members, and the output shows no committed"),
+        (
+            complete.clone() + "Consumer group 'g' has no active members.",
+            "no members, and the output shows no committed",
+        ),
     ] {
         let imported = read("t", &text);
         assert!(imported.report.warnings.iter().any(|it| it.reason.contains(cause)), "{text}\n{:#?}", imported.report);

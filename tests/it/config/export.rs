@@ -156,7 +156,10 @@ fn two_clusters_stay_apart() {
 #[test]
 fn log_directories_are_writable_and_the_wait_has_a_limit() {
     let [script, compose] = export_docker("cluster --brokers 1 --controllers 1 --set log.dirs=/data/a,/tmp/b,c");
-    assert_contains_all(&compose, &["KAFKA_LOG_DIRS: \"/tmp/data/a,/tmp/b,/tmp/c\"", "# Moved, because the image's user"]);
+    assert_contains_all(
+        &compose,
+        &["KAFKA_LOG_DIRS: \"/tmp/data/a,/tmp/b,/tmp/c\"", "# Moved, because the image's user"],
+    );
     assert_contains_all(&script, &["if [ \"$SECONDS\" -ge 180 ]; then"]);
 }
 

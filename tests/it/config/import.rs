@@ -125,8 +125,16 @@ fn zookeeper_mistakes_are_reported() {
         "localhost:2181",
         &[(2, "ZooKeeper isn't listening at localhost", Some("11.2"))],
     );
-    assert_warns_after_replacing("  zk-3:\n    image: confluentinc/cp-zookeeper:7.6.0\n", "", &[(2, "ZooKeeper has 2 servers.", Some("8.3"))]);
-    assert_warns_after_replacing("SESSION_TIMEOUT_MS: 6000", "SESSION_TIMEOUT_MS: 6s", &[(3, "Kafka 3.9 rejects this value", None)]);
+    assert_warns_after_replacing(
+        "  zk-3:\n    image: confluentinc/cp-zookeeper:7.6.0\n",
+        "",
+        &[(2, "ZooKeeper has 2 servers.", Some("8.3"))],
+    );
+    assert_warns_after_replacing(
+        "SESSION_TIMEOUT_MS: 6000",
+        "SESSION_TIMEOUT_MS: 6s",
+        &[(3, "Kafka 3.9 rejects this value", None)],
+    );
     let kraft =
         read("server.properties", &format!("{SERVER}zookeeper.connect=a:2181\nlog.message.format.version=2.8\n"));
     for name in ["zookeeper.connect", "log.message.format.version"] {

@@ -5,7 +5,8 @@ use kafka_terrarium::machine::Fact;
 use kafka_terrarium::script::Script;
 use kafka_terrarium::sim::TraceKind;
 
-const TWO_BROKERS: &str = "cluster --brokers 2 --controllers 1 --network datacenter --set offsets.topic.num.partitions=1
+const TWO_BROKERS: &str =
+    "cluster --brokers 2 --controllers 1 --network datacenter --set offsets.topic.num.partitions=1
 broker 1 --container kafka-1 --publish 9092:9092 --advertised-listeners INTERNAL://kafka-1:19092,HOST://localhost:9092
 broker 2 --container kafka-2 --publish 9093:9092 --listeners HOST://:9092,INTERNAL://:19092 \\
   --advertised-listeners INTERNAL://:19092,HOST://localhost:9093
@@ -50,7 +51,8 @@ expect acked(p) = 0"
         ));
         let expected = Fact::Unreachable { address: address.into(), reason: reason.into() };
         let trace = session.take_trace();
-        let count = trace.iter().filter(|event| matches!(&event.kind, TraceKind::Fact(fact) if *fact == expected)).count();
+        let count =
+            trace.iter().filter(|event| matches!(&event.kind, TraceKind::Fact(fact) if *fact == expected)).count();
         assert_eq!(count, 1, "{network} {servers}");
     }
 }

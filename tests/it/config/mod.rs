@@ -6,12 +6,12 @@
     reason = "the tests start the program, and give it files"
 )]
 
+mod cli;
 mod compose;
 mod describe;
 mod export;
 mod import;
 mod listeners;
-mod cli;
 mod risk;
 mod startup;
 mod unhealthy;

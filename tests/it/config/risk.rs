@@ -71,7 +71,11 @@ fn a_shell_on_an_import_starts_with_the_brokers_that_are_safe_to_restart() {
     #[expect(clippy::disallowed_methods, reason = "the shell reads its commands from stdin")]
     std::fs::write(file, CLUSTER).unwrap();
     let result = terrarium(&["sh", file], "");
-    assert!(result.err.starts_with("These brokers are safe to restart, one at a time: 1, 3. For details"), "{}", result.err);
+    assert!(
+        result.err.starts_with("These brokers are safe to restart, one at a time: 1, 3. For details"),
+        "{}",
+        result.err
+    );
 }
 
 #[test]
@@ -141,7 +145,12 @@ fn every_row_agrees_with_the_simulation() {
                     below_min_isr.push(tp);
                 }
             }
-            assert_eq!((&impact.offline, &impact.below_min_isr), (&offline, &below_min_isr), "{}\n{text}", impact.outage);
+            assert_eq!(
+                (&impact.offline, &impact.below_min_isr),
+                (&offline, &below_min_isr),
+                "{}\n{text}",
+                impact.outage
+            );
             affected = [affected[0] + offline.len(), affected[1] + below_min_isr.len()];
         }
     }
@@ -216,7 +225,8 @@ fn scale_out_says_when_a_pasted_group_catches_up() {
     assert!(catch_up_seconds(GROUP).iter().all(|time| (67.0..75.0).contains(time)), "{:?}", catch_up_seconds(GROUP));
     // One consumer has all the lag, in two topics. It drains 3,800 records at 50 - 15 per second.
     let row = |n: usize| format!("g t{} {} 0 {2} {2} c{3} /10.0.0.1 app\n", n / 4, n % 4, 1_000 * (n % 2), n % 2);
-    let [alone, _] = catch_up_seconds(&format!("{}\n{}", GROUP.lines().next().unwrap(), String::from_iter((0..8).map(row))));
+    let [alone, _] =
+        catch_up_seconds(&format!("{}\n{}", GROUP.lines().next().unwrap(), String::from_iter((0..8).map(row))));
     assert!((100.0..118.0).contains(&alone), "{alone}");
     // In a share group, 3,800 records drain at 100 - 30 per second, or at 200 - 30 once two more members have joined.
     let [two, four] = catch_up_seconds(SHARE_GROUP);

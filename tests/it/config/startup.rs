@@ -79,7 +79,12 @@ fn a_node_is_rejected_exactly_when_kafka_rejects_it() {
             }
         }
     }
-    assert!(mismatches.is_empty(), "{} wrong:\n{}", mismatches.len(), mismatches[..mismatches.len().min(60)].join("\n"));
+    assert!(
+        mismatches.is_empty(),
+        "{} wrong:\n{}",
+        mismatches.len(),
+        mismatches[..mismatches.len().min(60)].join("\n")
+    );
     assert!(counts[0] > 4_000 && counts[1] > 1_000, "{counts:?}");
 }
 

@@ -245,7 +245,8 @@ fn every_unhealthy_topic_is_named_however_many_warnings_there_are() {
     let topics: String = (0..150).map(|n| SHORT_ISR.replace("orders", &format!("t{n}"))).collect();
     let imported = read("prod", &(noise + &topics));
     let messages = warnings(&imported);
-    let below = messages.iter().find(|it| it.starts_with("150 topics have 150 partitions below min")).expect("a warning");
+    let below =
+        messages.iter().find(|it| it.starts_with("150 topics have 150 partitions below min")).expect("a warning");
     assert!((0..150).all(|n| below.contains(&format!(" t{n} (1)"))), "{below}");
 }
 

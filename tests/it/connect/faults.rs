@@ -1,6 +1,6 @@
 //! Tests at-least-once delivery while workers and brokers fail.
 
-use crate::connect::{ONE_BROKER, STRING_CONVERTER, connector, assert_passes, run_with_mutant};
+use crate::connect::{ONE_BROKER, STRING_CONVERTER, assert_passes, connector, run_with_mutant};
 use kafka_terrarium::base::Rng;
 use kafka_terrarium::machine::Mutant;
 
@@ -10,7 +10,8 @@ const FAST_SETTINGS: &str = "--set offset.flush.interval.ms=2000 --set offset.st
 /// Returns a pipeline that copies a file to a topic, and the topic to another file.
 fn pipeline() -> String {
     let source = connector("src", "FileStreamSource", &format!(r#""file":"in","topic":"t",{STRING_CONVERTER}"#));
-    let sink = connector("snk", "FileStreamSink", &format!(r#""file":"out","topics":"t","tasks.max":2,{STRING_CONVERTER}"#));
+    let sink =
+        connector("snk", "FileStreamSink", &format!(r#""file":"out","topics":"t","tasks.max":2,{STRING_CONVERTER}"#));
     format!(
         "kafka-topics.sh --create --topic t --partitions 2\nfeed file in --rate 5/s --line '{{n}}'\n{source}{sink}run 15s\n"
     )
@@ -19,7 +20,11 @@ fn pipeline() -> String {
 fn first_violation(script: &str, mutant: Option<Mutant>) -> Option<String> {
     let runner = run_with_mutant(script, 1, mutant);
     assert_eq!(runner.stopped(), None);
-    runner.world().guarantees().into_iter().find_map(|guarantee| Some(format!("{}: {}", guarantee.name, guarantee.breach?.what)))
+    runner
+        .world()
+        .guarantees()
+        .into_iter()
+        .find_map(|guarantee| Some(format!("{}: {}", guarantee.name, guarantee.breach?.what)))
 }
 
 #[test]
@@ -29,7 +34,9 @@ fn every_line_arrives_whatever_fails() {
         let mut script = "cluster --brokers 3 --controllers 1 --set offsets.topic.num.partitions=2 \
                           --set default.replication.factor=3 --set min.insync.replicas=2\n"
             .to_owned();
-        script.extend((1..=3).map(|n| format!("worker w{n} {FAST_SETTINGS} --set scheduled.rebalance.max.delay.ms=5000\n")));
+        script.extend(
+            (1..=3).map(|n| format!("worker w{n} {FAST_SETTINGS} --set scheduled.rebalance.max.delay.ms=5000\n")),
+        );
         script += &pipeline();
         for _ in 0..4 {
             let (worker, broker) = (format!("worker w{}", 1 + rng.below(3)), format!("broker {}", 1 + rng.below(3)));
@@ -64,7 +71,8 @@ fn a_returning_worker_gets_its_tasks_only_after_the_rebalance_delay() {
 
 #[test]
 fn the_guarantee_catches_a_source_that_stores_offsets_too_early() {
-    let script = format!("{ONE_BROKER}worker w1 {FAST_SETTINGS}\n{}pause broker 1\nrun 4s\nresume broker 1\nrun 2s", pipeline());
+    let script =
+        format!("{ONE_BROKER}worker w1 {FAST_SETTINGS}\n{}pause broker 1\nrun 4s\nresume broker 1\nrun 2s", pipeline());
     assert_eq!(first_violation(&script, None), None);
     let violation = first_violation(&script, Some(Mutant::SourceFlushesBeforeAck)).unwrap();
     assert!(violation.starts_with("connect-at-least-once: src stored offset"), "{violation}");
@@ -73,7 +81,8 @@ fn the_guarantee_catches_a_source_that_stores_offsets_too_early() {
 #[test]
 fn the_guarantee_catches_a_sink_that_commits_failed_records() {
     let sink = connector("snk", "FileStreamSink", r#""file":"out","topics":"t""#);
-    let script = format!("{ONE_BROKER}worker w1 {FAST_SETTINGS}\necho bad | kafka-console-producer.sh --topic t\n{sink}run 10s");
+    let script =
+        format!("{ONE_BROKER}worker w1 {FAST_SETTINGS}\necho bad | kafka-console-producer.sh --topic t\n{sink}run 10s");
     assert_eq!(first_violation(&script, None), None);
     let violation = first_violation(&script, Some(Mutant::SinkCommitsWhatFailed)).unwrap();
     assert_eq!(

@@ -1,6 +1,6 @@
 //! Tests that invalid SQL, requests, and internal topic records cause errors rather than panics.
 
-use crate::connect::{ONE_BROKER, connector, assert_passes};
+use crate::connect::{ONE_BROKER, assert_passes, connector};
 use kafka_terrarium::base::Rng;
 use kafka_terrarium::connect::{Sql, Systems};
 
@@ -39,7 +39,8 @@ fn malformed_statements_are_rejected_and_change_nothing() {
 #[test]
 fn a_worker_survives_strange_requests_and_records() {
     let mut rng = Rng::stream(1, "rest");
-    let mut script = format!("{ONE_BROKER}worker w1 --set offset.storage.partitions=1 --set status.storage.partitions=1\n");
+    let mut script =
+        format!("{ONE_BROKER}worker w1 --set offset.storage.partitions=1 --set status.storage.partitions=1\n");
     let keys = ["connector-a", "task-a-0", "task-a--1", "commit-a", "target-state-a", "status-task-a-9", "[\"a\",1]"];
     let values =
         ["{}", "x", r#"{"tasks":1}"#, r#"{"tasks":-3}"#, r#"{"properties":{"connector.class":"JdbcSource"}}"#, "[{}]"];

@@ -1,6 +1,6 @@
 //! Tests the output of the built-in connectors, converters, and transforms.
 
-use crate::connect::{ONE_BROKER, STRING_CONVERTER, connector, assert_passes};
+use crate::connect::{ONE_BROKER, STRING_CONVERTER, assert_passes, connector};
 
 const WORKER: &str = "worker w1 --set offset.storage.partitions=1 --set status.storage.partitions=1\n";
 const SCHEMALESS_JSON: &str = r#""value.converter":"JsonConverter","value.converter.schemas.enable":"false""#;

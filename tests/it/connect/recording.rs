@@ -146,7 +146,8 @@ fn workers_match_the_kafka_recording() {
     let log = runner.world().replica(1, &TopicPartition::new("connect-configs", 0)).unwrap();
     let text = |bytes: Option<bytes::Bytes>| bytes.map_or("null".into(), |it| String::from_utf8(it.to_vec()).unwrap());
     let simulated = log.batches_from(0).flat_map(|batch| records::decode(&batch.bytes).unwrap());
-    let simulated: Vec<String> = simulated.map(|(_, record)| config_record(&text(record.key), &text(record.value))).collect();
+    let simulated: Vec<String> =
+        simulated.map(|(_, record)| config_record(&text(record.key), &text(record.value))).collect();
     let real =
         RECORDING.lines().filter(|line| line.starts_with("p0@")).map(|line| line.splitn(5, ' ').collect::<Vec<_>>());
     assert_eq!(simulated, real.map(|words| config_record(words[2], words[4])).collect::<Vec<_>>());

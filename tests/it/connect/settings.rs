@@ -1,6 +1,6 @@
 //! Tests that every setting and request either does what it does in Kafka, or is reported as not simulated.
 
-use crate::connect::{ONE_BROKER, connector, assert_passes};
+use crate::connect::{ONE_BROKER, assert_passes, connector};
 use kafka_terrarium::base::{Json, Rng};
 use kafka_terrarium::script::{CommandResult, Runner, Script};
 
@@ -133,7 +133,9 @@ fn real_features_that_are_not_simulated_are_not_called_mistakes() {
         (sink, r#""insert.mode":"update""#, "insert.mode=update"),
         (sink, r#""pk.mode":"record_value","pk.fields":"a,b""#, "several columns"),
     ];
-    let put_request = |(base, extra_config, _): (&str, &str, &str)| request("PUT /connectors/c/config", &format!("{{{base},{extra_config}}}"));
+    let put_request = |(base, extra_config, _): (&str, &str, &str)| {
+        request("PUT /connectors/c/config", &format!("{{{base},{extra_config}}}"))
+    };
     for ((.., feature), output) in cases.iter().zip(run(&cases.map(put_request).concat())) {
         assert!(output.contains(&format!("{feature} isn't simulated")) && output.ends_with(" 501"), "{output}");
     }
@@ -196,8 +198,13 @@ fn a_worker_exits_if_an_internal_topic_is_unsuitable() {
 fn worker_settings_are_used_or_reported() {
     let script = "worker w1 --set plugin.path=/opt --set offset.storage.replication.factor=-1 \
                   --set status.storage.partitions=-1 --set consumer.enable.auto.commit=false --set producer.acks=1";
-    let output = all_output(&assert_passes(&format!("{ONE_BROKER}{script}\nrun 5s\nexpect state(worker w1) = running"), 1).0).concat();
-    assert!(output.contains("plugin.path") && output.contains("enable.auto.commit") && !output.contains("acks"), "{output}");
+    let output =
+        all_output(&assert_passes(&format!("{ONE_BROKER}{script}\nrun 5s\nexpect state(worker w1) = running"), 1).0)
+            .concat();
+    assert!(
+        output.contains("plugin.path") && output.contains("enable.auto.commit") && !output.contains("acks"),
+        "{output}"
+    );
     for (setting, reason) in [
         ("grup.id=a", "did you mean group.id?"),
         ("value.converter=io.confluent.connect.avro.AvroConverter", "isn't simulated"),
@@ -256,7 +263,8 @@ fn debezium_settings_change_the_events() {
              kafka-console-consumer.sh --topic {topic} --partition 0 --offset 0 --max-messages {count}\n"
         );
     }
-    let script = format!("{ONE_BROKER}{WORKER}{script}run 8s\nsql \"DELETE FROM plants WHERE id = 1\"\nrun 2s\n{reads}");
+    let script =
+        format!("{ONE_BROKER}{WORKER}{script}run 8s\nsql \"DELETE FROM plants WHERE id = 1\"\nrun 2s\n{reads}");
     let (runner, printed) = assert_passes(&script, 1);
     for ((_, extra_config, values), printed) in cases.iter().zip(&printed[cases.len()..]) {
         assert_eq!(printed.lines().collect::<Vec<_>>(), *values, "{extra_config}");
@@ -302,7 +310,8 @@ fn arbitrary_field_paths_never_panic() {
 fn a_repeated_setting_keeps_its_place_and_its_last_value_in_a_large_config() {
     let many_settings: String = (0..20_000).map(|n| format!(r#""k{n}":"1","#)).collect();
     let config = format!(r#"{{{many_settings}"connector.class":"FileStreamSink","topics":"t","file":"f","k0":2}}"#);
-    let script = format!("{ONE_BROKER}{WORKER}run 9s\ncurl -X PUT --json '{config}' localhost:8083/connectors/a/config");
+    let script =
+        format!("{ONE_BROKER}{WORKER}run 9s\ncurl -X PUT --json '{config}' localhost:8083/connectors/a/config");
     let response = all_output(&assert_passes(&script, 1).0).pop().unwrap();
     assert!(response.contains(r#"{"k0":"2","k1":"1","#), "{response:.200}");
 }

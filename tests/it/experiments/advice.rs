@@ -148,7 +148,8 @@ fn without_its_fault_no_question_names_a_winner() {
 
 fn check_advice(perturbation: Option<usize>) {
     for advice in ADVICE {
-        let settings = format!("{} {}", advice.cheap_settings, perturbation.map_or("", |nth| advice.perturbations[nth]));
+        let settings =
+            format!("{} {}", advice.cheap_settings, perturbation.map_or("", |nth| advice.perturbations[nth]));
         check(&run_experiment(question(advice.name).unwrap(), &settings), advice.winners, advice.claims);
     }
 }
@@ -266,7 +267,11 @@ run 5s
 crash broker 1
 reset metrics
 run 40s";
-    check(&run_experiment(script, ""), &["2"], &["writes never recovered", "three replicas with min.insync.replicas=3", "Only"]);
+    check(
+        &run_experiment(script, ""),
+        &["2"],
+        &["writes never recovered", "three replicas with min.insync.replicas=3", "Only"],
+    );
 }
 
 #[test]
@@ -279,7 +284,8 @@ fn acks_zero_does_not_win_because_its_losses_go_uncounted() {
 #[test]
 fn a_large_group_has_settled_before_its_deploy() {
     let script = question("rolling-deploy").unwrap().replace("roll group", "run 40s #");
-    let results = run_experiment(&script, "consumers=24 partitions=96 rate=20 work=100 strategy=kip-848 shutdown=graceful");
+    let results =
+        run_experiment(&script, "consumers=24 partitions=96 rate=20 work=100 strategy=kip-848 shutdown=graceful");
     let max = |measure| results.spread(0, measure).unwrap().max;
     assert!(max(Measure::UnownedMax) == 0 && max(Measure::PeakLag) < 10, "{:?}", results.finding());
 }

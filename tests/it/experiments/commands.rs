@@ -64,7 +64,9 @@ fn a_typed_roll_runs_in_the_background_and_survives_a_save() {
     assert!(session.command("roll brokers").unwrap_err().message.contains("another one is in progress"));
     session.command("run 8s").unwrap();
     let mut loaded = Session::from_save(&session.to_save()).unwrap();
-    [&mut session, &mut loaded].into_iter().for_each(|it| it.advance_to(SimTime(40_000_000)));
+    for it in [&mut session, &mut loaded] {
+        it.advance_to(SimTime(40_000_000));
+    }
     assert_eq!(loaded.world().metrics(), session.world().metrics());
     assert_eq!((loaded.world().metrics().faults.len(), loaded.world().trace_hash()), (2, session.world().trace_hash()));
 }
@@ -110,15 +112,18 @@ expect state({third}) = crashed and state(broker 2) = running"
 
 #[test]
 fn each_cluster_spreads_its_controllers_over_its_own_racks() {
-    run_script("cluster --brokers 1 --controllers 3 --racks a
+    run_script(
+        "cluster --brokers 1 --controllers 3 --racks a
 cluster --name B --brokers 1 --controllers 1 --racks b
 crash rack b
-expect state(controller 111) != running and state(broker 11) != running and state(controller 102) = running");
+expect state(controller 111) != running and state(broker 11) != running and state(controller 102) = running",
+    );
 }
 
 #[test]
 fn setting_broker_rack_puts_a_broker_in_that_rack() {
-    let runner = run_script("cluster --brokers 2 --controllers 1\nbroker 1 --rack a\nbroker 2 --set broker.rack=b\nrun 1s");
+    let runner =
+        run_script("cluster --brokers 2 --controllers 1\nbroker 1 --rack a\nbroker 2 --set broker.rack=b\nrun 1s");
     let racks: Vec<_> = runner.world().brokers().map(|(_, server)| server.broker().unwrap().rack()).collect();
     assert_eq!(racks, [Some("a"), Some("b")]);
 }
@@ -182,7 +187,9 @@ fn settle_waits_for_a_recovery_and_gives_up_without_failing() {
     let start = format!(
         "{ORDERS}consumer c --count 2 --topic orders --group g\nproducer p --topic orders --rate 5/s --keys uniform:50\nsettle\n"
     );
-    run_script(&format!("{start}expect time() < 20s\ncrash consumer c-1\nsettle\nexpect generation(g) = 2 and time() < 80s"));
+    run_script(&format!(
+        "{start}expect time() < 20s\ncrash consumer c-1\nsettle\nexpect generation(g) = 2 and time() < 80s"
+    ));
     let stuck =
         run_script(&format!("{start}run until time() >= 20s\nstop broker 1\nsettle --within 30s\nexpect time() = 50s"));
     assert!(format!("{:?}", stuck.outputs()).contains("didn't settle in time"));

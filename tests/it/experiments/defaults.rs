@@ -26,7 +26,8 @@ fn results_path(name: &str) -> PathBuf {
 fn check_stored_results(last_seed: u64) {
     for (name, _) in QUESTIONS {
         let advice = format!("the results of {name} changed: run this test with UPDATE_GOLDEN=1");
-        let stored = fs::read_to_string(results_path(name)).ok().and_then(|text| Results::unpack(&text)).expect(&advice);
+        let stored =
+            fs::read_to_string(results_path(name)).ok().and_then(|text| Results::unpack(&text)).expect(&advice);
         assert!(stored.experiment == plan(question(name).unwrap()).unwrap(), "{advice}");
         assert_eq!(stored.failures(), [""; 0]);
         for (index, result) in stored.runs.iter().enumerate() {

@@ -121,7 +121,8 @@ fn the_table_has_every_metric_that_the_finding_cites() {
 #[test]
 fn a_note_names_a_loser_with_far_more_duplicates() {
     let lags = results("--vary c=x,y,z --report peak-lag,duplicates", &[[900; 3], [500; 3], [10; 3]]);
-    let notes = |duplicates: [u64; 3]| with_values(lags.clone(), Measure::Duplicates, &duplicates.map(|it| [it; 3])).notes();
+    let notes =
+        |duplicates: [u64; 3]| with_values(lags.clone(), Measure::Duplicates, &duplicates.map(|it| [it; 3])).notes();
     assert_eq!(notes([2_000, 50, 300]), ["Eager has the most duplicates: 2,000, compared with 300 for static."]);
     assert_eq!(notes([310, 50, 300]), [""; 0]);
     assert_eq!(notes([50, 50, 300]), [""; 0], "the winner's cost says so already");

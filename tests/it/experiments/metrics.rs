@@ -15,7 +15,8 @@ run until time() >= 10s
 reset metrics
 ";
 
-const THREE_BROKERS: &str = "cluster --brokers 3 --controllers 1 --network datacenter --set offsets.topic.num.partitions=1
+const THREE_BROKERS: &str =
+    "cluster --brokers 3 --controllers 1 --network datacenter --set offsets.topic.num.partitions=1
 kafka-topics.sh --create --topic t --replica-assignment 1:2:3 --config min.insync.replicas=3
 ";
 
@@ -32,7 +33,8 @@ fn latency_is_the_sum_of_the_network_hops() {
 fn a_frozen_consumer_builds_lag_and_leaves_its_partitions_without_an_owner() {
     let frozen = format!("{STEADY_TRAFFIC}pause consumer c\nrun 10s\n");
     assert_eq!(run_script(&frozen).world().measure(Measure::CatchUp), NEVER);
-    let metrics = run_script(&format!("{frozen}resume consumer c\nrun 5s\nexpect metric(catch-up) < 1s")).world().metrics();
+    let metrics =
+        run_script(&format!("{frozen}resume consumer c\nrun 5s\nexpect metric(catch-up) < 1s")).world().metrics();
     assert!((198..=202).contains(&metrics.total(Measure::PeakLag)), "{:?}", metrics.totals);
     assert_eq!([Measure::UnownedMax, Measure::UnownedTotal].map(|it| metrics.total(it)), [10_000_000, 20_000_000]);
     assert_eq!(metrics.total(Measure::EndToEndMax) / 100_000, 100);
@@ -45,8 +47,9 @@ fn an_outage_counts_as_offline_time_downtime_and_failed_writes() {
     let short_timeouts = "--producer-property request.timeout.ms=1000 --producer-property delivery.timeout.ms=4000";
     // With no brokers left, the producer starts over with no metadata, so `send` blocks and then fails.
     let short_timeouts = format!("{short_timeouts} --producer-property max.block.ms=2000");
-    let script =
-        format!("{STEADY_TRAFFIC}restart producer p {short_timeouts}\nrun 1s\nstop broker 1\nrun 10s\nstart broker 1\nrun 10s");
+    let script = format!(
+        "{STEADY_TRAFFIC}restart producer p {short_timeouts}\nrun 1s\nstop broker 1\nrun 10s\nstart broker 1\nrun 10s"
+    );
     let runner = run_script(&script);
     let (metrics, failed) = (runner.world().metrics(), runner.world().producer("p").unwrap().failed());
     assert!(failed > 4 && metrics.total(Measure::Failed) == failed, "{failed}, {:?}", metrics.errors);
@@ -67,7 +70,9 @@ fn a_long_run_keeps_a_bounded_series_however_it_is_split() {
             1,
         )
         .unwrap();
-        (0..=100_000).step_by(step).for_each(|seconds| session.advance_to(SimTime(seconds * 1_000_000)));
+        for seconds in (0..=100_000).step_by(step) {
+            session.advance_to(SimTime(seconds * 1_000_000));
+        }
         session.world().metrics()
     };
     let metrics = run(100_000);
@@ -89,7 +94,8 @@ fn a_write_that_is_waiting_failed_or_abandoned_counts_with_its_wait() {
     let charted = run_script(&outage).world().metrics().value_at(Series::Produce, SimTime(25_000_000));
     assert_eq!(charted.map(|wait| wait / 1_000_000), Some(15));
     // Each write fails after `delivery.timeout.ms`.
-    let blocked = format!("{THREE_BROKERS}producer p --topic t --rate 5/s\nrun 5s\ncrash broker 1\nreset metrics\nrun 150s");
+    let blocked =
+        format!("{THREE_BROKERS}producer p --topic t --rate 5/s\nrun 5s\ncrash broker 1\nreset metrics\nrun 150s");
     assert_eq!(measure_seconds(&blocked, &[Measure::ProduceMax, Measure::Downtime]), [120, 150]);
 }
 
@@ -127,7 +133,10 @@ fn a_partition_that_never_had_an_owner_is_unowned_and_has_lag() {
         "{STEADY_TRAFFIC}close p\nkafka-topics.sh --alter --topic t --partitions 4\nrun 100ms\nproducer q --topic t
 send q partition=3 value=a\nrun 30s\nexpect generation(g) = 1"
     );
-    assert_eq!(measure_seconds(&grown, &[Measure::UnownedMax, Measure::UnownedTotal, Measure::EndToEndMax]), [30, 60, 30]);
+    assert_eq!(
+        measure_seconds(&grown, &[Measure::UnownedMax, Measure::UnownedTotal, Measure::EndToEndMax]),
+        [30, 60, 30]
+    );
     assert_eq!(run_script(&grown).world().metrics().value_at(Series::Lag, SimTime(30_000_000)), Some(1));
     let never_joins = format!("{THREE_BROKERS}consumer c --topic t --group g\npause consumer c\nrun 8s");
     assert_eq!(measure_seconds(&never_joins, &[Measure::UnownedMax]), [8]);

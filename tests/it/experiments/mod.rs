@@ -75,7 +75,10 @@ fn measure_question(name: &str, values: &[(&str, &str)]) -> impl Fn(Measure) -> 
 #[test]
 fn static_members_deploy_without_rebalances_and_only_killed_consumers_cause_duplicates() {
     let deploy = |strategy, shutdown| {
-        measure_question("rolling-deploy", &[("consumers", "3"), ("rate", "20"), ("strategy", strategy), ("shutdown", shutdown)])
+        measure_question(
+            "rolling-deploy",
+            &[("consumers", "3"), ("rate", "20"), ("strategy", strategy), ("shutdown", shutdown)],
+        )
     };
     let (eager, static_members) = (deploy("eager", "graceful"), deploy("static", "killed"));
     assert_eq!([Measure::Rebalances, Measure::Duplicates, Measure::Skipped].map(&eager), [6, 0, 0]);
@@ -86,17 +89,19 @@ fn static_members_deploy_without_rebalances_and_only_killed_consumers_cause_dupl
 #[test]
 fn timeouts_longer_than_the_pauses_avoid_evictions() {
     let evictions = |session, poll| {
-        measure_question("consumer-timeouts", &[("rate", "2"), ("session.timeout.ms", session), ("max.poll.interval.ms", poll)])(
-            Measure::Evictions,
-        )
+        measure_question(
+            "consumer-timeouts",
+            &[("rate", "2"), ("session.timeout.ms", session), ("max.poll.interval.ms", poll)],
+        )(Measure::Evictions)
     };
     assert_eq!([evictions("10000", "30000"), evictions("20000", "30000"), evictions("20000", "60000")], [2, 1, 0]);
 }
 
 #[test]
 fn only_acks_all_with_two_in_sync_replicas_loses_nothing() {
-    let run =
-        |acks, min_isr| measure_question("producer-durability", &[("rate", "10"), ("acks", acks), ("min.insync.replicas", min_isr)]);
+    let run = |acks, min_isr| {
+        measure_question("producer-durability", &[("rate", "10"), ("acks", acks), ("min.insync.replicas", min_isr)])
+    };
     assert!(run("1", "2")(Measure::Lost) > 0 && run("all", "1")(Measure::Lost) > 0);
     let safe = run("all", "2");
     assert_eq!(safe(Measure::Lost), 0);
@@ -122,7 +127,9 @@ fn the_command_line_reports_the_same_numbers_as_single_runs() {
 
 #[test]
 fn an_expectation_gates_the_exit_status() {
-    let run_gated = |setting| terrarium(&["experiment", "-", "--set", setting, "--expect", "metric(duplicates) = 0"], SMALL_EXPERIMENT);
+    let run_gated = |setting| {
+        terrarium(&["experiment", "-", "--set", setting, "--expect", "metric(duplicates) = 0"], SMALL_EXPERIMENT)
+    };
     let (clean, killed) = (run_gated("how=clean"), run_gated("how=killed"));
     assert_eq!((clean.status, killed.status), (0, 1));
     assert!(

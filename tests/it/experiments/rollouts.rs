@@ -52,7 +52,8 @@ fn a_statefulset_replaces_its_highest_ordinals_first() {
         "0 close c-2, 10 restart c-2, 15 close c-1, 25 restart c-1"
     );
     assert!(
-        format_commands(&commands(3, "", "--as statefulset --unavailable 40%")).starts_with("0 close c-3, 0 close c-2, 10 ")
+        format_commands(&commands(3, "", "--as statefulset --unavailable 40%"))
+            .starts_with("0 close c-3, 0 close c-2, 10 ")
     );
 }
 
@@ -62,7 +63,10 @@ fn the_grace_period_ends_in_a_kill_that_only_a_statefulset_waits_for() {
         format_commands(&commands(2, "", "--kill --grace 25s")),
         "10 clone c-2 c-2-v2, 20 clone c-1 c-1-v2, 35 crash c-2, 45 crash c-1"
     );
-    assert_eq!(format_commands(&commands(1, "busy c-1 2m", "--as statefulset")), "0 close c-1, 30 crash c-1, 40 restart c-1");
+    assert_eq!(
+        format_commands(&commands(1, "busy c-1 2m", "--as statefulset")),
+        "0 close c-1, 30 crash c-1, 40 restart c-1"
+    );
 }
 
 #[test]

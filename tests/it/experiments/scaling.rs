@@ -1,12 +1,13 @@
 //! Compares scaled runs with full ones.
 
-use super::advice::{run_experiment, plan_with_settings};
+use super::advice::{plan_with_settings, run_experiment};
 use kafka_terrarium::base::reports::{Measure, QUESTIONS};
 use kafka_terrarium::explore::experiment::{measure, plan, question};
 use kafka_terrarium::script::Script;
 use kafka_terrarium::session::Session;
 
-const COMPARED_MEASURES: [Measure; 4] = [Measure::PeakLag, Measure::CatchUp, Measure::UnownedMax, Measure::UnownedTotal];
+const COMPARED_MEASURES: [Measure; 4] =
+    [Measure::PeakLag, Measure::CatchUp, Measure::UnownedMax, Measure::UnownedTotal];
 
 /// Checks that the averages of the first seeds agree within 5%.
 fn assert_agrees(name: &str, settings: &str, seeds: u64) {
@@ -35,7 +36,8 @@ fn a_scaled_backlog_agrees_with_the_full_one() {
 #[test]
 fn a_scaled_run_has_the_same_metrics_on_the_stage() {
     let experiment =
-        plan_with_settings(question("rolling-deploy").unwrap(), "rate=2000 work=1 consumers=3 rollout=deployment").unwrap();
+        plan_with_settings(question("rolling-deploy").unwrap(), "rate=2000 work=1 consumers=3 rollout=deployment")
+            .unwrap();
     let script = experiment.variant_script(5);
     let mut session = Session::start(&script, 2).unwrap();
     while !session.run_lines(1_000) {
@@ -49,7 +51,8 @@ fn production_traffic_is_accepted_or_gets_the_largest_rate_that_fits() {
     for (name, _) in QUESTIONS.iter().filter(|(name, _)| *name != "broker-roll") {
         plan_with_settings(question(name).unwrap(), "rate=100000").unwrap();
     }
-    let scale_out = |rate: &str| plan_with_settings(question("scale-out").unwrap(), &format!("max.poll.records=2 rate={rate}"));
+    let scale_out =
+        |rate: &str| plan_with_settings(question("scale-out").unwrap(), &format!("max.poll.records=2 rate={rate}"));
     let message = scale_out("100000").unwrap_err().message;
     let (reason, rate) = message.split_once("The largest rate that fits is ").unwrap();
     assert!(reason.contains("max.poll.records limits the scale factor to 2"), "{reason}");

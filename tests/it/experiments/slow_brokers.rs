@@ -84,7 +84,10 @@ run 10s\nclose b\nrun 10s\nstop broker 3\nrun 5s";
     let bytes = value_at(17, "bytes-in", "broker 1").unwrap();
     assert!((10_000..11_500).contains(&bytes), "{bytes}");
     assert_eq!(value_at(17, "bytes-out", "broker 1"), Some(bytes));
-    assert_eq!(["broker 1", "broker 2", "broker 3"].map(|it| value_at(24, "under-min-isr", it)), [Some(1), Some(0), None]);
+    assert_eq!(
+        ["broker 1", "broker 2", "broker 3"].map(|it| value_at(24, "under-min-isr", it)),
+        [Some(1), Some(0), None]
+    );
     assert_eq!(value_at(24, "group-lag", "group fast"), Some(0));
     assert!((95..105).contains(&value_at(24, "group-lag", "group stopped").unwrap()));
     assert!(assert_passes("metrics").contains("name=UnderMinIsrPartitionCount"));

@@ -75,8 +75,8 @@ fn try_run_script(text: &str) -> bool {
 #[test]
 fn brokers_run_with_any_value_that_kafka_accepts() {
     let keys = config_defs::broker_configs().iter().filter(|key| config_defs::is_simulated_broker_config(key.name));
-    let flags =
-        keys.flat_map(|key| extreme_values(key.kind, key.valid).into_iter().map(|it| format!("--set {}={it}", key.name)));
+    let flags = keys
+        .flat_map(|key| extreme_values(key.kind, key.valid).into_iter().map(|it| format!("--set {}={it}", key.name)));
     let accepted = flags.filter(|flag| try_run_with_flags([flag, "", "", ""])).count();
     assert!(accepted > 200, "{accepted}");
 }
@@ -84,10 +84,12 @@ fn brokers_run_with_any_value_that_kafka_accepts() {
 #[test]
 fn topics_run_with_any_value_that_kafka_accepts() {
     let keys = config_defs::topic_configs().iter().filter(|key| config_defs::is_simulated_topic_config(key.name));
-    let flags =
-        keys.flat_map(|key| extreme_values(key.kind, key.valid).into_iter().map(|it| format!("--config {}={it}", key.name)));
-    let accepted =
-        flags.filter(|flag| try_run_with_flags(["", &format!("{flag} --config cleanup.policy=compact,delete"), "", ""])).count();
+    let flags = keys.flat_map(|key| {
+        extreme_values(key.kind, key.valid).into_iter().map(|it| format!("--config {}={it}", key.name))
+    });
+    let accepted = flags
+        .filter(|flag| try_run_with_flags(["", &format!("{flag} --config cleanup.policy=compact,delete"), "", ""]))
+        .count();
     assert!(accepted > 30, "{accepted}");
 }
 
@@ -106,10 +108,10 @@ fn clients_run_with_any_value_that_kafka_accepts() {
             },
         )
     };
-    let producers =
-        values(Owner::Producer("p".into())).filter(|it| try_run_with_flags(["", "", &format!("--producer-property {it}"), ""]));
-    let consumers =
-        values(Owner::Consumer("c".into())).filter(|it| try_run_with_flags(["", "", "", &format!("--consumer-property {it}")]));
+    let producers = values(Owner::Producer("p".into()))
+        .filter(|it| try_run_with_flags(["", "", &format!("--producer-property {it}"), ""]));
+    let consumers = values(Owner::Consumer("c".into()))
+        .filter(|it| try_run_with_flags(["", "", "", &format!("--consumer-property {it}")]));
     let accepted = (producers.count(), consumers.count());
     assert!(accepted.0 > 20 && accepted.1 > 20, "{accepted:?}");
 }

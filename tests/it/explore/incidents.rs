@@ -50,7 +50,9 @@ fn verify_incident(case: &IncidentCase) {
 
 #[test]
 fn every_incident_is_real_and_can_be_diagnosed_and_fixed() {
-    IncidentCause::ALL.into_iter().flat_map(|kind| cases(kind).take(1)).for_each(|case| verify_incident(&case));
+    for case in IncidentCause::ALL.into_iter().flat_map(|kind| cases(kind).take(1)) {
+        verify_incident(&case);
+    }
 }
 
 mod full_tier {
@@ -58,7 +60,9 @@ mod full_tier {
 
     #[test]
     fn every_incident_can_be_fixed_with_other_seeds() {
-        IncidentCause::ALL.into_iter().flat_map(|kind| cases(kind).skip(1).take(2)).for_each(|case| verify_incident(&case));
+        for case in IncidentCause::ALL.into_iter().flat_map(|kind| cases(kind).skip(1).take(2)) {
+            verify_incident(&case);
+        }
     }
 }
 
@@ -155,7 +159,8 @@ fn a_complaint_is_true_of_its_cluster() {
     ] {
         for kind in kinds {
             let case = cases(*kind).take(500).find(|case| case.topic == "orders" && case.complaint.contains(phrase));
-            let (session, predicate) = (start_incident(&case.expect(phrase)), Expression::predicate(predicate).expect(predicate));
+            let (session, predicate) =
+                (start_incident(&case.expect(phrase)), Expression::predicate(predicate).expect(predicate));
             assert!(predicate.holds(session.world()), "{kind:?}: {}", predicate.findings(session.world()));
         }
     }

@@ -4,8 +4,8 @@
 
 mod breakpoints;
 mod extremes;
-mod search;
 mod incidents;
+mod search;
 
 use kafka_terrarium::explore::{Finding, explore};
 use kafka_terrarium::script::{Runner, Script};

@@ -74,7 +74,8 @@ fn an_unsuccessful_search_reports_what_it_tried() {
                  6 with 3 faults. The kinds of faults were crash,";
     assert!(message.starts_with(tried) && message.contains("isn't proof"), "{message}");
     for tries in 1..=8 {
-        let outcome = search(&setup_script("", "--producer-property acks=0"), LOSS, options_with(&[FaultKind::Slow], tries));
+        let outcome =
+            search(&setup_script("", "--producer-property acks=0"), LOSS, options_with(&[FaultKind::Slow], tries));
         assert!(matches!(&outcome, Outcome::Nothing(message) if message.contains("p has acks=0")), "{outcome:?}");
     }
 }

@@ -64,7 +64,9 @@ impl Client {
     }
 
     pub(crate) fn metadata(&mut self) -> MetadataResponse {
-        let ResponseKind::Metadata(response) = self.request(ApiKey::Metadata, 9, all_topics()) else { panic!("Metadata") };
+        let ResponseKind::Metadata(response) = self.request(ApiKey::Metadata, 9, all_topics()) else {
+            panic!("Metadata")
+        };
         response
     }
 
@@ -81,7 +83,9 @@ impl Client {
 
     /// Writes a record to `orders-0` and returns its offset.
     pub(crate) fn produce(&mut self, value: &str) -> i64 {
-        let ResponseKind::Produce(response) = self.request(ApiKey::Produce, 9, produce(value, -1)) else { panic!("Produce") };
+        let ResponseKind::Produce(response) = self.request(ApiKey::Produce, 9, produce(value, -1)) else {
+            panic!("Produce")
+        };
         let ProduceResponse { responses, .. } = response;
         let partition = &responses[0].partition_responses[0];
         assert_eq!(partition.error_code, 0);

@@ -31,7 +31,8 @@ fn leader(gateway: &Gateway) -> i32 {
 }
 
 fn advertised_brokers(metadata: &MetadataResponse) -> Vec<(i32, String)> {
-    let mut brokers: Vec<_> = metadata.brokers.iter().map(|b| (b.node_id.0, format!("{}:{}", &*b.host, b.port))).collect();
+    let mut brokers: Vec<_> =
+        metadata.brokers.iter().map(|b| (b.node_id.0, format!("{}:{}", &*b.host, b.port))).collect();
     brokers.sort();
     brokers
 }

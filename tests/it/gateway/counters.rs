@@ -204,8 +204,8 @@ fn what_brokers_cannot_see_is_an_error_in_any_expression() {
     client.fetch(0, 0);
     let group_functions = ["duplicates", "unprocessed", "skipped", "revoked", "rebalancing", "mirror-skipped"];
     let metrics = ["duplicates", "skipped", "peak-lag", "unowned-max", "produce-p99", "failed"];
-    let calls =
-        [group_functions.map(|name| format!("{name}(billing)")), metrics.map(|name| format!("metric({name})"))].concat();
+    let calls = [group_functions.map(|name| format!("{name}(billing)")), metrics.map(|name| format!("metric({name})"))]
+        .concat();
     for call in calls.iter().map(String::as_str).chain(["unread(orders-0)", "failed(test)"]) {
         for line in ["show @", "expect @ = none", "expect not @ != none", "run until not @ != none"] {
             let message = error(&gateway, &line.replace('@', call));

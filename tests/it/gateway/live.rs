@@ -110,7 +110,8 @@ fn the_link_needs_its_token_and_its_own_origin_and_host() {
 fn updates_show_real_clients_and_commands_reach_them() {
     let link = Link::start("live-updates");
     let mut viewer = link.viewer();
-    let (mut producer_client, mut consumer_client) = (Client::connect(&link.bootstrap), Client::connect(&link.bootstrap));
+    let (mut producer_client, mut consumer_client) =
+        (Client::connect(&link.bootstrap), Client::connect(&link.bootstrap));
     assert_eq!([producer_client.produce("a"), producer_client.produce("b")], [0, 1]);
     assert_eq!(consumer_client.fetch(1, 0), ["b"]);
     let scene = viewer.wait_until(|it| !it.present().scene.consumers.is_empty());
@@ -165,7 +166,8 @@ fn a_real_share_consumer_appears_with_its_locks() {
     };
     let assigned = (0..100).find_map(|_| {
         std::thread::sleep(Duration::from_millis(100));
-        let response = client.request(ApiKey::ShareGroupHeartbeat, 1, RequestKind::ShareGroupHeartbeat(heartbeat.clone()));
+        let response =
+            client.request(ApiKey::ShareGroupHeartbeat, 1, RequestKind::ShareGroupHeartbeat(heartbeat.clone()));
         let ResponseKind::ShareGroupHeartbeat(response) = response else { panic!("{response:?}") };
         heartbeat.member_epoch = response.member_epoch;
         response.assignment?.topic_partitions.pop()
@@ -196,8 +198,8 @@ fn each_producer_has_a_card_that_counts_the_acknowledgments_that_arrived() {
     viewer.socket.send(Message::text("drop next Produce --response")).unwrap();
     viewer.wait_until(|it| it.printed.len() == 1);
     first.send(ApiKey::Produce, 9, super::client::produce("d", -1));
-    let scene =
-        viewer.wait_until(|it| it.present().log.iter().any(|it| it.text == "A fault drops the Produce response to test."));
+    let scene = viewer
+        .wait_until(|it| it.present().log.iter().any(|it| it.text == "A fault drops the Produce response to test."));
     assert_eq!([scene.producers["test"].acked, scene.producers["test #2"].acked], [1, 2]);
     assert!(!viewer.player.metrics.metrics.is_empty());
 }

@@ -83,7 +83,8 @@ fn a_request_can_have_a_hundred_thousand_entries_but_no_more() {
         client.stream.write_all(&[&(body.len() as u32).to_be_bytes()[..], &body].concat()).expect("it takes bytes");
         client.receive()
     };
-    let response = Response::decode(&request_metadata(100_000, b"\0\x06orders").expect("a response"), ApiKey::Metadata, 1);
+    let response =
+        Response::decode(&request_metadata(100_000, b"\0\x06orders").expect("a response"), ApiKey::Metadata, 1);
     let ResponseKind::Metadata(metadata) = response.expect("it parses").body else { panic!("Metadata") };
     assert_eq!(metadata.topics.len(), 1, "as in Kafka, a topic is described once");
     for topics in [100_001, 10_000_000] {

@@ -7,7 +7,6 @@
 )]
 
 mod admin_uis;
-mod misbehaving_clients;
 mod client;
 mod cluster;
 mod control;
@@ -15,6 +14,7 @@ mod counters;
 #[path = "../../../examples/gateway.rs"]
 mod example;
 mod live;
+mod misbehaving_clients;
 mod process;
 mod services;
 mod targeted_faults;

@@ -37,7 +37,8 @@ impl GatewayProcess {
     fn with_script(name: &str, script: &str, arguments: &[&str]) -> (Self, String) {
         let file = test_dir(name).join("script.terra");
         fs::write(&file, script).expect("a script");
-        let all_arguments = [&[file.to_str().expect("a path"), "--listen", "localhost:0", "--until-eof"], arguments].concat();
+        let all_arguments =
+            [&[file.to_str().expect("a path"), "--listen", "localhost:0", "--until-eof"], arguments].concat();
         let mut process = Self::start(&all_arguments);
         let ready = process.read_json_line();
         let bootstrap = ready["ready"]["bootstrap"].as_str().expect("where it listens").to_owned();
@@ -95,7 +96,8 @@ pub(super) fn test_dir(name: &str) -> PathBuf {
 #[test]
 fn closing_stdin_ends_a_gateway_that_is_skipping_ahead() {
     let mut process = GatewayProcess::start(&["--listen", "127.0.0.1:0", "--until-eof", "--quiet"]);
-    let mut control = std::net::TcpStream::connect(process.read_json_line()["ready"]["control"].as_str().unwrap()).unwrap();
+    let mut control =
+        std::net::TcpStream::connect(process.read_json_line()["ready"]["control"].as_str().unwrap()).unwrap();
     // The gateway starts the second command as soon as it has responded to the first.
     control.write_all(b"show time()\nrun 100000h\n").unwrap();
     BufReader::new(&control).read_line(&mut String::new()).unwrap();
@@ -107,7 +109,8 @@ fn closing_stdin_ends_a_gateway_that_is_skipping_ahead() {
 fn the_gateway_starts_takes_commands_and_stops() {
     let record = test_dir("record").join("run.save");
     let path = record.to_str().expect("a path");
-    let (mut process, bootstrap) = GatewayProcess::with_script("ended", super::ORDERS, &["--record", path, "--seed", "5"]);
+    let (mut process, bootstrap) =
+        GatewayProcess::with_script("ended", super::ORDERS, &["--record", path, "--seed", "5"]);
     assert_eq!(Client::connect(&bootstrap).produce("x"), 0);
     assert_eq!(process.request("show hw(orders-0)")["ok"]["value"], 1);
     assert!(process.request("run 9s")["ok"]["t"].as_f64() > Some(9.0));

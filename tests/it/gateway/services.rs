@@ -73,12 +73,17 @@ fn the_ports_follow_http_1_1() {
             response_text
         };
         let full_response = round_trip(format!("GET {path} HTTP/1.0\r\n\r\n"));
-        assert!(full_response.starts_with("HTTP/1.1 200") && full_response.ends_with("Connection: close\r\n\r\n[]"), "{full_response}");
+        assert!(
+            full_response.starts_with("HTTP/1.1 200") && full_response.ends_with("Connection: close\r\n\r\n[]"),
+            "{full_response}"
+        );
         let closing = "HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n";
         assert_eq!(round_trip(format!("GET {}{path} {closing}", service.url())), full_response);
         assert_eq!(round_trip(format!("HEAD {path} {closing}")) + "[]", full_response);
         assert!(round_trip(format!("HEAD / {closing}")).starts_with("HTTP/1.1 200"));
-        assert!(round_trip(format!("POST {path} HTTP/1.1\r\nHost: x\r\nOrigin: null\r\n\r\n")).starts_with("HTTP/1.1 403"));
+        assert!(
+            round_trip(format!("POST {path} HTTP/1.1\r\nHost: x\r\nOrigin: null\r\n\r\n")).starts_with("HTTP/1.1 403")
+        );
     }
     let mut stream = connect(&gateway.services()[1]).unwrap();
     let headers = "Host: x\r\nContent-Type: text/plain;application/json\r\nContent-Length: 2\r\nExpect: 100-continue";

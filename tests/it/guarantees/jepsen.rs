@@ -24,7 +24,9 @@ fn record_history_with_seed(script: &str, seed: u64) -> (History, Runner) {
     let mut history = History::default();
     while !runner.is_done() {
         assert_ne!(runner.turn(SimTime(u64::MAX)), Turn::Rests);
-        runner.world_mut().take_trace().iter().for_each(|event| history.read(event));
+        for event in runner.world_mut().take_trace().iter() {
+            history.read(event);
+        }
     }
     assert_eq!(runner.stopped(), None);
     (history, runner)
@@ -221,7 +223,9 @@ fn an_unclean_election_causes_realtime_and_process_read_cycles() {
     // records.
     let is_poll = |op: &&Op| matches!(&op.kind, Kind::Work(actions) if matches!(actions[0], Action::Poll(_)));
     let consumer = history.iter().find(is_poll).expect("it has polled").process;
-    history.iter_mut().filter(|op| sent_values(op) == ["a1"]).for_each(|op| op.process = consumer);
+    for op in history.iter_mut().filter(|op| sent_values(op) == ["a1"]) {
+        op.process = consumer;
+    }
     assert_eq!(cycles(&history), [("G1c-process", true); 3]);
 }
 

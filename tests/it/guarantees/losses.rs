@@ -11,7 +11,9 @@ fn run_and_count_lost(script: &str) -> (u64, bool) {
     runner.finish();
     assert_eq!(runner.stopped(), None);
     let mut history = History::default();
-    runner.world_mut().take_trace().iter().for_each(|event| history.read(event));
+    for event in runner.world_mut().take_trace().iter() {
+        history.read(event);
+    }
     let world = runner.world();
     let lost = world.lost();
     assert_eq!(history.missing(world, "t", 1), Some(lost..=lost));

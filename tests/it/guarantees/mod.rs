@@ -46,7 +46,11 @@ fn assert_violates(guarantee: &str, mutant: Mutant, script: &str) {
     let mutated = run(script, 1, Some(mutant));
     assert_eq!(violated_guarantees(&mutated), [guarantee], "{mutant:?}: {}", violation_text(&mutated, guarantee));
     let correct = run(script, 1, None);
-    assert!(correct.is_done() && violated_guarantees(&correct).is_empty(), "{:?}: {script}", correct.world().guarantees());
+    assert!(
+        correct.is_done() && violated_guarantees(&correct).is_empty(),
+        "{:?}: {script}",
+        correct.world().guarantees()
+    );
 }
 
 /// Returns a script with three brokers, one partition led by broker 1, and a producer that uses `acks`.
@@ -209,7 +213,8 @@ fn a_loss_is_reported_with_its_cause() {
 
     let alone = "crash broker 2\ncrash broker 3\nrun 15s\ncrash broker 1\nrun 15s\nstart broker 2\nrun 15s\n\
                  start broker 1\nrun 15s\n";
-    let (lost, description) = run_and_describe_loss(&three_brokers("--set unclean.leader.election.enable=true", "all", alone));
+    let (lost, description) =
+        run_and_describe_loss(&three_brokers("--set unclean.leader.election.enable=true", "all", alone));
     assert!(lost > 100 && description.contains("unclean.leader.election.enable=true"), "{lost}: {description}");
     assert!(description.contains("only one replica was in sync"), "{description}");
 

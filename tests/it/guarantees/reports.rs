@@ -31,7 +31,9 @@ fn observe(script: &str, mut check: impl FnMut(&Session, &Scene)) -> Session {
     while !session.is_done() {
         session.advance_within(SimTime(u64::MAX), 1);
         let events = session.take_trace();
-        events.iter().for_each(|event| digest.on_event(event));
+        for event in events.iter() {
+            digest.on_event(event);
+        }
         observer.frame(session.world(), &events);
         check(&session, observer.scene());
     }
@@ -51,7 +53,8 @@ fn play(script: &str, from: SimTime) -> (Session, String, Vec<String>) {
     let mark = history.marks.iter().find(|mark| mark.kind == MarkKind::Broken).expect("a mark").clone();
     assert!(mark.text.ends_with(&finished.world().losses()[0].without_count()), "{}", mark.text);
 
-    let mut player = Player::new(watch.scene().clone(), watch.position(), finished.world().spec().network.typical_hop());
+    let mut player =
+        Player::new(watch.scene().clone(), watch.position(), finished.world().spec().network.typical_hop());
     player.load_history(watch.recent(), history);
     watch.seek(Goal::Time(from));
     player.jump(std::iter::repeat_with(|| watch.continue_seek(1_000)).flatten().next().expect("it arrives"));
@@ -83,7 +86,9 @@ fn play(script: &str, from: SimTime) -> (Session, String, Vec<String>) {
 
     let (mut replay, mut causes) = (Session::start(script, 1).expect("a valid script"), Causes::default());
     replay.advance_to(end);
-    replay.take_trace().iter().for_each(|event| causes.on_event(event));
+    for event in replay.take_trace().iter() {
+        causes.on_event(event);
+    }
     let explanation = causes.explain(&About::Event(mark.id), replay.world()).expect("an explanation");
     (finished, caption, explanation.causes.into_iter().map(|cause| cause.text).collect())
 }

@@ -1,6 +1,6 @@
 //! Tests the guarantees of share groups, and that their state survives each kind of failover.
 
-use super::{assert_violates, violated_guarantees, run};
+use super::{assert_violates, run, violated_guarantees};
 use kafka_terrarium::machine::Mutant;
 
 /// Returns a script in which the member `slow` holds offset 0, while `fast` processes later records.
@@ -38,12 +38,20 @@ fn one_lock_breaks_when_a_leader_ignores_locks() {
 
 #[test]
 fn finished_stays_breaks_when_a_new_leader_forgets_acknowledgments() {
-    assert_violates("share-finished-stays", Mutant::ShareLeaderForgetsAcknowledgments, &with_one_record_held("crash broker 1\nrun 60s\n"));
+    assert_violates(
+        "share-finished-stays",
+        Mutant::ShareLeaderForgetsAcknowledgments,
+        &with_one_record_held("crash broker 1\nrun 60s\n"),
+    );
 }
 
 #[test]
 fn delivery_limit_breaks_when_a_leader_ignores_it() {
-    assert_violates("share-delivery-limit", Mutant::ShareLeaderIgnoresDeliveryLimit, &with_one_record_held("send p value=bad\nrun 10s\n"));
+    assert_violates(
+        "share-delivery-limit",
+        Mutant::ShareLeaderIgnoresDeliveryLimit,
+        &with_one_record_held("send p value=bad\nrun 10s\n"),
+    );
 }
 
 #[test]
@@ -59,7 +67,11 @@ fn progress_survives_the_crash_of_the_leader_and_of_each_coordinator() {
              run 60s\n"
         ));
         let runner = run(&script, 1, None);
-        assert!(runner.is_done() && violated_guarantees(&runner).is_empty(), "{partition}: {:?}", runner.world().guarantees());
+        assert!(
+            runner.is_done() && violated_guarantees(&runner).is_empty(),
+            "{partition}: {:?}",
+            runner.world().guarantees()
+        );
         let leader = &runner.world().share_partitions()[0];
         assert_eq!((leader.start_offset, runner.world().group("g").unwrap().members.len()), (3, 2), "{partition}");
     }

@@ -1,7 +1,7 @@
 //! Tests the `read_committed` guarantees, using mutants that violate them. An external client acts as both the
 //! transactional producer and the coordinator.
 
-use super::{violation_text, violated_guarantees, run};
+use super::{run, violated_guarantees, violation_text};
 use kafka_terrarium::base::{ConnId, SimDuration, TopicPartition};
 use kafka_terrarium::machine::Mutant;
 use kafka_terrarium::script::Runner;

@@ -22,7 +22,8 @@ fn pinger(transcript: &Transcript) -> Option<Reply> {
     let turn: Turn = postcard::from_bytes(transcript.turn(transcript.count() - 1)?).expect("a turn");
     let (host, port) = transcript.source().split_whitespace().next()?.split_once(':')?;
     let print = |text: &str| Act::Print { text: text.into(), is_error: false };
-    let request_writes = || [&API_VERSIONS[..5], &API_VERSIONS[5..]].map(|part| Act::Write(1, Bytes::copy_from_slice(part)));
+    let request_writes =
+        || [&API_VERSIONS[..5], &API_VERSIONS[5..]].map(|part| Act::Write(1, Bytes::copy_from_slice(part)));
     let mut actions = if turn.events.is_empty() { request_writes().to_vec() } else { Vec::new() };
     for event in turn.events {
         match event {

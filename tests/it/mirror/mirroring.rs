@@ -161,7 +161,8 @@ fn a_mirror_that_does_not_translate_offsets_violates_the_guarantee() {
     let world = World::new(script.spec.clone(), 1).with_mutant(Mutant::MirrorKeepsOffsets);
     let mut runner = Runner::in_world(script, world);
     runner.finish();
-    let violations = runner.world().guarantees().into_iter().filter_map(|guarantee| Some((guarantee.name, guarantee.breach?.what)));
+    let violations =
+        runner.world().guarantees().into_iter().filter_map(|guarantee| Some((guarantee.name, guarantee.breach?.what)));
     let expected = "group g is at offset 25 in t-0, which maps to 15 in B/A.t-0, but was translated to 25";
     assert_eq!(violations.collect::<Vec<_>>(), [("mirror-skips-nothing".to_owned(), expected.to_owned())]);
 }
@@ -208,8 +209,14 @@ expect record(B/A.t-0, 0) = \"1\" and last-error(mm2) = none",
         file("A", "B", "A.consumer.group.id = g\nA.consumer.max.poll.records = 5"),
     ));
     let output_text: String = runner.outputs().iter().map(|output| format!("{:?}", output.said)).collect();
-    assert!(output_text.contains("No broker is listening at two:29092, so MirrorMaker uses the cluster named B."), "{output_text}");
-    assert!(output_text.contains("A.consumer.group.id isn") && !output_text.contains("max.poll.records"), "{output_text}");
+    assert!(
+        output_text.contains("No broker is listening at two:29092, so MirrorMaker uses the cluster named B."),
+        "{output_text}"
+    );
+    assert!(
+        output_text.contains("A.consumer.group.id isn") && !output_text.contains("max.poll.records"),
+        "{output_text}"
+    );
 }
 
 #[test]

@@ -23,7 +23,12 @@ fn assert_passes(script: &str) -> Runner {
     let mut runner = Runner::new(parse(&format!("{script}\nexpect laws hold\n")), 1);
     runner.finish();
     let results: Vec<String> = runner.outputs().iter().map(|it| format!("{}: {:?}", it.text, it.said)).collect();
-    assert!(runner.stopped().is_none() && runner.summary().failed == 0, "{:?}\n{}", runner.stopped(), results.join("\n"));
+    assert!(
+        runner.stopped().is_none() && runner.summary().failed == 0,
+        "{:?}\n{}",
+        runner.stopped(),
+        results.join("\n")
+    );
     runner
 }
 

@@ -43,7 +43,9 @@ fn the_recorded_syncs_translate_to_the_recorded_checkpoints() {
     assert_eq!(checkpoints.len(), 31);
     for (time, checkpoint) in checkpoints.into_iter().map(parse_record) {
         let mut store = OffsetSyncStore::default();
-        for (_, sync) in recorded_section("records of mm2-offset-syncs").into_iter().map(parse_record).filter(|(at, _)| *at <= time) {
+        for (_, sync) in
+            recorded_section("records of mm2-offset-syncs").into_iter().map(parse_record).filter(|(at, _)| *at <= time)
+        {
             let (upstream, downstream) = (number(sync, "upstreamOffset="), number(sync, "downstreamOffset="));
             store.add(OffsetSync { partition: partition(sync), upstream, downstream });
         }
@@ -118,7 +120,8 @@ fn assert_topics_match(runner: &Runner) {
 }
 
 fn assert_records_match(runner: &Runner) {
-    let real = |topic: &str| recorded_section(&format!("records of {topic},")).into_iter().map(|line| parse_record(line).1);
+    let real =
+        |topic: &str| recorded_section(&format!("records of {topic},")).into_iter().map(|line| parse_record(line).1);
     let simulated = |topic: &str| tool_output(runner, &format!("--topic {topic} --from"));
     // Offsets and times vary from run to run, so compare everything except digits.
     let without_digits = |lines: &mut dyn Iterator<Item = &str>| -> BTreeSet<String> {
@@ -140,8 +143,9 @@ fn assert_records_match(runner: &Runner) {
             parse_record(line).1.split(" = ").next().unwrap_or_default()
         )
     };
-    let recorded_offsets =
-        recorded_section("records of mm2-offsets.A.internal").into_iter().filter(|line| line.contains("MirrorSourceConnector"));
+    let recorded_offsets = recorded_section("records of mm2-offsets.A.internal")
+        .into_iter()
+        .filter(|line| line.contains("MirrorSourceConnector"));
     let positions = simulated("mm2-offsets.A.internal");
     let found = positions.lines().map(|line| line.rsplit_once("\t{\"offset\":").expect("an offset").0.to_owned());
     assert_eq!(found.collect::<BTreeSet<_>>(), recorded_offsets.map(partition_and_key).collect());
@@ -150,7 +154,8 @@ fn assert_records_match(runner: &Runner) {
 /// Checks that each connector sends the recorded request types and versions to the same cluster.
 fn assert_requests_match(world: &World) {
     let request = |cluster: &str, api: &str, client: &str| {
-        let connector = ["MirrorSource", "MirrorCheckpoint", "MirrorHeartbeat"].into_iter().find(|it| client.contains(it))?;
+        let connector =
+            ["MirrorSource", "MirrorCheckpoint", "MirrorHeartbeat"].into_iter().find(|it| client.contains(it))?;
         Some(format!("{connector} to {cluster}: {api}"))
     };
     let real = recorded_section("the first request").into_iter().filter_map(|line| {

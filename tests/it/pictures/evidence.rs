@@ -1,7 +1,7 @@
 //! The rules about evidence, on scenarios and random clusters, and what particular lessons have to show.
 
 use super::runs::{Run, seek, watch};
-use super::{DETAILS, RUNS, picture, contains_text};
+use super::{DETAILS, RUNS, contains_text, picture};
 use kafka_terrarium::base::Rng;
 use kafka_terrarium::session::Session;
 use terrarium_model::caption::latest_event;
@@ -52,7 +52,8 @@ fn every_step_is_readable_with_more_detail_too() {
             let (width, height) = screen.stage(StopKind::Step(0));
             let setup = Setup { width, height, detail, cast: run.tour.cast.clone(), ..Setup::default() };
             let problems = find_flaws(&draw(Moment::of(player), &setup), Moment::of(player), &setup);
-            failures.extend(problems.iter().map(|problem| format!("{} on {screen:?}, {detail:?}: {problem}", run.name)));
+            failures
+                .extend(problems.iter().map(|problem| format!("{} on {screen:?}, {detail:?}: {problem}", run.name)));
         }
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));
@@ -94,8 +95,11 @@ fn random_sandboxes_have_readable_labels_and_right_counts() {
         for ((width, height), detail) in SANDBOXES.into_iter().flat_map(|size| DETAILS.map(|detail| (size, detail))) {
             let setup = Setup { width, height, detail, cast: Cast::everyone(), ..Setup::default() };
             let picture = draw(Moment::of(&player), &setup);
-            let problems = [find_flaws(&picture, Moment::of(&player), &setup), wrong_values(&picture, watch.session().world())];
-            failures.extend(problems.concat().iter().map(|problem| format!("seed {seed} at {width}, {detail:?}: {problem}")));
+            let problems =
+                [find_flaws(&picture, Moment::of(&player), &setup), wrong_values(&picture, watch.session().world())];
+            failures.extend(
+                problems.concat().iter().map(|problem| format!("seed {seed} at {width}, {detail:?}: {problem}")),
+            );
         }
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));
@@ -127,7 +131,8 @@ fn each_rule_about_text_catches_a_broken_lesson() {
     }
     // Without readouts, a picture may fold its partitions, and a phone is the first to need that.
     let mut folded = find_stop("3.4", "the setup");
-    (folded.cast.readouts, folded.cast.history) = (None, true);
+    folded.cast.readouts = None;
+    folded.cast.history = true;
     assert!(check_stops(&[folded]).iter().any(|error| error.message.contains("only larger screens show `leo(")));
 }
 
@@ -138,7 +143,8 @@ fn each_rule_about_shapes_catches_a_broken_picture() {
         let mut picture = stop.draw(Screen::Laptop);
         damage(&mut picture);
         let setup = stop.setup(Screen::Laptop);
-        let found = [find_flaws(&picture, Moment::of(&stop.player), &setup), wrong_values(&picture, &stop.world)].concat();
+        let found =
+            [find_flaws(&picture, Moment::of(&stop.player), &setup), wrong_values(&picture, &stop.world)].concat();
         assert!(found.iter().any(|problem| problem.contains(expected)), "{expected}: {found:?}");
     };
     assert_finds("overlaps", &|it| it.ops.extend_from_within(..));
@@ -265,7 +271,8 @@ fn the_history_has_the_send_order_above_the_processing_order() {
         .replace("value=no-pie partition=1\n", "value=no-pie partition=1\nrun 2s\nresume consumer billing orders-0\n");
     let picture = stops_of(&delayed).iter().find(|stop| stop.name.contains("slip 1")).unwrap().draw(Screen::Laptop);
     assert!(picture.legend.contains(&Mark::OutOfOrder));
-    let x_positions = |text: &str| Vec::from_iter(picture.labels.iter().filter(|it| it.text == text).map(|it| it.area.x));
+    let x_positions =
+        |text: &str| Vec::from_iter(picture.labels.iter().filter(|it| it.text == text).map(|it| it.area.x));
     let (pie, cancel) = (x_positions("pie"), x_positions("no-pie"));
     assert!(pie[0] < cancel[0] && cancel[1] < pie[1], "{pie:?} {cancel:?}");
 }
@@ -277,7 +284,9 @@ fn a_dead_consumer_keeps_its_partition_and_a_removed_one_only_believes_it_has() 
     assert!(!crashed.legend.contains(&Mark::Stale));
     let script = Scenario::named("poll-too-slow").unwrap().script.split("commit bill-1").next().unwrap();
     assert!(
-        picture(&play_to_end(script, 1).0, &Cast::everyone(), SANDBOXES[1], Detail::Simple).legend.contains(&Mark::Stale)
+        picture(&play_to_end(script, 1).0, &Cast::everyone(), SANDBOXES[1], Detail::Simple)
+            .legend
+            .contains(&Mark::Stale)
     );
 }
 
@@ -308,7 +317,11 @@ fn the_default_sandbox_shows_offsets_and_every_member() {
             let is_match = |reading: &&Reading| matches!(reading, Reading::Value(call, _) if call.starts_with(start));
             assert_eq!(picture.readings.iter().filter(is_match).count(), 3, "{start} at {size:?}");
         }
-        assert!(contains_text(&picture, "acks=1") && (contains_text(&picture, "Idle") || contains_text(&picture, "+2 more")), "{size:?}");
+        assert!(
+            contains_text(&picture, "acks=1")
+                && (contains_text(&picture, "Idle") || contains_text(&picture, "+2 more")),
+            "{size:?}"
+        );
     }
 }
 
@@ -351,7 +364,10 @@ fn a_large_cluster_names_its_topics_and_follows_the_traffic() {
     // With this many brokers, each partition is only a dot.
     let (dots, _) = play_to_end(&script.replace("--brokers 9", "--brokers 30").replace(" --keys uniform:9", ""), 1);
     let dots = picture(&dots, &Cast::everyone(), SANDBOXES[0], Detail::Simple);
-    assert!(contains_text(&dots, "93 partitions: all healthy") && (10..40).all(|n| contains_text(&dots, &format!("app-{n}"))));
+    assert!(
+        contains_text(&dots, "93 partitions: all healthy")
+            && (10..40).all(|n| contains_text(&dots, &format!("app-{n}")))
+    );
     assert!(!dots.records.is_empty(), "the unfolded partition is the one that gets the records");
     let picture = picture(&play_to_end(&script, 1).0, &Cast::everyone(), SANDBOXES[0], Detail::Simple);
     assert!(!picture.records.is_empty() && picture.records.iter().all(|((tp, ..), _)| &*tp.topic == "orders"));
@@ -425,7 +441,10 @@ fn a_phone_has_room_for_a_large_quorum() {
         }
         let (player, _) = play_to_end(&(script + "crash controller 102\nrun 9s\n"), 1);
         let picture = picture(&player, &Cast { voters: true, ..Cast::everyone() }, SANDBOXES[3], Detail::Simple);
-        assert!((1..=voters).all(|n| contains_text(&picture, &(100 + n).to_string())) && contains_text(&picture, "Down"), "{voters}");
+        assert!(
+            (1..=voters).all(|n| contains_text(&picture, &(100 + n).to_string())) && contains_text(&picture, "Down"),
+            "{voters}"
+        );
         assert!(!contains_text(&picture, "…"), "{voters}: {:?}", picture.labels);
     }
 }

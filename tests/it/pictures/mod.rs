@@ -14,7 +14,7 @@ use kafka_terrarium::session::Session;
 use runs::{Run, SIZES, seek, watch};
 use std::sync::LazyLock;
 use std::{fs, path::Path};
-use terrarium_model::picture::{Detail, Moment, Picture, Setup, Shape, MIN_FONT_SIZE, draw, has_words};
+use terrarium_model::picture::{Detail, MIN_FONT_SIZE, Moment, Picture, Setup, Shape, draw, has_words};
 use terrarium_model::playback::Player;
 use terrarium_model::presentation::Subject;
 use terrarium_model::scenarios::{HOME, STORY_SEED, Scenario};
@@ -78,8 +78,10 @@ fn playing_and_scrubbing_give_the_same_picture() {
         for (n, step) in run.tour.steps.iter().enumerate() {
             let from = n.checked_sub(1).map_or(run.tour.start, |n| run.tour.steps[n].key);
             play(name, (from, step.key), step.key.since(from), |player| {
-                let (played, scrubbed) =
-                    (picture(player, &run.tour.cast, LESSON_SIZE, Detail::Standard), run.draw(n, LESSON_SIZE, Detail::Standard));
+                let (played, scrubbed) = (
+                    picture(player, &run.tour.cast, LESSON_SIZE, Detail::Standard),
+                    run.draw(n, LESSON_SIZE, Detail::Standard),
+                );
                 let different = played.ops.iter().zip(&scrubbed.ops).find(|(a, b)| a != b);
                 assert!(played == scrubbed, "{name}, step {}: {different:?}", n + 1);
             });
@@ -93,7 +95,8 @@ fn every_moving_message_is_in_the_trace() {
     for run in RUNS.iter() {
         for (n, player) in run.frames.iter().enumerate() {
             drawn += signals(player, &run.draw(n, LESSON_SIZE, Detail::Expert)).len();
-            let setup = Setup { width: LESSON_SIZE.0, height: LESSON_SIZE.1, cast: run.tour.cast.clone(), ..Setup::default() };
+            let setup =
+                Setup { width: LESSON_SIZE.0, height: LESSON_SIZE.1, cast: run.tour.cast.clone(), ..Setup::default() };
             let quiet = draw(Moment { in_flight: &[], ..Moment::of(player) }, &setup);
             assert!(quiet.actors.iter().all(|(it, _)| !matches!(it, Selection::Packet(_))), "{}", run.name);
         }
@@ -166,7 +169,8 @@ fn the_duplicates_and_lost_write_lessons_end_on_their_point() {
 fn assigned_partition_range(name: &str) -> (usize, usize) {
     let (run, mut counts) = (run(name), Vec::new());
     play(name, (run.tour.start, run.tour.end()), SimDuration::from_millis(10), |player| {
-        let setup = Setup { width: LESSON_SIZE.0, height: LESSON_SIZE.1, cast: run.tour.cast.clone(), ..Setup::default() };
+        let setup =
+            Setup { width: LESSON_SIZE.0, height: LESSON_SIZE.1, cast: run.tour.cast.clone(), ..Setup::default() };
         let picture = draw(Moment { in_flight: &[], ..Moment::of(player) }, &setup);
         let cards = || picture.actors.iter().filter(|(it, _)| matches!(it, Selection::Client(_))).map(|(_, area)| area);
         let is_port = |shape: &Shape| match shape {
@@ -203,7 +207,10 @@ fn check_labels(picture: &Picture, detail: Detail, context: &str) {
         assert!(picture.labels[..n].iter().all(|other| !other.area.overlaps(&area)), "{context}: {label:?}");
         assert!(label.term.is_none_or(|name| term(name).is_some()), "{context}: {label:?}");
     }
-    assert!(picture.ops.iter().all(|op| !matches!(&op.shape, Shape::Text { font, .. } if font.size < MIN_FONT_SIZE)), "{context}");
+    assert!(
+        picture.ops.iter().all(|op| !matches!(&op.shape, Shape::Text { font, .. } if font.size < MIN_FONT_SIZE)),
+        "{context}"
+    );
 }
 
 fn check_run(run: &Run) {
@@ -214,7 +221,11 @@ fn check_run(run: &Run) {
             check_labels(&picture, detail, &context);
             let used = picture.ops.iter().map(|op| op.bounds()).reduce(|all, next| all.around(&next)).unwrap();
             assert!(used.w >= width * 0.85 && used.h >= height * 0.85, "{context}: {used:?}");
-            assert!(detail > Detail::Simple || picture.height == height, "{context} needs a height of {}", picture.height);
+            assert!(
+                detail > Detail::Simple || picture.height == height,
+                "{context} needs a height of {}",
+                picture.height
+            );
         }
     }
 }
@@ -229,7 +240,13 @@ fn text_on_live_actors_has_enough_contrast_in_both_themes() {
     for run in RUNS.iter() {
         for n in 0..run.frames.len() {
             for detail in DETAILS {
-                assert_eq!(contrast::low_contrast_texts(&run.draw(n, LESSON_SIZE, detail)), [""; 0], "{}, step {}", run.name, n + 1);
+                assert_eq!(
+                    contrast::low_contrast_texts(&run.draw(n, LESSON_SIZE, detail)),
+                    [""; 0],
+                    "{}, step {}",
+                    run.name,
+                    n + 1
+                );
             }
         }
     }
@@ -289,7 +306,10 @@ fn the_home_pages_first_frame_is_current() {
     let cast = Cast::around(&Subject::Partition(TopicPartition::new("orders", 0)));
     let player = seek(&mut watch, end);
     for (name, size) in [("frame", (864.0, 514.0)), ("phone", (388.0, 374.0))] {
-        assert_is_current(&format!("www/scenarios/hero/{name}.svg"), &picture(&player, &cast, size, Detail::Simple).svg());
+        assert_is_current(
+            &format!("www/scenarios/hero/{name}.svg"),
+            &picture(&player, &cast, size, Detail::Simple).svg(),
+        );
     }
 }
 
@@ -302,7 +322,8 @@ fn the_gallery_thumbnails_are_current() {
             steps.iter().rposition(|step| step.tone == terrarium_model::scene::Tone::Bad).unwrap_or(steps.len() / 2);
         serde_json::to_string(&(&run.name, run.draw(step, (760.0, 400.0), Detail::Simple).thumbnail())).unwrap()
     };
-    let thumbnails: Vec<String> = RUNS.iter().filter(|run| Scenario::named(&run.name).is_some()).map(thumbnail).collect();
+    let thumbnails: Vec<String> =
+        RUNS.iter().filter(|run| Scenario::named(&run.name).is_some()).map(thumbnail).collect();
     assert_is_current("www/thumbnails.json", &format!("[\n{}\n]\n", thumbnails.join(",\n")));
 }
 

@@ -66,7 +66,9 @@ pub(crate) fn seek(watch: &mut Watch, at: SimTime) -> Player {
     let mut player = Player::new(watch.scene().clone(), watch.position(), hop);
     watch.seek(Goal::Time(at));
     while watch.is_seeking() {
-        watch.continue_seek(1_000).into_iter().for_each(|seek_result| player.jump(seek_result));
+        for seek_result in watch.continue_seek(1_000) {
+            player.jump(seek_result);
+        }
     }
     player
 }

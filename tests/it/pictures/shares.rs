@@ -1,7 +1,7 @@
 //! What the stage, the captions, and the inspector say about share groups.
 
 use super::runs::{Run, SIZES, seek};
-use super::{LESSON_SIZE, check_labels, picture, play, contains_text, signals};
+use super::{LESSON_SIZE, check_labels, contains_text, picture, play, signals};
 use kafka_terrarium::base::SimDuration;
 use kafka_terrarium::session::Session;
 use terrarium_model::inspector::sheet;
@@ -34,7 +34,10 @@ fn each_locked_record_shows_its_holder_its_timer_and_its_delivery_count() {
         assert_eq!(labels(&picture, "delivery count"), ["×1"; 4], "{layout}");
         let timers = picture.labels.iter().filter(|label| ["28 s", "29 s", "30 s"].contains(&&*label.text));
         assert_eq!(timers.count(), 4, "{layout}");
-        assert!(["Share group: parcels", "Start offset 0", "lag 6"].iter().all(|it| contains_text(&picture, it)), "{layout}");
+        assert!(
+            ["Share group: parcels", "Start offset 0", "lag 6"].iter().all(|it| contains_text(&picture, it)),
+            "{layout}"
+        );
     }
 }
 

@@ -2,7 +2,7 @@
 //! transaction.
 
 use super::wire::Event;
-use super::{run_scenario, read_recording};
+use super::{read_recording, run_scenario};
 
 /// The requests whose order the application determines. Retry counts and the timing of metadata and fetch requests are
 /// random.

@@ -6,7 +6,8 @@
 //! `tests/recordings/gateway`.
 
 use super::{
-    Event, Flow, Rule, RECORDED_SCENARIOS, Sequences, RecordedScenario, compare, json_lines, read_recording, reduce, root, sequence, wire,
+    Event, Flow, RECORDED_SCENARIOS, RecordedScenario, Rule, Sequences, compare, json_lines, read_recording, reduce,
+    root, sequence, wire,
 };
 use std::fs;
 use std::path::Path;
@@ -61,8 +62,9 @@ fn write_recording(scenario: &RecordedScenario, folder: &Path) {
 fn client_flows(scenario: &RecordedScenario, path: &str) -> Sequences {
     let (events, marks) = read_recording(path);
     let mut sequences = reduce(scenario, events, &marks);
-    sequences.flows
-        .retain(|Flow { endpoints: ends, client, .. }, _| ends.contains("client") && !client.is_empty() && client != "a tool");
+    sequences.flows.retain(|Flow { endpoints: ends, client, .. }, _| {
+        ends.contains("client") && !client.is_empty() && client != "a tool"
+    });
     sequences
 }
 
@@ -80,7 +82,9 @@ fn real_clients_see_the_same_at_the_gateway_as_on_a_real_cluster() {
         let simulated = client_flows(scenario, &format!("tests/recordings/gateway/{name}.txt"));
         let (differences, rules) = compare(scenario, &recorded, &simulated, &rules);
         used.extend(rules);
-        differences.iter().for_each(|difference| mismatches += &format!("{name}: {difference}\n"));
+        for difference in differences.iter() {
+            mismatches += &format!("{name}: {difference}\n");
+        }
     }
     assert!(mismatches.is_empty(), "\n{mismatches}");
     for (index, rule) in RULES.iter().enumerate() {

@@ -61,7 +61,8 @@ enum OmittedTraffic {
 use OmittedTraffic::{Commits, Coordinators, Heartbeats, Isr, Metadata, Producer, Quorum, Reading, Replication};
 
 /// The traffic that the group recordings omit.
-const OMITTED_FOR_GROUPS: &[OmittedTraffic] = &[Quorum, Replication, Heartbeats, Metadata, Coordinators, Reading, Producer];
+const OMITTED_FOR_GROUPS: &[OmittedTraffic] =
+    &[Quorum, Replication, Heartbeats, Metadata, Coordinators, Reading, Producer];
 
 const RECORDED_SCENARIOS: [RecordedScenario; 24] = [
     RecordedScenario {
@@ -74,10 +75,22 @@ const RECORDED_SCENARIOS: [RecordedScenario; 24] = [
     RecordedScenario { name: "leader-crash", omitted: &[Quorum], since: DEFAULT_START, acts: &[], seed: 1 },
     RecordedScenario { name: "leader-pause", omitted: &[Quorum], since: DEFAULT_START, acts: &[], seed: 1 },
     RecordedScenario { name: "isr-shrink", omitted: &[Quorum], since: DEFAULT_START, acts: &[], seed: 1 },
-    RecordedScenario { name: "unclean-election", omitted: &[Quorum, Metadata], since: DEFAULT_START, acts: &[], seed: 1 },
+    RecordedScenario {
+        name: "unclean-election",
+        omitted: &[Quorum, Metadata],
+        since: DEFAULT_START,
+        acts: &[],
+        seed: 1,
+    },
     RecordedScenario { name: "controller-crash", omitted: &[], since: DEFAULT_START, acts: &[], seed: 11 },
     RecordedScenario { name: "controlled-shutdown", omitted: &[Quorum], since: DEFAULT_START, acts: &[], seed: 1 },
-    RecordedScenario { name: "cut-broker-from-controllers", omitted: &[Quorum], since: DEFAULT_START, acts: &[], seed: 1 },
+    RecordedScenario {
+        name: "cut-broker-from-controllers",
+        omitted: &[Quorum],
+        since: DEFAULT_START,
+        acts: &[],
+        seed: 1,
+    },
     RecordedScenario { name: "cut-follower-from-leader", omitted: &[Quorum], since: DEFAULT_START, acts: &[], seed: 1 },
     RecordedScenario {
         name: "reassignment",
@@ -100,7 +113,13 @@ const RECORDED_SCENARIOS: [RecordedScenario; 24] = [
         acts: &["c3 starts", "c4 starts", "SIGKILL", "c3 closes", "consumer c3", "consumer c4", "crash", "close c3"],
         seed: 1,
     },
-    RecordedScenario { name: "poll-too-slow", omitted: OMITTED_FOR_GROUPS, since: GROUP_START, acts: &["c1 is busy", "busy c1"], seed: 1 },
+    RecordedScenario {
+        name: "poll-too-slow",
+        omitted: OMITTED_FOR_GROUPS,
+        since: GROUP_START,
+        acts: &["c1 is busy", "busy c1"],
+        seed: 1,
+    },
     RecordedScenario {
         name: "static-member",
         omitted: &[Quorum, Replication, Heartbeats, Metadata, Coordinators, Reading, Producer, Commits],
@@ -160,7 +179,13 @@ const RECORDED_SCENARIOS: [RecordedScenario; 24] = [
         acts: &["console", "consumer console"],
         seed: 1,
     },
-    RecordedScenario { name: "poll-too-slow-848", omitted: OMITTED_FOR_GROUPS, since: GROUP_START, acts: &["k1 busy", "busy k1"], seed: 1 },
+    RecordedScenario {
+        name: "poll-too-slow-848",
+        omitted: OMITTED_FOR_GROUPS,
+        since: GROUP_START,
+        acts: &["k1 busy", "busy k1"],
+        seed: 1,
+    },
     RecordedScenario {
         name: "static-member-848",
         omitted: &[Quorum, Replication, Heartbeats, Metadata, Coordinators, Reading, Producer, Commits],
@@ -240,7 +265,9 @@ const RULES: &[Rule] = &[
     },
     Rule {
         reason: "In controlled-shutdown, two of the four recorded partitions are empty, because no key hashes to them.",
-        applies: |scenario, flow, token| scenario == "controlled-shutdown" && flow.api == "Fetch" && token.text == "/cle0",
+        applies: |scenario, flow, token| {
+            scenario == "controlled-shutdown" && flow.api == "Fetch" && token.text == "/cle0"
+        },
     },
     Rule {
         reason: "Whether a request is in flight to the old leader during a graceful leader change depends on timing.",
@@ -374,7 +401,13 @@ impl std::fmt::Display for Difference {
         let format_tokens = |tokens: &[Token]| {
             tokens.iter().map(|token| format!("{}: {}", token.act, token.text)).collect::<Vec<_>>().join(" | ")
         };
-        write!(f, "{}\n    recorded  {}\n    ours      {}", self.flow, format_tokens(&self.recorded), format_tokens(&self.simulated))
+        write!(
+            f,
+            "{}\n    recorded  {}\n    ours      {}",
+            self.flow,
+            format_tokens(&self.recorded),
+            format_tokens(&self.simulated)
+        )
     }
 }
 
@@ -396,7 +429,8 @@ fn compare(
     for flow in flows {
         let (recorded_tokens, simulated_tokens) = (tokens(recorded, flow), tokens(simulated, flow));
         // Messages that already occur before the first fault are routine.
-        let routine: BTreeSet<&str> = recorded_tokens.iter().chain(simulated_tokens).filter(|t| t.act == 0).map(|t| &*t.text).collect();
+        let routine: BTreeSet<&str> =
+            recorded_tokens.iter().chain(simulated_tokens).filter(|t| t.act == 0).map(|t| &*t.text).collect();
         let mut significant = |candidates: &[Token]| -> Vec<Token> {
             let is_kept = |token: &&Token| {
                 let rules = rules.iter().enumerate().filter(|(_, rule)| (rule.applies)(scenario.name, flow, token));
@@ -423,7 +457,9 @@ fn scenarios_match_their_recordings() {
     let (mut mismatches, mut used) = (String::new(), BTreeSet::new());
     // Set `STORY=group-848` to run only that scenario.
     let only = std::env::var("STORY").ok();
-    for scenario in RECORDED_SCENARIOS.iter().filter(|scenario| only.as_deref().is_none_or(|name| name == scenario.name)) {
+    for scenario in
+        RECORDED_SCENARIOS.iter().filter(|scenario| only.as_deref().is_none_or(|name| name == scenario.name))
+    {
         let (events, marks) = read_recording(&format!("tests/recordings/{}.txt", scenario.name));
         let recorded = reduce(scenario, events, &marks);
         let (events, commands) = run_scenario(scenario.name, scenario.seed);
@@ -443,7 +479,12 @@ fn scenarios_match_their_recordings() {
 fn every_recorded_scenario_is_listed_in_the_docs() {
     let table = fs::read_to_string(root().join("docs/internals/recordings.md")).expect("the table");
     let share_scenarios = shares::RECORDED_SCENARIOS.map(|(name, _)| name);
-    for name in RECORDED_SCENARIOS.iter().chain(&zookeeper::RECORDED_SCENARIOS).map(|scenario| scenario.name).chain(share_scenarios) {
+    for name in RECORDED_SCENARIOS
+        .iter()
+        .chain(&zookeeper::RECORDED_SCENARIOS)
+        .map(|scenario| scenario.name)
+        .chain(share_scenarios)
+    {
         let row = format!("| [{name}]");
         assert!(table.contains(&row), "docs/internals/recordings.md has no row `{row}`");
     }

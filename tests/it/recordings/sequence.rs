@@ -149,16 +149,27 @@ impl Default for Patterns {
 }
 
 /// Returns the kinds of message that an event represents, by partition.
-pub(crate) fn tokens(event: &Event, patterns: &Patterns, broker_epochs: &mut BrokerEpochNumbers) -> Vec<(String, String)> {
+pub(crate) fn tokens(
+    event: &Event,
+    patterns: &Patterns,
+    broker_epochs: &mut BrokerEpochNumbers,
+) -> Vec<(String, String)> {
     let text = event.text.as_str();
     let single = |text: String| vec![(String::new(), text.trim().to_string())];
     match (event.api.as_str(), event.response) {
         ("Produce", false) => single(text.split(' ').next().unwrap_or_default().into()),
-        ("Fetch", false) => patterns.fetch_request.captures_iter(text).map(|found| (log_of(&found[1]), found[2].into())).collect(),
+        ("Fetch", false) => {
+            patterns.fetch_request.captures_iter(text).map(|found| (log_of(&found[1]), found[2].into())).collect()
+        }
         ("Produce" | "Fetch", true) => {
             let plain = transactions::without_marks(text);
             let transaction_notes = transactions::transaction_notes(text).into_iter().map(|note| ("*".into(), note));
-            patterns.partition_response.captures_iter(&plain).flat_map(|found| response_tokens(&found, patterns)).chain(transaction_notes).collect()
+            patterns
+                .partition_response
+                .captures_iter(&plain)
+                .flat_map(|found| response_tokens(&found, patterns))
+                .chain(transaction_notes)
+                .collect()
         }
         ("OffsetForLeaderEpoch", _) => {
             let to_token = |found: regex_lite::Captures<'_>| {
@@ -169,7 +180,8 @@ pub(crate) fn tokens(event: &Event, patterns: &Patterns, broker_epochs: &mut Bro
         }
         ("AlterPartition", _) => {
             let mut to_token = |found: regex_lite::Captures<'_>| {
-                let numbered = |m: &regex_lite::Captures<'_>| format!("{}{}", &m[1], broker_epochs.number_of(&m[1], &m[2]));
+                let numbered =
+                    |m: &regex_lite::Captures<'_>| format!("{}{}", &m[1], broker_epochs.number_of(&m[1], &m[2]));
                 (found[1].to_string(), patterns.isr_member.replace_all(&found[2], numbered).into_owned())
             };
             let mut result: Vec<_> = patterns.isr_change.captures_iter(text).map(&mut to_token).collect();
@@ -207,7 +219,10 @@ pub(crate) fn tokens(event: &Event, patterns: &Patterns, broker_epochs: &mut Bro
             }
         }
         ("BrokerHeartbeat", false) => {
-            let epoch_number = patterns.broker_epoch.captures(text).map_or(String::new(), |found| broker_epochs.number_of(&event.from, &found[1]));
+            let epoch_number = patterns
+                .broker_epoch
+                .captures(text)
+                .map_or(String::new(), |found| broker_epochs.number_of(&event.from, &found[1]));
             let wants = text.split(' ').find(|word| word.starts_with("want")).unwrap_or_default();
             single(format!("{epoch_number} {wants}"))
         }
@@ -216,10 +231,14 @@ pub(crate) fn tokens(event: &Event, patterns: &Patterns, broker_epochs: &mut Bro
             true => "FENCED".into(),
             false => text.into(),
         }),
-        ("UpdateRaftVoter", true) => single(text.split(",host").next().unwrap_or_default().trim_end_matches('}').into()),
+        ("UpdateRaftVoter", true) => {
+            single(text.split(",host").next().unwrap_or_default().trim_end_matches('}').into())
+        }
         ("ApiVersions", _) | ("Metadata", false) | ("InitProducerId", false) => single("asked".into()),
         (api, _) if transactions::APIS.contains(&api) => single(transactions::normalize(event)),
-        ("InitProducerId", true) => single(text.split(' ').find(|word| word.starts_with("err=")).unwrap_or("ok").into()),
+        ("InitProducerId", true) => {
+            single(text.split(' ').find(|word| word.starts_with("err=")).unwrap_or("ok").into())
+        }
         ("AllocateProducerIds", response) => single(if response { "answered" } else { "asked" }.into()),
         // The voters' log end offsets are random, but the requests and the votes aren't.
         ("Vote", _) => {
@@ -233,7 +252,9 @@ pub(crate) fn tokens(event: &Event, patterns: &Patterns, broker_epochs: &mut Bro
             _,
         ) => single(normalize_classic_group(event, patterns)),
         ("ConsumerGroupHeartbeat", _) => single(normalize_consumer_group(event)),
-        ("AlterPartitionReassignments", false) => single(patterns.target_replicas.find(text).map_or("", |m| m.as_str()).into()),
+        ("AlterPartitionReassignments", false) => {
+            single(patterns.target_replicas.find(text).map_or("", |m| m.as_str()).into())
+        }
         ("IncrementalAlterConfigs", false) => single(patterns.resource.find(text).map_or("", |m| m.as_str()).into()),
         ("ElectLeaders" | "AlterPartitionReassignments" | "IncrementalAlterConfigs", true) => {
             single(if text.contains("err=") { "refused".into() } else { "ok".into() })

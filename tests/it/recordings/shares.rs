@@ -4,7 +4,7 @@
 //! and each broker's requests to the share coordinator and the dead-letter queue must match in full and in order.
 
 use super::wire::{Event, TopicNames, error, int, items, partitions};
-use super::{run_scenario, read_recording};
+use super::{read_recording, run_scenario};
 use regex_lite::Regex;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -24,7 +24,8 @@ const RECORD_STATES: [&str; 5] = ["AVAILABLE", "ACQUIRED", "ACKNOWLEDGED", "ARCH
 
 /// Formats a message of a share API as in the recordings.
 pub(super) fn format_message(api: &str, is_response: bool, body: &Value, names: &TopicNames) -> String {
-    let each = |list: &Value, format_item: &dyn Fn(&Value) -> String| -> String { items(list).map(format_item).collect() };
+    let each =
+        |list: &Value, format_item: &dyn Fn(&Value) -> String| -> String { items(list).map(format_item).collect() };
     let span = |range: &Value| format!("{}-{}", int(&range["FirstOffset"]), int(&range["LastOffset"]));
     let plain = |topic: &Value, separator: &str| {
         each(&topic["Partitions"], &|index| format!("{separator}{}-{index}", names.topic(topic)))
@@ -59,12 +60,18 @@ pub(super) fn format_message(api: &str, is_response: bool, body: &Value, names: 
             format!("session={session} {limits} {renews} {named}{forgotten}")
         }
         ("ShareFetch" | "ShareAcknowledge", true) => {
-            let acquired = |records: &Value| format!(" acquired={}/delivery{}", span(records), records["DeliveryCount"]);
+            let acquired =
+                |records: &Value| format!(" acquired={}/delivery{}", span(records), records["DeliveryCount"]);
             let format_partition = |partition: &Value| {
                 let ack_error = error(&partition["AcknowledgeErrorCode"]).replace("err=", "ackErr=");
-                format!(" {} {ack_error}{}", error(&partition["ErrorCode"]), each(&partition["AcquiredRecords"], &acquired))
+                format!(
+                    " {} {ack_error}{}",
+                    error(&partition["ErrorCode"]),
+                    each(&partition["AcquiredRecords"], &acquired)
+                )
             };
-            let text = failure + &partitions(&body["Responses"], ("Partitions", "PartitionIndex"), names, format_partition);
+            let text =
+                failure + &partitions(&body["Responses"], ("Partitions", "PartitionIndex"), names, format_partition);
             if text.is_empty() { "ok".into() } else { text }
         }
         _ => {
@@ -83,7 +90,12 @@ pub(super) fn format_message(api: &str, is_response: bool, body: &Value, names: 
                 let fields: String = fields.into_iter().flatten().collect();
                 format!(" {}{fields}{}", error(&partition["ErrorCode"]), each(&partition["StateBatches"], &batch))
             };
-            partitions(&body[if is_response { "Results" } else { "Topics" }], ("Partitions", "Partition"), names, format_partition)
+            partitions(
+                &body[if is_response { "Results" } else { "Topics" }],
+                ("Partitions", "Partition"),
+                names,
+                format_partition,
+            )
         }
     };
     text.split_whitespace().collect::<Vec<_>>().join(" ")
@@ -92,7 +104,8 @@ pub(super) fn format_message(api: &str, is_response: bool, body: &Value, names: 
 /// Each flow's messages in order, and the time of each delivery since the last send, crash, or close.
 fn reduce(events: &[Event], marks: &[(f64, String)]) -> (BTreeMap<String, Vec<String>>, Vec<f64>) {
     let pattern = |text: &str| Regex::new(text).expect("a pattern");
-    let (node_prefix, has_records, batch) = (pattern(r"^\(\S+\) "), pattern(r"\d-\d+[:/]"), pattern(r"\[-?\d+\+(\d+),.*"));
+    let (node_prefix, has_records, batch) =
+        (pattern(r"^\(\S+\) "), pattern(r"\d-\d+[:/]"), pattern(r"\[-?\d+\+(\d+),.*"));
     let (mut flows, mut deliveries) = (BTreeMap::<String, Vec<String>>::new(), Vec::new());
     let mut previous = BTreeMap::new();
     for Event { t, from, to, api, version, response, client, text } in events {
@@ -130,14 +143,23 @@ fn share_groups_match_their_recordings() {
         let (events, commands) = run_scenario(name, 1);
         let (simulated, simulated_times) = reduce(&events, &commands);
         assert_eq!(recorded.keys().collect::<Vec<_>>(), simulated.keys().collect::<Vec<_>>(), "{name}");
-        for (flow, recorded_messages) in recorded.iter().filter(|(flow, recorded_messages)| **recorded_messages != simulated[*flow]) {
-            let (recorded_messages, simulated_messages) = (recorded_messages.join("\n    "), simulated[flow].join("\n    "));
-            mismatches += &format!("{name}, {flow}\n  recorded\n    {recorded_messages}\n  ours\n    {simulated_messages}\n");
+        for (flow, recorded_messages) in
+            recorded.iter().filter(|(flow, recorded_messages)| **recorded_messages != simulated[*flow])
+        {
+            let (recorded_messages, simulated_messages) =
+                (recorded_messages.join("\n    "), simulated[flow].join("\n    "));
+            mismatches +=
+                &format!("{name}, {flow}\n  recorded\n    {recorded_messages}\n  ours\n    {simulated_messages}\n");
         }
         assert!(recorded_times.len() >= 2, "{name} has deliveries");
-        if recorded_times.iter().zip(&simulated_times).any(|(recorded_time, simulated_time)| (recorded_time - simulated_time).abs() > tolerance) {
-            mismatches +=
-                &format!("{name}: recorded deliveries after {recorded_times:.2?} s, ours after {simulated_times:.2?} s\n");
+        if recorded_times
+            .iter()
+            .zip(&simulated_times)
+            .any(|(recorded_time, simulated_time)| (recorded_time - simulated_time).abs() > tolerance)
+        {
+            mismatches += &format!(
+                "{name}: recorded deliveries after {recorded_times:.2?} s, ours after {simulated_times:.2?} s\n"
+            );
         }
     }
     assert!(mismatches.is_empty(), "\n{mismatches}");

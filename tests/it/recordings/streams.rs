@@ -53,7 +53,10 @@ fn add_message(messages: &mut InstanceMessages, instance: &str, api: &str, text:
 fn recorded() -> InstanceMessages {
     let mut messages = InstanceMessages::new();
     for event in read_recording("tests/recordings/streams-word-count.txt").0 {
-        let Some((_, instance)) = NAMES.iter().find(|(recorded_name, _)| event.client.starts_with(recorded_name)) else { continue };
+        let Some((_, instance)) = NAMES.iter().find(|(recorded_name, _)| event.client.starts_with(recorded_name))
+        else {
+            continue;
+        };
         if event.response == (event.api == "SyncGroup") {
             add_message(&mut messages, instance, &event.api, &event.text);
         }

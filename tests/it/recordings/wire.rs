@@ -119,7 +119,12 @@ pub(crate) fn partitions(
     let mut words = Vec::new();
     for topic in items(topics) {
         for partition in items(&topic[partitions_field]) {
-            words.push(format!("{}-{}{}", names.topic(topic), int(&partition[index_field]), format_partition(partition)));
+            words.push(format!(
+                "{}-{}{}",
+                names.topic(topic),
+                int(&partition[index_field]),
+                format_partition(partition)
+            ));
         }
     }
     words.join(" ")
@@ -163,9 +168,13 @@ fn format_request(api: &str, body: &Value, names: &TopicNames) -> String {
             )
         }
         "OffsetForLeaderEpoch" => {
-            let format_partition = |p: &Value| format!(" epoch={} cle={}", int(&p["LeaderEpoch"]), int(&p["CurrentLeaderEpoch"]));
+            let format_partition =
+                |p: &Value| format!(" epoch={} cle={}", int(&p["LeaderEpoch"]), int(&p["CurrentLeaderEpoch"]));
             let replica = int(&body["ReplicaId"]);
-            format!("replica={replica} {}", partitions(&body["Topics"], ("Partitions", "Partition"), names, format_partition))
+            format!(
+                "replica={replica} {}",
+                partitions(&body["Topics"], ("Partitions", "Partition"), names, format_partition)
+            )
         }
         "AlterPartition" => {
             let replica = |r: &Value| format!("{}(be{})", int(&r["BrokerId"]), int(&r["BrokerEpoch"]));
@@ -270,7 +279,8 @@ fn owned(partitions: &Value) -> String {
             topics.entry(topic).or_default().push(index);
         }
     }
-    let entries: Vec<String> = topics.iter().map(|(topic, entries)| format!("{topic}[{}]", entries.join(", "))).collect();
+    let entries: Vec<String> =
+        topics.iter().map(|(topic, entries)| format!("{topic}[{}]", entries.join(", "))).collect();
     if entries.is_empty() { "none".into() } else { entries.join(" ") }
 }
 
@@ -283,7 +293,8 @@ fn format_group_request(api: &str, body: &Value, names: &TopicNames) -> String {
         "JoinGroup" => {
             let offered: Vec<&str> = items(&body["Protocols"]).filter_map(|p| p["Name"].as_str()).collect();
             let subscription = &body["Protocols"][0]["Metadata"];
-            let owned_generation = subscription["generation"].as_i64().map_or(String::new(), |id| format!(" ownedGen={id}"));
+            let owned_generation =
+                subscription["generation"].as_i64().map_or(String::new(), |id| format!(" ownedGen={id}"));
             let reason = body["Reason"].as_str().filter(|reason| !reason.is_empty());
             let reason = reason.map_or(String::new(), |reason| format!(" reason='{reason}'"));
             let (session, rebalance) = (int(&body["SessionTimeoutMs"]), int(&body["RebalanceTimeoutMs"]));
@@ -328,7 +339,9 @@ fn format_group_response(api: &str, body: &Value, names: &TopicNames) -> String 
             let protocol = body["ProtocolName"].as_str().unwrap_or_default();
             format!("protocol={protocol} assignment={}", owned(&body["Assignment"]))
         }
-        "LeaveGroup" if top_level_error.is_empty() => format!("members=[{{member={}}}]", member(&body["Members"][0]["MemberId"])),
+        "LeaveGroup" if top_level_error.is_empty() => {
+            format!("members=[{{member={}}}]", member(&body["Members"][0]["MemberId"]))
+        }
         "OffsetCommit" => {
             let format_partition = |p: &Value| format!(" {}", error_or(p, "ok".into()));
             partitions(&body["Topics"], ("Partitions", "PartitionIndex"), names, format_partition)
@@ -402,7 +415,10 @@ fn format_response(api: &str, body: &Value, names: &TopicNames) -> String {
                 let records = batches(&p["Records"]);
                 format!(" {}{diverging}{} {records}", error_or(p, ok), current_leader(p))
             };
-            format!("{top_level_error} {}", partitions(&body["Responses"], ("Partitions", "PartitionIndex"), names, format_partition))
+            format!(
+                "{top_level_error} {}",
+                partitions(&body["Responses"], ("Partitions", "PartitionIndex"), names, format_partition)
+            )
         }
         "Metadata" => metadata(body, names),
         "ListOffsets" => {
@@ -425,7 +441,10 @@ fn format_response(api: &str, body: &Value, names: &TopicNames) -> String {
                 let ok = format!("leader={leader}/e{epoch} isr={} pe={}", ids(&p["Isr"]), int(&p["PartitionEpoch"]));
                 format!(" {}", error_or(p, ok))
             };
-            format!("{top_level_error} {}", partitions(&body["Topics"], ("Partitions", "PartitionIndex"), names, format_partition))
+            format!(
+                "{top_level_error} {}",
+                partitions(&body["Topics"], ("Partitions", "PartitionIndex"), names, format_partition)
+            )
         }
         "BrokerRegistration" => format!("{top_level_error} brokerEpoch={}", int(&body["BrokerEpoch"])),
         "BrokerHeartbeat" => {

@@ -5,7 +5,7 @@
 //! the same parser reduces both.
 
 use super::sequence::{Flow, Sequences, Token};
-use super::{Rule, RecordedScenario, act_start_times, compare, root};
+use super::{RecordedScenario, Rule, act_start_times, compare, root};
 use kafka_terrarium::base::HostId;
 use kafka_terrarium::script::{Runner, Script};
 use kafka_terrarium::sim::{TraceKind, World};
@@ -27,7 +27,10 @@ const fn zookeeper_scenario(name: &'static str, acts: &'static [&'static str]) -
 pub(crate) const RECORDED_SCENARIOS: [RecordedScenario; 7] = [
     RecordedScenario { since: -60.0, ..zookeeper_scenario("zk-start", &["create topic", "kafka-topics.sh --create"]) },
     zookeeper_scenario("zk-leader-crash", &["SIG", "start 2", "crash", "start broker", "stop"]),
-    zookeeper_scenario("zk-controller-crash", &["SIG", "start 1", "by hand", "crash", "start broker", "zookeeper-shell.sh"]),
+    zookeeper_scenario(
+        "zk-controller-crash",
+        &["SIG", "start 1", "by hand", "crash", "start broker", "zookeeper-shell.sh"],
+    ),
     zookeeper_scenario("zk-isr", &["SIG", "pause", "resume"]),
     zookeeper_scenario("zk-lost", &["SIG", "start z", "crash", "start zookeeper"]),
     zookeeper_scenario(
@@ -104,7 +107,8 @@ pub(crate) const RULES: &[Rule] = &[
 
 /// Runs a scenario and formats it as a recording.
 fn run_scenario(scenario: &RecordedScenario) -> String {
-    let script = fs::read_to_string(root().join(format!("tests/golden/story-{}.terra", scenario.name))).expect("a script");
+    let script =
+        fs::read_to_string(root().join(format!("tests/golden/story-{}.terra", scenario.name))).expect("a script");
     let mut runner = Runner::new(Script::parse(&script).expect("a script"), scenario.seed);
     runner.finish();
     let (mut text, mut topics) = (String::new(), BTreeMap::new());
@@ -115,7 +119,11 @@ fn run_scenario(scenario: &RecordedScenario) -> String {
             // The recordings show the shell's writes as marks, not as messages.
             TraceKind::Sent { packet, .. } if runner.world().host_name(packet.to).starts_with("tool") => None,
             TraceKind::Sent { packet, message } => format_message(message, &mut topics).map(|formatted| {
-                format!("{}>{} {formatted}", short_host_name(runner.world(), packet.from), short_host_name(runner.world(), packet.to))
+                format!(
+                    "{}>{} {formatted}",
+                    short_host_name(runner.world(), packet.from),
+                    short_host_name(runner.world(), packet.to)
+                )
             }),
             _ => None,
         };
@@ -143,7 +151,9 @@ fn format_message(message: &Message, topics: &mut BTreeMap<Uuid, String>) -> Opt
         Message::Request(request) => {
             let RequestKind::AlterPartition(body) = &request.body else { return None };
             let mut text = format!("AlterPartition v{} broker={}", request.version, body.broker_id.0);
-            for (topic, partition) in body.topics.iter().flat_map(|topic| topic.partitions.iter().map(move |partition| (topic, partition))) {
+            for (topic, partition) in
+                body.topics.iter().flat_map(|topic| topic.partitions.iter().map(move |partition| (topic, partition)))
+            {
                 let isr: Vec<_> = partition
                     .new_isr_with_epochs
                     .iter()
@@ -172,10 +182,16 @@ fn format_control_message(body: &ControlBody, topics: &mut BTreeMap<Uuid, String
             for topic in &body.topic_states {
                 topics.insert(topic.topic_id, topic.topic_name.to_string());
                 for partition in &topic.partition_states {
+                    text += &format!(
+                        " {}-{} L{}/e{}",
+                        topic.topic_name, partition.partition_index, partition.leader, partition.leader_epoch
+                    );
+                    text += &format!(
+                        " isr{:?} pe={} replicas{:?}",
+                        partition.isr, partition.partition_epoch, partition.replicas
+                    );
                     text +=
-                        &format!(" {}-{} L{}/e{}", topic.topic_name, partition.partition_index, partition.leader, partition.leader_epoch);
-                    text += &format!(" isr{:?} pe={} replicas{:?}", partition.isr, partition.partition_epoch, partition.replicas);
-                    text += &(list("adding", &partition.adding_replicas) + &list("removing", &partition.removing_replicas));
+                        &(list("adding", &partition.adding_replicas) + &list("removing", &partition.removing_replicas));
                     text += if partition.is_new { " NEW by" } else { " by" };
                 }
             }
@@ -184,9 +200,14 @@ fn format_control_message(body: &ControlBody, topics: &mut BTreeMap<Uuid, String
             text += &format!("UpdateMetadata v8 controller={}/e{}", body.controller_id, body.controller_epoch);
             for topic in &body.topic_states {
                 for partition in &topic.partition_states {
-                    text +=
-                        &format!(" {}-{} L{}/e{}", topic.topic_name, partition.partition_index, partition.leader, partition.leader_epoch);
-                    text += &format!(" isr{:?} pe={} replicas{:?}", partition.isr, partition.zk_version, partition.replicas);
+                    text += &format!(
+                        " {}-{} L{}/e{}",
+                        topic.topic_name, partition.partition_index, partition.leader, partition.leader_epoch
+                    );
+                    text += &format!(
+                        " isr{:?} pe={} replicas{:?}",
+                        partition.isr, partition.zk_version, partition.replicas
+                    );
                     text += &format!("{} by", list("offline", &partition.offline_replicas));
                 }
             }
@@ -197,7 +218,10 @@ fn format_control_message(body: &ControlBody, topics: &mut BTreeMap<Uuid, String
             for topic in &body.topic_states {
                 for partition in &topic.partition_states {
                     let delete = if partition.delete_partition { " DELETE" } else { "" };
-                    text += &format!(" {}-{} le={}{delete}", topic.topic_name, partition.partition_index, partition.leader_epoch);
+                    text += &format!(
+                        " {}-{} le={}{delete}",
+                        topic.topic_name, partition.partition_index, partition.leader_epoch
+                    );
                 }
             }
         }
@@ -206,7 +230,8 @@ fn format_control_message(body: &ControlBody, topics: &mut BTreeMap<Uuid, String
             for topic in &body.topics {
                 for partition in topic.partition_errors.iter().filter(|partition| partition.error_code != 0) {
                     let (name, error) = (&topics[&topic.topic_id], ErrorCode(partition.error_code));
-                    text += &format!(" {{topic={name},partitionErrors=[{{p={},err={error}}}]}}", partition.partition_index);
+                    text +=
+                        &format!(" {{topic={name},partitionErrors=[{{p={},err={error}}}]}}", partition.partition_index);
                 }
             }
         }
@@ -256,7 +281,8 @@ impl RecordingParser {
             ["zk", "WATCH", "FIRES", event, path] => vec![kind(["", "watch", path, event])],
             ["zk", ..] => {
                 let Some(write) = self.write.captures(text) else { return Vec::new() };
-                let normalized = self.random_fields.replace_all(&write[1], "").replace("PERSISTENT-SEQUENTIAL", "SEQUENTIAL");
+                let normalized =
+                    self.random_fields.replace_all(&write[1], "").replace("PERSISTENT-SEQUENTIAL", "SEQUENTIAL");
                 vec![kind(["", "write", &write[2], &self.conditions.replace(&normalized, "$1$2$3")])]
             }
             [api, _, "r", ..] => self
@@ -267,8 +293,10 @@ impl RecordingParser {
             ["ControlledShutdown", ..] => vec![kind([from, words[0], "", "asked"])],
             [api, ..] => {
                 let broker = if api == "AlterPartition" { from } else { to };
-                let states =
-                    self.state.captures_iter(text).map(|it| kind([broker, api, &it[1], &format!("{epoch} {}", &it[2])]));
+                let states = self
+                    .state
+                    .captures_iter(text)
+                    .map(|it| kind([broker, api, &it[1], &format!("{epoch} {}", &it[2])]));
                 let live =
                     text.split_once("liveBrokers=").map(|(_, live)| kind([to, api, "", &format!("{epoch} {live}")]));
                 states.chain(live).collect()
@@ -308,7 +336,8 @@ fn zookeeper_scenarios_match_their_recordings() {
             fs::read_to_string(root().join(format!("tests/recordings/{}.txt", scenario.name))).expect("a recording");
         let recorded = parser.reduce(scenario, &recording);
         assert!(recorded.flows.len() > 10, "{} has only {:?}", scenario.name, recorded.flows.keys());
-        let (differences, rules) = compare(scenario, &recorded, &parser.reduce(scenario, &run_scenario(scenario)), RULES);
+        let (differences, rules) =
+            compare(scenario, &recorded, &parser.reduce(scenario, &run_scenario(scenario)), RULES);
         used.extend(rules);
         mismatches.extend(differences.iter().map(|difference| format!("{}: {difference}\n", scenario.name)));
     }

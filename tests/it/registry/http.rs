@@ -68,8 +68,9 @@ fn jq(arguments: &[String]) -> Vec<String> {
     let script = format!("cluster --brokers 1 --controllers combined\n{lines}");
     let mut runner = Runner::new(Script::parse(&script).expect("a script"), 1);
     runner.finish();
-    let output_text =
-        |result: &CommandResult| if let CommandResult::Tool(tool) = result { tool.combined_output() } else { panic!("{result:?}") };
+    let output_text = |result: &CommandResult| {
+        if let CommandResult::Tool(tool) = result { tool.combined_output() } else { panic!("{result:?}") }
+    };
     runner.outputs().iter().map(|output| output_text(&output.said)).collect()
 }
 

@@ -150,7 +150,11 @@ fn each_compatibility_level_checks_the_right_direction_and_versions() {
     ] {
         shell.request(&format!("PUT /config/{level}"), &format!(r#"{{"compatibility":"{level}"}}"#));
         for fields in ["a", "a? b?"] {
-            assert!(shell.request(&format!("POST /subjects/{level}/versions"), &body(&record_schema(fields))).ends_with(" 200"));
+            assert!(
+                shell
+                    .request(&format!("POST /subjects/{level}/versions"), &body(&record_schema(fields)))
+                    .ends_with(" 200")
+            );
         }
         let mut is_compatible = |schema: &str| {
             shell.request(&format!("POST /compatibility/subjects/{level}/versions"), &body(schema)).contains("true")

@@ -1,6 +1,6 @@
 //! Tests whether counts stay correct after faults.
 
-use super::{CLUSTER, SHORT_SESSION_TIMEOUT, run_and_check, run};
+use super::{CLUSTER, SHORT_SESSION_TIMEOUT, run, run_and_check};
 use kafka_terrarium::base::{Rng, TopicPartition};
 use kafka_terrarium::machine::Mutant;
 
@@ -79,7 +79,10 @@ fn an_open_transaction_blocks_the_successor_until_it_times_out() {
                       --property transaction.timeout.ms=20000";
     let crash = "run until requests(EndTxn, app-2) = 5 within 20s\nrun 1500ms\ncrash instance app-2\nrun 12s\n\
                  expect members(app) = {app-1-StreamThread-1-consumer} and counted(app) = none\nrun until counted(app) != none within 20s\n";
-    run_and_check(&(counting_script(properties) + crash + SETTLE + EXPECT_EXACT_COUNT + "expect duplicates(app) > 0\n"), 1);
+    run_and_check(
+        &(counting_script(properties) + crash + SETTLE + EXPECT_EXACT_COUNT + "expect duplicates(app) > 0\n"),
+        1,
+    );
 }
 
 #[test]
@@ -102,7 +105,8 @@ fn exactly_once_counts_correctly_after_any_faults() {
         ));
         for kind in [seed - 1, rng.below(7), rng.below(7)] {
             let (fault, recovery) = FAULTS[kind as usize];
-            let lines = format!("{fault}\nrun {}ms\n{recovery}\nrun {}ms\n", rng.below(14_000), 2_000 + rng.below(8_000));
+            let lines =
+                format!("{fault}\nrun {}ms\n{recovery}\nrun {}ms\n", rng.below(14_000), 2_000 + rng.below(8_000));
             script += &lines.replace('X', ["app-1", "app-2"][rng.below(2) as usize]);
         }
         run_and_check(&(script + "run 20s\n" + SETTLE + EXPECT_EXACT_COUNT), seed);
@@ -111,9 +115,11 @@ fn exactly_once_counts_correctly_after_any_faults() {
 
 #[test]
 fn counted_once_breaks_when_a_task_does_not_wait_for_its_state() {
-    let script = counting_script("--exactly-once --property commit.interval.ms=500") + "crash instance app-2\nrun 25s\n";
+    let script =
+        counting_script("--exactly-once --property commit.interval.ms=500") + "crash instance app-2\nrun 25s\n";
     let guarantees = run(&script, 1, Some(Mutant::TaskRunsBeforeItIsRestored)).world().guarantees();
-    let broken: Vec<_> = guarantees.iter().filter_map(|guarantee| Some((&*guarantee.name, &guarantee.breach.as_ref()?.what))).collect();
+    let broken: Vec<_> =
+        guarantees.iter().filter_map(|guarantee| Some((&*guarantee.name, &guarantee.breach.as_ref()?.what))).collect();
     assert!(
         matches!(broken[..], [("counted-once", what)] if what.contains("but the committed total was")),
         "{broken:?}"

@@ -32,7 +32,8 @@ fn run(script: &str, seed: u64, mutant: Option<Mutant>) -> Runner {
 /// Runs a script and asserts that all expectations and guarantees hold.
 fn run_and_check(script: &str, seed: u64) -> Runner {
     let runner = run(script, seed, None);
-    let broken: Vec<_> = runner.world().guarantees().into_iter().filter(|guarantee| guarantee.breach.is_some()).collect();
+    let broken: Vec<_> =
+        runner.world().guarantees().into_iter().filter(|guarantee| guarantee.breach.is_some()).collect();
     let describe_failure = |output: &Output| match &output.said {
         CommandResult::Failed(reason) | CommandResult::Refused(reason) => Some(format!("{}: {reason}", output.text)),
         _ => None,

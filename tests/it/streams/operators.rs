@@ -80,7 +80,11 @@ fn a_window_accepts_late_records_until_its_grace_period_ends() {
     let expectations = "expect count(app, \"a@0/10000\") = 3 and count(app, \"a@10000/20000\") = 2 and delivered(c) = 5\n\
                 kafka-topics.sh --describe --topic app-counts-changelog\n\
                 expect output matches \"cleanup.policy=compact,delete.*retention.ms=86412000\"";
-    check_pipeline(&sends.each_ref().map(String::as_str), "--group-by key --window 10s --grace 2s --count", expectations);
+    check_pipeline(
+        &sends.each_ref().map(String::as_str),
+        "--group-by key --window 10s --grace 2s --count",
+        expectations,
+    );
 }
 
 #[test]

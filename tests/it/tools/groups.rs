@@ -1,7 +1,7 @@
 //! Replays the recorded group commands against a mock cluster whose coordinators have the same groups as the real ones.
 
 use super::lab::{MockCluster, run};
-use super::{SESSION, normalize, is_group_command, to_recorded_format, regex_replace, strings, text};
+use super::{SESSION, is_group_command, normalize, regex_replace, strings, text, to_recorded_format};
 use kafka_terrarium::tools::Invocation;
 use kafka_terrarium::wire::messages::consumer_group_describe_response::DescribedGroup as ConsumerGroup;
 use kafka_terrarium::wire::messages::delete_groups_response::DeletableGroupResult;
@@ -172,7 +172,8 @@ impl MockGroupCluster {
         };
         let listed = self.groups.iter().filter_map(|(id, group)| {
             let kind = if group.is_consumer_protocol { "consumer" } else { "classic" };
-            let is_wanted = matches_filter(&request.states_filter, "Empty") && matches_filter(&request.types_filter, kind);
+            let is_wanted =
+                matches_filter(&request.states_filter, "Empty") && matches_filter(&request.types_filter, kind);
             let protocol = if group.is_simple { "" } else { "consumer" };
             let listed = ListedGroup::default()
                 .with_group_id(bytes(id).into())
@@ -222,10 +223,16 @@ impl MockGroupCluster {
                 response.with_partitions(vec![partition])
             };
             let topics = match &requested_group.topics {
-                None => group.committed.iter().map(|((name, index), offset)| topic((name.as_str(), *index), *offset)).collect(),
+                None => group
+                    .committed
+                    .iter()
+                    .map(|((name, index), offset)| topic((name.as_str(), *index), *offset))
+                    .collect(),
                 Some(topics) => topics
                     .iter()
-                    .flat_map(|requested_topic| requested_topic.partition_indexes.iter().map(|index| (requested_topic.name.to_string(), *index)))
+                    .flat_map(|requested_topic| {
+                        requested_topic.partition_indexes.iter().map(|index| (requested_topic.name.to_string(), *index))
+                    })
                     .map(|tp| topic((tp.0.as_str(), tp.1), group.committed.get(&tp).copied().unwrap_or(-1)))
                     .collect(),
             };
@@ -325,14 +332,23 @@ fn group_tool_output_matches_kafka() {
             Invocation { tool: text(&entry["tool"]).to_owned(), args: args.clone(), stdin, ..Invocation::default() };
         let (output, _) = run(invocation, Some(&cluster)).expect("the tool ends");
         for (stream, actual, expected) in [
-            ("stdout", normalize_order(&args, &to_recorded_format(&output.stdout)), normalize_order(&args, text(&entry["stdout"]))),
-            ("stderr", normalize_order(&args, &to_recorded_format(&output.stderr)), normalize_order(&args, text(&entry["stderr"]))),
+            (
+                "stdout",
+                normalize_order(&args, &to_recorded_format(&output.stdout)),
+                normalize_order(&args, text(&entry["stdout"])),
+            ),
+            (
+                "stderr",
+                normalize_order(&args, &to_recorded_format(&output.stderr)),
+                normalize_order(&args, text(&entry["stderr"])),
+            ),
             ("exit", output.exit.to_string(), entry["exit"].to_string()),
         ] {
             count += 1;
             if id != ENDLESS_LOOKUP && normalize("", &actual) != normalize("", &expected) {
                 let line = args.join(" ");
-                mismatches.push(format!("{} {line}\n--- {stream}, ours:\n{actual}--- Kafka's:\n{expected}", entry["id"]));
+                mismatches
+                    .push(format!("{} {line}\n--- {stream}, ours:\n{actual}--- Kafka's:\n{expected}", entry["id"]));
             }
         }
     }

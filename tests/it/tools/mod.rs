@@ -8,11 +8,11 @@
 //! can't match are listed with their reasons ([`KNOWN_DIFFERENCES`]).
 
 mod groups;
+mod interactive;
 #[path = "../../vectors/cli/lab.rs"]
 mod lab;
 mod quotas;
 mod shares;
-mod interactive;
 
 use kafka_terrarium::base::{HostId, SimDuration};
 use kafka_terrarium::sim::{Applied, ClusterSpec, Command, Controllers, Fault, World};
@@ -127,7 +127,8 @@ impl Replay {
             for option in ["--partitions", "--replication-factor"] {
                 let is_create = args.iter().any(|arg| arg == "--create");
                 let topic_value_index = args.iter().position(|arg| arg == "--topic").map(|at| at + 1);
-                let option_index = args.iter().enumerate().position(|(at, arg)| arg == option && Some(at) != topic_value_index);
+                let option_index =
+                    args.iter().enumerate().position(|(at, arg)| arg == option && Some(at) != topic_value_index);
                 if let Some(at) = option_index.filter(|_| is_create) {
                     args.drain(at..at + 2);
                 }
@@ -181,9 +182,11 @@ fn normalize(tool: &str, output: &str) -> String {
             r"(localhost|127\.0\.0\.1) +\d+ +",
             "{broker} ",
         ),
-        "kafka-features" => {
-            regex_replace(&regex_replace(&text, r"Epoch: \d+", "Epoch: N"), r"Local controller \d", "Local controller N")
-        }
+        "kafka-features" => regex_replace(
+            &regex_replace(&text, r"Epoch: \d+", "Epoch: N"),
+            r"Local controller \d",
+            "Local controller N",
+        ),
         // The end offsets of `__consumer_offsets` differ.
         "kafka-get-offsets" => regex_replace(&text, r"(?m)^(__consumer_offsets:\d+):\d+$", "$1:N"),
         "kafka-log-dirs" => regex_replace(&text, r#","logDir":"[^"]*""#, ""),
@@ -200,7 +203,8 @@ fn normalize(tool: &str, output: &str) -> String {
 fn normalize_group_names(text: &str) -> String {
     let text = regex_replace(&regex_replace(text, r"console-consumer-\d+", "console-consumer-N"), " +", " ");
     // The number of failed attempts doesn't matter either.
-    let mask_attempts = |line: &str| if line.contains("(callName=") { regex_replace(line, r"\d+", "N") } else { line.to_owned() };
+    let mask_attempts =
+        |line: &str| if line.contains("(callName=") { regex_replace(line, r"\d+", "N") } else { line.to_owned() };
     let text = regex_replace(&text, r"correlation id \d+ due to node \d", "correlation id N due to node N");
     let mut lines: Vec<String> = text.lines().map(mask_attempts).collect();
     lines.sort_unstable();
@@ -241,7 +245,8 @@ fn without_configs<'a>(output: &'a str, names: &BTreeSet<&str>) -> Vec<&'a str> 
 fn difference(entry: &Value, output: &ToolOutput) -> Option<String> {
     let tool = text(&entry["tool"]);
     let mut diff = String::new();
-    for (stream, actual, expected) in [("stdout", &output.stdout, &entry["stdout"]), ("stderr", &output.stderr, &entry["stderr"])]
+    for (stream, actual, expected) in
+        [("stdout", &output.stdout, &entry["stdout"]), ("stderr", &output.stderr, &entry["stderr"])]
     {
         let (actual, expected) = (normalize(tool, &to_recorded_format(actual)), normalize(tool, text(expected)));
         let is_equal = match tool {

@@ -1,7 +1,7 @@
 //! Tests the share group tools. `shares.txt` is a session recorded on Kafka 4.4.0, with stack frames and the bootstrap
 //! server removed. It mixes stdout and stderr. A `>` line is what applications did in between, as a script line.
 
-use super::{Replay, SEED, to_recorded_format, regex_replace};
+use super::{Replay, SEED, regex_replace, to_recorded_format};
 use crate::experiments::run_script;
 use kafka_terrarium::script::{Line, Statement};
 use kafka_terrarium::sim::{ClusterSpec, Controllers, World};
@@ -59,7 +59,9 @@ fn recorded_cluster() -> Replay {
         replay.run_tool(&format!(
             "kafka-configs --group {group} --alter --add-config share.heartbeat.interval.ms=2000,{configs}"
         ));
-        replay.run_tool(&format!("kafka-share-groups --reset-offsets --group {group} --topic t1 --to-earliest --execute"));
+        replay.run_tool(&format!(
+            "kafka-share-groups --reset-offsets --group {group} --topic t1 --to-earliest --execute"
+        ));
     }
     replay
 }
@@ -97,7 +99,9 @@ fn share_group_tools_print_what_kafkas_do() {
         if expected.contains("{usage}") || expected.contains("Executing share group command failed") {
             assert_eq!(output.exit, i32::from(expected.contains("{usage}")), "{command}");
         }
-        between.iter().for_each(|line| replay.apply_script_line(line[2..].trim_end()));
+        for line in between.iter() {
+            replay.apply_script_line(line[2..].trim_end());
+        }
     }
     assert!(mismatches.is_empty(), "\n{mismatches}");
 }
@@ -188,7 +192,8 @@ expect deliveries(workers, jobs-0, 15) = 2 and duplicates(workers) = 0"
 /// Kafka 4.4.0 stalls in the same way.
 #[test]
 fn joining_during_a_deletion_stalls_a_group_until_its_offsets_are_reset() {
-    run_script("cluster --brokers 3 --controllers 1 --set offsets.topic.num.partitions=1 \
+    run_script(
+        "cluster --brokers 3 --controllers 1 --set offsets.topic.num.partitions=1 \
 --set share.coordinator.state.topic.num.partitions=1 --set share.coordinator.state.topic.min.isr=1
 kafka-topics.sh --create --topic jobs --replica-assignment 1
 kafka-topics.sh --create --topic __consumer_offsets --replica-assignment 1
@@ -209,5 +214,6 @@ close b
 run 5s
 kafka-share-groups.sh --reset-offsets --group g --topic jobs --to-earliest --execute
 restart consumer b
-run until worked(b) > 60 within 30s");
+run until worked(b) > 60 within 30s",
+    );
 }

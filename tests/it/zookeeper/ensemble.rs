@@ -95,7 +95,9 @@ fn without_a_majority_no_client_is_served_and_no_session_expires() {
     let (dead, alive) = (bench.connect_client(&[3]), bench.connect_client(&[3]));
     bench.call_ok(dead, create_as("/dead", CreateMode::Ephemeral));
     bench.call_ok(alive, create_as("/alive", CreateMode::Ephemeral));
-    [zk_host(1), zk_host(2), dead].into_iter().for_each(|host| bench.fault(Fault::Crash(host)));
+    for host in [zk_host(1), zk_host(2), dead] {
+        bench.fault(Fault::Crash(host));
+    }
     bench.run_until(secs(1), |bench| !bench.zk_client(alive).is_connected());
     let read = bench.send(alive, get("/dead", false));
     bench.run(secs(300));

@@ -63,7 +63,8 @@ fn check_client(bench: &Harness, client: HostId) -> usize {
             ClientEvent::Answered(_, Ok(ZkOpResult::Created(path))) => {
                 let zxid = bench.stat(&path).unwrap_or_else(|| panic!("seed {seed}: {path} is lost")).czxid;
                 assert!(zxid > last_zxid, "seed {seed}: {path} comes before what its client had seen");
-                (acknowledged, last_zxid) = (acknowledged + 1, zxid);
+                acknowledged = acknowledged + 1;
+                last_zxid = zxid;
             }
             ClientEvent::Answered(_, Ok(ZkOpResult::Stat(root))) => {
                 assert!(root.pzxid >= last_zxid, "seed {seed}: a client has gone back in time");
@@ -74,7 +75,8 @@ fn check_client(bench: &Harness, client: HostId) -> usize {
         }
     }
     // Writes that got no response must also stay in order.
-    let client_znodes = bench.server(1).tree().znodes().filter(|(path, _)| path.starts_with(&format!("/{}-", client.0)));
+    let client_znodes =
+        bench.server(1).tree().znodes().filter(|(path, _)| path.starts_with(&format!("/{}-", client.0)));
     assert!(client_znodes.map(|(_, znode)| znode.stat.czxid).is_sorted(), "seed {seed}");
     acknowledged
 }
@@ -98,7 +100,9 @@ fn all_servers_converge_on_a_tree_with_every_acknowledged_write() {
         let (mut reported, mut elected) = (BTreeMap::new(), Vec::new());
         for fact in bench.facts() {
             match fact {
-                ZooKeeperFact::Written { zxid, created, .. } => assert_eq!(reported.insert(created[0].clone(), zxid), None),
+                ZooKeeperFact::Written { zxid, created, .. } => {
+                    assert_eq!(reported.insert(created[0].clone(), zxid), None)
+                }
                 ZooKeeperFact::Elected { epoch: epoch @ 1.., .. } => {
                     assert!(!elected.contains(&epoch), "seed {seed}: two leaders in epoch {epoch}");
                     elected.push(epoch);

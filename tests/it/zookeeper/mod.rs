@@ -40,7 +40,9 @@ impl ApplicationProcess for Probe {
     }
 
     fn stop(&mut self, ctx: &mut Ctx<'_>) {
-        self.client.iter_mut().for_each(|client| client.close(ctx));
+        for client in self.client.iter_mut() {
+            client.close(ctx);
+        }
     }
 
     fn report(&self) -> ProcessReport {
@@ -130,7 +132,9 @@ impl Harness {
     }
 
     fn cut(&mut self, from: HostId, others: &[HostId]) {
-        others.iter().for_each(|to| self.fault(Fault::Cut { from, to: *to, one_way: false }));
+        for to in others.iter() {
+            self.fault(Fault::Cut { from, to: *to, one_way: false });
+        }
     }
 
     fn run(&mut self, duration: SimDuration) {
@@ -201,7 +205,9 @@ impl Harness {
     /// Returns the messages that a host sent and received, with their times.
     fn messages(&self, host: HostId) -> Vec<(SimTime, ZkMessage)> {
         let message = |event: &TraceEvent| match &event.kind {
-            TraceKind::Sent { packet, message: Message::ZooKeeper(message) } if [packet.from, packet.to].contains(&host) => {
+            TraceKind::Sent { packet, message: Message::ZooKeeper(message) }
+                if [packet.from, packet.to].contains(&host) =>
+            {
                 Some((event.at, (**message).clone()))
             }
             _ => None,

@@ -96,7 +96,11 @@ fn invalid_zookeeper_setups_are_rejected() {
         (kraft, "crash zookeeper-leader()", "has no ZooKeeper"),
     ] {
         let session = run_unchecked(&format!("{cluster}run 1s\n{line}"));
-        assert!(session.stopped().is_some_and(|error| error.message.contains(expected)), "{line}: {:?}", session.stopped());
+        assert!(
+            session.stopped().is_some_and(|error| error.message.contains(expected)),
+            "{line}: {:?}",
+            session.stopped()
+        );
     }
     let output = last_tool_output(&format!("{kraft}zookeeper-shell.sh localhost:2181 ls /"));
     assert!(output.exit == 1 && output.stderr.contains("`cluster --brokers 3 --zookeeper 3`"), "{output:?}");
@@ -200,6 +204,7 @@ fn random_input_never_crashes_the_shell() {
         lines += "\n";
     }
     let cluster = "cluster --brokers 0 --zookeeper 1 --network datacenter\n";
-    let output = last_tool_output(&format!("{cluster}zookeeper-shell.sh localhost:2181 <<END\n{lines}get /zookeeper/no\nEND"));
+    let output =
+        last_tool_output(&format!("{cluster}zookeeper-shell.sh localhost:2181 <<END\n{lines}get /zookeeper/no\nEND"));
     assert_eq!(output.reason(), "Node does not exist: /zookeeper/no");
 }

@@ -128,6 +128,9 @@ fn a_reconnecting_client_restores_its_watches_and_gets_missed_events() {
     bench.run(secs(1));
     use WatchKind::{NodeChildrenChanged, NodeCreated, NodeDataChanged, NodeDeleted};
     let missed = [(NodeDataChanged, "/changed"), (NodeDeleted, "/deleted"), (NodeCreated, "/new")];
-    assert_eq!(bench.watch_events(c), [&missed[..], &[(NodeChildrenChanged, "/parent"), (NodeDataChanged, "/same")]].concat());
+    assert_eq!(
+        bench.watch_events(c),
+        [&missed[..], &[(NodeChildrenChanged, "/parent"), (NodeDataChanged, "/same")]].concat()
+    );
     assert_eq!(bench.zk_client(c).session_id(), Some(session));
 }

@@ -97,7 +97,9 @@ fn the_cluster_waits_for_a_dead_brokers_session_to_expire() {
     let frames = run_command(&mut watch, "show time()", 20);
     let view = &watch.scene().brokers[&id];
     assert!(view.fenced && view.fenced_since.since(until) < SimDuration::from_millis(50), "{view:?} {until}");
-    frames.iter().flat_map(|frame| &frame.lines).for_each(|line| assert_no_kraft(&line.text));
+    for line in frames.iter().flat_map(|frame| &frame.lines) {
+        assert_no_kraft(&line.text);
+    }
     let texts = causes(&watch, &frames, if id == 2 { MarkKind::Election } else { MarkKind::IsrShrinks });
     let silent = format!("ZooKeeper got no ping from broker {id} for ");
     let notified =
@@ -170,9 +172,15 @@ fn crash_captions_are_short_and_use_no_kraft_terms() {
             captions.push(storyteller.caption().plain());
         }
     }
-    captions.iter().for_each(|text| assert_no_kraft(text));
-    let index_of = |fragment: &str| captions.iter().position(|text| text.contains(fragment)).unwrap_or_else(|| panic!("{captions:#?}"));
-    assert!(index_of(&format!("The controller is not responding. Broker {dead} owns")) < index_of("is the new controller."));
+    for text in captions.iter() {
+        assert_no_kraft(text);
+    }
+    let index_of = |fragment: &str| {
+        captions.iter().position(|text| text.contains(fragment)).unwrap_or_else(|| panic!("{captions:#?}"))
+    };
+    assert!(
+        index_of(&format!("The controller is not responding. Broker {dead} owns")) < index_of("is the new controller.")
+    );
 }
 
 #[test]
@@ -185,7 +193,8 @@ fn cards_and_sheets_use_zookeeper_terms() {
         assert_no_kraft(&Selection::Broker(id).sentence(scene, now));
     }
     let moment = TermMoment { scene, now, messages: 0, selected: None };
-    let has_zookeeper_variant = |term: &&'static _| !std::ptr::eq(kafka_terrarium::view::Term::in_scene(term, scene), *term);
+    let has_zookeeper_variant =
+        |term: &&'static _| !std::ptr::eq(kafka_terrarium::view::Term::in_scene(term, scene), *term);
     let changed: Vec<_> = terms().iter().filter(has_zookeeper_variant).map(|term| term.in_scene(scene)).collect();
     assert_eq!(
         changed.len(),

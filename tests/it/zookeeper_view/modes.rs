@@ -9,17 +9,23 @@ use kafka_terrarium::view::{Branches, Comparison, MarkKind, Pair, PairResponse, 
 /// crash.
 fn compare_modes(script: &str, typed: &[&str]) -> Result<(Comparison, Vec<u64>), String> {
     let mut branches = Branches::new(Watch::start(Session::start(script, 1).expect("a script")));
-    typed.iter().for_each(|line| drop(branches.command(line, false).expect("it can be done")));
+    for line in typed.iter() {
+        branches.command(line, false).expect("it can be done");
+    }
     let mut pair = Pair::of_modes(branches.open())?;
     let response = std::iter::repeat_with(|| pair.prepare()).flatten().next();
     let Some(PairResponse::Opened(comparison, sides, _)) = response else { panic!("it opens") };
     assert_eq!(sides.iter().map(|(scene, ..)| scene.ensemble.is_some()).collect::<Vec<_>>(), [true, false]);
-    let crashes = sides.iter().filter_map(|(.., timeline)| timeline.marks.iter().find(|mark| mark.kind == MarkKind::Crash));
+    let crashes =
+        sides.iter().filter_map(|(.., timeline)| timeline.marks.iter().find(|mark| mark.kind == MarkKind::Crash));
     Ok((*comparison, crashes.map(|mark| mark.at.0).collect()))
 }
 
 fn seconds(comparison: &Comparison) -> [f64; 2] {
-    comparison.sides.each_ref().map(|side| side.value.trim_end_matches("\u{a0}s").parse().unwrap_or_else(|_| panic!("{comparison:#?}")))
+    comparison
+        .sides
+        .each_ref()
+        .map(|side| side.value.trim_end_matches("\u{a0}s").parse().unwrap_or_else(|_| panic!("{comparison:#?}")))
 }
 
 #[test]
@@ -45,7 +51,10 @@ fn writes_wait_for_a_new_controller_only_with_zookeeper() {
     let (comparison, _) = compare_modes(CLUSTER, &["crash controller()"]).expect("it can be compared");
     let [zookeeper, kraft] = seconds(&comparison);
     assert!((12.0..=21.0).contains(&zookeeper) && kraft < 5.0, "{}", comparison.sentence);
-    assert!(comparison.sentence.contains("new controller") && comparison.detail.ends_with("and never stopped with KRaft."), "{comparison:#?}");
+    assert!(
+        comparison.sentence.contains("new controller") && comparison.detail.ends_with("and never stopped with KRaft."),
+        "{comparison:#?}"
+    );
 }
 
 #[test]
@@ -53,7 +62,11 @@ fn a_broker_restarted_too_soon_is_reported_instead_of_a_result() {
     let script =
         format!("{}crash broker 2\nrun 10s\nstart broker 2\n", CLUSTER.replace("--zookeeper", "--controllers"));
     let (comparison, _) = compare_modes(&script, &[]).expect("it can be compared");
-    assert!(comparison.detail.starts_with("With ZooKeeper, broker 2 restarts before its old session expires"), "{}", comparison.detail);
+    assert!(
+        comparison.detail.starts_with("With ZooKeeper, broker 2 restarts before its old session expires"),
+        "{}",
+        comparison.detail
+    );
     assert!(comparison.sides.iter().all(|side| side.result.is_none()));
 }
 
@@ -70,7 +83,8 @@ fn the_lesson_has_a_new_leader_on_both_sides() {
 
 #[test]
 fn a_session_with_two_clusters_cannot_be_compared() {
-    let result = compare_modes("cluster --brokers 1 --controllers 1\ncluster --name B --brokers 1 --controllers 1\n", &[]);
+    let result =
+        compare_modes("cluster --brokers 1 --controllers 1\ncluster --name B --brokers 1 --controllers 1\n", &[]);
     assert!(result.is_err_and(|why| why.starts_with("A session with two clusters")));
 }
 

@@ -1,7 +1,7 @@
 //! `cli_arguments`: command lines that Kafka 4.1.1's tools reject or handle without a cluster.
 
 use super::lab::run;
-use crate::{int, check_eq, text};
+use crate::{check_eq, int, text};
 use kafka_terrarium::tools::Invocation;
 use serde_json::Value;
 

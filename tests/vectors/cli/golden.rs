@@ -3,7 +3,7 @@
 //! Each check turns the input into cluster responses and runs the whole tool against them.
 
 use super::lab::{MockCluster, run};
-use crate::{int, check_eq, text};
+use crate::{check_eq, int, text};
 use bytes::{BufMut, Bytes, BytesMut};
 use kafka_protocol::protocol::Encodable;
 use kafka_terrarium::base::{SimTime, uuid_from_text};
@@ -181,13 +181,16 @@ fn topic_line(input: &Value) -> ToolOutput {
         .with_topic_id(id)
         .with_partitions((0..int(&input["partition_count"])).map(partition).collect());
     let cluster = MockCluster::new(move |request| match request {
-        RequestKind::Metadata(request) if request.topics.is_none() => {
-            Some(metadata_response(&[1], MetadataResponseTopic::default().with_name(Some(topic_name(topic))).with_topic_id(id)))
-        }
+        RequestKind::Metadata(request) if request.topics.is_none() => Some(metadata_response(
+            &[1],
+            MetadataResponseTopic::default().with_name(Some(topic_name(topic))).with_topic_id(id),
+        )),
         RequestKind::DescribeTopicPartitions(_) => {
             Some(DescribeTopicPartitionsResponse::default().with_topics(vec![described.clone()]).into())
         }
-        RequestKind::DescribeConfigs(_) => Some(describe_configs_response(topic, &input["non_default_configs_in_order"])),
+        RequestKind::DescribeConfigs(_) => {
+            Some(describe_configs_response(topic, &input["non_default_configs_in_order"]))
+        }
         _ => None,
     });
     run_tool(&format!("kafka-topics --describe --topic {topic}"), None, &cluster)
@@ -206,7 +209,8 @@ fn partition_line(input: &Value) -> ToolOutput {
         .with_leader_id(leader)
         .with_replica_nodes(replicas.clone())
         .with_isr_nodes(isr.clone());
-    let metadata_topic = MetadataResponseTopic::default().with_name(Some(topic_name(topic))).with_partitions(vec![partition]);
+    let metadata_topic =
+        MetadataResponseTopic::default().with_name(Some(topic_name(topic))).with_partitions(vec![partition]);
     let partition = DescribeTopicPartitionsResponsePartition::default()
         .with_partition_index(index)
         .with_leader_id(leader)
@@ -214,8 +218,9 @@ fn partition_line(input: &Value) -> ToolOutput {
         .with_isr_nodes(isr)
         .with_eligible_leader_replicas(elr)
         .with_last_known_elr(last_known_elr);
-    let described =
-        DescribeTopicPartitionsResponseTopic::default().with_name(Some(topic_name(topic))).with_partitions(vec![partition]);
+    let described = DescribeTopicPartitionsResponseTopic::default()
+        .with_name(Some(topic_name(topic)))
+        .with_partitions(vec![partition]);
     let brokers: Vec<i32> = replicas.iter().map(|id| id.0).collect();
     let topic_brokers = brokers.clone();
     let mut cluster = MockCluster::new(move |request| match request {
@@ -264,9 +269,12 @@ fn parse_partition(name: &str) -> (String, i32) {
 /// Encodes an assignment in the classic consumer protocol.
 fn encode_assignment(partitions: &[(String, i32)]) -> Bytes {
     let mut topics: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
-    partitions.iter().for_each(|(topic, partition)| topics.entry(topic).or_default().push(*partition));
-    let assigned =
-        |(topic, partitions): (&str, Vec<i32>)| Assigned::default().with_topic(topic_name(topic)).with_partitions(partitions);
+    for (topic, partition) in partitions.iter() {
+        topics.entry(topic).or_default().push(*partition);
+    }
+    let assigned = |(topic, partitions): (&str, Vec<i32>)| {
+        Assigned::default().with_topic(topic_name(topic)).with_partitions(partitions)
+    };
     let message =
         ConsumerProtocolAssignment::default().with_assigned_partitions(topics.into_iter().map(assigned).collect());
     let mut bytes = BytesMut::new();
@@ -424,7 +432,8 @@ fn reset_offsets(input: &Value) -> ToolOutput {
         RequestKind::ListOffsets(request) => Some(list_offsets_response(request, |_, _| 1_000)),
         _ => None,
     });
-    let command_line = format!("kafka-consumer-groups --reset-offsets --group {group} --from-file /dev/stdin --dry-run");
+    let command_line =
+        format!("kafka-consumer-groups --reset-offsets --group {group} --from-file /dev/stdin --dry-run");
     run_tool(&command_line, Some(plan), &cluster)
 }
 

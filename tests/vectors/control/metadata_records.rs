@@ -1,7 +1,7 @@
 //! `metadata_records`: byte-for-byte records from a real cluster's metadata log.
 
 use super::records::to_json;
-use crate::{hex, int, check_eq, text};
+use crate::{check_eq, hex, int, text};
 use kafka_terrarium::wire::VersionedRecord;
 use serde_json::Value;
 

@@ -86,8 +86,9 @@ impl UuidBindings {
         match (actual, expected) {
             (Value::Object(a), Value::Object(b)) => {
                 let keys: Vec<&String> = a.keys().chain(b.keys()).collect();
-                keys.into_iter()
-                    .try_for_each(|key| self.check_eq(&format!("{path}.{key}"), &actual[key.as_str()], &expected[key.as_str()]))
+                keys.into_iter().try_for_each(|key| {
+                    self.check_eq(&format!("{path}.{key}"), &actual[key.as_str()], &expected[key.as_str()])
+                })
             }
             (Value::Array(a), Value::Array(b)) if a.len() == b.len() => {
                 (0..a.len()).try_for_each(|at| self.check_eq(&format!("{path}[{at}]"), &a[at], &b[at]))

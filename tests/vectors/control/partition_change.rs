@@ -2,7 +2,7 @@
 
 use super::records::to_json;
 use super::{UuidBindings, ints, metadata_version};
-use crate::{int, check_eq, text};
+use crate::{check_eq, int, text};
 use kafka_terrarium::cluster::{
     DIRECTORY_UNASSIGNED, Election, LeaderRecoveryState, PartitionChangeBuilder, PartitionRegistration,
 };
@@ -87,7 +87,10 @@ pub(crate) fn elects_a_dead_last_leader(entry: &Value) -> bool {
     let partition = &input["partition"];
     let [last] = ints(&partition["last_known_elr"])[..] else { return false };
     let has_no_other_candidate = [&input["target_isr"], &partition["elr"]].iter().all(|list| ints(list).is_empty());
-    if !has_no_other_candidate || input["elr_enabled"] != true || input["use_last_known_leader_in_balanced_recovery"] != true {
+    if !has_no_other_candidate
+        || input["elr_enabled"] != true
+        || input["use_last_known_leader_in_balanced_recovery"] != true
+    {
         return false;
     }
     let leader =

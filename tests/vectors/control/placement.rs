@@ -1,7 +1,7 @@
 //! `replica_placement_kraft_striped`: replica placements using the random generator from Kafka's tests.
 
 use super::{MockRandom, ints};
-use crate::{int, check_eq, text};
+use crate::{check_eq, int, text};
 use kafka_terrarium::cluster::{UsableBroker, place_replicas};
 use serde_json::Value;
 

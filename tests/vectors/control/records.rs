@@ -21,9 +21,9 @@ pub(crate) fn to_json(record: &MetadataRecord) -> Value {
             out.insert("brokerId".into(), r.broker_id.into());
             out.insert("brokerEpoch".into(), r.broker_epoch.into());
             let tagged = [("fenced", r.fenced), ("inControlledShutdown", r.in_controlled_shutdown)];
-            tagged.into_iter().filter(|(_, value)| *value != 0).for_each(|(name, value)| {
+            for (name, value) in tagged.into_iter().filter(|(_, value)| *value != 0) {
                 out.insert(name.into(), value.into());
-            });
+            }
             Value::Object(out)
         }
         MetadataRecord::ClearElr(r) => json!({"topicName": &*r.topic_name}),

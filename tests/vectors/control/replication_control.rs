@@ -4,9 +4,9 @@
 
 use super::records::to_json;
 use super::requests;
-use super::state::{SESSION_TIMEOUT, InitialState, records};
-use super::{UuidBindings, MockRandom, partition_change};
-use crate::{int, check_eq, text};
+use super::state::{InitialState, SESSION_TIMEOUT, records};
+use super::{MockRandom, UuidBindings, partition_change};
+use crate::{check_eq, int, text};
 use kafka_terrarium::base::SimTime;
 use kafka_terrarium::cluster::{ApiError, ControllerRandom, Outcome, uuid_text};
 use kafka_terrarium::wire::VersionedRecord;

@@ -2,7 +2,7 @@
 //!
 //! Kafka's records are replayed after each step, so the next step starts from the same state as Kafka's did.
 
-use crate::{hex, int, check_eq, text};
+use crate::{check_eq, hex, int, text};
 use bytes::BytesMut;
 use kafka_protocol::protocol::{Decodable, Encodable};
 use kafka_terrarium::base::{SimDuration, SimTime};
@@ -125,6 +125,8 @@ fn sort_partition_changes(records: &[VersionedRecord]) -> Vec<VersionedRecord> {
         _ => None,
     };
     let mut records = records.to_vec();
-    records.chunk_by_mut(|a, b| sort_key(a).is_some() == sort_key(b).is_some()).for_each(|run| run.sort_by_key(sort_key));
+    for run in records.chunk_by_mut(|a, b| sort_key(a).is_some() == sort_key(b).is_some()) {
+        run.sort_by_key(sort_key);
+    }
     records
 }

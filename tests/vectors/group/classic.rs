@@ -8,7 +8,7 @@
 
 use super::json::{self, bytes};
 use super::lab::{Lab, config, context, empty_group, error};
-use crate::{int, check_eq, text};
+use crate::{check_eq, int, text};
 use kafka_terrarium::base::{SimDuration, SimTime};
 use kafka_terrarium::broker::group::{GroupResponse, RequestContext};
 use kafka_terrarium::wire::StrBytes;
@@ -160,7 +160,9 @@ impl<'a> Replay<'a> {
             members.chain(pending.map(|id| text(id).to_string())).collect()
         };
         let before = member_ids(&step["state_before"]);
-        let Some(generated_id) = member_ids(&step["expected"]["state_after"]).into_iter().find(|id| !before.contains(id)) else {
+        let Some(generated_id) =
+            member_ids(&step["expected"]["state_after"]).into_iter().find(|id| !before.contains(id))
+        else {
             return "client".into();
         };
         let (client_id, uuid) = generated_id.split_at(generated_id.len() - 36);
@@ -179,7 +181,8 @@ fn check_response(lab: &Lab, request: u64, expected: &Value) -> Result<(), Strin
     if expected.get("throws").is_some() {
         // A coordinator exception becomes the error of the response, or of each leaving member.
         let is_leave = matches!(response, GroupResponse::Leave(_));
-        let errors = if is_leave { actual["members"].as_array().into_iter().flatten().collect() } else { vec![&actual] };
+        let errors =
+            if is_leave { actual["members"].as_array().into_iter().flatten().collect() } else { vec![&actual] };
         return errors.iter().try_for_each(|actual| json::check_fields("error", &actual["error"], &expected["error"]));
     }
     if matches!(response, GroupResponse::Join(_)) {
@@ -188,7 +191,9 @@ fn check_response(lab: &Lab, request: u64, expected: &Value) -> Result<(), Strin
         }
         for side in [&mut actual, &mut expected] {
             let members = side["members"].as_array_mut();
-            members.into_iter().for_each(|members| members.sort_by_key(|member| member["memberId"].to_string()));
+            for members in members {
+                members.sort_by_key(|member| member["memberId"].to_string());
+            }
         }
     }
     json::check_fields(&format!("answer to request {request}"), &actual, &expected)

@@ -8,7 +8,7 @@ use super::classic;
 use super::consumer_state as state;
 use super::json;
 use super::lab::{Lab, config, context};
-use crate::{int, check_eq, text};
+use crate::{check_eq, int, text};
 use kafka_terrarium::base::{SimDuration, SimTime};
 use kafka_terrarium::broker::group::GroupResponse;
 use kafka_terrarium::broker::group::consumer::assignor::{Assign, ServerAssignor};
@@ -364,7 +364,8 @@ fn set_target(expected: &Value) {
     let target: BTreeMap<String, Partitions> = target.collect();
     // The assignor sees a generated member ID as a UUID, not as its symbol.
     let generated = target.iter().filter(|(member, _)| member.starts_with("$id"));
-    let generated: Vec<(String, Partitions)> = generated.map(|(member, partitions)| (uuid_text(symbol_to_uuid(member)), partitions.clone())).collect();
+    let generated: Vec<(String, Partitions)> =
+        generated.map(|(member, partitions)| (uuid_text(symbol_to_uuid(member)), partitions.clone())).collect();
     let fails = expected["error"] == "UNKNOWN_SERVER_ERROR";
     TARGET.set((!fails).then(|| target.into_iter().chain(generated).collect()));
 }
@@ -410,7 +411,9 @@ fn check_records(lab: &Lab, request: u64, expected: &[Value]) -> Result<(), Stri
                 None => runs.push(vec![record]),
             }
         }
-        runs.iter_mut().for_each(|run| run.sort_by_key(|record| record["key"].to_string()));
+        for run in runs.iter_mut() {
+            run.sort_by_key(|record| record["key"].to_string());
+        }
         runs.into_iter().flatten().collect::<Vec<Value>>()
     };
     let (actual, expected) = (sort_runs(actual.collect()), sort_runs(expected.collect()));

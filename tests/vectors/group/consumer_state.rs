@@ -175,7 +175,8 @@ fn member_records(
         instance_id: optional(&member["instance_id"]),
         rack_id: optional(&member["rack_id"]),
         client_id: optional(&classic_record["clientId"]).unwrap_or(StrBytes::from_static_str("client")),
-        client_host: optional(&classic_record["clientHost"]).unwrap_or(StrBytes::from_static_str("localhost/127.0.0.1")),
+        client_host: optional(&classic_record["clientHost"])
+            .unwrap_or(StrBytes::from_static_str("localhost/127.0.0.1")),
         subscribed_topic_regex: optional(&member["subscribed_topic_regex"]),
         rebalance_timeout_ms: int(&member["rebalance_timeout_ms"]) as i32,
         server_assignor: optional(&member["server_assignor"]),

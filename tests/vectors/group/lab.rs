@@ -54,7 +54,9 @@ impl Lab {
             response_times_ms: BTreeMap::new(),
             writes: BTreeMap::new(),
         };
-        records.iter().for_each(|record| lab.shard.replay(record));
+        for record in records.iter() {
+            lab.shard.replay(record);
+        }
         lab.shard.replayed_to_high_watermark();
         let loaded = lab.turn(None, |shard, turn| shard.loaded(turn));
         lab.turn(None, |shard, turn| shard.committed(turn, loaded));
@@ -98,7 +100,8 @@ impl Lab {
 
     /// Acknowledges a request's writes, or fails them with `error`.
     pub(super) fn complete(&mut self, request: u64, error: Option<ErrorCode>) -> Result<(), String> {
-        let mut writes = self.writes.iter().filter(|(_, (_, writer))| *writer == Some(request)).map(|(write, _)| *write);
+        let mut writes =
+            self.writes.iter().filter(|(_, (_, writer))| *writer == Some(request)).map(|(write, _)| *write);
         let write = writes.next().ok_or_else(|| format!("request {request} has appended nothing"))?;
         self.turn(None, |shard, turn| match error {
             None => shard.committed(turn, write),

@@ -9,7 +9,7 @@ pub(crate) mod offsets;
 pub(crate) mod records;
 pub(crate) mod server_assignors;
 
-use crate::{int, check_eq, text};
+use crate::{check_eq, int, text};
 use kafka_terrarium::broker::group::coordinator_partition;
 use serde_json::Value;
 

@@ -26,8 +26,9 @@ pub(crate) fn check(entry: &Value) -> Result<(), String> {
             // Some entries only have the leader epoch in their records.
             let epoch = expected["log_records"][0]["value"]["leaderEpoch"].as_i64().unwrap_or(-1) as i32;
             let partitions = request.topics.iter_mut().flat_map(|topic| &mut topic.partitions);
-            partitions
-                .for_each(|partition| partition.committed_leader_epoch = partition.committed_leader_epoch.max(epoch));
+            for partition in partitions {
+                partition.committed_leader_epoch = partition.committed_leader_epoch.max(epoch);
+            }
             lab.turn(Some(TESTED_REQUEST), |shard, turn| shard.commit_offsets(turn, &context, &request));
         }
         "txn_offset_commit" => {
@@ -121,7 +122,9 @@ fn create_lab(input: &Value) -> Lab {
     let mut lab = Lab::new(config, &records);
     for (producer_id, pending) in input["offsets_before"]["pending_txn_by_producer"].as_object().into_iter().flatten() {
         let producer_id = producer_id.parse().expect("a producer's id");
-        offset_records(group_id, pending).iter().for_each(|offset| lab.shard.replay_in_transaction(offset, producer_id));
+        for offset in offset_records(group_id, pending).iter() {
+            lab.shard.replay_in_transaction(offset, producer_id);
+        }
     }
     if state["state"] == "CompletingRebalance" {
         complete_join(&mut lab, group_id, state);

@@ -1,7 +1,7 @@
 //! `group_records`: byte-for-byte `__consumer_offsets` records from a real broker's log and from Kafka's classes.
 
 use super::json;
-use crate::{hex, int, check_eq};
+use crate::{check_eq, hex, int};
 use kafka_terrarium::wire::GroupRecord;
 use serde_json::Value;
 

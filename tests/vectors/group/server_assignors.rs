@@ -1,7 +1,7 @@
 //! `server_assignors`: the output of Kafka's server-side consumer group assignors for the same input.
 
 use super::consumer_state::{partitions, partitions_json};
-use crate::{int, check_eq, text};
+use crate::{check_eq, int, text};
 use kafka_terrarium::base::uuid_from_text;
 use kafka_terrarium::broker::group::consumer::assignor::{MemberSpec, ServerAssignor};
 use kafka_terrarium::wire::StrBytes;
@@ -69,7 +69,8 @@ pub(crate) fn check(entry: &Value) -> Result<(), String> {
     }
     for (member, actual) in members.iter().zip(assigned?) {
         // Members with no partitions may be omitted.
-        let recorded = expected["assignment"].get(&**member.member_id).cloned().unwrap_or_else(|| serde_json::json!({}));
+        let recorded =
+            expected["assignment"].get(&**member.member_id).cloned().unwrap_or_else(|| serde_json::json!({}));
         check_eq(member.member_id, partitions_json(&actual), recorded)?;
     }
     Ok(())

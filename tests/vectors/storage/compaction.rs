@@ -1,7 +1,7 @@
 //! Checks the results of log compaction and the dirty ratio.
 
 use super::{empty_log, fill};
-use crate::{int, check_eq, text};
+use crate::{check_eq, int, text};
 use bytes::Bytes;
 use kafka_terrarium::storage::{CleanerParams, CompactionConfig, Log, LogConfig, Origin, SurvivingBytes};
 use kafka_terrarium::wire::control;
@@ -54,10 +54,12 @@ fn apply_step(log: &mut Log, step: &Value) -> Result<(), String> {
                     .map_or(Some("v".into()), |values| values[n].as_str().map(|value| value.to_owned().into())),
                 headers: Vec::new(),
             };
-            let batch_records = step["keys"].as_array().ok_or("no keys")?.iter().enumerate().map(record).collect::<Vec<_>>();
+            let batch_records =
+                step["keys"].as_array().ok_or("no keys")?.iter().enumerate().map(record).collect::<Vec<_>>();
             let epoch = step["producer_epoch"].as_i64().unwrap_or(-1) as i16;
             let base_sequence = step["base_sequence"].as_i64().unwrap_or(-1) as i32;
-            let batch = records::restamp(&records::build(&batch_records), ProducerStamp { producer_id, epoch, base_sequence });
+            let batch =
+                records::restamp(&records::build(&batch_records), ProducerStamp { producer_id, epoch, base_sequence });
             if let Some(expected) = step.get("expect_duplicate") {
                 let header = records::check_crc(&batch).expect("it was just built");
                 let original = log.producers().check(&header, &batch, Origin::Client).map_err(|error| error.name())?;
@@ -210,7 +212,11 @@ fn check_multiple_passes(input: &Value, expected: &Value) -> Result<(), String> 
         let base_offsets: Value = log.batches_from(0).map(|batch| batch.base_offset).collect();
         check_eq(name, &base_offsets, &pass["batch_base_offsets"])?;
         compare(&log, &json!({ "offsets": pass["offsets"] }))?;
-        check_eq(name, &aborted(&log), if pass["aborted_txns"] == "unchanged" { before } else { &pass["aborted_txns"] })?;
+        check_eq(
+            name,
+            &aborted(&log),
+            if pass["aborted_txns"] == "unchanged" { before } else { &pass["aborted_txns"] },
+        )?;
     }
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! Checks each leader epoch cache operation, and how a follower finds where its log diverges from the leader's.
 
 use super::{entries, log_with, pairs};
-use crate::{int, check_eq, text};
+use crate::{check_eq, int, text};
 use kafka_terrarium::storage::{EpochEnd, FetchPosition, LeaderEpochs, Log};
 use serde_json::{Value, json};
 

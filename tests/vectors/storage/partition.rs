@@ -2,7 +2,7 @@
 
 use super::{append, batch, empty_log, fill};
 use crate::control::{UuidBindings, partition_change};
-use crate::{int, check_eq, text};
+use crate::{check_eq, int, text};
 use kafka_terrarium::base::{SimTime, TopicPartition};
 use kafka_terrarium::broker::{Partition, TopicConfig};
 use kafka_terrarium::sim::{ClusterSpec, World};

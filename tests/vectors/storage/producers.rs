@@ -1,6 +1,6 @@
 //! Checks how batches and transaction markers update a log's producer state.
 
-use crate::{int, check_eq, text};
+use crate::{check_eq, int, text};
 use kafka_terrarium::storage::{
     EndMarker, Origin, ProducerAppend, ProducerEntry, RememberedBatch, SequencedBatch, Verification,
 };

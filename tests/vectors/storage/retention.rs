@@ -1,7 +1,7 @@
 //! Checks segment deletion and its interaction with the high watermark and leader epochs.
 
 use super::{append, batch, empty_log, entries, fill, pairs};
-use crate::{Rule, int, check_eq, text};
+use crate::{Rule, check_eq, int, text};
 use kafka_terrarium::base::SimTime;
 use kafka_terrarium::storage::{Log, LogConfig};
 use kafka_terrarium::wire::records::{self, Record};
@@ -80,7 +80,11 @@ fn check_high_watermark_bound(input: &Value, expected: &Value) -> Result<(), Str
         log.set_high_watermark(high_watermark);
         log.delete_old_segments(now_ms);
         let is_kept = log.segments().all(|segment| segment.next_offset() > high_watermark);
-        check_eq("what is above the high watermark", (log.log_start_offset() <= high_watermark, is_kept), (true, true))?;
+        check_eq(
+            "what is above the high watermark",
+            (log.log_start_offset() <= high_watermark, is_kept),
+            (true, true),
+        )?;
     }
     log.set_high_watermark(log.log_end_offset());
     log.delete_old_segments(now_ms);

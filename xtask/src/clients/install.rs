@@ -2,7 +2,7 @@
 
 use super::clients_dir;
 use crate::project::Project;
-use crate::steps::{succeeds, run};
+use crate::steps::{run, succeeds};
 use anyhow::{Context, Result, bail};
 use std::fs;
 use std::path::{Path, PathBuf};

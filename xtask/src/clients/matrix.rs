@@ -359,7 +359,11 @@ mod tests {
     fn unsupported_scenarios_exist() {
         for client in &CLIENTS {
             for (pattern, _) in client.unsupported {
-                assert!(SCENARIOS.iter().any(|it| install::matches_pattern(pattern, it.name)), "{}: {pattern}", client.name);
+                assert!(
+                    SCENARIOS.iter().any(|it| install::matches_pattern(pattern, it.name)),
+                    "{}: {pattern}",
+                    client.name
+                );
             }
         }
     }

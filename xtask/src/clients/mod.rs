@@ -11,7 +11,7 @@ mod matrix;
 mod recordings;
 mod suites;
 
-pub use install::{java, install_once, python, venv_python};
+pub use install::{install_once, java, python, venv_python};
 
 use crate::project::Project;
 use crate::report::Outcome;
@@ -52,7 +52,9 @@ impl Options {
             Self { client: None, scenario: None, bench: false, lessons: false, recordings: false, suites: None };
         while let Some(argument) = arguments.next()? {
             match argument {
-                Long("client") => options.client = Some(validate_name(&arguments.value()?.string()?, &matrix::client_names())?),
+                Long("client") => {
+                    options.client = Some(validate_name(&arguments.value()?.string()?, &matrix::client_names())?)
+                }
                 Long("scenario") => {
                     options.scenario = Some(validate_name(&arguments.value()?.string()?, &matrix::scenario_names())?);
                 }
@@ -83,7 +85,9 @@ pub fn run_all(project: &Project, options: &Options) -> Result<bool> {
         return bench(project).map(|()| true);
     }
     if options.lessons {
-        lessons::run_all(project)?.iter().for_each(|missing| println!("skipped {missing}"));
+        for missing in lessons::run_all(project)?.iter() {
+            println!("skipped {missing}");
+        }
         return Ok(true);
     }
     if options.recordings {
@@ -97,9 +101,13 @@ pub fn run_all(project: &Project, options: &Options) -> Result<bool> {
     let report = run_matrix(project, |client, scenario| {
         chosen(client.name, &options.client) && chosen(scenario.name, &options.scenario)
     })?;
-    report.missing.iter().for_each(|missing| println!("{missing}"));
+    for missing in report.missing.iter() {
+        println!("{missing}");
+    }
     println!("{} runs, {} failed, {} clients skipped", report.runs, report.failed.len(), report.missing.len());
-    report.failed.iter().for_each(|failed| println!("failed: {failed}"));
+    for failed in report.failed.iter() {
+        println!("failed: {failed}");
+    }
     Ok(report.failed.is_empty())
 }
 
@@ -157,7 +165,8 @@ fn run_matrix(project: &Project, is_chosen: impl Fn(&Client, &Scenario) -> bool)
     let mut report = Report::default();
     let mut clients = Vec::new();
     for client in &matrix::CLIENTS {
-        let should_run = |scenario: &&Scenario| client.unsupported_reason(scenario.name).is_none() && is_chosen(client, scenario);
+        let should_run =
+            |scenario: &&Scenario| client.unsupported_reason(scenario.name).is_none() && is_chosen(client, scenario);
         let scenarios: Vec<&Scenario> = matrix::SCENARIOS.iter().filter(should_run).collect();
         if scenarios.is_empty() {
             continue;

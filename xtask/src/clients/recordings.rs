@@ -5,7 +5,7 @@
 //! log into a recording in tests/recordings/gateway, and compares it with the real cluster's.
 
 use super::gateway::Gateway;
-use super::{RUN_TIMEOUT, install, clients_dir, tail, run_with_timeout};
+use super::{RUN_TIMEOUT, clients_dir, install, run_with_timeout, tail};
 use crate::project::Project;
 use crate::steps::{run, step};
 use anyhow::{Context, Result};

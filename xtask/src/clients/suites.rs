@@ -6,9 +6,9 @@
 
 use super::gateway::Gateway;
 use super::install::{install_once, python, venv_python};
-use super::{clients_dir, tail, run_with_timeout};
+use super::{clients_dir, run_with_timeout, tail};
 use crate::project::Project;
-use crate::steps::{succeeds, output, run, step};
+use crate::steps::{output, run, step, succeeds};
 use anyhow::{Context, Result, bail};
 use std::collections::BTreeMap;
 use std::fs;
@@ -53,7 +53,9 @@ pub fn run_all(project: &Project, only: Option<&str>) -> Result<bool> {
         let start = Instant::now();
         let unexpected = run_suite(project, suite, command)?;
         println!("   {}: {:.1} s", suite.name, start.elapsed().as_secs_f64());
-        unexpected.iter().for_each(|result| println!("   unexpected: {result}"));
+        for result in unexpected.iter() {
+            println!("   unexpected: {result}");
+        }
         all_expected &= unexpected.is_empty();
     }
     Ok(all_expected)
@@ -88,13 +90,16 @@ fn run_suite(project: &Project, suite: &Suite, mut command: Command) -> Result<V
 }
 
 fn unexpected_results(suite: &Suite, verdicts: &BTreeMap<String, Verdict>) -> Vec<String> {
-    let is_known_failure = |name: &str| suite.known_failures.iter().any(|(is_known_failure, _)| *is_known_failure == name);
+    let is_known_failure =
+        |name: &str| suite.known_failures.iter().any(|(is_known_failure, _)| *is_known_failure == name);
     let is_stable = |name: &str| suite.flaky.iter().all(|(flaky, _)| *flaky != name);
     let mut unexpected = Vec::new();
     for (name, verdict) in verdicts.iter().filter(|(name, _)| is_stable(name)) {
         match verdict {
             Verdict::Failed if !is_known_failure(name) => unexpected.push(format!("{name} failed")),
-            Verdict::Passed if is_known_failure(name) => unexpected.push(format!("{name} passed, but it's listed as a known failure")),
+            Verdict::Passed if is_known_failure(name) => {
+                unexpected.push(format!("{name} passed, but it's listed as a known failure"))
+            }
             _ => {}
         }
     }

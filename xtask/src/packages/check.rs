@@ -4,7 +4,7 @@
 use super::{Packages, empty_dir};
 use crate::pack::{self, Site};
 use crate::project::Project;
-use crate::steps::{succeeds, output, run, step};
+use crate::steps::{output, run, step, succeeds};
 use crate::test::Tier;
 use crate::{browser, clients, setup};
 use anyhow::{Context, Result, ensure};
@@ -110,7 +110,8 @@ impl<'a> Machine<'a> {
         let has_rust = |folder: &PathBuf| has(folder, "cargo") || has(folder, "rustc");
         // A system-wide Rust shares its directory with programs that the tests need.
         let is_needed = |folder: &PathBuf| has(folder, "node") || has(folder, "sh");
-        let path = env::join_paths(env::split_paths(&host_path).filter(|folder| !has_rust(folder) || is_needed(folder)))?;
+        let path =
+            env::join_paths(env::split_paths(&host_path).filter(|folder| !has_rust(folder) || is_needed(folder)))?;
         let home = empty_dir(env::temp_dir().join(format!("terrarium-packages-{}", process::id())))?;
         Ok(Self { project, packages, home, path })
     }

@@ -7,7 +7,7 @@ mod check;
 mod glibc;
 
 use crate::bindgen::{BindgenTarget, Job};
-use crate::pack::{self, CargoOutput, BuildOptions, Site};
+use crate::pack::{self, BuildOptions, CargoOutput, Site};
 use crate::project::{GATEWAY_BIN, Project};
 use crate::report::Outcome;
 use crate::steps::{output, run, step};
@@ -143,12 +143,17 @@ fn launcher(program: &Path, page: &Path) -> Site {
 /// Writes the npm package's tarball to `out`.
 fn build_npm_package(project: &Project, release: bool, page: &Path, out: &Path) -> Result<()> {
     setup::npm_packages(project)?;
-    let built = pack::compile_bins(project, BuildOptions { release, ..BuildOptions::default() }, CargoOutput::Inherit, &[GATEWAY_BIN])?;
+    let built = pack::compile_bins(
+        project,
+        BuildOptions { release, ..BuildOptions::default() },
+        CargoOutput::Inherit,
+        &[GATEWAY_BIN],
+    )?;
     step("building the npm package", || {
         let wasm = built.join(format!("{GATEWAY_BIN}.wasm"));
         let wasm_opt_args = release.then_some(&[][..]);
-        let wasm =
-            Job { bin: GATEWAY_BIN, wasm, target: BindgenTarget::Browser, wasm_opt_args, keep_names: false }.run(project)?;
+        let wasm = Job { bin: GATEWAY_BIN, wasm, target: BindgenTarget::Browser, wasm_opt_args, keep_names: false }
+            .run(project)?;
         let folder = empty_dir(project.target.join("packages/node"))?;
         let flavor = if release { "release" } else { "development" };
         let mut build = project.command("node");

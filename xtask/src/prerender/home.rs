@@ -20,7 +20,8 @@ pub fn view(lessons: &[Outline], paths: &Value, frame: &str) -> Result<String> {
     let mut core = Vec::new();
     for (number, part) in parts.iter().enumerate() {
         let ids = items(&part[1])?;
-        let find = |id: &Value| lessons.iter().find(|lesson| *id == lesson.id).with_context(|| format!("unknown lesson {id}"));
+        let find =
+            |id: &Value| lessons.iter().find(|lesson| *id == lesson.id).with_context(|| format!("unknown lesson {id}"));
         let members = ids.iter().map(find).collect::<Result<Vec<_>>>()?;
         core_parts += &core_part(number, string(&part[0])?, &members);
         core.extend(members);

@@ -23,7 +23,8 @@ pub(super) struct Field {
 impl Field {
     /// Returns `true` if Kafka's default is the same as the type's Rust default.
     pub(super) fn has_rust_default(&self) -> bool {
-        let rust_defaults = ["0", "0.0", "false", "None", "StrBytes::new()", "Bytes::new()", "Uuid::nil()", "Vec::new()"];
+        let rust_defaults =
+            ["0", "0.0", "false", "None", "StrBytes::new()", "Bytes::new()", "Uuid::nil()", "Vec::new()"];
         rust_defaults.contains(&self.default.as_str())
     }
 

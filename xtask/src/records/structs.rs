@@ -123,7 +123,9 @@ fn write_get(out: &mut String, fields: &[Field], flexible: bool) -> Result<()> {
         let value = match (field.tag, field.condition()) {
             (Some(_), _) => field.default.clone(),
             (None, None) => "Wire::get(input, format)?".to_owned(),
-            (None, Some(condition)) => format!("if {condition} {{ Wire::get(input, format)? }} else {{ {} }}", field.default),
+            (None, Some(condition)) => {
+                format!("if {condition} {{ Wire::get(input, format)? }} else {{ {} }}", field.default)
+            }
         };
         debug_assert!(!field.nullable || field.kind.starts_with("Option<"));
         writeln!(out, "            {}: {value},", field.name)?;

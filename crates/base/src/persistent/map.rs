@@ -192,7 +192,8 @@ impl<K: Ord + Clone, V: Clone> OrdMap<K, V> {
         }
         let upper = Arc::make_mut(chunk).split_off(MAX_CHUNK_LEN / 2);
         self.chunks.insert(chunk_index + 1, Arc::new(upper));
-        let (chunk_index, n) = if n > MAX_CHUNK_LEN / 2 { (chunk_index + 1, n - MAX_CHUNK_LEN / 2) } else { (chunk_index, n) };
+        let (chunk_index, n) =
+            if n > MAX_CHUNK_LEN / 2 { (chunk_index + 1, n - MAX_CHUNK_LEN / 2) } else { (chunk_index, n) };
         Arc::make_mut(&mut self.chunks.as_mut_slice()[chunk_index]).insert(n, entry);
         (chunk_index, n)
     }
@@ -426,7 +427,9 @@ mod tests {
                 }
             }
             snapshots.push((map, expected));
-            snapshots.iter().for_each(|(map, expected)| assert_same_contents(map, expected, key_range as i64));
+            for (map, expected) in snapshots.iter() {
+                assert_same_contents(map, expected, key_range as i64);
+            }
         }
     }
 

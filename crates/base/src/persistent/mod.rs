@@ -58,7 +58,9 @@ impl<T> Chunks<T> {
     fn insert(&mut self, at: usize, chunk: Chunk<T>) {
         match std::mem::replace(self, Self::None) {
             Self::None => *self = Self::One(chunk),
-            Self::One(existing) => *self = Self::Many(Arc::new(if at == 0 { vec![chunk, existing] } else { vec![existing, chunk] })),
+            Self::One(existing) => {
+                *self = Self::Many(Arc::new(if at == 0 { vec![chunk, existing] } else { vec![existing, chunk] }))
+            }
             Self::Many(mut chunks) => {
                 Arc::make_mut(&mut chunks).insert(at, chunk);
                 *self = Self::Many(chunks);

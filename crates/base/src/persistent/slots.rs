@@ -25,9 +25,13 @@ impl<T> Slots<T> {
 
     /// Iterates over the items with their indexes.
     pub fn iter(&self) -> impl Iterator<Item = (usize, &T)> {
-        let chunks = self.chunks.iter().enumerate().filter_map(|(chunk_index, chunk)| Some((chunk_index, chunk.as_ref()?)));
+        let chunks =
+            self.chunks.iter().enumerate().filter_map(|(chunk_index, chunk)| Some((chunk_index, chunk.as_ref()?)));
         chunks.flat_map(|(chunk_index, chunk)| {
-            chunk.iter().enumerate().filter_map(move |(n, item)| Some((chunk_index * SLOTS_PER_CHUNK + n, item.as_ref()?)))
+            chunk
+                .iter()
+                .enumerate()
+                .filter_map(move |(n, item)| Some((chunk_index * SLOTS_PER_CHUNK + n, item.as_ref()?)))
         })
     }
 }

@@ -247,7 +247,9 @@ impl<T: Eq> Eq for Vector<T> {}
 
 impl<T: Clone> Extend<T> for Vector<T> {
     fn extend<I: IntoIterator<Item = T>>(&mut self, items: I) {
-        items.into_iter().for_each(|item| self.push_back(item));
+        for item in items {
+            self.push_back(item);
+        }
     }
 }
 

@@ -33,7 +33,9 @@ impl<B> Hit<B> {
     }
 
     #[deprecated(note = "renamed to `message_without_stopping`")]
-    pub fn in_passing(&self) -> String { self.message_without_stopping() }
+    pub fn in_passing(&self) -> String {
+        self.message_without_stopping()
+    }
 }
 
 impl<B> fmt::Display for Hit<B> {

@@ -167,5 +167,7 @@ impl Experiment {
     }
 
     #[deprecated(note = "renamed to `to_script`")]
-    pub fn written(&self) -> String { self.to_script() }
+    pub fn written(&self) -> String {
+        self.to_script()
+    }
 }

@@ -70,7 +70,9 @@ impl Loss {
             return Some(format!("{}, but a later election restored them", first.without_count()));
         };
         let mut merged = (*shown).clone();
-        current[1..].iter().for_each(|loss| merged.add_causes(loss));
+        for loss in current[1..].iter() {
+            merged.add_causes(loss);
+        }
         let others = match Self::partitions(losses).len() - 1 {
             0 => String::new(),
             1 => " and from 1 other partition".into(),
@@ -78,7 +80,12 @@ impl Loss {
         };
         let single_replica_note =
             if merged.single_replica { "; only one replica was in sync (min.insync.replicas=1 or acks=1)" } else { "" };
-        Some(format!("{} {}{others}, {}{single_replica_note}", Self::counted(Self::total(losses)), shown.describe_location(), merged.cause()))
+        Some(format!(
+            "{} {}{others}, {}{single_replica_note}",
+            Self::counted(Self::total(losses)),
+            shown.describe_location(),
+            merged.cause()
+        ))
     }
 
     /// Returns the number of records currently lost across `losses`.

@@ -133,7 +133,8 @@ pub struct ConsumerInterval {
 impl PartitionOutcome {
     /// Returns `true` if the partition ended up with a different consumer.
     pub fn has_moved(&self) -> bool {
-        self.readings.first().map(|interval| &interval.consumer) != self.readings.last().map(|interval| &interval.consumer)
+        self.readings.first().map(|interval| &interval.consumer)
+            != self.readings.last().map(|interval| &interval.consumer)
     }
 }
 
@@ -165,7 +166,9 @@ impl Trial {
             5 * partitions,
             20 * partitions,
         );
-        (1..=self.members).for_each(|n| text += &format!("{}\n", consumer_command(n, protocol)));
+        for n in 1..=self.members {
+            text += &format!("{}\n", consumer_command(n, protocol));
+        }
         text + &format!("run {GROUP_FORMATION_TIME}\n")
     }
 

@@ -313,7 +313,9 @@ impl<K: Ord, V> Extend<(K, V)> for SortedMap<K, V> {
     fn extend<I: IntoIterator<Item = (K, V)>>(&mut self, entries: I) {
         let entries: Vec<(K, V)> = entries.into_iter().collect();
         if entries.len() < super::BULK_INSERT_THRESHOLD {
-            entries.into_iter().for_each(|(key, value)| drop(self.insert(key, value)));
+            for (key, value) in entries {
+                self.insert(key, value);
+            }
         } else {
             let mut all = mem::take(&mut self.0);
             all.extend(entries);
@@ -394,7 +396,9 @@ mod tests {
                 6 if n % 5 == 0 => assert_eq!(map.pop_first(), tree.pop_first()),
                 _ => assert_eq!(map.insert(key, n), tree.insert(key, n)),
             }
-            map.iter_mut().zip(&tree).for_each(|((_, value), (_, expected))| *value = *expected);
+            for ((_, value), (_, expected)) in map.iter_mut().zip(&tree) {
+                *value = *expected;
+            }
             assert!(map.iter().eq(&tree));
             assert_eq!((map.last_key_value(), map.len()), (tree.last_key_value(), tree.len()));
         }

@@ -259,6 +259,10 @@ mod tests {
     fn set_operations_compare_two_sets() {
         let (subset, superset, disjoint) = (SortedSet::from([2, 1]), SortedSet::from([3, 2, 1]), SortedSet::from([3]));
         assert!(subset.is_subset(&superset) && superset.is_superset(&disjoint) && subset.is_disjoint(&disjoint));
-        assert!(superset.difference(&subset).eq(&[3]) && superset.intersection(&disjoint).eq(&[3]) && !subset.is_superset(&superset));
+        assert!(
+            superset.difference(&subset).eq(&[3])
+                && superset.intersection(&disjoint).eq(&[3])
+                && !subset.is_superset(&superset)
+        );
     }
 }

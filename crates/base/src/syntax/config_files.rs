@@ -21,13 +21,21 @@ impl FileKind {
     /// Guesses the kind of file from its contents.
     pub fn of_text(text: &str) -> Option<Self> {
         let text = &plain_text(text);
-        let has_line_starting_with = |prefixes: &[&str]| text.lines().any(|line| prefixes.iter().any(|it| line.trim_start().starts_with(it)));
+        let has_line_starting_with =
+            |prefixes: &[&str]| text.lines().any(|line| prefixes.iter().any(|it| line.trim_start().starts_with(it)));
         if is_describe_output(text) {
             // The tools may have logged their configs.
             None
         } else if has_line_starting_with(&["services:", "image:", "environment:", "apiVersion:", "replicaCount:"]) {
             Some(Self::Compose)
-        } else if has_line_starting_with(&["node.id", "broker.id", "process.roles", "listeners", "advertised.listeners", "log.dir"]) {
+        } else if has_line_starting_with(&[
+            "node.id",
+            "broker.id",
+            "process.roles",
+            "listeners",
+            "advertised.listeners",
+            "log.dir",
+        ]) {
             Some(Self::Server)
         } else {
             let client_configs = ["bootstrap.servers", "group.id", "acks", "client.id", "auto.offset.reset"];
@@ -46,7 +54,9 @@ impl FileKind {
     }
 
     #[deprecated(note = "renamed to `has_config_extension`")]
-    pub fn is_named(name: &str) -> bool { Self::has_config_extension(name) }
+    pub fn is_named(name: &str) -> bool {
+        Self::has_config_extension(name)
+    }
 }
 
 /// Returns `true` if the text has output from `kafka-topics.sh --describe` or `kafka-consumer-groups.sh --describe`.

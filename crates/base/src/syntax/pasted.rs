@@ -9,7 +9,8 @@
 use super::commands::{SHELL_PROGRAMS, tool_named, without_extension};
 
 /// The reply to a line that installs or starts Kafka.
-const ALREADY_RUNNING_REPLY: &str = "Nothing to do: this cluster is already running. Skip ahead to the next Kafka command.\n";
+const ALREADY_RUNNING_REPLY: &str =
+    "Nothing to do: this cluster is already running. Skip ahead to the next Kafka command.\n";
 
 const ZOOKEEPER_START_REPLY: &str = "Nothing to do: this cluster is already running. It uses ZooKeeper if its script starts with `cluster \
  --zookeeper 1`. Otherwise, it runs in KRaft mode and doesn't need ZooKeeper.\n";

@@ -117,7 +117,9 @@ pub struct Continuation {
 impl Continuation {
     /// Takes the next line, without its `\n`. Returns `true` if the command continues after it.
     pub fn continues_after(&mut self, line: &str) -> bool {
-        line.strip_suffix('\r').unwrap_or(line).split('\r').for_each(|line| self.scan_line(line));
+        for line in line.strip_suffix('\r').unwrap_or(line).split('\r') {
+            self.scan_line(line);
+        }
         self.scan.is_some() || self.heredoc.is_some()
     }
 
@@ -139,7 +141,9 @@ impl Continuation {
     }
 
     #[deprecated(note = "renamed to `continues_after`")]
-    pub fn goes_on(&mut self, line: &str) -> bool { self.continues_after(line) }
+    pub fn goes_on(&mut self, line: &str) -> bool {
+        self.continues_after(line)
+    }
 }
 
 /// Returns `true` if a trimmed line has nothing but a prompt or a comment.
@@ -292,7 +296,8 @@ impl Scan {
     }
 
     fn scan_line(&mut self, raw_line: &str, line: u32, is_last: bool) -> Result<LineEnd, Error> {
-        let text: Vec<char> = raw_line.chars().map(|c| if self.is_shell_command { pasted::plain(c) } else { c }).collect();
+        let text: Vec<char> =
+            raw_line.chars().map(|c| if self.is_shell_command { pasted::plain(c) } else { c }).collect();
         let mut i = text.len() - self.without_margin(raw_line).chars().count();
         while i < text.len() {
             let current = Char { c: text[i], at: Position { line, column: i as u32 + 1 } };
@@ -312,7 +317,9 @@ impl Scan {
                     continue;
                 }
                 (None, '\\') if after.is_empty() => return Ok(LineEnd::Continues),
-                (Some(Char { c: '"', .. }), '\\') if self.is_shell_command && after.is_empty() => return Ok(LineEnd::Continues),
+                (Some(Char { c: '"', .. }), '\\') if self.is_shell_command && after.is_empty() => {
+                    return Ok(LineEnd::Continues);
+                }
                 (None, '\\') if self.is_shell_command && after.iter().all(|c| c.is_whitespace()) => {
                     return Ok(LineEnd::Continues);
                 }
@@ -368,13 +375,15 @@ impl Scan {
     }
 
     fn at_word_start(&self) -> bool {
-        (self.heredoc.is_some() && !self.is_shell_command) || self.chars.last().is_none_or(|last| last.c.is_whitespace())
+        (self.heredoc.is_some() && !self.is_shell_command)
+            || self.chars.last().is_none_or(|last| last.c.is_whitespace())
     }
 
     /// Reads `<<TAG`, whose first `<` is at `at`, and returns its length.
     fn read_heredoc_tag(&mut self, at: Position, after: &[char]) -> Result<usize, Error> {
         let strips_tabs = self.is_shell_command && after.get(1) == Some(&'-');
-        let spaces = after[1..].iter().skip(usize::from(strips_tabs)).take_while(|c| self.is_shell_command && **c == ' ');
+        let spaces =
+            after[1..].iter().skip(usize::from(strips_tabs)).take_while(|c| self.is_shell_command && **c == ' ');
         let start = 1 + usize::from(strips_tabs) + spaces.count();
         // Shells allow a quoted tag, which turns off variable expansion.
         let is_quoted = after.get(start).filter(|c| self.is_shell_command && matches!(c, '"' | '\'')).is_some();

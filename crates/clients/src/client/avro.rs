@@ -4,7 +4,7 @@
 //! encoding. Each subject or ID is looked up in the registry once, and the client blocks until the registry responds.
 
 use crate::base::{ConnId, Endpoint, Json, SimDuration, SimTime, SortedMap};
-use crate::client::config::{parse_boolean, parse_int, invalid};
+use crate::client::config::{invalid, parse_boolean, parse_int};
 use crate::client::{ConfigError, HttpCall, HttpError};
 use crate::machine::logging::Value;
 use crate::machine::{Ctx, Input};
@@ -52,8 +52,8 @@ impl AvroConfig {
         let (part, rest) = name.split_once('.').unwrap_or_default();
         match (PARTS.iter().position(|known| *known == part).map(|n| &mut self.parts[n]), rest) {
             (Some(source), "schema") => {
-                let schema =
-                    Schema::parse(value).map_err(|reason| ConfigError(format!("{name} is no Avro schema: {reason}")))?;
+                let schema = Schema::parse(value)
+                    .map_err(|reason| ConfigError(format!("{name} is no Avro schema: {reason}")))?;
                 *source = Some(Source::Text(schema.text().to_owned()));
             }
             (Some(source), "schema.id") => *source = Some(Source::Id(parse_int(name, value, 0, i32::MAX)?)),
@@ -158,7 +158,9 @@ impl Codec {
             matches!(input, Input::Connected(c) | Input::Disconnected(c) | Input::Received(c, _) if self.owns(*c));
         if let Some(outcome) = self.call.as_mut().and_then(|(_, call)| call.handle(input, ctx)) {
             let (lookup, _) = self.call.take().expect("the call just completed");
-            let result = outcome.map_err(http_error_message).and_then(|response| self.handle_lookup_response(&lookup, &response));
+            let result = outcome
+                .map_err(http_error_message)
+                .and_then(|response| self.handle_lookup_response(&lookup, &response));
             self.failure = result.err().map(|reason| (lookup, ctx.now(), reason));
         }
         is_for_codec
@@ -194,11 +196,17 @@ impl Codec {
         if let Some(schema) = self.schemas.get(&id) {
             return Ok(schema.clone());
         }
-        let failure = self.start_lookup(RegistryLookup::Schema(id), HttpRequest::new("GET", &format!("/schemas/ids/{id}")), ctx);
+        let failure =
+            self.start_lookup(RegistryLookup::Schema(id), HttpRequest::new("GET", &format!("/schemas/ids/{id}")), ctx);
         Err(failure.map(|reason| format!("Error retrieving Avro schema for id {id}: {reason}")))
     }
 
-    fn fetch_schema_id(&mut self, subject: String, schema: &Schema, ctx: &mut Ctx<'_>) -> Result<i32, FailureOrPending> {
+    fn fetch_schema_id(
+        &mut self,
+        subject: String,
+        schema: &Schema,
+        ctx: &mut Ctx<'_>,
+    ) -> Result<i32, FailureOrPending> {
         if let Some(id) = self.ids.get(&subject) {
             return Ok(*id);
         }
@@ -230,7 +238,8 @@ impl Codec {
             };
             let text = String::from_utf8_lossy(bytes);
             let value = generated_number.map_or_else(|| Json::parse(&text), |number| Ok(schema.sample(number)));
-            let error_message = |reason| format!("Error deserializing json {text} to Avro of schema {}: {reason}", schema.name());
+            let error_message =
+                |reason| format!("Error deserializing json {text} to Avro of schema {}: {reason}", schema.name());
             let value = value.and_then(|value| schema.encode(&value)).map_err(error_message)?;
             let id = id.map_or_else(|| codec.fetch_schema_id(format!("{topic}-{}", PARTS[part]), &schema, ctx), Ok)?;
             Ok(framed(id, &value))
@@ -259,8 +268,9 @@ impl Codec {
         let mut record = record.clone();
         for (part, bytes) in [&mut record.key, &mut record.value].into_iter().enumerate() {
             if let Some(bytes) = bytes.as_mut().filter(|_| self.config.parts[part].is_some()) {
-                let to_codec_error =
-                    |reason: FailureOrPending| reason.map_or(CodecError::Pending, |reason| CodecError::Failed(PARTS[part], reason));
+                let to_codec_error = |reason: FailureOrPending| {
+                    reason.map_or(CodecError::Pending, |reason| CodecError::Failed(PARTS[part], reason))
+                };
                 *bytes = converter(self, part, bytes).map_err(to_codec_error)?;
             }
         }

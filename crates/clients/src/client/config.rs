@@ -143,7 +143,9 @@ impl CommonClientConfigs {
     /// Sets a config that isn't specific to one kind of client. Fails if Kafka would reject the value, the config isn't
     /// simulated, or the name is unknown.
     pub(super) fn set(&mut self, name: &str, value: &str, specific: &ClientSpecificConfigs) -> Result<(), ConfigError> {
-        if self.set_common(name, value)? || UNSIMULATED_DEFAULTS.iter().chain(specific.unsimulated_defaults).any(|known| *known == (name, value)) {
+        if self.set_common(name, value)?
+            || UNSIMULATED_DEFAULTS.iter().chain(specific.unsimulated_defaults).any(|known| *known == (name, value))
+        {
             return Ok(());
         }
         if self.avro.set(name, value, specific.codec)? {
@@ -154,11 +156,17 @@ impl CommonClientConfigs {
         {
             return check_codec(name, value, specific.codec);
         }
-        let names = || COMMON_CONFIG_NAMES.into_iter().chain(UNSIMULATED_DEFAULTS.map(|(name, _)| name)).chain(specific.names.iter().copied());
+        let names = || {
+            COMMON_CONFIG_NAMES
+                .into_iter()
+                .chain(UNSIMULATED_DEFAULTS.map(|(name, _)| name))
+                .chain(specific.names.iter().copied())
+        };
         if names().any(|known| known == name) || name.starts_with("sasl.") || name.starts_with("ssl.") {
             return Err(unsimulated_error(name, value));
         }
-        let suggestion = nearest(name, &names().collect::<Vec<_>>()).map(|suggestion| format!("; did you mean {suggestion}?"));
+        let suggestion =
+            nearest(name, &names().collect::<Vec<_>>()).map(|suggestion| format!("; did you mean {suggestion}?"));
         Err(ConfigError(format!("Kafka 4.1 has no config {name} for this client{}", suggestion.unwrap_or_default())))
     }
 
@@ -196,7 +204,10 @@ impl CommonClientConfigs {
         }
         let name = self.sasl_mechanism.as_deref().unwrap_or("GSSAPI");
         let mechanism = Mechanism::named(name).ok_or_else(|| {
-            ConfigError(format!("{}; take PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512", unsimulated_error("sasl.mechanism", name)))
+            ConfigError(format!(
+                "{}; take PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512",
+                unsimulated_error("sasl.mechanism", name)
+            ))
         })?;
         let missing = "Could not find a 'KafkaClient' entry in the JAAS configuration. System property \
                        'java.security.auth.login.config' is not set";

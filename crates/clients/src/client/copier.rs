@@ -155,7 +155,8 @@ impl Copier {
             }
             return has_returned;
         }
-        (self.first_offsets, self.written) = (SortedMap::new(), 0);
+        self.first_offsets = SortedMap::new();
+        self.written = 0;
         for record in &records {
             self.first_offsets.entry(record.partition.clone()).or_insert(record.offset);
         }
@@ -171,7 +172,9 @@ impl Copier {
     fn forward_records(&mut self, ctx: &mut Ctx<'_>) -> bool {
         let processed = self.consumer.processed();
         let count = (processed - std::mem::replace(&mut self.last_processed_count, processed)) as usize;
-        for ConsumerRecord { record, .. } in self.unforwarded.drain(..count.min(self.unforwarded.len())).collect::<Vec<_>>() {
+        for ConsumerRecord { record, .. } in
+            self.unforwarded.drain(..count.min(self.unforwarded.len())).collect::<Vec<_>>()
+        {
             let record = ProducerRecord { record: (*record).clone(), ..ProducerRecord::default() };
             if self.producer.send(record, ctx).is_err() {
                 self.handle_producer_error(ctx);
@@ -299,5 +302,7 @@ impl Copier {
     }
 
     #[deprecated(note = "renamed to `with_changes`")]
-    pub fn again(&self, changes: &CopierChanges, bootstrap: Vec<Endpoint>) -> Result<Self, ConfigError> { self.with_changes(changes, bootstrap) }
+    pub fn again(&self, changes: &CopierChanges, bootstrap: Vec<Endpoint>) -> Result<Self, ConfigError> {
+        self.with_changes(changes, bootstrap)
+    }
 }

@@ -49,7 +49,13 @@ pub(super) struct FoundCoordinator {
 impl From<&FindCoordinatorResponse> for FoundCoordinator {
     fn from(body: &FindCoordinatorResponse) -> Self {
         let (error, message, node, host, port) = match body.coordinators.first() {
-            Some(coordinator) => (coordinator.error_code, &coordinator.error_message, coordinator.node_id, &coordinator.host, coordinator.port),
+            Some(coordinator) => (
+                coordinator.error_code,
+                &coordinator.error_message,
+                coordinator.node_id,
+                &coordinator.host,
+                coordinator.port,
+            ),
             None => (body.error_code, &body.error_message, body.node_id, &body.host, body.port),
         };
         let endpoint = Endpoint { host: (**host).into(), port: port as u16 };

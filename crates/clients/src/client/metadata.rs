@@ -136,7 +136,11 @@ impl Metadata {
     /// Creates an empty cache for the `wanted` topics. Passing `max_idle` makes it a producer's cache, which tracks
     /// topic use.
     pub(super) fn new(wanted: RequestedTopics, max_idle: Option<SimDuration>) -> Self {
-        let new_usage = |max_idle| ProducerTopicUsage { max_idle, expires_at: SortedMap::new(), new_topics: RequestedTopics::new() };
+        let new_usage = |max_idle| ProducerTopicUsage {
+            max_idle,
+            expires_at: SortedMap::new(),
+            new_topics: RequestedTopics::new(),
+        };
         Self { wanted, topic_usage: max_idle.map(new_usage), ..Self::default() }
     }
 
@@ -181,7 +185,8 @@ impl Metadata {
     /// Replaces the wanted topics, or selects all topics. Any additions are requested immediately.
     pub(super) fn set_wanted_topics(&mut self, topics: RequestedTopics, all: bool) {
         let is_new = topics.iter().any(|topic| !self.wanted.contains(topic)) || all && !self.wants_all;
-        (self.wanted, self.wants_all) = (topics, all);
+        self.wanted = topics;
+        self.wants_all = all;
         if is_new {
             self.request_update_for_new_topics();
         }
@@ -349,8 +354,10 @@ impl Metadata {
 
     /// Clears everything except the wanted topics, so that the client returns to the bootstrap servers (KIP-899).
     pub(super) fn rebootstrap(&mut self) {
-        (self.brokers, self.racks) = (SortedMap::new(), SortedMap::new());
-        (self.topics, self.errors) = (SortedMap::new(), SortedMap::new());
+        self.brokers = SortedMap::new();
+        self.racks = SortedMap::new();
+        self.topics = SortedMap::new();
+        self.errors = SortedMap::new();
         self.index_leaders();
         self.updates += 1;
         self.needs_full_update = true;

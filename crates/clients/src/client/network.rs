@@ -246,7 +246,11 @@ impl<T: Clone> NetworkClient<T> {
     }
 
     /// Handles the metadata events and passes the rest on.
-    fn dispatch_events(&mut self, net_events: Vec<network::NetEvent<RequestContext<T>>>, ctx: &mut Ctx<'_>) -> Vec<NetEvent<T>> {
+    fn dispatch_events(
+        &mut self,
+        net_events: Vec<network::NetEvent<RequestContext<T>>>,
+        ctx: &mut Ctx<'_>,
+    ) -> Vec<NetEvent<T>> {
         let dispatch = |event| match event {
             network::NetEvent::Response(_, RequestContext::Metadata(tag), response) => {
                 let ResponseKind::Metadata(body) = &response.body else {
@@ -258,13 +262,17 @@ impl<T: Clone> NetworkClient<T> {
                 self.handle_metadata_response(body, tag, ctx);
                 Some(NetEvent::Metadata)
             }
-            network::NetEvent::Response(_, RequestContext::Client(context), response) => Some(NetEvent::Response(context, response)),
+            network::NetEvent::Response(_, RequestContext::Client(context), response) => {
+                Some(NetEvent::Response(context, response))
+            }
             network::NetEvent::Failed(_, RequestContext::Metadata(_), _) => {
                 self.metadata_in_flight = false;
                 self.handle_metadata_failure(ctx);
                 None
             }
-            network::NetEvent::Failed(_, RequestContext::Client(context), error) => Some(NetEvent::Failed(context, error)),
+            network::NetEvent::Failed(_, RequestContext::Client(context), error) => {
+                Some(NetEvent::Failed(context, error))
+            }
             network::NetEvent::Disconnected(node) => {
                 if let Some(logger) = self.logger
                     && node < 0

@@ -53,12 +53,15 @@ impl Assignor {
             *self = Self::default();
         }
         let active: Vec<JobId> = loads.iter().flat_map(|load| load.jobs.clone()).collect();
-        let is_deleted_or_duplicate = |job: &JobId| !configured.contains(job) || active.iter().filter(|it| *it == job).count() > 1;
+        let is_deleted_or_duplicate =
+            |job: &JobId| !configured.contains(job) || active.iter().filter(|it| *it == job).count() > 1;
         for load in loads.iter_mut() {
-            (load.assignment.revoked, load.jobs) = std::mem::take(&mut load.jobs).into_iter().partition(is_deleted_or_duplicate);
+            (load.assignment.revoked, load.jobs) =
+                std::mem::take(&mut load.jobs).into_iter().partition(is_deleted_or_duplicate);
         }
         let unassigned = configured.iter().filter(|job| !active.contains(job)).cloned();
-        let (mut lost, mut new): (Vec<JobId>, Vec<JobId>) = unassigned.partition(|job| self.previous_jobs.contains(job));
+        let (mut lost, mut new): (Vec<JobId>, Vec<JobId>) =
+            unassigned.partition(|job| self.previous_jobs.contains(job));
         let delay = self.handle_lost_assignments(&mut lost, &mut new, loads, (now, max_delay));
         for is_task in [false, true].into_iter().filter(|_| delay == SimDuration::ZERO) {
             revoke_excess(loads, configured.iter().filter(|job| job.task.is_some() == is_task).count(), is_task);
@@ -67,7 +70,9 @@ impl Assignor {
             let least_loaded = loads.iter_mut().min_by_key(|load| load.count(job.task.is_some()));
             least_loaded.expect("the leader is a member").assign(job);
         }
-        loads.iter_mut().for_each(|load| load.assignment.delay_ms = delay.as_micros().div_ceil(1_000) as i32);
+        for load in loads.iter_mut() {
+            load.assignment.delay_ms = delay.as_micros().div_ceil(1_000) as i32;
+        }
         self.previous_jobs = loads.iter().flat_map(|load| load.jobs.clone()).chain(lost).collect();
         self.members = loads.iter().map(|load| load.member.clone()).collect();
         self.generation = generation;

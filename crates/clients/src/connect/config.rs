@@ -107,7 +107,8 @@ impl WorkerConfig {
         if matches!(first, "producer" | "consumer") {
             is_client_config(first, rest, value)?;
         } else if let Some((.., min, max)) = NUMBER_CONFIGS.iter().find(|(known, ..)| *known == name) {
-            let number: i32 = value.trim().parse().map_err(|_| invalid_value_message(name, value, "Not a number of type INT"))?;
+            let number: i32 =
+                value.trim().parse().map_err(|_| invalid_value_message(name, value, "Not a number of type INT"))?;
             if number > *max {
                 return Err(format!("{name}={value} isn't simulated: the limit is {max}"));
             }
@@ -123,7 +124,8 @@ impl WorkerConfig {
             let is_real = UNSIMULATED_PREFIXES.split(' ').any(|word| word == first)
                 || ["converter.", "storage.", "flush.timeout.ms"].iter().any(|part| rest.starts_with(part));
             if !is_real {
-                let suggestion = nearest(name, &simulated_config_names().collect::<Vec<_>>()).map(|suggestion| format!("; did you mean {suggestion}?"));
+                let suggestion = nearest(name, &simulated_config_names().collect::<Vec<_>>())
+                    .map(|suggestion| format!("; did you mean {suggestion}?"));
                 return Err(format!("Kafka has no worker config {name}{}", suggestion.unwrap_or_default()));
             }
         }
@@ -192,7 +194,9 @@ impl WorkerConfig {
     }
 
     #[deprecated(note = "renamed to `capped_to_brokers`")]
-    pub fn fitted(self, brokers: usize) -> Self { self.capped_to_brokers(brokers) }
+    pub fn fitted(self, brokers: usize) -> Self {
+        self.capped_to_brokers(brokers)
+    }
 }
 
 /// Returns the names of the simulated configs. The worker can't read any others.

@@ -118,7 +118,9 @@ impl Converter {
         let converter = match connector_class {
             _ if is_class(class, STRING_CONVERTER) => Self::String,
             Some(_) => Self::Json { schemas: settings.flag("schemas.enable", true) },
-            None => Self::Json { schemas: worker.string(&format!("{name}.schemas.enable")).eq_ignore_ascii_case("true") },
+            None => {
+                Self::Json { schemas: worker.string(&format!("{name}.schemas.enable")).eq_ignore_ascii_case("true") }
+            }
         };
         settings.mark_ignored_except(if connector_class.is_some() {
             &["encoding", "cache.size", "decimal.format", "replace.null"]
@@ -176,7 +178,9 @@ fn infer_schema(json: &Json, is_optional: bool) -> Vec<(String, Json)> {
         Json::Bool(_) => ("boolean", None),
         Json::Number(_) => ("int64", None),
         Json::Decimal(_) => ("double", None),
-        Json::Array(elements) => ("array", Some(("items", Json::Object(infer_schema(elements.first().unwrap_or(&Json::Null), true))))),
+        Json::Array(elements) => {
+            ("array", Some(("items", Json::Object(infer_schema(elements.first().unwrap_or(&Json::Null), true)))))
+        }
         Json::Object(fields) => ("struct", Some(("fields", Json::array(fields.iter().map(field))))),
     };
     let entries = [Some(("type", kind.into())), inner, Some(("optional", is_optional.into()))];

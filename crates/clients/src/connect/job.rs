@@ -66,7 +66,16 @@ impl Job {
         let (config, version) = logs.stores.config(id)?;
         let parsed = Setup::parse(id, config, worker).map(Arc::new).map_err(|(_, message)| message);
         let (id, setup, task) = (id.clone(), parsed.clone().ok(), Task::None);
-        let mut job = Self { id, config_version: version, setup, task, stack_trace: None, written_state: "", stop_deadline: None, needs_restart: false };
+        let mut job = Self {
+            id,
+            config_version: version,
+            setup,
+            task,
+            stack_trace: None,
+            written_state: "",
+            stop_deadline: None,
+            needs_restart: false,
+        };
         match parsed.and_then(|setup| Task::start(setup, worker, logs, ctx)) {
             Ok(task) => job.task = task,
             Err(reason) => job.fail(format!("{CONNECT_EXCEPTION}: {reason}"), ctx),
@@ -107,7 +116,9 @@ impl Job {
 
     fn fail(&mut self, stack_trace: String, ctx: &mut Ctx<'_>) {
         if self.stack_trace.is_none() {
-            ctx.fact(ConnectFact::TaskFailed { task: self.id.to_string(), why: root_cause(&stack_trace).into() }.into());
+            ctx.fact(
+                ConnectFact::TaskFailed { task: self.id.to_string(), why: root_cause(&stack_trace).into() }.into(),
+            );
             self.stack_trace = Some(stack_trace);
         }
     }
@@ -152,9 +163,7 @@ impl Job {
     pub(super) fn report(&self, target: TargetState) -> TaskReport {
         let (health, detail) = match (&self.task, &self.stack_trace) {
             (_, Some(trace)) => (TaskHealth::Failed, root_cause(trace).into()),
-            (Task::None, _)
-                if let Some(setup) = self.setup.as_ref().filter(|it| it.plugin == Plugin::JdbcSource) =>
-            {
+            (Task::None, _) if let Some(setup) = self.setup.as_ref().filter(|it| it.plugin == Plugin::JdbcSource) => {
                 (TaskHealth::Working, format!("connector · tasks.max={}, at most one task per table", setup.max_tasks))
             }
             (Task::None, _) => (TaskHealth::Working, "connector · generates task configs".into()),

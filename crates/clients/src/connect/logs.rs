@@ -84,7 +84,8 @@ impl Logs {
             allow_auto_create_topics: false,
             ..ConsumerConfig::default()
         };
-        let consumer = Consumer::new(&id, Reads::All(topics.map(Into::into).into()), consumer_config, bootstrap.clone());
+        let consumer =
+            Consumer::new(&id, Reads::All(topics.map(Into::into).into()), consumer_config, bootstrap.clone());
         let admin_id = format!("{id}-shared-admin");
         Self {
             stores: Stores::new(),
@@ -138,7 +139,11 @@ impl Logs {
 
     pub(super) fn write_tasks(&mut self, connector: &str, tasks: &[Properties], ctx: &mut Ctx<'_>) {
         for (n, task) in tasks.iter().enumerate() {
-            self.write_config(format!("task-{connector}-{n}"), Some(Json::object([("properties", task.to_json())])), ctx);
+            self.write_config(
+                format!("task-{connector}-{n}"),
+                Some(Json::object([("properties", task.to_json())])),
+                ctx,
+            );
         }
         let count = Json::object([("tasks", (tasks.len() as i64).into())]);
         self.write_config(format!("commit-{connector}"), Some(count), ctx);
@@ -254,7 +259,9 @@ impl Logs {
             Stage::BackingOff(until) if *until <= ctx.now() => Stage::Following,
             Stage::ReadingToEnd(ticket, ends) => {
                 let positions = self.consumer.positions();
-                ends.retain(|(partition, end)| *end > 0 && !positions.iter().any(|(tp, position)| tp == partition && position >= end));
+                ends.retain(|(partition, end)| {
+                    *end > 0 && !positions.iter().any(|(tp, position)| tp == partition && position >= end)
+                });
                 if !ends.is_empty() {
                     return Ok(false);
                 }

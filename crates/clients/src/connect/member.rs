@@ -143,7 +143,8 @@ impl Member {
         for event in self.net.handle(input.clone(), ctx) {
             match event {
                 NetEvent::Response(_, (), response) => {
-                    (self.is_request_in_flight, self.last_response_at) = (false, ctx.now());
+                    self.is_request_in_flight = false;
+                    self.last_response_at = ctx.now();
                     self.handle_response(&response.body, ctx);
                 }
                 NetEvent::Failed(..) => self.is_request_in_flight = false,
@@ -156,7 +157,8 @@ impl Member {
     fn lose_coordinator(&mut self, ctx: &mut Ctx<'_>) {
         if self.coordinator.take().is_some() {
             self.net.disconnect(COORDINATOR, ctx);
-            (self.is_request_in_flight, self.not_before) = (false, ctx.after(BACKOFF));
+            self.is_request_in_flight = false;
+            self.not_before = ctx.after(BACKOFF);
             self.lookup_started_at.get_or_insert(ctx.now());
         }
         if matches!(self.stage, Stage::Joined(_)) {
@@ -167,13 +169,16 @@ impl Member {
     fn handle_response(&mut self, body: &ResponseKind, ctx: &mut Ctx<'_>) {
         match body {
             ResponseKind::FindCoordinator(body) => match body.coordinators.first().filter(|it| it.error_code == 0) {
-                Some(found) => self.coordinator = Some(Endpoint { host: found.host.as_str().into(), port: found.port as u16 }),
+                Some(found) => {
+                    self.coordinator = Some(Endpoint { host: found.host.as_str().into(), port: found.port as u16 })
+                }
                 None => self.not_before = ctx.after(BACKOFF),
             },
             ResponseKind::JoinGroup(body) => match ErrorCode(body.error_code) {
                 ErrorCode::MEMBER_ID_REQUIRED => self.id = body.member_id.clone(),
                 ErrorCode::NONE => {
-                    (self.id, self.generation) = (body.member_id.clone(), body.generation_id);
+                    self.id = body.member_id.clone();
+                    self.generation = body.generation_id;
                     self.stage = Stage::Joined(Box::new(body.clone()));
                 }
                 error => self.handle_error(error, ctx),
@@ -220,7 +225,8 @@ impl Member {
             self.rejoin_at.get_or_insert(ctx.after(delay));
         }
         self.allocation = Some(Assignment { assigned, revoked: Vec::new(), ..assignment });
-        (self.stage, self.completed_generation) = (Stage::Stable, self.generation);
+        self.stage = Stage::Stable;
+        self.completed_generation = self.generation;
         self.heartbeat_at = ctx.after(self.config.duration("heartbeat.interval.ms"));
     }
 
@@ -269,7 +275,9 @@ impl Member {
             }
         }
         let discovery_timeout = self.config.duration("heartbeat.interval.ms");
-        if self.allocation.is_some() && self.lookup_started_at.is_some_and(|since| self.is_due(since + discovery_timeout, ctx)) {
+        if self.allocation.is_some()
+            && self.lookup_started_at.is_some_and(|since| self.is_due(since + discovery_timeout, ctx))
+        {
             ctx.fact(
                 ConnectFact::Trouble { message: "cannot reach its coordinator and stops its tasks".into() }.into(),
             );
@@ -286,7 +294,9 @@ impl Member {
         }
         Some(match self.stage.clone() {
             Stage::Joining if may_join => (ApiKey::JoinGroup, self.join_request(stores).with_group_id(group).into()),
-            Stage::Joined(joined) => (ApiKey::SyncGroup, self.sync_request(&joined, stores, ctx)?.with_group_id(group).into()),
+            Stage::Joined(joined) => {
+                (ApiKey::SyncGroup, self.sync_request(&joined, stores, ctx)?.with_group_id(group).into())
+            }
             Stage::Stable if self.is_due(self.heartbeat_at, ctx) => {
                 self.heartbeat_at = ctx.after(self.config.duration("heartbeat.interval.ms"));
                 let request = HeartbeatRequest::default().with_group_id(group).with_generation_id(self.generation);
@@ -295,7 +305,10 @@ impl Member {
             Stage::Leaving => {
                 let reason = Some(StrBytes::from_static_str("the consumer is being closed"));
                 let member = MemberIdentity::default().with_member_id(self.id.clone()).with_reason(reason);
-                (ApiKey::LeaveGroup, LeaveGroupRequest::default().with_group_id(group).with_members(vec![member]).into())
+                (
+                    ApiKey::LeaveGroup,
+                    LeaveGroupRequest::default().with_group_id(group).with_members(vec![member]).into(),
+                )
             }
             _ => return None,
         })
@@ -303,8 +316,11 @@ impl Member {
 
     fn join_request(&mut self, stores: &Stores) -> JoinGroupRequest {
         self.rejoin_at = None;
-        let state =
-            WorkerState { url: self.url.clone(), config_offset: stores.config_offset, allocation: self.allocation.clone() };
+        let state = WorkerState {
+            url: self.url.clone(),
+            config_offset: stores.config_offset,
+            allocation: self.allocation.clone(),
+        };
         let protocol = |(name, version)| {
             let name = StrBytes::from_static_str(name);
             JoinGroupRequestProtocol::default().with_name(name).with_metadata(state.encode(version))
@@ -334,7 +350,12 @@ impl Member {
         loads.order_by(|a, b| a.member.cmp(&b.member));
         if !loads.is_empty() {
             let time = (ctx.now(), self.config.duration("scheduled.rebalance.max.delay.ms"));
-            self.assignor.assign(&mut loads, &stores.configured_jobs(), (self.completed_generation, self.generation), time);
+            self.assignor.assign(
+                &mut loads,
+                &stores.configured_jobs(),
+                (self.completed_generation, self.generation),
+                time,
+            );
         }
         let assignment = |mut load: WorkerLoad| {
             load.assignment.assigned.order_by(Ord::cmp);

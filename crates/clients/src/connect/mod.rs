@@ -17,7 +17,6 @@
 //! | `systems`, `sql` | Files and tables |
 
 mod admin;
-mod rest_queries;
 mod assignor;
 mod config;
 mod converters;
@@ -27,6 +26,7 @@ mod member;
 mod plugins;
 mod protocol;
 mod rest;
+mod rest_queries;
 mod routes;
 mod settings;
 mod setup;

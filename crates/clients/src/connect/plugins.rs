@@ -74,6 +74,9 @@ impl Plugin {
             }
         };
         let dlq_topic = config.get("errors.deadletterqueue.topic.name").filter(|_| self.is_sink());
-        format!("{from} → {name} → {to}{}", dlq_topic.map(|topic| format!("; bad records → {topic}")).unwrap_or_default())
+        format!(
+            "{from} → {name} → {to}{}",
+            dlq_topic.map(|topic| format!("; bad records → {topic}")).unwrap_or_default()
+        )
     }
 }

@@ -133,7 +133,9 @@ fn put_jobs(out: &mut Vec<u8>, jobs: &[JobId]) {
     for jobs in connectors {
         put_string(out, &jobs[0].connector);
         out.put_i32(jobs.len() as i32);
-        jobs.iter().for_each(|job| out.put_i32(job.task.unwrap_or(CONNECTOR_TASK)));
+        for job in jobs.iter() {
+            out.put_i32(job.task.unwrap_or(CONNECTOR_TASK));
+        }
     }
 }
 

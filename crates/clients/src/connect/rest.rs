@@ -4,11 +4,11 @@
 //! successful response means that the record was written, not that anything is running yet.
 
 use super::admin::{AdminCall, AdminOperation, AdminOperationResult};
-use super::rest_queries::{self, error, not_found};
 use super::config::Properties;
 use super::logs::ReadTicket;
 use super::plugins::Plugin;
 use super::protocol::JobId;
+use super::rest_queries::{self, error, not_found};
 use super::routes;
 use super::setup::Setup;
 use super::stores::TargetState;
@@ -68,7 +68,12 @@ impl Worker {
     pub(super) fn handle_http(&mut self, input: &Input, ctx: &mut Ctx<'_>) {
         if let Input::Received(conn, Message::HttpRequest(request)) = input {
             let (conn, request) = (*conn, request.clone());
-            self.requests.push(PendingRequest { conn, request, deadline: ctx.after(REQUEST_TIMEOUT), stage: Stage::New });
+            self.requests.push(PendingRequest {
+                conn,
+                request,
+                deadline: ctx.after(REQUEST_TIMEOUT),
+                stage: Stage::New,
+            });
         }
         for PendingRequest { stage, .. } in &mut self.requests {
             match stage {
@@ -156,7 +161,9 @@ impl Worker {
         let method = request.method.as_str();
         let (name, rest) = match (method, path) {
             ("POST", ["connectors"]) => return self.create_connector(request, ctx),
-            ("PUT", ["connectors", name, "config"]) => return self.put_connector_config(request, name, &json_body(request)?, ctx),
+            ("PUT", ["connectors", name, "config"]) => {
+                return self.put_connector_config(request, name, &json_body(request)?, ctx);
+            }
             (_, ["connectors", name, rest @ ..]) => (*name, rest),
             _ => return Err(not_found()),
         };
@@ -180,15 +187,19 @@ impl Worker {
             ("DELETE", ["offsets"]) => return self.reset_offsets(name, ctx),
             ("POST", ["restart"]) => {
                 let (include_tasks, only_failed) = (is_true(request, "includeTasks"), is_true(request, "onlyFailed"));
-                let should_restart =
-                    |job: &JobId, state: &str| (include_tasks || job.task.is_none()) && (state == "FAILED" || !only_failed);
+                let should_restart = |job: &JobId, state: &str| {
+                    (include_tasks || job.task.is_none()) && (state == "FAILED" || !only_failed)
+                };
                 let status = self.logs.stores.connector_status(name, should_restart)?;
-                let value = Json::object([("include-tasks", include_tasks.into()), ("only-failed", only_failed.into())]);
+                let value =
+                    Json::object([("include-tasks", include_tasks.into()), ("only-failed", only_failed.into())]);
                 self.logs.write_config(format!("restart-connector-{name}"), Some(value), ctx);
                 HttpResponse::json(202, &status)
             }
             ("POST", ["tasks"]) => {
-                let tasks = json_body(request)?.elements().and_then(|elements| elements.iter().map(Properties::from_json).collect());
+                let tasks = json_body(request)?
+                    .elements()
+                    .and_then(|elements| elements.iter().map(Properties::from_json).collect());
                 let tasks: Vec<Properties> =
                     tasks.ok_or_else(|| error(400, "Task configs must be a list of objects"))?;
                 if *tasks != *current_tasks && self.logs.stores.target_state(name) == TargetState::Started {
@@ -275,7 +286,9 @@ impl Worker {
         let stored = self.logs.stores.offsets.iter().filter(|((connector, _), _)| **connector == *name);
         let stored: Vec<(String, Json)> = stored.map(|((_, key), offset)| (key.clone(), offset.clone())).collect();
         if request.method == "DELETE" {
-            stored.iter().for_each(|(key, _)| self.logs.write_offset(name, key, None, ctx));
+            for (key, _) in stored.iter() {
+                self.logs.write_offset(name, key, None, ctx);
+            }
         }
         offsets_response(
             request,
@@ -293,8 +306,13 @@ fn sink_offsets(request: &HttpRequest, result: &AdminOperationResult) -> Stage {
 }
 
 fn offsets_response(request: &HttpRequest, entries: Vec<(Json, Json)>) -> Stage {
-    let entries = entries.into_iter().map(|(partition, offset)| Json::object([("partition", partition), ("offset", offset)]));
-    let field = if request.method == "DELETE" { ("message", OFFSETS_RESET_MESSAGE.into()) } else { ("offsets", Json::array(entries)) };
+    let entries =
+        entries.into_iter().map(|(partition, offset)| Json::object([("partition", partition), ("offset", offset)]));
+    let field = if request.method == "DELETE" {
+        ("message", OFFSETS_RESET_MESSAGE.into())
+    } else {
+        ("offsets", Json::array(entries))
+    };
     Stage::Done(HttpResponse::json(200, &Json::object([field])))
 }
 

@@ -39,7 +39,9 @@ pub(super) fn handle_get(
         ["connectors", name, "config"] => stores.connector(name)?.config.to_json(),
         ["connectors", name, "status"] => stores.connector_status(name, |_, _| false)?,
         ["connectors", name, "tasks"] => {
-            let task = |(n, config): (usize, &Properties)| Json::object([("id", task_id(name, n)), ("config", config.to_json())]);
+            let task = |(n, config): (usize, &Properties)| {
+                Json::object([("id", task_id(name, n)), ("config", config.to_json())])
+            };
             Json::array(stores.connector(name)?.tasks.iter().enumerate().map(task))
         }
         ["connectors", name, "tasks", task, "status"] => {
@@ -78,7 +80,12 @@ impl Stores {
     pub(super) fn connector_info(&self, name: &str, config: &Properties) -> Json {
         let tasks = (0..self.connectors.get(name).map_or(0, |it| it.tasks.len())).map(|task| task_id(name, task));
         let tasks = Json::array(tasks);
-        Json::object([("name", name.into()), ("config", config.to_json()), ("tasks", tasks), ("type", connector_type(Some(config)))])
+        Json::object([
+            ("name", name.into()),
+            ("config", config.to_json()),
+            ("tasks", tasks),
+            ("type", connector_type(Some(config))),
+        ])
     }
 
     /// Builds a connector's status. Given a job and its state, `is_restarting` decides whether to show it as `RESTARTING`.

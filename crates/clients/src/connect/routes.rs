@@ -38,7 +38,8 @@ pub(super) fn check(request: &HttpRequest) -> Result<Option<String>, HttpRespons
         let parts = || pattern.split_terminator('/');
         parts().count() == path.len() && parts().zip(&path).all(|(part, given)| part == "*" || part == given)
     };
-    let (_, simulated, unsimulated, parameters) = ROUTES.iter().find(|route| matches_path(route.0)).ok_or_else(not_found)?;
+    let (_, simulated, unsimulated, parameters) =
+        ROUTES.iter().find(|route| matches_path(route.0)).ok_or_else(not_found)?;
     let has_method = |methods: &str| methods.split_whitespace().any(|method| method == request.method);
     if has_method(simulated) {
         Ok(unread_parameters(request, parameters))

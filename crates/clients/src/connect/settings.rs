@@ -26,14 +26,18 @@ pub(super) type Problem = (u16, String);
 pub(super) fn is_unsimulated_plugin(class: &str) -> bool {
     let simple = class.rsplit('.').next().and_then(|name| name.split('$').next()).unwrap_or_default();
     let is_third_party = ["io.", "com.", "org.", "net."].iter().any(|root| class.starts_with(root));
-    UNSIMULATED_PLUGINS.split(' ').any(|name| name == simple) || is_third_party && !class.starts_with("org.apache.kafka.")
+    UNSIMULATED_PLUGINS.split(' ').any(|name| name == simple)
+        || is_third_party && !class.starts_with("org.apache.kafka.")
 }
 
 /// Explains why the setting `name` can't use `class`. `simulated` lists the alternatives.
 pub(super) fn missing_class(name: &str, class: &str, simulated: &str) -> Problem {
     match is_unsimulated_plugin(class) {
         true => (NOT_SIMULATED, format!("{name}={class} isn't simulated. Use {simulated}.")),
-        false => (INVALID, invalid_value_message(name, class, &format!("Class {class} could not be found. Use {simulated}."))),
+        false => (
+            INVALID,
+            invalid_value_message(name, class, &format!("Class {class} could not be found. Use {simulated}.")),
+        ),
     }
 }
 
@@ -63,7 +67,8 @@ pub(super) struct Settings<'a> {
 impl<'a> Settings<'a> {
     pub(super) fn new(properties: &'a Properties) -> Self {
         let usages = vec![Usage::Unread; properties.0.len()];
-        let positions = properties.0.iter().enumerate().map(|(position, (name, _))| (name.as_str(), position)).collect();
+        let positions =
+            properties.0.iter().enumerate().map(|(position, (name, _))| (name.as_str(), position)).collect();
         Self { properties, positions, usages, scope: String::new(), problems: Vec::new(), start_failure: None }
     }
 
@@ -186,7 +191,8 @@ impl<'a> Settings<'a> {
             let names: Vec<String> = names.map(|((name, _), _)| name.escape_debug().to_string()).collect();
             (!names.is_empty()).then(|| format!("{label}: {}", names.join(", ")))
         };
-        let kinds = [(Usage::Unread, "Stored, but not simulated"), (Usage::IgnoredByKafka, "Ignored here and by Kafka")];
+        let kinds =
+            [(Usage::Unread, "Stored, but not simulated"), (Usage::IgnoredByKafka, "Ignored here and by Kafka")];
         kinds.into_iter().filter_map(note).collect()
     }
 }

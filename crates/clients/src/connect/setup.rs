@@ -62,7 +62,8 @@ impl Setup {
             settings.reject_value("name", name, "It must have 1 to 200 printable characters");
         }
         let max_tasks = max_tasks(settings);
-        let [key_converter, value_converter] = ["key", "value"].map(|part| Converter::from_settings(part, settings, worker));
+        let [key_converter, value_converter] =
+            ["key", "value"].map(|part| Converter::from_settings(part, settings, worker));
         let tolerance = settings.text("errors.tolerance").unwrap_or("none");
         if !matches!(tolerance, "none" | "all") {
             settings.reject_value("errors.tolerance", tolerance, "String must be one of: none, all");
@@ -149,7 +150,8 @@ fn check_unused(settings: &mut Settings<'_>) {
         settings.flag(name, false);
         settings.mark_unused(name);
     }
-    let problem = settings.mark_unused("header.converter").and_then(|it| converters::check_class("header.converter", it).err());
+    let problem =
+        settings.mark_unused("header.converter").and_then(|it| converters::check_class("header.converter", it).err());
     settings.problems.extend(problem.filter(|(status, _)| *status == INVALID));
 }
 
@@ -173,7 +175,8 @@ fn client_configs(
 
 /// Reports the user's mistakes first, because Kafka would reject those too.
 fn check_problems(problems: &[Problem]) -> Result<(), Problem> {
-    let messages_with = |wanted| problems.iter().filter(|it| it.0 == wanted).map(|it| it.1.as_str()).collect::<Vec<_>>();
+    let messages_with =
+        |wanted| problems.iter().filter(|it| it.0 == wanted).map(|it| it.1.as_str()).collect::<Vec<_>>();
     match messages_with(INVALID) {
         _ if problems.is_empty() => Ok(()),
         errors if errors.is_empty() => Err((NOT_SIMULATED, messages_with(NOT_SIMULATED).join("\n"))),

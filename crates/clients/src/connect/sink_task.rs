@@ -57,18 +57,24 @@ impl SinkTask {
         }
         // Connect commits at this interval, before revoking partitions, and on shutdown. Auto-commit fires at the same
         // three points, and only inside `poll`, when all earlier records have been written.
-        (config.enable_auto_commit, config.auto_commit_interval) =
-            (Some(true), worker.duration("offset.flush.interval.ms"));
+        config.enable_auto_commit = Some(true);
+        config.auto_commit_interval = worker.duration("offset.flush.interval.ms");
         config.application.by_hand = true;
         config.validate().map_err(|error| error.to_string())?;
         let reads = sink.pattern.clone().map_or(Reads::Topics(sink.topics.clone()), Reads::Pattern);
         let consumer = Consumer::new(&format!("connector-consumer-{id}"), reads, config, logs.bootstrap.clone());
         let (name, dlq_topic) = (format!("connector-dlq-producer-{id}"), sink.dlq_topic.as_deref());
-        let producer =
-            Producer::new(&name, dlq_topic.unwrap_or_default(), connect_producer_config(), None, logs.bootstrap.clone());
+        let producer = Producer::new(
+            &name,
+            dlq_topic.unwrap_or_default(),
+            connect_producer_config(),
+            None,
+            logs.bootstrap.clone(),
+        );
         let replicas = sink.dlq_replication_factor;
-        let create =
-            dlq_topic.map(|dlq_topic| logs.admin_call(AdminOperation::CreateTopics(vec![new_topic(dlq_topic, 1, replicas, &[])])));
+        let create = dlq_topic.map(|dlq_topic| {
+            logs.admin_call(AdminOperation::CreateTopics(vec![new_topic(dlq_topic, 1, replicas, &[])]))
+        });
         let (consumer, stage) = (consumer.reading(usize::MAX, true), Stage::Starting(create));
         Ok(Self { setup, consumer, producer, stage, is_paused: false, written_count: 0, error_count: 0 })
     }
@@ -103,7 +109,9 @@ impl SinkTask {
     pub(super) fn close(&mut self, ctx: &mut Ctx<'_>) {
         match &mut self.stage {
             Stage::Starting(call) => {
-                call.iter_mut().for_each(|call| call.close(ctx));
+                for call in call.iter_mut() {
+                    call.close(ctx);
+                }
                 self.stage = Stage::Ended;
             }
             Stage::Running => {
@@ -302,6 +310,8 @@ impl SinkTask {
 
 fn offsets_by_partition(records: &[ConsumerRecord]) -> SortedMap<TopicPartition, Vec<i64>> {
     let mut offsets: SortedMap<TopicPartition, Vec<i64>> = SortedMap::new();
-    records.iter().for_each(|record| offsets.entry(record.partition.clone()).or_default().push(record.offset));
+    for record in records.iter() {
+        offsets.entry(record.partition.clone()).or_default().push(record.offset);
+    }
     offsets
 }

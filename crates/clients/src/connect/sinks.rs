@@ -36,7 +36,8 @@ impl SinkConfig {
             topics: settings.list("topics"),
             pattern: settings.text("topics.regex").map(Into::into),
             dlq_topic: settings.text("errors.deadletterqueue.topic.name").map(Into::into),
-            dlq_replication_factor: settings.number("errors.deadletterqueue.topic.replication.factor", "SHORT", 3) as i32,
+            dlq_replication_factor: settings.number("errors.deadletterqueue.topic.replication.factor", "SHORT", 3)
+                as i32,
             dlq_has_headers: settings.flag("errors.deadletterqueue.context.headers.enable", false),
             ..Self::default()
         };
@@ -106,7 +107,11 @@ fn put_row(config: &SinkConfig, record: &ConnectRecord, systems: &mut Systems) -
     let key = primary_key(config, record)?;
     let fields = match (&record.value.json, &key) {
         (Json::Null, Some((_, key))) if config.delete_enabled => {
-            return if systems.table(name).is_ok() { systems.put_row(name, RowKey::from_value(key), None) } else { Ok(()) };
+            return if systems.table(name).is_ok() {
+                systems.put_row(name, RowKey::from_value(key), None)
+            } else {
+                Ok(())
+            };
         }
         (Json::Object(fields), _) if record.value.has_schema => fields,
         (value, _) => {

@@ -117,7 +117,9 @@ impl SourceTask {
             for progress in &mut self.inputs {
                 let stored = logs.stores.offsets.get(&(self.setup.id.connector.clone(), progress.input.key.clone()));
                 let stored = stored.and_then(|offset| offset.field(progress.input.offset_field?)?.integer());
-                (progress.polled, progress.acked, progress.flushed) = (stored, stored, stored);
+                progress.polled = stored;
+                progress.acked = stored;
+                progress.flushed = stored;
             }
             self.stage = Stage::Running;
         }
@@ -132,7 +134,9 @@ impl SourceTask {
             }
             Stage::Running if has_send_failure => {
                 let reason = self.producer.last_error().unwrap_or_default();
-                return Err(format!("{CONNECT_EXCEPTION}: Unrecoverable exception from producer send callback: {reason}"));
+                return Err(format!(
+                    "{CONNECT_EXCEPTION}: Unrecoverable exception from producer send callback: {reason}"
+                ));
             }
             Stage::Running => {
                 if self.flush_at <= ctx.now() {
@@ -184,7 +188,9 @@ impl SourceTask {
     fn mark_acknowledged(&mut self, ctx: &mut Ctx<'_>) {
         for progress in &mut self.inputs {
             let ends = std::mem::take(&mut progress.sent);
-            if let Some(reached) = progress.polled.filter(|_| progress.polled != progress.acked && progress.input.offset_field.is_some()) {
+            if let Some(reached) =
+                progress.polled.filter(|_| progress.polled != progress.acked && progress.input.offset_field.is_some())
+            {
                 let (connector, partition) = (self.setup.id.connector.clone(), progress.input.key.as_str().into());
                 ctx.fact(ConnectFact::Copied { connector, partition, ends, reached }.into());
             }
@@ -195,8 +201,13 @@ impl SourceTask {
     fn flush(&mut self, logs: &mut Logs, ctx: &mut Ctx<'_>) {
         self.flush_at = ctx.after(self.flush_interval);
         for progress in &mut self.inputs {
-            let committable = if ctx.is_mutant(Mutant::SourceFlushesBeforeAck) { progress.polled } else { progress.acked };
-            let Some((field, offset)) = progress.input.offset_field.zip(committable).filter(|_| committable != progress.flushed) else { continue };
+            let committable =
+                if ctx.is_mutant(Mutant::SourceFlushesBeforeAck) { progress.polled } else { progress.acked };
+            let Some((field, offset)) =
+                progress.input.offset_field.zip(committable).filter(|_| committable != progress.flushed)
+            else {
+                continue;
+            };
             let (connector, partition) = (self.setup.id.connector.clone(), progress.input.key.as_str().into());
             logs.write_offset(&connector, &progress.input.key, Some(Json::object([(field, offset.into())])), ctx);
             ctx.fact(ConnectFact::OffsetFlushed { connector, partition, offset }.into());

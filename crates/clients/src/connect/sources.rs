@@ -64,8 +64,9 @@ impl SourceConfig {
             }
             Plugin::Debezium => {
                 if settings.text("topic.prefix").is_none() && settings.text("database.server.name").is_some() {
-                    settings
-                        .reject_unsimulated("Debezium 1 isn't simulated. Rename database.server.name to topic.prefix.".into());
+                    settings.reject_unsimulated(
+                        "Debezium 1 isn't simulated. Rename database.server.name to topic.prefix.".into(),
+                    );
                 } else {
                     config.topic = settings.required("topic.prefix").into();
                 }
@@ -77,7 +78,8 @@ impl SourceConfig {
                 settings.number("poll.interval.ms", "LONG", 500)
             }
             _ => {
-                (config.file, config.topic) = (plugin.read_file_setting(settings), settings.required("topic").into());
+                config.file = plugin.read_file_setting(settings);
+                config.topic = settings.required("topic").into();
                 settings.number("batch.size", "INT", 0);
                 settings.mark_unused("batch.size");
                 1_000
@@ -166,7 +168,9 @@ impl SourceInput {
         let mut rows: Vec<(i64, &Json)> = table.rows.values().filter_map(|row| Some((number(row)?, &**row))).collect();
         rows.order_by_key(|(number, _)| *number);
         let topic = format!("{}{}", config.topic, self.name);
-        rows.into_iter().map(|(number, row)| (vec![source_record(topic.clone(), Json::Null, row.clone())], number)).collect()
+        rows.into_iter()
+            .map(|(number, row)| (vec![source_record(topic.clone(), Json::Null, row.clone())], number))
+            .collect()
     }
 
     /// Reads an initial snapshot of the tables, then every change. Each delete is followed by a tombstone.
@@ -191,7 +195,10 @@ impl SourceInput {
                 (None, _) => vec![self.change_event(change, "c")],
                 (_, Some(_)) => vec![self.change_event(change, "u")],
                 _ if !config.has_tombstones => vec![self.change_event(change, "d")],
-                _ => vec![self.change_event(change, "d"), ConnectRecord { value: Data::NULL, ..self.change_event(change, "d") }],
+                _ => vec![
+                    self.change_event(change, "d"),
+                    ConnectRecord { value: Data::NULL, ..self.change_event(change, "d") },
+                ],
             };
             Some((records, lsn as i64 + 1))
         };
@@ -211,5 +218,11 @@ impl SourceInput {
 }
 
 fn source_record(topic: String, key: Json, value: Json) -> ConnectRecord {
-    ConnectRecord { topic, partition_offset: None, timestamp: None, key: Data::with_schema(key), value: Data::with_schema(value) }
+    ConnectRecord {
+        topic,
+        partition_offset: None,
+        timestamp: None,
+        key: Data::with_schema(key),
+        value: Data::with_schema(value),
+    }
 }

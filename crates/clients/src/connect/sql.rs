@@ -207,7 +207,8 @@ impl Table {
         let widest = |n: usize| grid.iter().map(|line| line[n].chars().count().min(200)).max().unwrap_or(0);
         let widths: Vec<usize> = (0..self.columns.len()).map(widest).collect();
         let line = |cells: &Vec<String>| {
-            let padded: Vec<String> = cells.iter().zip(&widths).map(|(cell, width)| format!(" {cell:width$} ")).collect();
+            let padded: Vec<String> =
+                cells.iter().zip(&widths).map(|(cell, width)| format!(" {cell:width$} ")).collect();
             padded.join("|").trim_end().to_owned()
         };
         let mut lines: Vec<String> = grid.iter().map(line).collect();
@@ -244,7 +245,8 @@ impl Systems {
                 Ok(format!("INSERT 0 {}", rows.len()))
             }
             Action::Update(pairs) => {
-                let values: Vec<_> = pairs.iter().map(|(name, literal)| (name.clone(), literal_value(literal))).collect();
+                let values: Vec<_> =
+                    pairs.iter().map(|(name, literal)| (name.clone(), literal_value(literal))).collect();
                 let rows = self.matching_rows(name, filter.as_ref())?;
                 for (key, old) in &rows {
                     let (new_key, row) = self.table(name)?.build_row(Some(old), &values)?;

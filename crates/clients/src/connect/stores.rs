@@ -117,7 +117,8 @@ impl Stores {
             let tasks = (0..count).map(|task| self.uncommitted.remove(&JobId::new(name, Some(task))));
             let tasks: Vec<Properties> = tasks.collect::<Option<_>>()?;
             let connector = self.connectors.get_mut(name)?;
-            (connector.tasks, connector.tasks_version) = (tasks.into(), offset);
+            connector.tasks = tasks.into();
+            connector.tasks_version = offset;
             return Some(Change::Rebalance);
         } else if let Some(name) = key.strip_prefix("target-state-") {
             let target = match value.as_ref().and_then(|value| value.field("state.v2")?.text()) {

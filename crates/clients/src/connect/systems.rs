@@ -143,7 +143,8 @@ impl Systems {
         loop {
             let due = self.feeds.iter_mut().filter(|(feed, at, _)| feed.interval.is_some() && *at <= now);
             let Some((feed, at, count)) = due.min_by_key(|(_, at, _)| *at) else { return };
-            (*at, *count) = (*at + feed.interval.unwrap_or_default(), *count + 1);
+            *at = *at + feed.interval.unwrap_or_default();
+            *count = *count + 1;
             let (feed, n) = (feed.clone(), *count);
             let written = match &feed.target {
                 FeedTarget::File { path, line } => {

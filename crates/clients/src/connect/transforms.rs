@@ -14,7 +14,8 @@ const SIMULATED_TRANSFORMS: &str = "InsertField, ReplaceField, MaskField, Extrac
 const REPLACE_NULL_SETTING: &str = "replace.null.with.default";
 
 /// The settings of `InsertField` that name a new field.
-const INSERT_FIELD_SETTINGS: [&str; 5] = ["topic.field", "partition.field", "offset.field", "timestamp.field", "static.field"];
+const INSERT_FIELD_SETTINGS: [&str; 5] =
+    ["topic.field", "partition.field", "offset.field", "timestamp.field", "static.field"];
 
 /// A connector's chain of transforms.
 #[derive(Clone, Debug)]
@@ -97,7 +98,8 @@ impl Transforms {
         let third_party = names.iter().zip(&transforms).filter(|(_, it)| it.class == UNWRAP_CLASS);
         let third_party: OrdSet<String> = third_party.map(|(alias, _)| format!("transforms.{alias}.")).collect();
         let is_read_by_kafka = |name: &str| {
-            name.contains(REPLACE_NULL_SETTING) || name.match_indices('.').any(|(dot, _)| third_party.contains(&name[..=dot]))
+            name.contains(REPLACE_NULL_SETTING)
+                || name.match_indices('.').any(|(dot, _)| third_party.contains(&name[..=dot]))
         };
         for scope in ["transforms.", "predicates."] {
             settings.scope = scope.into();
@@ -190,7 +192,8 @@ impl TransformKind {
     }
 
     fn insert_field(settings: &mut Settings<'_>) -> Self {
-        let names = INSERT_FIELD_SETTINGS.map(|name| settings.text(name).map(|it| it.trim_end_matches(['!', '?']).to_owned()));
+        let names =
+            INSERT_FIELD_SETTINGS.map(|name| settings.text(name).map(|it| it.trim_end_matches(['!', '?']).to_owned()));
         let value = settings.text("static.value");
         if names.iter().all(Option::is_none) {
             settings.start_failure = Some("No field insertion configured".into());
@@ -285,7 +288,9 @@ impl Transform {
         let has_schema = data.has_schema;
         match &self.kind {
             TransformKind::Filter => return Ok(false),
-            TransformKind::RegexRouter(pattern, replacement) => *topic = pattern.replace(topic, replacement.as_str()).into(),
+            TransformKind::RegexRouter(pattern, replacement) => {
+                *topic = pattern.replace(topic, replacement.as_str()).into()
+            }
             TransformKind::HoistField(name) => data.json = Json::object([(name.as_str(), data.json.clone())]),
             TransformKind::ValueToKey(names) => {
                 require_fields(value, "copying fields from value to key")?;

@@ -114,7 +114,8 @@ impl Worker {
 
     /// Returns whether the group is stable and the worker has caught up with the leader's configs.
     pub(super) fn is_ready(&self, now: SimTime) -> bool {
-        let is_caught_up = self.member.stable_assignment(now).is_some_and(|it| it.config_offset <= self.logs.stores.config_offset);
+        let is_caught_up =
+            self.member.stable_assignment(now).is_some_and(|it| it.config_offset <= self.logs.stores.config_offset);
         is_caught_up && self.stop_deadline.is_none()
     }
 
@@ -170,8 +171,13 @@ impl Worker {
     /// Stops the jobs that were revoked, have a new config, or need to restart.
     fn stop_jobs(&mut self, ctx: &mut Ctx<'_>) {
         for job in &mut self.jobs {
-            let is_outdated = self.logs.stores.config(&job.id).is_some_and(|(_, version)| version != job.config_version);
-            if job.needs_restart || is_outdated || self.stop_deadline.is_some() || !self.member.assigned_jobs().contains(&job.id) {
+            let is_outdated =
+                self.logs.stores.config(&job.id).is_some_and(|(_, version)| version != job.config_version);
+            if job.needs_restart
+                || is_outdated
+                || self.stop_deadline.is_some()
+                || !self.member.assigned_jobs().contains(&job.id)
+            {
                 job.stop(ctx);
             }
         }
@@ -228,7 +234,10 @@ impl Worker {
     /// Does the leader's housekeeping: creates the session key, and deletes the statuses that dead workers left for
     /// deleted jobs.
     fn do_leader_housekeeping(&mut self, ctx: &mut Ctx<'_>) {
-        if !self.member.is_leader() || !self.is_ready(ctx.now()) || self.housekeeping_generation == self.member.completed_generation() {
+        if !self.member.is_leader()
+            || !self.is_ready(ctx.now())
+            || self.housekeeping_generation == self.member.completed_generation()
+        {
             return;
         }
         self.housekeeping_generation = self.member.completed_generation();
@@ -268,7 +277,8 @@ impl Worker {
         let request = request
             .with_header(SIGNATURE_ALGORITHM_HEADER, "HmacSHA256")
             .with_json(&Json::array(tasks.iter().map(super::config::Properties::to_json)));
-        self.reconfigure_call = self.leader_endpoint(ctx.now()).map(|leader| HttpCall::start(&leader, request, RECONFIGURE_INTERVAL, ctx));
+        self.reconfigure_call =
+            self.leader_endpoint(ctx.now()).map(|leader| HttpCall::start(&leader, request, RECONFIGURE_INTERVAL, ctx));
     }
 
     /// Returns the leader's HTTP endpoint.
@@ -289,7 +299,9 @@ impl Worker {
     }
 
     #[deprecated(note = "renamed to `has_connector`")]
-    pub fn knows(&self, connector: &str) -> bool { self.has_connector(connector) }
+    pub fn knows(&self, connector: &str) -> bool {
+        self.has_connector(connector)
+    }
 }
 
 /// Returns the estimated bytes of memory for a worker's state and its tasks' clients. Files and tables have their own
@@ -312,10 +324,13 @@ impl ApplicationProcess for Worker {
         }
         self.logs.handle(&input, ctx);
         self.member.handle(&input, ctx);
-        self.jobs.iter_mut().chain(&mut self.abandoned).for_each(|job| job.handle(&input, ctx));
+        for job in self.jobs.iter_mut().chain(&mut self.abandoned) {
+            job.handle(&input, ctx);
+        }
         self.handle_http(&input, ctx);
         if self.reconfigure_call.as_mut().and_then(|call| call.handle(&input, ctx)).is_some() {
-            (self.reconfigure_call, self.reconfigure_at) = (None, ctx.after(RECONFIGURE_BACKOFF));
+            self.reconfigure_call = None;
+            self.reconfigure_at = ctx.after(RECONFIGURE_BACKOFF);
         }
         self.drive_or_exit(ctx);
     }
@@ -329,7 +344,11 @@ impl ApplicationProcess for Worker {
             self.stop_deadline,
         ];
         let jobs = self.jobs.iter().chain(&self.abandoned).map(Job::next_deadline);
-        let timeouts = self.jobs.iter().map(|job| job.stop_deadline).chain(self.requests.iter().map(PendingRequest::next_deadline));
+        let timeouts = self
+            .jobs
+            .iter()
+            .map(|job| job.stop_deadline)
+            .chain(self.requests.iter().map(PendingRequest::next_deadline));
         deadlines.into_iter().chain(jobs).chain(timeouts).fold(None, earlier)
     }
 
@@ -350,8 +369,9 @@ impl ApplicationProcess for Worker {
         let mut details = vec![("REST".into(), format!("http://{}", self.id()))];
         details.extend(self.member.delayed_until().map(|at| ("Lost tasks reassigned at".into(), at.to_string())));
         details.extend(self.notes());
-        let flows =
-            stores.connectors.iter().filter_map(|(name, connector)| Some(Plugin::from_config(&connector.config)?.describe_flow(name, &connector.config)));
+        let flows = stores.connectors.iter().filter_map(|(name, connector)| {
+            Some(Plugin::from_config(&connector.config)?.describe_flow(name, &connector.config))
+        });
         ProcessReport {
             application: self.config.string("group.id").into(),
             topology: flows.collect(),

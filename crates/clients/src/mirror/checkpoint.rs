@@ -87,8 +87,11 @@ impl CheckpointTask {
         for sync in self.syncs_reader.handle(input, ctx).iter().filter_map(|read| OffsetSync::read(&read.record)) {
             self.syncs.add(sync);
         }
-        for checkpoint in self.checkpoints_reader.handle(input, ctx).iter().filter_map(|read| Checkpoint::read(&read.record)) {
-            self.checkpoints.insert((checkpoint.group, checkpoint.partition), (checkpoint.upstream, checkpoint.downstream));
+        for checkpoint in
+            self.checkpoints_reader.handle(input, ctx).iter().filter_map(|read| Checkpoint::read(&read.record))
+        {
+            self.checkpoints
+                .insert((checkpoint.group, checkpoint.partition), (checkpoint.upstream, checkpoint.downstream));
         }
         while let Some(next) = self.next_source_stage(ctx) {
             self.source_stage = next;
@@ -106,13 +109,21 @@ impl CheckpointTask {
                 self.refresh_timer = Timer::after(flow.config.refresh_groups_interval, ctx);
             }
             SourceAdminStage::FetchingOffsets => {
-                for (group, offsets) in self.source_admin.run(ctx, |admin| mirrored_group_offsets(admin, &flow, &self.groups))? {
-                    offsets.iter().for_each(|(tp, offset)| self.emit_checkpoint(&group, tp, *offset, ctx));
+                for (group, offsets) in
+                    self.source_admin.run(ctx, |admin| mirrored_group_offsets(admin, &flow, &self.groups))?
+                {
+                    for (tp, offset) in offsets.iter() {
+                        self.emit_checkpoint(&group, tp, *offset, ctx);
+                    }
                 }
                 self.emit_timer = Timer::after(flow.config.emit_checkpoints_interval, ctx);
             }
-            SourceAdminStage::Idle if self.refresh_timer.take_if_due(ctx) => return Some(SourceAdminStage::FindingGroups),
-            SourceAdminStage::Idle => return self.emit_timer.take_if_due(ctx).then_some(SourceAdminStage::FetchingOffsets),
+            SourceAdminStage::Idle if self.refresh_timer.take_if_due(ctx) => {
+                return Some(SourceAdminStage::FindingGroups);
+            }
+            SourceAdminStage::Idle => {
+                return self.emit_timer.take_if_due(ctx).then_some(SourceAdminStage::FetchingOffsets);
+            }
         }
         Some(SourceAdminStage::Idle)
     }
@@ -121,7 +132,11 @@ impl CheckpointTask {
         let flow = &self.flow;
         match &self.target_stage {
             TargetAdminStage::OpeningCheckpoints => {
-                let topic = flow.target.compacted_topic(flow.checkpoints_topic(), 1, flow.config.checkpoints_replication_factor);
+                let topic = flow.target.compacted_topic(
+                    flow.checkpoints_topic(),
+                    1,
+                    flow.config.checkpoints_replication_factor,
+                );
                 let ends = self.target_admin.run(ctx, |admin| open_log(admin, &topic))?;
                 let id = client_id(flow, "checkpoints-target-consumer");
                 self.checkpoints_reader.replay(&flow.target, &id, ends.keys().cloned().collect(), ctx);
@@ -132,9 +147,14 @@ impl CheckpointTask {
                 self.checkpoints_reader.close(ctx);
                 self.emit_timer = Timer::after(flow.config.emit_checkpoints_interval, ctx);
             }
-            TargetAdminStage::Committing(offsets) => self.target_admin.run(ctx, |admin| sync_group_offsets(admin, offsets))?,
+            TargetAdminStage::Committing(offsets) => {
+                self.target_admin.run(ctx, |admin| sync_group_offsets(admin, offsets))?
+            }
             TargetAdminStage::Idle => {
-                return self.sync_timer.take_if_due(ctx).then(|| TargetAdminStage::Committing(self.translated_offsets()));
+                return self
+                    .sync_timer
+                    .take_if_due(ctx)
+                    .then(|| TargetAdminStage::Committing(self.translated_offsets()));
             }
         }
         self.sync_timer = Timer::after(flow.config.sync_group_offsets_interval, ctx);
@@ -169,7 +189,8 @@ impl CheckpointTask {
     pub(super) fn next_deadline(&self) -> Option<SimTime> {
         let admins = [&self.source_admin, &self.target_admin].map(AdminRunner::next_deadline);
         let readers = [&self.syncs_reader, &self.checkpoints_reader].map(Reader::next_deadline);
-        let source_deadline = earlier(self.refresh_timer.0, self.emit_timer.0).filter(|_| self.source_stage == SourceAdminStage::Idle);
+        let source_deadline =
+            earlier(self.refresh_timer.0, self.emit_timer.0).filter(|_| self.source_stage == SourceAdminStage::Idle);
         let others = [source_deadline, self.sync_timer.0, self.writer.next_deadline()];
         admins.into_iter().chain(readers).chain(others).fold(None, earlier)
     }

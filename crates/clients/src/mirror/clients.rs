@@ -163,7 +163,9 @@ impl Reader {
     /// Handles an input and returns the records that were read.
     pub(super) fn handle(&mut self, input: &Input, ctx: &mut Ctx<'_>) -> Vec<ConsumerRecord> {
         self.closing.retain(|consumer| !consumer.client.has_ended());
-        self.closing.iter_mut().chain(&mut self.current).for_each(|consumer| consumer.handle(input, ctx));
+        for consumer in self.closing.iter_mut().chain(&mut self.current) {
+            consumer.handle(input, ctx);
+        }
         self.current.as_mut().map(|consumer| consumer.client.take_records()).unwrap_or_default()
     }
 

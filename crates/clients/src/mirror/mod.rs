@@ -110,7 +110,8 @@ impl MirrorMaker {
         self.sources = flows(|it| it.is_enabled).map(|flow| SourceTask::new(flow, ctx)).collect();
         let checkpoints = flows(|it| it.is_enabled && it.emit_checkpoints_interval.is_some());
         self.checkpoints = checkpoints.map(|flow| CheckpointTask::new(flow, ctx)).collect();
-        self.heartbeats = flows(|it| it.emit_heartbeats_interval.is_some()).map(|flow| HeartbeatTask::new(flow, ctx)).collect();
+        self.heartbeats =
+            flows(|it| it.emit_heartbeats_interval.is_some()).map(|flow| HeartbeatTask::new(flow, ctx)).collect();
         self.stop_deadline = None;
     }
 
@@ -141,9 +142,15 @@ impl ApplicationProcess for MirrorMaker {
             }
             input => input,
         };
-        self.sources.iter_mut().for_each(|task| task.handle(&input, ctx));
-        self.checkpoints.iter_mut().for_each(|task| task.handle(&input, ctx));
-        self.heartbeats.iter_mut().for_each(|task| task.handle(&input, ctx));
+        for task in self.sources.iter_mut() {
+            task.handle(&input, ctx);
+        }
+        for task in self.checkpoints.iter_mut() {
+            task.handle(&input, ctx);
+        }
+        for task in self.heartbeats.iter_mut() {
+            task.handle(&input, ctx);
+        }
         if let Some(reason) = self.sources.iter().find_map(SourceTask::fatal_error) {
             ctx.fact(Fact::ClientError { message: format!("exits: {reason}") });
             return ctx.exit();
@@ -160,7 +167,9 @@ impl ApplicationProcess for MirrorMaker {
 
     fn stop(&mut self, ctx: &mut Ctx<'_>) {
         self.stop_deadline.get_or_insert(ctx.after(GRACEFUL_TIMEOUT));
-        self.sources.iter_mut().for_each(|task| task.stop(ctx));
+        for task in self.sources.iter_mut() {
+            task.stop(ctx);
+        }
         self.exit_if_stopped(ctx);
     }
 

@@ -39,7 +39,8 @@ impl OffsetSyncWriter {
         };
         let last = (upstream, downstream);
         if let Some(state) = self.partitions.get_mut(tp).filter(|state| can_delay(state)) {
-            (state.last, state.is_delayed) = (last, true);
+            state.last = last;
+            state.is_delayed = true;
             return None;
         }
         self.partitions.insert(tp.clone(), PartitionState { last, synced: downstream, is_delayed: false });

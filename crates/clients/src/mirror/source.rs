@@ -103,7 +103,8 @@ impl SourceTask {
             self.apply_position_record(&consumed.record);
         }
         let copied = self.reader.handle(input, ctx).iter().try_for_each(|read| self.mirror_record(read, ctx));
-        let acknowledged = self.writer.client.take_outcomes().into_iter().try_for_each(|it| self.handle_outcome(it, ctx));
+        let acknowledged =
+            self.writer.client.take_outcomes().into_iter().try_for_each(|it| self.handle_outcome(it, ctx));
         if let Some(reason) = copied.and(acknowledged).err().or_else(|| self.reader.failure().map(str::to_owned)) {
             self.fail(reason, ctx);
         }
@@ -125,7 +126,11 @@ impl SourceTask {
         let flow = self.flow.clone();
         match &self.stage {
             Stage::OpeningPositions => {
-                let topic = flow.target.compacted_topic(flow.offsets_topic(), OFFSETS_PARTITIONS, flow.config.offsets_replication_factor);
+                let topic = flow.target.compacted_topic(
+                    flow.offsets_topic(),
+                    OFFSETS_PARTITIONS,
+                    flow.config.offsets_replication_factor,
+                );
                 let ends = match self.target_admin.run(ctx, |admin| open_offsets_log(admin, &topic))? {
                     Ok(ends) => ends,
                     Err(reason) => return Some(Stage::CannotStart(reason)),
@@ -143,12 +148,17 @@ impl SourceTask {
                 Stage::OpeningSyncs
             }),
             Stage::OpeningSyncs => {
-                let topic = flow.source.compacted_topic(flow.offset_syncs_topic(), 1, flow.config.offset_syncs_replication_factor);
+                let topic = flow.source.compacted_topic(
+                    flow.offset_syncs_topic(),
+                    1,
+                    flow.config.offset_syncs_replication_factor,
+                );
                 self.source_admin.run(ctx, |admin| open_log(admin, &topic)).map(|_| Stage::FindingTopics)
             }
-            Stage::FindingTopics => {
-                self.source_admin.run(ctx, |admin| topics::find_source_topics(admin, &flow)).map(Stage::CreatingMirrorTopics)
-            }
+            Stage::FindingTopics => self
+                .source_admin
+                .run(ctx, |admin| topics::find_source_topics(admin, &flow))
+                .map(Stage::CreatingMirrorTopics),
             Stage::CreatingMirrorTopics(found) => {
                 self.target_admin.run(ctx, |admin| topics::create_mirror_topics(admin, &flow, found))?;
                 let partitions_of = |topic: &SourceTopic| {
@@ -175,7 +185,8 @@ impl SourceTask {
         }
         let flow = &self.flow;
         for tp in partitions.iter().filter(|tp| tp.partition == 0 && !self.assigned.contains(tp)) {
-            let (from, to) = (flow.source.qualified_topic(&tp.topic), flow.target.qualified_topic(&flow.remote_topic(&tp.topic)));
+            let (from, to) =
+                (flow.source.qualified_topic(&tp.topic), flow.target.qualified_topic(&flow.remote_topic(&tp.topic)));
             ctx.fact(Fact::Mirror(MirrorFact::TopicFound { from, to }));
         }
         let id = format!("{}|{CONNECTOR}-0|replication-consumer", flow.name());
@@ -239,7 +250,8 @@ impl SourceTask {
     fn flush_offsets(&mut self, ctx: &mut Ctx<'_>) {
         for (tp, offset) in std::mem::take(&mut self.unflushed) {
             let alias = self.flow.source.alias.as_str();
-            let source_partition = [("cluster", alias.into()), ("partition", tp.partition.into()), ("topic", (&*tp.topic).into())];
+            let source_partition =
+                [("cluster", alias.into()), ("partition", tp.partition.into()), ("topic", (&*tp.topic).into())];
             let key = Json::Array(vec![CONNECTOR.into(), Json::object(source_partition)]).to_string();
             let value = Json::object([("offset", offset.into())]).to_string();
             let record = Record { key: Some(key.into()), value: Some(value.into()), ..Record::default() };
@@ -255,7 +267,9 @@ impl SourceTask {
         let json = |bytes: &Option<bytes::Bytes>| Json::parse(std::str::from_utf8(bytes.as_deref()?).ok()?).ok();
         let Json::Array(key) = json(&record.key)? else { return None };
         let source_partition = key.get(1).filter(|_| key[0] == CONNECTOR.into())?;
-        let (Json::Text(topic), Json::Number(index)) = (source_partition.field("topic")?, source_partition.field("partition")?) else {
+        let (Json::Text(topic), Json::Number(index)) =
+            (source_partition.field("topic")?, source_partition.field("partition")?)
+        else {
             return None;
         };
         let tp = TopicPartition::new(topic.as_str(), i32::try_from(*index).ok()?);
@@ -274,12 +288,14 @@ impl SourceTask {
         self.reader.close(ctx);
         // The position must not advance past the failed record.
         self.in_flight.clear();
-        (self.stage, self.refresh_timer) = (Stage::Failed(reason), Timer::default());
+        self.stage = Stage::Failed(reason);
+        self.refresh_timer = Timer::default();
     }
 
     pub(super) fn stop(&mut self, ctx: &mut Ctx<'_>) {
         self.reader.close(ctx);
-        (self.stage, self.refresh_timer) = (Stage::Stopping, Timer::default());
+        self.stage = Stage::Stopping;
+        self.refresh_timer = Timer::default();
         self.advance_stages(ctx);
     }
 
@@ -300,7 +316,11 @@ impl SourceTask {
         let admins = [&self.source_admin, &self.target_admin].map(AdminRunner::next_deadline);
         let readers = [&self.positions_reader, &self.reader].map(Reader::next_deadline);
         let writers = [&self.writer, &self.positions_writer, &self.syncs_writer].map(Writer::next_deadline);
-        admins.into_iter().chain(readers).chain(writers).fold(earlier(self.refresh_timer.0, self.flush_timer.0), earlier)
+        admins
+            .into_iter()
+            .chain(readers)
+            .chain(writers)
+            .fold(earlier(self.refresh_timer.0, self.flush_timer.0), earlier)
     }
 
     /// Returns one line per mirrored topic.

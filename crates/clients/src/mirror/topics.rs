@@ -31,7 +31,8 @@ pub(super) fn is_heartbeats(topic: &str) -> bool {
 }
 
 fn is_mirrored(flow: &Flow, topic: &str) -> bool {
-    let is_mm2_internal = topic.ends_with(".checkpoints.internal") || topic.starts_with("mm2") && topic.ends_with(".internal");
+    let is_mm2_internal =
+        topic.ends_with(".checkpoints.internal") || topic.starts_with("mm2") && topic.ends_with(".internal");
     let is_internal = is_mm2_internal || topic.starts_with("__") || topic.starts_with('.');
     // A topic's prefixes show where it came from. Never mirror it back there.
     let is_cycle = topic.rsplit('.').skip(1).any(|alias| alias == flow.target.alias);

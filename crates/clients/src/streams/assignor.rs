@@ -51,7 +51,8 @@ pub fn assign(clients: &mut [Client], stateful: &[TaskId], stateless: &[TaskId],
     }
     for task in stateful {
         for _ in 0..limits.standbys.min(clients.len() - 1) {
-            let least_loaded = clients.iter_mut().filter(|client| !client.has_task(*task)).min_by_key(|client| client.load());
+            let least_loaded =
+                clients.iter_mut().filter(|client| !client.has_task(*task)).min_by_key(|client| client.load());
             least_loaded.expect("some client doesn't have the task yet").standby.insert(*task);
         }
     }
@@ -107,7 +108,8 @@ impl TaskMover<'_> {
 
     /// Returns the least loaded client that is caught up and satisfies `is_eligible`.
     fn least_loaded_caught_up(&self, task: TaskId, is_eligible: impl Fn(&Client) -> bool) -> Option<usize> {
-        let candidates = (0..self.clients.len()).filter(|at| self.is_caught_up(*at, task) && is_eligible(&self.clients[*at]));
+        let candidates =
+            (0..self.clients.len()).filter(|at| self.is_caught_up(*at, task) && is_eligible(&self.clients[*at]));
         candidates.min_by_key(|at| self.clients[*at].load())
     }
 

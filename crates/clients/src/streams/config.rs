@@ -151,8 +151,9 @@ impl StreamsConfig {
             }
             _ => match (self.consumer.set(name, value), self.producer.set(name, value)) {
                 (Err(consumer_error), Err(producer_error)) => {
-                    let client_error =
-                        [consumer_error, producer_error].into_iter().find(|error| !error.0.starts_with("Kafka 4.1 has no config"));
+                    let client_error = [consumer_error, producer_error]
+                        .into_iter()
+                        .find(|error| !error.0.starts_with("Kafka 4.1 has no config"));
                     Err(client_error.unwrap_or_else(|| unknown_config_error(name)))
                 }
                 _ => Ok(()),

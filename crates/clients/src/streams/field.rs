@@ -69,7 +69,9 @@ impl Field {
 impl fmt::Display for Field {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut text = String::from(if self.of_key { "key" } else { "value" });
-        self.path.iter().for_each(|name| text += &format!(".{name}"));
+        for name in self.path.iter() {
+            text += &format!(".{name}");
+        }
         match &self.function {
             Some(function) => write!(f, "{function}({text})"),
             None => f.write_str(&text),

@@ -29,7 +29,10 @@ pub(super) type ChangelogEndOffsets = SortedMap<TopicPartition, i64>;
 pub(super) type AssignmentFailure = (i32, String);
 
 /// Derives each sub-topology's task count from the partition counts of the existing topics.
-pub(super) fn task_counts(topology: &Topology, partitions: &SortedMap<Arc<str>, i32>) -> Result<Vec<i32>, AssignmentFailure> {
+pub(super) fn task_counts(
+    topology: &Topology,
+    partitions: &SortedMap<Arc<str>, i32>,
+) -> Result<Vec<i32>, AssignmentFailure> {
     let partition_count = |topic: &Arc<str>| partitions.get(topic).copied().unwrap_or(0);
     if let Some(topic) = topology.sources().find(|topic| partition_count(topic) == 0) {
         return Err((MISSING_SOURCE_TOPIC, format!("Missing source topics: [{topic}]")));
@@ -37,9 +40,11 @@ pub(super) fn task_counts(topology: &Topology, partitions: &SortedMap<Arc<str>, 
     let mut counts: Vec<i32> = Vec::new();
     for subtopology in &topology.subtopologies {
         // A repartition topic is sized to match the tables that it's joined with.
-        let copartitioned: Vec<&Arc<str>> = subtopology.inputs().filter(|topic| counts.is_empty() || **topic != subtopology.source).collect();
+        let copartitioned: Vec<&Arc<str>> =
+            subtopology.inputs().filter(|topic| counts.is_empty() || **topic != subtopology.source).collect();
         if copartitioned.iter().any(|topic| partition_count(topic) != partition_count(copartitioned[0])) {
-            let described: Vec<String> = copartitioned.iter().map(|topic| format!("{topic}={}", partition_count(topic))).collect();
+            let described: Vec<String> =
+                copartitioned.iter().map(|topic| format!("{topic}={}", partition_count(topic))).collect();
             return Err((ASSIGNMENT_ERROR, format!("Topics not co-partitioned: [{{{}}}]", described.join(", "))));
         }
         counts.push(copartitioned.first().map(|topic| partition_count(topic)).or(counts.last().copied()).unwrap_or(0));
@@ -48,7 +53,11 @@ pub(super) fn task_counts(topology: &Topology, partitions: &SortedMap<Arc<str>, 
 }
 
 /// Creates any missing internal topics, and returns the end offsets of the existing changelogs.
-pub(super) fn prepare_internal_topics(admin: &mut Admin<'_, '_>, config: &StreamsConfig, counts: &[i32]) -> Step<ChangelogEndOffsets> {
+pub(super) fn prepare_internal_topics(
+    admin: &mut Admin<'_, '_>,
+    config: &StreamsConfig,
+    counts: &[i32],
+) -> Step<ChangelogEndOffsets> {
     let wanted = internal_topics(config, counts);
     let names: SortedSet<String> = wanted.iter().map(|topic| topic.name.clone()).collect();
     let described = admin.describe_topics(&names, PARTITION_LIMIT)?;
@@ -79,7 +88,10 @@ pub(super) fn prepare_internal_topics(admin: &mut Admin<'_, '_>, config: &Stream
 }
 
 /// Fetches changelog end offsets. They include open transactions, because restoration must wait for those to complete.
-pub(super) fn changelog_end_offsets(admin: &mut Admin<'_, '_>, changelogs: &[TopicPartition]) -> Step<ChangelogEndOffsets> {
+pub(super) fn changelog_end_offsets(
+    admin: &mut Admin<'_, '_>,
+    changelogs: &[TopicPartition],
+) -> Step<ChangelogEndOffsets> {
     if changelogs.is_empty() {
         return Ok(ChangelogEndOffsets::new());
     }
@@ -93,7 +105,9 @@ fn internal_topics(config: &StreamsConfig, counts: &[i32]) -> Vec<NewTopic> {
         let defaults = [("message.timestamp.type", "CreateTime")].iter().chain(defaults);
         let mut configs: SortedMap<String, String> =
             defaults.map(|(name, value)| ((*name).into(), (*value).into())).collect();
-        config.topic.iter().for_each(|(name, value)| drop(configs.insert(name.clone(), value.clone())));
+        for (name, value) in config.topic.iter() {
+            configs.insert(name.clone(), value.clone());
+        }
         NewTopic {
             name: name.into(),
             partitions: Some(partitions),
@@ -111,7 +125,8 @@ fn internal_topics(config: &StreamsConfig, counts: &[i32]) -> Vec<NewTopic> {
     };
     let subtopologies = || config.topology.subtopologies.iter().zip(counts.iter().copied());
     let repartition_configs = [("cleanup.policy", "delete"), ("segment.bytes", "52428800"), ("retention.ms", "-1")];
-    let mut topics: Vec<NewTopic> = subtopologies().skip(1).map(|(sub, count)| topic(&sub.source, count, &repartition_configs)).collect();
+    let mut topics: Vec<NewTopic> =
+        subtopologies().skip(1).map(|(sub, count)| topic(&sub.source, count, &repartition_configs)).collect();
     for (subtopology, count) in subtopologies() {
         topics.extend(subtopology.stores.iter().map(|store| changelog(store, count)));
     }
@@ -175,7 +190,8 @@ impl Group<'_> {
     }
 
     fn lag(&self, task: TaskId, info: &SubscriptionInfo) -> i64 {
-        let end = |store: &StoreSpec| self.end_offsets.get(&TopicPartition::new(store.changelog.clone(), task.partition));
+        let end =
+            |store: &StoreSpec| self.end_offsets.get(&TopicPartition::new(store.changelog.clone(), task.partition));
         let end: i64 = self.stores(task).iter().filter_map(end).sum();
         match info.offset_sums.get(&task).copied().unwrap_or(0) {
             RUNNING => RUNNING,

@@ -116,10 +116,15 @@ impl Task {
     pub(super) fn process(&mut self, is_at_end: &dyn Fn(&TopicPartition) -> bool, context: &mut ProcessorContext<'_>) {
         while self.inputs.iter().all(|input| !input.queue.is_empty() || is_at_end(&input.partition)) {
             let timestamp = |input: &TaskInput| input.queue.front().map(|(_, record)| record.timestamp_ms);
-            let oldest = self.inputs.iter_mut().filter(|input| timestamp(input).is_some()).min_by_key(|input| timestamp(input));
+            let oldest =
+                self.inputs.iter_mut().filter(|input| timestamp(input).is_some()).min_by_key(|input| timestamp(input));
             let Some(input) = oldest else { return };
             let Some((_, record)) = input.queue.pop_front() else { return };
-            let table = context.subtopology.stores.iter().position(|store| store.table.as_ref() == Some(&input.partition.topic));
+            let table = context
+                .subtopology
+                .stores
+                .iter()
+                .position(|store| store.table.as_ref() == Some(&input.partition.topic));
             self.processed += 1;
             match (table, &record.key) {
                 (Some(store), Some(key)) => self.put(store, key.clone(), &record, context),
@@ -142,7 +147,11 @@ impl Task {
                 Step::SplitWords => {
                     let text = String::from_utf8_lossy(record.value.as_deref().unwrap_or_default()).to_lowercase();
                     for word in text.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|word| !word.is_empty()) {
-                        self.run_steps(at + 1, Record { value: Some(word.to_owned().into()), ..record.clone() }, context);
+                        self.run_steps(
+                            at + 1,
+                            Record { value: Some(word.to_owned().into()), ..record.clone() },
+                            context,
+                        );
                     }
                     return;
                 }
@@ -174,7 +183,8 @@ impl Task {
 
     /// Flushes a store's cache to its changelog and to the steps after its aggregation.
     fn flush_store(&mut self, store: usize, context: &mut ProcessorContext<'_>) {
-        let step = context.subtopology.steps.iter().position(|step| matches!(step, Step::Aggregate(of, _) if *of == store));
+        let step =
+            context.subtopology.steps.iter().position(|step| matches!(step, Step::Aggregate(of, _) if *of == store));
         for record in self.stores[store].flush() {
             context.send(&self.stores[store].changelog.topic, Some(self.id.partition), record.clone());
             if let Some(step) = step {
@@ -185,7 +195,9 @@ impl Task {
 
     /// Flushes all caches. This is the first step of a commit.
     pub(super) fn flush(&mut self, context: &mut ProcessorContext<'_>) {
-        (0..self.stores.len()).for_each(|store| self.flush_store(store, context));
+        for store in 0..self.stores.len() {
+            self.flush_store(store, context);
+        }
     }
 
     /// Returns whether the task has advanced since its last commit.
@@ -196,7 +208,8 @@ impl Task {
     /// Adds up the values in the count and sum stores, or returns `None` if there are none. Windowed stores are
     /// excluded because their entries expire.
     pub(super) fn total(&self, subtopology: &Subtopology) -> Option<i64> {
-        let counting = self.stores.iter().zip(&subtopology.stores).filter(|(_, it)| it.table.is_none() && it.window.is_none());
+        let counting =
+            self.stores.iter().zip(&subtopology.stores).filter(|(_, it)| it.table.is_none() && it.window.is_none());
         counting.map(|(store, _)| store.total()).reduce(i64::wrapping_add)
     }
 
@@ -204,7 +217,11 @@ impl Task {
     pub(super) fn progress(&self, subtopology: &Subtopology) -> TaskProgress {
         TaskProgress {
             task: self.id.to_string().into(),
-            read: self.inputs.iter().map(|input| (input.partition.clone(), input.committed, input.next_offset())).collect(),
+            read: self
+                .inputs
+                .iter()
+                .map(|input| (input.partition.clone(), input.committed, input.next_offset()))
+                .collect(),
             changelogs: self.stores.iter().map(|store| store.changelog.topic.clone()).collect(),
             total: self.committed_total.zip(self.total(subtopology)),
         }
@@ -212,7 +229,9 @@ impl Task {
 
     /// Records that all progress so far has been committed.
     pub(super) fn mark_committed(&mut self, subtopology: &Subtopology) {
-        self.inputs.iter_mut().for_each(|input| input.committed = input.next_offset());
+        for input in self.inputs.iter_mut() {
+            input.committed = input.next_offset();
+        }
         self.stores.iter_mut().for_each(Store::remove_closed_windows);
         self.committed_total = self.total(subtopology);
     }

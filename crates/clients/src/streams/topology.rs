@@ -137,7 +137,9 @@ impl Builder<'_> {
 
     fn add(&mut self, operator: &Operator) {
         match operator {
-            Operator::Filter(condition) => self.add_step(Step::Filter(condition.clone()), format!("filter {condition}")),
+            Operator::Filter(condition) => {
+                self.add_step(Step::Filter(condition.clone()), format!("filter {condition}"))
+            }
             Operator::MapKey(field) => {
                 self.add_step(Step::MapKey(field.clone()), format!("key = {field}"));
                 self.key_changed = true;
@@ -171,8 +173,11 @@ impl Topology {
     /// Builds a topology that reads `from`, applies `operators`, and optionally writes to `to`. Fails if a topic name
     /// is invalid or used twice.
     pub fn new(application: &str, from: &str, operators: &[Operator], to: Option<&str>) -> Result<Self, String> {
-        let mut builder = Builder { application, finished: Vec::new(), current: Subtopology::new(from), key_changed: false };
-        operators.iter().for_each(|operator| builder.add(operator));
+        let mut builder =
+            Builder { application, finished: Vec::new(), current: Subtopology::new(from), key_changed: false };
+        for operator in operators.iter() {
+            builder.add(operator);
+        }
         builder.current.sink = to.map(Arc::from);
         builder.finished.push(builder.current);
         let topology = Self { subtopologies: builder.finished };
@@ -183,7 +188,9 @@ impl Topology {
         }
         let is_legal = |name: &&str| {
             let is_legal_char = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
-            (1..=MAX_TOPIC_NAME_LEN).contains(&name.len()) && name.chars().all(is_legal_char) && ![".", ".."].contains(name)
+            (1..=MAX_TOPIC_NAME_LEN).contains(&name.len())
+                && name.chars().all(is_legal_char)
+                && ![".", ".."].contains(name)
         };
         if let Some(name) = topics.iter().copied().chain(to).find(|name| !is_legal(name)) {
             return Err(format!("invalid topic name `{name}`: expected up to 249 letters, digits, `.`, `_`, or `-`"));

@@ -111,7 +111,8 @@ impl Gradebook {
     pub fn report(&self, is_homework: bool, lessons: Vec<LessonKey>) -> Report {
         let mut students = self.students.clone();
         students.retain(|student| {
-            student.submission.homework.is_some() == is_homework && lessons.iter().any(|lesson| student.answer(&lesson.id).is_some())
+            student.submission.homework.is_some() == is_homework
+                && lessons.iter().any(|lesson| student.answer(&lesson.id).is_some())
         });
         Report { is_homework, lessons, students }
     }

@@ -2,7 +2,11 @@ use super::*;
 use crate::{LessonResult, custom_lesson_id, lesson_source};
 
 fn answer(id: &str, option: usize, is_correct: bool, check: Option<(usize, bool)>, solved: bool) -> Answer {
-    Answer { result: LessonResult { id: id.into(), answer: Some(option), held: is_correct, solved }, confidence: None, check }
+    Answer {
+        result: LessonResult { id: id.into(), answer: Some(option), held: is_correct, solved },
+        confidence: None,
+        check,
+    }
 }
 
 fn student(learner: u64, name: &str, homework: Option<u32>, answers: Vec<Answer>) -> Student {
@@ -54,7 +58,8 @@ fn codes_that_name_thousands_of_lessons_make_a_limited_report() {
 fn a_released_file_keeps_its_meaning() {
     let text = include_str!("../../../../tests/released/results-1.txt");
     let book = Gradebook::from_results(&[("a".into(), text.into()), ("b".into(), text.into())]);
-    let results = Vec::from_iter(book.students.iter().flat_map(|it| &it.submission.answers).map(|it| it.result.clone()));
+    let results =
+        Vec::from_iter(book.students.iter().flat_map(|it| &it.submission.answers).map(|it| it.result.clone()));
     assert_eq!(results, Results::read(text.as_bytes()).unwrap().lessons);
     assert_eq!(LessonKey::new("7.4", None).option_text(2), "Earlier version: They fail");
 }

@@ -94,7 +94,8 @@ fn read_lines(log: &str) -> (Vec<Line>, Vec<u8>) {
             lengths = Some((line.len(), line.len()));
             text.push(b'\n');
         }
-        let head = parsed.last().filter(|_| is_frame || is_wrapped).map_or(parsed.len() as u32, |previous| previous.head);
+        let head =
+            parsed.last().filter(|_| is_frame || is_wrapped).map_or(parsed.len() as u32, |previous| previous.head);
         parsed.push(Line { number, offset: text.len() as u32, head, entry, time, messages: 0 });
         let separator = is_frame.then_some(b'\n');
         text.extend(separator);

@@ -3,10 +3,10 @@
 use super::waiting::Deferred;
 use super::{Driver, MAX_FRAMES_PER_ITERATION};
 use crate::System;
-use crate::response::{Answer, Refusal, build_response, answer_line, value_line};
 use crate::clock::Clock;
 use crate::control::{ControlConnection, ControlInput};
 use crate::requests::{self, Request};
+use crate::response::{Answer, Refusal, answer_line, build_response, value_line};
 use crate::script::{CommandResult, Error, Expression, Line, Origin, Output, ReadOffsets, Reply, Statement, loss_note};
 use crate::setup::{NO_PORT_ERROR, adds_broker};
 use terrarium_watch::queries::vocabulary;
@@ -82,7 +82,8 @@ impl<S: System> Driver<S> {
     /// Forwards new tool output to the clients that are streaming it.
     pub(super) fn stream_tool_output(&mut self) {
         for tool in &mut self.tools {
-            let (Some(streamed), ReplyTarget::Control(_) | ReplyTarget::Live) = (&mut tool.streamed, &tool.reply_to) else {
+            let (Some(streamed), ReplyTarget::Control(_) | ReplyTarget::Live) = (&mut tool.streamed, &tool.reply_to)
+            else {
                 continue;
             };
             let Some((out, err)) = self.session.printed_since(tool.origin, *streamed) else { continue };
@@ -115,7 +116,9 @@ impl<S: System> Driver<S> {
                 return;
             }
             match control.next_command(&mut self.scratch) {
-                ControlInput::Command(text) if control.is_streaming && is_input(&text) => self.send_tool_input(&text, token),
+                ControlInput::Command(text) if control.is_streaming && is_input(&text) => {
+                    self.send_tool_input(&text, token)
+                }
                 // A streaming client must wait for the response before it sends another command.
                 ControlInput::Command(_) if control.is_awaiting_response => {
                     let message =
@@ -136,7 +139,9 @@ impl<S: System> Driver<S> {
                 ControlInput::Incomplete => return,
                 ControlInput::Closed | ControlInput::Http => return self.close_control(token),
                 ControlInput::TooLong => {
-                    control.queue_response(&Err(Refusal::new("the command is too long: it exceeds the maximum script size")));
+                    control.queue_response(&Err(Refusal::new(
+                        "the command is too long: it exceeds the maximum script size",
+                    )));
                     let _ = control.flush();
                     return self.close_control(token);
                 }
@@ -206,7 +211,9 @@ impl<S: System> Driver<S> {
             return self.start_wait(text, reply_to);
         }
         let statement = match Line::parse(text) {
-            Ok(line) if adds_broker(&line.kind) => return self.reply(reply_to, Err(Error::new(line.at, NO_PORT_ERROR).into())),
+            Ok(line) if adds_broker(&line.kind) => {
+                return self.reply(reply_to, Err(Error::new(line.at, NO_PORT_ERROR).into()));
+            }
             Ok(line) => line.kind,
             Err(_) if let Some(help) = help(text) => {
                 return self.reply(reply_to, build_response(now, Some(&CommandResult::Status(help))));
@@ -249,7 +256,9 @@ impl<S: System> Driver<S> {
         }
         self.run_due_events();
         // Any command may have made a broker ready to read.
-        std::mem::take(&mut self.waiting).into_iter().for_each(|token| self.enqueue(token));
+        for token in std::mem::take(&mut self.waiting) {
+            self.enqueue(token);
+        }
     }
 
     pub(super) fn reply(&mut self, reply_to: ReplyTarget, answer: Result<Answer, Refusal>) {

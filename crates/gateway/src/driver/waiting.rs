@@ -6,8 +6,8 @@
 use super::commands::{ReplyTarget, STREAM_PREFIX};
 use super::{Driver, TURNS_PER_POLL};
 use crate::System;
-use crate::response::{Refusal, build_response};
 use crate::base::{SimDuration, SimTime};
+use crate::response::{Refusal, build_response};
 use crate::script::{CommandResult, Expression, Line, Reply, Statement, Value};
 use crate::session::limits;
 use crate::sim::has_external_consumers;
@@ -53,7 +53,9 @@ impl<S: System> Driver<S> {
 
     pub(super) fn continue_skip(&mut self) {
         let Some(skip) = self.skip.take() else { return };
-        let Some(mut reply) = limits::skip_bounded(&mut self.session, skip.end, skip.predicate.as_ref(), TURNS_PER_POLL) else {
+        let Some(mut reply) =
+            limits::skip_bounded(&mut self.session, skip.end, skip.predicate.as_ref(), TURNS_PER_POLL)
+        else {
             self.skip = Some(skip);
             return self.dispatch_events();
         };
@@ -80,7 +82,9 @@ impl<S: System> Driver<S> {
         let is_skip = |line: Line| matches!(line.kind, Statement::Run(_) | Statement::RunUntil { .. });
         for deferred in std::mem::take(&mut self.deferred) {
             match deferred {
-                Deferred::Command(text, reply_to) if Line::parse(text.trim_start_matches(STREAM_PREFIX)).is_ok_and(is_skip) => {
+                Deferred::Command(text, reply_to)
+                    if Line::parse(text.trim_start_matches(STREAM_PREFIX)).is_ok_and(is_skip) =>
+                {
                     self.reply_canceled(reply_to);
                 }
                 other => self.deferred.push_back(other),

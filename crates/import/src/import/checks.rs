@@ -3,7 +3,7 @@
 //! Address checks use the simulation's own routing, so a warning always matches what happens in the simulation.
 
 use super::images::SINGLE_BROKER_CONFIGS;
-use super::listeners::{ADVERTISED, LISTENERS, PROTOCOL_MAP, split_list, security_protocol};
+use super::listeners::{ADVERTISED, LISTENERS, PROTOCOL_MAP, security_protocol, split_list};
 use super::node::{BOOTSTRAP, DescribedCluster, KAFKA_4, Neighbor, Node, VOTERS, has_name};
 use super::startup::{controller_names, parse_listener};
 use super::{Report, pluralize};
@@ -19,7 +19,8 @@ const ADDRESSES_LESSON: Option<&str> = Some("11.2");
 /// Returns a config's effective value on the cluster's first broker.
 pub(super) fn config_value<'a>(spec: &'a ClusterSpec, name: &str) -> &'a str {
     let broker_configs = spec.brokers.first().map_or(&[][..], |broker| &broker.configs);
-    let configured = spec.configs.iter().chain(broker_configs).rfind(|(key, _)| key == name).map(|(_, value)| value.trim());
+    let configured =
+        spec.configs.iter().chain(broker_configs).rfind(|(key, _)| key == name).map(|(_, value)| value.trim());
     let shipped = (spec.brokers.len() < 3 && SINGLE_BROKER_CONFIGS.contains(&name)).then_some("1");
     configured.or(shipped).or_else(|| file_config(name)?.default).unwrap_or_default()
 }
@@ -37,10 +38,12 @@ pub(super) fn check(spec: &ClusterSpec, nodes: &[&Node], described: &DescribedCl
         let check = if described.has_zookeeper() { check_zookeeper } else { check_quorum };
         check(node, described, report);
     }
-    let has_containers = described.neighbors.iter().any(|it| network_location(it, spec, nodes) == NetworkLocation::Docker);
+    let has_containers =
+        described.neighbors.iter().any(|it| network_location(it, spec, nodes) == NetworkLocation::Docker);
     for (index, (broker, node)) in spec.brokers.iter().zip(nodes).enumerate().filter(|(_, it)| it.1.port_offset == 0) {
         let line = node.get(ADVERTISED).map_or(node.line_of(LISTENERS), |setting| setting.line);
-        let is_proxied = |listener: &&Listener| is_other_service_address(spec, described, &listener.advertised) == Some(true);
+        let is_proxied =
+            |listener: &&Listener| is_other_service_address(spec, described, &listener.advertised) == Some(true);
         if let Some(Listener { advertised, .. }) = broker.own_listeners().find(is_proxied) {
             let message = format!("{} advertises {advertised}, which belongs to another service.", node.name);
             let reason = "That only works if the service is a proxy. Proxies aren't simulated.";
@@ -148,7 +151,12 @@ fn check_replication(spec: &ClusterSpec, node: &Node, report: &mut Report) {
         ("share.coordinator.state.topic.min.isr", SHARE_FACTOR),
     ];
     for (min_isr, factor) in pairs.into_iter().filter(|(min_isr, _)| node.get(min_isr).is_some()) {
-        check_min_isr((min_isr, config_number(spec, min_isr)), (factor, config_number(spec, factor)), node.line_of(min_isr), report);
+        check_min_isr(
+            (min_isr, config_number(spec, min_isr)),
+            (factor, config_number(spec, factor)),
+            node.line_of(min_isr),
+            report,
+        );
     }
     if config_value(spec, "unclean.leader.election.enable").eq_ignore_ascii_case("true") && brokers > 1 {
         let reason = "An out-of-sync replica can become the leader, which loses acknowledged records.";
@@ -158,7 +166,12 @@ fn check_replication(spec: &ClusterSpec, node: &Node, report: &mut Report) {
 }
 
 /// Warns if the minimum ISR size leaves no room for a replica to be down.
-fn check_min_isr((min_isr_name, min_isr): (&str, i64), (factor_name, factor): (&str, i64), line: u32, report: &mut Report) {
+fn check_min_isr(
+    (min_isr_name, min_isr): (&str, i64),
+    (factor_name, factor): (&str, i64),
+    line: u32,
+    report: &mut Report,
+) {
     if min_isr > 1 && min_isr >= factor {
         let message = format!("{min_isr_name} is {min_isr}, and {factor_name} is {factor}.");
         let reason = "Every replica must be in sync, so stopping or restarting one broker blocks all writes with \
@@ -184,7 +197,8 @@ fn check_topics(spec: &ClusterSpec, described: &DescribedCluster, report: &mut R
             );
             continue;
         }
-        let topic_min_isr = topic.configs.iter().find_map(|config| config.strip_prefix("min.insync.replicas=")?.parse().ok());
+        let topic_min_isr =
+            topic.configs.iter().find_map(|config| config.strip_prefix("min.insync.replicas=")?.parse().ok());
         let min_isr = topic_min_isr.unwrap_or_else(|| config_number(spec, "min.insync.replicas"));
         check_min_isr(("min.insync.replicas", min_isr), (&name, i64::from(factor)), topic.line, report);
     }
@@ -203,8 +217,12 @@ fn check_zookeeper(node: &Node, described: &DescribedCluster, report: &mut Repor
     }
     let (Some(first), Some(_)) = (servers.first(), &node.container) else { return };
     let is_local = |host: &&str| is_loopback(host) || *host == "0.0.0.0";
-    let is_unknown = |host: &&str| !host.contains('.') && !described.has_unknown_containers && !has_name(&described.other_names, host);
-    let cause = if described.zookeepers.is_empty() || described.zookeepers.iter().any(|it| it.network_stack == node.network_stack) {
+    let is_unknown = |host: &&str| {
+        !host.contains('.') && !described.has_unknown_containers && !has_name(&described.other_names, host)
+    };
+    let cause = if described.zookeepers.is_empty()
+        || described.zookeepers.iter().any(|it| it.network_stack == node.network_stack)
+    {
         return;
     } else if servers.iter().all(is_local) {
         "Inside a container, this address points to the container itself."
@@ -214,17 +232,30 @@ fn check_zookeeper(node: &Node, described: &DescribedCluster, report: &mut Repor
         return;
     };
     let help = format!("{cause} Use the name of the ZooKeeper service.");
-    node.report_startup_failure(line, format!("ZooKeeper isn't listening at {first}."), &help, ADDRESSES_LESSON, report);
+    node.report_startup_failure(
+        line,
+        format!("ZooKeeper isn't listening at {first}."),
+        &help,
+        ADDRESSES_LESSON,
+        report,
+    );
 }
 
 /// Checks that a node in KRaft mode agrees with the others, and can reach the controllers.
 fn check_quorum(node: &Node, described: &DescribedCluster, report: &mut Report) {
     let mut earlier = described.nodes.iter().take_while(|other| !std::ptr::eq(*other, node));
-    if let Some((cluster_id, first)) = node.cluster_id.as_ref().zip(earlier.clone().find_map(|it| it.cluster_id.as_ref()))
+    if let Some((cluster_id, first)) =
+        node.cluster_id.as_ref().zip(earlier.clone().find_map(|it| it.cluster_id.as_ref()))
         && (cluster_id.value != first.value || cluster_id.value.is_empty())
     {
         let help = format!("Set {} to the same value on every node.", cluster_id.name);
-        node.report_startup_failure(cluster_id.line, "The nodes have different cluster IDs.".into(), &help, Some("8.1"), report);
+        node.report_startup_failure(
+            cluster_id.line,
+            "The nodes have different cluster IDs.".into(),
+            &help,
+            Some("8.1"),
+            report,
+        );
     }
     // `cluster` reports two brokers with the same ID.
     let has_same_id =
@@ -237,9 +268,13 @@ fn check_quorum(node: &Node, described: &DescribedCluster, report: &mut Report) 
     for (id, address) in node.quorum().into_iter().filter(|_| node.container.is_some()) {
         let host = &*address.host;
         let is_local = is_loopback(host) || host == "0.0.0.0";
-        let local_node = Some(node).filter(|_| is_local && node.is_controller() && id.is_none_or(|id| node.id() == Some(id)));
-        let Some(target) = local_node.or_else(|| described.nodes.iter().find(|other| has_name(other.names(), host))) else {
-            if is_local || !(host.contains('.') || described.has_unknown_containers || has_name(&described.other_names, host)) {
+        let local_node =
+            Some(node).filter(|_| is_local && node.is_controller() && id.is_none_or(|id| node.id() == Some(id)));
+        let Some(target) = local_node.or_else(|| described.nodes.iter().find(|other| has_name(other.names(), host)))
+        else {
+            if is_local
+                || !(host.contains('.') || described.has_unknown_containers || has_name(&described.other_names, host))
+            {
                 let message = format!("{config} lists {host}, which isn't a controller's container.");
                 let reason = "The nodes can't reach that controller. Use its service name.";
                 report.warn(node.line_of(config), message, reason, ADDRESSES_LESSON);
@@ -247,7 +282,8 @@ fn check_quorum(node: &Node, described: &DescribedCluster, report: &mut Report) 
             continue;
         };
         let names = controller_names(target);
-        let socket = split_list(target.value(LISTENERS)).filter_map(parse_listener).find(|it| names.first() == Some(&&*it.name));
+        let socket =
+            split_list(target.value(LISTENERS)).filter_map(parse_listener).find(|it| names.first() == Some(&&*it.name));
         let is_remote = !std::ptr::eq(target, node);
         let cause = match socket {
             _ if target.is_partial || target.is_self_contained => continue,
@@ -257,7 +293,9 @@ fn check_quorum(node: &Node, described: &DescribedCluster, report: &mut Report) 
             Some(socket) if socket.port != i32::from(address.port) => {
                 format!("has its controller listener on port {}", socket.port)
             }
-            Some(socket) if is_remote && is_loopback(&socket.host) => "binds its controller listener to localhost".into(),
+            Some(socket) if is_remote && is_loopback(&socket.host) => {
+                "binds its controller listener to localhost".into()
+            }
             _ => continue,
         };
         let message = format!("{config} lists {address}, but {} {cause}.", target.name);
@@ -316,8 +354,9 @@ impl AddressChecker<'_> {
         let listener = &self.broker.listeners[0];
         let is_only_broker = self.spec.brokers.len() == 1;
         let others = self.spec.brokers.iter().filter(|other| is_only_broker || other.id != self.broker.id);
-        if let Some(cause) =
-            others.into_iter().find_map(|other| unreachable_reason(self.spec, other.network_location(), self.broker, listener))
+        if let Some(cause) = others
+            .into_iter()
+            .find_map(|other| unreachable_reason(self.spec, other.network_location(), self.broker, listener))
         {
             let (subject, consequence) = if is_only_broker {
                 ("The broker itself", "Transactions won't complete")
@@ -380,9 +419,12 @@ impl AddressChecker<'_> {
     fn is_needed(&self, listener: &Listener, port: u16) -> bool {
         let Self { spec, broker, .. } = *self;
         let is_inter_broker = listener.name == broker.listeners[0].name;
-        let is_used = self.has_containers && unreachable_reason(spec, NetworkLocation::Docker, broker, listener).is_none();
+        let is_used =
+            self.has_containers && unreachable_reason(spec, NetworkLocation::Docker, broker, listener).is_none();
         let is_shared = self.described.neighbors.iter().any(|it| it.network_stack == self.node.network_stack);
-        is_used || (is_inter_broker && spec.brokers.len() > 1) || ((is_inter_broker || is_shared) && port != listener.socket.port)
+        is_used
+            || (is_inter_broker && spec.brokers.len() > 1)
+            || ((is_inter_broker || is_shared) && port != listener.socket.port)
     }
 
     fn check_from_host(&self, has_neighbors: bool, report: &mut Report) {
@@ -390,7 +432,8 @@ impl AddressChecker<'_> {
         let entry_point = |(port, _): (u16, u16)| {
             let (found, listener) =
                 spec.route(NetworkLocation::Host, &Endpoint { host: "localhost".into(), port }).ok()?;
-            (found.id == broker.id).then(|| (port, listener, unreachable_reason(spec, NetworkLocation::Host, broker, listener)))
+            (found.id == broker.id)
+                .then(|| (port, listener, unreachable_reason(spec, NetworkLocation::Host, broker, listener)))
         };
         let entry_points: Vec<_> = broker.host_ports().into_iter().filter_map(entry_point).collect();
         if entry_points.is_empty() && broker.container.is_some() {
@@ -423,14 +466,25 @@ impl AddressChecker<'_> {
                         true => self.new_listener_advice(),
                         false => format!("Set this listener to localhost:{port} in advertised.listeners."),
                     };
-                    report.warn(line, message, &format!("That address doesn't work: {cause}. {help}"), ADDRESSES_LESSON);
+                    report.warn(
+                        line,
+                        message,
+                        &format!("That address doesn't work: {cause}. {help}"),
+                        ADDRESSES_LESSON,
+                    );
                 }
                 (None, _) if is_loopback(&advertised.host) || broker.container.is_none() => {}
                 (None, _) => {
                     let has_other = entry_points.iter().any(|it| it.2.is_none() && is_loopback(&it.1.advertised.host));
                     let reason = "This only works if the name in advertised.listeners resolves to the host, as it \
                          does in the simulation.";
-                    (if has_other { Report::note } else { Report::warn })(report, line, message, reason, ADDRESSES_LESSON);
+                    (if has_other { Report::note } else { Report::warn })(
+                        report,
+                        line,
+                        message,
+                        reason,
+                        ADDRESSES_LESSON,
+                    );
                 }
             }
         }
@@ -449,9 +503,14 @@ impl AddressChecker<'_> {
                 causes[0], container.names[0]
             );
             // A file's other containers, such as a database, don't necessarily use Kafka.
-            let targets_broker = |(_, address): &(u32, Endpoint)| is_loopback(&address.host) || has_name(&container.names, &address.host);
-            let is_client =
-                |neighbor: &Neighbor| neighbor.network_stack.is_some() && neighbor.network_stack != self.node.network_stack && neighbor.bootstrap.iter().any(targets_broker);
+            let targets_broker = |(_, address): &(u32, Endpoint)| {
+                is_loopback(&address.host) || has_name(&container.names, &address.host)
+            };
+            let is_client = |neighbor: &Neighbor| {
+                neighbor.network_stack.is_some()
+                    && neighbor.network_stack != self.node.network_stack
+                    && neighbor.bootstrap.iter().any(targets_broker)
+            };
             let is_used = has_containers && self.described.neighbors.iter().any(is_client);
             (if is_used { Report::warn } else { Report::note })(report, line, message, &reason, ADDRESSES_LESSON);
         }
@@ -468,7 +527,8 @@ pub(super) fn parse_endpoints(list: &str) -> impl Iterator<Item = Endpoint> {
 
 /// Suggests a working address, as a sentence with a leading space. Returns an empty string if there isn't one.
 pub(super) fn address_suggestion(spec: &ClusterSpec, from: NetworkLocation) -> String {
-    let working = spec.bootstrap_addresses(from).into_iter().find(|address| bootstrap_problem(spec, from, address).is_none());
+    let working =
+        spec.bootstrap_addresses(from).into_iter().find(|address| bootstrap_problem(spec, from, address).is_none());
     working.map(|address| format!(" Use {address}.")).unwrap_or_default()
 }
 
@@ -483,10 +543,13 @@ fn check_bootstrap(
     let (from, mut spec) = (network_location(neighbor, spec, nodes), spec.clone());
     for (alias, service) in &neighbor.links {
         let linked = spec.brokers.iter_mut().zip(nodes).filter(|(_, node)| node.name == *service);
-        linked.filter_map(|(broker, _)| broker.container.as_mut()).for_each(|it| it.names.push(alias.as_str().into()));
+        for it in linked.filter_map(|(broker, _)| broker.container.as_mut()) {
+            it.names.push(alias.as_str().into());
+        }
     }
     let mut suggestion: Option<String> = None;
-    let has_working_address = neighbor.bootstrap.iter().any(|(_, address)| bootstrap_problem(&spec, from, address).is_none());
+    let has_working_address =
+        neighbor.bootstrap.iter().any(|(_, address)| bootstrap_problem(&spec, from, address).is_none());
     let is_broker_port = |port: u16| {
         spec.brokers.iter().any(|broker| {
             broker.own_listeners().any(|it| it.socket.port == port || it.advertised.port == port)

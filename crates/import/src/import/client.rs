@@ -1,8 +1,8 @@
 //! Checks a client's properties, both on their own and against a cluster.
 
-use super::checks::{address_suggestion, parse_endpoints, config_number, bootstrap_problem, config_value};
+use super::checks::{address_suggestion, bootstrap_problem, config_number, config_value, parse_endpoints};
 use super::node::{Node, Setting, parse_settings};
-use super::{Report, pluralize, comma_separated};
+use super::{Report, comma_separated, pluralize};
 use crate::client::{ConsumerConfig, ProducerConfig, ShareConfig};
 use crate::sim::{ClusterSpec, NetworkLocation, is_loopback};
 
@@ -12,7 +12,8 @@ const UNKNOWN_CONFIG_PREFIX: &str = "Kafka 4.1 has no config ";
 /// Reports the problems that a client with these properties would have with the cluster in `spec`.
 pub fn check_client(text: &str, spec: &ClusterSpec) -> Report {
     let mut report = Report::default();
-    let client = Node { line: 1, settings: parse_settings(&super::without_code_fences(text), &mut report), ..Node::default() };
+    let client =
+        Node { line: 1, settings: parse_settings(&super::without_code_fences(text), &mut report), ..Node::default() };
     check_configs(&client, &mut report);
     check_servers(&client, spec, &mut report);
     check_broker_limits(&client, spec, &mut report);
@@ -46,8 +47,9 @@ fn check_configs(client: &Node, report: &mut Report) {
             }
             None => {
                 let suggestion = errors.iter().find_map(|error| error.split_once("; did you mean "));
-                let reason =
-                    suggestion.map_or("They ignore it.".into(), |(_, suggestion)| format!("They ignore it. Did you mean {suggestion}"));
+                let reason = suggestion.map_or("They ignore it.".into(), |(_, suggestion)| {
+                    format!("They ignore it. Did you mean {suggestion}")
+                });
                 report.warn(*line, format!("{name} isn't a config of Kafka's Java clients."), &reason, None);
             }
         }
@@ -148,7 +150,9 @@ fn check_broker_limits(client: &Node, spec: &ClusterSpec, report: &mut Report) {
         ),
     ];
     for (name, side, bound_name, reason, lesson) in bounds {
-        let (Ok(configured), bound) = (client.value(name).parse::<i64>(), config_number(spec, bound_name)) else { continue };
+        let (Ok(configured), bound) = (client.value(name).parse::<i64>(), config_number(spec, bound_name)) else {
+            continue;
+        };
         if (side == "below" && configured < bound) || (side == "above" && configured > bound) {
             let message = format!("{name} is {configured}, {side} the brokers' {bound_name} of {bound}.");
             report.warn(client.line_of(name), message, reason, Some(lesson));

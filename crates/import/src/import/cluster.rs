@@ -2,7 +2,7 @@
 
 use super::images::single_broker_configs;
 use super::node::{DescribedCluster, Node};
-use super::{Imported, Report, checks, pluralize, error, listeners, settings};
+use super::{Imported, Report, checks, error, listeners, pluralize, settings};
 use crate::broker::Listener;
 use crate::cluster::config_defs::file_config;
 use crate::script::{Error, Script, quoted};
@@ -47,7 +47,13 @@ pub(super) fn import(name: &str, described: &DescribedCluster, mut report: Repor
     commands.extend(described.registry.as_ref().map(|(_, port)| format!("registry --port {port}\n")));
     let registry = if described.registry.is_some() { ", a schema registry" } else { "" };
     let summary = format!("{}, {quorum}{topics}{registry}.", pluralize(brokers.len(), "broker"));
-    Ok(Imported { summary, report: report.sorted_by_line(), setup, host_port_setup: host_port_lines(&spec), commands: commands.concat() })
+    Ok(Imported {
+        summary,
+        report: report.sorted_by_line(),
+        setup,
+        host_port_setup: host_port_lines(&spec),
+        commands: commands.concat(),
+    })
 }
 
 fn build_brokers<'a>(described: &'a DescribedCluster, report: &mut Report) -> Vec<Broker<'a>> {
@@ -123,7 +129,10 @@ fn choose_controllers(described: &DescribedCluster, brokers: &[Broker<'_>], repo
         let reason = "A majority requires both, so losing either one stops the quorum. Use one or three.";
         report.warn(line, "The quorum has 2 controllers.".into(), reason, Some("8.2"));
     }
-    let is_combined = has_id_clash || (combined == in_file && combined > 0 && supported_quorum_size(combined) == supported_quorum_size(brokers.len()));
+    let is_combined = has_id_clash
+        || (combined == in_file
+            && combined > 0
+            && supported_quorum_size(combined) == supported_quorum_size(brokers.len()));
     let size = supported_quorum_size(if is_combined { brokers.len() } else { voters });
     let matches_file = match is_combined {
         true => size == combined,

@@ -13,10 +13,13 @@ pub(super) fn split(file: &DescribedCluster, report: &mut Report) -> Vec<Describ
     let mut groups: Vec<usize> = (0..keys.len()).collect();
     let join = |groups: &mut Vec<usize>, a: usize, b: usize| {
         let (low, high) = (groups[a].min(groups[b]), groups[a].max(groups[b]));
-        groups.iter_mut().filter(|group| **group == high).for_each(|group| *group = low);
+        for group in groups.iter_mut().filter(|group| **group == high) {
+            *group = low;
+        }
     };
     for (a, node_keys) in keys.iter().enumerate() {
-        for (b, _) in keys[..a].iter().enumerate().filter(|(_, other)| other.iter().any(|key| node_keys.contains(key))) {
+        for (b, _) in keys[..a].iter().enumerate().filter(|(_, other)| other.iter().any(|key| node_keys.contains(key)))
+        {
             join(&mut groups, a, b);
         }
     }
@@ -58,7 +61,8 @@ pub(super) fn split(file: &DescribedCluster, report: &mut Report) -> Vec<Describ
     let is_in_first_cluster = |node: &&Node| clusters[0].nodes.iter().any(|it| it.name == node.name);
     let others = || file.nodes.iter().filter(|node| !is_in_first_cluster(node));
     if let Some(node) = others().next() {
-        let message = format!("These services belong to another cluster: {}.", comma_separated(others().map(|it| &it.name)));
+        let message =
+            format!("These services belong to another cluster: {}.", comma_separated(others().map(|it| &it.name)));
         report.note(node.line, message, "They're checked, but only the first cluster is simulated.", None);
     }
     let is_simulated =

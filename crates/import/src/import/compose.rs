@@ -7,7 +7,7 @@ use super::node::{DescribedCluster, Neighbor, Node, Setting, ZooKeeper};
 use super::service::{EPHEMERAL_PORTS, Port, Service, words};
 use super::variables::Variables;
 use super::yaml::{self, Entry, Yaml};
-use super::{MAX_EXPANDED_BYTES, Report, error, has_word, comma_separated, too_large, topics};
+use super::{MAX_EXPANDED_BYTES, Report, comma_separated, error, has_word, too_large, topics};
 use crate::base::Endpoint;
 use crate::script::Error;
 use crate::sim::Container;
@@ -55,13 +55,18 @@ pub(super) fn read(text: &str, variables: Variables<'_>, report: &mut Report) ->
     let is_external = |entry: &Entry| entry.value.get("external").is_some_and(|entry| entry.text() != Some("false"));
     let is_open = section_entries(&documents, "networks").any(is_external) || has_include(&documents);
     let mut described = DescribedCluster { has_unknown_containers: is_open, ..DescribedCluster::default() };
-    parts.iter().for_each(|part| part.describe(&parts, &mut described, report));
+    for part in parts.iter() {
+        part.describe(&parts, &mut described, report);
+    }
     check_ports(&parts, report);
     if !described.nodes.iter().any(Node::is_broker) {
         let found = match parts.is_empty() {
             true => "missing `services` section".into(),
             false => {
-                format!("cannot find a broker among the services ({})", comma_separated(parts.iter().map(|it| it.service.name)))
+                format!(
+                    "cannot find a broker among the services ({})",
+                    comma_separated(parts.iter().map(|it| it.service.name))
+                )
             }
         };
         let hint = match parts.iter().find_map(|part| part.mounted_config_line()) {
@@ -193,7 +198,8 @@ fn retain_active_profiles(parts: &mut Vec<ParsedService<'_>>, variables: Variabl
     }
     let inactive = || parts.iter().filter(|part| !is_active(part, &active)).map(|part| &part.service);
     if let Some(first) = inactive().next() {
-        let message = format!("These services are in inactive profiles: {}.", comma_separated(inactive().map(|it| it.name)));
+        let message =
+            format!("These services are in inactive profiles: {}.", comma_separated(inactive().map(|it| it.name)));
         report.note(first.line_of("profiles"), message, "To include them, set COMPOSE_PROFILES.", None);
     }
     parts.retain(|part| is_active(part, &active));
@@ -205,7 +211,8 @@ fn check_ports(parts: &[ParsedService<'_>], report: &mut Report) {
     for ParsedService { service, kafka, .. } in parts {
         let ports = service.ports(&mut Report::default());
         for port in ports.into_iter().filter(|port| !EPHEMERAL_PORTS.contains(&port.host_port)) {
-            let (line, message) = (service.line_of("ports"), format!("Host port {} is published twice.", port.host_port));
+            let (line, message) =
+                (service.line_of("ports"), format!("Host port {} is published twice.", port.host_port));
             match taken.iter().find(|(other, _)| other.host_port == port.host_port) {
                 Some((other, _))
                     if other.address.is_empty() || port.address.is_empty() || other.address == port.address =>
@@ -245,7 +252,9 @@ impl<'a> ParsedService<'a> {
         let listener_variables = images::listener_variables(&self.environment);
         !self.starts_kafka()
             && (listener_variables.is_empty()
-                || parts.iter().any(|it| it.starts_kafka() && images::listener_variables(&it.environment) == listener_variables))
+                || parts
+                    .iter()
+                    .any(|it| it.starts_kafka() && images::listener_variables(&it.environment) == listener_variables))
     }
 
     /// Returns the line of a mount that may replace the broker's configs.
@@ -296,7 +305,11 @@ impl<'a> ParsedService<'a> {
         // Only problems that keep the whole file from starting matter for other services.
         let mut service_report = Report::default();
         let (names, ports) = (owner.names(&mut Report::default()), service.ports(&mut service_report));
-        service_report.warnings.into_iter().filter(|it| it.reason.starts_with(super::COMPOSE_REJECTION_PREFIX)).for_each(|it| report.add(it));
+        for it in
+            service_report.warnings.into_iter().filter(|it| it.reason.starts_with(super::COMPOSE_REJECTION_PREFIX))
+        {
+            report.add(it);
+        }
         described.other_names.extend(names.iter().cloned());
         described.other_ports.extend(ports.iter().map(|port| port.host_port));
         if self.is_zookeeper() {
@@ -338,7 +351,15 @@ impl<'a> ParsedService<'a> {
             bootstrap.truncate(MAX_BOOTSTRAP_ADDRESSES);
         }
         let (networks, links) = (owner.networks(), owner.links());
-        described.neighbors.push(Neighbor { name, line, network_stack: stack, networks, links, command_line, bootstrap });
+        described.neighbors.push(Neighbor {
+            name,
+            line,
+            network_stack: stack,
+            networks,
+            links,
+            command_line,
+            bootstrap,
+        });
     }
 
     /// Gives a node its container, and reports the parts of its service that could change the broker but aren't read.
@@ -350,13 +371,15 @@ impl<'a> ParsedService<'a> {
         report: &mut Report,
     ) {
         let service = &self.service;
-        if node.network_stack.is_some() && described.nodes.iter().any(|other| other.network_stack == node.network_stack) {
+        if node.network_stack.is_some() && described.nodes.iter().any(|other| other.network_stack == node.network_stack)
+        {
             report.warn_ignored(
                 service.line_of("network_mode"),
                 "`network_mode`",
                 "Simulated nodes can't share a container.",
             );
-            (owner, node.network_stack) = (service, Some(node.name.clone()));
+            owner = service;
+            node.network_stack = Some(node.name.clone());
         }
         if node.network_stack.is_some() {
             let published = owner.ports(report).into_iter().map(|port| (port.host_port, port.container_port)).collect();
@@ -377,7 +400,8 @@ impl<'a> ParsedService<'a> {
             report.warn_ignored(line, "A mounted config file", reason);
         }
         let is_invalid = |value: &Yaml| {
-            value.items().iter().any(|item| item.is_invalid) || value.entries().iter().any(|entry| entry.value.is_invalid)
+            value.items().iter().any(|item| item.is_invalid)
+                || value.entries().iter().any(|entry| entry.value.is_invalid)
         };
         node.is_partial = service.is_partial
             || has_file

@@ -8,7 +8,7 @@
 use super::listeners::{ADVERTISED, LISTENERS, PROTOCOL_MAP, split_list};
 use super::node::{BOOTSTRAP, KAFKA_3, KAFKA_4, Node, ROLES, Setting, VOTERS};
 use super::topics::{self, Topic};
-use super::{Report, has_word, comma_separated};
+use super::{Report, comma_separated, has_word};
 use crate::tools::numbered_properties;
 
 /// The publisher of an image.
@@ -125,7 +125,9 @@ impl Image {
         Self::from_name(image).or(match listener_variables(environment).is_empty() {
             true => None,
             false if has_prefix("KAFKA_CFG_") => Some(Self::Bitnami),
-            false if has_prefix("KAFKA_ADVERTISED_HOST_NAME") || has_prefix("KAFKA_CREATE_TOPICS") => Some(Self::Wurstmeister),
+            false if has_prefix("KAFKA_ADVERTISED_HOST_NAME") || has_prefix("KAFKA_CREATE_TOPICS") => {
+                Some(Self::Wurstmeister)
+            }
             false => Some(Self::Apache),
         })
     }
@@ -180,7 +182,9 @@ impl Image {
         }
         node.version = self.version(image);
         let mut script = StartScript { image: self, is_known, environment, unread: environment.to_vec(), node, report };
-        if let Some(variable) = script.take(if self == Self::Debezium { "CREATE_TOPICS" } else { "KAFKA_CREATE_TOPICS" }) {
+        if let Some(variable) =
+            script.take(if self == Self::Debezium { "CREATE_TOPICS" } else { "KAFKA_CREATE_TOPICS" })
+        {
             if matches!(self, Self::Wurstmeister | Self::Debezium) {
                 let separator = script.take("KAFKA_CREATE_TOPICS_SEPARATOR").map_or(",".into(), |it| it.value);
                 topics::collect_from_variable(&variable, &separator, &script.node.name, topics, script.report);
@@ -209,7 +213,9 @@ impl Image {
             node.set_defaults(COMBINED_DEFAULTS);
         }
         if node.is_self_contained || !matches!(self, Self::Apache | Self::Confluent) {
-            single_broker_configs(node).for_each(|name| node.set_default(name, "1"));
+            for name in single_broker_configs(node) {
+                node.set_default(name, "1");
+            }
         }
         if let Some(first) = unread.first() {
             let names = comma_separated(unread.iter().map(|it| &it.name));
@@ -247,7 +253,13 @@ impl StartScript<'_> {
     fn report_exit(&mut self, line: u32, rule: &str) {
         if self.is_known {
             let message = format!("{}'s image {rule}.", self.image.publisher());
-            self.node.report_startup_failure(line, message, "The image's start script exits with an error.", None, self.report);
+            self.node.report_startup_failure(
+                line,
+                message,
+                "The image's start script exits with an error.",
+                None,
+                self.report,
+            );
         }
     }
 
@@ -317,14 +329,17 @@ impl StartScript<'_> {
     /// Apache's script was derived from Confluent's, so they have most rules in common.
     fn run_apache_or_confluent(&mut self) {
         self.write_configs();
-        let is_config = |it: &Setting| it.name.strip_prefix("KAFKA_").is_some_and(|it| !has_word(APACHE_SKIPPED_VARIABLES, it));
+        let is_config =
+            |it: &Setting| it.name.strip_prefix("KAFKA_").is_some_and(|it| !has_word(APACHE_SKIPPED_VARIABLES, it));
         let defaults = match self.image {
             Image::ConfluentLocal => CONFLUENT_LOCAL_DEFAULTS,
             Image::Apache if !self.environment.iter().any(is_config) => APACHE_DEFAULTS,
             _ => "",
         };
         if !defaults.is_empty() {
-            [COMBINED_DEFAULTS, defaults].into_iter().for_each(|defaults| self.node.set_defaults(defaults));
+            for defaults in [COMBINED_DEFAULTS, defaults] {
+                self.node.set_defaults(defaults);
+            }
             return single_broker_configs(self.node).for_each(|name| self.node.set_default(name, "1"));
         }
         let (roles, version) = (self.node.value(ROLES).to_owned(), self.node.version);
@@ -348,7 +363,10 @@ impl StartScript<'_> {
             }
         }
         if self.node.is_controller() && self.node.value(VOTERS).is_empty() && !self.node.value(BOOTSTRAP).is_empty() {
-            self.report_exit(self.node.line_of(BOOTSTRAP), "can't format a controller without controller.quorum.voters");
+            self.report_exit(
+                self.node.line_of(BOOTSTRAP),
+                "can't format a controller without controller.quorum.voters",
+            );
         }
         let advertised = self.node.value(ADVERTISED).to_owned();
         if advertised.contains("SSL://") {
@@ -410,14 +428,20 @@ impl StartScript<'_> {
         self.require("KAFKA_ZOOKEEPER_CONNECT", "");
         let container_port: u16 = self.get("KAFKA_PORT").and_then(|it| it.value.parse().ok()).unwrap_or(9092);
         let published = self.node.container.iter().flat_map(|it| &it.published);
-        let host_port = published.clone().find(|it| it.1 == container_port).or(published.clone().next()).map_or(container_port, |it| it.0);
+        let host_port = published
+            .clone()
+            .find(|it| it.1 == container_port)
+            .or(published.clone().next())
+            .map_or(container_port, |it| it.0);
         for (command, output) in
             [("HOSTNAME_COMMAND", "host.docker.internal".into()), ("PORT_COMMAND", host_port.to_string())]
         {
             let Some(Setting { line, .. }) = self.take(command) else { continue };
             let reason = format!("It uses {output} as the command's output.");
             self.report.note(line, format!("The simulation doesn't run {command}."), &reason, None);
-            self.unread.iter_mut().for_each(|it| it.value = it.value.replace(&format!("_{{{command}}}"), &output));
+            for it in self.unread.iter_mut() {
+                it.value = it.value.replace(&format!("_{{{command}}}"), &output);
+            }
         }
         self.write_configs();
         let node = &mut *self.node;
@@ -446,7 +470,8 @@ impl StartScript<'_> {
             version => self.get("CLUSTER_ID").is_some() || version >= KAFKA_4,
         };
         // The script overwrites these variables.
-        let is_overwritten = |variable: &Setting| has_word("KAFKA_NODE_ID KAFKA_BROKER_ID KAFKA_ZOOKEEPER_CONNECT", &variable.name);
+        let is_overwritten =
+            |variable: &Setting| has_word("KAFKA_NODE_ID KAFKA_BROKER_ID KAFKA_ZOOKEEPER_CONNECT", &variable.name);
         for Setting { name, line, .. } in self.environment.iter().filter(|it| is_overwritten(it)) {
             self.report.warn(*line, format!("Debezium's image ignores {name}."), "Remove the prefix KAFKA_.", None);
         }
@@ -486,7 +511,9 @@ impl StartScript<'_> {
             node.set_default(ROLES, &role);
         }
         if is_kraft {
-            [COMBINED_DEFAULTS, DEBEZIUM_DEFAULTS].into_iter().for_each(|defaults| node.set_defaults(defaults));
+            for defaults in [COMBINED_DEFAULTS, DEBEZIUM_DEFAULTS] {
+                node.set_defaults(defaults);
+            }
             if node.quorum().is_empty() {
                 node.set_defaults(match node.version() {
                     KAFKA_4.. => "controller.quorum.bootstrap.servers=localhost:9093",

@@ -37,7 +37,8 @@ pub(super) fn rejection(text: &str) -> Option<Error> {
 /// Returns the number of brokers that a document asks for.
 fn broker_count(document: &Yaml) -> Option<u16> {
     let lookup = |path: &str| path.split('.').try_fold(document, |node, key| node.get(key));
-    let is_pool = lookup("spec.roles").is_some_and(|roles| roles.items().iter().any(|role| role.text() == Some("broker")));
+    let is_pool =
+        lookup("spec.roles").is_some_and(|roles| roles.items().iter().any(|role| role.text() == Some("broker")));
     let paths = ["spec.kafka.replicas", "broker.replicaCount", "controller.replicaCount", "replicaCount"];
     let mut paths = is_pool.then_some("spec.replicas").into_iter().chain(paths);
     paths.find_map(|path| lookup(path)?.text()?.parse().ok().filter(|count| *count > 0))

@@ -3,7 +3,7 @@
 //! `startup` reports what Kafka would reject. Here it's repaired, so the user can still try the rest of the file.
 
 use super::node::Node;
-use super::startup::{controller_names, parse_listener, inter_broker_listener};
+use super::startup::{controller_names, inter_broker_listener, parse_listener};
 use super::{MAX_ENTRIES, Report};
 use crate::base::Endpoint;
 use crate::broker::Listener;
@@ -45,8 +45,10 @@ pub(super) fn security_protocol(node: &Node, listener: &str) -> Option<String> {
 fn broker_entries(node: &Node, config: &str, report: &mut Report) -> Vec<(String, Endpoint)> {
     let (controller_listeners, mut entries) = (controller_names(node), Vec::new());
     for (text, parsed) in split_list(node.value(config)).filter_map(|text| Some((text, parse_listener(text)?))) {
-        let port =
-            u16::try_from(parsed.port).ok().filter(|port| *port > 0).and_then(|port| port.checked_add(node.port_offset));
+        let port = u16::try_from(parsed.port)
+            .ok()
+            .filter(|port| *port > 0)
+            .and_then(|port| port.checked_add(node.port_offset));
         let host = if parsed.host.contains(':') { format!("[{}]", parsed.host) } else { parsed.host };
         match port.filter(|_| is_valid_name(&parsed.name)) {
             _ if controller_listeners.iter().any(|name| name.trim().eq_ignore_ascii_case(&parsed.name)) => {}
@@ -63,7 +65,8 @@ fn broker_entries(node: &Node, config: &str, report: &mut Report) -> Vec<(String
 /// Returns a broker's listeners, starting with the inter-broker listener. There is always at least one.
 pub(super) fn build(node: &Node, report: &mut Report) -> Vec<Listener> {
     let (sockets, mut advertised) = (broker_entries(node, LISTENERS, report), broker_entries(node, ADVERTISED, report));
-    let is_intact = !advertised.is_empty() && split_list(node.value(ADVERTISED)).all(|text| parse_listener(text).is_some());
+    let is_intact =
+        !advertised.is_empty() && split_list(node.value(ADVERTISED)).all(|text| parse_listener(text).is_some());
     if advertised.is_empty() {
         advertised.clone_from(&sockets);
     }

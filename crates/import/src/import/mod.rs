@@ -27,9 +27,9 @@
 mod checks;
 mod client;
 mod cluster;
+mod cluster_split;
 mod compose;
 pub mod describe;
-mod cluster_split;
 mod images;
 mod kubernetes;
 mod listeners;
@@ -110,7 +110,10 @@ pub struct Report {
 
 impl Report {
     fn warn(&mut self, line: u32, message: String, reason: &str, lesson: Option<&'static str>) {
-        add_or_merge(&mut self.warnings, Warning { line, also: Vec::new(), message, reason: reason.to_owned(), lesson });
+        add_or_merge(
+            &mut self.warnings,
+            Warning { line, also: Vec::new(), message, reason: reason.to_owned(), lesson },
+        );
     }
 
     fn note(&mut self, line: u32, message: String, reason: &str, lesson: Option<&'static str>) {
@@ -215,10 +218,14 @@ impl Imported {
                 ));
             }
         };
-        described.nodes.iter().filter(|node| node.port_offset == 0).for_each(|node| startup::check(node, &mut report));
+        for node in described.nodes.iter().filter(|node| node.port_offset == 0) {
+            startup::check(node, &mut report);
+        }
         let clusters = cluster_split::split(&described, &mut report);
         for other in &clusters[1..] {
-            cluster::import(name, other, Report::default())?.report.warnings.into_iter().for_each(|it| report.add(it));
+            for it in cluster::import(name, other, Report::default())?.report.warnings {
+                report.add(it);
+            }
         }
         cluster::import(name, &clusters[0], report)
     }

@@ -167,7 +167,8 @@ impl Node {
         let take = |name: &str| Some(self.settings.remove(self.settings.iter().position(|it| it.name == name)?));
         let [host, port, advertised_host, advertised_port] =
             ["host.name", "port", "advertised.host.name", "advertised.port"].map(take);
-        for (config, old_settings) in [(LISTENERS, [&host, &port]), (ADVERTISED, [&advertised_host, &advertised_port])] {
+        for (config, old_settings) in [(LISTENERS, [&host, &port]), (ADVERTISED, [&advertised_host, &advertised_port])]
+        {
             let Some(line) = old_settings.into_iter().flatten().next().map(|it| it.line) else { continue };
             if self.get(config).is_none() {
                 let host = old_settings[0].as_ref().or(host.as_ref()).map_or("", |it| &it.value);
@@ -249,10 +250,13 @@ impl Node {
     pub(super) fn quorum(&self) -> Vec<(Option<i32>, Endpoint)> {
         let version = self.version();
         match self.value(VOTERS) {
-            "" => {
-                split_list(self.value(BOOTSTRAP)).filter_map(|it| Some((None, parse_controller_address(it, version)?))).collect()
-            }
-            voters => split_list(voters).filter_map(|it| parse_voter(it, version)).map(|(id, address)| (Some(id), address)).collect(),
+            "" => split_list(self.value(BOOTSTRAP))
+                .filter_map(|it| Some((None, parse_controller_address(it, version)?)))
+                .collect(),
+            voters => split_list(voters)
+                .filter_map(|it| parse_voter(it, version))
+                .map(|(id, address)| (Some(id), address))
+                .collect(),
         }
     }
 
@@ -302,7 +306,8 @@ pub(super) fn cluster_from_properties(text: &str, report: &mut Report) -> Result
     let mut nodes = vec![node.clone()];
     if node.is_controller() && node.id().is_some_and(|id| node.voters().contains(&id)) && !others.is_empty() {
         let message = format!("This file configures one node but lists {} more.", others.len());
-        let reason = format!("The simulation gives every node the same settings, with ports {CLONE_PORT_OFFSET} apart.");
+        let reason =
+            format!("The simulation gives every node the same settings, with ports {CLONE_PORT_OFFSET} apart.");
         report.note(node.line_of("controller.quorum.voters"), message, &reason, None);
         for (nth, id) in (1..).zip(others) {
             let mut copy = Node { port_offset: nth * CLONE_PORT_OFFSET, ..node.clone() };

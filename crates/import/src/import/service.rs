@@ -5,7 +5,7 @@
 use super::listeners::is_valid_name;
 use super::node::Setting;
 use super::yaml::{Entry, Merge, Value, Yaml};
-use super::{Report, has_word, comma_separated};
+use super::{Report, comma_separated, has_word};
 use crate::base::nearest;
 use std::cell::RefCell;
 use std::ops::RangeInclusive;
@@ -135,7 +135,9 @@ impl<'a> Service<'a> {
     pub(super) fn report_unread(&self, report: &mut Report) {
         let mut unread: Vec<&Entry> = Vec::new();
         for entry in self.entries().filter(|entry| has_word(KEYS, &entry.key)) {
-            if !self.read_keys.borrow().iter().any(|key| *key == entry.key) && unread.iter().all(|it| it.key != entry.key) {
+            if !self.read_keys.borrow().iter().any(|key| *key == entry.key)
+                && unread.iter().all(|it| it.key != entry.key)
+            {
                 unread.push(entry);
             }
         }
@@ -145,7 +147,9 @@ impl<'a> Service<'a> {
             report.note(first.line, format!("These keys have no effect in the simulation: {keys}."), reason, None);
         }
         let read = self.read_keys.borrow().clone();
-        read.into_iter().flat_map(|key| self.peek(key)).for_each(|value| report_unset(value, report));
+        for value in read.into_iter().flat_map(|key| self.peek(key)) {
+            report_unset(value, report);
+        }
     }
 
     pub(super) fn networks(&self) -> Vec<String> {
@@ -165,7 +169,9 @@ impl<'a> Service<'a> {
         let networks = self.values("networks").into_iter().flat_map(Yaml::entries);
         let aliases = networks.flat_map(|it| [it.value.get("aliases"), it.value.get("ipv4_address")]).flatten();
         let mut candidates = vec![&*host, self.name];
-        aliases.for_each(|aliases| candidates.extend(words(aliases)));
+        for aliases in aliases {
+            candidates.extend(words(aliases));
+        }
         candidates.push(&container);
         let mut names = Vec::new();
         for name in candidates.into_iter().filter(|name| !name.is_empty()) {
@@ -190,12 +196,15 @@ impl<'a> Service<'a> {
             let text = item.text().map_or_else(long_syntax, str::to_ascii_lowercase);
             let (text, protocol) = text.split_once('/').unwrap_or((&text, ""));
             let mut parts = text.rsplitn(3, ':');
-            let (container_port, host_port) = (parts.next().and_then(parse_port_range), parts.next().filter(|it| !matches!(*it, "" | "0")));
+            let (container_port, host_port) =
+                (parts.next().and_then(parse_port_range), parts.next().filter(|it| !matches!(*it, "" | "0")));
             let address = parts.next().filter(|address| *address != "0.0.0.0").unwrap_or_default();
             let is_address = address.chars().all(|c| c.is_ascii_hexdigit() || ".:[]".contains(c));
             let ranges = match (container_port.filter(|_| is_address), host_port.map(parse_port_range)) {
                 _ if !matches!(protocol, "" | "tcp") => continue,
-                (Some(container_port), Some(Some(host_port))) if container_port.len() == 1 || container_port.len() == host_port.len() => {
+                (Some(container_port), Some(Some(host_port)))
+                    if container_port.len() == 1 || container_port.len() == host_port.len() =>
+                {
                     host_port.zip(container_port)
                 }
                 (Some(container_port), None) => {

@@ -2,10 +2,12 @@
 
 use super::listeners::{PROTOCOL_MAP, security_protocol};
 use super::node::{KAFKA_3, KAFKA_4, Node, Setting};
-use super::{Report, has_word, comma_separated};
+use super::{Report, comma_separated, has_word};
 use crate::base::nearest;
 use crate::broker::{Listener, check_broker_config};
-use crate::cluster::config_defs::{broker_configs, file_config, is_simulated_broker_config, topic_config, zookeeper_config};
+use crate::cluster::config_defs::{
+    broker_configs, file_config, is_simulated_broker_config, topic_config, zookeeper_config,
+};
 
 /// Configs for a node's identity and addresses. The script sets these with dedicated flags.
 const SETUP_CONFIGS: &str = "node.id broker.id broker.rack process.roles listeners advertised.listeners \
@@ -78,7 +80,9 @@ pub(super) fn applied_configs(
                 Ok(()) => applied.push((name.clone(), value.clone())),
                 Err(error) => report_invalid_value(setting, "3.9", &error, report),
             }
-        } else if find_removal(name).is_some_and(|(version, _)| predates(version) || (has_zookeeper && version == "4.0")) {
+        } else if find_removal(name)
+            .is_some_and(|(version, _)| predates(version) || (has_zookeeper && version == "4.0"))
+        {
             ignored.push(setting);
         } else if has_zookeeper && name == "authorizer.class.name" {
             report.note(
@@ -166,7 +170,8 @@ fn sasl_configs(node: &Node, listeners: &[Listener], report: &mut Report) -> Vec
         };
         report.note(node.line_of(PROTOCOL_MAP), format!("Listener {name} uses {protocol}."), reason, None);
     }
-    let configs =
-        |users: &String| vec![("sasl.enabled.mechanisms".into(), "PLAIN".into()), (PLAIN_JAAS_CONFIG.into(), users.clone())];
+    let configs = |users: &String| {
+        vec![("sasl.enabled.mechanisms".into(), "PLAIN".into()), (PLAIN_JAAS_CONFIG.into(), users.clone())]
+    };
     users.map(configs).unwrap_or_default()
 }

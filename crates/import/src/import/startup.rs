@@ -4,7 +4,7 @@
 //! the results with those of Kafka 4.1.1 and 3.9.1.
 
 use super::Report;
-use super::listeners::{ADVERTISED, LISTENERS, PROTOCOL_MAP, PROTOCOLS, split_list, security_protocol};
+use super::listeners::{ADVERTISED, LISTENERS, PROTOCOL_MAP, PROTOCOLS, security_protocol, split_list};
 use super::node::{BOOTSTRAP, KAFKA_3_9, KAFKA_4, Node, ROLES, VOTERS};
 use crate::base::Endpoint;
 use crate::cluster::config_defs::list_parts;
@@ -54,7 +54,8 @@ pub(super) fn parse_voter(text: &str, version: u32) -> Option<(i32, Endpoint)> {
 
 /// Returns the names in `controller.listener.names`. They're case-sensitive, and only Kafka 4 trims them.
 pub(super) fn controller_names(node: &Node) -> Vec<&str> {
-    let names = node.value(CONTROLLER_LISTENER_NAMES).split(',').filter(|name| !name.is_empty()).take(super::MAX_ENTRIES);
+    let names =
+        node.value(CONTROLLER_LISTENER_NAMES).split(',').filter(|name| !name.is_empty()).take(super::MAX_ENTRIES);
     names.map(|name| if node.version() < KAFKA_4 { name } else { name.trim() }).collect()
 }
 
@@ -67,9 +68,15 @@ pub(super) fn inter_broker_listener(node: &Node) -> String {
 /// Reports why Kafka would refuse to start `node`.
 pub(super) fn check(node: &Node, report: &mut Report) {
     let mut validator = Validator { node, report };
-    for config in [LISTENERS, ADVERTISED, PROTOCOL_MAP, CONTROLLER_LISTENER_NAMES, VOTERS, BOOTSTRAP, "zookeeper.connect"] {
+    for config in
+        [LISTENERS, ADVERTISED, PROTOCOL_MAP, CONTROLLER_LISTENER_NAMES, VOTERS, BOOTSTRAP, "zookeeper.connect"]
+    {
         if node.value(config).split(',').count() > super::MAX_ENTRIES {
-            return validator.report.warn_over_limit(node.line_of(config), &format!("entries in {config}"), super::MAX_ENTRIES);
+            return validator.report.warn_over_limit(
+                node.line_of(config),
+                &format!("entries in {config}"),
+                super::MAX_ENTRIES,
+            );
         }
     }
     let has_roles = !node.is_self_contained && validator.check_roles();
@@ -126,7 +133,8 @@ impl Validator<'_> {
         for config in ["node.id", "broker.id"].into_iter().filter(|config| node.get(config).is_some()) {
             let (mut min, mut max, mut expected) = (0, i32::MAX, "an integer, 0 or higher".to_owned());
             if is_generated {
-                (min, max) = (-1, node.value("reserved.broker.max.id").parse().unwrap_or(1_000));
+                min = -1;
+                max = node.value("reserved.broker.max.id").parse().unwrap_or(1_000);
                 expected = format!("an integer from -1 to reserved.broker.max.id ({max})");
             }
             match node.value(config).parse().ok().filter(|id| (min..=max).contains(id)) {
@@ -147,9 +155,14 @@ impl Validator<'_> {
     fn check_quorum_syntax(&mut self) -> bool {
         let (node, version) = (self.node, self.node.version());
         let bad_voter = list_parts(node.value(VOTERS)).find(|text| parse_voter(text, version).is_none());
-        let bad_server = list_parts(node.value(BOOTSTRAP)).find(|text| parse_controller_address(text, version).is_none());
-        bad_voter.into_iter().for_each(|text| self.fail_invalid(VOTERS, text, "ID@host:port"));
-        bad_server.into_iter().for_each(|text| self.fail_invalid(BOOTSTRAP, text, "host:port"));
+        let bad_server =
+            list_parts(node.value(BOOTSTRAP)).find(|text| parse_controller_address(text, version).is_none());
+        if let Some(text) = bad_voter {
+            self.fail_invalid(VOTERS, text, "ID@host:port");
+        }
+        if let Some(text) = bad_server {
+            self.fail_invalid(BOOTSTRAP, text, "host:port");
+        }
         bad_voter.or(bad_server).is_none()
     }
 
@@ -174,7 +187,9 @@ impl Validator<'_> {
         let is_pair =
             |text: &&str| text.rsplit_once(':').is_some_and(|it| PROTOCOLS.contains(&&*it.1.trim().to_uppercase()));
         let bad = split_list(self.node.value(PROTOCOL_MAP)).find(|text| !is_pair(text));
-        bad.into_iter().for_each(|text| self.fail_invalid(PROTOCOL_MAP, text, "NAME:PROTOCOL, such as INTERNAL:PLAINTEXT"));
+        if let Some(text) = bad {
+            self.fail_invalid(PROTOCOL_MAP, text, "NAME:PROTOCOL, such as INTERNAL:PLAINTEXT");
+        }
         bad.is_none()
     }
 
@@ -232,7 +247,9 @@ impl Validator<'_> {
             }
         }
         let is_advertised = |name: &str| explicit.iter().flatten().any(|it| it.name == name);
-        for ListenerEntry { name, host, .. } in sockets.iter().filter(|it| !is_broker_listener(it) && node.version == KAFKA_3_9) {
+        for ListenerEntry { name, host, .. } in
+            sockets.iter().filter(|it| !is_broker_listener(it) && node.version == KAFKA_3_9)
+        {
             if host == "0.0.0.0" && !is_advertised(name) {
                 self.fail(
                     LISTENERS,
@@ -245,7 +262,9 @@ impl Validator<'_> {
             return;
         }
         let broker_listeners = || advertised.iter().filter(is_broker_listener);
-        for ListenerEntry { name, .. } in broker_listeners().filter(|it| sockets.iter().all(|socket| socket.name != it.name)) {
+        for ListenerEntry { name, .. } in
+            broker_listeners().filter(|it| sockets.iter().all(|socket| socket.name != it.name))
+        {
             self.fail(
                 ADVERTISED,
                 format!("Listener {name} is in {ADVERTISED} but not in listeners."),
@@ -270,11 +289,14 @@ impl Validator<'_> {
 
     /// Two listeners can share a port only if one is bound to an IPv4 address and the other to an IPv6 address.
     fn check_ports(&mut self, sockets: &[ListenerEntry]) {
-        let is_v4 =
-            |listener: &ListenerEntry| listener.host.split('.').count() == 4 && listener.host.split('.').all(|part| part.parse::<u8>().is_ok());
+        let is_v4 = |listener: &ListenerEntry| {
+            listener.host.split('.').count() == 4 && listener.host.split('.').all(|part| part.parse::<u8>().is_ok())
+        };
         let is_dual = |a: &ListenerEntry, b: &ListenerEntry| is_v4(a) && b.host.contains(':');
         for (index, new) in sockets.iter().enumerate() {
-            let clashes = |other: &&ListenerEntry| other.port == new.port && new.port != 0 && !is_dual(other, new) && !is_dual(new, other);
+            let clashes = |other: &&ListenerEntry| {
+                other.port == new.port && new.port != 0 && !is_dual(other, new) && !is_dual(new, other)
+            };
             if let Some(other) = sockets[..index].iter().find(clashes) {
                 let message = format!("Listeners {} and {} have the same port.", other.name, new.name);
                 self.fail(LISTENERS, message, "Ports must be unique.");
@@ -325,7 +347,11 @@ impl Validator<'_> {
         if node.is_in_zookeeper_mode() {
             // Kafka 3.1 added this rule.
             if !names.is_empty() && node.version() >= 30_100 && !node.is_migrating() {
-                self.fail(CONTROLLER_LISTENER_NAMES, format!("{CONTROLLER_LISTENER_NAMES} is set in ZooKeeper mode."), "Remove it, or set process.roles.");
+                self.fail(
+                    CONTROLLER_LISTENER_NAMES,
+                    format!("{CONTROLLER_LISTENER_NAMES} is set in ZooKeeper mode."),
+                    "Remove it, or set process.roles.",
+                );
             }
             return;
         } else if names.is_empty() {

@@ -69,9 +69,7 @@ pub(super) fn collect_from_variable(
         let (name, numbers) = (parts.next().unwrap_or_default(), [parts.next(), parts.next()]);
         match Topic::new(*line, host, name, numbers, parts.map(|policy| format!("cleanup.policy={policy}")).collect()) {
             Some(topic) => add(topic, topics, report),
-            None => {
-                report.warn_ignored(*line, &format!("Topic `{text}`"), "Use the format NAME:PARTITIONS:REPLICAS.")
-            }
+            None => report.warn_ignored(*line, &format!("Topic `{text}`"), "Use the format NAME:PARTITIONS:REPLICAS."),
         }
     }
 }

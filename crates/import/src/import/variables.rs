@@ -51,7 +51,8 @@ fn read(text: &str, environment: Variables<'_>, error: &mut Option<Error>) -> Ve
                 (value.split(" #").next().unwrap_or(value).trim_end().to_owned(), after)
             });
             after = end;
-            let lookup = |name: &str| environment(name).or_else(|| Some(variables.iter().rfind(|it| it.0 == name)?.1.clone()));
+            let lookup =
+                |name: &str| environment(name).or_else(|| Some(variables.iter().rfind(|it| it.0 == name)?.1.clone()));
             let value = expand(&template, &lookup, &mut Vec::new(), 0).unwrap_or_default();
             size += value.len();
             variables.push((name.to_owned(), value));
@@ -100,8 +101,9 @@ pub(super) fn expand(
         let expression;
         (expression, rest) = match after.strip_prefix('{') {
             Some(inner) => {
-                let end =
-                    find_closing_brace(inner).filter(|_| name_length(inner) > 0 && depth <= MAX_DEPTH).ok_or_else(invalid)?;
+                let end = find_closing_brace(inner)
+                    .filter(|_| name_length(inner) > 0 && depth <= MAX_DEPTH)
+                    .ok_or_else(invalid)?;
                 (&inner[..end], &inner[end + 1..])
             }
             None => after.split_at(name_length(after)),

@@ -97,7 +97,8 @@ pub(super) fn read(text: &str, variables: Variables<'_>, report: &mut Report) ->
         Ok::<_, Error>(documents)
     };
     let has_odd_indent = |line: &str| line.chars().take_while(|c| c.is_whitespace()).any(|c| c != ' ');
-    let first_odd_line = text.lines().position(|line| has_odd_indent(line) && !line.trim().is_empty() && !line.trim().starts_with('#'));
+    let first_odd_line =
+        text.lines().position(|line| has_odd_indent(line) && !line.trim().is_empty() && !line.trim().starts_with('#'));
     let Some(index) = first_odd_line else { return attempt(with_plain_spaces(text, 8)) };
     // Tabs are valid inside a multiline string.
     if !text.contains('\u{a0}')
@@ -143,7 +144,8 @@ fn parse_leniently(mut text: String, variables: Variables<'_>, report: &mut Repo
 /// Returns `text` with the cause of an error removed, without changing its meaning or its line numbers.
 fn repaired(text: &str, parse_error: &Error) -> Option<String> {
     const INDENT: &str = "                ";
-    let start: usize = text.split_inclusive('\n').take((parse_error.line as usize).saturating_sub(1)).map(str::len).sum();
+    let start: usize =
+        text.split_inclusive('\n').take((parse_error.line as usize).saturating_sub(1)).map(str::len).sum();
     let (before, rest) = text.split_at(start + text[start..].char_indices().nth(parse_error.column as usize - 1)?.0);
     let has = |part: &str| parse_error.message.contains(part);
     Some(if has("indentation in quoted") {
@@ -190,7 +192,8 @@ fn parse(text: &str, variables: Variables<'_>, report: &mut Report, work: &mut u
     let (mut documents, limit) = (Vec::new(), *work + MAX_EXPANDED_BYTES);
     for event in Parser::new_from_str(text) {
         let (event, span) = event.map_err(|parse_error| {
-            let at = Position { line: parse_error.marker().line() as u32, column: parse_error.marker().col() as u32 + 1 };
+            let at =
+                Position { line: parse_error.marker().line() as u32, column: parse_error.marker().col() as u32 + 1 };
             Error::new(at, format!("invalid YAML: {}", parse_error.info()))
         })?;
         let line = span.start.line() as u32;

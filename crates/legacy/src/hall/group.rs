@@ -1,11 +1,11 @@
 //! The presentation view of a consumer group: its partitions and its members.
 
 use super::{CELLS_OF_GROUP, Hall, HallClient, HallRow, HallShape, HallTape, ROWS, tape};
+use std::sync::Arc;
 use terrarium_base::{Sort, TopicPartition};
 use terrarium_model::caption::name as marked;
 use terrarium_model::scene::{ConsumerView, GroupState, GroupView, Scene, Tone, Wait, WaitKind};
 use terrarium_model::stage::Selection;
-use std::sync::Arc;
 
 /// The status of a member with no partitions.
 const IDLE: &str = "nothing to read";

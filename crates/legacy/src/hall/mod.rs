@@ -8,17 +8,17 @@ mod outside;
 mod pair;
 mod topic;
 
-use topic::topic;
-use terrarium_model::presentation::{FALLING, Subject};
+use std::sync::Arc;
 use terrarium_base::{SimDuration, SimTime, Sort, TopicPartition};
 use terrarium_model::caption::format_seconds;
+use terrarium_model::presentation::{FALLING, Subject};
 use terrarium_model::scene::{
     Cell, PacketView, PartitionView, Process, ProducerView, ReplicaStatus, Scene, Tone, Wait, WaitKind,
 };
 use terrarium_model::stage::Selection;
 use terrarium_model::text::count;
-use terrarium_model::timeline::{TimelineLog, MarkKind};
-use std::sync::Arc;
+use terrarium_model::timeline::{MarkKind, TimelineLog};
+use topic::topic;
 
 /// The maximum number of rows.
 pub(super) const ROWS: usize = 5;
@@ -453,8 +453,9 @@ fn rebalances(id: &Arc<str>, chronicle: &TimelineLog, now: f64) -> Vec<(f64, f64
     let span = |(n, it): (usize, &terrarium_model::timeline::Assignment)| {
         let end = all[n..].iter().find(|next| next.assigned.is_some());
         let (from, to) = (it.at.0 as f64, end.map_or(now, |end| end.at.0 as f64));
-        let text =
-            end.filter(|end| end.at.0 as f64 <= now).map(|end| format!("rebalanced: {}", format_seconds(end.at.since(it.at))));
+        let text = end
+            .filter(|end| end.at.0 as f64 <= now)
+            .map(|end| format!("rebalanced: {}", format_seconds(end.at.since(it.at))));
         (from, to, text.unwrap_or_default())
     };
     begins.map(span).collect()

@@ -5,11 +5,11 @@
 //! Kafka's tools.
 
 use super::{CELLS, CELLS_OF_TOPIC, Hall, HallClient, HallMark, HallRow, HallShape, HallTape, ROWS, Subject};
+use std::sync::Arc;
 use terrarium_base::{Sort, TopicPartition};
 use terrarium_model::scene::{ConsumerView, ProducerView, ReplicaView, Scene, Tone};
 use terrarium_model::stage::Selection;
 use terrarium_model::text::count;
-use std::sync::Arc;
 
 impl Hall {
     /// Builds the view of a subject without revealing the cluster's internal state.
@@ -39,7 +39,12 @@ fn partition(tp: &TopicPartition, scene: &Scene) -> Hall {
     let replica_on = |id: &i32| scene.replicas.get(&(tp.clone(), *id));
     let first = (brokers.iter().filter_map(replica_on).map(|replica| replica.leo).max().unwrap_or(0) - CELLS).max(0);
     let broker_row = |id: &i32| {
-        row(Selection::Broker(*id), Some(*id), format!("Broker {id}"), replica_on(id).map(|replica| tape(replica, first)))
+        row(
+            Selection::Broker(*id),
+            Some(*id),
+            format!("Broker {id}"),
+            replica_on(id).map(|replica| tape(replica, first)),
+        )
     };
     let rows = brokers.iter().take(ROWS).map(broker_row).collect();
     let clients = scene.producers.iter().take(1).map(|(name, view)| producer_client(name, view, Vec::new())).collect();
@@ -61,7 +66,8 @@ fn topic(name: &Arc<str>, scene: &Scene) -> Hall {
     };
     let rows = tps.iter().take(ROWS).map(partition_row).collect();
     let all_rows: Vec<usize> = (0..tps.len().min(ROWS)).collect();
-    let clients = scene.producers.iter().take(ROWS).map(|(name, view)| producer_client(name, view, all_rows.clone())).collect();
+    let clients =
+        scene.producers.iter().take(ROWS).map(|(name, view)| producer_client(name, view, all_rows.clone())).collect();
     let row_index = |tp: &TopicPartition| tps.iter().position(|partition| partition == tp);
     let rows_read = |view: &ConsumerView| match view.delivered {
         0 => Vec::new(),
@@ -96,7 +102,9 @@ fn partitions(scene: &Scene, predicate: impl Fn(&TopicPartition) -> bool) -> Vec
 fn marks(tp: &TopicPartition, consumers: &[(&Arc<str>, &ConsumerView)], first: i64) -> Vec<HallMark> {
     let mut marks: Vec<HallMark> = Vec::new();
     for (name, view) in consumers.iter().filter(|(_, view)| view.delivered > 0) {
-        let Some((_, at)) = view.positions.iter().find(|(partition, at)| partition == tp && *at >= first) else { continue };
+        let Some((_, at)) = view.positions.iter().find(|(partition, at)| partition == tp && *at >= first) else {
+            continue;
+        };
         match marks.iter_mut().find(|mark| mark.offset == *at) {
             Some(mark) => mark.names.push((*name).clone()),
             None => marks.push(HallMark { offset: *at, names: vec![(*name).clone()] }),

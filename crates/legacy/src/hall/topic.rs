@@ -3,6 +3,7 @@
 //! It's for people who are seeing a log for the first time, so brokers and replicas are left out.
 
 use super::{CELLS_OF_TOPIC, Hall, HallClient, HallFlight, HallMark, HallRow, HallShape, HallSpot, ROWS, tape};
+use std::sync::Arc;
 use terrarium_base::{Sort, TopicPartition};
 use terrarium_model::caption::name as marked;
 use terrarium_model::scene::{
@@ -10,7 +11,6 @@ use terrarium_model::scene::{
 };
 use terrarium_model::stage::Selection;
 use terrarium_model::text::count;
-use std::sync::Arc;
 
 /// Builds the view of a topic at `now`, in microseconds.
 pub(super) fn topic(topic: &Arc<str>, scene: &Scene, flights: &[PacketView], now: f64) -> Hall {
@@ -19,13 +19,15 @@ pub(super) fn topic(topic: &Arc<str>, scene: &Scene, flights: &[PacketView], now
     tps.order();
     let more = tps.len().saturating_sub(ROWS);
     tps.truncate(ROWS);
-    let clients: Vec<_> = scene.consumers.iter().filter(|(_, view)| reads_topic(view, topic, scene)).take(ROWS).collect();
+    let clients: Vec<_> =
+        scene.consumers.iter().filter(|(_, view)| reads_topic(view, topic, scene)).take(ROWS).collect();
     let rows = tps.iter().map(|tp| row(tp, &clients, scene, now)).collect();
     let row_index = |tp: &TopicPartition| tps.iter().position(|partition| partition == tp);
     let mut producers: Vec<HallClient> =
         scene.producers.iter().take(ROWS).map(|(id, view)| producer_client(id, view, &tps, scene)).collect();
     producers.extend(registry(scene));
-    let mut consumers: Vec<HallClient> = clients.iter().map(|(id, view)| consumer_client(id, view, &row_index, scene)).collect();
+    let mut consumers: Vec<HallClient> =
+        clients.iter().map(|(id, view)| consumer_client(id, view, &row_index, scene)).collect();
     consumers.extend(exited_consumers(scene).take(ROWS - consumers.len()));
     let flights = flights.iter().filter(|packet| packet.in_flight(now));
     let flights = flights.filter_map(|packet| flight(packet, &producers, &consumers, &row_index, now)).collect();
@@ -55,7 +57,14 @@ fn exited_consumers(scene: &Scene) -> impl Iterator<Item = HallClient> {
 
 /// Describes a client that neither writes to the topic nor reads it.
 fn unconnected_client(id: u32, host: &HostView, status: String, tone: Tone) -> HallClient {
-    HallClient { of: Some(Selection::Client(id)), name: host.name.clone(), does: status, tone, rows: Vec::new(), wait: None }
+    HallClient {
+        of: Some(Selection::Client(id)),
+        name: host.name.clone(),
+        does: status,
+        tone,
+        rows: Vec::new(),
+        wait: None,
+    }
 }
 
 /// Returns `true` if a consumer is running and, as far as is known, reads the topic.
@@ -77,7 +86,9 @@ fn row(tp: &TopicPartition, consumers: &[(&Arc<str>, &ConsumerView)], scene: &Sc
     let shown = leader.and_then(|(broker, _)| tape(tp, broker, scene, (first, first + CELLS_OF_TOPIC), now));
     let mut marks: Vec<HallMark> = Vec::new();
     for (name, view) in consumers {
-        let Some((_, at)) = current_positions(view).find(|(partition, at)| partition == tp && *at >= first) else { continue };
+        let Some((_, at)) = current_positions(view).find(|(partition, at)| partition == tp && *at >= first) else {
+            continue;
+        };
         match marks.iter_mut().find(|mark| mark.offset == *at) {
             Some(mark) => mark.names.push((*name).clone()),
             None => marks.push(HallMark { offset: *at, names: vec![(*name).clone()] }),
@@ -131,7 +142,9 @@ fn consumer_client(
     let is_member = view.group.is_some();
     let has_no_assignment = is_member && view.assigned.is_empty();
     let (status, tone) = match (rows.len(), view.delivered) {
-        (0, _) if has_no_assignment && !view.rebalances && view.generation >= 0 => ("nothing to read".into(), Tone::Quiet),
+        (0, _) if has_no_assignment && !view.rebalances && view.generation >= 0 => {
+            ("nothing to read".into(), Tone::Quiet)
+        }
         (0, 1..) if has_no_assignment => ("is waiting for its assignment".into(), Tone::Warn),
         (0, 0) if is_member => ("is joining its group".into(), Tone::Quiet),
         (0, 0) => ("is finding the topic".into(), Tone::Quiet),
@@ -151,7 +164,8 @@ fn flight(
     now: f64,
 ) -> Option<HallFlight> {
     let row = packet.first_partition().and_then(row_index).map(HallSpot::Row)?;
-    let index_of = |clients: &[HallClient], host: u32| clients.iter().position(|it| it.of == Some(Selection::Client(host)));
+    let index_of =
+        |clients: &[HallClient], host: u32| clients.iter().position(|it| it.of == Some(Selection::Client(host)));
     // A message that is held up stops halfway.
     let is_held = packet.until.is_none_or(|until| until > packet.arrives);
     let progress = packet.progress(now).min(if is_held { 0.5 } else { 1.0 });

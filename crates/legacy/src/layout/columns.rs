@@ -1,10 +1,10 @@
 //! Chooses which partitions get a column of replicas, and how much detail each column shows.
 
-use terrarium_model::stage::Rect;
 use super::{Layout, TAB};
-use terrarium_model::scene::is_internal_topic;
 use terrarium_base::{Sort, SortedSet, TopicPartition};
+use terrarium_model::scene::is_internal_topic;
 use terrarium_model::scene::{Health, Scene, TAIL};
+use terrarium_model::stage::Rect;
 
 /// A column's level of detail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -91,7 +91,9 @@ pub(super) struct Slot {
 
 /// Returns the partitions that the stage may show, in order. Internal ones are only included when selected.
 pub(super) fn shown(scene: &Scene, selected: Option<&TopicPartition>) -> Vec<TopicPartition> {
-    let wanted = |tp: &&TopicPartition| !(is_internal_topic(&tp.topic) || scene.is_application_topic(&tp.topic)) || selected == Some(*tp);
+    let wanted = |tp: &&TopicPartition| {
+        !(is_internal_topic(&tp.topic) || scene.is_application_topic(&tp.topic)) || selected == Some(*tp)
+    };
     scene.partitions.keys().filter(wanted).cloned().collect()
 }
 

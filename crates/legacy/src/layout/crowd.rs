@@ -4,11 +4,11 @@
 use super::columns::{BAR_RECORDS, BAR_TAB, Column, Level, PROMOTED};
 use super::field::Field;
 use super::grid::{BELOW, Frame, INFO};
-use terrarium_model::stage::Rect;
 use super::{Band, Layout, TAB, columns, grid, sides};
+use std::sync::Arc;
 use terrarium_base::{SortedMap, TopicPartition};
 use terrarium_model::scene::Scene;
-use std::sync::Arc;
+use terrarium_model::stage::Rect;
 
 /// The top of the panels, below the quorum.
 const TOP: f64 = 68.0;

@@ -1,8 +1,8 @@
 //! The field, which shows the partitions that have no column, either as tiles or as a count per topic.
 
-use terrarium_model::stage::Rect;
-use terrarium_base::TopicPartition;
 use std::sync::Arc;
+use terrarium_base::TopicPartition;
+use terrarium_model::stage::Rect;
 
 /// One item in a field.
 #[derive(Clone, Debug, PartialEq)]

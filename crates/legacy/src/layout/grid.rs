@@ -2,10 +2,10 @@
 
 use super::columns::{BAR_TAB, Column, GAP, Level, Slot};
 use super::field::Field;
-use terrarium_model::stage::Rect;
 use super::{Layout, QuorumBox, Room, TAB, columns, sides};
 use terrarium_base::TopicPartition;
 use terrarium_model::scene::Scene;
+use terrarium_model::stage::Rect;
 
 /// A broker's row.
 #[derive(Clone, Debug, PartialEq)]

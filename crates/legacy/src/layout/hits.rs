@@ -1,13 +1,13 @@
 //! Hit testing: finds what's at a position on the stage, and the position of a selection.
 
-use terrarium_model::stage::Route;
-use terrarium_model::stage::Selection;
 use super::Layout;
 use super::field::{Field, Item};
-use terrarium_model::stage::Rect;
-use terrarium_model::stage::Station;
 use terrarium_base::{Sort, TopicPartition};
 use terrarium_model::scene::{Role, Scene};
+use terrarium_model::stage::Rect;
+use terrarium_model::stage::Route;
+use terrarium_model::stage::Selection;
+use terrarium_model::stage::Station;
 
 /// How close a click must be to a line to select it.
 const NEAR: f64 = 5.0;

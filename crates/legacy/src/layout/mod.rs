@@ -30,16 +30,16 @@ mod ways;
 pub use columns::{Column, Level};
 pub use field::{Field, Item};
 pub use grid::{INFO, Shelf};
-pub use panes::Pane;
 pub use navigation::rows;
-use terrarium_model::stage::{Rect, Selection};
+pub use panes::Pane;
 pub use sides::{ClientBox, Density, GroupBox};
+use terrarium_model::stage::{Rect, Selection};
 pub use ways::Way;
 
-use terrarium_model::stage::Route;
+use std::sync::Arc;
 use terrarium_base::{SortedMap, TopicPartition};
 use terrarium_model::scene::Scene;
-use std::sync::Arc;
+use terrarium_model::stage::Route;
 
 /// The space available for the stage, in CSS pixels.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]

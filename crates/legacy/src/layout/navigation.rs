@@ -75,7 +75,10 @@ mod tests {
         assert_eq!(navigate(&replica(0, 3), NavDirection::Left), Some(Selection::Broker(3)));
         assert_eq!(navigate(&Selection::Broker(1), NavDirection::Down), Some(Selection::Broker(2)));
         assert!(matches!(navigate(&replica(0, 1), NavDirection::Up), Some(Selection::Controller(_))));
-        assert!(matches!(navigate(&replica(2, 2), NavDirection::Right), Some(Selection::Client(_) | Selection::Group(_))));
+        assert!(matches!(
+            navigate(&replica(2, 2), NavDirection::Right),
+            Some(Selection::Client(_) | Selection::Group(_))
+        ));
         assert_eq!(navigate(&replica(2, 3), NavDirection::Down), None);
         let partition = Selection::Partition(TopicPartition::new("orders", 2));
         assert_eq!(navigate(&partition, NavDirection::Down), Some(replica(2, 1)), "from a header to its first replica");

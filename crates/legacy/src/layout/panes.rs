@@ -3,16 +3,16 @@
 //! Each pane is laid out separately from its side of the scene and then moved into place. There's no room for gutters,
 //! so producers go above the brokers and consumers go below, as on a phone.
 
-use terrarium_model::stage::Route;
 use super::columns::BARS;
 use super::grid::{Frame, Shelf, Size};
-use terrarium_model::stage::Rect;
 use super::sides::{ClientBox, Density, Side, Sides};
 use super::{Layout, QuorumBox, Room, columns, grid, phone, ways};
+use std::sync::Arc;
 use terrarium_base::TopicPartition;
 use terrarium_base::reports::ApplicationKind;
 use terrarium_model::scene::{HostView, Role, Scene, is_system_topic};
-use std::sync::Arc;
+use terrarium_model::stage::Rect;
+use terrarium_model::stage::Route;
 
 /// One cluster's part of the stage.
 #[derive(Clone, Debug, PartialEq)]

@@ -2,11 +2,11 @@
 
 use super::columns::{Column, Level, shown};
 use super::grid::{HEAD_H, Shelf};
-use terrarium_model::stage::Rect;
 use super::sides::{ClientBox, Clients, Density, GroupBox, Side, Sides};
 use super::{Band, Layout, QuorumBox, Room, TAB};
 use terrarium_base::TopicPartition;
 use terrarium_model::scene::{Role, Scene};
+use terrarium_model::stage::Rect;
 
 /// CSS pixels per unit.
 pub(super) const UNIT: f64 = 1.05;

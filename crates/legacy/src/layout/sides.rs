@@ -2,10 +2,10 @@
 //! tool.
 
 use super::Layout;
-use terrarium_model::stage::Rect;
+use std::sync::Arc;
 use terrarium_base::SortedMap;
 use terrarium_model::scene::{GroupView, HostView, Process, Role, Scene};
-use std::sync::Arc;
+use terrarium_model::stage::Rect;
 
 /// A client's box.
 #[derive(Clone, Debug, PartialEq)]

@@ -3,13 +3,13 @@
 //! Client traffic uses the gutters, and replication uses the columns' spines. Brokers reach controllers along the left
 //! edge, and controllers reach each other above their boxes.
 
-use terrarium_model::stage::Route;
 use super::Layout;
-use terrarium_model::stage::Rect;
 use super::sides::ClientBox;
-use terrarium_base::{Sort, SortedMap, TopicPartition};
-use terrarium_model::stage::Station;
 use std::borrow::Cow;
+use terrarium_base::{Sort, SortedMap, TopicPartition};
+use terrarium_model::stage::Rect;
+use terrarium_model::stage::Route;
+use terrarium_model::stage::Station;
 
 /// A route between two stations.
 #[derive(Clone, Debug, PartialEq)]

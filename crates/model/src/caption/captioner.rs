@@ -79,7 +79,8 @@ impl Captioner {
         let explains_less = next.detail.is_empty() && next.weight <= self.shown.weight;
         if next.headline == self.shown.headline && (explains_less || next.detail == self.shown.detail) {
             // The current caption still applies.
-            (self.shown.wait, self.shown.weight) = (next.wait, next.weight);
+            self.shown.wait = next.wait;
+            self.shown.weight = next.weight;
             self.pending_marks.clear();
             self.next.0.clear();
             return false;
@@ -95,7 +96,9 @@ impl Captioner {
         if !has_jumped && !is_more_important && !is_due && !self.shown.headline.is_empty() {
             return false;
         }
-        (self.shown, self.shown_ms, self.has_user_action) = (next, 0.0, false);
+        self.shown = next;
+        self.shown_ms = 0.0;
+        self.has_user_action = false;
         self.next.0.clear();
         self.source = (std::mem::take(&mut self.pending_marks), Loss::total(&player.scene().losses));
         true
@@ -139,7 +142,8 @@ impl Captioner {
                 self.waited_ms = 0.0;
             }
         }
-        (self.now, self.was_playing) = (now, is_playing);
+        self.now = now;
+        self.was_playing = is_playing;
         has_jumped
     }
 }
@@ -147,5 +151,11 @@ impl Captioner {
 /// Returns the caption for the player's current time, given the recent marks.
 fn caption_of(player: &Player, notable_events: &[Mark]) -> Caption {
     let at = SimTime(player.now() as u64);
-    caption(&CaptionContext { scene: player.scene(), at, timeline: player.timeline(), waits: player.waits(), notable_events })
+    caption(&CaptionContext {
+        scene: player.scene(),
+        at,
+        timeline: player.timeline(),
+        waits: player.waits(),
+        notable_events,
+    })
 }

@@ -22,9 +22,9 @@ pub fn latest_event(scene: &Scene, cast: &Cast) -> Option<String> {
     let has_few_records = cast.records > 0;
     for ((tp, broker), replica) in scene.replicas.iter().filter(|(_, replica)| replica.leads && has_few_records) {
         let appended = scene.beliefs.get(&(tp.clone(), *broker)).and_then(|it| it.appended);
-        if let Some(change) = appended
-            .filter(|_| !is_system_topic(&tp.topic) && !cast.hidden.contains(&tp.topic) && !scene.is_application_topic(&tp.topic))
-        {
+        if let Some(change) = appended.filter(|_| {
+            !is_system_topic(&tp.topic) && !cast.hidden.contains(&tp.topic) && !scene.is_application_topic(&tp.topic)
+        }) {
             consider(change.at, 0, format!("Broker {broker} *appended offset {}* to {}.", replica.leo - 1, name(tp)));
         }
     }
@@ -47,7 +47,11 @@ pub fn latest_event(scene: &Scene, cast: &Cast) -> Option<String> {
         if let Some((last, earlier)) = client.processed.split_last().filter(|_| has_few_records) {
             let is_repeat = earlier.iter().any(|it| (it.offset, &it.partition) == (last.offset, &last.partition));
             let again = if is_repeat { " *again*" } else { "" };
-            consider(last.at, 0, format!("{subject} *processed offset {}* of {}{again}.", last.offset, name(&last.partition)));
+            consider(
+                last.at,
+                0,
+                format!("{subject} *processed offset {}* of {}{again}.", last.offset, name(&last.partition)),
+            );
         }
         if let Some(at) = client.outbox.iter().filter_map(|it| it.acked).max().filter(|_| has_few_records) {
             consider(at, 0, format!("{subject} *got an acknowledgment*."));

@@ -1,11 +1,13 @@
 //! Captions for recent events. If there are several, the most important one wins.
 
+use super::phrases::{
+    brokers as some_brokers, brokers_are, format_partitions, format_seconds, name, selection_for_broker,
+};
 use super::steady_state::{REASSIGNMENT_DETAIL, reassignment_headline};
-use super::phrases::{brokers as some_brokers, brokers_are, name, format_partitions, format_seconds, selection_for_broker};
 use super::{Caption, CaptionContext, CaptionWeight, zookeeper};
 use crate::base::reports::{Allowance, ApplicationKind, Loss, MemberInfo};
 use crate::base::{SimDuration, Sort, TopicPartition};
-use crate::inspector::{oldest_segments_text, deletion_reason};
+use crate::inspector::{deletion_reason, oldest_segments_text};
 use crate::scene::records_text;
 use crate::scene::{BrokerPhase, BrokerView, Process};
 use crate::stage::Selection;
@@ -20,14 +22,17 @@ const RESUME_WINDOW: SimDuration = SimDuration::from_secs(3);
 /// Returns the caption for the most important recent event, if any deserves one.
 pub(super) fn event_caption(context: &CaptionContext<'_>) -> Option<Caption> {
     let (_, kind) = context.notable_events.iter().filter_map(|mark| Some((rank(context, mark)?, mark.kind))).max()?;
-    let marks: Vec<&Mark> = context.notable_events.iter().filter(|mark| mark.kind == kind && rank(context, mark).is_some()).collect();
+    let marks: Vec<&Mark> =
+        context.notable_events.iter().filter(|mark| mark.kind == kind && rank(context, mark).is_some()).collect();
     let last = *marks.last()?;
     let (tps, ids) = (marked_partitions(&marks), marked_brokers(&marks));
     let new_caption = |headline: String, detail: String| Some(Caption::new(CaptionWeight::News, headline, detail));
     let caption = match kind {
         MarkKind::Broken => Some(guarantee_violated(context, last)),
         MarkKind::Cut => truncated(context, last.about.as_ref()?),
-        MarkKind::UncleanElection | MarkKind::Election => leader_elected(context, &tps, kind == MarkKind::UncleanElection),
+        MarkKind::UncleanElection | MarkKind::Election => {
+            leader_elected(context, &tps, kind == MarkKind::UncleanElection)
+        }
         MarkKind::IsrShrinks => out_of_sync(context, &tps),
         MarkKind::IsrGrows => in_sync(context, &tps),
         MarkKind::Moving => reassignment_started(context, &tps),
@@ -69,7 +74,10 @@ pub(super) fn event_caption(context: &CaptionContext<'_>) -> Option<Caption> {
         }
         MarkKind::Halted => {
             let MarkDetail::Halted(message) = &last.detail else { return None };
-            new_caption(format!("{} *down* after a fatal error.", brokers_are(&ids)), format!("{}.", capitalize(message)))
+            new_caption(
+                format!("{} *down* after a fatal error.", brokers_are(&ids)),
+                format!("{}.", capitalize(message)),
+            )
         }
         MarkKind::Command | MarkKind::Repair | MarkKind::Fault | MarkKind::Crash => None,
         MarkKind::NoLeader | MarkKind::Rebalance => None,
@@ -158,7 +166,8 @@ fn leader_elected(context: &CaptionContext<'_>, tps: &[TopicPartition], is_uncle
     // A broker that is cut off is still running, but it didn't hand over leadership.
     let is_responsive = |id: i32| {
         let is_in_contact = |view: &BrokerView| view.phase == BrokerPhase::Stopping || !view.fenced;
-        context.scene.broker_process(id) == Process::Running && context.scene.brokers.get(&id).is_some_and(is_in_contact)
+        context.scene.broker_process(id) == Process::Running
+            && context.scene.brokers.get(&id).is_some_and(is_in_contact)
     };
     let has_lost_disk = |id: i32| {
         let host = context.scene.brokers.get(&id).and_then(|broker| context.scene.hosts.get(&broker.host));
@@ -201,7 +210,8 @@ fn out_of_sync(context: &CaptionContext<'_>, tps: &[TopicPartition]) -> Option<C
 pub(super) fn rejecting_writes(context: &CaptionContext<'_>, tp: &TopicPartition, weight: CaptionWeight) -> Caption {
     let in_sync = context.scene.partitions.get(tp).map_or(0, |view| view.isr.len());
     let mut detail = format!("It needs {} in-sync replicas but has {in_sync}.", context.scene.min_isr(tp));
-    if !context.scene.groups.is_empty() && context.scene.leader_replica(tp).is_some_and(|(_, log)| log.leo > log.hw + 3) {
+    if !context.scene.groups.is_empty() && context.scene.leader_replica(tp).is_some_and(|(_, log)| log.leo > log.hw + 3)
+    {
         detail += " Lag counts only readable records.";
     }
     Caption::new(weight, format!("{} is *rejecting writes* with acks=all.", name(tp)), detail)
@@ -211,12 +221,15 @@ pub(super) fn rejecting_writes(context: &CaptionContext<'_>, tp: &TopicPartition
 fn in_sync(context: &CaptionContext<'_>, tps: &[TopicPartition]) -> Option<Caption> {
     let view = context.scene.partitions.get(tps.first()?)?;
     let (in_sync, replicas) = (view.isr.len(), view.replication_factor());
-    let is_fully_in_sync = |tp: &TopicPartition| context.scene.partitions.get(tp).is_some_and(|p| p.isr.len() == p.replication_factor());
+    let is_fully_in_sync =
+        |tp: &TopicPartition| context.scene.partitions.get(tp).is_some_and(|p| p.isr.len() == p.replication_factor());
     let headline = match tps {
         [tp] if (in_sync, replicas) == (2, 2) => format!("Both replicas of {} are *in sync* again.", name(tp)),
         [tp] if in_sync == replicas => format!("All {replicas} replicas of {} are *in sync* again.", name(tp)),
         [tp] => format!("{} has {in_sync} of {replicas} replicas *in sync*.", name(tp)),
-        _ if tps.iter().all(is_fully_in_sync) => format!("All replicas of {} are *in sync* again.", format_partitions(tps)),
+        _ if tps.iter().all(is_fully_in_sync) => {
+            format!("All replicas of {} are *in sync* again.", format_partitions(tps))
+        }
         _ => format!("More replicas of {} are now *in sync*.", format_partitions(tps)),
     };
     Some(Caption::new(CaptionWeight::News, headline, ""))
@@ -299,7 +312,9 @@ fn share_event(detail: &MarkDetail, tp: &TopicPartition) -> Option<Caption> {
         ShareEvent::Expired(holder) => {
             (format!("The lock on {offsets} *expired*."), format!("{} didn’t acknowledge in time.", name(holder)))
         }
-        ShareEvent::Rejected => (format!("{archived} {offsets}."), "The group never redelivers a rejected record.".into()),
+        ShareEvent::Rejected => {
+            (format!("{archived} {offsets}."), "The group never redelivers a rejected record.".into())
+        }
         ShareEvent::OutOfDeliveries(limit) => {
             (format!("{archived} {offsets}."), format!("The group allows only {limit} deliveries of a record."))
         }
@@ -383,10 +398,16 @@ fn truncated(context: &CaptionContext<'_>, about: &Selection) -> Option<Caption>
 fn guarantee_violated(context: &CaptionContext<'_>, mark: &Mark) -> Caption {
     let losses = &context.scene.losses;
     let (Some(_), Some(first)) = (&mark.about, losses.iter().find(|loss| loss.records > 0)) else {
-        let violation = if let MarkDetail::Broken { what: violation, .. } = &mark.detail { violation } else { &mark.text };
-        return Caption::new(CaptionWeight::Loss, "A Kafka guarantee was *broken*.", format!("{}.", capitalize(violation)));
+        let violation =
+            if let MarkDetail::Broken { what: violation, .. } = &mark.detail { violation } else { &mark.text };
+        return Caption::new(
+            CaptionWeight::Loss,
+            "A Kafka guarantee was *broken*.",
+            format!("{}.", capitalize(violation)),
+        );
     };
-    let headline = format!("*{} from {}.*", Loss::counted(Loss::total(losses)), format_partitions(&Loss::partitions(losses)));
+    let headline =
+        format!("*{} from {}.*", Loss::counted(Loss::total(losses)), format_partitions(&Loss::partitions(losses)));
     // A caption has room for one cause. Electing the last known leader only exposes an earlier loss, so it comes last.
     let rank = |cause: &&Allowance| match cause {
         Allowance::DiskReplaced => 0,
@@ -430,9 +451,10 @@ fn new_assignment(context: &CaptionContext<'_>, mark: &Mark) -> Option<Caption> 
             let instances = count(members.len() as i64, "instance");
             (format!("{} *reassigned its tasks*.", name(id)), format!("It’s running on {instances}."))
         }
-        [member] if had_other_members(context, id, mark, &member.client) => {
-            (format!("{} *took over*.", name(&member.client)), format!("It’s now reading {}.", format_partitions(&member.assigned)))
-        }
+        [member] if had_other_members(context, id, mark, &member.client) => (
+            format!("{} *took over*.", name(&member.client)),
+            format!("It’s now reading {}.", format_partitions(&member.assigned)),
+        ),
         [member] => (format!("{}.", describe_member(member)), String::new()),
         [first, second] => (group_headline, format!("{}, and {}.", describe_member(first), describe_member(second))),
         _ => match &members.iter().filter(|member| member.assigned.is_empty()).collect::<Vec<_>>()[..] {
@@ -447,6 +469,7 @@ fn new_assignment(context: &CaptionContext<'_>, mark: &Mark) -> Option<Caption> 
 /// Returns `true` if members other than `client` had partitions in the previous assignment.
 fn had_other_members(context: &CaptionContext<'_>, group: &Arc<str>, mark: &Mark, client: &Arc<str>) -> bool {
     let assignments = context.timeline.assignments_of(group);
-    let before = assignments.iter().rev().filter(|assignment| assignment.id < mark.id).find_map(|it| it.assigned.as_ref());
+    let before =
+        assignments.iter().rev().filter(|assignment| assignment.id < mark.id).find_map(|it| it.assigned.as_ref());
     before.is_some_and(|assigned| assigned.iter().any(|(name, tps)| name != client && !tps.is_empty()))
 }

@@ -3,23 +3,23 @@
 //! Recent events come first, then waits, then ongoing problems, and finally a summary of a healthy cluster. Captions
 //! are for people who have never seen Kafka, but they use Kafka's own terms. Tests limit each sentence to 15 words.
 
-mod steady_state;
+mod captioner;
 mod challenge;
 mod events;
-mod captioner;
-mod waiting;
 mod phrases;
+mod steady_state;
+mod waiting;
 mod zookeeper;
 
-pub use challenge::latest_event;
 pub use captioner::Captioner;
+pub use challenge::latest_event;
 pub(crate) use phrases::is_internal;
 pub use phrases::{format_seconds, name};
 
 use crate::base::SimTime;
 use crate::scene::{Scene, Wait};
 use crate::stage::Selection;
-use crate::timeline::{TimelineLog, Mark};
+use crate::timeline::{Mark, TimelineLog};
 
 /// A caption. Backticks mark the names of topics, clients, and settings, and asterisks mark what is new.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -115,6 +115,7 @@ pub fn names(text: &str) -> impl Iterator<Item = CaptionSpan<'_>> {
 
 /// Returns the caption for the current moment.
 pub fn caption(context: &CaptionContext<'_>) -> Caption {
-    let steady_state = || steady_state::ongoing_problem(context).unwrap_or_else(|| steady_state::healthy_summary(context));
+    let steady_state =
+        || steady_state::ongoing_problem(context).unwrap_or_else(|| steady_state::healthy_summary(context));
     events::event_caption(context).or_else(|| waiting::wait_caption(context)).unwrap_or_else(steady_state)
 }

@@ -1,7 +1,9 @@
 //! Captions for steady states: an ongoing problem, or a summary of a healthy cluster.
 
 use super::events::rejecting_writes;
-use super::phrases::{brokers, brokers_are, is_internal, name, spelled_count, selection_for_broker, rebalancing_headline};
+use super::phrases::{
+    brokers, brokers_are, is_internal, name, rebalancing_headline, selection_for_broker, spelled_count,
+};
 use super::{Caption, CaptionContext, CaptionWeight, zookeeper};
 use crate::base::TopicPartition;
 use crate::scene::{BrokerView, PartitionView, Process, Scene, is_recording};
@@ -41,7 +43,9 @@ pub(super) fn ongoing_problem(context: &CaptionContext<'_>) -> Option<Caption> {
     }
     let rebalancing = scene.groups.iter().find(|(_, group)| group.state.rebalances());
     if let Some((id, _)) = rebalancing {
-        return Some(new_caption(rebalancing_headline(scene, id), String::new())?.about(Some(Selection::Group(id.clone()))));
+        return Some(
+            new_caption(rebalancing_headline(scene, id), String::new())?.about(Some(Selection::Group(id.clone()))),
+        );
     }
     // The session has timed out, but the controller's decision is still in flight.
     let is_unresponsive = |(id, view): &(&i32, &BrokerView)| {
@@ -54,7 +58,8 @@ pub(super) fn ongoing_problem(context: &CaptionContext<'_>) -> Option<Caption> {
     }
     let down: Vec<i32> = scene.brokers.keys().filter(|id| !scene.broker_process(**id).is_up()).copied().collect();
     if let Some(first) = down.first() {
-        let caption = new_caption(format!("{} *down*.", brokers_are(&down)), describe_remaining_replicas(scene, &down))?;
+        let caption =
+            new_caption(format!("{} *down*.", brokers_are(&down)), describe_remaining_replicas(scene, &down))?;
         return Some(caption.about(Some(selection_for_broker(scene, *first))));
     }
     if let Some(caption) = zookeeper::ongoing_problem(context) {
@@ -64,10 +69,12 @@ pub(super) fn ongoing_problem(context: &CaptionContext<'_>) -> Option<Caption> {
         let caption = new_caption(reassignment_headline(tp, view), REASSIGNMENT_DETAIL.into())?;
         return Some(caption.about(Some(Selection::Partition(tp.clone()))));
     }
-    let is_under_replicated = |view: &PartitionView| view.leader.is_some() && view.isr.len() < view.replication_factor();
+    let is_under_replicated =
+        |view: &PartitionView| view.leader.is_some() && view.isr.len() < view.replication_factor();
     if let Some((tp, view)) = scene.partitions.iter().find(|(tp, view)| !is_internal(tp) && is_under_replicated(view)) {
         let (in_sync, replicas) = (view.isr.len(), view.replicas.len());
-        let caption = new_caption(format!("{} has {in_sync} of {replicas} replicas *in sync*.", name(tp)), String::new())?;
+        let caption =
+            new_caption(format!("{} has {in_sync} of {replicas} replicas *in sync*.", name(tp)), String::new())?;
         return Some(caption.about(Some(Selection::Partition(tp.clone()))));
     }
     let total = scene.controllers.len();
@@ -88,13 +95,17 @@ pub(super) fn ongoing_problem(context: &CaptionContext<'_>) -> Option<Caption> {
     let unusual: Vec<_> = scene.links.iter().filter(|(_, link)| !link.is_usual()).collect();
     let ((from, to), link) = unusual.first()?;
     let (from, to) = (scene.host_name(*from), scene.host_name(*to));
-    new_caption(format!("The link between {from} and {to} is *{}*.", if link.cut { "cut" } else { "slow" }), String::new())
+    new_caption(
+        format!("The link between {from} and {to} is *{}*.", if link.cut { "cut" } else { "slow" }),
+        String::new(),
+    )
 }
 
 /// Describes how many replicas the partitions have left while the brokers in `down` are down.
 fn describe_remaining_replicas(scene: &Scene, down: &[i32]) -> String {
     let user_partitions = scene.partitions.iter().filter(|(tp, _)| !is_internal(tp));
-    let affected: Vec<_> = user_partitions.filter(|(_, view)| view.replicas.iter().any(|id| down.contains(id))).collect();
+    let affected: Vec<_> =
+        user_partitions.filter(|(_, view)| view.replicas.iter().any(|id| down.contains(id))).collect();
     match affected[..] {
         [] => String::new(),
         [(tp, view)] => {
@@ -140,7 +151,8 @@ pub(super) fn healthy_summary(context: &CaptionContext<'_>) -> Caption {
         [first, second] => format!("{} and {} are writing to {topics_text}.", name(first), name(second)),
         all => format!("{} are writing to {topics_text}.", capitalize(&spelled_count(all.len(), "producer"))),
     };
-    let replication_factor = scene.topics.get(*topic).map_or(1, |view| usize::from(view.replication_factor.unsigned_abs()));
+    let replication_factor =
+        scene.topics.get(*topic).map_or(1, |view| usize::from(view.replication_factor.unsigned_abs()));
     let share_group = scene.groups.iter().find(|(_, group)| group.is_share() && !group.members.is_empty());
     let detail = match (replication_factor, scene.brokers.len()) {
         _ if let Some((id, _)) = share_group => format!("In share group {}, each record goes to one member.", name(id)),

@@ -1,6 +1,9 @@
 //! Captions for waits: who is waiting for what, and what happens on a timeout.
 
-use super::phrases::{any_broker, brokers_are, is_internal, name, format_partitions, format_seconds, selection_for_broker, rebalancing_headline};
+use super::phrases::{
+    any_broker, brokers_are, format_partitions, format_seconds, is_internal, name, rebalancing_headline,
+    selection_for_broker,
+};
 use super::{Caption, CaptionContext, CaptionWeight, zookeeper};
 use crate::base::{SimDuration, TopicPartition};
 use crate::scene::{Process, Wait, WaitKind};
@@ -36,10 +39,15 @@ fn describe_wait(context: &CaptionContext<'_>, wait: &Wait) -> Option<Caption> {
         }
         WaitKind::Failover { broker } => {
             let headline = format!("Broker {broker}’s znode is *gone*.");
-            (Some(selection_for_broker(context.scene, *broker)), headline, "The controller is failing over its partitions.".into())
+            (
+                Some(selection_for_broker(context.scene, *broker)),
+                headline,
+                "The controller is failing over its partitions.".into(),
+            )
         }
         WaitKind::BrokerSilent { broker } if context.scene.ensemble.is_some() => {
-            let (headline, detail) = zookeeper::unresponsive(context.scene, &unresponsive_brokers(context).collect::<Vec<_>>(), &span);
+            let (headline, detail) =
+                zookeeper::unresponsive(context.scene, &unresponsive_brokers(context).collect::<Vec<_>>(), &span);
             (Some(selection_for_broker(context.scene, *broker)), headline, detail)
         }
         WaitKind::BrokerSilent { broker } => {
@@ -48,7 +56,11 @@ fn describe_wait(context: &CaptionContext<'_>, wait: &Wait) -> Option<Caption> {
                 true => format!("The controller waits {span} for a heartbeat."),
                 false => "The controllers have no majority, so they can’t elect new leaders.".into(),
             };
-            (Some(selection_for_broker(context.scene, *broker)), format!("{} *not responding*.", brokers_are(&ids)), detail)
+            (
+                Some(selection_for_broker(context.scene, *broker)),
+                format!("{} *not responding*.", brokers_are(&ids)),
+                detail,
+            )
         }
         WaitKind::NoLeader { partition, candidates } => return leaderless(context, partition, candidates),
         WaitKind::MemberSilent { group, member } => {
@@ -90,13 +102,21 @@ fn describe_wait(context: &CaptionContext<'_>, wait: &Wait) -> Option<Caption> {
                 Some(_) => "It creates its znode, and then the controller sends it its partitions.",
                 None => "First it catches up on the cluster’s metadata.",
             };
-            (Some(selection_for_broker(context.scene, *broker)), format!("Broker {broker} is *starting*."), detail.into())
+            (
+                Some(selection_for_broker(context.scene, *broker)),
+                format!("Broker {broker} is *starting*."),
+                detail.into(),
+            )
         }
         WaitKind::BrokerStopping { broker } => {
             let leads = context.scene.brokers.get(broker).is_some_and(|view| view.leads > 0);
             let detail =
                 if leads { "First it hands over its partitions." } else { "Other brokers lead its partitions now." };
-            (Some(selection_for_broker(context.scene, *broker)), format!("Broker {broker} is *shutting down*."), detail.into())
+            (
+                Some(selection_for_broker(context.scene, *broker)),
+                format!("Broker {broker} is *shutting down*."),
+                detail.into(),
+            )
         }
         WaitKind::CatchingUp { partition, broker } => {
             let headline = format!("Broker {broker} is *catching up* on {}.", name(partition));
@@ -148,19 +168,23 @@ fn leaderless(context: &CaptionContext<'_>, partition: &TopicPartition, candidat
 fn rebalance(context: &CaptionContext<'_>, group: &Arc<str>, missing: &[Arc<str>], span: &str) -> Caption {
     let is_forming = context.scene.groups.get(group).is_some_and(|group| group.gathers);
     let is_running = |host: u32| context.scene.hosts.get(&host).is_some_and(|host| host.process == Process::Running);
-    let past_assignments = context.timeline.assignments_of(group).iter().filter(|assignment| assignment.at <= context.at);
+    let past_assignments =
+        context.timeline.assignments_of(group).iter().filter(|assignment| assignment.at <= context.at);
     let known = past_assignments.rev().find_map(|assignment| assignment.assigned.as_ref());
     let was_member = |client: &Arc<str>| known.is_some_and(|assigned| assigned.iter().any(|(name, _)| name == client));
     let mut consumers = context.scene.consumers_of(group);
     // A real client's name may differ from its `client.id`, and the live view has no history.
-    let is_new = |name: &Arc<str>, consumer: &crate::scene::ConsumerView| match crate::scene::is_real_client(consumer.host) {
-        true => consumer.generation <= 0,
-        false => !was_member(name) && (known.is_some() || consumer.generation <= 0),
-    };
+    let is_new =
+        |name: &Arc<str>, consumer: &crate::scene::ConsumerView| match crate::scene::is_real_client(consumer.host) {
+            true => consumer.generation <= 0,
+            false => !was_member(name) && (known.is_some() || consumer.generation <= 0),
+        };
     let newcomer = consumers.find(|(name, consumer)| is_new(name, consumer) && is_running(consumer.host));
     let rebalancing = rebalancing_headline(context.scene, group);
     let (headline, detail) = match (missing, newcomer) {
-        _ if is_forming => (format!("Group {} is *forming*.", name(group)), format!("It waits {span} for more members.")),
+        _ if is_forming => {
+            (format!("Group {} is *forming*.", name(group)), format!("It waits {span} for more members."))
+        }
         (_, Some((newcomer, _))) => (
             format!("{} is *joining* group {}.", name(newcomer), name(group)),
             "The group is rebalancing its partitions.".into(),

@@ -81,5 +81,8 @@ pub(super) fn ongoing_problem(context: &CaptionContext<'_>) -> Option<Caption> {
         n => format!("{n} ZooKeeper servers are"),
     };
     let detail = format!("{} of {total} are still up, and a majority is {}.", total - down.len(), ensemble.majority());
-    Some(Caption::new(CaptionWeight::State, format!("{subject} *down*."), detail).about(Some(Selection::ZooKeeper(first))))
+    Some(
+        Caption::new(CaptionWeight::State, format!("{subject} *down*."), detail)
+            .about(Some(Selection::ZooKeeper(first))),
+    )
 }

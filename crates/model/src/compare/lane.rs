@@ -4,7 +4,7 @@ use super::pair::Comparison;
 use crate::base::{SimDuration, SimTime, Sort, TopicPartition};
 use crate::presentation::Subject;
 use crate::scene::Scene;
-use crate::timeline::{TimelineLog, Mark, MarkGroup, MarkKind, group_marks, ticks};
+use crate::timeline::{Mark, MarkGroup, MarkKind, TimelineLog, group_marks, ticks};
 
 /// One side's lane. Positions are fractions of its width, from 0 to 1.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -56,7 +56,9 @@ impl Comparison {
             timeline.marks().iter().filter(|it| it.at >= self.from && !it.is_internal()).cloned().collect();
         // These marks have no count, so they can be closer together than the sandbox's.
         let mut marks = group_marks(&shown, self.span(), width * 1.5);
-        marks.iter_mut().for_each(|group| group.x = position(group.at));
+        for group in marks.iter_mut() {
+            group.x = position(group.at);
+        }
         let is_shown = |tp: &TopicPartition| match subject {
             Some(Subject::Partition(shown)) => shown == tp,
             Some(Subject::Topic(topic)) => *topic == tp.topic,
@@ -66,8 +68,11 @@ impl Comparison {
         let mut writes: Vec<f64> = shown_writes.filter(|it| it.at >= self.from).map(|it| position(it.at)).collect();
         writes.order_by(f64::total_cmp);
         writes.dedup_by(|next, last| (*next - *last) * width < MIN_WRITE_GAP_PX);
-        let outages =
-            if let Some(Subject::Partition(tp)) = subject { outages(timeline, final_scene, tp, end) } else { Vec::new() };
+        let outages = if let Some(Subject::Partition(tp)) = subject {
+            outages(timeline, final_scene, tp, end)
+        } else {
+            Vec::new()
+        };
         let outages = outages.into_iter().filter(|(_, to)| *to > self.from);
         PairLane { marks, writes, outages: outages.map(|(from, to)| (position(from), position(to))).collect() }
     }
@@ -75,7 +80,12 @@ impl Comparison {
 
 /// Returns the periods when a producer was trying to write to a partition, but nothing was written. The last period can
 /// extend to `end`, where the scene is `final_scene`.
-pub fn outages(timeline: &TimelineLog, final_scene: &Scene, tp: &TopicPartition, end: SimTime) -> Vec<(SimTime, SimTime)> {
+pub fn outages(
+    timeline: &TimelineLog,
+    final_scene: &Scene,
+    tp: &TopicPartition,
+    end: SimTime,
+) -> Vec<(SimTime, SimTime)> {
     let writes = timeline.writes();
     // The time of a steady producer's last write, if its next write is overdue at `at`.
     let overdue = |at: SimTime| {
@@ -84,8 +94,10 @@ pub fn outages(timeline: &TimelineLog, final_scene: &Scene, tp: &TopicPartition,
         (is_steady && at.since(last) > usual * 2 + WRITE_DELAY_TOLERANCE).then_some(last)
     };
     // The chronicle measures an outage from the crash, but writes may have stopped earlier.
-    let mut periods: Vec<_> = timeline.outages(tp).iter().map(|it| (overdue(it.from).unwrap_or(it.from), it.to)).collect();
-    let waiting = final_scene.producers.values().filter_map(|it| it.oldest.as_ref()).filter(|(waiting_tp, _)| waiting_tp == tp);
+    let mut periods: Vec<_> =
+        timeline.outages(tp).iter().map(|it| (overdue(it.from).unwrap_or(it.from), it.to)).collect();
+    let waiting =
+        final_scene.producers.values().filter_map(|it| it.oldest.as_ref()).filter(|(waiting_tp, _)| waiting_tp == tp);
     if let Some(since) = waiting.map(|(_, wait)| wait.since).min() {
         let from = overdue(end).unwrap_or(writes.of(tp).last().map_or(since, |write| since.max(write.at)));
         periods.extend((end.since(from) > WRITE_DELAY_TOLERANCE * 2).then_some((from, end)));

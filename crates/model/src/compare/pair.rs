@@ -5,7 +5,7 @@ use crate::playback::{Frame, Position, SeekResult};
 use crate::presentation::Subject;
 use crate::scene::{Scene, Tone};
 use crate::stage::Selection;
-use crate::timeline::{TimelineDelta, MarkKind};
+use crate::timeline::{MarkKind, TimelineDelta};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 

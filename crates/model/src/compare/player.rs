@@ -77,7 +77,9 @@ impl PairPlayer {
         let PairResponse::Moved(to, sides) = response else { return };
         self.computed = to.0 as f64;
         for (player, (seek_result, frames, position)) in self.players.iter_mut().zip(sides) {
-            seek_result.into_iter().for_each(|seek_result| player.jump(seek_result));
+            if let Some(seek_result) = seek_result {
+                player.jump(seek_result);
+            }
             player.receive(frames, position, None, true);
         }
         if let Some(PairRequest::Seek(_)) = self.in_flight.take() {
@@ -94,7 +96,8 @@ impl PairPlayer {
             let mut to = (self.now + ms.min(100.0) * self.rate()).min(self.computed);
             let next = self.adjacent_difference(true).0 as f64;
             if self.speed == PairSpeed::Story && next <= to {
-                (to, self.pause_left_ms) = (next, PAUSE_MS);
+                to = next;
+                self.pause_left_ms = PAUSE_MS;
             }
             self.playing = to < end;
             self.show(to);
@@ -112,7 +115,9 @@ impl PairPlayer {
     fn show(&mut self, now: f64) {
         let rate = if self.playing { self.rate() } else { 0.0 };
         self.now = now;
-        self.players.iter_mut().for_each(|player| player.follow(now, rate));
+        for player in self.players.iter_mut() {
+            player.follow(now, rate);
+        }
     }
 
     /// Returns the simulated microseconds per real millisecond.
@@ -131,7 +136,8 @@ impl PairPlayer {
 
     /// Seeks to `at` and pauses.
     pub fn seek(&mut self, at: SimTime) {
-        (self.playing, self.queued_seek) = (false, Some(at.clamp(self.comparison.from, self.comparison.end)));
+        self.playing = false;
+        self.queued_seek = Some(at.clamp(self.comparison.from, self.comparison.end));
     }
 
     /// Plays or pauses. At the end, it restarts from the beginning.
@@ -140,7 +146,8 @@ impl PairPlayer {
         if should_play && self.now() >= self.comparison.end.0 as f64 {
             self.seek(self.comparison.from);
         }
-        (self.playing, self.pause_left_ms) = (should_play, 0.0);
+        self.playing = should_play;
+        self.pause_left_ms = 0.0;
         self.show(self.now);
     }
 
@@ -190,23 +197,31 @@ impl PairPlayer {
     /// Lays out one side's lane for a timeline that is `width` pixels wide.
     pub fn lane(&self, side: usize, width: f64) -> PairLane {
         let comparison = &self.comparison;
-        comparison.lane(self.players[side].timeline(), (&self.final_scenes[side], comparison.sides[side].end), comparison.subject.as_ref(), width)
+        comparison.lane(
+            self.players[side].timeline(),
+            (&self.final_scenes[side], comparison.sides[side].end),
+            comparison.subject.as_ref(),
+            width,
+        )
     }
 
     #[deprecated(note = "renamed to `handle_response`")]
-    pub fn hear(&mut self, response: PairResponse) { self.handle_response(response) }
-
-    #[deprecated(note = "renamed to `adjacent_difference`")]
-    pub fn beside(&self, next: bool) -> SimTime { self.adjacent_difference(next) }
-}
-
-    /// Returns the producer that both sides show next to a partition.
-    pub fn shared_producer<'a>(pair: &'a PairPlayer, tp: &TopicPartition) -> Option<&'a Arc<str>> {
-        // The final scenes come first, so that the choice doesn't change during playback.
-        let scenes = pair.final_scenes.iter().chain(pair.players.iter().map(Player::scene));
-        let best = scenes.flat_map(|scene| scene.producers.iter()).min_by_key(|(name, view)| {
-            (view.topic != tp.topic, pair.comparison.producer.as_ref() != Some(*name), view.acked == 0)
-        });
-        best.map(|(name, _)| name)
+    pub fn hear(&mut self, response: PairResponse) {
+        self.handle_response(response)
     }
 
+    #[deprecated(note = "renamed to `adjacent_difference`")]
+    pub fn beside(&self, next: bool) -> SimTime {
+        self.adjacent_difference(next)
+    }
+}
+
+/// Returns the producer that both sides show next to a partition.
+pub fn shared_producer<'a>(pair: &'a PairPlayer, tp: &TopicPartition) -> Option<&'a Arc<str>> {
+    // The final scenes come first, so that the choice doesn't change during playback.
+    let scenes = pair.final_scenes.iter().chain(pair.players.iter().map(Player::scene));
+    let best = scenes.flat_map(|scene| scene.producers.iter()).min_by_key(|(name, view)| {
+        (view.topic != tp.topic, pair.comparison.producer.as_ref() != Some(*name), view.acked == 0)
+    });
+    best.map(|(name, _)| name)
+}

@@ -77,7 +77,8 @@ fn moments(player: &Player) -> Vec<(String, SimTime)> {
     moments.dedup_by_key(|(_, at)| *at);
     // A user who has rewound probably means the current time, unless it's too late: at the end of the history, or right
     // before the first fault.
-    let is_late = player.tip().is_none() || moments.first().is_some_and(|(_, at)| (at.0..=at.0 + LEAD_US).contains(&now.0));
+    let is_late =
+        player.tip().is_none() || moments.first().is_some_and(|(_, at)| (at.0..=at.0 + LEAD_US).contains(&now.0));
     moments.insert(if is_late { moments.len() } else { 0 }, ("at the current time".into(), now));
     moments
 }

@@ -1,6 +1,6 @@
 //! Fills in an experiment's parameters from a real or simulated cluster, and says exactly which numbers it used.
 
-use super::wording::{lowercase_label, join_list};
+use super::wording::{join_list, lowercase_label};
 use crate::base::reports::Experiment;
 use crate::scene::{Scene, is_system_topic};
 use crate::text::count;
@@ -58,7 +58,10 @@ impl ClusterNumbers {
         self.has_lag() && experiment.parameter("lag").is_some() && experiment.parameter("added").is_some()
     }
 
-    fn known_values(&self, experiment: &Experiment) -> impl Iterator<Item = ((&'static str, &'static str), String)> + use<> {
+    fn known_values(
+        &self,
+        experiment: &Experiment,
+    ) -> impl Iterator<Item = ((&'static str, &'static str), String)> + use<> {
         let mut values = self.values;
         if self.asks_about_lag(experiment) {
             let [_, partitions, ..] = &mut values;
@@ -72,7 +75,8 @@ impl ClusterNumbers {
     }
 
     pub fn fill(&self, experiment: &mut Experiment) {
-        let mut values: Vec<(&str, String)> = self.known_values(experiment).map(|((name, _), value)| (name, value)).collect();
+        let mut values: Vec<(&str, String)> =
+            self.known_values(experiment).map(|((name, _), value)| (name, value)).collect();
         let [.., consumers, _, _, _] = self.values;
         if self.asks_about_lag(experiment) {
             // The question is now when this group catches up. More partitions wouldn't spread the lag that it has.

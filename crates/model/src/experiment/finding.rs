@@ -5,8 +5,8 @@
 //! becomes a note.
 
 use super::Results;
-use super::verdict::{Cost, ALWAYS_CHECKED_COSTS, MIN_SEEDS, Verdict, is_data_loss, is_significant};
-use super::wording::{self, Form, format_amount, because_clause, join_list, increase_phrase, metric_noun, to_sentence};
+use super::verdict::{ALWAYS_CHECKED_COSTS, Cost, MIN_SEEDS, Verdict, is_data_loss, is_significant};
+use super::wording::{self, Form, because_clause, format_amount, increase_phrase, join_list, metric_noun, to_sentence};
 use crate::base::reports::{Blocker, Diagnosis, EXPIRED_LOCKS, Measure, NEVER, Overload, Problem, RunMetrics};
 use crate::base::{SimDuration, Sort};
 
@@ -81,14 +81,16 @@ impl Results {
             Verdict::Best { winners, .. } => winners.contains(&best) && winners.contains(&next),
             verdict => matches!(verdict, Verdict::Gradual { .. }),
         };
-        (is_undecided && !self.beats(measure, best, next) && is_significant(measure, median(best), median(next))).then(|| {
-            let (name, numbers) =
-                (self.describe(&[best], &case.variants), self.contrast(best, next, &case.variants, measure));
-            case.bullet(&format!(
-                "by median, {name} has {}: {numbers}. Their ranges overlap, so a single run can go either way",
-                wording::best_phrase(measure)
-            ))
-        })
+        (is_undecided && !self.beats(measure, best, next) && is_significant(measure, median(best), median(next))).then(
+            || {
+                let (name, numbers) =
+                    (self.describe(&[best], &case.variants), self.contrast(best, next, &case.variants, measure));
+                case.bullet(&format!(
+                    "by median, {name} has {}: {numbers}. Their ranges overlap, so a single run can go either way",
+                    wording::best_phrase(measure)
+                ))
+            },
+        )
     }
 
     /// Explains a variant that has several times as much lag as any other.
@@ -112,9 +114,12 @@ impl Results {
     fn shared_downtime_note(&self, case: &Case) -> Option<String> {
         let Cost { winner, measure, .. } = case.cost.filter(|cost| cost.measure == Measure::Downtime)?;
         let median = |variant: usize| self.range(variant, measure).median;
-        let losers =
-            self.healthy_variants(&case.variants).into_iter().filter(|it| *it != winner && !case.verdict.winners().contains(it));
-        let loser = losers.filter(|it| !is_significant(measure, median(*it), median(winner))).max_by_key(|it| median(*it))?;
+        let losers = self
+            .healthy_variants(&case.variants)
+            .into_iter()
+            .filter(|it| *it != winner && !case.verdict.winners().contains(it));
+        let loser =
+            losers.filter(|it| !is_significant(measure, median(*it), median(winner))).max_by_key(|it| median(*it))?;
         let (blocker, _) = self.diagnoses_of(loser).filter_map(|run| run.writes).max_by_key(|(_, span)| *span)?;
         let (name, time) = (self.describe(&[loser], &case.variants), self.medians(&[loser], measure));
         Some(case.bullet(&format!("{name} also has {time} of write downtime, partly{}", because_clause(blocker))))
@@ -136,8 +141,10 @@ impl Results {
             return vec![verdict, "Add a producer to the script, and let it run.".into()];
         }
         if self.is_distorted(self.experiment.report[0]) {
-            let verdict =
-                format!("There’s *no winner*, because scaled traffic distorts {}.", metric_noun(self.experiment.report[0]));
+            let verdict = format!(
+                "There’s *no winner*, because scaled traffic distorts {}.",
+                metric_noun(self.experiment.report[0])
+            );
             return vec![verdict, "Run it with a scale factor of 1.".into()];
         }
         let (cases, omitted) = self.notable_cases();
@@ -195,7 +202,8 @@ impl Results {
             let cost = match verdict {
                 Verdict::Gradual { best, .. } => self.worst_cost(variants, &[best]),
                 Verdict::Tie | Verdict::Overlap if self.runs_of(variants[variants.len() - 1]).len() >= MIN_SEEDS => {
-                    self.worst_cost(variants, &self.healthy_variants(variants)).filter(|cost| ALWAYS_CHECKED_COSTS.contains(&cost.measure))
+                    self.worst_cost(variants, &self.healthy_variants(variants))
+                        .filter(|cost| ALWAYS_CHECKED_COSTS.contains(&cost.measure))
                 }
                 _ => self.worst_cost(variants, verdict.winners()),
             };
@@ -235,11 +243,16 @@ impl Results {
 
     /// Returns a sentence that is about some of the variants.
     fn scoped(&self, variants: &[usize], all_variants: &[usize], text: &str) -> String {
-        let is_within =
-            |case: &Vec<usize>| case.len() < all_variants.len() && variants.iter().all(|variant| case.contains(variant));
+        let is_within = |case: &Vec<usize>| {
+            case.len() < all_variants.len() && variants.iter().all(|variant| case.contains(variant))
+        };
         match self.comparison_sets().into_iter().find(is_within) {
             Some(case) => {
-                format!("{}: {}", self.part_name(case[0], 1), to_sentence(&(self.condition_prefix(variants, &case) + text)))
+                format!(
+                    "{}: {}",
+                    self.part_name(case[0], 1),
+                    to_sentence(&(self.condition_prefix(variants, &case) + text))
+                )
             }
             None => to_sentence(&(self.condition_prefix(variants, all_variants) + text)),
         }
@@ -275,7 +288,10 @@ impl Results {
             1 => " The table marks another unhealthy variant.",
             _ => " The table marks other unhealthy variants.",
         };
-        Some((worst, self.scoped(&variants, all_variants, &format!("{seeds}{}", wording::describe_problem(worst))) + others))
+        Some((
+            worst,
+            self.scoped(&variants, all_variants, &format!("{seeds}{}", wording::describe_problem(worst))) + others,
+        ))
     }
 
     fn acks_zero_bullet(&self, all_variants: &[usize]) -> Option<String> {
@@ -291,8 +307,11 @@ impl Results {
             return Vec::new();
         }
         let bullet = |applies: fn(&RunMetrics) -> bool, text: &str| {
-            let variants: Vec<usize> =
-                all_variants.iter().copied().filter(|variant| self.metrics(*variant).into_iter().any(applies)).collect();
+            let variants: Vec<usize> = all_variants
+                .iter()
+                .copied()
+                .filter(|variant| self.metrics(*variant).into_iter().any(applies))
+                .collect();
             (!variants.is_empty()).then(|| self.scoped(&variants, all_variants, text))
         };
         let evictions = bullet(
@@ -334,11 +353,21 @@ impl Results {
                 blockers(variant).map(move |(blocker, span)| (blocker.is_lasting().then_some(is_winner), span, blocker))
             });
             let (_, _, blocker) = ranked.max()?;
-            let variants: Vec<usize> =
-                all_variants.iter().copied().filter(|variant| blockers(variant).any(|(other, _)| other == blocker)).collect();
+            let variants: Vec<usize> = all_variants
+                .iter()
+                .copied()
+                .filter(|variant| blockers(variant).any(|(other, _)| other == blocker))
+                .collect();
             let all_fail = variants.iter().all(|variant| self.range(*variant, Measure::Failed).max > 0);
             let failures = if all_fail && operation == "writes" { ", and some failed," } else { "" };
-            Some((blocker, self.scoped(&variants, all_variants, &format!("{operation} were blocked{failures}{}", because_clause(blocker)))))
+            Some((
+                blocker,
+                self.scoped(
+                    &variants,
+                    all_variants,
+                    &format!("{operation} were blocked{failures}{}", because_clause(blocker)),
+                ),
+            ))
         };
         let (blocker, bullet) = explain("writes", |run| run.writes).or_else(|| explain("reads", |run| run.reads))?;
         let mentions = [Problem::WritesBlocked(blocker), Problem::ReadsBlocked(blocker)];
@@ -373,7 +402,9 @@ impl Results {
         let (own_median, name) = (self.medians(&[variant], measure), self.describe(&[other], among));
         match self.range(other, measure).median {
             NEVER => format!("{own_median}, while {name} hadn’t caught up by the end"),
-            other_median => format!("{own_median}, compared with {} for {name}", wording::format_number(measure, other_median)),
+            other_median => {
+                format!("{own_median}, compared with {} for {name}", wording::format_number(measure, other_median))
+            }
         }
     }
 
@@ -462,7 +493,11 @@ impl Results {
     fn cost_text(&self, case: &Case, Cost { winner, measure, rival }: Cost) -> String {
         let name = self.describe(&[winner], &case.variants);
         let owner = if case.verdict.winners() == [winner] { String::new() } else { format!(" of {name}") };
-        format!("the cost{owner} is *{}*: {}", increase_phrase(measure), self.contrast(winner, rival, &case.variants, measure))
+        format!(
+            "the cost{owner} is *{}*: {}",
+            increase_phrase(measure),
+            self.contrast(winner, rival, &case.variants, measure)
+        )
     }
 
     /// Joins a verdict's claim and its cost, with one number for each.
@@ -518,7 +553,9 @@ impl Results {
         report[1..].iter().find_map(|measure| match self.verdict(variants, *measure) {
             Verdict::NeedsSeeds if healthy.len() == variants.len() => {
                 let (metric, range) = (metric_noun(*measure), self.medians(variants, *measure));
-                Some(case.bullet(&format!("they may differ in {metric} ({range}), but *more seeds are needed* to tell")))
+                Some(
+                    case.bullet(&format!("they may differ in {metric} ({range}), but *more seeds are needed* to tell")),
+                )
             }
             verdict @ Verdict::Best { .. } => {
                 let (claim, numbers) = self.verdict_parts(&verdict, variants, *measure);

@@ -1,6 +1,6 @@
 //! An experiment's form: the engine's check of its fields, and how to say which numbers a result is for.
 
-use super::wording::{lowercase_label, join_list};
+use super::wording::{join_list, lowercase_label};
 use crate::base::reports::{Experiment, Parameter, required_choice};
 use crate::text::count;
 use serde::{Deserialize, Serialize};
@@ -30,8 +30,10 @@ pub struct FormCheck {
 /// Names an experiment's main numbers, and any others that differ from `defaults`.
 pub fn main_numbers(experiment: &Experiment, defaults: &Experiment) -> Option<String> {
     // Advice about timeouts holds only for faults of these lengths.
-    let is_main = |index: usize, parameter: &Parameter| index < MAIN_PARAMETERS || parameter.unit == "s" && !parameter.is_extra;
-    let named = fixed_parameters(experiment).enumerate().filter(|(index, it)| is_main(*index, it) || differs(it, defaults));
+    let is_main =
+        |index: usize, parameter: &Parameter| index < MAIN_PARAMETERS || parameter.unit == "s" && !parameter.is_extra;
+    let named =
+        fixed_parameters(experiment).enumerate().filter(|(index, it)| is_main(*index, it) || differs(it, defaults));
     list(&named.map(|(_, parameter)| phrase(parameter)).collect::<Vec<_>>())
 }
 
@@ -46,7 +48,8 @@ pub fn differing_numbers(experiment: &Experiment, other: &Experiment) -> Option<
 
 fn fixed_parameters(experiment: &Experiment) -> impl Iterator<Item = &Parameter> {
     experiment.parameters.iter().filter(|parameter| {
-        experiment.vary.iter().all(|(name, _)| *name != parameter.name) && required_choice(experiment, &parameter.name).is_none()
+        experiment.vary.iter().all(|(name, _)| *name != parameter.name)
+            && required_choice(experiment, &parameter.name).is_none()
     })
 }
 

@@ -2,16 +2,16 @@
 //!
 //! The page and the CLI both report from [`Results`], so they show the same numbers and the same finding.
 
+mod cluster_numbers;
 mod finding;
 mod form;
-mod cluster_numbers;
 mod poster;
 mod stored;
 mod verdict;
 mod wording;
 
-pub use form::{Field, FormCheck, differing_numbers, main_numbers};
 pub use cluster_numbers::ClusterNumbers;
+pub use form::{Field, FormCheck, differing_numbers, main_numbers};
 pub use stored::{QUESTION_TEXTS, default_results_path};
 
 use crate::base::reports::{
@@ -202,9 +202,9 @@ impl Results {
         for variant in 0..self.experiment.variants() {
             let values: String =
                 self.experiment.settings(variant).iter().map(|(_, it)| format!("{},", escape_cell(it))).collect();
-            self.runs_of(variant)
-                .into_iter()
-                .for_each(|(seed, run)| csv_rows(&mut text, &format!("{values}{seed},"), &run.metrics, &[]));
+            for (seed, run) in self.runs_of(variant) {
+                csv_rows(&mut text, &format!("{values}{seed},"), &run.metrics, &[]);
+            }
         }
         text
     }
@@ -224,7 +224,9 @@ pub fn csv_rows(text: &mut String, prefix: &str, run: &RunMetrics, unknown: &[&s
     for measure in Measure::ALL {
         row(measure.quantity().name, "", measure.quantity().unit.exact(run.total(measure)));
     }
-    run.errors.iter().for_each(|(kind, count)| row(kind, "", count.to_string()));
+    for (kind, count) in run.errors.iter() {
+        row(kind, "", count.to_string());
+    }
     for series in Series::ALL {
         for at in (1..=run.samples.len() as u64).map(|n| n * run.step.0) {
             let (time, quantity) = (Unit::Time.exact(at), series.quantity());

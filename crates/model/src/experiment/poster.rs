@@ -72,7 +72,9 @@ impl Results {
         });
         let settings: Vec<String> = fixed.collect();
         add_paragraph(&mut page, &settings.join(" · "), 13.0, "ink");
-        assumptions(experiment).for_each(|assumption| add_paragraph(&mut page, assumption, 13.0, "ink-2"));
+        for assumption in assumptions(experiment) {
+            add_paragraph(&mut page, assumption, 13.0, "ink-2");
+        }
         page.height += MARGIN;
         page
     }
@@ -95,8 +97,15 @@ fn add_paragraph(page: &mut Picture, content: &str, size: f64, color: Color) {
     while !rest.is_empty() {
         let limit = rest.char_indices().nth(max_chars).map(|(at, _)| at);
         let (line, after) = rest.split_at(limit.map_or(rest.len(), |at| rest[..at].rfind(' ').unwrap_or(at)));
-        page.ops.push(text_op(line, Rect::new(MARGIN, page.height, CONTENT_WIDTH, size * 1.4), size, Align::Left, color));
-        (rest, page.height) = (after.trim_start(), page.height + size * 1.4);
+        page.ops.push(text_op(
+            line,
+            Rect::new(MARGIN, page.height, CONTENT_WIDTH, size * 1.4),
+            size,
+            Align::Left,
+            color,
+        ));
+        rest = after.trim_start();
+        page.height = page.height + size * 1.4;
     }
     page.height += size * 0.5;
 }

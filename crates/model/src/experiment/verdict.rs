@@ -13,7 +13,8 @@ pub(super) const MIN_SEEDS: usize = 3;
 const MIN_DIFFERENCE_PERCENT: u64 = 20;
 
 /// The costs that are checked even if the experiment doesn't report them, with the most serious first.
-pub(super) const ALWAYS_CHECKED_COSTS: [Measure; 4] = [Measure::Lost, Measure::Skipped, Measure::Failed, Measure::Duplicates];
+pub(super) const ALWAYS_CHECKED_COSTS: [Measure; 4] =
+    [Measure::Lost, Measure::Skipped, Measure::Failed, Measure::Duplicates];
 
 /// The outcome of comparing some variants on one metric.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -80,7 +81,8 @@ fn min_difference(measure: Measure) -> u64 {
 /// Returns whether `low` is enough below `high` to matter.
 pub(super) fn is_significant(measure: Measure, low: u64, high: u64) -> bool {
     let difference = high.saturating_sub(low);
-    difference >= min_difference(measure) && u128::from(difference) * 100 >= u128::from(high) * u128::from(MIN_DIFFERENCE_PERCENT)
+    difference >= min_difference(measure)
+        && u128::from(difference) * 100 >= u128::from(high) * u128::from(MIN_DIFFERENCE_PERCENT)
 }
 
 /// Returns whether any amount is unacceptable. How much is lost depends on timing, so less isn't safer.
@@ -189,11 +191,12 @@ impl Results {
         }
         let beats = |winner: &usize, loser: &usize| self.beats(measure, *winner, *loser);
         let is_clear_split = |(winners, rest): &(&[usize], &[usize])| {
-            winners
-                .iter()
-                .all(|winner| rest.iter().all(|other| beats(winner, other)) && !winners.iter().any(|other| beats(winner, other)))
+            winners.iter().all(|winner| {
+                rest.iter().all(|other| beats(winner, other)) && !winners.iter().any(|other| beats(winner, other))
+            })
         };
-        let (verdict, leaders, loser) = match (1..ranked.len()).map(|count| ranked.split_at(count)).find(is_clear_split) {
+        let (verdict, leaders, loser) = match (1..ranked.len()).map(|count| ranked.split_at(count)).find(is_clear_split)
+        {
             Some((leaders, rest)) => {
                 let winners = variants.iter().copied().filter(|variant| leaders.contains(variant)).collect();
                 (Verdict::Best { winners, next: rest[0] }, leaders, rest[0])
@@ -223,7 +226,8 @@ impl Results {
     pub(super) fn smallest_variant(&self, variants: &[usize]) -> Option<usize> {
         // The values can be listed in any order.
         let rank = |(index, (_, values)): (usize, &(String, Vec<String>))| {
-            let numbers: Vec<f64> = values.iter().map(|value| crate::text::parse_decimal(value).unwrap_or(0.0)).collect();
+            let numbers: Vec<f64> =
+                values.iter().map(|value| crate::text::parse_decimal(value).unwrap_or(0.0)).collect();
             numbers.iter().filter(|number| **number < numbers[index]).count()
         };
         variants.iter().copied().min_by_key(|variant| {
@@ -249,10 +253,13 @@ impl Results {
             let other_winner = winners.iter().min_by_key(order).filter(|other| self.beats(measure, **other, winner));
             let rival = *other_winner.or_else(|| healthy.iter().min_by_key(order))?;
             let (high, low) = (self.range(winner, measure), self.range(rival, measure));
-            let is_cost = self.beats(measure, rival, winner) || (low.max == 0 && is_significant(measure, 0, high.median));
+            let is_cost =
+                self.beats(measure, rival, winner) || (low.max == 0 && is_significant(measure, 0, high.median));
             let rank = match ALWAYS_CHECKED_COSTS.iter().position(|harm| *harm == measure) {
                 Some(rank) => rank,
-                None => ALWAYS_CHECKED_COSTS.len() + usize::from(matches!(measure, Measure::Rebalances | Measure::Retries)),
+                None => {
+                    ALWAYS_CHECKED_COSTS.len() + usize::from(matches!(measure, Measure::Rebalances | Measure::Retries))
+                }
             };
             let ratio = if high.median == NEVER { 0 } else { low.median.saturating_mul(1_000) / high.median.max(1) };
             let is_fair = is_data_loss(measure) || self.check_did_less_work(rival, winner, measure).is_none();

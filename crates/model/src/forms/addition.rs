@@ -103,7 +103,8 @@ impl Draft {
         let client = |stem: &str| unused_name(stem, |name| is_client(scene, name));
         let fields = match addition {
             Addition::Broker => vec![
-                FormField::new("node.id", "", &unused_broker_id(scene).to_string()).with_rule(Rule::NewName(node_ids(scene))),
+                FormField::new("node.id", "", &unused_broker_id(scene).to_string())
+                    .with_rule(Rule::NewName(node_ids(scene))),
                 FormField::new("broker.rack", "--rack", least_used_rack(scene).as_deref().unwrap_or_default()),
                 FormField::new("port", "--port", ""),
                 FormField::configs("--set"),
@@ -138,7 +139,12 @@ impl Draft {
                 topic()?,
                 FormField::new("group.id", "--group", &unused_name("share-", |name| is_group(scene, name))),
                 FormField::new("processing time per record", "--work", "200ms"),
-                FormField::choice("share.acquire.mode", "--command-property share.acquire.mode=", ACQUIRE_MODES[0], &ACQUIRE_MODES),
+                FormField::choice(
+                    "share.acquire.mode",
+                    "--command-property share.acquire.mode=",
+                    ACQUIRE_MODES[0],
+                    &ACQUIRE_MODES,
+                ),
                 FormField::new("max.poll.records", "--command-property max.poll.records=", "1"),
                 FormField::configs("--command-property"),
             ],
@@ -225,7 +231,12 @@ impl FormField {
             topic,
             Self::new("group.id", "--group", group),
             Self::new("processing time per record", "--work", ""),
-            Self::choice("auto.offset.reset", "--command-property auto.offset.reset=", "earliest", &OFFSET_RESET_POLICIES),
+            Self::choice(
+                "auto.offset.reset",
+                "--command-property auto.offset.reset=",
+                "earliest",
+                &OFFSET_RESET_POLICIES,
+            ),
             Self::configs("--command-property"),
         ]
     }

@@ -58,7 +58,9 @@ impl CauseKind {
     }
 
     #[deprecated(note = "renamed to `css_class`")]
-    pub fn word(self) -> &'static str { self.css_class() }
+    pub fn word(self) -> &'static str {
+        self.css_class()
+    }
 }
 
 /// A Kafka setting.

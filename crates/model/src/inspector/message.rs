@@ -40,6 +40,9 @@ impl Dissection {
     pub fn row_at(&self, byte: u32) -> Option<usize> {
         let contains_byte = |row: &&(usize, &Row)| (row.1.from..row.1.to).contains(&byte);
         let rows: Vec<(usize, &Row)> = self.rows.iter().enumerate().collect();
-        rows.iter().filter(contains_byte).min_by_key(|(n, row)| (row.to - row.from, std::cmp::Reverse(*n))).map(|(n, _)| *n)
+        rows.iter()
+            .filter(contains_byte)
+            .min_by_key(|(n, row)| (row.to - row.from, std::cmp::Reverse(*n)))
+            .map(|(n, _)| *n)
     }
 }

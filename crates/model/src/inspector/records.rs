@@ -79,13 +79,20 @@ impl BrowsedRecord {
         let contains_needle =
             |bytes: &[u8]| bytes.windows(needle.len()).any(|part| part.eq_ignore_ascii_case(needle.as_bytes()));
         let field_matches = |bytes: &Option<Vec<u8>>| bytes.as_deref().is_some_and(contains_needle);
-        let header_matches = |(name, value): &(String, Option<Vec<u8>>)| contains_needle(name.as_bytes()) || field_matches(value);
+        let header_matches =
+            |(name, value): &(String, Option<Vec<u8>>)| contains_needle(name.as_bytes()) || field_matches(value);
         let in_avro = || self.decoded.iter().flatten().any(|(_, json)| contains_needle(json.as_bytes()));
-        needle.is_empty() || in_avro() || field_matches(&self.key) || field_matches(&self.value) || self.headers.iter().any(header_matches)
+        needle.is_empty()
+            || in_avro()
+            || field_matches(&self.key)
+            || field_matches(&self.value)
+            || self.headers.iter().any(header_matches)
     }
 
     #[deprecated(note = "renamed to `contains_text`")]
-    pub fn holds(&self, needle: &str) -> bool { self.contains_text(needle) }
+    pub fn holds(&self, needle: &str) -> bool {
+        self.contains_text(needle)
+    }
 }
 
 /// Formats bytes for display.

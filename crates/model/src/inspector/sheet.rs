@@ -115,7 +115,8 @@ fn partition_sheet(scene: &Scene, tp: &TopicPartition, now: f64) -> Sheet {
     out.tables.push(replicas_table(scene, tp, view));
     out.tables.extend(consumers_table(scene, tp));
     // The stage shows the first share group too.
-    out.tables.extend(scene.groups.values().find_map(|group| shares::records(group, now, &|partition, _| partition == tp)));
+    out.tables
+        .extend(scene.groups.values().find_map(|group| shares::records(group, now, &|partition, _| partition == tp)));
     out.tables.extend(config_overrides_table(scene, tp));
     out
 }
@@ -150,8 +151,13 @@ fn partition_summary(scene: &Scene, tp: &TopicPartition, view: &PartitionView) -
     match (replica.leo - replica.hw).max(0) as u64 {
         0 if replica.leo == 0 => format!("Broker {leader} is the leader{isr_note}. There are no records yet."),
         0 if replica.leo == 1 => format!("Broker {leader} is the leader{isr_note}. Its only record is committed."),
-        0 => format!("Broker {leader} is the leader{isr_note}. All {} are committed.", records_text(replica.leo as u64)),
-        uncommitted => format!("Broker {leader} is the leader{isr_note}. It has {} waiting to be committed.", records_text(uncommitted)),
+        0 => {
+            format!("Broker {leader} is the leader{isr_note}. All {} are committed.", records_text(replica.leo as u64))
+        }
+        uncommitted => format!(
+            "Broker {leader} is the leader{isr_note}. It has {} waiting to be committed.",
+            records_text(uncommitted)
+        ),
     }
 }
 
@@ -177,7 +183,8 @@ fn replicas_table(scene: &Scene, tp: &TopicPartition, view: &PartitionView) -> T
             None => state,
         };
         let has_diverged = replica.is_some_and(|r| r.diverges.is_some());
-        let divergence_text = replica_words(scene, tp, *broker).filter(|_| has_diverged).map(|(divergence_text, _)| divergence_text);
+        let divergence_text =
+            replica_words(scene, tp, *broker).filter(|_| has_diverged).map(|(divergence_text, _)| divergence_text);
         let epoch = replica.map_or(String::new(), |r| format!("e{}", r.epoch));
         let cells = vec![format!("Broker {broker}"), epoch, leo.to_string(), lag, divergence_text.unwrap_or(state)];
         (cells, if has_diverged { Tone::Bad } else { tone })
@@ -203,8 +210,12 @@ fn consumers_table(scene: &Scene, tp: &TopicPartition) -> Option<Table> {
     let rows: Vec<(Vec<String>, Tone)> = scene
         .consumers
         .iter()
-        .filter_map(|(name, consumer)| Some((name, consumer.positions.iter().find(|(partition, _)| partition == tp)?.1)))
-        .map(|(name, position)| (vec![name.to_string(), position.to_string(), (hw - position).max(0).to_string()], Tone::Plain))
+        .filter_map(|(name, consumer)| {
+            Some((name, consumer.positions.iter().find(|(partition, _)| partition == tp)?.1))
+        })
+        .map(|(name, position)| {
+            (vec![name.to_string(), position.to_string(), (hw - position).max(0).to_string()], Tone::Plain)
+        })
         .collect();
     let head = vec!["", "position", "lag to HW"];
     (!rows.is_empty()).then_some(Table { title: "Consumers", head, rows })
@@ -282,7 +293,8 @@ fn epoch_text(epoch: i32, target: &[TopicPartition], member: &MemberInfo) -> Str
         from.iter().filter(|tp| !without.contains(tp)).map(ToString::to_string).collect::<Vec<_>>().join(", ")
     };
     let (gaining, revoking) = (list(target, &member.assigned), list(&member.assigned, target));
-    let changes = [("gaining", gaining), ("revoking", revoking)].into_iter().filter(|(_, partitions)| !partitions.is_empty());
+    let changes =
+        [("gaining", gaining), ("revoking", revoking)].into_iter().filter(|(_, partitions)| !partitions.is_empty());
     let changes: String = changes.map(|(verb, partitions)| format!(", {verb} {partitions}")).collect();
     if epoch < 0 { format!("away{changes}") } else { format!("epoch {epoch}{changes}") }
 }
@@ -419,7 +431,15 @@ fn controller_sheet(scene: &Scene, id: i32, now: f64) -> Sheet {
         scene.controllers.iter().filter(|(other, _)| scene.side_of_node(**other) == scene.side_of_node(id)).map(
             |(other, controller)| {
                 let tone = if scene.controller_process(*other).is_up() { Tone::Plain } else { Tone::Quiet };
-                (vec![other.to_string(), controller.role.to_string(), controller.epoch.to_string(), controller.leo.to_string()], tone)
+                (
+                    vec![
+                        other.to_string(),
+                        controller.role.to_string(),
+                        controller.epoch.to_string(),
+                        controller.leo.to_string(),
+                    ],
+                    tone,
+                )
             },
         );
     out.tables.push(Table { title: "Quorum", head: vec!["", "role", "epoch", "LEO"], rows: others.collect() });
@@ -455,7 +475,9 @@ fn client_sheet(scene: &Scene, host: u32, now: f64) -> Sheet {
     if let (Role::Application(kind), Some(report)) = (view.role, scene.processes.get(&host)) {
         crate::scene::describe_process(&mut out, kind, report);
     }
-    scene.registry.iter().filter(|it| it.host == host).for_each(|it| it.describe(&mut out));
+    for it in scene.registry.iter().filter(|it| it.host == host) {
+        it.describe(&mut out);
+    }
     if let Some((_, producer)) = scene.producers.iter().find(|(_, producer)| producer.host == host) {
         out.add_row("Writes to", &producer.topic);
         out.add_row("acks", producer.acks_label());
@@ -476,7 +498,8 @@ fn client_sheet(scene: &Scene, host: u32, now: f64) -> Sheet {
                 .extend(shares::records(group, now, &|_, run| run.holder.as_ref().is_some_and(|it| it.0 == view.name)));
             return out;
         }
-        let lag = |tp: &TopicPartition, position: i64| scene.leader_replica(tp).map_or(0, |(_, r)| (r.hw - position).max(0));
+        let lag =
+            |tp: &TopicPartition, position: i64| scene.leader_replica(tp).map_or(0, |(_, r)| (r.hw - position).max(0));
         let row = |(tp, position): &(TopicPartition, i64)| {
             (vec![tp.to_string(), position.to_string(), lag(tp, *position).to_string()], Tone::Plain)
         };

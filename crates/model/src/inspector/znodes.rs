@@ -45,7 +45,9 @@ pub fn znode_rows(scene: &Scene, now: f64) -> Vec<ZnodeRow<'_>> {
         children.entry(path.rsplit_once('/').map_or("", |(parent, _)| parent)).or_default().push(path);
     }
     let (tree, mut rows) = (Tree { scene, children, now }, Vec::new());
-    tree.children_of("").into_iter().for_each(|path| tree.add_rows(&mut rows, "", path, 0));
+    for path in tree.children_of("") {
+        tree.add_rows(&mut rows, "", path, 0);
+    }
     rows
 }
 
@@ -77,10 +79,15 @@ impl<'a> Tree<'a> {
         }
         let max_listed = if is_system_topic(last_component(path)) { 0 } else { MAX_LISTED_CHILDREN };
         let writes = self.scene.ensemble.iter().flat_map(|it| &it.writes).filter(|it| is_recent(it.at, self.now));
-        let change = writes.flat_map(|it| &it.changes).rfind(|(_, changed_path)| **changed_path == *path).map(|(change, _)| *change);
+        let change = writes
+            .flat_map(|it| &it.changes)
+            .rfind(|(_, changed_path)| **changed_path == *path)
+            .map(|(change, _)| *change);
         let (name, more) = (&path[parent.len()..], children.len().saturating_sub(max_listed));
         rows.push(ZnodeRow { path, name, depth, znode, watchers, change, more });
-        children.into_iter().take(max_listed).for_each(|child| self.add_rows(rows, path, child, depth + 1));
+        for child in children.into_iter().take(max_listed) {
+            self.add_rows(rows, path, child, depth + 1);
+        }
     }
 }
 

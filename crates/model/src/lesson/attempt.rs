@@ -35,8 +35,9 @@ impl Attempt {
         }
         // A failed attempt keeps its verdict, but its checklist has to keep agreeing with the picture.
         let was_broken = self.broken.is_some();
-        self.broken =
-            self.broken.or_else(|| task.goals.iter().position(|goal| goal.lasts.is_none() && !is_true(&goal.predicate)));
+        self.broken = self
+            .broken
+            .or_else(|| task.goals.iter().position(|goal| goal.lasts.is_none() && !is_true(&goal.predicate)));
         let timed = task.goals.iter().enumerate().filter_map(|(n, goal)| Some((n, &goal.predicate, goal.lasts?)));
         let mut is_complete = self.broken.is_none();
         for (n, predicate, duration) in timed.skip(self.done.len()) {

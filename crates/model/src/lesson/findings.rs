@@ -50,9 +50,10 @@ pub struct DraftReport {
 impl Draft {
     /// Returns a prompt for each wrong option that has no feedback yet.
     pub fn unanswered(&self, predicate_results: &[(String, bool)]) -> Vec<DraftProblem> {
-        let wrong_options = predicate_results.iter().enumerate().filter(|(_, (predicate, is_true))| !is_true && !predicate.is_empty());
-        let prompts =
-            wrong_options.map(|(n, _)| (Field::Reply(n), format!("What do you tell a learner who predicted {}?", letter(n))));
+        let wrong_options =
+            predicate_results.iter().enumerate().filter(|(_, (predicate, is_true))| !is_true && !predicate.is_empty());
+        let prompts = wrong_options
+            .map(|(n, _)| (Field::Reply(n), format!("What do you tell a learner who predicted {}?", letter(n))));
         let empty = prompts.filter(|(field, _)| self.get(*field).is_empty());
         empty.map(|(field, message)| DraftProblem { field: Some(field), message, seed: None }).collect()
     }
@@ -69,10 +70,14 @@ impl Draft {
     }
 
     #[deprecated(note = "renamed to `problem_from_error`")]
-    pub fn wrong(&self, error: Error, seed: Option<u64>) -> DraftProblem { self.problem_from_error(error, seed) }
+    pub fn wrong(&self, error: Error, seed: Option<u64>) -> DraftProblem {
+        self.problem_from_error(error, seed)
+    }
 
     #[deprecated(note = "renamed to `problems_from_findings`")]
-    pub fn found(&self, found: Vec<LessonFinding>) -> Vec<DraftProblem> { self.problems_from_findings(found) }
+    pub fn found(&self, found: Vec<LessonFinding>) -> Vec<DraftProblem> {
+        self.problems_from_findings(found)
+    }
 }
 
 /// A statement about the end of a run.

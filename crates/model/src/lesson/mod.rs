@@ -7,11 +7,11 @@ mod learner;
 mod link;
 mod moves;
 mod names;
-mod speaker_notes;
 mod resolved;
-mod troubleshooting;
+mod speaker_notes;
 mod stills;
 mod syntax;
+mod troubleshooting;
 mod variables;
 
 pub use attempt::{Attempt, sample_times};
@@ -21,11 +21,11 @@ pub use learner::{Confidence, Reading, Step};
 pub use link::{file_name, lesson_in, lesson_of_link, link_of_lesson};
 pub use moves::{always_offered, changes_setting, stage_action_commands, verdict_time};
 pub use names::{CLIENT_NAMES, NAME_SET_COUNT, TOPICS_AND_GROUPS, text_for_seed};
-pub use speaker_notes::Slide;
 pub use resolved::{
     Check, Goal, Moments, Real, RealKind, ResolvedChoice, ResolvedLesson, ResolvedTask, ResolvedToolOutput, shuffled,
 };
-pub use syntax::{FORMAT_2_KEYWORDS, LESSON_KEYWORDS, TOUR_KEYWORDS, block_end, split_commands, read_token};
-pub use variables::{Variable, substitute_choices, variables, substitute_for_seed};
+pub use speaker_notes::Slide;
+pub use syntax::{FORMAT_2_KEYWORDS, LESSON_KEYWORDS, TOUR_KEYWORDS, block_end, read_token, split_commands};
+pub use variables::{Variable, substitute_choices, substitute_for_seed, variables};
 
 pub use troubleshooting::{case_name, case_seed};

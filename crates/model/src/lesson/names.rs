@@ -22,7 +22,8 @@ pub const TOPICS_AND_GROUPS: [[&str; NAME_SET_COUNT]; 3] =
 
 /// Returns a lesson's text with the names and `vary` values for a seed.
 pub fn text_for_seed(text: &str, seed: u64) -> String {
-    let (text, set) = (&super::substitute_for_seed(text, seed), (seed.saturating_sub(1) % NAME_SET_COUNT as u64) as usize);
+    let (text, set) =
+        (&super::substitute_for_seed(text, seed), (seed.saturating_sub(1) % NAME_SET_COUNT as u64) as usize);
     if set == 0 || uses_replacement_name(text) {
         return text.clone();
     }
@@ -51,7 +52,9 @@ fn rename_line(line: &str, set: usize) -> String {
         // A command or an anchor follows the label, and may have its own quotes.
         "offer" | "step" | "click" => rename_quoted(line, set, 1),
         "with" => match line.split_once("--says") {
-            Some((changes, description)) => format!("{}--says{}", rename_code(changes, set), rename_prose(description, set)),
+            Some((changes, description)) => {
+                format!("{}--says{}", rename_code(changes, set), rename_prose(description, set))
+            }
             None => rename_code(line, set),
         },
         _ => rename_code(line, set),

@@ -182,7 +182,9 @@ impl ResolvedLesson {
     }
 
     #[deprecated(note = "renamed to `correct_choice`")]
-    pub fn right(&self) -> Option<usize> { self.correct_choice() }
+    pub fn right(&self) -> Option<usize> {
+        self.correct_choice()
+    }
 }
 
 /// One option of a prediction.

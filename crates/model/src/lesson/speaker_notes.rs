@@ -82,5 +82,7 @@ impl ResolvedLesson {
     }
 
     #[deprecated(note = "renamed to `speaker_notes`")]
-    pub fn said_with(&self, slide: Slide) -> Vec<String> { self.speaker_notes(slide) }
+    pub fn said_with(&self, slide: Slide) -> Vec<String> {
+        self.speaker_notes(slide)
+    }
 }

@@ -2,7 +2,7 @@
 
 use super::resolved::Moments;
 use crate::base::{SimDuration, SimTime, Sort};
-use crate::timeline::{TimelineLog, MarkKind};
+use crate::timeline::{MarkKind, TimelineLog};
 
 /// A shorter wait doesn't get its own frame.
 const MIN_WAIT: SimDuration = SimDuration::from_secs(1);
@@ -19,9 +19,14 @@ impl Moments {
         let marks: Vec<_> = timeline.marks().iter().filter(|mark| is_in_run(&mark.at)).collect();
         let first_of = |kinds: &[MarkKind]| marks.iter().find(|mark| kinds.contains(&mark.kind)).map(|mark| mark.at);
         let action_at = marks.iter().find(|mark| mark.kind.is_command()).map(|mark| mark.at);
-        let change_at = first_of(&[MarkKind::Election, MarkKind::UncleanElection, MarkKind::Assigned, MarkKind::Controller]);
-        let mut writes: Vec<SimTime> =
-            timeline.writes().iter().flat_map(|(_, partition_writes)| partition_writes.iter().map(|write| write.at)).filter(is_in_run).collect();
+        let change_at =
+            first_of(&[MarkKind::Election, MarkKind::UncleanElection, MarkKind::Assigned, MarkKind::Controller]);
+        let mut writes: Vec<SimTime> = timeline
+            .writes()
+            .iter()
+            .flat_map(|(_, partition_writes)| partition_writes.iter().map(|write| write.at))
+            .filter(is_in_run)
+            .collect();
         writes.order();
         let after = change_at.or(action_at);
         let write = writes.iter().find(|at| after.is_none_or(|after| **at > after)).copied();

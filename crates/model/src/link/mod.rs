@@ -15,7 +15,9 @@ pub use parsing::{ConfigFinding, ConfigReport, Parse, Parsed};
 pub use export::{File, Format};
 pub use questions::{Answer, Question};
 
-use crate::base::reports::{HistoryAnalysis, Options, Progress, Rebalancing, RunResult, SearchGoal, Trial, TrialResult};
+use crate::base::reports::{
+    HistoryAnalysis, Options, Progress, Rebalancing, RunResult, SearchGoal, Trial, TrialResult,
+};
 use crate::base::{EventId, SimDuration, SimTime};
 use crate::compare::{BranchEdit, BranchList, PairRequest, PairResponse, WhatIf};
 use crate::inspector::{Dissection, Query, Records};
@@ -248,10 +250,14 @@ impl ToWorker {
     }
 
     #[deprecated(note = "renamed to `initializes_worker`")]
-    pub fn opens(&self) -> bool { self.initializes_worker() }
+    pub fn opens(&self) -> bool {
+        self.initializes_worker()
+    }
 
     #[deprecated(note = "renamed to `journal_action`")]
-    pub fn act(&self) -> Option<JournalAction> { self.journal_action() }
+    pub fn act(&self) -> Option<JournalAction> {
+        self.journal_action()
+    }
 }
 
 /// A message from the worker to the page.

@@ -32,7 +32,8 @@ impl Axes {
         let samples = runs.iter().flat_map(|run| &run.samples);
         let max_sample = samples.map(|sample| sample[series as usize]).max().unwrap_or(0);
         let end = runs.iter().map(|run| run.end).fold(SimTime(1_000_000), SimTime::max);
-        let (unit, is_logarithmic) = (series.quantity().unit, series == Series::Produce && max_sample > MAX_LINEAR_LATENCY);
+        let (unit, is_logarithmic) =
+            (series.quantity().unit, series == Series::Produce && max_sample > MAX_LINEAR_LATENCY);
         let min_step = if matches!(unit, Unit::Time | Unit::Rate) { 1_000 } else { 1 };
         let top = if is_logarithmic { max_sample } else { 2 * round_up(max_sample.div_ceil(2).max(min_step)) };
         Self { series, end, max_value: top, is_logarithmic }
@@ -117,7 +118,9 @@ impl Chart<'_> {
             ops.push(text_op(&label, Rect::new(left, top - 18.0, width, 14.0), 11.0, Align::Left, "bad"));
         }
         let values: Vec<u64> = match axes.is_logarithmic {
-            true => (0..6).map(|n| MIN_LOG_LATENCY * 10u64.pow(n)).take_while(|value| *value <= axes.max_value).collect(),
+            true => {
+                (0..6).map(|n| MIN_LOG_LATENCY * 10u64.pow(n)).take_while(|value| *value <= axes.max_value).collect()
+            }
             false => vec![0, axes.max_value / 2, axes.max_value],
         };
         let mut below = f64::MAX;
@@ -190,7 +193,8 @@ fn marker_labels(markers: &[(f64, &str)], area: Rect) -> Vec<(String, f64, f64)>
             Some((label, after.or(before)?, width))
         });
         if let Some((label, left, width)) = placed {
-            (first, free_from) = (last + 1, left + width + SPACE);
+            first = last + 1;
+            free_from = left + width + SPACE;
             labels.push((label, left, width));
         }
     }

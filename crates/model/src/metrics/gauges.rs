@@ -88,7 +88,9 @@ impl Gauges {
 
     /// Discards the samples after `now`, because the history has diverged there.
     pub fn cut(&mut self, now: f64) {
-        self.series.values_mut().for_each(|(gauge, coverage)| coverage.truncate_after(&mut gauge.samples, now));
+        for (gauge, coverage) in self.series.values_mut() {
+            coverage.truncate_after(&mut gauge.samples, now);
+        }
         self.series.retain(|_, (gauge, _)| !gauge.samples.is_empty());
         self.lags.truncate_after(now);
         self.skip_to(now);
@@ -121,7 +123,9 @@ impl Gauges {
     fn sample(&mut self, scene: &Scene, at: f64) {
         let previous = self.last_sampled_at.replace(at);
         for Reading { key, value, is_counter } in Readings::of(scene).0 {
-            let Some(value) = (if is_counter { self.record_counter(&key, at, value) } else { Some(value) }) else { continue };
+            let Some(value) = (if is_counter { self.record_counter(&key, at, value) } else { Some(value) }) else {
+                continue;
+            };
             let (gauge, coverage) = self.series.entry(key.clone()).or_insert_with(|| {
                 let (bean, attribute, owner) = key;
                 (Gauge { bean, of: owner, attribute, samples: Vec::new() }, Coverage::default())
@@ -140,7 +144,9 @@ impl Gauges {
     }
 
     #[deprecated(note = "renamed to `observe`")]
-    pub fn look(&mut self, scene: &Scene, now: f64) { self.observe(scene, now) }
+    pub fn look(&mut self, scene: &Scene, now: f64) {
+        self.observe(scene, now)
+    }
 }
 
 /// Returns a counter's growth per second, which needs at least two values.
@@ -177,7 +183,8 @@ impl Readings {
             under_replicated: u32,
             under_min_isr: u32,
         }
-        let mut counts_by_broker: SortedMap<i32, ReplicaCounts> = scene.brokers.keys().map(|id| (*id, ReplicaCounts::default())).collect();
+        let mut counts_by_broker: SortedMap<i32, ReplicaCounts> =
+            scene.brokers.keys().map(|id| (*id, ReplicaCounts::default())).collect();
         for (tp, view) in &scene.partitions {
             for id in &view.replicas {
                 counts_by_broker.entry(*id).or_default().replicas += 1;

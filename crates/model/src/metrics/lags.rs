@@ -80,7 +80,9 @@ impl Lags {
 
     /// Discards the samples after `now`, because the history has diverged there.
     pub(crate) fn truncate_after(&mut self, now: f64) {
-        self.series.values_mut().for_each(|(samples, coverage)| coverage.truncate_after(samples, now));
+        for (samples, coverage) in self.series.values_mut() {
+            coverage.truncate_after(samples, now);
+        }
     }
 
     /// Returns the samples for a group and partition, in order.

@@ -46,7 +46,9 @@ impl Coverage {
         let (from, to) = (previous_at.filter(|previous| self.contains(*previous)).unwrap_or(at), at);
         let first = self.0.partition_point(|(_, end)| end + SAMPLE_INTERVAL < from);
         let end_index = self.0.partition_point(|(start, _)| start - SAMPLE_INTERVAL <= to);
-        let merged = self.0[first..end_index].iter().fold((from, to), |total, range| (total.0.min(range.0), total.1.max(range.1)));
+        let merged = self.0[first..end_index]
+            .iter()
+            .fold((from, to), |total, range| (total.0.min(range.0), total.1.max(range.1)));
         self.0.splice(first..end_index, [merged]);
     }
 

@@ -2,8 +2,8 @@
 
 use super::layout::LogBar;
 use super::marks::{self, Ring};
-use super::shapes::{Align, Color, Shape};
 use super::panel_contents::FIELDS_HEIGHT;
+use super::shapes::{Align, Color, Shape};
 use super::sketch::{Rank, Sketch, Text, lerp, rounded};
 use super::view::{Client, ClientGroup, View};
 use crate::base::{SimDuration, Sort, TopicPartition};
@@ -21,8 +21,12 @@ pub(super) fn is_main(bar: &LogBar) -> bool {
 }
 
 /// Where each consumer of a partition will read next.
-pub(super) fn consumer_positions<'a>(view: &'a View, tp: &'a TopicPartition) -> impl Iterator<Item = (&'a Client, i64)> {
-    view.consumers().filter_map(move |client| Some((client, view.consumer(client)?.positions.iter().find(|it| it.0 == *tp)?.1)))
+pub(super) fn consumer_positions<'a>(
+    view: &'a View,
+    tp: &'a TopicPartition,
+) -> impl Iterator<Item = (&'a Client, i64)> {
+    view.consumers()
+        .filter_map(move |client| Some((client, view.consumer(client)?.positions.iter().find(|it| it.0 == *tp)?.1)))
 }
 
 /// Whether a group that reads a partition's topic has no live consumer for the partition.
@@ -39,7 +43,8 @@ pub(super) fn is_unread(view: &View, tp: &TopicPartition) -> bool {
                 .is_some_and(|it| it.revoked.contains(tp) || it.processed.iter().any(|record| record.partition == *tp));
             has_read || view.assigned(client).iter().any(|assigned| assigned.topic == tp.topic)
         };
-        client_group.members.iter().all(|client| !view.assigned(client).contains(&tp)) && client_group.members.iter().any(reads_topic)
+        client_group.members.iter().all(|client| !view.assigned(client).contains(&tp))
+            && client_group.members.iter().any(reads_topic)
     })
 }
 
@@ -91,40 +96,64 @@ fn y_below_bar(bar: &LogBar) -> f64 {
 }
 
 /// Fetches that are waiting in the slot that they asked for, and an acknowledgment that is waiting for the ISR.
-fn draw_held_requests(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &ReplicaView, knowledge: &ReplicaKnowledge) {
+fn draw_held_requests(
+    sketch: &mut Sketch,
+    view: &View,
+    bar: &LogBar,
+    replica: &ReplicaView,
+    knowledge: &ReplicaKnowledge,
+) {
     let (tp, Some(host)) = (bar.partition.tp, view.broker_host(bar.broker)) else { return };
     let is_held = |from: u32, kind| view.scene.held.get(&(host, from, kind)).is_some_and(|at| at.0 as f64 <= view.now);
     let followers = knowledge.followers.iter().filter(|(id, _)| {
-        view.cast.followers && view.is_broker_up(*id) && view.broker_host(*id).is_some_and(|from| is_held(from, HeldRequestKind::Fetch))
+        view.cast.followers
+            && view.is_broker_up(*id)
+            && view.broker_host(*id).is_some_and(|from| is_held(from, HeldRequestKind::Fetch))
     });
     // A share consumer has no position. It waits for the next record to become available.
-    let share_consumers = view.consumers().filter(|client| view.share_group(client).is_some() && view.assigned(client).contains(&tp));
+    let share_consumers =
+        view.consumers().filter(|client| view.share_group(client).is_some() && view.assigned(client).contains(&tp));
     let consumers = consumer_positions(view, tp).chain(share_consumers.map(|client| (client, replica.hw)));
-    let consumers = consumers.filter(|(client, _)| client.host.is_some_and(|from| is_held(from, HeldRequestKind::Fetch)));
+    let consumers =
+        consumers.filter(|(client, _)| client.host.is_some_and(|from| is_held(from, HeldRequestKind::Fetch)));
     let consumers = consumers.filter(|(client, _)| super::wires::fetch_source(view, client, tp) == Some(bar.broker));
     let mut offsets: Vec<i64> = followers.map(|(_, at)| *at).chain(consumers.map(|(_, at)| at)).collect();
     offsets.order();
     offsets.dedup();
     let is_in_view = |at: f64| at >= bar.first_offset && (bar.lock_lane.h == 0.0 || at < bar.first_offset + bar.slots);
     for offset in offsets.into_iter().filter(|at| is_in_view(*at as f64) && bar.size >= 15.0) {
-        marks::draw_fetch_slot(sketch, bar.slot_center(offset as f64), bar.size + if offset < replica.leo { 3.0 } else { -2.0 });
+        marks::draw_fetch_slot(
+            sketch,
+            bar.slot_center(offset as f64),
+            bar.size + if offset < replica.leo { 3.0 } else { -2.0 },
+        );
     }
     let mut producers = view.producers.iter().filter(|client| view.believed_leader(client, tp) == Some(bar.broker));
     if replica.leads
         && replica.leo > replica.hw
         && producers.any(|it| it.host.is_some_and(|from| is_held(from, HeldRequestKind::Produce)))
     {
-        let (at, r) = ((bar.slot_center(replica.leo as f64 - 1.0).0, bar.produce_lane_y()), if view.is_single_partition { 11.0 } else { 8.0 });
+        let (at, r) = (
+            (bar.slot_center(replica.leo as f64 - 1.0).0, bar.produce_lane_y()),
+            if view.is_single_partition { 11.0 } else { 8.0 },
+        );
         marks::draw_held_ack(sketch, at, r);
         if view.is_single_partition && !view.is_phone {
-            let text = Text::new("Ack on hold", Rank::Extra).color("accent").with_background("shelf").term("acknowledged");
+            let text =
+                Text::new("Ack on hold", Rank::Extra).color("accent").with_background("shelf").term("acknowledged");
             sketch.label(text, (at.0 - r - 4.0, at.1), Align::Right);
         }
     }
 }
 
 /// The high watermark, and each in-sync follower's progress as the leader knows it.
-fn draw_replication_progress(sketch: &mut Sketch, bar: &LogBar, replica: &ReplicaView, knowledge: &ReplicaKnowledge, hw_x: f64) {
+fn draw_replication_progress(
+    sketch: &mut Sketch,
+    bar: &LogBar,
+    replica: &ReplicaView,
+    knowledge: &ReplicaKnowledge,
+    hw_x: f64,
+) {
     let y = y_below_bar(bar);
     sketch.stroke(Shape::Line(vec![(hw_x, bar.body.bottom()), (hw_x, y + 6.0)]), "hw", 3.0);
     // The chips stay in the order of their offsets, and share the room that's left at the tube's end.
@@ -136,7 +165,8 @@ fn draw_replication_progress(sketch: &mut Sketch, bar: &LogBar, replica: &Replic
         let x =
             (bar.clamped_x(*offset as f64) + 3.0).min(bar.body.right() - pitch * (followers.len() - n) as f64).max(end);
         marks::draw_follower(sketch, *id, (x + pitch / 2.0, y));
-        (start, end) = (start.min(x), x + pitch);
+        start = start.min(x);
+        end = x + pitch;
     }
     let (left_x, end) = (start, end.max(hw_x));
     let text = Text::new(format!("High watermark: {}", replica.hw), Rank::Tag).bold("hw").term("high watermark");
@@ -170,7 +200,8 @@ fn draw_last_stable_offset(sketch: &mut Sketch, view: &View, bar: &LogBar, repli
     let x = bar.clamped_x(replica.lso as f64);
     let bottom = bar.body.bottom() + 2.0;
     sketch.stroke(Shape::Line(vec![(x, bar.body.y - 4.0), (x, bottom)]), "amber", 5.0);
-    let text = Text::new("Last stable offset", Rank::Tag).bold("warn").with_background("shelf").term("last stable offset");
+    let text =
+        Text::new("Last stable offset", Rank::Tag).bold("warn").with_background("shelf").term("last stable offset");
     let places = [
         ((x + 8.0, bar.body.y - 10.0), Align::Left),
         ((x - 8.0, bar.body.y - 10.0), Align::Right),
@@ -221,7 +252,10 @@ fn draw_segments(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &Repli
 
 fn draw_replica_numbers(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &ReplicaView, is_leader: bool) {
     let (body, partition) = (bar.body, view.scene.partitions.get(bar.partition.tp));
-    let leo = Text::new(format!("LEO {}", replica.leo), Rank::Minor).color("ink-3").with_tight_background("tube").term("log end offset");
+    let leo = Text::new(format!("LEO {}", replica.leo), Rank::Minor)
+        .color("ink-3")
+        .with_tight_background("tube")
+        .term("log end offset");
     let ids = |ids: &[i32]| ids.iter().map(i32::to_string).collect::<Vec<_>>().join(" ");
     let Some(partition) = partition.filter(|_| is_leader) else {
         let right = body.right() - 10.0;
@@ -255,11 +289,14 @@ fn draw_replica_numbers(sketch: &mut Sketch, view: &View, bar: &LogBar, replica:
 fn draw_replica_problem(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &ReplicaView) {
     let (tp, body) = (bar.partition.tp, bar.body);
     let is_primary = bar.partition.primary_broker == bar.broker;
-    let expires = replica.behind.filter(|it| view.now > it.since.0 as f64 + 1e6).map(|it| view.seconds_to(it.until).ceil());
+    let expires =
+        replica.behind.filter(|it| view.now > it.since.0 as f64 + 1e6).map(|it| view.seconds_to(it.until).ceil());
     let expires = expires.filter(|left| *left < 25.0 || view.has_numbers());
     let behind = view.scene.foremost_replica(tp).map_or(0, |it| it.leo - replica.leo);
     let (label, color) = match view.scene.replica_status(tp, bar.broker) {
-        _ if replica.on_failed_disk && bar.partition.health == Health::Offline => ("Disk failed, no leader".into(), "bad"),
+        _ if replica.on_failed_disk && bar.partition.health == Health::Offline => {
+            ("Disk failed, no leader".into(), "bad")
+        }
         _ if replica.on_failed_disk => ("Disk failed".into(), "bad"),
         _ if is_primary && bar.partition.health == Health::Offline => ("No leader".into(), "bad"),
         ReplicaStatus::Leads if bar.partition.health == Health::BelowMinIsr => {
@@ -268,7 +305,9 @@ fn draw_replica_problem(sketch: &mut Sketch, view: &View, bar: &LogBar, replica:
         }
         ReplicaStatus::Deposed => ("Stale leader".into(), "warn"),
         _ if let Some(percent) = view.scene.copied(tp, bar.broker) => (format!("{percent}% copied"), "warn"),
-        _ if view.is_single_partition && super::log_bars::was_resent(view, tp, replica) => ("Earlier attempt".into(), "ink-2"),
+        _ if view.is_single_partition && super::log_bars::was_resent(view, tp, replica) => {
+            ("Earlier attempt".into(), "ink-2")
+        }
         _ if let Some(from) = replica.diverges.filter(|_| view.is_single_partition) => {
             let is_reused = view.scene.leader_replica(tp).is_some_and(|(_, leader)| leader.leo > from);
             (if is_reused { "Diverged" } else { "Not on the leader" }.into(), "bad")
@@ -295,7 +334,8 @@ fn draw_replica_problem(sketch: &mut Sketch, view: &View, bar: &LogBar, replica:
         let at = |y: f64| [0.0, 50.0, 110.0, 170.0].map(|shift| ((body.right() - shift, y), Align::Right));
         let rows = [body.y - 8.0, body.bottom() + 8.0];
         // A note about diverged records goes next to those records.
-        let diverged = replica.diverges.filter(|from| *from as f64 >= bar.first_offset).map(|from| bar.slot_center(from as f64).0);
+        let diverged =
+            replica.diverges.filter(|from| *from as f64 >= bar.first_offset).map(|from| bar.slot_center(from as f64).0);
         let at_record = diverged.into_iter().flat_map(|x| rows.map(|y| ((x, y), Align::Center)));
         let places = Vec::from_iter(at_record.chain(rows.into_iter().flat_map(at)));
         sketch.label_among(text.with_background(if color == "bad" { "bad-soft" } else { "warn-soft" }), &places);
@@ -310,9 +350,12 @@ fn draw_truncation(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &Rep
     let is_shown_elsewhere =
         bar.partition.replicas.iter().any(|id| view.scene.cuts.get(&(tp.clone(), *id)).is_some_and(|it| it.lost > 0));
     let y = body.y - if view.is_single_partition { 11.0 } else { 3.0 };
-    let Some(truncation) = truncation
-        .filter(|truncation| Some(truncation.at) > view.cast.judged_from)
-        .filter(|truncation| truncation.lost > 0 || view.now < truncation.at.0 as f64 + TRUNCATION_DISPLAY_TIME && truncation.from as f64 >= bar.first_offset)
+    let Some(truncation) =
+        truncation.filter(|truncation| Some(truncation.at) > view.cast.judged_from).filter(|truncation| {
+            truncation.lost > 0
+                || view.now < truncation.at.0 as f64 + TRUNCATION_DISPLAY_TIME
+                    && truncation.from as f64 >= bar.first_offset
+        })
     else {
         // While the records are still on some broker's disk, the diverged tube tells the story.
         let replicas = bar.partition.replicas.iter().filter_map(|id| view.scene.replicas.get(&(tp.clone(), *id)));
@@ -330,7 +373,8 @@ fn draw_truncation(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &Rep
         }
         return;
     };
-    let progress = 1.0 - (1.0 - (view.age(truncation.at) / 0.5).min(1.0)) * (1.0 - (view.age(truncation.at) / 0.5).min(1.0));
+    let progress =
+        1.0 - (1.0 - (view.age(truncation.at) / 0.5).min(1.0)) * (1.0 - (view.age(truncation.at) / 0.5).min(1.0));
     let size = lerp(bar.size, bar.size.min(if view.is_phone { 26.0 } else { 36.0 }), progress);
     let from = bar.slot_center((truncation.from as f64).max(bar.first_offset).min(replica.leo as f64));
     let shown = (truncation.to - truncation.from).min(3) as usize;
@@ -339,14 +383,19 @@ fn draw_truncation(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &Rep
         false => (from.0 + progress * bar.pitch * 0.6).min(body.right() - size * 0.8 * shown as f64),
     };
     for n in 0..shown {
-        let at =
-            ((first + n as f64 * size * 0.8).min(body.right() - size / 2.0), lerp(from.1, body.y - size * 0.3, progress));
+        let at = (
+            (first + n as f64 * size * 0.8).min(body.right() - size / 2.0),
+            lerp(from.1, body.y - size * 0.3, progress),
+        );
         let token = truncation.cells.get(n).map(|cell| view.token(cell.key.as_ref()));
         marks::draw_lost_tile(sketch, token, at, size, progress * 0.26);
     }
     let label = match (truncation.lost, truncation.to - truncation.from) {
         (0, truncated) => format!("{truncated} truncated, no acked write lost"),
-        (1, 1) if let Some(name) = truncation.cells.first().and_then(|cell| view.record_name(cell)).filter(|_| view.is_guided()) => {
+        (1, 1)
+            if let Some(name) =
+                truncation.cells.first().and_then(|cell| view.record_name(cell)).filter(|_| view.is_guided()) =>
+        {
             format!("Acknowledged, then lost: {name}")
         }
         (1, _) => "Acknowledged, then lost".to_owned(),

@@ -62,7 +62,8 @@ fn wrong_counts(picture: &Picture, view: &View) -> Vec<String> {
     compare("clients", clients().count(), clients().filter(is_drawn).count());
     let is_user_partition = |tp: &&_| view.shown_partition(tp).is_some_and(|it| !it.is_internal);
     let partitions: SortedSet<_> = actors().filter_map(Selection::partition).filter(is_user_partition).collect();
-    let placed = view.partitions.iter().filter(|it| !it.is_internal && view.scene.brokers.contains_key(&it.primary_broker));
+    let placed =
+        view.partitions.iter().filter(|it| !it.is_internal && view.scene.brokers.contains_key(&it.primary_broker));
     compare("partitions", placed.count(), partitions.len());
     for (id, group) in &view.scene.groups {
         let broker_panel = group.coordinator.and_then(|id| picture.area_of(&Selection::Broker(id))).unwrap_or_default();

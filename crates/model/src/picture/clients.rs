@@ -34,14 +34,17 @@ pub(super) fn draw_group_frames(sketch: &mut Sketch, view: &View, layout: &Layou
             _ if view.is_share(client_group) => "Share group",
             _ => "Group",
         };
-        let group = view.scene.groups.get(id).filter(|it| view.has_numbers() && !it.committed.is_empty() && !it.is_share());
+        let group =
+            view.scene.groups.get(id).filter(|it| view.has_numbers() && !it.committed.is_empty() && !it.is_share());
         let lag = group.map(|it| Text::new(format!("lag {}", view.scene.group_lag(it)), Rank::Extra).term("lag"));
         let (x, y) = if view.is_phone { (area.x + 12.0, area.bottom() - 10.0) } else { (area.x + 14.0, area.y + 17.0) };
         let room = area.right() - x - 8.0 - lag.as_ref().map_or(0.0, |text| text.width() + 4.0);
         let title = |text: String| Text::new(text, Rank::Essential).family("font-text").bold("ink-2");
         let (full, name) = (title(format!("{kind}: {id}")), title(id.to_string()));
         sketch.label(if full.width() <= room { full } else { name.fit_width(room) }, (x, y), Align::Left);
-        lag.into_iter().for_each(|text| sketch.label(text, (area.right() - 8.0, y), Align::Right));
+        if let Some(text) = lag {
+            sketch.label(text, (area.right() - 8.0, y), Align::Right);
+        }
         if view.scene.groups.contains_key(id) {
             sketch.add_actor(Selection::Group(id.clone()), *area);
         }
@@ -64,8 +67,10 @@ pub(super) fn partition_ports<'a>(view: &View<'a>, card: &Card) -> (Vec<(&'a Top
     if card.client.host.is_some_and(|host| !view.process(host).is_up()) {
         let members = view.group_of(&card.client).into_iter().flat_map(|group| &group.members);
         // A static member keeps its first client ID when another consumer takes its place.
-        let members = members.filter(|it| view.scene.consumers.values().all(|live| live.member.as_ref() != Some(&it.id)));
-        partitions = members.filter(|it| is_same_client(&it.client, &card.client.name)).flat_map(|it| &it.assigned).collect();
+        let members =
+            members.filter(|it| view.scene.consumers.values().all(|live| live.member.as_ref() != Some(&it.id)));
+        partitions =
+            members.filter(|it| is_same_client(&it.client, &card.client.name)).flat_map(|it| &it.assigned).collect();
     }
     partitions.retain(|tp| view.shown_partition(tp).is_some_and(|it| !it.is_internal));
     let (area, count) = (card.area, partitions.len() as f64);
@@ -119,7 +124,9 @@ pub(super) fn draw_card(sketch: &mut Sketch, view: &View, card: &Card) {
         let status = (color != "ink-2").then(|| status.fit_width(room * 0.55));
         let taken = status.as_ref().map_or(0.0, |text| text.width() + 4.0);
         sketch.label(name.fit_width(room - taken), (x, area.middle()), Align::Left);
-        status.into_iter().for_each(|text| sketch.label(text, (area.right() - 6.0, area.middle()), Align::Right));
+        if let Some(text) = status {
+            sketch.label(text, (area.right() - 6.0, area.middle()), Align::Right);
+        }
     } else {
         let is_tall = area.h >= 84.0;
         let has_list = report.is_some() || client.role == Role::Registry;
@@ -133,9 +140,16 @@ pub(super) fn draw_card(sketch: &mut Sketch, view: &View, card: &Card) {
         let (subtitle, after) = (subtitle(view, client), name.width() + 8.0);
         if area.h < 124.0 && !has_list && after + subtitle.width() <= room {
             sketch.label(subtitle.clone(), (x + after, top), Align::Left);
-        } else if area.h < 124.0 && view.producer(client).is_some() && view.scene.producers.values().any(|it| it.acks != -1) {
+        } else if area.h < 124.0
+            && view.producer(client).is_some()
+            && view.scene.producers.values().any(|it| it.acks != -1)
+        {
             // A weak `acks` changes what the check marks mean, so it goes on the card's edge.
-            sketch.label(subtitle.clone().with_background("shelf"), (area.right() - 6.0, area.bottom() + 3.0), Align::Right);
+            sketch.label(
+                subtitle.clone().with_background("shelf"),
+                (area.right() - 6.0, area.bottom() + 3.0),
+                Align::Right,
+            );
         }
         sketch.label(name, (x, top), Align::Left);
         let mut y = top + if is_tall { 19.0 } else { 16.0 };
@@ -146,19 +160,32 @@ pub(super) fn draw_card(sketch: &mut Sketch, view: &View, card: &Card) {
         } else if is_below {
             draw_recent_records(sketch, view, client, Rect::new(x, y + 8.0, room, area.bottom() - y - 12.0));
         } else if is_beside {
-            draw_recent_records(sketch, view, client, Rect::new(area.right() - 108.0, area.y + 6.0, 100.0, area.h - 12.0));
+            draw_recent_records(
+                sketch,
+                view,
+                client,
+                Rect::new(area.right() - 108.0, area.y + 6.0, 100.0, area.h - 12.0),
+            );
         }
         sketch.label(status.fit_width(room), (x, y), Align::Left);
         let list = Rect::new(x, y + 9.0, room, area.bottom() - y - 12.0);
-        report.into_iter().for_each(|report| draw_tasks(sketch, report, list));
+        if let Some(report) = report {
+            draw_tasks(sketch, report, list);
+        }
         if client.role == Role::Registry {
             draw_subjects(sketch, view, list);
         }
     }
     for (tp, at) in ports.into_iter().filter(|_| has_chips) {
-        if view.is_stale(client, tp) { marks::draw_stale_chip(sketch, tp.partition, at) } else { marks::draw_chip(sketch, tp.partition, at) }
+        if view.is_stale(client, tp) {
+            marks::draw_stale_chip(sketch, tp.partition, at)
+        } else {
+            marks::draw_chip(sketch, tp.partition, at)
+        }
     }
-    client.host.into_iter().for_each(|host| sketch.add_actor(Selection::Client(host), area));
+    if let Some(host) = client.host {
+        sketch.add_actor(Selection::Client(host), area);
+    }
     sketch.add_name(&client.name);
     sketch.add_readable(&["state"], &format!("{} {}", client.role.word(), client.name));
     match client.role {
@@ -186,13 +213,15 @@ fn draw_recent_records(sketch: &mut Sketch, view: &View, client: &Client, area: 
         // Records that an earlier process polled were lost when it exited.
         let polled = view.consumer(client).map_or(u64::MAX, |it| it.delivered) > 0;
         let run = knowledge.polled.last().filter(|_| polled).map(|it| it.restarts);
-        let records: Vec<&ConsumedRecord> = knowledge.polled.iter().filter(|it| is_up && Some(it.restarts) == run).collect();
+        let records: Vec<&ConsumedRecord> =
+            knowledge.polled.iter().filter(|it| is_up && Some(it.restarts) == run).collect();
         for (n, record) in records.iter().enumerate() {
             let is_done = (records.len() - n) as u64 > knowledge.backlog;
             let size = size * (0.5 + 0.5 * view.ease(Some(record.at), 0.25));
             let cell = view.cell(&record.partition, record.offset);
-            let is_same =
-                |other: &ConsumedRecord| (other.offset, &other.partition) == (record.offset, &record.partition) && other.at >= record.at;
+            let is_same = |other: &ConsumedRecord| {
+                (other.offset, &other.partition) == (record.offset, &record.partition) && other.at >= record.at
+            };
             // A poll can be dropped in a rebalance, and that isn't a failure.
             if is_done && knowledge.can_fail && !knowledge.processed.iter().any(is_same) {
                 marks::draw_failed_tile(sketch, cell.map(|cell| view.token(cell.key.as_ref())), at(n), size);
@@ -206,7 +235,12 @@ fn draw_recent_records(sketch: &mut Sketch, view: &View, client: &Client, area: 
         let outbox = &knowledge.outbox[usize::from(has_failed && knowledge.outbox.len() == 3)..];
         let earlier = outbox.iter().filter(|it| it.acked.is_some() && it.acked <= knowledge.failed_at).count();
         if has_failed {
-            marks::draw_failed_tile(sketch, knowledge.failed_key.as_ref().map(|key| view.token(Some(key))), at(earlier), size);
+            marks::draw_failed_tile(
+                sketch,
+                knowledge.failed_key.as_ref().map(|key| view.token(Some(key))),
+                at(earlier),
+                size,
+            );
         }
         for (n, record) in outbox.iter().enumerate().filter(|_| is_up) {
             let n = n + usize::from(has_failed && n >= earlier);
@@ -235,7 +269,9 @@ fn draw_lines(sketch: &mut Sketch, area: Rect, total: usize, mut line: impl FnMu
     let (shown, pitch) =
         (if total > room { room.saturating_sub(1) } else { total }, (area.h / total.max(1) as f64).clamp(15.0, 20.0));
     let at = |n: usize| (area.x, area.y + (n as f64 + 0.5) * pitch);
-    (0..shown).for_each(|n| line(sketch, n, at(n)));
+    for n in 0..shown {
+        line(sketch, n, at(n));
+    }
     if shown < total && room > 0 {
         sketch.label(Text::new(format!("+{} more", total - shown), Rank::Tag), at(shown), Align::Left);
     }
@@ -328,7 +364,8 @@ pub(super) fn draw_database(sketch: &mut Sketch, view: &View, layout: &Layout, a
         sketch.label(Text::new("Database", Rank::Essential).bold("ink"), (icon.0 + 14.0, icon.1), Align::Left);
     }
     let (left, top) = if view.is_phone { (30.0, 4.0) } else { (6.0, 28.0) };
-    let (entries, list) = (table_lines(view), Rect::new(area.x + left, area.y + top, area.w - left - 2.0, area.h - top - 4.0));
+    let (entries, list) =
+        (table_lines(view), Rect::new(area.x + left, area.y + top, area.w - left - 2.0, area.h - top - 4.0));
     draw_lines(sketch, list, entries.len(), |sketch, n, (x, y)| match entries[n] {
         (table, Some(rows)) => {
             let text = Text::new(format!("{table}: {}", count(rows as i64, "row")), Rank::Essential).color("hw");
@@ -356,7 +393,11 @@ fn draw_subjects(sketch: &mut Sketch, view: &View, area: Rect) {
     draw_lines(sketch, area, subjects.len(), |sketch, n, (x, y)| {
         let (subject, latest) = subjects[n];
         let version = Text::new(format!("v{}", latest.version), Rank::Tag).bold("ink");
-        sketch.label(Text::new(&subject.name, Rank::Tag).fit_width(area.w - version.width() - 4.0), (x, y), Align::Left);
+        sketch.label(
+            Text::new(&subject.name, Rank::Tag).fit_width(area.w - version.width() - 4.0),
+            (x, y),
+            Align::Left,
+        );
         sketch.label(version, (area.right(), y), Align::Right);
         sketch.add_name(&subject.name);
         sketch.add_readable(&["versions"], &subject.name);

@@ -1,9 +1,9 @@
 //! The glass, its racks, and the brokers' shelves.
 
-use super::layout::{ClusterBox, Layout, BrokerPanel};
+use super::layout::{BrokerPanel, ClusterBox, Layout};
 use super::marks::{self, broker_color, partition_color};
-use super::shapes::{Align, Color, Fill, Point, Shape, Stroke};
 use super::panel_contents::Item;
+use super::shapes::{Align, Color, Fill, Point, Shape, Stroke};
 use super::sketch::{Rank, Sketch, Text, glyph, rounded};
 use super::view::{ShownPartition, View};
 use super::{coordinators, log_bars};
@@ -26,10 +26,20 @@ pub(super) fn draw_cluster_box(sketch: &mut Sketch, view: &View, layout: &Layout
     if cluster_box.inside.x - area.x > 30.0 {
         marks::draw_fern(sketch, (area.x + 12.0, area.bottom()), 56.0, 18.0);
         for (height, lean) in [(0.8, -26.0), (0.55, 30.0), (0.4, -48.0)].into_iter().filter(|_| area.w > 640.0) {
-            marks::draw_fern(sketch, (cluster_box.inside.right() - 34.0, cluster_box.inside.y + 2.0), cluster_box.top_area.h.min(88.0) * height, lean);
+            marks::draw_fern(
+                sketch,
+                (cluster_box.inside.right() - 34.0, cluster_box.inside.y + 2.0),
+                cluster_box.top_area.h.min(88.0) * height,
+                lean,
+            );
         }
     }
-    let top = layout.broker_panels.iter().filter(|it| it.side == cluster_box.side).map(|it| it.area.y).fold(area.bottom(), f64::min);
+    let top = layout
+        .broker_panels
+        .iter()
+        .filter(|it| it.side == cluster_box.side)
+        .map(|it| it.area.y)
+        .fold(area.bottom(), f64::min);
     if top - cluster_box.inside.y > 50.0 && !view.cast.controller {
         let height = (top - cluster_box.inside.y).min(130.0);
         for (fraction, size, lean) in
@@ -44,29 +54,44 @@ pub(super) fn draw_cluster_box(sketch: &mut Sketch, view: &View, layout: &Layout
     let overhang = if view.is_phone { 4.0 } else { 12.0 };
     let base = Rect::new(area.x - overhang, area.bottom() - 1.0, area.w + 2.0 * overhang, 11.0);
     sketch.fill(Shape::Box(base, [3.0, 3.0, 7.0, 7.0]), "soil");
-    let title = Text::new(cluster_title(view, cluster_box.side) + &hidden_followers_text(view, layout, cluster_box.side), Rank::Essential)
-        .pill("part-ink", "soil")
-        .fit_width(area.w - 20.0);
+    let title = Text::new(
+        cluster_title(view, cluster_box.side) + &hidden_followers_text(view, layout, cluster_box.side),
+        Rank::Essential,
+    )
+    .pill("part-ink", "soil")
+    .fit_width(area.w - 20.0);
     // On a phone, a group's messages cross the base.
     let is_on_top = view.is_phone && view.cast.coordinator && !view.cast.controller && !view.client_groups.is_empty();
     sketch.label(title, (area.center(), if is_on_top { area.y - 2.0 } else { base.middle() }), Align::Center);
     if cluster_box.brokers.is_empty() {
-        sketch.label(Text::new("No brokers yet", Rank::Status), (area.center(), cluster_box.inside.middle()), Align::Center);
+        sketch.label(
+            Text::new("No brokers yet", Rank::Status),
+            (area.center(), cluster_box.inside.middle()),
+            Align::Center,
+        );
     }
     if let Some(link) = view.scene.clusters.as_ref().filter(|_| cluster_box.side == 1) {
         let (x, y) = (area.right() - r - 10.0, area.y);
-        sketch.dash(Shape::Line(vec![(x, y - 22.0), (x, y)]), if link.is_cut { "bad" } else { "wire" }, 2.4, [0.1, 5.0]);
+        sketch.dash(
+            Shape::Line(vec![(x, y - 22.0), (x, y)]),
+            if link.is_cut { "bad" } else { "wire" },
+            2.4,
+            [0.1, 5.0],
+        );
         let text = if link.is_cut { "Link cut".into() } else { format!("Link: {}", format_duration(link.latency)) };
         sketch.label(Text::new(text, Rank::Extra), (x - 8.0, y - 11.0), Align::Right);
     }
     if view.cast.racks {
         draw_racks(sketch, view, layout, cluster_box);
     }
-    cluster_box.dots_area.into_iter().for_each(|area| draw_partition_dots(sketch, view, cluster_box, area));
+    if let Some(area) = cluster_box.dots_area {
+        draw_partition_dots(sketch, view, cluster_box, area);
+    }
 }
 
 fn cluster_title(view: &View, side: usize) -> String {
-    let user_partitions = || view.partitions.iter().filter(|it| !it.is_internal && view.scene.side_of_name(&it.tp.topic) == side);
+    let user_partitions =
+        || view.partitions.iter().filter(|it| !it.is_internal && view.scene.side_of_name(&it.tp.topic) == side);
     let mut topics: Vec<&str> = user_partitions().map(|it| view.scene.own_name(&it.tp.topic)).collect();
     topics.dedup();
     let topics_text = match (&topics[..], user_partitions().next()) {
@@ -74,7 +99,9 @@ fn cluster_title(view: &View, side: usize) -> String {
         ([topic], Some(only)) if view.is_single_partition && view.cast.followers && only.replicas.len() > 1 => {
             format!("Partition: {topic}-{}", only.tp.partition)
         }
-        ([topic], _) if view.has_numbers() => format!("Topic: {topic} · {}", count(user_partitions().count() as i64, "partition")),
+        ([topic], _) if view.has_numbers() => {
+            format!("Topic: {topic} · {}", count(user_partitions().count() as i64, "partition"))
+        }
         ([topic], _) => format!("Topic: {topic}"),
         ([first, second], _) => format!("Topics: {first}, {second}"),
         // Kafka's tools count the registry's topic as an ordinary one.
@@ -91,8 +118,10 @@ fn cluster_title(view: &View, side: usize) -> String {
 
 /// Counts the missing followers of the partitions that have tubes, which would otherwise look unreplicated.
 fn hidden_followers_text(view: &View, layout: &Layout, side: usize) -> String {
-    let partitions = view.partitions.iter().filter(|it| view.cast.followers && view.scene.side_of_name(&it.tp.topic) == side);
-    let drawn = partitions.map(|it| (it.replicas.len(), layout.bars.iter().filter(|bar| bar.partition.tp == it.tp).count()));
+    let partitions =
+        view.partitions.iter().filter(|it| view.cast.followers && view.scene.side_of_name(&it.tp.topic) == side);
+    let drawn =
+        partitions.map(|it| (it.replicas.len(), layout.bars.iter().filter(|bar| bar.partition.tp == it.tp).count()));
     match drawn.filter(|(_, bars)| *bars > 0).map(|(replicas, bars)| replicas.saturating_sub(bars)).sum::<usize>() {
         0 => String::new(),
         folded => format!(" · {} hidden", count(folded as i64, "follower")),
@@ -101,7 +130,8 @@ fn hidden_followers_text(view: &View, layout: &Layout, side: usize) -> String {
 
 fn draw_racks(sketch: &mut Sketch, view: &View, layout: &Layout, cluster_box: &ClusterBox) {
     let rack = |broker_panel: &BrokerPanel| view.scene.brokers[&broker_panel.broker].rack.clone();
-    let broker_panels: Vec<&BrokerPanel> = layout.broker_panels.iter().filter(|it| it.side == cluster_box.side && it.id_strip_width > 0.0).collect();
+    let broker_panels: Vec<&BrokerPanel> =
+        layout.broker_panels.iter().filter(|it| it.side == cluster_box.side && it.id_strip_width > 0.0).collect();
     for rack_panels in broker_panels.chunk_by(|a, b| rack(a) == rack(b)) {
         let Some(name) = rack(rack_panels[0]) else { continue };
         let inner = rack_panels[0].area.around(&rack_panels[rack_panels.len() - 1].area).grown(2.0);
@@ -112,7 +142,11 @@ fn draw_racks(sketch: &mut Sketch, view: &View, layout: &Layout, cluster_box: &C
         let (x, room) = ((area.x + inner.x) / 2.0 + 1.0, inner.x - area.x);
         let is_titled = room > 30.0 && area.h > 44.0;
         if is_titled {
-            sketch.label(Text::new("Rack", Rank::Extra).with_background(fill).term("rack"), (x, area.middle() - 9.0), Align::Center);
+            sketch.label(
+                Text::new("Rack", Rank::Extra).with_background(fill).term("rack"),
+                (x, area.middle() - 9.0),
+                Align::Center,
+            );
         }
         let name = Text::new(name, Rank::Status).bold(ink).with_background(fill).size(17.0).fit_width(room);
         sketch.label(name, (x, area.middle() + if is_titled { 9.0 } else { 0.0 }), Align::Center);
@@ -121,9 +155,11 @@ fn draw_racks(sketch: &mut Sketch, view: &View, layout: &Layout, cluster_box: &C
 
 /// Every partition of a cluster that is too large for chips, as one dot each.
 fn draw_partition_dots(sketch: &mut Sketch, view: &View, cluster_box: &ClusterBox, area: Rect) {
-    let partitions: Vec<&ShownPartition> = view.partitions.iter().filter(|it| view.scene.side_of_name(&it.tp.topic) == cluster_box.side).collect();
+    let partitions: Vec<&ShownPartition> =
+        view.partitions.iter().filter(|it| view.scene.side_of_name(&it.tp.topic) == cluster_box.side).collect();
     let (summary, color) = worst_health_summary(partitions.iter().copied()).unwrap_or(("all healthy".into(), "ink-2"));
-    let text = Text::new(format!("{}: {summary}", count(partitions.len() as i64, "partition")), Rank::Status).bold(color);
+    let text =
+        Text::new(format!("{}: {summary}", count(partitions.len() as i64, "partition")), Rank::Status).bold(color);
     let dots = Rect::new(area.x, area.y + 20.0, area.w, area.h - 20.0);
     let cells = match named_cells(view, &partitions, dots) {
         Some((cells, names)) => {
@@ -174,10 +210,12 @@ fn named_cells(view: &View, partitions: &[&ShownPartition], area: Rect) -> Optio
         let (mut cells, mut names, mut x, mut y) = (Vec::new(), Vec::new(), area.x, area.y);
         for (n, partition) in partitions.iter().enumerate() {
             let is_first = n == 0 || partitions[n - 1].tp.topic != partition.tp.topic;
-            let name = is_first.then(|| Text::new(view.scene.own_name(&partition.tp.topic), Rank::Status).exempt_from_limit());
+            let name =
+                is_first.then(|| Text::new(view.scene.own_name(&partition.tp.topic), Rank::Status).exempt_from_limit());
             let indent = name.as_ref().map_or(0.0, |name| name.width() + 14.0);
             if x + indent + pitch > area.right() {
-                (x, y) = (area.x, y + LINE);
+                x = area.x;
+                y = y + LINE;
             }
             if y + LINE > area.bottom() || indent + pitch > area.w {
                 return None;
@@ -191,7 +229,9 @@ fn named_cells(view: &View, partitions: &[&ShownPartition], area: Rect) -> Optio
 }
 
 /// The worst thing that is wrong with some partitions, in words.
-fn worst_health_summary<'a>(partitions: impl Iterator<Item = &'a ShownPartition<'a>> + Clone) -> Option<(String, Color)> {
+fn worst_health_summary<'a>(
+    partitions: impl Iterator<Item = &'a ShownPartition<'a>> + Clone,
+) -> Option<(String, Color)> {
     let worst = partitions.clone().map(|it| it.health).max()?;
     let (label, color) = match worst {
         Health::Whole => return None,
@@ -210,9 +250,15 @@ pub(super) fn draw_broker_background(sketch: &mut Sketch, view: &View, layout: &
     if broker_panel.id_strip_width == 0.0 {
         return;
     }
-    let elected_at =
-        |tp| view.scene.beliefs.get(&(Clone::clone(tp), broker_panel.broker))?.switched.filter(|_| view.leads(tp, broker_panel.broker));
-    let bars = layout.bars.iter().filter(|bar| bar.broker == broker_panel.broker && view.is_broker_up(broker_panel.broker));
+    let elected_at = |tp| {
+        view.scene
+            .beliefs
+            .get(&(Clone::clone(tp), broker_panel.broker))?
+            .switched
+            .filter(|_| view.leads(tp, broker_panel.broker))
+    };
+    let bars =
+        layout.bars.iter().filter(|bar| bar.broker == broker_panel.broker && view.is_broker_up(broker_panel.broker));
     if let Some(at) = bars.filter_map(|bar| elected_at(bar.partition.tp)).max() {
         marks::draw_glow(sketch, broker_panel.area, corner_radius(broker_panel), view.glow(at));
     }
@@ -249,15 +295,20 @@ pub(super) fn draw_broker_panel(sketch: &mut Sketch, view: &View, layout: &Layou
         return;
     }
     // On the edge of a crowded shelf, a status could belong to either neighbor, so it goes next to the chips.
-    let inset = broker_status(view, id).filter(|_| !process.is_up() && matches!(broker_panel.items[..], [(Item::Chips(_), _), ..]));
+    let inset = broker_status(view, id)
+        .filter(|_| !process.is_up() && matches!(broker_panel.items[..], [(Item::Chips(_), _), ..]));
     let inset = inset
         .map(|(label, ink, background)| Text::new(label, Rank::Status).pill(ink, background).width() + 16.0)
         .filter(|width| *width < area.w / 3.0);
     for (item, row) in &broker_panel.items {
         match item {
             Item::Header => draw_broker_header(sketch, view, id, *row),
-            Item::Bar(partition, ..) => layout.bar(partition.tp, id).into_iter().for_each(|bar| log_bars::draw_bar(sketch, view, bar)),
-            Item::Chips(partitions) => draw_partition_chips(sketch, view, partitions, Rect { w: row.w - inset.unwrap_or(0.0), ..*row }),
+            Item::Bar(partition, ..) => {
+                layout.bar(partition.tp, id).into_iter().for_each(|bar| log_bars::draw_bar(sketch, view, bar))
+            }
+            Item::Chips(partitions) => {
+                draw_partition_chips(sketch, view, partitions, Rect { w: row.w - inset.unwrap_or(0.0), ..*row })
+            }
             Item::Coordinator(_) | Item::Transaction(_) => {}
         }
     }
@@ -294,7 +345,8 @@ pub(super) fn draw_broker_panel(sketch: &mut Sketch, view: &View, layout: &Layou
     let controller_pill =
         (view.scene.is_controller(id) && !view.cast.from_outside).then_some(("Controller".into(), "gold-ink", "gold"));
     for (label, ink, background) in broker_status(view, id).into_iter().chain(controller_pill) {
-        let text = Text::new(label, Rank::Status).pill(ink, background).fit_width(area.w - broker_panel.id_strip_width - 24.0);
+        let text =
+            Text::new(label, Rank::Status).pill(ink, background).fit_width(area.w - broker_panel.id_strip_width - 24.0);
         let width = text.width();
         let heights = [if is_bare { y } else { top }, area.y + 1.0, y, area.bottom(), area.bottom() + 6.0];
         let places =
@@ -313,7 +365,9 @@ fn broker_status(view: &View, id: i32) -> Option<(String, Color, Color)> {
     let broker = view.scene.brokers.get(&id).filter(|_| !view.cast.from_outside)?;
     let host = view.scene.hosts.get(&broker.host)?;
     let label = match (host.process, broker.phase) {
-        (Process::Crashed, _) if view.scene.beliefs.iter().any(|((_, broker_id), it)| *broker_id == id && it.has_lost_power) => {
+        (Process::Crashed, _)
+            if view.scene.beliefs.iter().any(|((_, broker_id), it)| *broker_id == id && it.has_lost_power) =>
+        {
             return Some(("Lost power".into(), "shelf", "bad"));
         }
         (Process::Crashed, _) => return Some(("Crashed".into(), "shelf", "bad")),
@@ -321,7 +375,9 @@ fn broker_status(view: &View, id: i32) -> Option<(String, Color, Color)> {
         (Process::Paused, _) => "Paused".into(),
         (_, BrokerPhase::Starting | BrokerPhase::Recovery) => "Starting".into(),
         (_, BrokerPhase::Stopping) => "Shutting down".into(),
-        _ if broker.fenced && (view.has_numbers() || !view.cast.controller) => crate::text::capitalize(view.scene.out_of_service()),
+        _ if broker.fenced && (view.has_numbers() || !view.cast.controller) => {
+            crate::text::capitalize(view.scene.out_of_service())
+        }
         _ => crate::text::capitalize(&Some(host.impairments().join(", ")).filter(|all| !all.is_empty())?),
     };
     Some((label, "on-amber", "amber"))
@@ -356,26 +412,37 @@ fn draw_listeners(sketch: &mut Sketch, view: &View, layout: &Layout, broker_pane
     let Some(listeners) = view.scene.listeners.get(&broker_panel.broker) else { return };
     let x = layout.cluster_boxes[broker_panel.side].area.x;
     for (n, (name, _)) in listeners.iter().enumerate() {
-        let (y, size) = (broker_panel.listener_y(n, listeners.len()), (broker_panel.area.h * 0.3 / listeners.len() as f64).min(20.0));
+        let (y, size) = (
+            broker_panel.listener_y(n, listeners.len()),
+            (broker_panel.area.h * 0.3 / listeners.len() as f64).min(20.0),
+        );
         sketch.paint(glyph(DOOR, (x, y), size), "shelf", "ink", 1.8);
         if !view.is_phone {
-            let text =
-                Text::new(name, Rank::Extra).family("font-mono").bold("ink").with_background("stage").term("listener").fit_width(84.0);
+            let text = Text::new(name, Rank::Extra)
+                .family("font-mono")
+                .bold("ink")
+                .with_background("stage")
+                .term("listener")
+                .fit_width(84.0);
             sketch.label(text, (x - 14.0, if n == 0 { y - size } else { y + size }), Align::Right);
         }
     }
 }
 
 fn draw_partition_chips(sketch: &mut Sketch, view: &View, partitions: &[ShownPartition], row: Rect) {
-    let summary = worst_health_summary(partitions.iter()).map(|(label, color)| Text::new(label, Rank::Status).bold(color));
+    let summary =
+        worst_health_summary(partitions.iter()).map(|(label, color)| Text::new(label, Rank::Status).bold(color));
     let end = row.right() - summary.as_ref().map_or(0.0, |text| text.width() + 6.0);
-    summary.into_iter().for_each(|text| sketch.label(text, (row.right(), row.middle()), Align::Right));
+    if let Some(text) = summary {
+        sketch.label(text, (row.right(), row.middle()), Align::Right);
+    }
     let (mut x, has_names) = (row.x, log_bars::has_topic_names(view));
     for (n, partition) in partitions.iter().enumerate() {
-        let is_named =
-            (partition.is_internal || has_names) && partitions[..n].last().is_none_or(|it| it.tp.topic != partition.tp.topic);
-        let topic =
-            is_named.then(|| Text::new(view.scene.own_name(&partition.tp.topic), Rank::Status).exempt_from_limit().fit_width(190.0));
+        let is_named = (partition.is_internal || has_names)
+            && partitions[..n].last().is_none_or(|it| it.tp.topic != partition.tp.topic);
+        let topic = is_named.then(|| {
+            Text::new(view.scene.own_name(&partition.tp.topic), Rank::Status).exempt_from_limit().fit_width(190.0)
+        });
         let name_width = topic.as_ref().map_or(0.0, |text| text.width() + 8.0);
         let width = marks::chip_area((0.0, 0.0), partition.tp.partition).w + 4.0;
         if n == 12 || x + name_width + width > end - if n + 1 < partitions.len() { 62.0 } else { 0.0 } {
@@ -386,7 +453,9 @@ fn draw_partition_chips(sketch: &mut Sketch, view: &View, partitions: &[ShownPar
                 Align::Left,
             );
         }
-        topic.into_iter().for_each(|text| sketch.label(text, (x + 3.0, row.middle()), Align::Left));
+        if let Some(text) = topic {
+            sketch.label(text, (x + 3.0, row.middle()), Align::Left);
+        }
         let area = Rect::new(x + name_width, row.middle() - 9.0, width, 18.0);
         let text = Text::new(format!("P{}", partition.tp.partition), Rank::Extra);
         let text = match partition.health {
@@ -403,7 +472,12 @@ fn draw_partition_chips(sketch: &mut Sketch, view: &View, partitions: &[ShownPar
                 let (fill, line, ink) =
                     if health == Health::Offline { ("bad-soft", "bad", "bad") } else { ("warn-soft", "amber", "warn") };
                 sketch.fill(rounded(area, 5.0), fill);
-                sketch.dash(rounded(area, 5.0), line, 1.8, [4.0, if health == Health::UnderReplicated { 0.0 } else { 3.5 }]);
+                sketch.dash(
+                    rounded(area, 5.0),
+                    line,
+                    1.8,
+                    [4.0, if health == Health::UnderReplicated { 0.0 } else { 3.5 }],
+                );
                 text.bold(ink)
             }
         };
@@ -412,9 +486,10 @@ fn draw_partition_chips(sketch: &mut Sketch, view: &View, partitions: &[ShownPar
         sketch.add_name(partition.tp);
         sketch.add_name(&partition.tp.topic);
         sketch.add_readable(&["leader"], partition.tp);
-        sketch.picture
-            .aliases
-            .extend((!log_bars::has_full_names(view)).then(|| (partition.tp.to_string(), format!("P{}", partition.tp.partition))));
+        sketch.picture.aliases.extend(
+            (!log_bars::has_full_names(view))
+                .then(|| (partition.tp.to_string(), format!("P{}", partition.tp.partition))),
+        );
         x = area.right() + 4.0;
     }
 }

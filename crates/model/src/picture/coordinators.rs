@@ -40,12 +40,17 @@ pub(super) fn member_slots(view: &View, id: &Arc<str>, row: Rect) -> Vec<MemberS
     let state = |member: &MemberInfo| match member.session {
         _ if member.awaits_join => Ring::Joined,
         Some(session) => {
-            let interval = view.scene.consumer_of(member).filter(|_| !group.is_of_consumers).map(|(_, it)| it.heartbeat.0);
+            let interval =
+                view.scene.consumer_of(member).filter(|_| !group.is_of_consumers).map(|(_, it)| it.heartbeat.0);
             session_ring(view, session, interval.unwrap_or((session.span().0 / 3).min(5_000_000)) as f64)
         }
         None => Ring::Running(1.0),
     };
-    let clients = view.client_groups.iter().filter(|client_group| client_group.id.as_ref() == Some(id)).flat_map(|client_group| &client_group.members);
+    let clients = view
+        .client_groups
+        .iter()
+        .filter(|client_group| client_group.id.as_ref() == Some(id))
+        .flat_map(|client_group| &client_group.members);
     let mut entries: Vec<(Arc<str>, Option<&MemberInfo>)> = Vec::new();
     for client in clients {
         let is_client_member = |member: &&MemberInfo| match view.scene.consumer_of(member) {
@@ -59,12 +64,15 @@ pub(super) fn member_slots(view: &View, id: &Arc<str>, row: Rect) -> Vec<MemberS
         entries.extend(members.map(|member| (client.name.clone(), Some(member))));
         entries.extend(client_members().next().is_none().then(|| (client.name.clone(), None)));
     }
-    let others = group.members.iter().filter(|member| entries.iter().all(|(_, it)| it.is_none_or(|it| it.id != member.id)));
+    let others =
+        group.members.iter().filter(|member| entries.iter().all(|(_, it)| it.is_none_or(|it| it.id != member.id)));
     entries.extend(others.map(|member| (member.client.clone(), Some(member))).collect::<Vec<_>>());
-    let radius = ((row.h - 6.0) / 2.0 - if row.h > 50.0 { 9.0 } else { 4.0 }).min(if view.is_phone { 14.0 } else { 24.0 });
+    let radius =
+        ((row.h - 6.0) / 2.0 - if row.h > 50.0 { 9.0 } else { 4.0 }).min(if view.is_phone { 14.0 } else { 24.0 });
     let room = (row.w - STATUS_WIDTH).max(0.0);
-    let pitch =
-        (2.0 * radius + if view.is_small() { 7.0 } else { 14.0 }).min(room / entries.len().max(1) as f64).max(MIN_PITCH);
+    let pitch = (2.0 * radius + if view.is_small() { 7.0 } else { 14.0 })
+        .min(room / entries.len().max(1) as f64)
+        .max(MIN_PITCH);
     let radius = radius.min(pitch / 2.0 - 3.0);
     if entries.len() as f64 * pitch > room + 0.1 {
         // One place goes to the count of the others. Members come before empty seats, and late members come first.
@@ -95,7 +103,11 @@ fn draw_panel(sketch: &mut Sketch, row: Rect, title: Text, status: Text, is_busy
     let (x, half) = (area.x + (area.h * 0.22).min(16.0), (area.h * 0.2).clamp(7.5, 11.0));
     let title = title.bold("ink").size(if area.h > 60.0 { 16.0 } else { 14.0 });
     sketch.label(title.fit_width(end - x), (x, area.middle() - half), Align::Left);
-    sketch.label(if is_busy { status.bold("warn") } else { status }.fit_width(end - x), (x, area.middle() + half), Align::Left);
+    sketch.label(
+        if is_busy { status.bold("warn") } else { status }.fit_width(end - x),
+        (x, area.middle() + half),
+        Align::Left,
+    );
 }
 
 pub(super) fn draw_group_panel(sketch: &mut Sketch, view: &View, id: &Arc<str>, row: Rect) {
@@ -107,13 +119,15 @@ pub(super) fn draw_group_panel(sketch: &mut Sketch, view: &View, id: &Arc<str>, 
         false => Text::new(state, Rank::Status),
     };
     let is_only = view.client_groups.iter().filter(|client_group| client_group.id.is_some()).count() == 1;
-    let title = if is_only { "Group coordinator".to_owned() } else { format!("Coordinator: {}", view.scene.own_name(id)) };
+    let title =
+        if is_only { "Group coordinator".to_owned() } else { format!("Coordinator: {}", view.scene.own_name(id)) };
     let mut end = slots.first().map_or(row.right(), |slot| slot.at.0 - slot.radius) - 6.0;
     if let hidden_members @ 1.. =
         group.members.len().saturating_sub(slots.iter().filter(|slot| slot.ring != Ring::Empty).count())
     {
-        let text =
-            Text::new(format!("+{hidden_members}"), Rank::Essential).bold("ink").omits(&format!("members of {id}"), hidden_members);
+        let text = Text::new(format!("+{hidden_members}"), Rank::Essential)
+            .bold("ink")
+            .omits(&format!("members of {id}"), hidden_members);
         end -= text.width() + 2.0;
         sketch.label(text, (end + 3.0, row.middle()), Align::Left);
     }
@@ -138,7 +152,8 @@ pub(super) fn draw_group_panel(sketch: &mut Sketch, view: &View, id: &Arc<str>, 
 
 /// What a coordinator is doing, and whether that deserves attention.
 fn coordinator_status(view: &View, id: &str, group: &GroupView, slots: &[MemberSlot]) -> (String, bool) {
-    let (member_count, joined) = (group.members.len(), group.members.iter().filter(|member| member.awaits_join).count());
+    let (member_count, joined) =
+        (group.members.len(), group.members.iter().filter(|member| member.awaits_join).count());
     let late = slots
         .iter()
         .find(|slot| matches!(slot.ring, Ring::Late(_)))
@@ -160,7 +175,9 @@ fn coordinator_status(view: &View, id: &str, group: &GroupView, slots: &[MemberS
         GroupState::Assigning => "Computing the assignment".to_owned(),
         GroupState::Reconciling => "Moving partitions".to_owned(),
         GroupState::Stable | GroupState::Empty if member_count == 0 => return ("No members".to_owned(), false),
-        GroupState::Stable | GroupState::Empty => return (format!("Stable, {}", count(member_count as i64, "member")), false),
+        GroupState::Stable | GroupState::Empty => {
+            return (format!("Stable, {}", count(member_count as i64, "member")), false);
+        }
     };
     (busy_text, true)
 }
@@ -186,6 +203,12 @@ pub(super) fn draw_transaction_panel(sketch: &mut Sketch, view: &View, id: &Arc<
     let (at, radius) = transaction_ring(row);
     let title = Text::new("Transaction coordinator", Rank::Status).term("transaction");
     draw_panel(sketch, row, title, Text::new(status, Rank::Status), is_busy, at.0 - radius - 6.0);
-    marks::draw_ring(sketch, transaction.timeout.map_or(Ring::Empty, |it| session_ring(view, it, f64::MAX)), at, radius, "T");
+    marks::draw_ring(
+        sketch,
+        transaction.timeout.map_or(Ring::Empty, |it| session_ring(view, it, f64::MAX)),
+        at,
+        radius,
+        "T",
+    );
     sketch.add_name("coordinator");
 }

@@ -3,8 +3,8 @@
 //! On a phone, producers are above the glass and consumers are below it.
 
 use super::Detail;
+use super::panel_contents::{self, Fold, GAP, HeightRange, Item, PADDING, PanelContents};
 use super::shapes::Point;
-use super::panel_contents::{self, Fold, GAP, Item, PADDING, HeightRange, PanelContents};
 use super::sketch::lerp;
 use super::sketch::{Rank, Text};
 use super::view::{Client, ShownPartition, View};
@@ -164,13 +164,18 @@ impl<'a> Layout<'a> {
     fn arrange(&mut self, view: &View<'a>) -> f64 {
         let (width, is_short) = (view.setup.width, self.height < 560.0);
         self.readouts_top = self.height - super::readouts::height(view);
-        let history_height = if view.cast.from_outside { 0.0 } else { super::processing_history::height(view, !is_short && !view.is_phone) };
-        let (mut left, mut right, mut top) = (26.0, width - 26.0, if view.is_dense && !view.is_phone { 8.0 } else { 12.0 });
+        let history_height = if view.cast.from_outside {
+            0.0
+        } else {
+            super::processing_history::height(view, !is_short && !view.is_phone)
+        };
+        let (mut left, mut right, mut top) =
+            (26.0, width - 26.0, if view.is_dense && !view.is_phone { 8.0 } else { 12.0 });
         let mut bottom = self.readouts_top - history_height - 18.0;
         let consumer_count = view.consumers().count();
         if view.is_phone {
-            (left, right) =
-                (if view.producers.is_empty() { 8.0 } else { 22.0 }, width - if consumer_count > 0 { 22.0 } else { 8.0 });
+            left = if view.producers.is_empty() { 8.0 } else { 22.0 };
+            right = width - if consumer_count > 0 { 22.0 } else { 8.0 };
             if !view.producers.is_empty() || view.cast.database {
                 top += self.place_producers_above(view) + 8.0;
             }
@@ -193,12 +198,17 @@ impl<'a> Layout<'a> {
                 left = 12.0 + card + if view.scene.listeners.is_empty() { gap } else { 100.0 };
             }
             if consumer_count > 0 {
-                let extra = if view.client_groups.iter().any(|client_group| view.is_share(client_group)) { 22.0 } else { 8.0 };
+                let extra =
+                    if view.client_groups.iter().any(|client_group| view.is_share(client_group)) { 22.0 } else { 8.0 };
                 let card = card + if view.scene.processes.is_empty() { extra } else { 40.0 };
                 // The sandbox has its zoom buttons in this corner.
                 let below = if view.is_guided() || view.is_dense { 0.0 } else { 40.0 };
-                self.place_consumers_right(view, Rect::new(width - card - 14.0, top, card, self.readouts_top - top - below));
-                let lanes = if view.cast.coordinator { (consumer_count.min(4) as f64 - 1.0) * lane_gap(view) } else { 0.0 };
+                self.place_consumers_right(
+                    view,
+                    Rect::new(width - card - 14.0, top, card, self.readouts_top - top - below),
+                );
+                let lanes =
+                    if view.cast.coordinator { (consumer_count.min(4) as f64 - 1.0) * lane_gap(view) } else { 0.0 };
                 right = width - card - 32.0 - gap - lanes;
             }
         }
@@ -208,7 +218,8 @@ impl<'a> Layout<'a> {
         }
         let sides = 1 + usize::from(view.scene.clusters.is_some());
         let cluster_height = (bottom - top + 34.0) / sides as f64;
-        let area = |side: usize| Rect::new(left, top + side as f64 * cluster_height, right - left, cluster_height - 34.0);
+        let area =
+            |side: usize| Rect::new(left, top + side as f64 * cluster_height, right - left, cluster_height - 34.0);
         (0..sides).map(|side| self.place_cluster(view, side, area(side))).fold(0.0, f64::max) * sides as f64
     }
 
@@ -229,8 +240,10 @@ impl<'a> Layout<'a> {
 
     /// Returns the height that the consumers take.
     fn place_consumers_below(&mut self, view: &View, bottom: f64) -> f64 {
-        let (consumer_count, is_framed) = (view.consumers().count(), (0..view.client_groups.len()).any(|client_group| has_frame(view, client_group)));
-        let tasks = view.scene.processes.values().map(|it| super::clients::task_lines(it).len()).max().unwrap_or(0).min(4);
+        let (consumer_count, is_framed) =
+            (view.consumers().count(), (0..view.client_groups.len()).any(|client_group| has_frame(view, client_group)));
+        let tasks =
+            view.scene.processes.values().map(|it| super::clients::task_lines(it).len()).max().unwrap_or(0).min(4);
         let height = if tasks > 0 {
             54.5 + 15.0 * tasks as f64
         } else if self.height < 600.0
@@ -250,7 +263,8 @@ impl<'a> Layout<'a> {
                 self.cards.push(Card { client: client.clone(), area, client_group: Some(n) });
             }
             if count > 0 && has_frame(view, n) {
-                self.group_frames.push((n, Rect::new(x + 1.0, y - 6.0, count as f64 * card_width - 2.0, height + title + 6.0)));
+                self.group_frames
+                    .push((n, Rect::new(x + 1.0, y - 6.0, count as f64 * card_width - 2.0, height + title + 6.0)));
             }
             placed += count;
         }
@@ -281,14 +295,20 @@ impl<'a> Layout<'a> {
             let area = Rect::new(column.x, y + n as f64 * row_height + (row_height - height) / 2.0, column.w, height);
             self.cards.push(Card { client: (*client).clone(), area, client_group: None });
         }
-        self.add_overflow_count(others.len() - shown + tools.len().saturating_sub(2), (column.center(), top + room + 10.0));
+        self.add_overflow_count(
+            others.len() - shown + tools.len().saturating_sub(2),
+            (column.center(), top + room + 10.0),
+        );
     }
 
     fn place_consumers_right(&mut self, view: &View, column: Rect) {
         const TITLE: f64 = 36.0;
         let consumer_count = view.consumers().count();
         let card_height = |client: &Client| match client.host.and_then(|host| view.scene.processes.get(&host)) {
-            Some(report) => HeightRange::new(MIN_CARD_HEIGHT, 70.0 + 19.0 * super::clients::task_lines(report).len().clamp(2, 14) as f64),
+            Some(report) => HeightRange::new(
+                MIN_CARD_HEIGHT,
+                70.0 + 19.0 * super::clients::task_lines(report).len().clamp(2, 14) as f64,
+            ),
             None => HeightRange::new(MIN_CARD_HEIGHT, if consumer_count > 4 { 64.0 } else { 156.0 }),
         };
         let (mut kept, mut shown, mut total) = (Vec::new(), 0, HeightRange::new(18.0, 18.0));
@@ -297,7 +317,8 @@ impl<'a> Layout<'a> {
             let room = ((column.h - total.min - title) / MIN_CARD_HEIGHT) as usize;
             let members = &client_group.members[..client_group.members.len().min(room).min(MAX_CLIENTS - shown)];
             if !members.is_empty() {
-                total = HeightRange::sum(members.iter().map(card_height).chain([total, HeightRange::new(title, title)]));
+                total =
+                    HeightRange::sum(members.iter().map(card_height).chain([total, HeightRange::new(title, title)]));
                 shown += members.len();
                 kept.push((n, members));
             }
@@ -315,7 +336,8 @@ impl<'a> Layout<'a> {
                 y += height;
             }
             if has_frame(view, n) {
-                self.group_frames.push((n, Rect::new(column.x - 20.0, top, column.w + 30.0, y - top - gap / 2.0 + 8.0)));
+                self.group_frames
+                    .push((n, Rect::new(column.x - 20.0, top, column.w + 30.0, y - top - gap / 2.0 + 8.0)));
                 y = y.max(y - gap / 2.0 + 14.0);
             }
         }
@@ -360,16 +382,29 @@ impl<'a> Layout<'a> {
             area.h - top_height - if view.is_dense || view.is_phone { 7.0 } else { 14.0 },
         );
         let (fold, contents) = panel_contents::fit_contents(view, &brokers, inside.h);
-        let folded: Vec<i32> = brokers.iter().copied().filter(|id| contents.iter().all(|(broker, _)| broker != id)).collect();
+        let folded: Vec<i32> =
+            brokers.iter().copied().filter(|id| contents.iter().all(|(broker, _)| broker != id)).collect();
         let columns = ((inside.w / FOLDED_BROKER_SIZE.0) as usize).max(1);
-        let grid = folded.len().div_ceil(columns) as f64 * FOLDED_BROKER_SIZE.1 + if fold == Fold::Brokers { 66.0 } else { 0.0 };
+        let grid = folded.len().div_ceil(columns) as f64 * FOLDED_BROKER_SIZE.1
+            + if fold == Fold::Brokers { 66.0 } else { 0.0 };
         let panels_area = Rect::new(inside.x + rack, inside.y, inside.w - rack, inside.h - grid);
         let (used, missing) = self.place_broker_panels(view, side, contents, panels_area, fold == Fold::Brokers);
         let mut y = inside.y + used + 8.0;
         for row in folded.chunks(columns) {
             for (n, broker) in row.iter().enumerate() {
-                let area = Rect::new(inside.x + n as f64 * FOLDED_BROKER_SIZE.0, y, FOLDED_BROKER_SIZE.0 - 3.0, FOLDED_BROKER_SIZE.1 - 3.0);
-                self.broker_panels.push(BrokerPanel { broker: *broker, side, area, id_strip_width: 0.0, items: Vec::new() });
+                let area = Rect::new(
+                    inside.x + n as f64 * FOLDED_BROKER_SIZE.0,
+                    y,
+                    FOLDED_BROKER_SIZE.0 - 3.0,
+                    FOLDED_BROKER_SIZE.1 - 3.0,
+                );
+                self.broker_panels.push(BrokerPanel {
+                    broker: *broker,
+                    side,
+                    area,
+                    id_strip_width: 0.0,
+                    items: Vec::new(),
+                });
             }
             y += FOLDED_BROKER_SIZE.1;
         }
@@ -380,34 +415,50 @@ impl<'a> Layout<'a> {
             top_area: Rect::new(inside.x, area.y, inside.w, top_height),
             inside,
             brokers,
-            dots_area: (fold == Fold::Brokers).then(|| Rect::new(inside.x, y + 4.0, inside.w, inside.bottom() - y - 4.0)),
+            dots_area: (fold == Fold::Brokers)
+                .then(|| Rect::new(inside.x, y + 4.0, inside.w, inside.bottom() - y - 4.0)),
         });
         missing
     }
 
     /// Returns the height that the shelves took, and how much more they need.
-    fn place_broker_panels(&mut self, view: &View<'a>, side: usize, contents: Vec<PanelContents<'a>>, room: Rect, packed: bool) -> (f64, f64) {
+    fn place_broker_panels(
+        &mut self,
+        view: &View<'a>,
+        side: usize,
+        contents: Vec<PanelContents<'a>>,
+        room: Rect,
+        packed: bool,
+    ) -> (f64, f64) {
         let gaps = std::iter::repeat_n(GAP, contents.len().saturating_sub(1));
-        let total = HeightRange::sum(contents.iter().map(|(_, items)| panel_contents::broker_panel_height(view, items)).chain(gaps));
+        let total = HeightRange::sum(
+            contents.iter().map(|(_, items)| panel_contents::broker_panel_height(view, items)).chain(gaps),
+        );
         let stretch = total.stretch(room.h).min(if packed { 0.5 } else { 1.0 });
         let spare =
             if packed { 0.0 } else { ((room.h - total.at(stretch)) / contents.len().max(1) as f64).clamp(0.0, 190.0) };
-        let is_narrow =
-            view.is_small() || contents.iter().any(|(_, items)| panel_contents::broker_panel_height(view, items).at(stretch) + spare < 46.0);
+        let is_narrow = view.is_small()
+            || contents
+                .iter()
+                .any(|(_, items)| panel_contents::broker_panel_height(view, items).at(stretch) + spare < 46.0);
         let (id_strip_width, margin) = if is_narrow { (26.0, 5.0) } else { (48.0, 7.0) };
         let left_over = if packed { 0.0 } else { room.h - total.at(stretch) - spare * contents.len() as f64 };
         let mut y = room.y + left_over.max(0.0);
         for (broker, items) in contents {
-            let area = Rect::new(room.x, y, room.w, panel_contents::broker_panel_height(view, &items).at(stretch) + spare);
-            let content = HeightRange::sum(items.iter().map(|item| panel_contents::item_height(view, item))).at(stretch);
+            let area =
+                Rect::new(room.x, y, room.w, panel_contents::broker_panel_height(view, &items).at(stretch) + spare);
+            let content =
+                HeightRange::sum(items.iter().map(|item| panel_contents::item_height(view, item))).at(stretch);
             let between = (area.h - content - 2.0 * PADDING) / (items.len() + 1) as f64;
             let mut top = y + PADDING + between;
             let mut placed = Vec::new();
             for item in items {
                 let height = panel_contents::item_height(view, &item).at(stretch);
-                let row = Rect::new(area.x + id_strip_width + margin, top, area.w - id_strip_width - 2.0 * margin, height);
+                let row =
+                    Rect::new(area.x + id_strip_width + margin, top, area.w - id_strip_width - 2.0 * margin, height);
                 if let Item::Bar(partition, prominence, locks) = item {
-                    let [lane, body, _, locks] = panel_contents::bar_heights(view, prominence, locks).map(|span| span.at(stretch));
+                    let [lane, body, _, locks] =
+                        panel_contents::bar_heights(view, prominence, locks).map(|span| span.at(stretch));
                     let body = Rect::new(row.x, row.y + lane, row.w, body);
                     let (label_width, pitch, size, first_offset) = (0.0, 0.0, 0.0, 0.0);
                     self.bars.push(LogBar {
@@ -441,7 +492,9 @@ impl<'a> Layout<'a> {
         let tallest = self.bars.iter().map(|bar| bar.body.h).fold(0.0, f64::max);
         let is_replicated = self.bars.iter().any(|bar| bar.partition.replicas.len() > 1) && view.cast.followers;
         let crown = if is_replicated { 18.0 } else { 0.0 };
-        let name = |bar: &LogBar| Text::new(super::log_bars::partition_label(view, bar.partition.tp), Rank::Status).bold("ink").width();
+        let name = |bar: &LogBar| {
+            Text::new(super::log_bars::partition_label(view, bar.partition.tp), Rank::Status).bold("ink").width()
+        };
         let longest = self.bars.iter().map(name).fold(0.0, f64::max);
         let label_width = match (view.is_small(), view.is_single_partition) {
             (true, true) => {
@@ -467,7 +520,8 @@ impl<'a> Layout<'a> {
         let inside = self.bars.iter().filter(|bar| bar.prominence > 0.5 && !super::offsets::has_numbers_below(bar));
         let numbers = inside.map(|bar| super::offsets::numbers_width(view, bar, furthest)).fold(0.0, f64::max);
         // A challenge adds records to the lesson's.
-        let records = if view.cast.records > 0 { f64::from(view.cast.records).max(furthest.ceil().min(14.0)) } else { 0.0 };
+        let records =
+            if view.cast.records > 0 { f64::from(view.cast.records).max(furthest.ceil().min(14.0)) } else { 0.0 };
         for (bar, log_end) in self.bars.iter_mut().zip(&ends) {
             let numbers_width = match view.setup.detail {
                 _ if view.is_single_partition || view.cast.from_outside => 0.0,
@@ -488,8 +542,11 @@ impl<'a> Layout<'a> {
             let named = if view.cast.records > 0 && has_offsets(tallest) { 66.0 } else { 0.0 };
             bar.pitch = (size(tallest) * 1.2).max(named).min(length / wanted).max(length / 24.0).max(14.0);
             bar.has_offsets = has_offsets(bar.body.h) && bar.pitch >= 20.0;
-            bar.size =
-                size(bar.body.h).min(bar.pitch / 1.2).min(if view.is_single_partition { 99.0 } else { lerp(17.0, 99.0, bar.prominence) });
+            bar.size = size(bar.body.h).min(bar.pitch / 1.2).min(if view.is_single_partition {
+                99.0
+            } else {
+                lerp(17.0, 99.0, bar.prominence)
+            });
             let end = partitions
                 .iter()
                 .zip(&ends)
@@ -500,7 +557,10 @@ impl<'a> Layout<'a> {
             bar.first_offset =
                 (end + 1.0 - bar.slots).max(0.0).min(super::shares::first_offset(view, bar.partition.tp, bar.slots));
             // A replica that has fallen out of this window shows its own last records, or it would look wiped.
-            if (bar.has_offsets || !view.is_broker_up(bar.broker)) && *log_end <= bar.first_offset && bar.first_offset > 0.0 {
+            if (bar.has_offsets || !view.is_broker_up(bar.broker))
+                && *log_end <= bar.first_offset
+                && bar.first_offset > 0.0
+            {
                 bar.first_offset = (log_end.ceil() - 2.0).max(0.0);
                 bar.is_left_behind = true;
             }
@@ -511,7 +571,11 @@ impl<'a> Layout<'a> {
 
 /// Returns whether the cluster is a single shelf at the bottom of its glass, in which case clients sit low too.
 fn is_low(view: &View) -> bool {
-    view.is_guided() && view.is_single_partition && view.scene.brokers.len() == 1 && !view.cast.history && !view.cast.coordinator
+    view.is_guided()
+        && view.is_single_partition
+        && view.scene.brokers.len() == 1
+        && !view.cast.history
+        && !view.cast.coordinator
 }
 
 /// Returns the distance between the wires that members use to reach their coordinator.

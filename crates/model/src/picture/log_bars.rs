@@ -47,7 +47,8 @@ pub(super) fn draw_bar(sketch: &mut Sketch, view: &View, bar: &LogBar) {
     let knowledge = view.scene.beliefs.get(&key).unwrap_or(&unknown);
     let (is_leader, r) = (view.leads(tp, bar.broker), (body.h / 2.0).min(if view.is_phone { 9.0 } else { 12.0 }));
     sketch.fill(rounded(body, r), "tube");
-    let fill_offset = if view.cast.from_outside { replica.leo as f64 } else { eased(view, replica.hw, knowledge.watermark, 0.4) };
+    let fill_offset =
+        if view.cast.from_outside { replica.leo as f64 } else { eased(view, replica.hw, knowledge.watermark, 0.4) };
     // A power loss can leave a log that ends before the last known high watermark.
     let hw_x = bar.clamped_x(fill_offset.min(replica.leo as f64));
     let has_deleted = replica.start as f64 > bar.first_offset.max(0.0);
@@ -66,7 +67,10 @@ pub(super) fn draw_bar(sketch: &mut Sketch, view: &View, bar: &LogBar) {
             lerp(1.6, 3.0, bar.prominence),
         );
     }
-    sketch.add_actor(if is_leader { Selection::Partition(tp.clone()) } else { Selection::Replica(tp.clone(), bar.broker) }, body);
+    sketch.add_actor(
+        if is_leader { Selection::Partition(tp.clone()) } else { Selection::Replica(tp.clone(), bar.broker) },
+        body,
+    );
     draw_records(sketch, view, bar, replica, knowledge, fill_offset);
     draw_bar_label(sketch, view, bar, replica, r);
     let outline = match (is_leader, view.is_single_partition) {
@@ -90,7 +94,8 @@ pub(super) fn draw_bar(sketch: &mut Sketch, view: &View, bar: &LogBar) {
 pub(super) fn partition_label(view: &View, tp: &TopicPartition) -> String {
     let topic = view.scene.own_name(&tp.topic);
     // Streams puts the application's ID in front of its internal topics.
-    let unprefixed = view.scene.processes.values().find_map(|it| topic.strip_prefix(&*it.application)?.strip_prefix('-'));
+    let unprefixed =
+        view.scene.processes.values().find_map(|it| topic.strip_prefix(&*it.application)?.strip_prefix('-'));
     let is_long = view.is_small() && (unprefixed.is_some() || topic.starts_with("__"));
     let topic = unprefixed.unwrap_or(topic);
     let topic = if is_long { topic.rsplit(['-', '_']).next().unwrap_or(topic) } else { topic };
@@ -110,8 +115,8 @@ fn draw_bar_label(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &Repl
     let (tp, is_leader) = (bar.partition.tp, view.leads(bar.partition.tp, bar.broker));
     let area = Rect { w: bar.label_width, ..bar.body };
     let (shape, (x, y)) = (Shape::Box(area, [r, 0.0, 0.0, r]), (area.center(), area.middle()));
-    let is_replicated =
-        bar.partition.replicas.len() > 1 || view.partitions.iter().any(|it| it.tp.topic == tp.topic && it.replicas.len() > 1);
+    let is_replicated = bar.partition.replicas.len() > 1
+        || view.partitions.iter().any(|it| it.tp.topic == tp.topic && it.replicas.len() > 1);
     let has_roles = is_replicated && view.cast.followers && !view.cast.from_outside;
     let is_elected = view.scene.partitions.get(tp).is_some_and(|it| it.leader == Some(bar.broker));
     let is_strong = is_leader || is_elected || view.cast.from_outside;
@@ -162,7 +167,14 @@ fn draw_bar_label(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &Repl
     sketch.label(name.fit_width(area.w - crown - 4.0), (x + crown / 2.0, y), Align::Center);
 }
 
-fn draw_records(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &ReplicaView, knowledge: &ReplicaKnowledge, fill_offset: f64) {
+fn draw_records(
+    sketch: &mut Sketch,
+    view: &View,
+    bar: &LogBar,
+    replica: &ReplicaView,
+    knowledge: &ReplicaKnowledge,
+    fill_offset: f64,
+) {
     let (tp, first) = (bar.partition.tp, bar.first_offset.floor() as i64);
     let last = (bar.first_offset + bar.slots).ceil() as i64;
     let older = super::shares::shown_share_group(view, tp).map_or(&[][..], |(_, share)| &share.cells);
@@ -248,7 +260,8 @@ pub(super) fn was_resent(view: &View, tp: &TopicPartition, replica: &ReplicaView
 /// Writes each record's producer ID and sequence number below it.
 fn draw_sequences(sketch: &mut Sketch, view: &View, bar: &LogBar) {
     let sequences = view.details.iter().flat_map(|it| &it.sequences);
-    for (_, offset, (id, sequence)) in sequences.filter(|(tp, offset, _)| tp == bar.partition.tp && *offset as f64 >= bar.first_offset)
+    for (_, offset, (id, sequence)) in
+        sequences.filter(|(tp, offset, _)| tp == bar.partition.tp && *offset as f64 >= bar.first_offset)
     {
         for (label, below) in [(format!("ID {id}"), 11.0), (format!("seq {sequence}"), 25.0)] {
             let text = Text::new(label, Rank::Tag).bold("ink").term("producer id").exempt_from_limit();

@@ -82,7 +82,14 @@ pub(super) fn draw_tile(sketch: &mut Sketch, token: Token, at: Point, size: f64,
 }
 
 /// A record outside its log, where its transaction's outcome doesn't show.
-pub(super) fn draw_handled_tile(sketch: &mut Sketch, view: &View, cell: Option<&Cell>, at: Point, size: f64, solid: bool) {
+pub(super) fn draw_handled_tile(
+    sketch: &mut Sketch,
+    view: &View,
+    cell: Option<&Cell>,
+    at: Point,
+    size: f64,
+    solid: bool,
+) {
     match cell {
         Some(cell) if cell.is_tombstone => draw_tombstone(sketch, view.token(cell.key.as_ref()), at, size),
         Some(cell) => draw_tile(sketch, view.token(cell.key.as_ref()), at, size, solid),
@@ -199,7 +206,11 @@ pub(super) fn draw_arc(sketch: &mut Sketch, token: Token, (from, to): (f64, f64)
 /// How far a follower has fetched, as its leader knows it.
 pub(super) fn draw_follower(sketch: &mut Sketch, broker: i32, at: Point) {
     sketch.add_to_legend(Mark::Follower);
-    sketch.label(Text::new(format!("B{broker}"), Rank::Status).bold("brk-ink").with_background(broker_color(broker)), at, Align::Center);
+    sketch.label(
+        Text::new(format!("B{broker}"), Rank::Status).bold("brk-ink").with_background(broker_color(broker)),
+        at,
+        Align::Center,
+    );
 }
 
 /// Crosses out a message that can't get through.
@@ -338,7 +349,9 @@ pub(super) fn draw_ring(sketch: &mut Sketch, state: Ring, at: Point, r: f64, nam
 /// A ring that spreads and fades. `age` goes from 0 to 1.
 pub(super) fn draw_ripple(sketch: &mut Sketch, at: Point, r: f64, age: f64, color: Color) {
     if (0.0..1.0).contains(&age) {
-        sketch.faded((1.0 - age) * 0.7, |sketch| sketch.stroke(Shape::Circle(at, r * (1.0 + age * 0.9)), color, 3.5 - 3.0 * age));
+        sketch.faded((1.0 - age) * 0.7, |sketch| {
+            sketch.stroke(Shape::Circle(at, r * (1.0 + age * 0.9)), color, 3.5 - 3.0 * age)
+        });
     }
 }
 

@@ -1,13 +1,16 @@
 //! Messages in flight. Each one leaves when the trace says it was sent, and lands when it arrives.
 
 use super::marks;
-use super::shapes::{Align, Color, Point, Shape};
 use super::panel_contents::Item;
+use super::shapes::{Align, Color, Point, Shape};
 use super::sketch::{Rank, Sketch, Text, lerp, rounded, smoothstep, square};
 use super::view::View;
 use super::wires::{Wires, distance, subpath};
 use crate::base::Sort;
-use crate::scene::{Channel, PacketView, PartitionSignal, Process, Role, Signal, MAX_DRAWN_BATCH_RECORDS, TransactionPart, is_system_topic};
+use crate::scene::{
+    Channel, MAX_DRAWN_BATCH_RECORDS, PacketView, PartitionSignal, Process, Role, Signal, TransactionPart,
+    is_system_topic,
+};
 use crate::stage::{Rect, Route, Selection};
 use std::sync::Arc;
 
@@ -26,7 +29,8 @@ fn is_data(packet: &PacketView) -> bool {
 
 /// Whether there is too much data to draw one message at a time.
 pub(super) fn has_streams(view: &View) -> bool {
-    let is_counted = |packet: &&PacketView| is_data(packet) && packet.signal != Signal::Routine && is_visible(view, packet);
+    let is_counted =
+        |packet: &&PacketView| is_data(packet) && packet.signal != Signal::Routine && is_visible(view, packet);
     view.setup.is_blurred || view.in_flight.iter().filter(is_counted).nth(MAX_SINGLE_MESSAGES).is_some()
 }
 
@@ -45,7 +49,10 @@ fn message_paths<'a>(wires: &Wires, packet: &'a PacketView) -> Vec<MessagePath<'
     let (client, server) = if packet.response { (packet.to, packet.from) } else { (packet.from, packet.to) };
     let broker = |host: u32| if let Some(Role::Broker(id)) = view.scene.role(host) { Some(id) } else { None };
     let (card, source_broker, target) = (layout.card(client), broker(client), broker(server));
-    if is_data(packet) && target.is_some_and(|id| layout.broker_panel(id).is_some_and(|broker_panel| broker_panel.id_strip_width == 0.0)) {
+    if is_data(packet)
+        && target
+            .is_some_and(|id| layout.broker_panel(id).is_some_and(|broker_panel| broker_panel.id_strip_width == 0.0))
+    {
         return Vec::new();
     }
     // Only plain producers and consumers keep their wires between messages, and only while they have metadata.
@@ -69,7 +76,9 @@ fn message_paths<'a>(wires: &Wires, packet: &'a PacketView) -> Vec<MessagePath<'
             if packet.channel == Channel::Data && packet.response { i64::from(part.records.max(1)) - 1 } else { 0 };
         let offset = if part.value < 0 || packet.signal == Signal::Leaders { end } else { part.value + rest } as f64;
         match packet.channel {
-            Channel::Data if &*packet.api == "Produce" && source_broker.is_some() => wires.dead_letter(source_broker?, bar, offset),
+            Channel::Data if &*packet.api == "Produce" && source_broker.is_some() => {
+                wires.dead_letter(source_broker?, bar, offset)
+            }
             Channel::Data if &*packet.api == "Produce" => wires.produce(card?, tp, target, is_open.then_some(offset)),
             Channel::Data => wires.consume(card?, tp, target, is_open.then_some(offset)),
             Channel::Replication => {
@@ -124,7 +133,9 @@ fn message_paths<'a>(wires: &Wires, packet: &'a PacketView) -> Vec<MessagePath<'
         Channel::Transactions => {
             card.zip(target).and_then(|(card, id)| wires.transaction(card, id).or_else(|| wires.to_broker(card, id)))
         }
-        Channel::Controller if view.scene.ensemble.is_none() || target.is_none() => source_broker.and_then(|id| wires.heartbeat(id)),
+        Channel::Controller if view.scene.ensemble.is_none() || target.is_none() => {
+            source_broker.and_then(|id| wires.heartbeat(id))
+        }
         Channel::Quorum => wires.vote(client, server),
         _ if client == server => None,
         _ => wires.between(client, server),
@@ -137,9 +148,16 @@ fn message_paths<'a>(wires: &Wires, packet: &'a PacketView) -> Vec<MessagePath<'
 pub(super) fn draw_messages(sketch: &mut Sketch, wires: &Wires) {
     let (view, is_streaming) = (wires.view, has_streams(wires.view));
     let is_drawn = |packet: &&PacketView| {
-        is_visible(view, packet) && if view.setup.is_blurred { packet.signal == Signal::Error } else { !(is_streaming && is_data(packet)) }
+        is_visible(view, packet)
+            && if view.setup.is_blurred { packet.signal == Signal::Error } else { !(is_streaming && is_data(packet)) }
     };
-    let paths: Vec<MessagePath> = view.in_flight.iter().filter(is_drawn).take(3 * MAX_SINGLE_MESSAGES).flat_map(|packet| message_paths(wires, packet)).collect();
+    let paths: Vec<MessagePath> = view
+        .in_flight
+        .iter()
+        .filter(is_drawn)
+        .take(3 * MAX_SINGLE_MESSAGES)
+        .flat_map(|packet| message_paths(wires, packet))
+        .collect();
     let mut taken = if paths.is_empty() { Vec::new() } else { sketch.place_labels() };
     taken.extend(sketch.picture.records.iter().map(|(_, area)| *area));
     taken.extend(sketch.picture.texts().map(|(_, area)| area.grown(3.0)).chain(sketch.badges.iter().copied()));
@@ -163,7 +181,8 @@ pub(super) fn draw_messages(sketch: &mut Sketch, wires: &Wires) {
         let channel = paths[n].packet.channel;
         let is_stuck = view.now > paths[n].packet.arrives.0 as f64 && paths[n].packet.signal != Signal::Ack;
         // While a group is the subject, a steady producer's records are background.
-        let is_background = is_data(paths[n].packet) && view.is_guided() && view.cast.coordinator && view.cast.records == 0;
+        let is_background =
+            is_data(paths[n].packet) && view.is_guided() && view.cast.coordinator && view.cast.records == 0;
         if !is_stuck && !is_background && !labeled.contains(&channel) && (!view.is_phone || labeled.is_empty()) {
             labeled.push(channel);
             draw_message_label(sketch, wires, &paths[n], placements[n].pieces[0], &taken);
@@ -225,7 +244,9 @@ impl MessagePath<'_> {
     fn remainder(&self, pieces: usize) -> Option<Text> {
         let keys = self.keys().len();
         let is_counted = self.item_count() > pieces || pieces > keys && keys > 0;
-        is_counted.then(|| Text::new(format!("+{}", self.item_count() + 1 - pieces), Rank::Extra).bold("shelf").with_background("ink"))
+        is_counted.then(|| {
+            Text::new(format!("+{}", self.item_count() + 1 - pieces), Rank::Extra).bold("shelf").with_background("ink")
+        })
     }
 
     /// Finds its place, and adds that to `taken`. When time is paused, that's the nearest free place on its wire, or
@@ -298,8 +319,10 @@ impl MessagePath<'_> {
 fn draw_trail(sketch: &mut Sketch, view: &View, path: &MessagePath, along: f64) {
     let (packet, points, size) = (path.packet, &path.points, in_flight_size(view));
     let length = path.length();
-    let color =
-        path.keys().first().map_or(marks::signal_color(packet.signal), |key| marks::key_color(view.token(key.as_ref())));
+    let color = path
+        .keys()
+        .first()
+        .map_or(marks::signal_color(packet.signal), |key| marks::key_color(view.token(key.as_ref())));
     if !path.has_wire {
         sketch.faded(0.8, |sketch| sketch.dash(Shape::Line(points.clone()), "wire", 1.8, [0.1, 5.5]));
     }
@@ -340,7 +363,9 @@ fn draw_message(sketch: &mut Sketch, view: &View, path: &MessagePath, placement:
             sketch.fill(rounded(square(at, size + 3.0), size * 0.3), "shelf");
             match path.part.and_then(|part| part.markers.iter().find(|(index, _)| *index == n)) {
                 Some((_, commits)) => marks::draw_marker(sketch, *commits, at, size),
-                None if path.is_aborted(view, n) => marks::draw_aborted_tile(sketch, view.token(key.as_ref()), at, size),
+                None if path.is_aborted(view, n) => {
+                    marks::draw_aborted_tile(sketch, view.token(key.as_ref()), at, size)
+                }
                 None => marks::draw_tile(sketch, view.token(key.as_ref()), at, size, is_committed),
             }
         } else {
@@ -355,7 +380,8 @@ fn draw_message(sketch: &mut Sketch, view: &View, path: &MessagePath, placement:
 fn message_text(view: &View, path: &MessagePath) -> String {
     let packet = path.packet;
     let is_one_commit = packet.signal == Signal::Offsets && packet.parts.len() == 1;
-    let value = path.part.map(|part| part.value).filter(|value| *value >= 0 && (view.is_single_partition || is_one_commit));
+    let value =
+        path.part.map(|part| part.value).filter(|value| *value >= 0 && (view.is_single_partition || is_one_commit));
     let name = || {
         if packet.response && !packet.is_http() {
             format!("{} response", packet.api)
@@ -412,7 +438,11 @@ fn message_text(view: &View, path: &MessagePath) -> String {
             let error = packet.error.clone().unwrap_or_else(|| format!("{} failed", packet.api));
             // Producers' wires run side by side.
             let is_unclear = view.scene.producers.len() > 1 && view.scene.role(packet.to) == Some(Role::Producer);
-            if is_unclear && !view.is_phone { format!("To {}: {error}", view.scene.host_name(packet.to)) } else { error }
+            if is_unclear && !view.is_phone {
+                format!("To {}: {error}", view.scene.host_name(packet.to))
+            } else {
+                error
+            }
         }
         _ => name(),
     }
@@ -446,11 +476,21 @@ fn draw_message_label(sketch: &mut Sketch, wires: &Wires, path: &MessagePath, to
             [up, down].map(|y| [((x, y), Align::Center), ((x + 8.0, y), Align::Right), ((x - 8.0, y), Align::Left)]);
         beside.into_iter().chain(rows.into_iter().flatten())
     };
-    let cards = wires.layout.cards.iter().map(|card| card.area).chain(wires.quorum_panels.iter().flatten().map(|quorum_panel| quorum_panel.card));
-    let panels =
-        wires.layout.broker_panels.iter().flat_map(|broker_panel| &broker_panel.items).filter(|(item, _)| matches!(item, Item::Coordinator(_)));
+    let cards = wires
+        .layout
+        .cards
+        .iter()
+        .map(|card| card.area)
+        .chain(wires.quorum_panels.iter().flatten().map(|quorum_panel| quorum_panel.card));
+    let panels = wires
+        .layout
+        .broker_panels
+        .iter()
+        .flat_map(|broker_panel| &broker_panel.items)
+        .filter(|(item, _)| matches!(item, Item::Coordinator(_)));
     // On another partition's tube, the label would seem to belong to that partition.
-    let others = wires.layout.bars.iter().filter(|bar| path.part.is_some_and(|part| part.partition != *bar.partition.tp));
+    let others =
+        wires.layout.bars.iter().filter(|bar| path.part.is_some_and(|part| part.partition != *bar.partition.tp));
     let avoided: Vec<Rect> = others
         .map(|bar| bar.body)
         .chain(wires.layout.bars.iter().map(|bar| bar.lock_lane).filter(|lane| lane.h > 0.0))

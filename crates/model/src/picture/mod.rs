@@ -8,21 +8,21 @@ mod audit;
 mod clients;
 mod cluster;
 mod coordinators;
-mod quorum_panel;
 mod layout;
-mod processing_history;
 mod legend;
+mod log_bars;
 mod marks;
 mod messages;
 mod offsets;
+mod panel_contents;
+mod processing_history;
+mod quorum_panel;
 mod readouts;
 mod shapes;
 mod shares;
-mod panel_contents;
 mod sketch;
 mod status;
 mod svg;
-mod log_bars;
 mod view;
 mod wires;
 
@@ -36,8 +36,8 @@ use crate::playback::Player;
 use crate::scene::{PacketView, Scene};
 use crate::stage::{Rect, Selection};
 use crate::tour::Cast;
-use quorum_panel::QuorumPanel;
 use layout::Layout;
+use quorum_panel::QuorumPanel;
 use serde::{Deserialize, Serialize};
 use sketch::{Sketch, rounded};
 use view::View;
@@ -204,23 +204,42 @@ pub fn draw(moment: Moment<'_>, setup: &Setup) -> Picture {
     let setup = &Setup { width: setup.width.max(MIN_SIZE.0), height: setup.height.max(MIN_SIZE.1), ..setup.clone() };
     let view = &View::new(moment, setup);
     let layout = &Layout::new(view);
-    let quorum_panels: Vec<Option<QuorumPanel>> = layout.cluster_boxes.iter().map(|cluster_box| QuorumPanel::new(view, cluster_box)).collect();
+    let quorum_panels: Vec<Option<QuorumPanel>> =
+        layout.cluster_boxes.iter().map(|cluster_box| QuorumPanel::new(view, cluster_box)).collect();
     let wires = Wires { view, layout, quorum_panels: &quorum_panels };
     let mut sketch = Sketch::new(setup.width, layout.height);
     let s = &mut sketch;
-    layout.cluster_boxes.iter().for_each(|cluster_box| cluster::draw_cluster_box(s, view, layout, cluster_box));
+    for cluster_box in layout.cluster_boxes.iter() {
+        cluster::draw_cluster_box(s, view, layout, cluster_box);
+    }
     clients::draw_group_frames(s, view, layout);
-    layout.broker_panels.iter().for_each(|broker_panel| cluster::draw_broker_background(s, view, layout, broker_panel));
-    layout.broker_panels.iter().for_each(|broker_panel| cluster::draw_coordinator_panels(s, view, broker_panel));
+    for broker_panel in layout.broker_panels.iter() {
+        cluster::draw_broker_background(s, view, layout, broker_panel);
+    }
+    for broker_panel in layout.broker_panels.iter() {
+        cluster::draw_coordinator_panels(s, view, broker_panel);
+    }
     let breaks = wires.draw(s);
     let background = s.picture.ops.len();
-    layout.broker_panels.iter().for_each(|broker_panel| cluster::draw_broker_panel(s, view, layout, broker_panel));
-    quorum_panels.iter().flatten().for_each(|quorum_panel| quorum_panel.draw(s, view));
-    layout.cards.iter().for_each(|card| clients::draw_card(s, view, card));
-    layout.database.into_iter().for_each(|area| clients::draw_database(s, view, layout, area));
-    layout.history_area.into_iter().for_each(|area| processing_history::draw(s, view, area));
+    for broker_panel in layout.broker_panels.iter() {
+        cluster::draw_broker_panel(s, view, layout, broker_panel);
+    }
+    for quorum_panel in quorum_panels.iter().flatten() {
+        quorum_panel.draw(s, view);
+    }
+    for card in layout.cards.iter() {
+        clients::draw_card(s, view, card);
+    }
+    if let Some(area) = layout.database {
+        clients::draw_database(s, view, layout, area);
+    }
+    if let Some(area) = layout.history_area {
+        processing_history::draw(s, view, area);
+    }
     readouts::draw(s, view, layout.readouts_top);
-    breaks.into_iter().for_each(|at| marks::draw_broken_badge(s, at, if view.is_phone { 7.0 } else { 9.0 }));
+    for at in breaks {
+        marks::draw_broken_badge(s, at, if view.is_phone { 7.0 } else { 9.0 });
+    }
     wires.draw_link_faults(s);
     messages::draw_messages(s, &wires);
     if let Some(area) = setup.selected.as_ref().and_then(|selected| s.picture.area_of(selected)) {
@@ -235,22 +254,32 @@ pub fn draw(moment: Moment<'_>, setup: &Setup) -> Picture {
 }
 
 /// Returns what the arrow keys reach: the voters, and then each broker with its partitions and the clients next to it.
-fn navigation_rows(view: &View, layout: &Layout, quorum_panels: &[Option<QuorumPanel>], picture: &Picture) -> Vec<Vec<Selection>> {
-    let mut rows: Vec<Vec<Selection>> = quorum_panels.iter().flatten().map(|quorum_panel| quorum_panel::voter_selections(view, quorum_panel)).collect();
+fn navigation_rows(
+    view: &View,
+    layout: &Layout,
+    quorum_panels: &[Option<QuorumPanel>],
+    picture: &Picture,
+) -> Vec<Vec<Selection>> {
+    let mut rows: Vec<Vec<Selection>> =
+        quorum_panels.iter().flatten().map(|quorum_panel| quorum_panel::voter_selections(view, quorum_panel)).collect();
     let first = rows.len();
     // After an election, a stale leader and the new one can both represent the same partition.
     let is_first = |(actor, area): &&(Selection, Rect)| picture.area_of(actor) == Some(*area);
     for line in layout.broker_panels.chunk_by(|a, b| a.area.y == b.area.y) {
         let is_in_broker_panel = |(actor, area): &&(Selection, Rect)| {
-            actor.partition().is_some() && line[0].id_strip_width > 0.0 && line[0].area.holds(area.center(), area.middle())
+            actor.partition().is_some()
+                && line[0].id_strip_width > 0.0
+                && line[0].area.holds(area.center(), area.middle())
         };
-        let partitions = picture.actors.iter().filter(is_in_broker_panel).filter(is_first).map(|(actor, _)| actor.clone());
+        let partitions =
+            picture.actors.iter().filter(is_in_broker_panel).filter(is_first).map(|(actor, _)| actor.clone());
         rows.push(line.iter().map(|broker_panel| Selection::Broker(broker_panel.broker)).chain(partitions).collect());
     }
     rows.resize(rows.len().max(first + 1), Vec::new());
     let lines = rows.len() - first;
     let client = |card: &layout::Card| card.client.host.map(Selection::Client);
-    let producers: Vec<Selection> = layout.cards.iter().filter(|card| card.client_group.is_none()).filter_map(client).collect();
+    let producers: Vec<Selection> =
+        layout.cards.iter().filter(|card| card.client_group.is_none()).filter_map(client).collect();
     for (n, producer) in producers.iter().enumerate().rev() {
         rows[first + n * lines / producers.len()].insert(0, producer.clone());
     }

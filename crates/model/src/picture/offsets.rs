@@ -1,6 +1,6 @@
 //! A partition's numbers: its end offset, consumers' positions, committed offsets, and lag.
 
-use super::annotations::{is_main, is_unread, consumer_positions};
+use super::annotations::{consumer_positions, is_main, is_unread};
 use super::layout::LogBar;
 use super::legend::Mark;
 use super::marks::{self, FLAG, POINTER};
@@ -16,7 +16,10 @@ const FLAG_WIDTH: f64 = 12.0;
 
 /// Whether the picture has committed offsets. A lesson shows them once it's about groups.
 fn has_commits(view: &View) -> bool {
-    view.cast.commits || view.cast.coordinator || view.has_numbers() || view.client_groups.iter().any(|client_group| client_group.members.len() > 1)
+    view.cast.commits
+        || view.cast.coordinator
+        || view.has_numbers()
+        || view.client_groups.iter().any(|client_group| client_group.members.len() > 1)
 }
 
 fn committed(view: &View, client_group: &ClientGroup, tp: &TopicPartition) -> Option<i64> {
@@ -34,7 +37,8 @@ fn commits<'a>(view: &'a View, tp: &'a TopicPartition) -> impl Iterator<Item = (
 /// The team that is furthest behind, and the first offset that it has yet to process.
 fn slowest_group<'a>(view: &'a View, tp: &TopicPartition) -> Option<(&'a ClientGroup, i64)> {
     let progress = |client_group: &'a ClientGroup| {
-        let group_positions = consumer_positions(view, tp).filter(|(client, _)| client_group.members.iter().any(|it| it.host == client.host));
+        let group_positions = consumer_positions(view, tp)
+            .filter(|(client, _)| client_group.members.iter().any(|it| it.host == client.host));
         // Records that were polled but not processed count too, if it's clear which partition they're from.
         let next = group_positions.map(|(client, at)| {
             at - view.knowledge(client).filter(|_| view.assigned(client).len() == 1).map_or(0, |it| it.backlog as i64)
@@ -88,7 +92,9 @@ pub(super) fn draw(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &Rep
     if view.is_single_partition {
         let spots = |y: f64| [4.0, 56.0, 110.0, 150.0, 190.0].map(|shift| ((body.right() - shift, y), Align::Right));
         let places = [spots(body.y - 9.0), spots(body.bottom() + 10.0)].concat();
-        lag.into_iter().for_each(|text| sketch.label_among(text.with_background("shelf"), &places));
+        if let Some(text) = lag {
+            sketch.label_among(text.with_background("shelf"), &places);
+        }
         let (x, y) = bar.slot_center(replica.leo as f64);
         match bar.has_offsets && bar.slot_x(replica.leo as f64) + end.width() + 6.0 < body.right() {
             true => {
@@ -118,18 +124,25 @@ pub(super) fn draw(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &Rep
         let featured = featured_group(view, bar, replica).and_then(|client_group| client_group.id.as_deref());
         if let Some((group, offset)) = commits(view, tp).find(|(group, _)| Some(*group) == featured) {
             let text = Text::new(offset, Rank::Status).color("ink").term("committed offset");
-            let x = place_label(sketch, text.offset(offset).with_reading(format!("committed({group}, {tp})"), offset), (x, lower));
+            let x = place_label(
+                sketch,
+                text.offset(offset).with_reading(format!("committed({group}, {tp})"), offset),
+                (x, lower),
+            );
             sketch.fill(glyph(FLAG, (x, lower), 5.5), "ink");
             sketch.add_to_legend(Mark::Committed);
         }
     }
-    if !view.is_single_partition && !view.has_numbers() && replica.leo - replica.hw > 3 && view.is_broker_up(bar.broker) {
+    if !view.is_single_partition && !view.has_numbers() && replica.leo - replica.hw > 3 && view.is_broker_up(bar.broker)
+    {
         // Lag counts up to the high watermark, so the numbers wouldn't add up without it.
-        let text =
-            Text::new(format!("Readable to {}", replica.hw), Rank::Tag).bold("hw").with_background("shelf").term("high watermark");
+        let text = Text::new(format!("Readable to {}", replica.hw), Rank::Tag)
+            .bold("hw")
+            .with_background("shelf")
+            .term("high watermark");
         sketch.label(text.exempt_from_limit(), (body.x + 4.0, body.y - 5.0), Align::Left);
-    } else if let Some(hidden @ 1..) =
-        backlog_start(view, bar, replica).map(|at| replica.hw.min(bar.first_offset.ceil() as i64) - at.max(replica.start))
+    } else if let Some(hidden @ 1..) = backlog_start(view, bar, replica)
+        .map(|at| replica.hw.min(bar.first_offset.ceil() as i64) - at.max(replica.start))
     {
         let text = Text::new(format!("+{hidden}"), Rank::Tag).bold("on-amber").with_background("amber").term("lag");
         sketch.label(text, (body.x + bar.label_width - 4.0, body.y - 4.0), Align::Left);
@@ -148,7 +161,9 @@ pub(super) fn draw(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &Rep
 /// The team whose numbers are shown: the one that has a backlog, or else the first that has committed an offset.
 fn featured_group<'a>(view: &'a View, bar: &LogBar, replica: &ReplicaView) -> Option<&'a ClientGroup> {
     let tp = bar.partition.tp;
-    let behind = slowest_group(view, tp).filter(|_| backlog_start(view, bar, replica).is_some()).map(|(client_group, _)| client_group);
+    let behind = slowest_group(view, tp)
+        .filter(|_| backlog_start(view, bar, replica).is_some())
+        .map(|(client_group, _)| client_group);
     behind.or_else(|| view.client_groups.iter().find(|client_group| committed(view, client_group, tp).is_some()))
 }
 
@@ -173,7 +188,8 @@ fn lag_text(view: &View, bar: &LogBar, replica: &ReplicaView, has_room: bool) ->
 /// Consumers' positions.
 fn draw_positions(sketch: &mut Sketch, view: &View, bar: &LogBar) {
     let (tp, body) = (bar.partition.tp, bar.body);
-    let has_line = view.is_single_partition && !view.cast.segments && !(view.cast.followers && bar.partition.replicas.len() > 1);
+    let has_line =
+        view.is_single_partition && !view.cast.segments && !(view.cast.followers && bar.partition.replicas.len() > 1);
     for (client, offset) in consumer_positions(view, tp) {
         let polled = view.knowledge(client).and_then(|it| it.polled.iter().rfind(|record| record.partition == *tp));
         let change = polled.filter(|it| it.offset + 1 == offset).map(|it| Change { at: it.at, from: it.offset });
@@ -201,7 +217,8 @@ fn draw_positions(sketch: &mut Sketch, view: &View, bar: &LogBar) {
 /// Committed offsets.
 fn draw_committed_offsets(sketch: &mut Sketch, view: &View, bar: &LogBar) {
     let (tp, body, y) = (bar.partition.tp, bar.body, bar.body.y - 9.0);
-    let label = |text: String| Text::new(text, Rank::Status).bold("ink").with_background("shelf").term("committed offset");
+    let label =
+        |text: String| Text::new(text, Rank::Status).bold("ink").with_background("shelf").term("committed offset");
     for (n, (group, offset)) in commits(view, tp).enumerate() {
         let (x, size) = (bar.clamped_x(offset as f64), ((body.y - bar.row.y) * 0.3).clamp(5.0, 11.0));
         let is_in_view = offset as f64 >= bar.first_offset.floor();
@@ -227,7 +244,9 @@ fn draw_committed_offsets(sketch: &mut Sketch, view: &View, bar: &LogBar) {
         sketch.add_readable(&["committed"], &group);
     }
     // A missing flag says that the group hasn't committed.
-    for id in view.client_groups.iter().filter_map(|client_group| client_group.id.as_ref()).filter(|_| view.cast.commits) {
+    for id in
+        view.client_groups.iter().filter_map(|client_group| client_group.id.as_ref()).filter(|_| view.cast.commits)
+    {
         let is_known = view.scene.groups.get(id).is_none_or(|group| group.generation >= 0 && !group.is_share());
         if view.is_single_partition && view.client_groups.len() == 1 && is_known && commits(view, tp).next().is_none() {
             sketch.label(label("No committed offset".into()), (body.x, y), Align::Left);

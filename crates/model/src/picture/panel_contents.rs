@@ -77,7 +77,10 @@ pub(super) fn bar_heights(view: &View, prominence: f64, locks: HeightRange) -> [
             [
                 HeightRange::new(18.0, 40.0),
                 HeightRange::new(39.0, if view.cast.followers { 96.0 } else { 120.0 }),
-                HeightRange::new(fields + if view.cast.segments || view.cast.sequences { 33.0 } else { 18.0 }, fields + 40.0),
+                HeightRange::new(
+                    fields + if view.cast.segments || view.cast.sequences { 33.0 } else { 18.0 },
+                    fields + 40.0,
+                ),
             ],
         ),
         false => (
@@ -89,15 +92,20 @@ pub(super) fn bar_heights(view: &View, prominence: f64, locks: HeightRange) -> [
             ],
         ),
     };
-    let [above, body, below] =
-        [0, 1, 2].map(|n| HeightRange::new(lerp(thin[n].min, full[n].min, prominence), lerp(thin[n].preferred, full[n].preferred, prominence)));
+    let [above, body, below] = [0, 1, 2].map(|n| {
+        HeightRange::new(
+            lerp(thin[n].min, full[n].min, prominence),
+            lerp(thin[n].preferred, full[n].preferred, prominence),
+        )
+    });
     if locks.min == 0.0 {
         return [above, body, below, locks];
     }
     // Locks go right below their records, unless the line has something else to show.
     let has_positions = view.consumers().any(|client| view.consumer(client).is_some_and(|it| !it.positions.is_empty()));
     let has_followers = view.cast.followers && view.partitions.iter().any(|it| it.replicas.len() > 1);
-    let is_used = view.is_single_partition && (has_positions || has_followers || view.cast.segments || view.cast.fields);
+    let is_used =
+        view.is_single_partition && (has_positions || has_followers || view.cast.segments || view.cast.fields);
     let above = if view.is_guided() { HeightRange::new(above.min.max(22.0), above.preferred.max(32.0)) } else { above };
     [above, body, if is_used { below } else { HeightRange::new(1.0, 3.0) }, locks]
 }
@@ -107,7 +115,9 @@ pub(super) fn item_height(view: &View, item: &Item) -> HeightRange {
         Item::Header => HeightRange::new(17.0, 20.0),
         Item::Bar(_, prominence, locks) => HeightRange::sum(bar_heights(view, *prominence, *locks).into_iter()),
         Item::Chips(_) => HeightRange::new(22.0, 28.0),
-        Item::Coordinator(_) | Item::Transaction(_) => HeightRange::new(37.0, if view.is_single_partition { 84.0 } else { 62.0 }),
+        Item::Coordinator(_) | Item::Transaction(_) => {
+            HeightRange::new(37.0, if view.is_single_partition { 84.0 } else { 62.0 })
+        }
     }
 }
 
@@ -118,7 +128,8 @@ pub(super) fn broker_panel_height(view: &View, items: &[Item]) -> HeightRange {
 
 /// The brokers of one cluster that are on the stage, grouped by rack if racks are shown.
 pub(super) fn visible_brokers(view: &View, side: usize) -> Vec<i32> {
-    let coordinates = |id: i32| view.cast.coordinator && view.scene.groups.values().any(|it| it.coordinator == Some(id));
+    let coordinates =
+        |id: i32| view.cast.coordinator && view.scene.groups.values().any(|it| it.coordinator == Some(id));
     let is_involved = |id: i32| view.partitions.iter().any(|it| it.replicas.contains(&id)) || coordinates(id);
     let shows_all = view.cast.controller || !view.is_guided() || view.partitions.is_empty();
     let brokers = view.scene.brokers.keys().copied().filter(|id| view.scene.side_of_node(*id) == side);
@@ -132,7 +143,8 @@ pub(super) fn visible_brokers(view: &View, side: usize) -> Vec<i32> {
 /// Stocks the shelves with as much detail as `room` allows.
 pub(super) fn fit_contents<'a>(view: &View<'a>, brokers: &[i32], room: f64) -> (Fold, Vec<PanelContents<'a>>) {
     let user_partitions = || view.partitions.iter().filter(|it| !it.is_internal);
-    let (partitions, replicas) = (user_partitions().count(), user_partitions().map(|it| it.replicas.len()).sum::<usize>());
+    let (partitions, replicas) =
+        (user_partitions().count(), user_partitions().map(|it| it.replicas.len()).sum::<usize>());
     let (max_replicas, max_leaders) = if view.is_expert() { (48, 24) } else { (9, 8) };
     let choices = [
         (Fold::Nothing, view.is_single_partition || replicas <= max_replicas),
@@ -142,7 +154,8 @@ pub(super) fn fit_contents<'a>(view: &View<'a>, brokers: &[i32], room: f64) -> (
     for (fold, _) in choices.into_iter().filter(|(_, allowed)| *allowed && brokers.len() as f64 * 30.0 <= room) {
         let mut contents: Vec<PanelContents> = brokers.iter().map(|id| (*id, items(view, *id, fold))).collect();
         let fits = |contents: &[PanelContents]| {
-            contents.iter().map(|(_, items)| broker_panel_height(view, items).min + GAP.min).sum::<f64>() - GAP.min <= room
+            contents.iter().map(|(_, items)| broker_panel_height(view, items).min + GAP.min).sum::<f64>() - GAP.min
+                <= room
         };
         // Expert's extra lines go before any replica does.
         if !fits(&contents) {
@@ -151,7 +164,9 @@ pub(super) fn fit_contents<'a>(view: &View<'a>, brokers: &[i32], room: f64) -> (
                 Item::Chips(partitions) => partitions.iter().all(|it| it.is_internal),
                 _ => false,
             };
-            contents.iter_mut().for_each(|(_, items)| items.retain(|item| !is_extra(item)));
+            for (_, items) in contents.iter_mut() {
+                items.retain(|item| !is_extra(item));
+            }
         }
         // A lesson's partitions are its evidence, so its picture grows instead of folding them. A verdict may
         // depend on the followers too.
@@ -179,14 +194,16 @@ fn items<'a>(view: &View<'a>, broker: i32, fold: Fold) -> Vec<Item<'a>> {
             continue;
         }
         let is_leader = view.leads(partition.tp, broker);
-        let is_main = is_leader || partition.primary_broker == broker && !view.cast.from_outside || partition.replicas.len() == 1;
+        let is_main =
+            is_leader || partition.primary_broker == broker && !view.cast.from_outside || partition.replicas.len() == 1;
         let has_followers = view.cast.followers || view.cast.from_outside;
         if is_main || has_followers && (fold == Fold::Nothing || in_focus) {
             let switched = view.scene.beliefs.get(&(partition.tp.clone(), broker)).and_then(|it| it.switched);
             // A dead leader doesn't learn of the election, so its tube shrinks when the election happens.
             let election =
                 view.scene.partitions.get(partition.tp).and_then(|it| it.election).filter(|it| it.from == Some(broker));
-            let eased = view.ease(if view.is_broker_up(broker) || is_leader { switched } else { election.map(|it| it.at) }, 0.4);
+            let eased = view
+                .ease(if view.is_broker_up(broker) || is_leader { switched } else { election.map(|it| it.at) }, 0.4);
             let is_only = !has_followers
                 || partition.primary_broker == broker && !is_leader && !view.cast.from_outside
                 || partition.replicas.len() == 1
@@ -205,7 +222,11 @@ fn items<'a>(view: &View<'a>, broker: i32, fold: Fold) -> Vec<Item<'a>> {
     }
     items.append(&mut bars);
     if !view.cast.from_outside {
-        let ids = view.client_groups.iter().filter_map(|client_group| client_group.id.as_ref()).filter(|_| view.cast.coordinator);
+        let ids = view
+            .client_groups
+            .iter()
+            .filter_map(|client_group| client_group.id.as_ref())
+            .filter(|_| view.cast.coordinator);
         let coordinated = ids.filter(|id| view.scene.groups.get(*id).is_some_and(|it| it.coordinator == Some(broker)));
         items.extend(coordinated.take(MAX_COORDINATOR_PANELS).cloned().map(Item::Coordinator));
         let coordinated = view.scene.transactions.iter().filter(|(_, it)| it.coordinator == broker);

@@ -9,7 +9,7 @@ use super::shapes::{Align, Point};
 use super::sketch::{Rank, Sketch, Text, rounded, square};
 use super::view::{Client, ClientGroup, View};
 use crate::base::Sort;
-use crate::scene::{Cell, RECORD_HISTORY_LEN, ConsumedRecord, Role};
+use crate::scene::{Cell, ConsumedRecord, RECORD_HISTORY_LEN, Role};
 use crate::stage::Rect;
 
 /// A consumer's older passes share its first row.
@@ -31,13 +31,18 @@ fn is_grid(view: &View) -> bool {
 }
 
 fn rows<'a>(view: &'a View) -> Vec<Row<'a>> {
-    let members = view.client_groups.iter().enumerate().flat_map(|(n, client_group)| client_group.members.iter().map(move |it| (n, it)));
+    let members = view
+        .client_groups
+        .iter()
+        .enumerate()
+        .flat_map(|(n, client_group)| client_group.members.iter().map(move |it| (n, it)));
     let consumers = members.filter(|(_, client)| view.cast.history && !matches!(client.role, Role::Application(_)));
     let mut rows = Vec::new();
     for (client_group, client) in consumers.take(MAX_CONSUMERS) {
         let processed = view.knowledge(client).map(|it| &it.processed[..]).unwrap_or_default();
         let is_restart = |n: usize| processed[n - 1].restarts != processed[n].restarts;
-        let starts_pass = |n: &usize| is_grid(view) && (is_restart(*n) || processed[*n].offset <= processed[n - 1].offset);
+        let starts_pass =
+            |n: &usize| is_grid(view) && (is_restart(*n) || processed[*n].offset <= processed[n - 1].offset);
         let mut starts: Vec<usize> = (1..processed.len()).filter(starts_pass).collect();
         starts.drain(..starts.len().saturating_sub(MAX_PASSES - 1));
         for (from, to) in [0].iter().chain(&starts).zip(starts.iter().chain(&[processed.len()])) {
@@ -72,12 +77,17 @@ pub(super) fn draw(sketch: &mut Sketch, view: &View, area: Rect) {
     let rows = rows(view);
     let names = rows.iter().map(|row| name_text(row.name).width()).fold(76.0, f64::max).min(120.0);
     let tiles = Rect::new(area.x + names + 12.0, area.y + 2.0, area.w - names - 16.0, area.h - 4.0);
-    let is_all_shown =
-        if is_grid(view) { draw_grid(sketch, view, &rows, area.x + 8.0, tiles) } else { draw_in_order(sketch, view, &rows, area.x + 8.0, tiles) };
+    let is_all_shown = if is_grid(view) {
+        draw_grid(sketch, view, &rows, area.x + 8.0, tiles)
+    } else {
+        draw_in_order(sketch, view, &rows, area.x + 8.0, tiles)
+    };
     for row in &rows {
         sketch.add_readable(&["sequence"], &row.client.name);
     }
-    for (client_group, id) in view.client_groups.iter().enumerate().filter_map(|(n, client_group)| Some((n, client_group.id.as_ref()?))) {
+    for (client_group, id) in
+        view.client_groups.iter().enumerate().filter_map(|(n, client_group)| Some((n, client_group.id.as_ref()?)))
+    {
         let records = rows.iter().filter(|row| row.client_group == client_group).flat_map(|row| row.records);
         let repeats = records.filter(|record| is_duplicate(view, &rows, client_group, record)).count() as u64;
         let call = format!("duplicates({id})");
@@ -136,16 +146,24 @@ fn draw_grid(sketch: &mut Sketch, view: &View, rows: &[Row], left: f64, mut area
     let end = view.scene.foremost_replica(tp).map_or(0, |replica| replica.leo);
     let (hidden, pitch) = fit_columns(sketch, end as usize, &mut area);
     let height = (area.h - HEADER_HEIGHT) / rows.len().max(min_rows(view)) as f64;
-    let (size, y) = ((height - 4.0).min(pitch - 5.0), |row: usize| area.y + HEADER_HEIGHT + (row as f64 + 0.5) * height);
+    let (size, y) =
+        ((height - 4.0).min(pitch - 5.0), |row: usize| area.y + HEADER_HEIGHT + (row as f64 + 0.5) * height);
     let header = |offset: i64| {
         let record_name = view.cell(tp, offset).and_then(|cell| view.record_name(cell));
-        [super::log_bars::record_label(offset, record_name), record_name.map_or_else(|| offset.to_string(), Into::into), offset.to_string()]
-            .map(|text| Text::new(text, Rank::Status).exempt_from_limit())
+        [
+            super::log_bars::record_label(offset, record_name),
+            record_name.map_or_else(|| offset.to_string(), Into::into),
+            offset.to_string(),
+        ]
+        .map(|text| Text::new(text, Rank::Status).exempt_from_limit())
     };
     let form = (0..3).find(|form| (hidden as i64..end).all(|offset| header(offset)[*form].width() < pitch));
     // How many skipped records of each team are from before the challenge. Hidden columns could have any of them.
-    let earlier = |client_group: &ClientGroup| client_group.id.as_ref().map_or(0, |id| view.baseline(&format!("unprocessed({id})")));
-    let mut earlier_skips: Vec<u64> = view.client_groups.iter().map(|client_group| earlier(client_group).saturating_sub(hidden as u64)).collect();
+    let earlier = |client_group: &ClientGroup| {
+        client_group.id.as_ref().map_or(0, |id| view.baseline(&format!("unprocessed({id})")))
+    };
+    let mut earlier_skips: Vec<u64> =
+        view.client_groups.iter().map(|client_group| earlier(client_group).saturating_sub(hidden as u64)).collect();
     for offset in hidden as i64..end {
         let x = area.x + ((offset - hidden as i64) as f64 + 0.5) * pitch;
         if let Some(form) = form {
@@ -153,10 +171,19 @@ fn draw_grid(sketch: &mut Sketch, view: &View, rows: &[Row], left: f64, mut area
         }
         let find = |row: &'_ Row| row.records.iter().rfind(|it| it.offset == offset && it.partition == *tp).cloned();
         let repeats = |row: &Row| row.records.iter().any(|it| it.offset == offset && is_repeat(view, rows, row, it));
-        for last in (0..view.client_groups.len()).filter_map(|client_group| rows.iter().rposition(|row| row.client_group == client_group && repeats(row)))
+        for last in (0..view.client_groups.len())
+            .filter_map(|client_group| rows.iter().rposition(|row| row.client_group == client_group && repeats(row)))
         {
-            let first = rows.iter().position(|row| row.client_group == rows[last].client_group && find(row).is_some()).unwrap_or(last);
-            draw_repeat_frame(sketch, view, &rows[last], square((x, y(first)), size + 5.0).around(&square((x, y(last)), size + 5.0)));
+            let first = rows
+                .iter()
+                .position(|row| row.client_group == rows[last].client_group && find(row).is_some())
+                .unwrap_or(last);
+            draw_repeat_frame(
+                sketch,
+                view,
+                &rows[last],
+                square((x, y(first)), size + 5.0).around(&square((x, y(last)), size + 5.0)),
+            );
         }
         for (n, row) in rows.iter().enumerate() {
             let is_last = rows.get(n + 1).is_none_or(|next| next.client_group != row.client_group);
@@ -185,7 +212,9 @@ fn is_complete(view: &View, rows: &[Row]) -> bool {
 
 /// Whether a group has moved past an ordinary record, and its consumer isn't still processing it.
 fn is_passed(view: &View, row: &Row, offset: i64) -> bool {
-    let Some((tp, group)) = view.focus.zip(view.client_groups[row.client_group].id.as_ref().and_then(|id| view.scene.groups.get(id))) else {
+    let Some((tp, group)) =
+        view.focus.zip(view.client_groups[row.client_group].id.as_ref().and_then(|id| view.scene.groups.get(id)))
+    else {
         return false;
     };
     let position = view.consumer(row.client).and_then(|it| it.positions.first()).map(|(_, at)| *at);
@@ -205,7 +234,8 @@ fn overtakes(view: &View, sent: &[Cell], record: &ConsumedRecord, other: &Consum
         let cell = view.cell(&handled.partition, handled.offset)?;
         Some((cell.key.as_ref()?, sent.iter().position(|it| (&it.key, &it.text) == (&cell.key, &cell.text))?))
     };
-    Some(record.at) > view.cast.judged_from && find(record).zip(find(other)).is_some_and(|(a, b)| a.0 == b.0 && a.1 > b.1)
+    Some(record.at) > view.cast.judged_from
+        && find(record).zip(find(other)).is_some_and(|(a, b)| a.0 == b.0 && a.1 > b.1)
 }
 
 /// Draws the records from left to right as they happened, and returns whether all of them fit.
@@ -216,7 +246,8 @@ fn draw_in_order(sketch: &mut Sketch, view: &View, rows: &[Row], left: f64, mut 
         rows.iter().enumerate().flat_map(|(n, row)| row.records.iter().map(move |it| (n, it))).collect();
     records.order_by_key(|(_, record)| record.at);
     // Next to the send order, the rows share one sequence. Otherwise, each row has its own.
-    let column = |n: usize| if view.cast.sent { n } else { records[..n].iter().filter(|it| it.0 == records[n].0).count() };
+    let column =
+        |n: usize| if view.cast.sent { n } else { records[..n].iter().filter(|it| it.0 == records[n].0).count() };
     let columns = (0..records.len()).map(|n| column(n) + 1).fold(sent.len(), usize::max);
     let (hidden, pitch) = fit_columns(sketch, columns, &mut area);
     let height = area.h / (rows.len() + first) as f64;
@@ -225,7 +256,8 @@ fn draw_in_order(sketch: &mut Sketch, view: &View, rows: &[Row], left: f64, mut 
         (area.x + ((column - hidden) as f64 + 0.5) * pitch, area.y + (row as f64 + 0.5) * height - LABEL_HEIGHT / 2.0)
     };
     let label = |sketch: &mut Sketch, cell: Option<&Cell>, (x, y): Point| {
-        let text = Text::new(cell.and_then(|cell| view.record_name(cell)).unwrap_or_default(), Rank::Tag).exempt_from_limit();
+        let text =
+            Text::new(cell.and_then(|cell| view.record_name(cell)).unwrap_or_default(), Rank::Tag).exempt_from_limit();
         sketch.label(text, (x, y + size / 2.0 + 9.0), Align::Center);
     };
     let names = view.cast.sent.then_some(("Sent", "in this order")).into_iter();

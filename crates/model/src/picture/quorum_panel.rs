@@ -61,7 +61,8 @@ impl QuorumPanel {
             ringed.truncate(room);
         }
         let width = (ringed.len() as f64 * pitch + text_width + chips + 30.0).min(max_width);
-        let card = Rect::new(top_area.center() - width / 2.0, top_area.bottom() - height - height * 0.17, width, height);
+        let card =
+            Rect::new(top_area.center() - width / 2.0, top_area.bottom() - height - height * 0.17, width, height);
         let ring = |(n, id): (usize, i32)| (id, (card.x + height / 2.0 + 3.0 + n as f64 * pitch, card.middle()));
         let (count, voter_width) = (voters.len() as f64, (top_area.w / voters.len().max(1) as f64).min(210.0));
         for (n, voter) in voters.iter_mut().enumerate() {
@@ -75,7 +76,13 @@ impl QuorumPanel {
                 Rect::default()
             };
         }
-        Some(Self { card, rings: ringed.into_iter().enumerate().map(ring).collect(), radius, voters, side: cluster_box.side })
+        Some(Self {
+            card,
+            rings: ringed.into_iter().enumerate().map(ring).collect(),
+            radius,
+            voters,
+            side: cluster_box.side,
+        })
     }
 
     pub(super) fn draw(&self, sketch: &mut Sketch, view: &View) {
@@ -108,14 +115,19 @@ impl QuorumPanel {
             Some(voter) => format!("Controller {} · epoch {}", voter.id, scene.quorum_of(voter.id).epoch),
             None => name.to_owned(),
         };
-        let title =
-            Text::new(title, Rank::Essential).with_fallback(name).bold("ink").size(if card.h > 50.0 { 16.0 } else { 14.0 });
+        let title = Text::new(title, Rank::Essential).with_fallback(name).bold("ink").size(if card.h > 50.0 {
+            16.0
+        } else {
+            14.0
+        });
         sketch.label(title.term(term).fit_width(room), (x, card.middle() - card.h * 0.19), Align::Left);
         let (status, color) = self.status(view, leader.is_some(), room);
         let status = Text::new(status, Rank::Status);
         let status = if color == "ink-2" { status } else { status.bold(color) };
         sketch.label(status.fit_width(room), (x, card.middle() + card.h * 0.2), Align::Left);
-        self.voters.iter().filter(|voter| voter.area.w > 0.0).for_each(|voter| self.draw_voter(sketch, view, voter));
+        for voter in self.voters.iter().filter(|voter| voter.area.w > 0.0) {
+            self.draw_voter(sketch, view, voter);
+        }
         sketch.add_name(name.to_lowercase());
         sketch.add_readable(&["controller", "zookeeper-leader"], &"");
         sketch.add_readable(&["znode"], &crate::scene::CONTROLLER_ZNODE);
@@ -123,8 +135,10 @@ impl QuorumPanel {
 
     /// The latest election of a partition on the stage, and who won it.
     fn latest_election(&self, view: &View) -> Option<(SimTime, i32)> {
-        let partitions = view.partitions.iter().take(64).filter(|it| view.scene.side_of_name(&it.tp.topic) == self.side);
-        let views = partitions.filter_map(|it| view.scene.partitions.get(it.tp)).filter(|_| view.scene.ensemble.is_none());
+        let partitions =
+            view.partitions.iter().take(64).filter(|it| view.scene.side_of_name(&it.tp.topic) == self.side);
+        let views =
+            partitions.filter_map(|it| view.scene.partitions.get(it.tp)).filter(|_| view.scene.ensemble.is_none());
         views.filter_map(|it| Some((it.election.filter(|e| e.from != it.leader)?.at, it.leader?))).max()
     }
 
@@ -133,7 +147,10 @@ impl QuorumPanel {
         let (voter_count, majority) = (self.voters.len(), self.voters.len() / 2 + 1);
         let up = self.voters.iter().filter(|voter| view.process(voter.host) == Process::Running).count();
         if up < majority {
-            return (if voter_count == 1 { "Down".into() } else { format!("No majority: {up} of {voter_count} up") }, "bad");
+            return (
+                if voter_count == 1 { "Down".into() } else { format!("No majority: {up} of {voter_count} up") },
+                "bad",
+            );
         }
         if !has_leader {
             let is_candidate = |role| matches!(role, RaftRole::Prospective | RaftRole::Candidate);
@@ -173,7 +190,9 @@ impl QuorumPanel {
                     (if fits { full } else { format!("Metadata offset {}", record.offset) }, "ink-2")
                 }
                 // The controller has ended the session, but the quorum hasn't committed that yet.
-                None if let Some((id, _)) = brokers().find(|(id, it)| !view.is_broker_up(**id) && it.session.is_none()) => {
+                None if let Some((id, _)) =
+                    brokers().find(|(id, it)| !view.is_broker_up(**id) && it.session.is_none()) =>
+                {
                     (format!("Fencing broker {id}"), "warn")
                 }
                 None if brokers().any(|(id, _)| !view.is_broker_up(*id)) => ("Hasn't noticed yet".into(), "ink-2"),
@@ -204,7 +223,11 @@ impl QuorumPanel {
                 1.2,
                 [3.0, if is_up { 0.0 } else { 3.0 }],
             );
-            return sketch.label(Text::new(voter.id, Rank::Status).bold(ink), (area.center(), area.middle()), Align::Center);
+            return sketch.label(
+                Text::new(voter.id, Rank::Status).bold(ink),
+                (area.center(), area.middle()),
+                Align::Center,
+            );
         }
         if voter.is_leader && is_up {
             sketch.stroke(
@@ -279,7 +302,14 @@ fn broker_session_ring(view: &View, id: i32) -> Ring {
 
 fn voters(view: &View, side: usize) -> Vec<Voter> {
     let scene = view.scene;
-    let voter = |id, host, role, is_leader, election_deadline| Voter { id, host, area: Rect::default(), role, is_leader, election_deadline };
+    let voter = |id, host, role, is_leader, election_deadline| Voter {
+        id,
+        host,
+        area: Rect::default(),
+        role,
+        is_leader,
+        election_deadline,
+    };
     if let Some(ensemble) = &scene.ensemble {
         let server = |(id, server): (&i32, &crate::scene::ZooKeeperView)| {
             let role = match server.role {

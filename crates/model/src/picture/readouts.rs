@@ -19,8 +19,9 @@ fn visible_readouts<'a>(view: &'a View) -> impl Iterator<Item = &'a Readout> {
 
 fn is_relevant(view: &View, readout: &Readout) -> bool {
     let has_recovered = |name| view.producers.iter().any(|it| it.name == name && view.has_recovered(it));
-    let matters =
-        |name: &Arc<str>| !view.cast.hidden.contains(name) && (readout.tone != Tone::Bad || !has_recovered(name.clone()));
+    let matters = |name: &Arc<str>| {
+        !view.cast.hidden.contains(name) && (readout.tone != Tone::Bad || !has_recovered(name.clone()))
+    };
     let is_due = match view.cast.judged_from {
         None => !readout.is_for_verdict,
         // A comparison judges the whole run.

@@ -4,8 +4,8 @@ use super::coordinators::initial;
 use super::layout::LogBar;
 use super::legend::Mark;
 use super::marks::{self, ARROW, CHECK, CROSS, FLAG, LOCK};
-use super::shapes::{Align, Color, Point, Shape};
 use super::panel_contents::HeightRange;
+use super::shapes::{Align, Color, Point, Shape};
 use super::sketch::{Rank, Sketch, Text, glyph, rounded, square};
 use super::view::{ShownPartition, View};
 use crate::base::{Countdown, TopicPartition};
@@ -18,11 +18,14 @@ const LOCK_HEIGHT: f64 = 20.0;
 
 /// The share group that a partition shows: the selected one, or else the first that reads it.
 pub(super) fn shown_share_group<'a>(view: &View<'a>, tp: &TopicPartition) -> Option<(&'a Arc<str>, &'a ShareView)> {
-    let is_on_stage =
-        |id: &Arc<str>| view.client_groups.iter().any(|client_group| client_group.id.as_ref() == Some(id)) || has_members(view, id) && !view.is_guided();
+    let is_on_stage = |id: &Arc<str>| {
+        view.client_groups.iter().any(|client_group| client_group.id.as_ref() == Some(id))
+            || has_members(view, id) && !view.is_guided()
+    };
     let groups = view.scene.groups.iter().filter_map(|(id, group)| Some((id, group.share(tp)?)));
     let is_selected = |id: &Arc<str>| matches!(&view.setup.selected, Some(Selection::Group(own)) if own == id);
-    groups.filter(|(id, _)| (is_on_stage(id) || is_selected(id)) && !view.cast.from_outside)
+    groups
+        .filter(|(id, _)| (is_on_stage(id) || is_selected(id)) && !view.cast.from_outside)
         .min_by_key(|(id, _)| !is_selected(id))
 }
 
@@ -33,7 +36,9 @@ fn has_members(view: &View, id: &str) -> bool {
 /// The height of the lane below a replica. Only the replica that clients use has a lane.
 pub(super) fn lock_lane_height(view: &View, partition: &ShownPartition, broker: i32) -> HeightRange {
     match shown_share_group(view, partition.tp).filter(|_| partition.primary_broker == broker) {
-        Some(_) if view.is_single_partition || view.is_guided() => HeightRange::new(if view.cast.followers { 24.0 } else { 40.0 }, 46.0),
+        Some(_) if view.is_single_partition || view.is_guided() => {
+            HeightRange::new(if view.cast.followers { 24.0 } else { 40.0 }, 46.0)
+        }
         Some(_) => HeightRange::new(22.0, 48.0),
         None => HeightRange::default(),
     }
@@ -58,7 +63,8 @@ pub(super) fn draw(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &Rep
         let (at, size, run) = (bar.slot_center(offset as f64), bar.size, share.run(offset));
         let (mark, radius) = ((at.0, y), (bar.pitch * 0.4).min(9.0));
         // Fading would be wrong for any other consumers, which may not have read the record yet.
-        if state(offset).is_none_or(ShareState::is_finished) && view.client_groups.iter().all(|client_group| client_group.id.as_ref() == Some(id))
+        if state(offset).is_none_or(ShareState::is_finished)
+            && view.client_groups.iter().all(|client_group| client_group.id.as_ref() == Some(id))
         {
             sketch.faded(0.62, |sketch| sketch.fill(rounded(square(at, size + 1.0), size * 0.24), "water-1"));
         }
@@ -90,15 +96,24 @@ pub(super) fn draw(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &Rep
         }
         if let Some(count @ 1..) = run.map(|it| it.deliveries).filter(|it| bar.pitch >= 28.0 || *it > 1) {
             sketch.add_to_legend(Mark::Deliveries);
-            sketch.label(delivery_count_text(count), (at.0 + (size / 2.0 - 11.0).max(0.0), at.1 - size / 2.0 - 3.0), Align::Center);
+            sketch.label(
+                delivery_count_text(count),
+                (at.0 + (size / 2.0 - 11.0).max(0.0), at.1 - size / 2.0 - 3.0),
+                Align::Center,
+            );
         }
     }
     if bar.label_width > 56.0 {
-        let name = Text::new(view.scene.own_name(id), Rank::Extra).family("font-text").bold("ink-2").term("share group");
+        let name =
+            Text::new(view.scene.own_name(id), Rank::Extra).family("font-text").bold("ink-2").term("share group");
         sketch.label(name.fit_width(bar.label_width), (body.x + bar.label_width / 2.0, y), Align::Center);
     }
     // Other consumers have their own lag.
-    let group = if view.client_groups.len() > 1 && !view.is_phone { format!("{}: ", view.scene.own_name(id)) } else { String::new() };
+    let group = if view.client_groups.len() > 1 && !view.is_phone {
+        format!("{}: ", view.scene.own_name(id))
+    } else {
+        String::new()
+    };
     draw_start_offset(sketch, view, bar, share, &group, (replica.hw - share.start - share.finished).max(0));
     sketch.add_name(id);
     sketch.add_readable(&["lag", "start-offset", "acquired", "accepted", "archived", "redelivered", "deliveries"], id);
@@ -137,7 +152,9 @@ pub(super) fn draw_lock(sketch: &mut Sketch, area: Rect, left: f64, line: Color)
     sketch.add_to_legend(Mark::Lock);
     sketch.fill(rounded(area, 6.0), "shelf");
     // Whole units keep a lock that drains slowly from being repainted in every frame.
-    sketch.faded(0.45, |sketch| sketch.fill(rounded(Rect { w: (area.w * left).ceil().min(area.w), ..area }, 6.0), "amber"));
+    sketch.faded(0.45, |sketch| {
+        sketch.fill(rounded(Rect { w: (area.w * left).ceil().min(area.w), ..area }, 6.0), "amber")
+    });
     sketch.stroke(rounded(area, 6.0), line, 1.6);
 }
 
@@ -177,10 +194,13 @@ fn draw_start_offset(sketch: &mut Sketch, view: &View, bar: &LogBar, share: &Sha
         &[((left, y), Align::Left), ((body.x, y), Align::Left)],
     );
     if body.y - bar.row.y >= 15.0 && (view.is_single_partition || view.is_guided()) {
-        let text = Text::new(format!("Start offset {}", share.start), if view.is_single_partition { Rank::Status } else { Rank::Tag })
-            .offset(share.start)
-            .bold("ink")
-            .with_background("shelf");
+        let text = Text::new(
+            format!("Start offset {}", share.start),
+            if view.is_single_partition { Rank::Status } else { Rank::Tag },
+        )
+        .offset(share.start)
+        .bold("ink")
+        .with_background("shelf");
         let places = [((x - 6.0, y), Align::Right), ((x + size * 2.0, y), Align::Left)];
         let fits = x - 6.0 - text.width() >= body.x;
         sketch.label_among(text.term("share-partition start offset"), &places[usize::from(!fits)..]);

@@ -1,7 +1,7 @@
 //! Collects shapes and labels, and places the labels so that none of them overlap.
 
 use super::shapes::{Align, Color, Fill, Font, Op, Point, Shape, Stroke};
-use super::{Label, Mark, Picture, Reading, MIN_FONT_SIZE};
+use super::{Label, MIN_FONT_SIZE, Mark, Picture, Reading};
 use crate::base::Sort;
 use crate::stage::{Rect, Selection};
 
@@ -93,7 +93,8 @@ impl Text {
     }
 
     pub(super) fn bold(mut self, color: Color) -> Self {
-        (self.font.bold, self.color) = (true, color);
+        self.font.bold = true;
+        self.color = color;
         self
     }
 
@@ -316,7 +317,9 @@ impl Sketch {
 
     /// A raised surface. Its shadow is a shifted copy, because blurs are too slow without a GPU.
     pub(super) fn card(&mut self, rect: Rect, radius: f64, fill: Color, line: Color) {
-        self.faded(0.07, |sketch| sketch.fill(rounded(Rect { y: rect.y + 3.0, ..rect }.grown(1.0), radius + 1.0), "shadow"));
+        self.faded(0.07, |sketch| {
+            sketch.fill(rounded(Rect { y: rect.y + 3.0, ..rect }.grown(1.0), radius + 1.0), "shadow")
+        });
         self.paint(rounded(rect, radius), fill, line, 1.2);
     }
 

@@ -19,7 +19,9 @@ pub(super) fn subtitle(view: &View, client: &Client) -> Text {
         }
         (None, None) if client.host.is_some_and(is_real_client) => "Client".to_owned(),
         (Some((producer, acks)), _) if view.has_numbers() => format!("{acks} · {} acked", producer.acked),
-        (Some((_, acks)), _) if view.cast.followers || view.scene.producers.values().any(|it| it.acks != -1) => acks.clone(),
+        (Some((_, acks)), _) if view.cast.followers || view.scene.producers.values().any(|it| it.acks != -1) => {
+            acks.clone()
+        }
         (_, Some(consumer)) if consumer.read_committed && !view.cast.from_outside => "read_committed".to_owned(),
         (_, Some(consumer)) if view.has_numbers() => format!("{} received", consumer.delivered),
         _ if view.share_group(client).is_some() => "Share consumer".to_owned(),
@@ -104,7 +106,8 @@ fn producer_status(view: &View, client: &Client, producer: &ProducerView) -> (St
         }
         // `beginTransaction` sends nothing, so the coordinator finds out only with the first write.
         (Some(TransactionStage::Open), _) => {
-            let known = view.knowledge(client).and_then(|it| view.scene.transactions.get(it.transactional_id.as_deref()?));
+            let known =
+                view.knowledge(client).and_then(|it| view.scene.transactions.get(it.transactional_id.as_deref()?));
             let is_known = known.is_none_or(|it| it.timeout.is_some());
             (if is_known { "In a transaction" } else { "Open, no writes" }.into(), "ink-2")
         }
@@ -129,7 +132,8 @@ fn consumer_status(view: &View, client: &Client, consumer: &ConsumerView) -> (St
     let is_down = |tp| view.shown_partition(tp).is_some_and(|it| !view.is_broker_up(it.primary_broker));
     let is_cut_off = !consumer.positions.is_empty() && consumer.positions.iter().all(|(tp, _)| is_down(tp));
     let is_held = |(tp, offset): &(_, i64)| {
-        view.scene.hw_held(tp) && view.scene.leader_replica(tp).is_some_and(|(_, log)| (log.hw..log.leo).contains(offset))
+        view.scene.hw_held(tp)
+            && view.scene.leader_replica(tp).is_some_and(|(_, log)| (log.hw..log.leo).contains(offset))
     };
     let received = format!("{} received", consumer.delivered);
     let (label, color) = match consumer.overworked {
@@ -159,7 +163,10 @@ fn consumer_status(view: &View, client: &Client, consumer: &ConsumerView) -> (St
             ("Left the group", "warn")
         }
         _ if let Some(locks @ 1..) = view.share_group(client).map(|group| group.locks(Some(&client.name))) => {
-            return (if view.is_phone { count(locks, "lock") } else { format!("Holds {}", count(locks, "lock")) }, "ink-2");
+            return (
+                if view.is_phone { count(locks, "lock") } else { format!("Holds {}", count(locks, "lock")) },
+                "ink-2",
+            );
         }
         _ if let Some(queued @ 1..) = knowledge.map(|it| it.queued) => return (format!("{queued} queued"), "accent"),
         _ if let Some(slow) = knowledge.filter(|it| it.backlog > 0 && it.work.0 > 1_000_000) => {

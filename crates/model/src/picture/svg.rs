@@ -138,7 +138,8 @@ impl Writer {
             Shape::Line(points) => format!("path d='{}'", line(points)),
             Shape::Segments(segments) => format!("path d='{}'", self.segments(segments)),
             Shape::Glyph { path, at, rotation, .. } => {
-                let rotation = if *rotation == 0.0 { String::new() } else { format!("rotate({})", n(rotation.to_degrees())) };
+                let rotation =
+                    if *rotation == 0.0 { String::new() } else { format!("rotate({})", n(rotation.to_degrees())) };
                 format!("path d='{path}' transform='translate({}){rotation}scale({})'", self.point(*at), n(scale))
             }
             Shape::Text { text, area, font, align } => {

@@ -73,7 +73,10 @@ impl<'a> View<'a> {
     pub(super) fn new(moment: Moment<'a>, setup: &'a Setup) -> Self {
         let mut cast = setup.cast.clone();
         if setup.detail == Detail::Expert && !cast.from_outside {
-            (cast.controller, cast.followers, cast.coordinator, cast.metadata) = (true, true, true, true);
+            cast.controller = true;
+            cast.followers = true;
+            cast.coordinator = true;
+            cast.metadata = true;
             cast.racks = true;
         }
         cast.controller |= cast.voters;
@@ -84,7 +87,9 @@ impl<'a> View<'a> {
         let selected = setup.selected.as_ref().and_then(Selection::partition);
         // Records without keys go to one partition at a time, so the first of many may be empty.
         let is_large = user_partitions().count() > MANY_PARTITIONS;
-        let has_records = |partition: &&ShownPartition| is_large && scene.foremost_replica(partition.tp).is_some_and(|log| log.leo > 0);
+        let has_records = |partition: &&ShownPartition| {
+            is_large && scene.foremost_replica(partition.tp).is_some_and(|log| log.leo > 0)
+        };
         let busy_topics = busy_topics(scene);
         let busy = || user_partitions().filter(|it| busy_topics.contains(&&*it.tp.topic));
         let written = || busy().find(has_records).or_else(|| busy().next());
@@ -282,7 +287,8 @@ impl<'a> View<'a> {
         // A restarted instance has no tasks yet, although its old member still owns partitions.
         let is_running = is_running && !(matches!(client.role, Role::Application(_)) && tasks.is_empty());
         let is_sink = |id: &str| tasks.iter().any(|task| id.strip_prefix("connector-consumer-") == Some(&task.label));
-        let client_members = members.filter(|it| is_running && (is_same_client(&it.client, &client.name) || is_sink(&it.client)));
+        let client_members =
+            members.filter(|it| is_running && (is_same_client(&it.client, &client.name) || is_sink(&it.client)));
         client_members.flat_map(|member| &member.assigned).collect()
     }
 
@@ -301,7 +307,12 @@ pub(super) fn is_written(scene: &Scene, topic: &str) -> bool {
 fn busy_topics(scene: &Scene) -> Vec<&str> {
     let sent = |producer: &ProducerView| producer.acked + producer.pending + producer.failed;
     let max_sent = scene.producers.values().map(sent).max().unwrap_or(0);
-    scene.producers.values().filter(|producer| sent(producer) >= max_sent / 10).map(|producer| &*producer.topic).collect()
+    scene
+        .producers
+        .values()
+        .filter(|producer| sent(producer) >= max_sent / 10)
+        .map(|producer| &*producer.topic)
+        .collect()
 }
 
 /// Whether a `client.id` belongs to a process. Streams and Connect add suffixes to the process's name.
@@ -332,7 +343,10 @@ fn partitions<'a>(scene: &'a Scene, cast: &Cast, setup: &Setup) -> Vec<ShownPart
             shown.push(ShownPartition {
                 tp,
                 replicas: &view.replicas,
-                primary_broker: view.leader.or(view.last_known_elr.first().or(view.replicas.first()).copied()).unwrap_or(-1),
+                primary_broker: view
+                    .leader
+                    .or(view.last_known_elr.first().or(view.replicas.first()).copied())
+                    .unwrap_or(-1),
                 health: if cast.from_outside { Health::Whole } else { health },
                 is_internal: is_internal && !is_wanted,
             });
@@ -348,7 +362,8 @@ fn clients(scene: &Scene, cast: &Cast) -> (Vec<Client>, Vec<ClientGroup>) {
         clients.push((Client { name: actor.name.clone(), host: None, role }, actor.group.clone()));
     }
     for (host, view) in &scene.hosts {
-        let is_gone = view.role == Role::Tool && (!view.process.is_up() || &*view.name == OUTSIDE && !is_real_client(*host));
+        let is_gone =
+            view.role == Role::Tool && (!view.process.is_up() || &*view.name == OUTSIDE && !is_real_client(*host));
         if view.role.is_server() || is_gone || cast.hidden.contains(&view.name) {
             continue;
         }

@@ -2,11 +2,11 @@
 
 use super::clients::partition_ports;
 use super::coordinators::{member_slots, transaction_ring};
-use super::quorum_panel::QuorumPanel;
 use super::layout::{Card, Layout, LogBar};
 use super::marks::{self, partition_color};
-use super::shapes::{Align, Color, Point, Shape};
 use super::panel_contents::Item;
+use super::quorum_panel::QuorumPanel;
+use super::shapes::{Align, Color, Point, Shape};
 use super::sketch::{Rank, Sketch, Text, lerp, square};
 use super::view::{Client, View};
 use crate::base::reports::TaskHealth;
@@ -82,7 +82,9 @@ pub(super) fn fetch_source(view: &View, client: &Client, tp: &TopicPartition) ->
     let leader = view.believed_leader(client, tp)?;
     let is_fetching_from = |id: &i32| {
         let (Some(broker), Some(client_host)) = (view.broker_host(*id), client.host) else { return false };
-        let is_between = |packet: &crate::scene::PacketView| [(packet.from, packet.to), (packet.to, packet.from)].contains(&(client_host, broker));
+        let is_between = |packet: &crate::scene::PacketView| {
+            [(packet.from, packet.to), (packet.to, packet.from)].contains(&(client_host, broker))
+        };
         view.scene.held.contains_key(&(broker, client_host, HeldRequestKind::Fetch))
             || view.in_flight.iter().any(|it| &*it.api == "Fetch" && is_between(it))
     };
@@ -122,14 +124,22 @@ impl Wires<'_> {
 
     /// The height of the door whose address a client was given for a broker.
     fn listener_y(&self, card: &Card, broker: i32) -> Option<f64> {
-        let (listeners, known) = (self.view.scene.listeners.get(&broker)?, &self.view.knowledge(&card.client)?.addresses);
+        let (listeners, known) =
+            (self.view.scene.listeners.get(&broker)?, &self.view.knowledge(&card.client)?.addresses);
         let n = listeners.iter().position(|(_, address)| known.contains(address))?;
         Some(self.layout.broker_panel(broker)?.listener_y(n, listeners.len()))
     }
 
     /// From a client's card to the side of a shelf, at a height.
-    pub(super) fn to_broker_panel(&self, card: &Card, broker: i32, tp: Option<&TopicPartition>, y: f64) -> Option<Vec<Point>> {
-        let (view, broker_panel, cluster_box, area) = (self.view, self.layout.broker_panel(broker)?.area, self.cluster_area(broker), card.area);
+    pub(super) fn to_broker_panel(
+        &self,
+        card: &Card,
+        broker: i32,
+        tp: Option<&TopicPartition>,
+        y: f64,
+    ) -> Option<Vec<Point>> {
+        let (view, broker_panel, cluster_box, area) =
+            (self.view, self.layout.broker_panel(broker)?.area, self.cluster_area(broker), card.area);
         let (spread, listener_y) = (self.spread(tp), self.listener_y(card, broker));
         if card.client_group.is_none() {
             if view.is_phone {
@@ -137,9 +147,16 @@ impl Wires<'_> {
                 let turn = area.bottom() + 6.0 + spread;
                 let from = (area.x + 22.0, area.bottom());
                 let mut corners = vec![((from.0, turn), 6.0), ((x, turn), 12.0), ((x, listener_y.unwrap_or(y)), 12.0)];
-                corners
-                    .extend(listener_y.iter().flat_map(|door| [((broker_panel.x + 13.0, *door), 8.0), ((broker_panel.x + 13.0, y), 8.0)]));
-                return Some(rounded_path(from, &corners, (broker_panel.x + if listener_y.is_some() { 26.0 } else { 0.0 }, y)));
+                corners.extend(
+                    listener_y
+                        .iter()
+                        .flat_map(|door| [((broker_panel.x + 13.0, *door), 8.0), ((broker_panel.x + 13.0, y), 8.0)]),
+                );
+                return Some(rounded_path(
+                    from,
+                    &corners,
+                    (broker_panel.x + if listener_y.is_some() { 26.0 } else { 0.0 }, y),
+                ));
             }
             let from = (area.right(), area.middle() + spread * (area.h / 9.0).min(10.0));
             return Some(match listener_y {
@@ -154,14 +171,27 @@ impl Wires<'_> {
                 None => [horizontal_curve(from, (cluster_box.x + 2.0, y)), vec![(broker_panel.x, y)]].concat(),
             });
         }
-        let port = tp.and_then(|tp| partition_ports(view, card).0.into_iter().find(|(partition, _)| *partition == tp)).map(|(_, at)| at);
+        let port = tp
+            .and_then(|tp| partition_ports(view, card).0.into_iter().find(|(partition, _)| *partition == tp))
+            .map(|(_, at)| at);
         if view.is_phone {
             let from = port.unwrap_or((area.center(), area.y));
             let (x, turn) = (cluster_box.right() + 11.0 - spread * 2.6, area.y - 17.0 - spread * 1.4);
-            return Some(rounded_path(from, &[((from.0, turn), 8.0), ((x, turn), 12.0), ((x, y), 12.0)], (broker_panel.right(), y)));
+            return Some(rounded_path(
+                from,
+                &[((from.0, turn), 8.0), ((x, turn), 12.0), ((x, y), 12.0)],
+                (broker_panel.right(), y),
+            ));
         }
         let from = port.unwrap_or((area.x, area.middle()));
-        Some([vec![from], horizontal_curve((area.x - 24.0, from.1), (cluster_box.right() - 4.0, y)), vec![(broker_panel.right(), y)]].concat())
+        Some(
+            [
+                vec![from],
+                horizontal_curve((area.x - 24.0, from.1), (cluster_box.right() - 4.0, y)),
+                vec![(broker_panel.right(), y)],
+            ]
+            .concat(),
+        )
     }
 
     /// From a producer to a partition's leader. With an offset, the wire continues into that slot.
@@ -203,17 +233,29 @@ impl Wires<'_> {
 
     /// The frame of a group that is too large for each member to have its own wires to brokers.
     fn large_frame(&self, card: &Card) -> Option<Rect> {
-        let is_large = |client_group: usize| Some(client_group) == card.client_group && self.view.client_groups[client_group].members.len() > 4;
+        let is_large = |client_group: usize| {
+            Some(client_group) == card.client_group && self.view.client_groups[client_group].members.len() > 4
+        };
         self.layout.group_frames.iter().find(|(client_group, _)| is_large(*client_group)).map(|(_, area)| *area)
     }
 
     /// From a client to a broker as a whole.
     pub(super) fn to_broker(&self, card: &Card, broker: i32) -> Option<Vec<Point>> {
         let broker_panel = self.layout.broker_panel(broker)?;
-        let frame = self.large_frame(card).map(|area| Card { client: card.client.clone(), area, client_group: card.client_group });
+        let frame = self.large_frame(card).map(|area| Card {
+            client: card.client.clone(),
+            area,
+            client_group: card.client_group,
+        });
         let card = frame.as_ref().unwrap_or(card);
-        let chips = broker_panel.items.iter().find(|(item, _)| matches!(item, Item::Chips(_))).map(|(_, row)| row.middle());
-        self.to_broker_panel(card, broker, None, chips.unwrap_or(broker_panel.area.bottom() - (broker_panel.area.h / 2.0).min(16.0)))
+        let chips =
+            broker_panel.items.iter().find(|(item, _)| matches!(item, Item::Chips(_))).map(|(_, row)| row.middle());
+        self.to_broker_panel(
+            card,
+            broker,
+            None,
+            chips.unwrap_or(broker_panel.area.bottom() - (broker_panel.area.h / 2.0).min(16.0)),
+        )
     }
 
     /// From a follower's tube to its leader's.
@@ -234,11 +276,13 @@ impl Wires<'_> {
     /// From a broker to its ring on the controller's card.
     pub(super) fn heartbeat(&self, broker: i32) -> Option<Vec<Point>> {
         let broker_panel = self.layout.broker_panel(broker).filter(|broker_panel| broker_panel.id_strip_width > 0.0)?;
-        let (cluster_box, quorum_panel) = (&self.layout.cluster_boxes[broker_panel.side], self.quorum_panels[broker_panel.side].as_ref()?);
+        let (cluster_box, quorum_panel) =
+            (&self.layout.cluster_boxes[broker_panel.side], self.quorum_panels[broker_panel.side].as_ref()?);
         let ring = quorum_panel.rings.iter().find(|(id, _)| *id == broker).map(|(_, at)| *at);
         let count = cluster_box.brokers.len() as f64;
         let fraction = cluster_box.brokers.iter().position(|id| *id == broker)? as f64 / (count - 1.0).max(1.0);
-        let (from, gutter) = ((broker_panel.area.x, broker_panel.area.middle()), cluster_box.inside.x - cluster_box.area.x);
+        let (from, gutter) =
+            ((broker_panel.area.x, broker_panel.area.middle()), cluster_box.inside.x - cluster_box.area.x);
         let x = cluster_box.inside.x - gutter * lerp(0.28, 0.72, fraction);
         let Some(ring) = ring else {
             let to = (quorum_panel.card.x, quorum_panel.card.middle());
@@ -246,7 +290,11 @@ impl Wires<'_> {
         };
         let y = quorum_panel.card.y - lerp(4.0, if quorum_panel.card.h > 50.0 { 15.0 } else { 10.0 }, fraction);
         let turn = cluster_box.radius * lerp(0.72, 0.9, fraction);
-        Some(rounded_path(from, &[((x, from.1), 12.0), ((x, y), turn), ((ring.0, y), 10.0)], (ring.0, ring.1 - quorum_panel.radius)))
+        Some(rounded_path(
+            from,
+            &[((x, from.1), 12.0), ((x, y), turn), ((ring.0, y), 10.0)],
+            (ring.0, ring.1 - quorum_panel.radius),
+        ))
     }
 
     /// From one broker to another, along the left side of their shelves.
@@ -259,7 +307,13 @@ impl Wires<'_> {
 
     /// An arc between two voters.
     pub(super) fn vote(&self, from: u32, to: u32) -> Option<Vec<Point>> {
-        let voters = || self.quorum_panels.iter().flatten().flat_map(|quorum_panel| &quorum_panel.voters).filter(|it| it.area.w > 0.0);
+        let voters = || {
+            self.quorum_panels
+                .iter()
+                .flatten()
+                .flat_map(|quorum_panel| &quorum_panel.voters)
+                .filter(|it| it.area.w > 0.0)
+        };
         let [a, b] = [from, to].map(|host| voters().find(|it| it.host == host).map(|it| it.area));
         let (from, to) = ((a?.center(), a?.y), (b?.center(), b?.y));
         let y = from.1 - 12.0 - ((from.0 - to.0).abs() * 0.04).min(12.0);
@@ -298,7 +352,12 @@ impl Wires<'_> {
 
     /// The panel of a transaction coordinator on a broker's shelf.
     fn transaction_panel(&self, broker: i32) -> Option<Rect> {
-        self.layout.broker_panel(broker)?.items.iter().find(|(item, _)| matches!(item, Item::Transaction(_))).map(|(_, row)| *row)
+        self.layout
+            .broker_panel(broker)?
+            .items
+            .iter()
+            .find(|(item, _)| matches!(item, Item::Transaction(_)))
+            .map(|(_, row)| *row)
     }
 
     /// From a producer to its transaction coordinator.
@@ -330,21 +389,24 @@ impl Wires<'_> {
     /// A line between any two hosts on the stage.
     pub(super) fn between(&self, from: u32, to: u32) -> Option<Vec<Point>> {
         let broker = |host: u32| if let Some(Role::Broker(id)) = self.view.scene.role(host) { Some(id) } else { None };
-        let forward = |from: u32, to: u32| match (self.layout.card(from), broker(from), self.layout.card(to), broker(to)) {
-            (Some(card), _, _, Some(broker)) => self.to_broker(card, broker),
-            (Some(a), _, Some(b), _) if a.client_group.is_none() && b.client_group.is_none() && !self.view.is_phone => {
-                let (from, to) = ((a.area.right(), a.area.middle()), (b.area.right(), b.area.middle()));
-                Some(cubic([from, (from.0 + 34.0, from.1), (to.0 + 34.0, to.1), to], 14))
-            }
-            (Some(a), _, Some(b), _) => {
-                let (from, to) = ((a.area.center(), a.area.y), (b.area.center(), b.area.y));
-                let y = (from.1.min(to.1) - 60.0).max(0.0);
-                Some(cubic([from, (from.0, y), (to.0, y), to], 18))
-            }
-            (_, Some(a), _, Some(b)) => self.between_brokers(a, b),
-            (_, Some(broker), None, None) if self.view.scene.role(to)?.is_server() => self.heartbeat(broker),
-            _ => self.vote(from, to),
-        };
+        let forward =
+            |from: u32, to: u32| match (self.layout.card(from), broker(from), self.layout.card(to), broker(to)) {
+                (Some(card), _, _, Some(broker)) => self.to_broker(card, broker),
+                (Some(a), _, Some(b), _)
+                    if a.client_group.is_none() && b.client_group.is_none() && !self.view.is_phone =>
+                {
+                    let (from, to) = ((a.area.right(), a.area.middle()), (b.area.right(), b.area.middle()));
+                    Some(cubic([from, (from.0 + 34.0, from.1), (to.0 + 34.0, to.1), to], 14))
+                }
+                (Some(a), _, Some(b), _) => {
+                    let (from, to) = ((a.area.center(), a.area.y), (b.area.center(), b.area.y));
+                    let y = (from.1.min(to.1) - 60.0).max(0.0);
+                    Some(cubic([from, (from.0, y), (to.0, y), to], 18))
+                }
+                (_, Some(a), _, Some(b)) => self.between_brokers(a, b),
+                (_, Some(broker), None, None) if self.view.scene.role(to)?.is_server() => self.heartbeat(broker),
+                _ => self.vote(from, to),
+            };
         forward(from, to).or_else(|| Some(forward(to, from)?.into_iter().rev().collect()))
     }
 
@@ -356,13 +418,22 @@ impl Wires<'_> {
     fn looks_cut(&self, a: u32, b: u32) -> bool {
         let view = self.view;
         let passes = |ends| [(a, b), (b, a)].contains(&ends) && view.scene.links.get(&ends).is_none_or(|it| !it.cut);
-        view.scene.link(a, b).cut && !view.in_flight.iter().any(|it| it.signal == Signal::Records && passes((it.from, it.to)))
+        view.scene.link(a, b).cut
+            && !view.in_flight.iter().any(|it| it.signal == Signal::Records && passes((it.from, it.to)))
     }
 
     /// Draws a data wire between two hosts, and returns where it's broken, if it is.
-    fn draw_data_wire(&self, sketch: &mut Sketch, points: Vec<Point>, color: Color, ends: (u32, u32), progress: f64) -> Option<Point> {
+    fn draw_data_wire(
+        &self,
+        sketch: &mut Sketch,
+        points: Vec<Point>,
+        color: Color,
+        ends: (u32, u32),
+        progress: f64,
+    ) -> Option<Point> {
         let view = self.view;
-        let (is_down, is_cut) = (!view.process(ends.1).is_up(), !view.cast.from_outside && self.looks_cut(ends.0, ends.1));
+        let (is_down, is_cut) =
+            (!view.process(ends.1).is_up(), !view.cast.from_outside && self.looks_cut(ends.0, ends.1));
         if is_down || is_cut {
             let at = if is_down { points.last().copied() } else { subpath(&points, 0.5, 0.5).pop() };
             sketch.faded(0.75, |sketch| sketch.dash(Shape::Line(points), "bad", 1.8, [5.0, 6.0]));
@@ -395,7 +466,9 @@ impl Wires<'_> {
 
     pub(super) fn draw_control_wire(&self, sketch: &mut Sketch, points: Vec<Point>, is_alive: bool) {
         let (color, alpha) = if is_alive { ("beat", 0.8) } else { ("dead", 0.4) };
-        sketch.faded(alpha, |sketch| sketch.dash(Shape::Line(points), color, if self.view.is_phone { 1.8 } else { 2.2 }, [0.1, 5.5]));
+        sketch.faded(alpha, |sketch| {
+            sketch.dash(Shape::Line(points), color, if self.view.is_phone { 1.8 } else { 2.2 }, [0.1, 5.5])
+        });
     }
 
     /// Draws the wires that stay visible between messages, and returns where they are broken.
@@ -403,25 +476,37 @@ impl Wires<'_> {
         let (view, layout) = (self.view, self.layout);
         let mut breaks = Vec::new();
         for broker_panel in &layout.broker_panels {
-            let is_running = view.broker_host(broker_panel.broker).is_some_and(|host| view.process(host) == Process::Running);
+            let is_running =
+                view.broker_host(broker_panel.broker).is_some_and(|host| view.process(host) == Process::Running);
             let is_alive = is_running
-                && (view.scene.ensemble.is_some() || view.scene.quorum_of(broker_panel.broker).leaderless_since.is_none());
-            self.heartbeat(broker_panel.broker).into_iter().for_each(|points| self.draw_control_wire(sketch, points, is_alive));
+                && (view.scene.ensemble.is_some()
+                    || view.scene.quorum_of(broker_panel.broker).leaderless_since.is_none());
+            if let Some(points) = self.heartbeat(broker_panel.broker) {
+                self.draw_control_wire(sketch, points, is_alive);
+            }
         }
         for bar in layout.bars.iter().filter(|bar| view.is_broker_up(bar.broker) && !view.cast.from_outside) {
             let knowledge = view.scene.beliefs.get(&(bar.partition.tp.clone(), bar.broker));
             let Some(leader) = knowledge.and_then(|it| layout.bar(bar.partition.tp, it.follows?)) else { continue };
             let Some(ends) = view.broker_host(bar.broker).zip(view.broker_host(leader.broker)) else { continue };
             let progress = view.ease(knowledge.and_then(|it| it.switched), 0.3);
-            breaks.extend(self.draw_data_wire(sketch, self.replicate(bar, leader), self.color(bar.partition.tp), ends, progress));
+            breaks.extend(self.draw_data_wire(
+                sketch,
+                self.replicate(bar, leader),
+                self.color(bar.partition.tp),
+                ends,
+                progress,
+            ));
         }
         // The members of a large group share their wires.
         let (mut folded, mut last_group) = (Vec::new(), None);
         for card in layout.cards.iter().filter(|_| !view.cast.from_outside) {
             let Some(host) = card.client.host else { continue };
-            let coordinator = card.client_group.and_then(|client_group| view.scene.groups.get(view.client_groups[client_group].id.as_ref()?)?.coordinator);
-            let is_shared =
-                self.large_frame(card).is_some() && std::mem::replace(&mut last_group, card.client_group) == card.client_group;
+            let coordinator = card.client_group.and_then(|client_group| {
+                view.scene.groups.get(view.client_groups[client_group].id.as_ref()?)?.coordinator
+            });
+            let is_shared = self.large_frame(card).is_some()
+                && std::mem::replace(&mut last_group, card.client_group) == card.client_group;
             if !is_shared {
                 folded.clear();
             }
@@ -448,11 +533,18 @@ impl Wires<'_> {
         }
         self.draw_changelogs(sketch, card, host);
         let topic = view.producer(client).map(|producer| &producer.topic);
-        let written = view.partitions.iter().filter(|it| topic.is_some_and(|topic| *topic == it.tp.topic || is_real_client(host)));
+        let written = view
+            .partitions
+            .iter()
+            .filter(|it| topic.is_some_and(|topic| *topic == it.tp.topic || is_real_client(host)));
         let written = written.filter_map(|it| Some((it.tp, view.believed_leader(client, it.tp)?, true)));
-        let read = partition_ports(view, card).0.into_iter().filter_map(|(tp, _)| Some((tp, fetch_source(view, client, tp)?, false)));
+        let read = partition_ports(view, card)
+            .0
+            .into_iter()
+            .filter_map(|(tp, _)| Some((tp, fetch_source(view, client, tp)?, false)));
         let mut breaks = Vec::new();
-        for (tp, broker, writes) in written.take(64).chain(read.take(64)).chain(task_partitions(view, client).take(64)) {
+        for (tp, broker, writes) in written.take(64).chain(read.take(64)).chain(task_partitions(view, client).take(64))
+        {
             let (bar, Some(server)) = (self.layout.bar(tp, broker), view.broker_host(broker)) else { continue };
             if bar.is_none() {
                 if folded.contains(&broker)
@@ -465,7 +557,8 @@ impl Wires<'_> {
             }
             let added: Option<SimTime> =
                 knowledge.and_then(|it| it.added.as_ref()).filter(|it| it.1.contains(tp)).map(|it| it.0);
-            let is_open = view.is_broker_up(broker) && !view.scene.link(host, server).cut && card.client_group.is_none();
+            let is_open =
+                view.is_broker_up(broker) && !view.scene.link(host, server).cut && card.client_group.is_none();
             let end = is_open.then(|| super::log_bars::log_end(view, tp, broker));
             let points =
                 if writes { self.produce(card, tp, broker, end) } else { self.consume(card, tp, broker, None) };
@@ -494,9 +587,9 @@ impl Wires<'_> {
             let tp = bar.partition.tp;
             let is_own = tp.topic.starts_with(&*report.application) && tp.topic.ends_with("-changelog");
             if is_own && report.tasks.iter().any(|task| task.label.ends_with(&format!("_{}", tp.partition))) {
-                self.consume(card, tp, bar.broker, None)
-                    .into_iter()
-                    .for_each(|points| sketch.stroke(Shape::Line(points), "hw", 1.8));
+                if let Some(points) = self.consume(card, tp, bar.broker, None) {
+                    sketch.stroke(Shape::Line(points), "hw", 1.8);
+                }
             }
         }
     }
@@ -509,7 +602,8 @@ impl Wires<'_> {
         let to = (from.0, from.1 + down * if self.view.is_phone { 10.0 } else { 26.0 });
         sketch.dash(Shape::Line(vec![from, to]), "bad", 1.8, [4.0, 5.0]);
         let text = Text::new(address, Rank::Status).pill("bad", "bad-soft").fit_width(220.0);
-        sketch.label_among(text, &[0.0, -14.0, 20.0, 40.0, 60.0].map(|shift| ((to.0 + 12.0, to.1 + shift), Align::Left)));
+        sketch
+            .label_among(text, &[0.0, -14.0, 20.0, 40.0, 60.0].map(|shift| ((to.0 + 12.0, to.1 + shift), Align::Left)));
         to
     }
 
@@ -517,7 +611,8 @@ impl Wires<'_> {
     pub(super) fn draw_link_faults(&self, sketch: &mut Sketch) {
         let view = self.view;
         let links = view.scene.links.iter().filter(|((a, b), _)| a < b || !view.scene.links.contains_key(&(*b, *a)));
-        let is_live = |(a, b): &(u32, u32)| view.process(*a).is_up() && view.process(*b).is_up() && !view.cast.from_outside;
+        let is_live =
+            |(a, b): &(u32, u32)| view.process(*a).is_up() && view.process(*b).is_up() && !view.cast.from_outside;
         for (&(a, b), _) in links.filter(|(ends, _)| is_live(ends)).take(24) {
             let (link, Some(points)) = (view.scene.link(a, b), self.link(a, b)) else { continue };
             let Some(at) = subpath(&points, 0.5, 0.5).pop() else { continue };
@@ -528,7 +623,10 @@ impl Wires<'_> {
                 let route = Route::new(points);
                 let places =
                     [0.5, 0.35, 0.65, 0.2, 0.8].map(|part| ((route.at(part).x, route.at(part).y), Align::Center));
-                sketch.label_among(Text::new(format_duration(latency), Rank::Tag).exempt_from_limit().pill("on-amber", "amber"), &places);
+                sketch.label_among(
+                    Text::new(format_duration(latency), Rank::Tag).exempt_from_limit().pill("on-amber", "amber"),
+                    &places,
+                );
             }
             sketch.add_actor(Selection::link(a, b), square(at, 26.0));
         }
@@ -544,7 +642,8 @@ impl Wires<'_> {
                     let is_used = view.believed_leader(&card.client, tp) == Some(bar.broker);
                     return self.produce(card, tp, bar.broker, None).filter(|_| is_used);
                 }
-                let follower = layout.bars.iter().find(|it| it.partition.tp == tp && view.broker_host(it.broker) == Some(from))?;
+                let follower =
+                    layout.bars.iter().find(|it| it.partition.tp == tp && view.broker_host(it.broker) == Some(from))?;
                 view.leads(tp, bar.broker).then(|| self.replicate(follower, bar))
             })
         };

@@ -4,7 +4,7 @@ use super::tempo::NotableEvent;
 use crate::base::reports::Hit;
 use crate::base::{EventId, SimTime};
 use crate::scene::{Delta, PacketView};
-use crate::timeline::{TimelineDelta, Line};
+use crate::timeline::{Line, TimelineDelta};
 use serde::{Deserialize, Serialize};
 
 /// The changes made by one simulation step.

@@ -189,7 +189,8 @@ impl Pacer {
     /// Returns the current waits, plus the script's current pause if it's in one.
     fn waits_and_pause<'a>(&self, display: &'a Display) -> Cow<'a, [Wait]> {
         let now = display.now;
-        let is_current = |pause: &&Wait| now >= pause.since.into() && pause.until.is_some_and(|until| now < until.into());
+        let is_current =
+            |pause: &&Wait| now >= pause.since.into() && pause.until.is_some_and(|until| now < until.into());
         match self.pauses.iter().flatten().find(is_current) {
             Some(pause) => display.waits.iter().chain([pause]).cloned().collect(),
             None => Cow::Borrowed(&display.waits),

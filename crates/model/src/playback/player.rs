@@ -7,7 +7,7 @@ use crate::base::reports::Hit;
 use crate::base::{SimDuration, SimTime};
 use crate::metrics::Gauges;
 use crate::scene::{PacketView, Scene, Wait};
-use crate::timeline::{TimelineDelta, TimelineLog, Line};
+use crate::timeline::{Line, TimelineDelta, TimelineLog};
 use crate::tour::Tour;
 use std::collections::VecDeque;
 
@@ -249,26 +249,42 @@ impl Player {
     }
 
     #[deprecated(note = "renamed to `load_history`")]
-    pub fn recall(&mut self, recent: Frame, history: TimelineDelta) { self.load_history(recent, history) }
+    pub fn recall(&mut self, recent: Frame, history: TimelineDelta) {
+        self.load_history(recent, history)
+    }
 
     #[deprecated(note = "renamed to `redo`")]
-    pub fn redone(&mut self) { self.redo() }
+    pub fn redone(&mut self) {
+        self.redo()
+    }
 
     #[deprecated(note = "renamed to `set_pauses`")]
-    pub fn let_pass(&mut self, pauses: &[(SimTime, SimTime)]) { self.set_pauses(pauses) }
+    pub fn let_pass(&mut self, pauses: &[(SimTime, SimTime)]) {
+        self.set_pauses(pauses)
+    }
 
     #[deprecated(note = "renamed to `set_min_rate`")]
-    pub fn set_least(&mut self, seconds: f64) { self.set_min_rate(seconds) }
+    pub fn set_least(&mut self, seconds: f64) {
+        self.set_min_rate(seconds)
+    }
 
     #[deprecated(note = "renamed to `take_tool_output`")]
-    pub fn take_said(&mut self) -> Vec<(u32, ToolOutputUpdate)> { self.take_tool_output() }
+    pub fn take_said(&mut self) -> Vec<(u32, ToolOutputUpdate)> {
+        self.take_tool_output()
+    }
 
     #[deprecated(note = "renamed to `timeline`")]
-    pub fn chronicle(&self) -> &TimelineLog { self.timeline() }
+    pub fn chronicle(&self) -> &TimelineLog {
+        self.timeline()
+    }
 
     #[deprecated(note = "renamed to `last_loaded_line`")]
-    pub fn recalled(&self) -> u64 { self.last_loaded_line() }
+    pub fn recalled(&self) -> u64 {
+        self.last_loaded_line()
+    }
 
     #[deprecated(note = "renamed to `layout_version`")]
-    pub fn shape(&self) -> u64 { self.layout_version() }
+    pub fn shape(&self) -> u64 {
+        self.layout_version()
+    }
 }

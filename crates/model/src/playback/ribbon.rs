@@ -80,10 +80,12 @@ fn thickness(speed: f64) -> f64 {
     let mut doublings = 0_i32;
     let mut remaining = speed.clamp(1.0 / 64.0, 4_096.0);
     while remaining >= 1.5 {
-        (remaining, doublings) = (remaining / 2.0, doublings + 1);
+        remaining = remaining / 2.0;
+        doublings = doublings + 1;
     }
     while remaining <= 0.75 {
-        (remaining, doublings) = (remaining * 2.0, doublings - 1);
+        remaining = remaining * 2.0;
+        doublings = doublings - 1;
     }
     f64::from((doublings + 6).clamp(1, 16)) / 16.0
 }

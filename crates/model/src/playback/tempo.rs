@@ -14,7 +14,7 @@
 
 use super::time::{Rate, RealSpan, SimInstant, SimSpan};
 use crate::scene::{Wait, WaitKind};
-use crate::timeline::{TimelineDelta, MarkKind};
+use crate::timeline::{MarkKind, TimelineDelta};
 use serde::{Deserialize, Serialize};
 
 /// An event that's notable or that ends a wait.
@@ -450,8 +450,7 @@ impl Tempo {
         let mut fast_forward = self.fast_forward.unwrap_or(FastForward { from: now, spent: RealSpan::ZERO, end: None });
         // The wait that ends first sets the speed. Use its full length, so that events along the way don't stretch it.
         let known = skippable.into_iter().filter_map(|(since, until)| Some((since, until?)));
-        if let Some((since, until)) = known.min_by(|(_, a), (_, b)| a.as_micros().total_cmp(&b.as_micros()))
-        {
+        if let Some((since, until)) = known.min_by(|(_, a), (_, b)| a.as_micros().total_cmp(&b.as_micros())) {
             fast_forward.spent += elapsed;
             self.fast_forward = Some(fast_forward);
             return ((until - since) / WAIT_TIME).clamp(chosen.max(MIN_WAIT_RATE), MAX_RATE.max(chosen));
@@ -484,7 +483,8 @@ impl Tempo {
         self.repeating_for += elapsed;
         let familiarity = ((self.uneventful_for - FAMILIAR_DELAY) / FAMILIAR_RAMP_TIME).clamp(0.0, 1.0);
         let min_rate = if self.is_chosen { chosen } else { chosen * (1.0 + (FAMILIAR_SPEEDUP - 1.0) * familiarity) };
-        let up_to = |max_rate: Rate| idle_for.map_or(min_rate, |idle_for| (idle_for / APPROACH_TIME).clamp(min_rate, max_rate));
+        let up_to =
+            |max_rate: Rate| idle_for.map_or(min_rate, |idle_for| (idle_for / APPROACH_TIME).clamp(min_rate, max_rate));
         self.skip = self.skip.filter(|(until, _)| next_command == Some(*until));
         if let Some((_, rate)) = self.skip {
             return rate;
@@ -696,6 +696,10 @@ mod tests {
         assert_eq!(NotableEvent::of(&TimelineDelta { marks, ..TimelineDelta::default() }), Some(ELECTION));
         let internal = Some(Selection::Partition(TopicPartition::new("__consumer_offsets", 0)));
         let marks = vec![Mark { about: internal, ..mark(MarkKind::Election) }];
-        assert_eq!(NotableEvent::of(&TimelineDelta { marks, ..TimelineDelta::default() }), None, "internal topics are not notable");
+        assert_eq!(
+            NotableEvent::of(&TimelineDelta { marks, ..TimelineDelta::default() }),
+            None,
+            "internal topics are not notable"
+        );
     }
 }

@@ -3,7 +3,7 @@
 use crate::base::SimTime;
 use crate::caption::Caption;
 use crate::playback::Player;
-use crate::timeline::{TimelineLog, Mark};
+use crate::timeline::{Mark, TimelineLog};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,5 +45,11 @@ fn next_cues(timeline: &TimelineLog, now: f64) -> Vec<(SimTime, String)> {
         // Show a command exactly as it was typed.
         Some((at, if mark.kind.is_command() { format!("`{}`", mark.text) } else { mark.text.clone() }))
     };
-    timeline.stops().into_iter().filter(|at| at.0 as f64 > now).take(MAX_UPCOMING_STOPS).filter_map(most_severe).collect()
+    timeline
+        .stops()
+        .into_iter()
+        .filter(|at| at.0 as f64 > now)
+        .take(MAX_UPCOMING_STOPS)
+        .filter_map(most_severe)
+        .collect()
 }

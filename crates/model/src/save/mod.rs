@@ -10,8 +10,8 @@ mod session_store;
 
 pub use memory::Memory;
 pub use session_store::{
-    CURRENT, FOLLOWED, Mark, ORIGINAL, REPLACED, SaveOutcome, SessionStore, StoredSession, UNREADABLE, when_started,
-    when_followed, when_opened,
+    CURRENT, FOLLOWED, Mark, ORIGINAL, REPLACED, SaveOutcome, SessionStore, StoredSession, UNREADABLE, when_followed,
+    when_opened, when_started,
 };
 
 use std::fmt;

@@ -257,7 +257,11 @@ mod tests {
         sessions
     }
 
-    fn save(sessions: &SessionStore<impl Store>, bytes: &[u8], extra_changes: Vec<Change>) -> Result<SaveOutcome, StoreError> {
+    fn save(
+        sessions: &SessionStore<impl Store>,
+        bytes: &[u8],
+        extra_changes: Vec<Change>,
+    ) -> Result<SaveOutcome, StoreError> {
         poll_once(sessions.save(bytes.to_vec(), Mark { session: 7, up_to: bytes.len() as u64 }, extra_changes))
     }
 
@@ -338,7 +342,8 @@ mod tests {
     #[test]
     fn does_not_overwrite_a_session_that_was_never_loaded() {
         let sessions = SessionStore::new(Disk::default(), 1);
-        poll_once(sessions.store.change(None, vec![Change::Put(CURRENT.into(), b"old".to_vec())])).expect("there is room");
+        poll_once(sessions.store.change(None, vec![Change::Put(CURRENT.into(), b"old".to_vec())]))
+            .expect("there is room");
         assert_eq!(save(&sessions, b"new", vec![]), Ok(SaveOutcome::Stored(Some("save-1".into()))));
         assert_eq!(kept(&sessions), [entry("save-1", b"old")]);
     }
@@ -350,7 +355,12 @@ mod tests {
         let second = SessionStore::new(first.store, 2);
         poll_once(second.load()).expect("memory is read");
         save(&second, b"two", vec![]).expect("it loaded the first tab's session");
-        let first = SessionStore { store: second.store, writer: 1, loaded_writer: Cell::new(None), set_aside_prefix: Cell::new(None) };
+        let first = SessionStore {
+            store: second.store,
+            writer: 1,
+            loaded_writer: Cell::new(None),
+            set_aside_prefix: Cell::new(None),
+        };
         assert_eq!(save(&first, b"three", vec![]), Ok(SaveOutcome::Taken));
         assert_eq!(current(&first), Some(b"two".to_vec()));
     }

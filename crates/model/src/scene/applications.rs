@@ -33,7 +33,11 @@ impl Scene {
             let Some(Role::Application(kind)) = self.role(*host) else { continue };
             match applications.iter_mut().find(|it| *it.name == report.application) {
                 Some(known) => known.processes.push((*host, report)),
-                None => applications.push(ApplicationView { name: &report.application, kind, processes: vec![(*host, report)] }),
+                None => applications.push(ApplicationView {
+                    name: &report.application,
+                    kind,
+                    processes: vec![(*host, report)],
+                }),
             }
         }
         applications
@@ -55,7 +59,9 @@ impl Scene {
     }
 
     #[deprecated(note = "renamed to `is_application_topic`")]
-    pub fn hides(&self, topic: &str) -> bool { self.is_application_topic(topic) }
+    pub fn hides(&self, topic: &str) -> bool {
+        self.is_application_topic(topic)
+    }
 }
 
 fn health_tone(health: TaskHealth) -> Tone {

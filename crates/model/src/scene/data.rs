@@ -264,10 +264,20 @@ impl PartitionView {
     }
 
     #[deprecated(note = "renamed to `replication_factor`")]
-    pub fn copies(&self) -> usize { self.replication_factor() }
+    pub fn copies(&self) -> usize {
+        self.replication_factor()
+    }
 
     #[deprecated(note = "renamed to `replica_status`")]
-    pub fn standing(&self, broker: i32, process: Process, replica: Option<&ReplicaView>, leader_leo: Option<i64>) -> ReplicaStatus { self.replica_status(broker, process, replica, leader_leo) }
+    pub fn standing(
+        &self,
+        broker: i32,
+        process: Process,
+        replica: Option<&ReplicaView>,
+        leader_leo: Option<i64>,
+    ) -> ReplicaStatus {
+        self.replica_status(broker, process, replica, leader_leo)
+    }
 }
 
 impl ReplicaView {
@@ -291,7 +301,8 @@ impl ReplicaView {
 /// or omit them.
 pub fn is_system_topic(topic: &str) -> bool {
     let (cluster, name) = crate::base::names::split_topic(topic);
-    let is_mirror_maker = name.starts_with("mm2-") && name.ends_with(".internal") || name.ends_with(".checkpoints.internal");
+    let is_mirror_maker =
+        name.starts_with("mm2-") && name.ends_with(".internal") || name.ends_with(".checkpoints.internal");
     // In the first cluster, a topic with this name more likely belongs to the user.
     let is_heartbeats = cluster.is_some() && name.rsplit('.').next() == Some("heartbeats");
     name.starts_with('_') || is_mirror_maker || is_heartbeats

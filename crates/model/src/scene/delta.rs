@@ -252,7 +252,8 @@ impl Delta {
                 .any(|(id, new)| scene.groups.get(id).is_some_and(|old| old.members.len() != new.members.len()))
             || !self.hosts.is_empty()
             || self.processes.set.iter().any(|(host, new)| {
-                let shape = |report: &crate::base::reports::ProcessReport| (report.tasks.len(), report.hidden_topics.len());
+                let shape =
+                    |report: &crate::base::reports::ProcessReport| (report.tasks.len(), report.hidden_topics.len());
                 scene.processes.get(host).is_none_or(|old| shape(old) != shape(new))
             })
     }

@@ -8,7 +8,7 @@ use super::hosts::{BrokerView, ControllerView, HostView, LinkView, Process, Quor
 use super::packet::{MessagePayload, PacketView};
 use crate::base::reports::MemberInfo;
 use crate::base::{EventId, SimDuration, SimTime, TopicPartition};
-use crate::timeline::{Assignment, TimelineDelta, Leadership, Mark, MarkKind, ProcessChange};
+use crate::timeline::{Assignment, Leadership, Mark, MarkKind, ProcessChange, TimelineDelta};
 use std::sync::Arc;
 
 /// Builds a one-broker scene with the given topics (name and partition count) and clients.
@@ -150,7 +150,8 @@ fn add_host(scene: &mut Scene, name: &str, role: Role) -> u32 {
 pub fn down(scene: &mut Scene, broker: i32, process: Process, since: SimTime) {
     let host = scene.brokers[&broker].host;
     let view = scene.hosts.get_mut(&host).expect("every broker has a host");
-    (view.process, view.since) = (process, since);
+    view.process = process;
+    view.since = since;
     if process == Process::Paused {
         return;
     }
@@ -161,9 +162,11 @@ pub fn down(scene: &mut Scene, broker: i32, process: Process, since: SimTime) {
         if partition.leader == Some(broker) {
             let election = Election { at: SimTime(since.0 + 2_000_000), from: Some(broker), from_epoch: 0 };
             partition.leader = partition.isr.first().copied();
-            (partition.leader_epoch, partition.election) = (1, Some(election));
+            partition.leader_epoch = 1;
+            partition.election = Some(election);
             if let Some(replica) = partition.leader.and_then(|id| scene.replicas.get_mut(&(tp.clone(), id))) {
-                (replica.leads, replica.epoch) = (true, 1);
+                replica.leads = true;
+                replica.epoch = 1;
             }
         }
     }
@@ -174,10 +177,14 @@ pub fn down(scene: &mut Scene, broker: i32, process: Process, since: SimTime) {
 pub fn two_faults() -> Scene {
     let clients: [&[&str]; 2] = [&["checkout", "kiosk", "sensor"], &["aud-1", "bill-1", "bill-2", "bill-3"]];
     let mut scene = cluster(3, 3, &["a", "b", "c"], &[("orders", 3, 3)], clients);
-    scene.topics.values_mut().for_each(|t| t.min_isr = 2);
+    for t in scene.topics.values_mut() {
+        t.min_isr = 2;
+    }
     down(&mut scene, 2, Process::Crashed, SimTime(9_000_000));
     scene.quorum.record = Some(QuorumRecord { offset: 315, words: "orders-1: leader 3, epoch 5".into() });
-    scene.brokers.values_mut().for_each(|b| b.leads = 0);
+    for b in scene.brokers.values_mut() {
+        b.leads = 0;
+    }
     scene.brokers.get_mut(&1).expect("broker 1").leads = 1;
     scene.brokers.get_mut(&3).expect("broker 3").leads = 2;
     set_partition_state(&mut scene, 0, 1, 7, &[1, 2, 3], &[1]);
@@ -230,7 +237,9 @@ pub fn group(scene: &mut Scene, id: &str, consumers: &[&str]) {
         let member: Arc<str> = format!("{name}-3f2a0d5c-6f0e-4c6e-9f0a-1c9b3a1a2b3c").into();
         let assigned: Vec<_> = tps.iter().skip(n).step_by(consumers.len()).cloned().collect();
         let view = scene.consumers.get_mut(*name).expect("the consumer exists");
-        (view.group, view.member, view.generation) = (Some(id.into()), Some(member.clone()), 8);
+        view.group = Some(id.into());
+        view.member = Some(member.clone());
+        view.generation = 8;
         view.positions = assigned.iter().map(|tp| (tp.clone(), 9)).collect();
         view.assigned.clone_from(&assigned);
         members.push(MemberInfo { id: member, client: (*name).into(), assigned, ..MemberInfo::default() });
@@ -265,10 +274,13 @@ fn add_two_faults_groups(scene: &mut Scene, orders: &dyn Fn(i32) -> TopicPartiti
     ] {
         let view = scene.consumers.get_mut(name).expect("the consumer exists");
         view.assigned = positions.iter().map(|(tp, _)| tp.clone()).collect();
-        (view.positions, view.rebalances) = (positions, name.starts_with("bill"));
+        view.positions = positions;
+        view.rebalances = name.starts_with("bill");
     }
     let billing = scene.groups.get_mut("billing").expect("the group exists");
-    (billing.state, billing.generation, billing.coordinator) = (GroupState::CompletingRebalance, 9, Some(3));
+    billing.state = GroupState::CompletingRebalance;
+    billing.generation = 9;
+    billing.coordinator = Some(3);
     for member in &mut billing.members {
         member.awaits_sync = true;
     }
@@ -278,7 +290,10 @@ fn add_two_faults_groups(scene: &mut Scene, orders: &dyn Fn(i32) -> TopicPartiti
 fn set_two_faults_clients(scene: &mut Scene) {
     for (name, acks, pending, failed) in [("checkout", -1, 2, 3), ("kiosk", 1, 1, 0), ("sensor", 0, 3, 0)] {
         let view = scene.producers.get_mut(name).expect("the producer exists");
-        (view.acks, view.pending, view.failed, view.acked) = (acks, pending, failed, 61);
+        view.acks = acks;
+        view.pending = pending;
+        view.failed = failed;
+        view.acked = 61;
     }
 }
 
@@ -523,7 +538,8 @@ pub(crate) fn random_scene(rng: &mut crate::base::Rng) -> Scene {
         *replica = self::replica(leo, rng.below(leo as u64 + 1) as i64);
     }
     for producer in scene.producers.values_mut() {
-        (producer.pending, producer.acked) = (rng.below(4), rng.below(4));
+        producer.pending = rng.below(4);
+        producer.acked = rng.below(4);
     }
     if rng.below(2) == 0 {
         down(&mut scene, 1, Process::Crashed, SimTime(rng.below(9)));
@@ -533,7 +549,8 @@ pub(crate) fn random_scene(rng: &mut crate::base::Rng) -> Scene {
         group(&mut scene, "g", &names[..*member_count]);
     }
     if rng.below(2) == 0 {
-        let guarantee = super::GuaranteeView { name: "hw".into(), title: "HW".into(), holds: rng.below(2) == 0, detail: None };
+        let guarantee =
+            super::GuaranteeView { name: "hw".into(), title: "HW".into(), holds: rng.below(2) == 0, detail: None };
         scene.laws.push(guarantee);
         let cut = CutView { at: SimTime(rng.below(5)), from: 1, to: 3, cells: vec![], lost: 0 };
         scene.cuts.insert((TopicPartition::new("t0", 0), 1), cut);

@@ -164,5 +164,7 @@ impl Scene {
     }
 
     #[deprecated(note = "renamed to `assignment_statuses`")]
-    pub fn holdings(&self, consumer: &ConsumerView) -> Vec<(TopicPartition, AssignmentStatus)> { self.assignment_statuses(consumer) }
+    pub fn holdings(&self, consumer: &ConsumerView) -> Vec<(TopicPartition, AssignmentStatus)> {
+        self.assignment_statuses(consumer)
+    }
 }

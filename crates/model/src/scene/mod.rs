@@ -19,9 +19,9 @@ mod real_clients;
 mod registry;
 mod shares;
 mod signal;
+mod status_text;
 mod token;
 mod waits;
-mod status_text;
 mod zookeeper;
 
 pub(crate) use applications::describe_process;
@@ -39,16 +39,19 @@ pub use hosts::{
     RaftRole, Role,
 };
 pub use knowledge::{
-    Change, ClientKnowledge, RECORD_HISTORY_LEN, ConsumedRecord, HeldRequestKind, HeldRequestKey, OutgoingRecord, ReplicaKnowledge, TransactionView,
+    Change, ClientKnowledge, ConsumedRecord, HeldRequestKey, HeldRequestKind, OutgoingRecord, RECORD_HISTORY_LEN,
+    ReplicaKnowledge, TransactionView,
 };
-pub use packet::{MessagePayload, PacketView, MAX_DRAWN_RECORDS, records_text};
-pub use real_clients::{FIRST_REAL_HOST, OUTSIDE, RATE_WINDOW_SECONDS, RealClient, has_real_clients, is_real_client, is_recording};
+pub use packet::{MAX_DRAWN_RECORDS, MessagePayload, PacketView, records_text};
+pub use real_clients::{
+    FIRST_REAL_HOST, OUTSIDE, RATE_WINDOW_SECONDS, RealClient, has_real_clients, is_real_client, is_recording,
+};
 pub use registry::{RegistryView, SubjectView, VersionView};
 pub use shares::{ShareRun, ShareState, ShareView};
-pub use signal::{Channel, PartitionSignal, Signal, MAX_DRAWN_BATCH_RECORDS};
+pub use signal::{Channel, MAX_DRAWN_BATCH_RECORDS, PartitionSignal, Signal};
+pub use status_text::{Tone, partition_words, replica_sentence, replica_word, replica_words};
 pub use token::{Shape, Token, key_label, user_value_label};
 pub use waits::{Wait, WaitKind, waits};
-pub use status_text::{Tone, partition_words, replica_sentence, replica_word, replica_words};
 pub use zookeeper::{
     BROKERS_ZNODE, CONTROLLER_ZNODE, EnsembleView, Race, ZnodeChange, ZnodeView, ZnodeWrite, ZooKeeperRole,
     ZooKeeperView, is_recent,
@@ -154,7 +157,11 @@ impl Scene {
         let (_, leader) = self.leader_replica(tp)?;
         let leader_size = leader.leo - leader.start;
         let copied = self.replicas.get(&(tp.clone(), broker)).map_or(0, |replica| replica.leo - leader.start);
-        if leader_size == 0 || view.isr.contains(&broker) { Some(100) } else { Some((copied.clamp(0, leader_size) * 100) / leader_size) }
+        if leader_size == 0 || view.isr.contains(&broker) {
+            Some(100)
+        } else {
+            Some((copied.clamp(0, leader_size) * 100) / leader_size)
+        }
     }
 
     /// Returns the last user-written value that a consumer read, as long as the record is still in its partition's
@@ -162,7 +169,8 @@ impl Scene {
     pub fn text_read(&self, consumer: &ConsumerView) -> Option<Arc<str>> {
         let read = consumer.positions.iter().zip(&consumer.begun).filter_map(|((tp, end), start)| {
             let (_, log) = self.leader_replica(tp)?;
-            let is_skipped = |cell: &Cell| consumer.read_committed && cell.transaction == Some(TransactionPart::Aborted);
+            let is_skipped =
+                |cell: &Cell| consumer.read_committed && cell.transaction == Some(TransactionPart::Aborted);
             let is_read = |cell: &&Cell| (*start..*end).contains(&cell.offset) && !is_skipped(cell);
             let cell = log.tail.iter().rev().filter(|cell| cell.text.is_some()).find(is_read)?;
             Some((log.leo - cell.offset, cell.text.clone()?))
@@ -258,11 +266,17 @@ impl Scene {
     }
 
     #[deprecated(note = "renamed to `is_starting`")]
-    pub fn starts(&self, broker: i32) -> bool { self.is_starting(broker) }
+    pub fn starts(&self, broker: i32) -> bool {
+        self.is_starting(broker)
+    }
 
     #[deprecated(note = "renamed to `has_stale_leader`")]
-    pub fn leads_with_old_copy(&self, tp: &TopicPartition) -> bool { self.has_stale_leader(tp) }
+    pub fn leads_with_old_copy(&self, tp: &TopicPartition) -> bool {
+        self.has_stale_leader(tp)
+    }
 
     #[deprecated(note = "renamed to `replica_status`")]
-    pub fn standing(&self, tp: &TopicPartition, broker: i32) -> ReplicaStatus { self.replica_status(tp, broker) }
+    pub fn standing(&self, tp: &TopicPartition, broker: i32) -> ReplicaStatus {
+        self.replica_status(tp, broker)
+    }
 }

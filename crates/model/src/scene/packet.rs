@@ -139,7 +139,8 @@ impl PacketView {
         };
         let is_broker_api = BROKER_TO_CONTROLLER_APIS.contains(&&*self.api);
         let (client_host, server_host) = if self.response { (self.to, self.from) } else { (self.from, self.to) };
-        let (client, server) = (station(client_host, self.metadata && !is_broker_api)?, station(server_host, self.metadata)?);
+        let (client, server) =
+            (station(client_host, self.metadata && !is_broker_api)?, station(server_host, self.metadata)?);
         Some(if self.response { (server, client) } else { (client, server) })
     }
 
@@ -161,7 +162,9 @@ impl PacketView {
         let is_between_servers = self.metadata || self.replication;
         let is_heartbeat = matches!(&*self.api, "BrokerHeartbeat" | "Heartbeat" | "ping" | "quorum ping");
         let is_broadcast = self.is_zookeeper() && ZOOKEEPER_BROADCAST_MESSAGES.contains(&&*self.api);
-        self.error.is_none() && is_empty && ((&*self.api == "Fetch" && is_between_servers) || is_heartbeat || is_broadcast)
+        self.error.is_none()
+            && is_empty
+            && ((&*self.api == "Fetch" && is_between_servers) || is_heartbeat || is_broadcast)
     }
 
     /// Returns whether it carries records to a log or a consumer, or acknowledges a write.
@@ -213,11 +216,20 @@ impl PacketView {
         }
         match &self.cargo {
             MessagePayload::Data { records: 0, .. } if self.response => "no new records".into(),
-            MessagePayload::Data { records: 0, partitions, .. } => format!("fetching {}", format_partitions(partitions)),
-            MessagePayload::Data { records, partitions, .. } => {
-                format!("{} {} {}", records_text(u64::from(*records)), self.preposition(), format_partitions(partitions))
+            MessagePayload::Data { records: 0, partitions, .. } => {
+                format!("fetching {}", format_partitions(partitions))
             }
-            MessagePayload::Ack { acks, partitions } => format!("acks={} for {}", acks_label(*acks), format_partitions(partitions)),
+            MessagePayload::Data { records, partitions, .. } => {
+                format!(
+                    "{} {} {}",
+                    records_text(u64::from(*records)),
+                    self.preposition(),
+                    format_partitions(partitions)
+                )
+            }
+            MessagePayload::Ack { acks, partitions } => {
+                format!("acks={} for {}", acks_label(*acks), format_partitions(partitions))
+            }
             MessagePayload::Words { summary, .. } => summary.to_string(),
             MessagePayload::Metadata => String::new(),
         }
@@ -233,16 +245,24 @@ impl PacketView {
     }
 
     #[deprecated(note = "renamed to `first_partition`")]
-    pub fn about(&self) -> Option<&TopicPartition> { self.first_partition() }
+    pub fn about(&self) -> Option<&TopicPartition> {
+        self.first_partition()
+    }
 
     #[deprecated(note = "renamed to `is_record_traffic`")]
-    pub fn is_of_records(&self) -> bool { self.is_record_traffic() }
+    pub fn is_of_records(&self) -> bool {
+        self.is_record_traffic()
+    }
 
     #[deprecated(note = "renamed to `is_group_traffic`")]
-    pub fn is_of_group(&self) -> bool { self.is_group_traffic() }
+    pub fn is_of_group(&self) -> bool {
+        self.is_group_traffic()
+    }
 
     #[deprecated(note = "renamed to `is_rejection`")]
-    pub fn is_refusal(&self) -> bool { self.is_rejection() }
+    pub fn is_refusal(&self) -> bool {
+        self.is_rejection()
+    }
 }
 
 /// Formats a record count, such as `1 record` or `2 records`.

@@ -88,7 +88,8 @@ impl GroupView {
 
     /// Returns how many records one consumer has locked, or the whole group.
     pub fn locks(&self, consumer: Option<&str>) -> i64 {
-        let is_held = |run: &&ShareRun| run.holder.as_ref().is_some_and(|it| consumer.is_none_or(|name| *it.0 == *name));
+        let is_held =
+            |run: &&ShareRun| run.holder.as_ref().is_some_and(|it| consumer.is_none_or(|name| *it.0 == *name));
         self.shares.iter().flatten().flat_map(|it| &it.runs).filter(is_held).map(|run| run.last - run.first + 1).sum()
     }
 }

@@ -49,7 +49,8 @@ impl Token {
         let Some(key) = key else { return Self(6, Shape::Bar) };
         let digits = key.len() - key.trim_end_matches(|c: char| c.is_ascii_digit()).len();
         let number = key[key.len() - digits..].parse::<u64>();
-        let preferred = number.unwrap_or_else(|_| u64::from(murmur2(key.as_bytes()) & 0x7fff_ffff)) % TOKEN_COUNT as u64;
+        let preferred =
+            number.unwrap_or_else(|_| u64::from(murmur2(key.as_bytes()) & 0x7fff_ffff)) % TOKEN_COUNT as u64;
         let preferred = preferred as usize;
         GIVEN.with_borrow_mut(|owners| {
             let probe_order = || (preferred..TOKEN_COUNT).chain(0..preferred);
@@ -66,7 +67,8 @@ impl Token {
     pub fn among(key: Option<&str>, keys: &[Arc<str>]) -> Self {
         let Some(key) = key else { return Self(6, Shape::Bar) };
         let hashed = || murmur2(key.as_bytes()) as usize % TOKEN_COUNT;
-        let by_first_use = || keys.iter().position(|known| &**known == key).map_or_else(hashed, |n| n + FIRST_NON_CUSTOMER_INDEX);
+        let by_first_use =
+            || keys.iter().position(|known| &**known == key).map_or_else(hashed, |n| n + FIRST_NON_CUSTOMER_INDEX);
         let n = CUSTOMERS.iter().position(|customer| *customer == key).unwrap_or_else(by_first_use);
         // The last color belongs to records without a key.
         Self((n % (COLORS - 1)) as u8, SHAPES[(n + n / SHAPES.len()) % SHAPES.len()])

@@ -173,7 +173,11 @@ fn zookeeper_wait(scene: &Scene) -> Option<Wait> {
     let Some(controller) = ensemble.controller else {
         let has_candidates =
             scene.brokers.iter().any(|(id, view)| !view.fenced && scene.broker_process(*id) == Process::Running);
-        return ensemble.writes.last().filter(|_| has_candidates).map(|write| Wait::without_timeout(WaitKind::Race, write.at));
+        return ensemble
+            .writes
+            .last()
+            .filter(|_| has_candidates)
+            .map(|write| Wait::without_timeout(WaitKind::Race, write.at));
     };
     // A new controller first removes a dead broker's leadership, and elects a replacement in a second step.
     let can_lead = |id: &i32| scene.brokers.get(id).is_some_and(|view| !view.fenced);
@@ -196,7 +200,9 @@ fn broker_wait(scene: &Scene, id: i32, view: &BrokerView, now: SimTime) -> Optio
         Process::Running if view.phase == BrokerPhase::Stopping => {
             return Some(Wait::without_timeout(WaitKind::BrokerStopping { broker: id }, host.since));
         }
-        Process::Running if is_starting => return Some(Wait::without_timeout(WaitKind::BrokerStarting { broker: id }, host.since)),
+        Process::Running if is_starting => {
+            return Some(Wait::without_timeout(WaitKind::BrokerStarting { broker: id }, host.since));
+        }
         _ => {}
     }
     let session = view.session.filter(|_| !view.fenced)?;
@@ -277,16 +283,27 @@ fn add_partition_waits(scene: &Scene, now: SimTime, waits: &mut Vec<Wait>) {
             // A replica that's stalled or can't reach the leader isn't catching up.
             let can_reach_leader = |id: i32| view.leader.is_some_and(|leader| !scene.broker_link(leader, id).cut);
             let is_out_of_sync = |id: &&i32| !view.isr.contains(id) && !view.adding.contains(id);
-            let is_fetching = |id: &&i32| scene.beliefs.get(&(tp.clone(), **id)).is_none_or(|replica| !replica.is_stalled);
-            let lagging = view.replicas.iter().filter(is_out_of_sync).filter(is_fetching).filter(|id| is_running(**id) && can_reach_leader(**id));
+            let is_fetching =
+                |id: &&i32| scene.beliefs.get(&(tp.clone(), **id)).is_none_or(|replica| !replica.is_stalled);
+            let lagging = view
+                .replicas
+                .iter()
+                .filter(is_out_of_sync)
+                .filter(is_fetching)
+                .filter(|id| is_running(**id) && can_reach_leader(**id));
             for broker in lagging {
                 let since = scene.brokers.get(broker).map_or(SimTime::ZERO, |broker| broker.fenced_since);
-                waits.push(Wait::without_timeout(WaitKind::CatchingUp { partition: tp.clone(), broker: *broker }, since));
+                waits.push(Wait::without_timeout(
+                    WaitKind::CatchingUp { partition: tp.clone(), broker: *broker },
+                    since,
+                ));
             }
         }
     }
     for ((tp, broker), replica) in &scene.replicas {
-        if let Some(behind) = replica.behind.filter(|behind| now > behind.since + LATE_FETCH_THRESHOLD && is_behind(tp, *broker)) {
+        if let Some(behind) =
+            replica.behind.filter(|behind| now > behind.since + LATE_FETCH_THRESHOLD && is_behind(tp, *broker))
+        {
             let kind = WaitKind::ReplicaBehind { partition: tp.clone(), broker: *broker };
             waits.push(Wait::with_timeout(kind, behind, "replica.lag.time.max.ms"));
         }

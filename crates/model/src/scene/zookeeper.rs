@@ -170,5 +170,7 @@ impl Scene {
     }
 
     #[deprecated(note = "renamed to `max_connected_zookeepers`")]
-    pub fn zookeepers_together(&self) -> usize { self.max_connected_zookeepers() }
+    pub fn zookeepers_together(&self) -> usize {
+        self.max_connected_zookeepers()
+    }
 }

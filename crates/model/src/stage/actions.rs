@@ -90,7 +90,14 @@ pub fn available_actions(selection: &Selection, scene: &Scene) -> Vec<StageActio
             if let Selection::Partition(tp) | Selection::Replica(tp, _) = selection
                 && scene.beliefs.iter().any(|((partition, _), replica)| replica.is_stalled && partition == tp)
             {
-                add_action(&mut actions, None, "check", "Heal the stalled replicas", format!("heal partition {tp}"), false);
+                add_action(
+                    &mut actions,
+                    None,
+                    "check",
+                    "Heal the stalled replicas",
+                    format!("heal partition {tp}"),
+                    false,
+                );
             }
             if let Some(host) = selection.host(scene) {
                 let first = actions.len();
@@ -112,7 +119,9 @@ pub fn available_actions(selection: &Selection, scene: &Scene) -> Vec<StageActio
                     let line = format!("kafka-cluster.sh unregister --id {id}");
                     add_action(&mut actions, None, "x", "Unregister it permanently", line, true);
                 }
-                Selection::Partition(tp) | Selection::Replica(tp, _) => add_topic_actions(&mut actions, scene, &tp.topic),
+                Selection::Partition(tp) | Selection::Replica(tp, _) => {
+                    add_topic_actions(&mut actions, scene, &tp.topic)
+                }
                 Selection::Group(id) => add_group_actions(&mut actions, scene, id),
                 _ => {}
             }
@@ -126,7 +135,14 @@ pub fn tool_action(tool: Tool, selection: &Selection, scene: &Scene) -> Option<S
     available_actions(selection, scene).into_iter().find(|action| action.tool == Some(tool))
 }
 
-fn add_action(actions: &mut Vec<StageAction>, tool: Option<Tool>, icon: &'static str, label: &str, line: String, is_destructive: bool) {
+fn add_action(
+    actions: &mut Vec<StageAction>,
+    tool: Option<Tool>,
+    icon: &'static str,
+    label: &str,
+    line: String,
+    is_destructive: bool,
+) {
     actions.push(StageAction { label: label.into(), icon, tool, line, breaks: is_destructive });
 }
 
@@ -156,7 +172,14 @@ fn add_topic_actions(actions: &mut Vec<StageAction>, scene: &Scene, topic: &str)
     add_action(actions, None, "plus", &format!("Add a partition to {topic}"), add_partition, false);
     let elect = "kafka-leader-election.sh --election-type preferred --all-topic-partitions".to_owned();
     add_action(actions, None, "elect", "Elect preferred leaders", elect, false);
-    add_action(actions, None, "x", &format!("Delete topic {topic}"), format!("kafka-topics.sh --delete --topic {topic}"), true);
+    add_action(
+        actions,
+        None,
+        "x",
+        &format!("Delete topic {topic}"),
+        format!("kafka-topics.sh --delete --topic {topic}"),
+        true,
+    );
 }
 
 fn add_group_actions(actions: &mut Vec<StageAction>, scene: &Scene, id: &str) {
@@ -174,10 +197,17 @@ fn add_host_actions(actions: &mut Vec<StageAction>, scene: &Scene, host: u32) {
     let (Some(node), Some(view)) = (node_words(scene, host), scene.hosts.get(&host)) else { return };
     if is_real_client(host) {
         return match view.process {
-            Process::Paused => {
-                add_action(actions, Some(Tool::Pause), "play", "Resume its connections", format!("resume {node}"), false)
+            Process::Paused => add_action(
+                actions,
+                Some(Tool::Pause),
+                "play",
+                "Resume its connections",
+                format!("resume {node}"),
+                false,
+            ),
+            _ => {
+                add_action(actions, Some(Tool::Pause), "pause", "Pause its connections", format!("pause {node}"), true)
             }
-            _ => add_action(actions, Some(Tool::Pause), "pause", "Pause its connections", format!("pause {node}"), true),
         };
     }
     let is_server = view.role.is_server();
@@ -222,7 +252,14 @@ fn add_disk_actions(actions: &mut Vec<StageAction>, view: &HostView, node: &str)
             _ => (format!("disk {}", dir.path), format!(" --dir {}", quoted(&dir.path))),
         };
         let mut add = |label: &str, verb: &str, is_destructive| {
-            add_action(actions, None, "disk", &format!("{label} {disk}"), format!("{verb} disk {node}{flag}"), is_destructive);
+            add_action(
+                actions,
+                None,
+                "disk",
+                &format!("{label} {disk}"),
+                format!("{verb} disk {node}{flag}"),
+                is_destructive,
+            );
         };
         if dir.failed {
             add("Repair", "repair", false);
@@ -267,8 +304,22 @@ fn add_link_actions(actions: &mut Vec<StageAction>, scene: &Scene, a: u32, b: u3
         heal(actions, Some(Tool::Cut));
     } else {
         add_action(actions, Some(Tool::Cut), "cut", "Cut both ways", format!("cut {from} {to}"), true);
-        add_action(actions, None, "cut", &format!("Cut only {from} to {to}"), format!("cut {from} {to} --one-way"), true);
-        add_action(actions, None, "cut", &format!("Cut only {to} to {from}"), format!("cut {to} {from} --one-way"), true);
+        add_action(
+            actions,
+            None,
+            "cut",
+            &format!("Cut only {from} to {to}"),
+            format!("cut {from} {to} --one-way"),
+            true,
+        );
+        add_action(
+            actions,
+            None,
+            "cut",
+            &format!("Cut only {to} to {from}"),
+            format!("cut {to} {from} --one-way"),
+            true,
+        );
     }
     match link.latency {
         None => {

@@ -5,7 +5,7 @@ mod rect;
 mod route;
 mod selection;
 
-pub use actions::{StageAction, Tool, node_words, available_actions, tool_action};
+pub use actions::{StageAction, Tool, available_actions, node_words, tool_action};
 pub use rect::Rect;
 pub use route::{Place, Route, Station};
 pub use selection::{NavDirection, Selection, group_word, process_word};

@@ -197,7 +197,9 @@ impl Selection {
     }
 
     #[deprecated(note = "renamed to `exists`")]
-    pub fn is_there(&self, scene: &Scene, flights: &[PacketView]) -> bool { self.exists(scene, flights) }
+    pub fn is_there(&self, scene: &Scene, flights: &[PacketView]) -> bool {
+        self.exists(scene, flights)
+    }
 }
 
 /// Describes a group member's partitions, such as `, in group billing, owns orders-0, about to get orders-2`.
@@ -209,12 +211,18 @@ fn describe_assignment(scene: &Scene, consumer: &ConsumerView) -> String {
     }
     let assignment = scene.assignment_statuses(consumer);
     let describe = |wanted: AssignmentStatus, label: &str| {
-        let partitions: Vec<String> =
-            assignment.iter().filter(|(_, status)| *status == wanted).map(|(tp, _)| tp.to_string()).take(MAX_LISTED_PARTITIONS).collect();
+        let partitions: Vec<String> = assignment
+            .iter()
+            .filter(|(_, status)| *status == wanted)
+            .map(|(tp, _)| tp.to_string())
+            .take(MAX_LISTED_PARTITIONS)
+            .collect();
         if partitions.is_empty() { String::new() } else { format!(", {label} {}", partitions.join(", ")) }
     };
-    let owns = if assignment.is_empty() { ", owns no partitions".into() } else { describe(AssignmentStatus::Owned, "owns") };
-    let (revoked, next) = (describe(AssignmentStatus::Revoked, "revoking"), describe(AssignmentStatus::Assigned, "about to get"));
+    let owns =
+        if assignment.is_empty() { ", owns no partitions".into() } else { describe(AssignmentStatus::Owned, "owns") };
+    let (revoked, next) =
+        (describe(AssignmentStatus::Revoked, "revoking"), describe(AssignmentStatus::Assigned, "about to get"));
     format!(", in group {group}{owns}{revoked}{next}")
 }
 
@@ -285,9 +293,15 @@ mod tests {
             describe(replica(0, 3)),
             "orders-0 on broker 3, follower, out of ISR, 6 behind, high watermark 44, log end offset 44"
         );
-        assert_eq!(describe(replica(0, 1)), "orders-0 on broker 1, leader, high watermark 46 (stalled), log end offset 50");
+        assert_eq!(
+            describe(replica(0, 1)),
+            "orders-0 on broker 1, leader, high watermark 46 (stalled), log end offset 50"
+        );
         assert_eq!(describe(Selection::Broker(2)), "broker 2, rack b, down, fenced, leader count 0, replica count 3");
-        assert_eq!(describe(Selection::Controller(102)), "controller 102, leader, running, epoch 3, log end offset 320");
+        assert_eq!(
+            describe(Selection::Controller(102)),
+            "controller 102, leader, running, epoch 3, log end offset 320"
+        );
         assert_eq!(
             describe(Selection::Group("billing".into())),
             "group billing, rebalancing: leader assigning, generation 9, 3 members, lag 9, coordinator broker 3"

@@ -11,7 +11,9 @@ pub fn changes(before: &str, now: &str) -> Option<Vec<(bool, String)>> {
         return None;
     }
     // An unchanged line can't also be the earlier version of a changed line.
-    now.lines().for_each(|line| remove_line(&mut old, line));
+    for line in now.lines() {
+        remove_line(&mut old, line);
+    }
     let old_lines: Vec<&str> = before.lines().collect();
     let mut pieces = Vec::new();
     for (n, line) in now.lines().enumerate() {

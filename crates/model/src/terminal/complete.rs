@@ -41,7 +41,10 @@ pub fn complete(line: &str, scene: &Scene, vocabulary: &Vocabulary) -> Completio
     }
     if words.is_empty() || word.contains("kafka-") {
         let folder = word.rfind(['/', '\\']).map_or(0, |at| at + 1);
-        return Completions { from: from + folder, items: complete_first_word(&word[folder..], folder > 0, vocabulary) };
+        return Completions {
+            from: from + folder,
+            items: complete_first_word(&word[folder..], folder > 0, vocabulary),
+        };
     }
     Completions { from, items: filter_matching(complete_command_args(&words, scene, vocabulary), word) }
 }
@@ -114,13 +117,22 @@ fn is_repeatable(flag: &str) -> bool {
     flag == "--config" || flag.ends_with("-property")
 }
 
-fn complete_tool_args(tool: &str, words: &[&str], word: &str, scene: &Scene, vocabulary: &Vocabulary) -> Vec<Completion> {
+fn complete_tool_args(
+    tool: &str,
+    words: &[&str],
+    word: &str,
+    scene: &Scene,
+    vocabulary: &Vocabulary,
+) -> Vec<Completion> {
     let Some(mut usage) = vocabulary.tools.iter().find(|it| without_extension(&it.name) == tool).cloned() else {
         return Vec::new();
     };
     let command = usage.commands.iter().find(|command| words.contains(&command.name.as_str())).cloned();
     if tool == "zookeeper-shell" && (words.is_empty() || command.is_some()) {
-        return filter_matching(if words.is_empty() { vec![item("localhost:2181", "ZooKeeper")] } else { znodes() }, word);
+        return filter_matching(
+            if words.is_empty() { vec![item("localhost:2181", "ZooKeeper")] } else { znodes() },
+            word,
+        );
     }
     if let Some(subcommand) = command {
         usage.commands.clear();
@@ -195,7 +207,9 @@ fn flag_values(tool: &str, flag: &str, words: &[&str], scene: &Scene, vocabulary
         "--add-config" | "--delete-config" => {
             let mut items = configs(value_of("--entity-type").unwrap_or("topics"), vocabulary);
             if flag == "--delete-config" {
-                items.iter_mut().for_each(|item| item.text.truncate(item.text.len() - 1));
+                for item in items.iter_mut() {
+                    item.text.truncate(item.text.len() - 1);
+                }
             }
             items
         }
@@ -319,7 +333,9 @@ fn complete_command_args(words: &[&str], scene: &Scene, vocabulary: &Vocabulary)
             ];
             return spans.map(|(span, about)| item(span, about)).into();
         }
-        _ if matches!(verb, "show" | "expect" | "allow" | "run") && is_operator(last) => return function_calls(scene, vocabulary),
+        _ if matches!(verb, "show" | "expect" | "allow" | "run") && is_operator(last) => {
+            return function_calls(scene, vocabulary);
+        }
         _ => {}
     }
     if NODE_VERBS.contains(&last) || matches!(verb, "cut" | "heal" | "slow" | "reset") && words.len() <= 4 {
@@ -335,7 +351,12 @@ fn complete_command_args(words: &[&str], scene: &Scene, vocabulary: &Vocabulary)
         let mut kinds: Vec<_> = scene.applications().iter().map(|it| it.kind).collect();
         kinds.dedup();
         let processes = kinds.into_iter().map(|kind| item(kind.process_word(), kind.name()));
-        return nodes.into_iter().chain(clients.into_iter().filter(|_| !servers_only)).chain(processes).chain(all).collect();
+        return nodes
+            .into_iter()
+            .chain(clients.into_iter().filter(|_| !servers_only))
+            .chain(processes)
+            .chain(all)
+            .collect();
     }
     let has_name = words.len() > 1 || flags.is_empty();
     let is_new = |flag: &&Completion| has_name && (is_repeatable(&flag.text) || !words.contains(&&*flag.text));
@@ -352,13 +373,15 @@ fn complete_break_args(words: &[&str], scene: &Scene, vocabulary: &Vocabulary) -
         ],
         ["remove"] => vec![item("all", "every breakpoint")],
         ["when"] => {
-            let events = vocabulary.breakpoints.iter().map(|it| item(it.text.trim_end_matches(" KEY is read"), &it.about));
+            let events =
+                vocabulary.breakpoints.iter().map(|it| item(it.text.trim_end_matches(" KEY is read"), &it.about));
             events.chain(function_calls(scene, vocabulary)).collect()
         }
         ["when", "key"] => Vec::new(),
         ["when", "key", _] => vec![item("is read", "by any consumer")],
         ["when", first] => {
-            let rest = |event: &Completion| Some(item(event.text.strip_prefix(first)?.strip_prefix(' ')?, &event.about));
+            let rest =
+                |event: &Completion| Some(item(event.text.strip_prefix(first)?.strip_prefix(' ')?, &event.about));
             vocabulary.breakpoints.iter().filter_map(rest).collect()
         }
         ["when", _, "shrinks" | "changes"] => topics(scene),
@@ -397,7 +420,8 @@ fn function_calls(scene: &Scene, vocabulary: &Vocabulary) -> Vec<Completion> {
         let arguments = required.map(argument).collect::<Option<Vec<String>>>()?;
         Some(item(format!("{name}({})", arguments.join(", ")), about))
     };
-    let needs_zookeeper = |(name, parameters, _): &(String, String, String)| parameters == "path" || name == "zookeeper-leader";
+    let needs_zookeeper =
+        |(name, parameters, _): &(String, String, String)| parameters == "path" || name == "zookeeper-leader";
     vocabulary
         .functions
         .iter()

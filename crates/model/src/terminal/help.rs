@@ -88,7 +88,9 @@ fn format_usage(usage: &Usage) -> String {
     let examples =
         usage.examples.iter().flat_map(|example| example.lines()).map(|line| format!("  {line}\n")).collect();
     let commands: Vec<Completion> = usage.commands.iter().map(Usage::completion).collect();
-    for (title, body) in [("Examples", examples), ("Commands", format_rows(&commands)), ("Flags", format_rows(&usage.flags))] {
+    for (title, body) in
+        [("Examples", examples), ("Commands", format_rows(&commands)), ("Flags", format_rows(&usage.flags))]
+    {
         if !body.is_empty() {
             text += &format!("{title}:\n{body}");
         }

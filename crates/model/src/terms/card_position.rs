@@ -27,7 +27,8 @@ pub fn position_card(term: Rect, around: Rect, (w, h): (f64, f64), (width, heigh
     let left = |rect: Rect| (rect.x - GAP - w >= 0.0).then_some((rect.x - GAP - w, y));
     let find_space = |rect: Rect| below(rect).or_else(|| right(rect)).or_else(|| left(rect)).or_else(|| above(rect));
     // If there's no room next to `around`, at least keep the term visible.
-    let (x, y) = find_space(around).or_else(|| find_space(term)).unwrap_or((x, clamp_to_window(term.bottom() + GAP, h, height)));
+    let (x, y) =
+        find_space(around).or_else(|| find_space(term)).unwrap_or((x, clamp_to_window(term.bottom() + GAP, h, height)));
     let card = Rect::new(x, y, w, h);
     let from = (term.center(), term.middle());
     let to = (from.0.clamp(card.x, card.right()), from.1.clamp(card.y, card.bottom()));

@@ -95,7 +95,9 @@ pub(super) fn build_figure(kind: FigureKind, moment: &Moment) -> Option<Figure> 
         FigureKind::Partitions => Figure::Tapes(partitions_figure(moment)?),
         FigureKind::Replicas => Figure::Tapes(replicas_figure(moment)?),
         FigureKind::Records | FigureKind::Epochs => Figure::Tapes(log_figure(moment)?),
-        FigureKind::Lag => Figure::Tapes(position_figure(moment, moment.group_position().or_else(|| moment.consumer_position())?)?),
+        FigureKind::Lag => {
+            Figure::Tapes(position_figure(moment, moment.group_position().or_else(|| moment.consumer_position())?)?)
+        }
         FigureKind::Position => Figure::Tapes(position_figure(moment, moment.consumer_position()?)?),
         FigureKind::InSync => Figure::InSync(isr_figure(moment)?),
         FigureKind::Group => Figure::Group(group_figure(moment)?),
@@ -119,7 +121,12 @@ fn log_row(label: String, replica: &ReplicaView, is_leader: bool, first: i64) ->
 fn log_figure(moment: &Moment) -> Option<Tapes> {
     let log = moment.leader_log()?;
     let first = (log.leo - NUMBERED_LOG_SLOTS).max(0);
-    Some(Tapes { tapes: vec![log_row(String::new(), log, true, first)], room: NUMBERED_LOG_SLOTS, water: false, flag: None })
+    Some(Tapes {
+        tapes: vec![log_row(String::new(), log, true, first)],
+        room: NUMBERED_LOG_SLOTS,
+        water: false,
+        flag: None,
+    })
 }
 
 /// Draws each of a topic's partitions from its leader's log.
@@ -154,7 +161,12 @@ fn position_figure(moment: &Moment, (name, tp, at): (&Arc<str>, &TopicPartition,
     let (_, log) = moment.scene.leader_replica(tp)?;
     let first = (log.leo - LOG_SLOTS).max(0);
     let flag = Flag { name: name.clone(), tp: tp.clone(), at, left: (log.hw - at).max(0) };
-    Some(Tapes { tapes: vec![log_row(String::new(), log, true, first)], room: LOG_SLOTS, water: false, flag: Some(flag) })
+    Some(Tapes {
+        tapes: vec![log_row(String::new(), log, true, first)],
+        room: LOG_SLOTS,
+        water: false,
+        flag: Some(flag),
+    })
 }
 
 fn isr_figure(moment: &Moment) -> Option<Vec<ReplicaFigure>> {
@@ -191,5 +203,8 @@ fn heartbeats_figure(moment: &Moment) -> Vec<HeartbeatFigure> {
     shown.order();
     let label = if scene.ensemble.is_some() { "gone" } else { "fenced" };
     let fenced_label = |id: &i32| scene.brokers[id].fenced.then_some(label);
-    shown.iter().map(|id| HeartbeatFigure { broker: *id, out: fenced_label(id), silent: timeout_fraction(*id) }).collect()
+    shown
+        .iter()
+        .map(|id| HeartbeatFigure { broker: *id, out: fenced_label(id), silent: timeout_fraction(*id) })
+        .collect()
 }

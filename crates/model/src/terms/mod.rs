@@ -3,14 +3,14 @@
 //! The text is in `terms.txt`, which documents its own format. This module doesn't depend on the page: [`with_terms`]
 //! finds the terms in a text, and a [`Term`] has the content of a card.
 
-mod figure;
 mod card_position;
+mod figure;
 #[cfg(test)]
 mod tests;
 mod values;
 
-pub use figure::{Figure, Flag, HeartbeatFigure, MemberFigure, ReplicaFigure, Tape, Tapes};
 pub use card_position::{CardPosition, position_card};
+pub use figure::{Figure, Flag, HeartbeatFigure, MemberFigure, ReplicaFigure, Tape, Tapes};
 pub use values::Moment;
 
 use crate::base::SortedMap;
@@ -170,7 +170,8 @@ struct GlossaryIndex {
 
 impl GlossaryIndex {
     fn new(terms: Vec<Term<'static>>) -> Self {
-        let names = terms.iter().enumerate().flat_map(|(n, term)| term.names().map(move |name| (name.to_lowercase(), n)));
+        let names =
+            terms.iter().enumerate().flat_map(|(n, term)| term.names().map(move |name| (name.to_lowercase(), n)));
         Self { by_name: names.collect(), terms }
     }
 
@@ -225,7 +226,8 @@ static ZOOKEEPER_TERMS: LazyLock<Vec<Term<'static>>> =
 impl Term<'static> {
     /// Returns the entry that applies to a scene. Some terms mean something different in ZooKeeper mode.
     pub fn in_scene(&'static self, scene: &Scene) -> &'static Self {
-        let zookeeper_term = scene.ensemble.as_ref().and_then(|_| ZOOKEEPER_TERMS.iter().find(|it| it.name == self.name));
+        let zookeeper_term =
+            scene.ensemble.as_ref().and_then(|_| ZOOKEEPER_TERMS.iter().find(|it| it.name == self.name));
         zookeeper_term.unwrap_or(self)
     }
 }
@@ -242,7 +244,11 @@ pub fn term(name: &str) -> Option<&'static Term<'static>> {
 
 /// Returns the term that these words mean in a text. The lesson's own terms decide what an ambiguous word means.
 fn find_linked_term(name: &str, lesson_terms: &[&'static Term<'static>]) -> Option<&'static Term<'static>> {
-    lesson_terms.iter().copied().find(|term| matches_any(name, &term.within)).or_else(|| GLOSSARY_INDEX.find_current(name))
+    lesson_terms
+        .iter()
+        .copied()
+        .find(|term| matches_any(name, &term.within))
+        .or_else(|| GLOSSARY_INDEX.find_current(name))
 }
 
 fn matches_any(word: &str, names: &[&str]) -> bool {
@@ -277,11 +283,16 @@ pub fn with_lesson_terms<'a>(text: &'a str, taught: &[String]) -> Vec<(&'a str, 
             // The words of a term must be separated by single spaces.
             let is_split = words[n..n + count].windows(2).any(|pair| &text[pair[0].1..pair[1].0] != " ");
             // Part of a path, such as `/brokers/ids`, isn't a term.
-            let found = if is_split || text[..start].ends_with('/') { None } else { find_linked_term(&text[start..end], &lesson_terms) }?;
+            let found = if is_split || text[..start].ends_with('/') {
+                None
+            } else {
+                find_linked_term(&text[start..end], &lesson_terms)
+            }?;
             Some((count, end, found))
         });
         let is_new = |term: &Term| pieces.iter().all(|(_, linked): &(&str, Option<&Term>)| *linked != Some(term));
-        let is_noise = |term: &Term| !lesson_terms.is_empty() && BASIC_TERMS.contains(&term.name) && !lesson_terms.contains(&term);
+        let is_noise =
+            |term: &Term| !lesson_terms.is_empty() && BASIC_TERMS.contains(&term.name) && !lesson_terms.contains(&term);
         match found {
             Some((count, end, term)) => {
                 if is_new(term) && !is_noise(term) {

@@ -5,10 +5,13 @@ use crate::stage::Selection;
 
 fn scene() -> Scene {
     let mut scene = fixture::two_faults();
-    let to_guarantee =
-        |term: &Term| Some(GuaranteeView { name: term.law?.into(), title: term.name.into(), holds: true, detail: None });
+    let to_guarantee = |term: &Term| {
+        Some(GuaranteeView { name: term.law?.into(), title: term.name.into(), holds: true, detail: None })
+    };
     scene.laws = terms().iter().filter_map(to_guarantee).collect();
-    scene.groups.values_mut().for_each(|group| group.state = GroupState::Stable);
+    for group in scene.groups.values_mut() {
+        group.state = GroupState::Stable;
+    }
     scene
 }
 
@@ -193,10 +196,7 @@ fn a_card_covers_neither_its_term_nor_its_subject() {
         let placed = position_card(term, term.grown(10.0), card, window);
         let rect = Rect::new(placed.x, placed.y, card.0, card.1);
         assert!(!rect.overlaps(&term), "{term:?} {placed:?}");
-        assert!(
-            rect.x >= 0.0 && rect.right() <= window.0 && rect.y >= 0.0 && rect.bottom() <= window.1,
-            "{placed:?}"
-        );
+        assert!(rect.x >= 0.0 && rect.right() <= window.0 && rect.y >= 0.0 && rect.bottom() <= window.1, "{placed:?}");
     }
     // A column as tall as the stage, so the card goes next to it.
     let placed = position_card(Rect::new(500.0, 100.0, 40.0, 14.0), Rect::new(420.0, 90.0, 200.0, 560.0), card, window);

@@ -26,7 +26,11 @@ impl Term<'_> {
         while let Some((before, after)) = rest.split_once('{') {
             let (name, after) = after.split_once('}')?;
             out.push_str(before);
-            out.push_str(&if name == "law" { moment.guarantee_status(self.law?)? } else { moment.placeholder_value(name)? });
+            out.push_str(&if name == "law" {
+                moment.guarantee_status(self.law?)?
+            } else {
+                moment.placeholder_value(name)?
+            });
             rest = after;
         }
         Some(out + rest)
@@ -107,7 +111,10 @@ impl<'a> Moment<'a> {
     /// Returns the selected producer, or else the first one.
     pub fn producer(&self) -> Option<(&'a Arc<str>, &'a ProducerView)> {
         let producers = &self.scene.producers;
-        producers.iter().find(|(_, producer)| Some(producer.host) == self.selected_client()).or_else(|| producers.iter().next())
+        producers
+            .iter()
+            .find(|(_, producer)| Some(producer.host) == self.selected_client())
+            .or_else(|| producers.iter().next())
     }
 
     /// Returns the selected consumer or a member of the selected group, or else the first consumer, preferring one in a
@@ -118,7 +125,8 @@ impl<'a> Moment<'a> {
             (Some(Selection::Group(id)), Some(group)) => id == group,
             _ => false,
         };
-        let selected = consumers.iter().find(|(_, consumer)| Some(consumer.host) == self.selected_client() || in_group(consumer));
+        let selected =
+            consumers.iter().find(|(_, consumer)| Some(consumer.host) == self.selected_client() || in_group(consumer));
         let member = || consumers.iter().find(|(_, consumer)| consumer.group.is_some());
         selected.or_else(member).or_else(|| consumers.iter().next())
     }
@@ -189,13 +197,15 @@ impl<'a> Moment<'a> {
         Some(match name {
             "zookeeper" => format!("This cluster has {}", count(ensemble.servers.len() as i64, "ZooKeeper server")),
             "znodes" => format!("ZooKeeper has {}", count(scene.znodes.len() as i64, "znode")),
-            "zookeeper controller" => {
-                ensemble.controller.map_or("There is no controller".into(), |id| format!("Broker {id} is the controller"))
-            }
+            "zookeeper controller" => ensemble
+                .controller
+                .map_or("There is no controller".into(), |id| format!("Broker {id} is the controller")),
             "zookeeper session" => {
                 let id = self.broker()?;
                 match scene.brokers.get(&id)?.session.map(|it| (it.until.0 as f64 - self.now).max(0.0) / 1e6) {
-                    Some(remaining) => format!("Without another ping, broker {id}'s session expires in {remaining:.0} s"),
+                    Some(remaining) => {
+                        format!("Without another ping, broker {id}'s session expires in {remaining:.0} s")
+                    }
                     None => format!("Broker {id} has no session that is about to expire"),
                 }
             }
@@ -240,7 +250,9 @@ impl<'a> Moment<'a> {
             "fenced brokers" => brokers_where(&|id| scene.brokers[&id].fenced),
             "silent brokers" => {
                 let waits = waits(scene, SimTime(self.now as u64));
-                brokers_where(&|id| waits.iter().any(|wait| wait.kind == WaitKind::BrokerSilent { broker: id } && wait.overdue))
+                brokers_where(&|id| {
+                    waits.iter().any(|wait| wait.kind == WaitKind::BrokerSilent { broker: id } && wait.overdue)
+                })
             }
             "broker" => format!("Broker {}", self.broker()?),
             "rack" => view()?.rack.as_ref().map_or("no rack".into(), |rack| format!("rack {rack}")),
@@ -271,7 +283,10 @@ impl<'a> Moment<'a> {
             "number in sync" => view.isr.len().to_string(),
             "eligible replicas" => format_brokers(&view.elr),
             "under-replicated" => {
-                let mut under_replicated = scene.partitions.iter().filter(|(_, partition)| partition.isr.len() < partition.replication_factor());
+                let mut under_replicated = scene
+                    .partitions
+                    .iter()
+                    .filter(|(_, partition)| partition.isr.len() < partition.replication_factor());
                 match (under_replicated.next(), under_replicated.count()) {
                     (None, _) => "none".into(),
                     (Some((first, _)), 0) => first.to_string(),
@@ -284,8 +299,12 @@ impl<'a> Moment<'a> {
                 view.election.map_or("none yet".into(), |last| format!("at {:.1} s", last.at.0 as f64 / 1e6))
             }
             "last cut" => {
-                let last =
-                    scene.cuts.iter().filter(|((partition, _), _)| partition == tp).map(|(_, cut)| cut).max_by_key(|cut| cut.at);
+                let last = scene
+                    .cuts
+                    .iter()
+                    .filter(|((partition, _), _)| partition == tp)
+                    .map(|(_, cut)| cut)
+                    .max_by_key(|cut| cut.at);
                 last.map_or("none yet".into(), |cut| {
                     format!("{}, starting at offset {}", count(cut.to - cut.from, "record"), cut.from)
                 })

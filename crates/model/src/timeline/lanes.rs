@@ -1,6 +1,6 @@
 //! Lays out a session's timeline: marks for notable events, and a lane for each partition that shows its leaders.
 
-use super::timeline_log::{Assignment, TimelineLog, Leadership, Mark, MarkKind, ProcessChange};
+use super::timeline_log::{Assignment, Leadership, Mark, MarkKind, ProcessChange, TimelineLog};
 use crate::base::{SimTime, Sort, SortedSet, TopicPartition};
 use crate::scene::{Health, Scene};
 use serde::{Deserialize, Serialize};
@@ -88,7 +88,8 @@ pub struct Span {
 /// Lays out the timeline of a session that ends at `end` microseconds, for a track that is `width` pixels wide.
 pub fn timeline(timeline_log: &TimelineLog, scene: &Scene, end: f64, width: f64) -> Timeline {
     let end = end.max(MIN_DURATION_US);
-    let has_lane = |tp: &&TopicPartition| !crate::scene::is_system_topic(&tp.topic) && !timeline_log.leaderships(tp).is_empty();
+    let has_lane =
+        |tp: &&TopicPartition| !crate::scene::is_system_topic(&tp.topic) && !timeline_log.leaderships(tp).is_empty();
     let mut shown: Vec<&TopicPartition> = scene.partitions.keys().filter(has_lane).collect();
     let more = shown.len().saturating_sub(MAX_LANES);
     if more > 0 {
@@ -117,7 +118,8 @@ pub(crate) fn group_marks(marks: &[Mark], end: f64, width: f64) -> Vec<MarkGroup
             Some(group) => {
                 group.count += 1;
                 if mark.kind > group.kind {
-                    (group.kind, group.at) = (mark.kind, mark.at);
+                    group.kind = mark.kind;
+                    group.at = mark.at;
                     group.text.clone_from(&mark.text);
                 }
             }
@@ -201,7 +203,8 @@ fn split_by_downtime(leadership: &Leadership, until: f64, timeline_log: &Timelin
     for change in processes.iter().filter(|change| change.at > leadership.at && (change.at.0 as f64) < until) {
         let at = change.at.0 as f64;
         spans.push(span(from, at, is_down));
-        (from, is_down) = (at, !change.up);
+        from = at;
+        is_down = !change.up;
     }
     spans.push(span(from, until, is_down));
     spans.retain(|span| span.to > span.from);

@@ -1,7 +1,7 @@
 //! Finds where a gallery scenario starts, and builds the small timeline on its card.
 
-use super::timeline_log::{TimelineLog, Mark};
 use super::lanes::{Timeline, timeline};
+use super::timeline_log::{Mark, TimelineLog};
 use crate::base::{SimDuration, SimTime};
 use crate::scene::Scene;
 
@@ -34,10 +34,12 @@ pub fn picture(timeline_log: &TimelineLog, scene: &Scene, end: SimTime) -> Timel
     let start = beginning(timeline_log.marks()).map_or(0.0, |at| at.0 as f64 / duration);
     // Round to a thousandth of the width, since anything finer is invisible.
     let rescale = |x: f64| ((x - start).max(0.0) / (1.0 - start) * 1e3).round() / 1e3;
-    let Timeline { mut marks, mut lanes, mut members, .. } = timeline(timeline_log, scene, duration, THUMBNAIL_WIDTH / (1.0 - start));
+    let Timeline { mut marks, mut lanes, mut members, .. } =
+        timeline(timeline_log, scene, duration, THUMBNAIL_WIDTH / (1.0 - start));
     marks.retain(|mark| mark.x >= start);
     for mark in &mut marks {
-        (mark.x, mark.at) = (rescale(mark.x), SimTime::ZERO);
+        mark.x = rescale(mark.x);
+        mark.at = SimTime::ZERO;
         mark.text.clear();
     }
     for span in lanes.iter_mut().flat_map(|lane| &mut lane.spans) {
@@ -46,8 +48,12 @@ pub fn picture(timeline_log: &TimelineLog, scene: &Scene, end: SimTime) -> Timel
     for span in members.iter_mut().flat_map(|lane| &mut lane.spans) {
         (span.from, span.to) = (rescale(span.from), rescale(span.to));
     }
-    lanes.iter_mut().for_each(|lane| lane.spans.retain(|span| span.to > span.from));
-    members.iter_mut().for_each(|lane| lane.spans.retain(|span| span.to > span.from));
+    for lane in lanes.iter_mut() {
+        lane.spans.retain(|span| span.to > span.from);
+    }
+    for lane in members.iter_mut() {
+        lane.spans.retain(|span| span.to > span.from);
+    }
     members.retain(|lane| !lane.spans.is_empty());
     // Drop the lanes where nothing changes, unless there are no others.
     if lanes.iter().any(|lane| lane.spans.len() > 1) || !members.is_empty() {

@@ -239,7 +239,9 @@ impl TimelineLog {
     fn detect_outage(&self, tp: &TopicPartition, next: SimTime) -> Option<(SimTime, bool)> {
         let (last, usual_gap) = self.writes.rhythm(tp, next)?;
         let is_in_gap = |at: SimTime| at > last && at <= next;
-        if next.since(last) <= usual_gap * 2 + MIN_OUTAGE || !self.leaderships(tp).iter().any(|change| is_in_gap(change.at)) {
+        if next.since(last) <= usual_gap * 2 + MIN_OUTAGE
+            || !self.leaderships(tp).iter().any(|change| is_in_gap(change.at))
+        {
             return None;
         }
         let stops = self.processes.values().flatten().filter(|change| !change.up && is_in_gap(change.at));
@@ -253,10 +255,13 @@ impl TimelineLog {
         let from = EventId(events);
         let mut delta = TimelineDelta::default();
         let (kept, removed) = std::mem::take(&mut self.marks).into_iter().partition(|mark: &Mark| mark.id < from);
-        (self.marks, delta.marks) = (kept, removed);
+        self.marks = kept;
+        delta.marks = removed;
         // These are derived from the writes.
         delta.marks.retain(|mark| mark.kind != MarkKind::Resumed);
-        self.outages.values_mut().for_each(|outages| outages.retain(|outage| outage.id < from));
+        for outages in self.outages.values_mut() {
+            outages.retain(|outage| outage.id < from);
+        }
         self.outages.retain(|_, outages| !outages.is_empty());
         delta.writes = self.writes.cut(from);
         for (tp, leaderships) in self.leaderships.iter_mut() {
@@ -269,7 +274,9 @@ impl TimelineLog {
         }
         for (group, assignments) in self.assignments.iter_mut() {
             let at = assignments.partition_point(|assignment| assignment.id < from);
-            delta.assignments.extend(assignments.split_off(at).into_iter().map(|assignment| (group.clone(), assignment)));
+            delta
+                .assignments
+                .extend(assignments.split_off(at).into_iter().map(|assignment| (group.clone(), assignment)));
         }
         self.assignments.retain(|_, assignments| !assignments.is_empty());
         self.leaderships.retain(|_, leaderships| !leaderships.is_empty());
@@ -355,7 +362,9 @@ impl TimelineLog {
     }
 
     #[deprecated(note = "renamed to `apply`")]
-    pub fn hear(&mut self, delta: TimelineDelta) { self.apply(delta) }
+    pub fn hear(&mut self, delta: TimelineDelta) {
+        self.apply(delta)
+    }
 }
 
 #[cfg(test)]

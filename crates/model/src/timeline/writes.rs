@@ -98,7 +98,9 @@ mod tests {
         let expected = writes.clone();
         let later = writes.cut(EventId(4));
         assert_eq!((writes.of(&tp).len(), later.len()), (2, 2));
-        later.into_iter().for_each(|(tp, write)| writes.add(tp, write));
+        for (tp, write) in later {
+            writes.add(tp, write);
+        }
         assert_eq!(writes, expected);
     }
 }

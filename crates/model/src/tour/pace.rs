@@ -172,7 +172,9 @@ impl KeyFrameInterval {
             cuts.windows(2).map(|cut| Span { from: cut[0], to: cut[1], density: 0.0 }).collect();
         for span in spans {
             let [first, last] = [span.from, span.to].map(|time| cuts.partition_point(|cut| *cut < clip(time)));
-            pieces[first..last].iter_mut().for_each(|piece| piece.density = piece.density.max(span.density));
+            for piece in pieces[first..last].iter_mut() {
+                piece.density = piece.density.max(span.density);
+            }
         }
         pieces
     }

@@ -28,7 +28,9 @@ impl Fact {
     pub fn qualify(&mut self, cluster: &str) {
         let prefix = |name: &mut Arc<str>| *name = qualified(Some(cluster), name);
         self.name_mut().into_iter().for_each(prefix);
-        self.partitions_mut().into_iter().for_each(|tp| prefix(&mut tp.topic));
+        for tp in self.partitions_mut() {
+            prefix(&mut tp.topic);
+        }
         if let Self::Copied { id, to, .. } = self {
             [id, to].into_iter().for_each(prefix);
         }

@@ -226,5 +226,7 @@ impl<'a> Ctx<'a> {
     }
 
     #[deprecated(note = "renamed to `cancel_exit`")]
-    pub fn stay(&mut self) { self.cancel_exit() }
+    pub fn stay(&mut self) {
+        self.cancel_exit()
+    }
 }

@@ -86,7 +86,9 @@ impl<T: Clone> ControllerChannel<T> {
                     self.forget_controller(node, ctx);
                     self.queue.push_front(queued);
                 }
-                NetEvent::Response(_, queued, response) => events.push(ChannelEvent::Answered(queued.context, response)),
+                NetEvent::Response(_, queued, response) => {
+                    events.push(ChannelEvent::Answered(queued.context, response))
+                }
                 NetEvent::Failed(node, queued, _) => {
                     self.forget_controller(node, ctx);
                     self.queue.push_front(queued);

@@ -84,13 +84,15 @@ pub fn open(
     }
     let header = Enveloped { version: pending.version, correlation_id: pending.correlation_id };
     let inner = Pending { envelope: Some(header), ..Pending::new(pending.conn, &request) };
-    let principal = envelope.request_principal.as_deref().and_then(deserialize_principal).ok_or(ErrorCode::INVALID_REQUEST)?;
+    let principal =
+        envelope.request_principal.as_deref().and_then(deserialize_principal).ok_or(ErrorCode::INVALID_REQUEST)?;
     Ok((inner, request, Caller { principal: StrBytes::from_string(principal), ..Caller::ANONYMOUS }))
 }
 
 /// Wraps a response in an Envelope response.
 pub(super) fn wrap(envelope: Enveloped, response: Response) -> Response {
-    let error_response = |error: ErrorCode| EnvelopeResponse::default().with_response_data(None).with_error_code(error.0);
+    let error_response =
+        |error: ErrorCode| EnvelopeResponse::default().with_response_data(None).with_error_code(error.0);
     let body = match error_of(&response.body) {
         ErrorCode::NOT_CONTROLLER => error_response(ErrorCode::NOT_CONTROLLER),
         _ if is_from_quorum_follower(&response.body) => error_response(ErrorCode::NOT_CONTROLLER),

@@ -82,7 +82,9 @@ impl<K: Ord + Clone, F: PartialEq + Clone> FetchSession<K, F> {
     /// Like [`FetchSession::next`], for the same partitions as in the last fetch. `changed` must be sorted, and must
     /// include every partition whose parameters have changed.
     pub fn next_with_changes(&mut self, mut changed: Vec<(K, F)>) -> NextFetch<K, F> {
-        changed.retain(|(partition, params)| std::mem::replace(&mut self.partitions[partition], params.clone()) != *params);
+        changed.retain(|(partition, params)| {
+            std::mem::replace(&mut self.partitions[partition], params.clone()) != *params
+        });
         if self.epoch == 0 {
             return self.next(self.partitions.clone());
         }
@@ -109,22 +111,34 @@ impl<K: Ord + Clone, F: PartialEq + Clone> FetchSession<K, F> {
     }
 
     #[deprecated(note = "renamed to `is_established`")]
-    pub fn stands(&self) -> bool { self.is_established() }
+    pub fn stands(&self) -> bool {
+        self.is_established()
+    }
 
     #[deprecated(note = "renamed to `has_partitions`")]
-    pub fn names_any(&self) -> bool { self.has_partitions() }
+    pub fn names_any(&self) -> bool {
+        self.has_partitions()
+    }
 
     #[deprecated(note = "renamed to `partitions`")]
-    pub fn named(&self) -> &OrdMap<K, F> { self.partitions() }
+    pub fn named(&self) -> &OrdMap<K, F> {
+        self.partitions()
+    }
 
     #[deprecated(note = "renamed to `next_with_changes`")]
-    pub fn again(&mut self, changed: Vec<(K, F)>) -> NextFetch<K, F> { self.next_with_changes(changed) }
+    pub fn again(&mut self, changed: Vec<(K, F)>) -> NextFetch<K, F> {
+        self.next_with_changes(changed)
+    }
 
     #[deprecated(note = "renamed to `handle_response`")]
-    pub fn answered(&mut self, session_id: i32, error: ErrorCode) { self.handle_response(session_id, error) }
+    pub fn answered(&mut self, session_id: i32, error: ErrorCode) {
+        self.handle_response(session_id, error)
+    }
 
     #[deprecated(note = "renamed to `handle_error`")]
-    pub fn failed(&mut self) { self.handle_error() }
+    pub fn failed(&mut self) {
+        self.handle_error()
+    }
 }
 
 #[cfg(test)]

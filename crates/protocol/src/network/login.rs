@@ -64,7 +64,9 @@ impl Login {
                 return NextLoginStep::Failed(LoginFailure { error: ErrorCode(body.error_code), message });
             }
             (ResponseKind::SaslAuthenticate(body), mechanism) => match (mechanism, client_first.take()) {
-                (Mechanism::Scram(scram), Some(client_first)) => self.client_final_message(scram, *client_first, &body.auth_bytes),
+                (Mechanism::Scram(scram), Some(client_first)) => {
+                    self.client_final_message(scram, *client_first, &body.auth_bytes)
+                }
                 _ => return NextLoginStep::Done,
             },
             (other, _) => panic!("the response type does not match the request: {other:?}"),
@@ -74,7 +76,8 @@ impl Login {
     }
 
     fn client_final_message(&mut self, scram: Scram, client_first: ClientFirst, message: &[u8]) -> String {
-        let challenge = Challenge::parse(scram, client_first, message).expect("simulated brokers send valid SCRAM challenges");
+        let challenge =
+            Challenge::parse(scram, client_first, message).expect("simulated brokers send valid SCRAM challenges");
         let params = (challenge.salt.clone(), challenge.iterations);
         self.salted_password.take_if(|(cached, _)| *cached != params);
         let compute = || (params, scram.salted(&self.password, &challenge.salt, challenge.iterations));

@@ -196,7 +196,9 @@ impl<T: Clone> NetworkClient<T> {
         let max_in_flight = self.config.max_in_flight;
         let entry = self.nodes.entry(node).or_default();
         match entry.state {
-            ConnectionState::Ready { .. } => entry.in_flight.len() < max_in_flight && !self.throttled.contains_key(&node),
+            ConnectionState::Ready { .. } => {
+                entry.in_flight.len() < max_in_flight && !self.throttled.contains_key(&node)
+            }
             ConnectionState::Down { not_before } if not_before <= ctx.now() => {
                 let timeout = exponential_backoff(entry.failures + 1, SETUP_TIMEOUT, SETUP_TIMEOUT_MAX, ctx.rng());
                 let conn = ctx.connect(endpoint.clone());
@@ -432,7 +434,13 @@ impl<T: Clone> NetworkClient<T> {
     }
 
     /// Fails a closed connection's in-flight requests and starts the reconnect backoff.
-    fn handle_disconnected(&mut self, conn: ConnId, error: ErrorCode, ctx: &mut Ctx<'_>, events: &mut Vec<NetEvent<T>>) {
+    fn handle_disconnected(
+        &mut self,
+        conn: ConnId,
+        error: ErrorCode,
+        ctx: &mut Ctx<'_>,
+        events: &mut Vec<NetEvent<T>>,
+    ) {
         let Some(id) = self.conns.remove(&conn) else { return };
         let node = self.nodes.get_mut(&id).expect("the node had a connection");
         node.failures += 1;
@@ -449,7 +457,9 @@ impl<T: Clone> NetworkClient<T> {
         let node = self.nodes.get_mut(&id).expect("the node has a connection");
         let request = node.in_flight.pop_front().expect("every response matches an in-flight request");
         assert_eq!(request.correlation_id, response.correlation_id, "responses must arrive in request order");
-        if let (ConnectionState::LoggingIn { client_first, .. }, Some(login)) = (&mut node.state, &mut self.config.login) {
+        if let (ConnectionState::LoggingIn { client_first, .. }, Some(login)) =
+            (&mut node.state, &mut self.config.login)
+        {
             return match login.handle_response(&response.body, client_first, ctx.rng()) {
                 NextLoginStep::Send(api, body) => self.send_setup_request(id, conn, api, *body, ctx),
                 // Kafka's client sends ApiVersions again, because only the authenticator saw the first response.
@@ -470,7 +480,9 @@ impl<T: Clone> NetworkClient<T> {
             && !matches!(response.body, ResponseKind::ShareFetch(_))
         {
             // The broker doesn't read in-flight requests while it's throttling, so extend their deadlines.
-            node.in_flight.iter_mut().for_each(|request| request.deadline += wait);
+            for request in node.in_flight.iter_mut() {
+                request.deadline += wait;
+            }
             let until = self.throttled.entry(id).or_default();
             *until = ctx.after(wait).max(*until);
         }

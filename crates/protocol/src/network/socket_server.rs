@@ -125,7 +125,9 @@ impl SocketServer {
     }
 
     fn unmuted(&self, conn: ConnId) -> Option<&Connection> {
-        self.connections.get(&conn).filter(|connection| connection.current_request.is_none() && !self.muted.contains_key(&conn))
+        self.connections
+            .get(&conn)
+            .filter(|connection| connection.current_request.is_none() && !self.muted.contains_key(&conn))
     }
 
     /// Returns whether a connection is open, unmuted, and has no backlog, so that Kafka would read from its socket.
@@ -274,7 +276,9 @@ impl SocketServer {
     pub fn release(&mut self, ctx: &mut Ctx<'_>) -> Option<ConnId> {
         let conn = *self.muted.iter().find(|(_, (until, _))| *until <= ctx.now())?.0;
         if let (_, AfterMute::Close { response, reason }) = self.muted.remove(&conn)? {
-            response.into_iter().for_each(|response| ctx.send(conn, Message::Response(response)));
+            if let Some(response) = response {
+                ctx.send(conn, Message::Response(response));
+            }
             self.hang_up(conn, reason, ctx);
         }
         Some(conn)
@@ -283,7 +287,9 @@ impl SocketServer {
     /// Unmutes a connection after a request that gets no response.
     pub fn unmute(&mut self, conn: ConnId) {
         match self.connections.get_mut(&conn) {
-            Some(connection) if !(connection.is_closed && connection.backlog.is_empty()) => connection.current_request = None,
+            Some(connection) if !(connection.is_closed && connection.backlog.is_empty()) => {
+                connection.current_request = None
+            }
             _ => self.remove(conn),
         }
     }

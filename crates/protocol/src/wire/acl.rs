@@ -172,7 +172,9 @@ impl AclFilter {
         let name_matches = match (&self.name, self.pattern) {
             (None, PatternType::Any | PatternType::Match) => true,
             (Some(name), PatternType::Match) => acl.covers(name),
-            (name, pattern) => matches_optional(name.as_ref(), &acl.name) && matches_or_any(pattern, PatternType::Any, acl.pattern),
+            (name, pattern) => {
+                matches_optional(name.as_ref(), &acl.name) && matches_or_any(pattern, PatternType::Any, acl.pattern)
+            }
         };
         name_matches
             && matches_or_any(self.resource, AclResource::Any, acl.resource)

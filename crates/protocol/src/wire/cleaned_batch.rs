@@ -71,7 +71,8 @@ mod tests {
         let records = [record(100, "a", Some("1")), record(90, "b", None), record(120, "a", Some("2"))];
         let producer = ProducerStamp { producer_id: 7, epoch: 1, base_sequence: 40 };
         for codec in [Compression::None, Compression::Gzip, Compression::Lz4] {
-            let batch = stamp(&in_transaction(&build_with(records.iter(), codec, codec.default_level(), producer)), 50, 3);
+            let batch =
+                stamp(&in_transaction(&build_with(records.iter(), codec, codec.default_level(), producer)), 50, 3);
             let before = check_crc(&batch).unwrap();
             for horizon in [None, Some(5_000)] {
                 let kept = decode(&batch).unwrap().split_off(1);

@@ -230,7 +230,8 @@ impl Reader {
         if !valid.contains(&version) {
             return Err(FrameError::Malformed("specified version not supported by this message type".into()));
         }
-        (self.version, self.flexible) = (version, flexible.contains(&version));
+        self.version = version;
+        self.flexible = flexible.contains(&version);
         self.fields(definitions, fields)
     }
 
@@ -383,7 +384,9 @@ impl<T: Structure + Default> Item for Option<T> {
 impl<T: Item + Default> Item for Vec<T> {
     fn write(&self, definition: &Definition, out: &mut Writer<'_>) {
         out.length(definition, Some(self.len()), 4);
-        self.iter().for_each(|element| element.write(definition, out));
+        for element in self.iter() {
+            element.write(definition, out);
+        }
     }
 
     fn read(&mut self, definition: &Definition, input: &mut Reader) -> Result<(), FrameError> {

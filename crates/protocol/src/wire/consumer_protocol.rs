@@ -54,7 +54,9 @@ impl Subscription {
         let mut topics: Vec<&str> = self.topics.iter().map(|topic| &**topic).collect();
         topics.order();
         put_length(&mut out, topics.len());
-        topics.iter().for_each(|topic| put_text(&mut out, topic));
+        for topic in topics.iter() {
+            put_text(&mut out, topic);
+        }
         put_user_data(&mut out, self.user_data.as_ref());
         if version >= 1 {
             let mut owned: Vec<&TopicPartition> = self.owned_partitions.iter().collect();
@@ -173,7 +175,9 @@ pub fn put_partitions<'a>(out: &mut BytesMut, partitions: impl IntoIterator<Item
     for (topic, partitions) in groups {
         put_text(out, topic);
         put_length(out, partitions.len());
-        partitions.into_iter().for_each(|partition| out.put_i32(partition));
+        for partition in partitions {
+            out.put_i32(partition);
+        }
     }
 }
 

@@ -67,13 +67,15 @@ pub fn error_response(request: &RequestKind, version: i16, error: ErrorCode, mes
             ResponseKind::DescribeQuorum(DescribeQuorumResponse::default().with_error_code(code))
         }
         RequestKind::ListPartitionReassignments(_) => {
-            let response = ListPartitionReassignmentsResponse::default().with_error_code(code).with_error_message(text());
+            let response =
+                ListPartitionReassignmentsResponse::default().with_error_code(code).with_error_message(text());
             ResponseKind::ListPartitionReassignments(response)
         }
         RequestKind::AlterClientQuotas(body) => alter_quotas_error(body, error),
         RequestKind::AlterUserScramCredentials(body) => {
             let deleted = body.deletions.iter().map(|deletion| &deletion.name);
-            let users: SortedSet<&StrBytes> = deleted.chain(body.upsertions.iter().map(|upsertion| &upsertion.name)).collect();
+            let users: SortedSet<&StrBytes> =
+                deleted.chain(body.upsertions.iter().map(|upsertion| &upsertion.name)).collect();
             let result = AlterUserScramCredentialsResult::default().with_error_code(code).with_error_message(text());
             let results = users.into_iter().map(|user| result.clone().with_user(user.clone()));
             AlterUserScramCredentialsResponse::default().with_results(results.collect()).into()

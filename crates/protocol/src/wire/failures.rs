@@ -36,7 +36,8 @@ pub fn failed_response(request: &Request, error: ErrorCode) -> Option<ResponseKi
         return None;
     }
     let failure = Failure { error, version: request.version, is_top_level };
-    let builders = [Failure::data_response, Failure::group_response, Failure::transaction_response, Failure::admin_response];
+    let builders =
+        [Failure::data_response, Failure::group_response, Failure::transaction_response, Failure::admin_response];
     builders.iter().find_map(|build| build(failure, &request.body))
 }
 
@@ -62,7 +63,9 @@ impl Failure {
                     TopicProduceResponse::default()
                         .with_name(topic.name.clone())
                         .with_topic_id(topic.topic_id)
-                        .with_partition_responses(map_each(&topic.partition_data, |it| failed.clone().with_index(it.index)))
+                        .with_partition_responses(map_each(&topic.partition_data, |it| {
+                            failed.clone().with_index(it.index)
+                        }))
                 });
                 m::ProduceResponse::default().with_responses(topics).into()
             }
@@ -88,7 +91,8 @@ impl Failure {
                 use m::list_offsets_response::{ListOffsetsPartitionResponse, ListOffsetsTopicResponse};
                 let failed = ListOffsetsPartitionResponse::default().with_error_code(code);
                 let topics = map_each(&body.topics, |topic| {
-                    let partitions = map_each(&topic.partitions, |it| failed.clone().with_partition_index(it.partition_index));
+                    let partitions =
+                        map_each(&topic.partitions, |it| failed.clone().with_partition_index(it.partition_index));
                     ListOffsetsTopicResponse::default().with_name(topic.name.clone()).with_partitions(partitions)
                 });
                 m::ListOffsetsResponse::default().with_topics(topics).into()
@@ -123,7 +127,11 @@ impl Failure {
         let partition = |requested: &share::FetchPartition| share::PartitionData {
             partition_index: requested.partition_index,
             error_code,
-            acknowledge_error_code: if is_fetch && !requested.acknowledgement_batches.is_empty() { error_code } else { 0 },
+            acknowledge_error_code: if is_fetch && !requested.acknowledgement_batches.is_empty() {
+                error_code
+            } else {
+                0
+            },
             current_leader: share::LeaderIdAndEpoch { leader_id: -1, leader_epoch: -1 },
             ..Default::default()
         };
@@ -181,7 +189,8 @@ impl Failure {
                 use m::offset_commit_response::{OffsetCommitResponsePartition, OffsetCommitResponseTopic};
                 let failed = OffsetCommitResponsePartition::default().with_error_code(code);
                 let topics = map_each(&body.topics, |topic| {
-                    let partitions = map_each(&topic.partitions, |it| failed.clone().with_partition_index(it.partition_index));
+                    let partitions =
+                        map_each(&topic.partitions, |it| failed.clone().with_partition_index(it.partition_index));
                     let response = OffsetCommitResponseTopic::default().with_name(topic.name.clone());
                     response.with_topic_id(topic.topic_id).with_partitions(partitions)
                 });
@@ -205,8 +214,11 @@ impl Failure {
                     return response.with_error_code(code);
                 }
                 response.with_topics(map_each(group.topics.as_deref().unwrap_or(&[]), |topic| {
-                    let partitions = map_each(&topic.partition_indexes, |index| failed.clone().with_partition_index(*index));
-                    result::OffsetFetchResponseTopics::default().with_name(topic.name.clone()).with_partitions(partitions)
+                    let partitions =
+                        map_each(&topic.partition_indexes, |index| failed.clone().with_partition_index(*index));
+                    result::OffsetFetchResponseTopics::default()
+                        .with_name(topic.name.clone())
+                        .with_partitions(partitions)
                 }))
             }));
         }
@@ -245,7 +257,8 @@ impl Failure {
                 use m::txn_offset_commit_response::{TxnOffsetCommitResponsePartition, TxnOffsetCommitResponseTopic};
                 let failed = TxnOffsetCommitResponsePartition::default().with_error_code(code);
                 let topics = map_each(&body.topics, |topic| {
-                    let partitions = map_each(&topic.partitions, |it| failed.clone().with_partition_index(it.partition_index));
+                    let partitions =
+                        map_each(&topic.partitions, |it| failed.clone().with_partition_index(it.partition_index));
                     TxnOffsetCommitResponseTopic::default().with_name(topic.name.clone()).with_partitions(partitions)
                 });
                 m::TxnOffsetCommitResponse::default().with_topics(topics).into()
@@ -265,7 +278,8 @@ impl Failure {
                 use m::delete_records_response::{DeleteRecordsPartitionResult, DeleteRecordsTopicResult};
                 let failed = DeleteRecordsPartitionResult::default().with_error_code(code).with_low_watermark(-1);
                 let topics = map_each(&body.topics, |topic| {
-                    let partitions = map_each(&topic.partitions, |it| failed.clone().with_partition_index(it.partition_index));
+                    let partitions =
+                        map_each(&topic.partitions, |it| failed.clone().with_partition_index(it.partition_index));
                     DeleteRecordsTopicResult::default().with_name(topic.name.clone()).with_partitions(partitions)
                 });
                 m::DeleteRecordsResponse::default().with_topics(topics).into()
@@ -273,7 +287,10 @@ impl Failure {
             RequestKind::DescribeConfigs(body) => {
                 let failed = m::describe_configs_response::DescribeConfigsResult::default().with_error_code(code);
                 let results = map_each(&body.resources, |resource| {
-                    failed.clone().with_resource_type(resource.resource_type).with_resource_name(resource.resource_name.clone())
+                    failed
+                        .clone()
+                        .with_resource_type(resource.resource_type)
+                        .with_resource_name(resource.resource_name.clone())
                 });
                 m::DescribeConfigsResponse::default().with_results(results).into()
             }

@@ -126,7 +126,9 @@ impl GroupRecord {
         let is_short = |text: &str| text.len() <= i16::MAX as usize;
         match self {
             Self::OffsetCommit(key, value) => {
-                is_short(&key.group) && is_short(&key.topic) && value.as_ref().is_none_or(|value| is_short(&value.metadata))
+                is_short(&key.group)
+                    && is_short(&key.topic)
+                    && value.as_ref().is_none_or(|value| is_short(&value.metadata))
             }
             Self::GroupMetadata(key, value) => {
                 let Some(value) = value else { return is_short(&key.group) };
@@ -142,7 +144,9 @@ impl GroupRecord {
             Self::ConsumerGroupMemberMetadata(key, _) => is_short(&key.group_id) && is_short(&key.member_id),
             Self::ConsumerGroupTargetAssignmentMember(key, _) => is_short(&key.group_id) && is_short(&key.member_id),
             Self::ConsumerGroupCurrentMemberAssignment(key, _) => is_short(&key.group_id) && is_short(&key.member_id),
-            Self::ConsumerGroupRegularExpression(key, _) => is_short(&key.group_id) && is_short(&key.regular_expression),
+            Self::ConsumerGroupRegularExpression(key, _) => {
+                is_short(&key.group_id) && is_short(&key.regular_expression)
+            }
             Self::Share(key, _) => is_short(&key.group_id) && is_short(&key.member_id),
             _ => is_short(self.group()),
         }

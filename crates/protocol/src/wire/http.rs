@@ -126,7 +126,8 @@ impl HttpRequest {
             }
         }
         let rest = &bytes[end + 4..];
-        let body = if is_chunked { decode_chunked(rest)? } else { rest.get(..length).map(|body| (body.to_vec(), length)) };
+        let body =
+            if is_chunked { decode_chunked(rest)? } else { rest.get(..length).map(|body| (body.to_vec(), length)) };
         Ok(body.map(|(body, used)| (request.with_body(body), end + 4 + used)))
     }
 }
@@ -181,7 +182,11 @@ impl HttpResponse {
 
     /// Returns the status line and headers, including the blank line after them.
     pub fn head(&self) -> String {
-        format_head(format!("HTTP/1.1 {}", self.summary()), &self.headers, (self.status != 204).then_some(self.body.len()))
+        format_head(
+            format!("HTTP/1.1 {}", self.summary()),
+            &self.headers,
+            (self.status != 204).then_some(self.body.len()),
+        )
     }
 
     /// Returns the response's wire format.

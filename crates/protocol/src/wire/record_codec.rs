@@ -173,7 +173,9 @@ pub(super) use nullable_structure;
 impl<T: Wire> Wire for Vec<T> {
     fn put(&self, out: &mut BytesMut, format: Format) {
         put_length(out, Some(self.len()), LengthKind::BytesOrArray, format);
-        self.iter().for_each(|element| element.put(out, format));
+        for element in self.iter() {
+            element.put(out, format);
+        }
     }
     fn get(input: &mut Bytes, format: Format) -> Result<Self, RecordError> {
         Option::get(input, format)?.ok_or(RecordError::Length)

@@ -357,8 +357,9 @@ pub fn record_size(record: &Record, timestamp_delta: i64, offset_delta: i64) -> 
 
 fn fields_size(record: &Record) -> usize {
     let field_size = |b: Option<usize>| b.map_or(1, |length| varint_size(length as i64) + length);
-    let header_size =
-        |(key, value): &(String, Option<Bytes>)| field_size(Some(key.len())) + field_size(value.as_ref().map(Bytes::len));
+    let header_size = |(key, value): &(String, Option<Bytes>)| {
+        field_size(Some(key.len())) + field_size(value.as_ref().map(Bytes::len))
+    };
     let (key, value) = (record.key.as_ref().map(Bytes::len), record.value.as_ref().map(Bytes::len));
     let headers: usize = record.headers.iter().map(header_size).sum();
     field_size(key) + field_size(value) + varint_size(record.headers.len() as i64) + headers

@@ -95,7 +95,9 @@ impl Broker {
     fn check_thread_count(&self, per_broker: bool, name: &str, value: &str) -> Result<(), ApiError> {
         let broker_configs = self.metadata.configs().of(ResourceType::Broker, &self.id.to_string());
         let is_overridden = !per_broker && broker_configs.is_some_and(|configs| configs.contains_key(name));
-        let Some(new) = value.trim().parse::<i32>().ok().filter(|_| THREAD_POOL_CONFIGS.contains(&name) && !is_overridden) else {
+        let Some(new) =
+            value.trim().parse::<i32>().ok().filter(|_| THREAD_POOL_CONFIGS.contains(&name) && !is_overridden)
+        else {
             return Ok(());
         };
         let current: i32 = ConfigLayers::with_dynamic(&self.metadata, &self.static_configs).number(name);
@@ -129,7 +131,9 @@ fn legacy_resources(request: &AlterConfigsRequest) -> Vec<(Resource, Result<Conf
     resources.collect()
 }
 
-fn incremental_resources(request: &IncrementalAlterConfigsRequest) -> Vec<(Resource, Result<ConfigEntries<'_>, ApiError>)> {
+fn incremental_resources(
+    request: &IncrementalAlterConfigsRequest,
+) -> Vec<(Resource, Result<ConfigEntries<'_>, ApiError>)> {
     let check_operations = |resource: &AlterConfigsResource| {
         let is_broker = resource.resource_type == ResourceType::Broker as i8;
         let unknown = resource.configs.iter().find(|config| !(0..=3).contains(&config.config_operation));

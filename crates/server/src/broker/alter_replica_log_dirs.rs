@@ -198,7 +198,8 @@ impl Broker {
             }
             match serving.disk.advance_move(tp, max_bytes) {
                 Some(size) => {
-                    (work.read, work.written) = (work.read + size, work.written + size);
+                    work.read = work.read + size;
+                    work.written = work.written + size;
                     self.log_dirs.copy_rate.record(size, limit.windows, now);
                 }
                 // In ZooKeeper mode, the controller doesn't track directories.
@@ -225,7 +226,8 @@ impl Broker {
         {
             let sent = std::mem::take(&mut dirs.unsent);
             let topic_id = |tp: &TopicPartition| self.metadata.topics().by_name(&tp.topic).map(|topic| topic.id);
-            let body = RequestKind::AssignReplicasToDirs(assign_replicas_request(self.id, epoch, &sent, &dirs.ids, topic_id));
+            let body =
+                RequestKind::AssignReplicasToDirs(assign_replicas_request(self.id, epoch, &sent, &dirs.ids, topic_id));
             dirs.is_in_flight = true;
             dirs.channel.enqueue(sent, ApiKey::AssignReplicasToDirs, body, now);
         }

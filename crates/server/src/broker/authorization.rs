@@ -64,22 +64,24 @@ impl Broker {
         }
         let (conn, version) = (pending.conn, pending.version);
         let denied = |operation, resource: Resource<'_>| self.authorize(conn, operation, resource).err();
-        let check_group = |id: &str| denied(Read, Resource::Group(id)).map(|error| group_error_response(request, version, error));
+        let check_group =
+            |id: &str| denied(Read, Resource::Group(id)).map(|error| group_error_response(request, version, error));
         match request {
             RequestKind::JoinGroup(body) => check_group(&body.group_id),
             RequestKind::SyncGroup(body) => check_group(&body.group_id),
             RequestKind::Heartbeat(body) => check_group(&body.group_id),
             RequestKind::LeaveGroup(body) => check_group(&body.group_id),
-            RequestKind::ConsumerGroupHeartbeat(body) => check_group(&body.group_id)
-                .or_else(|| self.subscription_authorization_error(conn, body).map(|error| group_error_response(request, version, error))),
+            RequestKind::ConsumerGroupHeartbeat(body) => check_group(&body.group_id).or_else(|| {
+                self.subscription_authorization_error(conn, body)
+                    .map(|error| group_error_response(request, version, error))
+            }),
             RequestKind::OffsetDelete(body) => denied(Delete, Resource::Group(&body.group_id))
                 .map(|error| OffsetDeleteResponse::default().with_error_code(error.0).into()),
-            RequestKind::InitProducerId(body) => {
-                self.init_producer_id_authorization_error(conn, body).map(|error| init_producer_id_response(version, Err(error)))
-            }
-            RequestKind::EndTxn(body) => {
-                denied(Write, Resource::TransactionalId(&body.transactional_id)).map(|error| end_txn_response(version, Err(error)))
-            }
+            RequestKind::InitProducerId(body) => self
+                .init_producer_id_authorization_error(conn, body)
+                .map(|error| init_producer_id_response(version, Err(error))),
+            RequestKind::EndTxn(body) => denied(Write, Resource::TransactionalId(&body.transactional_id))
+                .map(|error| end_txn_response(version, Err(error))),
             RequestKind::AddOffsetsToTxn(body) => denied(Write, Resource::TransactionalId(&body.transactional_id))
                 .or_else(|| denied(Read, Resource::Group(&body.group_id)))
                 .map(|error| AddOffsetsToTxnResponse::default().with_error_code(error.0).into()),
@@ -108,7 +110,11 @@ impl Broker {
     }
 
     /// Returns an authorization error if the member can't describe one of the topics it subscribes to.
-    fn subscription_authorization_error(&self, conn: ConnId, body: &ConsumerGroupHeartbeatRequest) -> Option<ErrorCode> {
+    fn subscription_authorization_error(
+        &self,
+        conn: ConnId,
+        body: &ConsumerGroupHeartbeatRequest,
+    ) -> Option<ErrorCode> {
         let names = body.subscribed_topic_names.iter().flatten();
         let mut errors = names.map(|name| self.authorize(conn, AclOperation::Describe, Resource::Topic(name)));
         errors.find_map(Result::err)

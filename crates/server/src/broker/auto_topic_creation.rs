@@ -53,7 +53,8 @@ impl Broker {
         (pending, client_request): (&Pending, &Request),
         serving: &mut Serving<'_, '_>,
     ) {
-        let new_topics: Vec<Arc<str>> = topics.into_iter().filter(|t| !self.auto_topics.in_flight.contains(t)).collect();
+        let new_topics: Vec<Arc<str>> =
+            topics.into_iter().filter(|t| !self.auto_topics.in_flight.contains(t)).collect();
         if new_topics.is_empty() {
             return;
         }
@@ -120,7 +121,11 @@ impl Broker {
     }
 
     /// Handles the result of creating topics in ZooKeeper.
-    pub(super) fn handle_auto_create_response(&mut self, response: &CreateTopicsResponse, serving: &mut Serving<'_, '_>) {
+    pub(super) fn handle_auto_create_response(
+        &mut self,
+        response: &CreateTopicsResponse,
+        serving: &mut Serving<'_, '_>,
+    ) {
         report_rejections(response, serving);
         let done: SortedSet<&str> = response.topics.iter().map(|done| &**done.name).collect();
         self.auto_topics.in_flight.retain(|topic| !done.contains(&&**topic));

@@ -90,7 +90,8 @@ impl LogCleaner {
     pub(super) fn wake(&mut self, now: SimTime) {
         let backoff = self.config.backoff.0.max(1);
         for thread in self.threads.iter_mut().filter(|thread| thread.due.is_none()) {
-            thread.due = Some(thread.last_checked + SimDuration(now.since(thread.last_checked).0.div_ceil(backoff) * backoff));
+            thread.due =
+                Some(thread.last_checked + SimDuration(now.since(thread.last_checked).0.div_ceil(backoff) * backoff));
         }
     }
 

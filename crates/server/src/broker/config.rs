@@ -175,7 +175,9 @@ impl<'a> ConfigLayers<'a> {
     }
 
     #[deprecated(note = "renamed to `boolean`")]
-    pub fn truth(&self, name: &str) -> bool { self.boolean(name) }
+    pub fn truth(&self, name: &str) -> bool {
+        self.boolean(name)
+    }
 }
 
 impl BrokerConfig {

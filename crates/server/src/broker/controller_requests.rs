@@ -50,7 +50,8 @@ impl Broker {
             }
             ControlBody::StopReplica(request) => {
                 let ErrorCode(error_code) = self.check_epochs(request.controller_epoch, request.broker_epoch);
-                let partition_errors = if error_code == 0 { self.handle_stop_replica(request, serving) } else { Vec::new() };
+                let partition_errors =
+                    if error_code == 0 { self.handle_stop_replica(request, serving) } else { Vec::new() };
                 ControlBody::StopReplicaResponse(StopReplicaResponse { error_code, partition_errors })
             }
             ControlBody::UpdateMetadata(request) => {
@@ -77,7 +78,11 @@ impl Broker {
         ErrorCode::NONE
     }
 
-    fn handle_leader_and_isr(&mut self, request: &LeaderAndIsrRequest, serving: &mut Serving<'_, '_>) -> Vec<TopicErrors> {
+    fn handle_leader_and_isr(
+        &mut self,
+        request: &LeaderAndIsrRequest,
+        serving: &mut Serving<'_, '_>,
+    ) -> Vec<TopicErrors> {
         let mut topics = Vec::new();
         for topic in &request.topic_states {
             let name: Arc<str> = (*topic.topic_name).into();
@@ -121,7 +126,11 @@ impl Broker {
         if self.partitions.get(tp).is_some() { ErrorCode::NONE } else { ErrorCode::KAFKA_STORAGE_ERROR }
     }
 
-    fn handle_stop_replica(&mut self, request: &StopReplicaRequest, serving: &mut Serving<'_, '_>) -> Vec<StopReplicaError> {
+    fn handle_stop_replica(
+        &mut self,
+        request: &StopReplicaRequest,
+        serving: &mut Serving<'_, '_>,
+    ) -> Vec<StopReplicaError> {
         let mut errors = Vec::new();
         for topic in &request.topic_states {
             for state in &topic.partition_states {
@@ -162,9 +171,13 @@ impl Broker {
         let unregister = |broker_id| UnregisterBrokerRecord { broker_id, broker_epoch: UNKNOWN_BROKER_EPOCH }.into();
         let brokers: Vec<MetadataRecord> =
             removed.map(unregister).chain(request.live_brokers.iter().map(registration_record)).collect();
-        brokers.iter().for_each(|record| self.replay_metadata_record(record, self.metadata_offset, &mut delta));
+        for record in brokers.iter() {
+            self.replay_metadata_record(record, self.metadata_offset, &mut delta);
+        }
         for topic in &request.topic_states {
-            self.topic_records(topic).iter().for_each(|record| self.replay_metadata_record(record, self.metadata_offset, &mut delta));
+            for record in self.topic_records(topic).iter() {
+                self.replay_metadata_record(record, self.metadata_offset, &mut delta);
+            }
         }
         // There's no metadata log offset to version the metadata, so count updates instead.
         self.metadata_offset += 1;

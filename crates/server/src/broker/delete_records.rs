@@ -5,7 +5,7 @@
 
 use super::logging::log_location;
 use super::metadata::is_internal;
-use super::purgatory::{Parked, DelayedOperation};
+use super::purgatory::{DelayedOperation, Parked};
 use super::{Broker, Served, Serving, str_bytes};
 use crate::base::{SimDuration, SortedMap, TopicPartition};
 use crate::cluster::Resource;

@@ -29,7 +29,8 @@ impl Broker {
             };
             self.authorize(pending.conn, AclOperation::DescribeConfigs, resource)
         };
-        let (authorized, unauthorized) = request.resources.iter().cloned().partition(|requested| authorize(requested).is_ok());
+        let (authorized, unauthorized) =
+            request.resources.iter().cloned().partition(|requested| authorize(requested).is_ok());
         let mut response = self.metadata.describe_configs(&request.clone().with_resources(authorized));
         let unauthorized: Vec<DescribeConfigsResource> = unauthorized;
         response.results.extend(unauthorized.iter().map(|requested| {
@@ -48,7 +49,8 @@ impl Broker {
         let supported = if pending.version == 0 { &[ResourceType::ClientMetrics][..] } else { &DEFAULT_RESOURCE_TYPES };
         let is_supported = |kind: &i8| supported.iter().any(|supported| *supported as i8 == *kind);
         if !request.resource_types.iter().all(is_supported) {
-            let error_response = ListConfigResourcesResponse::default().with_error_code(ErrorCode::UNSUPPORTED_VERSION.0);
+            let error_response =
+                ListConfigResourcesResponse::default().with_error_code(ErrorCode::UNSUPPORTED_VERSION.0);
             return Served::Now(ResponseKind::ListConfigResources(error_response));
         }
         let is_requested =
@@ -73,7 +75,8 @@ impl Broker {
                 brokers.map(|broker| broker.id.to_string()).collect()
             }
             ResourceType::ClientMetrics | ResourceType::Group => {
-                let configured = self.metadata.configs().iter().filter(|((resource_type, _), _)| *resource_type == kind);
+                let configured =
+                    self.metadata.configs().iter().filter(|((resource_type, _), _)| *resource_type == kind);
                 configured.map(|((_, name), _)| name.to_string()).collect()
             }
         }

@@ -1,7 +1,7 @@
 //! Handles DescribeTopicPartitions, a paginated topic description that includes eligible leader replicas (KIP-966).
 
-use super::metadata::is_internal;
 use super::disabled_features::TOPIC_OPERATIONS;
+use super::metadata::is_internal;
 use super::{Broker, Served, str_bytes};
 use crate::base::SortedSet;
 use crate::cluster::{PartitionRegistration, Resource, TopicInfo};
@@ -43,7 +43,9 @@ impl Broker {
         let mut remaining = request.response_partition_limit.clamp(1, MAX_PARTITIONS);
         let mut response = DescribeTopicPartitionsResponse::default().with_next_cursor(None);
         if !fetch_all {
-            response.topics.extend(unauthorized.iter().map(|name| topic_error_response(name, ErrorCode::TOPIC_AUTHORIZATION_FAILED)));
+            response.topics.extend(
+                unauthorized.iter().map(|name| topic_error_response(name, ErrorCode::TOPIC_AUTHORIZATION_FAILED)),
+            );
         }
         for name in names {
             let first = std::mem::take(&mut first_index);

@@ -66,12 +66,14 @@ fn reject_delegation_token_request(request: &RequestKind, user: Option<&Caller>)
             .with_expiry_timestamp_ms(unset_timestamp)
             .with_max_timestamp_ms(unset_timestamp)
             .into(),
-        RequestKind::RenewDelegationToken(_) => {
-            RenewDelegationTokenResponse::default().with_error_code(error).with_expiry_timestamp_ms(unset_timestamp).into()
-        }
-        RequestKind::ExpireDelegationToken(_) => {
-            ExpireDelegationTokenResponse::default().with_error_code(error).with_expiry_timestamp_ms(unset_timestamp).into()
-        }
+        RequestKind::RenewDelegationToken(_) => RenewDelegationTokenResponse::default()
+            .with_error_code(error)
+            .with_expiry_timestamp_ms(unset_timestamp)
+            .into(),
+        RequestKind::ExpireDelegationToken(_) => ExpireDelegationTokenResponse::default()
+            .with_error_code(error)
+            .with_expiry_timestamp_ms(unset_timestamp)
+            .into(),
         RequestKind::DescribeDelegationToken(_) => {
             DescribeDelegationTokenResponse::default().with_error_code(error).into()
         }

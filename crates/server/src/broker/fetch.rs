@@ -7,7 +7,7 @@
 use super::fetch_session::{FetchContext, FetchOrder, OrderedPartition, SessionUse};
 use super::partition::Partitions;
 use super::produce::is_wrong_leader;
-use super::purgatory::{Parked, NEW_RECORDS, DelayedOperation};
+use super::purgatory::{DelayedOperation, NEW_RECORDS, Parked};
 use super::{Broker, Partition, Served, Serving};
 use crate::base::{ConnId, SimDuration, SimTime, TopicPartition};
 use crate::cluster::Resource;
@@ -171,7 +171,9 @@ impl Broker {
         serving: &mut Serving<'_, '_>,
     ) -> Served {
         let mut requested = Vec::new();
-        body.topics.iter().for_each(|topic| self.add_requested_partitions(pending.version, topic, &mut requested));
+        for topic in body.topics.iter() {
+            self.add_requested_partitions(pending.version, topic, &mut requested);
+        }
         let forgotten: Vec<_> = body
             .forgotten_topics_data
             .iter()
@@ -180,7 +182,14 @@ impl Broker {
             })
             .collect();
         let (version, rng) = (pending.version, serving.ctx.rng());
-        let context = self.sessions.new_context(version, body, requested, &forgotten, rng, &mut record_skipped_fetch(&mut self.partitions));
+        let context = self.sessions.new_context(
+            version,
+            body,
+            requested,
+            &forgotten,
+            rng,
+            &mut record_skipped_fetch(&mut self.partitions),
+        );
         let FetchContext { session, mut partitions, detached } = match context {
             Ok(context) => context,
             Err(error) => {
@@ -188,7 +197,9 @@ impl Broker {
                 return Served::Now(ResponseKind::Fetch(error_response));
             }
         };
-        detached.into_iter().for_each(|(id, partitions)| self.purgatory.leave_session(id, partitions));
+        if let Some((id, partitions)) = detached {
+            self.purgatory.leave_session(id, partitions);
+        }
         let ignores_divergence = serving.ctx.is_mutant(Mutant::LeaderIgnoresDivergence);
         // A partition with an unknown topic name never rests.
         let has_unresolved = |partitions: FetchOrder| partitions.iter().any(|entry| entry.requested.is_unresolved());
@@ -207,16 +218,28 @@ impl Broker {
             partitions,
             version: pending.version,
             conn: pending.conn,
-            fetcher: identify_fetcher(request.version, body, serving.ctx.is_mutant(Mutant::LeaderIgnoresOpenTransactions)),
+            fetcher: identify_fetcher(
+                request.version,
+                body,
+                serving.ctx.is_mutant(Mutant::LeaderIgnoresOpenTransactions),
+            ),
             min_bytes: body.min_bytes.max(0) as usize,
             max_bytes: body.max_bytes.clamp(0, self.config.fetch_max_bytes.min(MAX_RESPONSE_BYTES)) as usize,
         };
         self.cap_fetch_to_quota(&mut fetch);
         if fetch.partitions.is_none() {
-            self.sessions.record_fetch(session, &fetch.fetcher, serving.ctx.now(), &mut record_skipped_fetch(&mut self.partitions));
+            self.sessions.record_fetch(
+                session,
+                &fetch.fetcher,
+                serving.ctx.now(),
+                &mut record_skipped_fetch(&mut self.partitions),
+            );
         }
         let can_complete = self.process_new_fetch(&fetch, serving);
-        if body.max_wait_ms <= 0 || fetch.partitions.as_ref().is_some_and(|partitions| partitions.is_empty()) || can_complete {
+        if body.max_wait_ms <= 0
+            || fetch.partitions.as_ref().is_some_and(|partitions| partitions.is_empty())
+            || can_complete
+        {
             let response = self.build_fetch_response(&fetch, serving);
             self.complete_touched(serving);
             return Served::Now(response);
@@ -225,7 +248,9 @@ impl Broker {
         let session = fetch.partitions.is_none().then_some(fetch.session);
         let request = DelayedOperation::Fetch(Arc::new(fetch));
         let purgatory_id = self.purgatory.park(Parked { pending: pending.clone(), request, deadline });
-        session.into_iter().for_each(|session| self.sessions.set_waiting_fetch(session, purgatory_id));
+        if let Some(session) = session {
+            self.sessions.set_waiting_fetch(session, purgatory_id);
+        }
         self.complete_touched(serving);
         Served::Parked
     }
@@ -309,7 +334,9 @@ impl Broker {
     /// [`Purgatory::touch`](super::purgatory::Purgatory::touch).
     pub(super) fn touch_partition(&mut self, tp: &TopicPartition, high_watermark: i64) {
         self.purgatory.touch(tp, high_watermark);
-        self.sessions.wake_partition(tp, &mut record_skipped_fetch(&mut self.partitions), &mut |id| self.purgatory.touch_request(id));
+        self.sessions.wake_partition(tp, &mut record_skipped_fetch(&mut self.partitions), &mut |id| {
+            self.purgatory.touch_request(id)
+        });
     }
 
     /// Completes the parked requests that a touched partition has satisfied.
@@ -460,7 +487,12 @@ impl Broker {
 
     /// Returns a local replica after validating the client's leader epoch (KIP-320). An epoch of -1 skips the check.
     /// With `only_leader`, the replica must be the leader.
-    pub(super) fn local_replica(&self, tp: &TopicPartition, epoch: i32, only_leader: bool) -> Result<&Partition, ErrorCode> {
+    pub(super) fn local_replica(
+        &self,
+        tp: &TopicPartition,
+        epoch: i32,
+        only_leader: bool,
+    ) -> Result<&Partition, ErrorCode> {
         self.validate_replica(self.partitions.get(tp), tp, epoch, only_leader)
     }
 
@@ -481,7 +513,12 @@ impl Broker {
     }
 
     /// Returns a preferred read replica in the consumer's rack, if any (`RackAwareReplicaSelector`, KIP-392).
-    fn preferred_read_replica(&self, fetch: &Fetch, requested: &RequestedPartition, partition: &Partition) -> Option<i32> {
+    fn preferred_read_replica(
+        &self,
+        fetch: &Fetch,
+        requested: &RequestedPartition,
+        partition: &Partition,
+    ) -> Option<i32> {
         let Fetcher::Consumer { rack, .. } = &fetch.fetcher else { return None };
         let leader = partition.leader().filter(|_| self.config.rack_aware_replica_selector && !rack.is_empty())?;
         if self.rack.as_deref() == Some(rack) {
@@ -506,10 +543,9 @@ impl Broker {
     /// fetch that is already parked.
     fn has_preferred_read_replica(&self, fetch: &Fetch, disk: &Disk) -> bool {
         self.config.rack_aware_replica_selector
-            && self
-                .partitions_to_check(fetch)
-                .iter()
-                .any(|entry| matches!(self.look_up_partition(fetch, &entry.requested, disk), Ok(FetchLookup::PreferredReplica(..))))
+            && self.partitions_to_check(fetch).iter().any(|entry| {
+                matches!(self.look_up_partition(fetch, &entry.requested, disk), Ok(FetchLookup::PreferredReplica(..)))
+            })
     }
 
     /// Returns `true` if a fetch can complete now (`DelayedFetch.tryComplete`): there's an error, the logs diverge, the
@@ -520,7 +556,9 @@ impl Broker {
             if missing_bytes == 0 {
                 break;
             }
-            let Ok(FetchLookup::Log(log, _) | FetchLookup::PreferredReplica(_, log)) = self.look_up_partition(fetch, requested, disk) else {
+            let Ok(FetchLookup::Log(log, _) | FetchLookup::PreferredReplica(_, log)) =
+                self.look_up_partition(fetch, requested, disk)
+            else {
                 return true;
             };
             let (from, limit) = (requested.fetch_offset, fetch.max_offset(log));
@@ -539,7 +577,9 @@ impl Broker {
     /// Returns `true` if a replication throttle excludes the partition's records from the response.
     fn is_fetch_throttled(&self, fetch: &Fetch, requested: &RequestedPartition, now: SimTime) -> bool {
         let partition = self.config.leader_throttle.bytes_per_second.and_then(|_| self.partitions.get(&requested.tp));
-        partition.is_some_and(|partition| self.should_leader_throttle(&fetch.fetcher, partition, requested.tp.partition, now))
+        partition.is_some_and(|partition| {
+            self.should_leader_throttle(&fetch.fetcher, partition, requested.tp.partition, now)
+        })
     }
 
     /// Returns `true` if a new fetch's initial read is large enough to complete it. An oversized first batch counts in
@@ -576,10 +616,15 @@ impl Broker {
         let sessions_before = self.sessions.clone();
         let response = self.read_partitions(fetch, serving);
         // Kafka counts the body and the length prefix.
-        let Some(throttle_time) = self.throttle(&quota, response.size(fetch.version) + 4, serving.ctx) else { return response };
+        let Some(throttle_time) = self.throttle(&quota, response.size(fetch.version) + 4, serving.ctx) else {
+            return response;
+        };
         self.sessions = sessions_before;
         let session = self.sessions.on_throttled(fetch.session, fetch.partitions.is_none());
-        FetchResponse::default().with_session_id(session.id()).with_throttle_time_ms(throttle_time.as_millis() as i32).into()
+        FetchResponse::default()
+            .with_session_id(session.id())
+            .with_throttle_time_ms(throttle_time.as_millis() as i32)
+            .into()
     }
 
     fn read_partitions(&mut self, fetch: &Fetch, serving: &mut Serving<'_, '_>) -> ResponseKind {
@@ -593,7 +638,8 @@ impl Broker {
                 if self.can_rest(fetch, requested, log, id) {
                     self.sessions.rest(fetch.session, entry);
                 }
-                if requested.fetch_offset >= fetch.max_offset(log) && self.sessions.can_omit(fetch.session, entry, log) {
+                if requested.fetch_offset >= fetch.max_offset(log) && self.sessions.can_omit(fetch.session, entry, log)
+                {
                     continue;
                 }
             }
@@ -616,7 +662,9 @@ impl Broker {
                 Ok(FetchLookup::Diverging(end)) => {
                     let log = serving.disk.log(&requested.tp).expect("`find` returned the partition");
                     let diverging = EpochEndOffset::default().with_epoch(end.epoch).with_end_offset(end.end_offset);
-                    empty_partition_data(requested, log).with_diverging_epoch(diverging).with_records(Some(Bytes::new()))
+                    empty_partition_data(requested, log)
+                        .with_diverging_epoch(diverging)
+                        .with_records(Some(Bytes::new()))
                 }
                 Ok(FetchLookup::PreferredReplica(replica, log)) => empty_partition_data(requested, log)
                     .with_preferred_read_replica(BrokerId(replica))

@@ -85,7 +85,13 @@ pub(super) struct OrderedPartition {
 
 /// Keeps the order of a request that lists all of its partitions.
 pub(super) fn in_request_order(requested: Vec<Arc<RequestedPartition>>) -> FetchOrder {
-    Arc::new(requested.into_iter().enumerate().map(|(slot, partition)| OrderedPartition { slot, requested: partition }).collect())
+    Arc::new(
+        requested
+            .into_iter()
+            .enumerate()
+            .map(|(slot, partition)| OrderedPartition { slot, requested: partition })
+            .collect(),
+    )
 }
 
 /// Returns a fetch with every partition that it covers. An incremental one only lists those that have changed.
@@ -168,7 +174,9 @@ impl FetchSessions {
         rng: &mut Rng,
         on_wake: OnWake<'_>,
     ) -> Result<FetchContext, ErrorCode> {
-        let full = |session, requested, detached| Ok(FetchContext { session, partitions: Some(in_request_order(requested)), detached });
+        let full = |session, requested, detached| {
+            Ok(FetchContext { session, partitions: Some(in_request_order(requested)), detached })
+        };
         if version < FIRST_WITH_SESSIONS {
             return full(SessionUse::None, requested, None);
         }
@@ -270,7 +278,12 @@ impl FetchSessions {
     }
 
     /// Wakes a partition in every session. Calls `on_waiting_fetch` with the purgatory ID of each waiting fetch.
-    pub(super) fn wake_partition(&mut self, tp: &TopicPartition, on_wake: OnWake<'_>, on_waiting_fetch: &mut dyn FnMut(u64)) {
+    pub(super) fn wake_partition(
+        &mut self,
+        tp: &TopicPartition,
+        on_wake: OnWake<'_>,
+        on_waiting_fetch: &mut dyn FnMut(u64),
+    ) {
         for (id, slot) in self.by_partition.get(tp).into_iter().flatten() {
             let session = self.sessions.get_mut(id).expect("an indexed session is open");
             session.waiting_fetch.into_iter().for_each(&mut *on_waiting_fetch);
@@ -309,7 +322,12 @@ impl FetchSessions {
     }
 
     /// Caches the offsets in a partition response. Returns `true` if the response must include the partition.
-    pub(super) fn data(&mut self, session: SessionUse, entry: &OrderedPartition, update_partition: &PartitionData) -> bool {
+    pub(super) fn data(
+        &mut self,
+        session: SessionUse,
+        entry: &OrderedPartition,
+        update_partition: &PartitionData,
+    ) -> bool {
         let Some(cached_session) = self.get_mut(session) else { return true };
         let Some(slot) = cached_session.slot_of(entry) else { return true };
         let cached = &mut cached_session.partitions[slot];
@@ -317,8 +335,8 @@ impl FetchSessions {
         let redirects = update_partition.diverging_epoch.epoch >= 0 || update_partition.preferred_read_replica.0 >= 0;
         let has_error = update_partition.error_code != 0;
         let is_incremental = matches!(session, SessionUse::Incremental(_));
-        let has_changed =
-            cached.high_watermark != update_partition.high_watermark || cached.log_start_offset != update_partition.log_start_offset;
+        let has_changed = cached.high_watermark != update_partition.high_watermark
+            || cached.log_start_offset != update_partition.log_start_offset;
         // After an error, always include the partition in the next response.
         cached.high_watermark = if has_error { -1 } else { update_partition.high_watermark };
         cached.log_start_offset = update_partition.log_start_offset;
@@ -359,7 +377,8 @@ impl Session {
     }
 
     fn all(&self) -> FetchOrder {
-        let entry_at = |slot: &usize| OrderedPartition { slot: *slot, requested: self.partitions[*slot].requested.clone() };
+        let entry_at =
+            |slot: &usize| OrderedPartition { slot: *slot, requested: self.partitions[*slot].requested.clone() };
         let mut all: Vec<OrderedPartition> = self.slots.values().map(entry_at).collect();
         sort_in_fetch_order(&mut all, &self.partitions);
         Arc::new(all)
@@ -370,7 +389,12 @@ impl Session {
     }
 
     /// Adds or updates a partition, and its entry in the index of the session with this ID.
-    fn upsert(&mut self, requested: Arc<RequestedPartition>, (id, index): (i32, &mut PartitionIndex), on_wake: OnWake<'_>) {
+    fn upsert(
+        &mut self,
+        requested: Arc<RequestedPartition>,
+        (id, index): (i32, &mut PartitionIndex),
+        on_wake: OnWake<'_>,
+    ) {
         let slot = match self.slots.get(&requested.key()).copied() {
             Some(slot) => {
                 let awake_index = self.wake(slot, on_wake);
@@ -393,7 +417,13 @@ impl Session {
         let slot = self.free_slots.pop().unwrap_or(self.partitions.len());
         self.slots.insert(requested.key(), slot);
         Arc::make_mut(&mut self.awake).push(OrderedPartition { slot, requested: requested.clone() });
-        let cached = CachedPartition { requested, order: self.next_order, high_watermark: -1, log_start_offset: -1, is_awake: true };
+        let cached = CachedPartition {
+            requested,
+            order: self.next_order,
+            high_watermark: -1,
+            log_start_offset: -1,
+            is_awake: true,
+        };
         self.next_order += 1;
         match self.partitions.get_mut(slot) {
             Some(forgotten) => *forgotten = cached,

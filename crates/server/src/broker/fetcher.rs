@@ -205,7 +205,8 @@ impl Broker {
 
     /// Returns the leaders whose fetchers are assigned a partition.
     fn fetcher_sources(&self, key: Key) -> Vec<i32> {
-        let has_partition = |source: &i32| self.fetchers.get(*source).is_some_and(|fetcher| fetcher.partitions.contains_key(&key));
+        let has_partition =
+            |source: &i32| self.fetchers.get(*source).is_some_and(|fetcher| fetcher.partitions.contains_key(&key));
         self.fetchers.sources().filter(has_partition).collect()
     }
 
@@ -265,10 +266,20 @@ impl Broker {
     }
 
     /// Returns the partitions and offsets for the next fetch.
-    fn fetch_plan(&self, fetcher: &ReplicaFetcher, now: SimTime, serving: &Serving<'_, '_>) -> OrdMap<Key, FetchParams> {
+    fn fetch_plan(
+        &self,
+        fetcher: &ReplicaFetcher,
+        now: SimTime,
+        serving: &Serving<'_, '_>,
+    ) -> OrdMap<Key, FetchParams> {
         let is_over_quota = self.is_follower_quota_exceeded(now);
-        let is_throttled = |state: &PartitionFetchState| is_over_quota && state.lag != Some(0) && self.is_follower_throttled(&state.tp);
-        let ready = fetcher.partitions.iter().filter(|(_, state)| !state.fenced && state.not_before <= now && !is_throttled(state));
+        let is_throttled = |state: &PartitionFetchState| {
+            is_over_quota && state.lag != Some(0) && self.is_follower_throttled(&state.tp)
+        };
+        let ready = fetcher
+            .partitions
+            .iter()
+            .filter(|(_, state)| !state.fenced && state.not_before <= now && !is_throttled(state));
         let ready = ready.filter(|(key, _)| !serving.disk.stalled.contains_key(*key));
         ready.filter_map(|(key, state)| Some((*key, self.fetch_params(state, serving)?))).collect()
     }
@@ -304,7 +315,8 @@ impl Broker {
         let topic = |entries: &[(Key, FetchParams)]| {
             FetchTopic::default().with_topic_id(entries[0].0.0).with_partitions(entries.iter().map(partition).collect())
         };
-        let forgotten_topic = |(id, partitions)| ForgottenTopic::default().with_topic_id(id).with_partitions(partitions);
+        let forgotten_topic =
+            |(id, partitions)| ForgottenTopic::default().with_topic_id(id).with_partitions(partitions);
         let mut request = FetchRequest::default();
         request.replica_state = replica;
         request.max_wait_ms = self.config.replica_fetch_wait_max.as_millis() as i32;
@@ -325,7 +337,9 @@ impl Broker {
                     (FetcherRequest::Fetch(partitions, _), ResponseKind::Fetch(body)) => {
                         self.handle_fetch_response(source, &partitions, body, serving)
                     }
-                    (request, ResponseKind::ListOffsets(body)) => self.handle_list_offsets_response(source, request, body, serving),
+                    (request, ResponseKind::ListOffsets(body)) => {
+                        self.handle_list_offsets_response(source, request, body, serving)
+                    }
                     (request, other) => panic!("unexpected response type for {request:?}: {other:?}"),
                 },
                 NetEvent::Failed(_, request, _) => self.handle_fetch_failure(source, &request, serving),
@@ -371,10 +385,19 @@ impl Broker {
             Value::of(
                 "{}=PartitionData(topicId={}, fetchOffset={}, logStartOffset={}, maxBytes={}, \
                  currentLeaderEpoch=Optional[{}], lastFetchedEpoch={})",
-                &[tp, &key.0, &params.offset, &params.log_start_offset, &params.max_bytes, &params.leader_epoch, &last_epoch],
+                &[
+                    tp,
+                    &key.0,
+                    &params.offset,
+                    &params.log_start_offset,
+                    &params.max_bytes,
+                    &params.leader_epoch,
+                    &last_epoch,
+                ],
             )
         };
-        let name_if_zero = |number: i32, name| if number == 0 { Value::of(name, &[]) } else { Value::Number(number.into()) };
+        let name_if_zero =
+            |number: i32, name| if number == 0 { Value::of(name, &[]) } else { Value::Number(number.into()) };
         Value::of(
             "(type=FetchRequest, replicaId={}, maxWait={}, minBytes={}, maxBytes={}, fetchData={{}}, \
              isolationLevel=read_uncommitted, removed={}, replaced=, metadata=(sessionId={}, epoch={}), rackId=)",
@@ -441,7 +464,9 @@ impl Broker {
             return;
         }
         match ErrorCode(data.error_code) {
-            ErrorCode::NONE if data.diverging_epoch.epoch >= 0 => self.truncate_on_divergence(source, &tp, data, serving),
+            ErrorCode::NONE if data.diverging_epoch.epoch >= 0 => {
+                self.truncate_on_divergence(source, &tp, data, serving)
+            }
             ErrorCode::NONE => {
                 let lag_before = state.lag;
                 let is_appended = self.append_fetched((&tp, id), params, data, serving);
@@ -474,7 +499,13 @@ impl Broker {
     }
 
     /// Truncates the log where it diverges from the leader's (`truncateOnFetchResponse`).
-    fn truncate_on_divergence(&mut self, source: i32, tp: &TopicPartition, data: &PartitionData, serving: &mut Serving<'_, '_>) {
+    fn truncate_on_divergence(
+        &mut self,
+        source: i32,
+        tp: &TopicPartition,
+        data: &PartitionData,
+        serving: &mut Serving<'_, '_>,
+    ) {
         let Some(log) = serving.disk.log(tp) else { return };
         let leader_end = EpochEnd { epoch: data.diverging_epoch.epoch, end_offset: data.diverging_epoch.end_offset };
         let truncation = log.truncation_for(leader_end);
@@ -500,7 +531,13 @@ impl Broker {
         let before = serving.disk.log(tp).map_or(0, Log::high_watermark);
         serving.disk.truncate_to(tp, to);
         if to < from {
-            log!(serving.ctx, Info, UNIFIED_LOG.with_subject(&log_location(tp, serving.disk)), "Truncating to offset {}", to);
+            log!(
+                serving.ctx,
+                Info,
+                UNIFIED_LOG.with_subject(&log_location(tp, serving.disk)),
+                "Truncating to offset {}",
+                to
+            );
             serving.ctx.fact(Fact::Truncated { partition: tp.clone(), from, to });
         }
         let after = serving.disk.log(tp).map_or(0, Log::high_watermark);

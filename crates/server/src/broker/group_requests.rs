@@ -2,11 +2,11 @@
 //!
 //! A request that covers several groups is split up here, and the results are merged into one response.
 
-use super::coordinators::{OFFSETS_TOPIC, PendingCoordinatorRequest, unpack_token, request_token};
+use super::coordinators::{OFFSETS_TOPIC, PendingCoordinatorRequest, request_token, unpack_token};
+use super::disabled_features::GROUP_OPERATIONS;
 use super::group::{
     GroupResponse, GroupShard, RequestContext, RequestToken, Turn, consumer, coordinator_partition, share,
 };
-use super::disabled_features::GROUP_OPERATIONS;
 use super::{Broker, Served, Serving, txn_offset_commit};
 use crate::base::{SortedMap, TopicPartition};
 use crate::cluster::{GROUP_FEATURE, Resource};
@@ -107,7 +107,9 @@ impl Broker {
             return Served::Now(group_error_response(&request.body, pending.version, error));
         }
         let request_id = self.coordinators.add_pending(pending, request, partial);
-        self.with_shard(partition, serving, |shard, turn| dispatch_to_shard(shard, turn, &request_context(request_id, request), &request.body));
+        self.with_shard(partition, serving, |shard, turn| {
+            dispatch_to_shard(shard, turn, &request_context(request_id, request), &request.body)
+        });
         Served::Parked
     }
 
@@ -221,7 +223,8 @@ impl Broker {
         for topic in &body.topics {
             let allowed = self.authorize(pending.conn, AclOperation::Read, Resource::Topic(&topic.name));
             let error = allowed.err().unwrap_or(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
-            let is_known = |index: i32| allowed.is_ok() && self.partition_exists(&TopicPartition::new(&**topic.name, index));
+            let is_known =
+                |index: i32| allowed.is_ok() && self.partition_exists(&TopicPartition::new(&**topic.name, index));
             let (existing, missing): (Vec<_>, Vec<_>) =
                 topic.partitions.iter().cloned().partition(|partition| is_known(partition.partition_index));
             if !missing.is_empty() {
@@ -242,7 +245,9 @@ impl Broker {
         let rejected = OffsetDeleteResponse::default().with_topics(rejected);
         let request_id = self.coordinators.add_pending(pending, request, PartialGroupResponse::OffsetDelete(rejected));
         let body = body.clone().with_topics(accepted);
-        self.with_shard(partition, serving, |shard, turn| shard.delete_offsets(turn, &request_context(request_id, request), &body));
+        self.with_shard(partition, serving, |shard, turn| {
+            shard.delete_offsets(turn, &request_context(request_id, request), &body)
+        });
         Served::Parked
     }
 
@@ -354,8 +359,11 @@ impl Broker {
             let response = DeleteGroupsResponse::default().with_results(rejected);
             return Served::Now(ResponseKind::DeleteGroups(response));
         }
-        let request_id =
-            self.coordinators.add_pending(pending, request, PartialGroupResponse::DeleteGroups(rejected, by_partition.len()));
+        let request_id = self.coordinators.add_pending(
+            pending,
+            request,
+            PartialGroupResponse::DeleteGroups(rejected, by_partition.len()),
+        );
         for (partition, groups) in by_partition {
             let context = request_context(request_id, request);
             self.with_shard(partition, serving, |shard, turn| shard.delete_groups(turn, &context, &groups));
@@ -371,7 +379,8 @@ impl Broker {
         serving: &mut Serving<'_, '_>,
     ) {
         let (request_id, part) = unpack_token(request);
-        let PendingCoordinatorRequest { pending, request, partial_response: partial } = self.coordinators.take_pending(request_id);
+        let PendingCoordinatorRequest { pending, request, partial_response: partial } =
+            self.coordinators.take_pending(request_id);
         let body = match (response, partial) {
             (GroupResponse::Join(body), _) => ResponseKind::JoinGroup(body),
             (GroupResponse::Sync(body), _) => ResponseKind::SyncGroup(body),
@@ -390,7 +399,10 @@ impl Broker {
                 merged.extend(results);
                 if remaining > 1 {
                     let partial = PartialGroupResponse::DeleteGroups(merged, remaining - 1);
-                    self.coordinators.put_back_pending(request_id, PendingCoordinatorRequest { pending, request, partial_response: partial });
+                    self.coordinators.put_back_pending(
+                        request_id,
+                        PendingCoordinatorRequest { pending, request, partial_response: partial },
+                    );
                     return;
                 }
                 ResponseKind::DeleteGroups(DeleteGroupsResponse::default().with_results(merged))
@@ -399,7 +411,10 @@ impl Broker {
                 groups[part] = Some(group);
                 if groups.iter().any(Option::is_none) {
                     let partial = PartialGroupResponse::OffsetFetch(groups);
-                    self.coordinators.put_back_pending(request_id, PendingCoordinatorRequest { pending, request, partial_response: partial });
+                    self.coordinators.put_back_pending(
+                        request_id,
+                        PendingCoordinatorRequest { pending, request, partial_response: partial },
+                    );
                     return;
                 }
                 let RequestKind::OffsetFetch(body) = &request.body else {
@@ -461,7 +476,9 @@ pub(super) fn group_error_response(request: &RequestKind, version: i16, error: E
         }
         RequestKind::Heartbeat(_) => ResponseKind::Heartbeat(HeartbeatResponse::default().with_error_code(code)),
         RequestKind::LeaveGroup(_) => ResponseKind::LeaveGroup(LeaveGroupResponse::default().with_error_code(code)),
-        RequestKind::ConsumerGroupHeartbeat(_) => ResponseKind::ConsumerGroupHeartbeat(consumer::error_response(error, None)),
+        RequestKind::ConsumerGroupHeartbeat(_) => {
+            ResponseKind::ConsumerGroupHeartbeat(consumer::error_response(error, None))
+        }
         RequestKind::ShareGroupHeartbeat(_) => ResponseKind::ShareGroupHeartbeat(share::error_response(error, None)),
         other => unreachable!("expected a single-group request, found {other:?}"),
     }

@@ -160,7 +160,9 @@ impl Broker {
     /// Requests a block from the controller if one is needed and the broker has registered.
     pub(super) fn send_allocate_producer_ids(&mut self, serving: &mut Serving<'_, '_>) {
         let now = serving.ctx.now();
-        if let (Some(epoch), true) = (self.lifecycle.epoch(), self.producer_ids.request_due_at().is_some_and(|at| at <= now)) {
+        if let (Some(epoch), true) =
+            (self.lifecycle.epoch(), self.producer_ids.request_due_at().is_some_and(|at| at <= now))
+        {
             self.producer_ids.request = BlockRequest::InFlight;
             let request =
                 AllocateProducerIdsRequest::default().with_broker_id(BrokerId(self.id)).with_broker_epoch(epoch);

@@ -139,7 +139,11 @@ impl Broker {
         self.handle_alter_partition_events(events, serving);
     }
 
-    fn handle_alter_partition_events(&mut self, events: Vec<ChannelEvent<ProposedChanges>>, serving: &mut Serving<'_, '_>) {
+    fn handle_alter_partition_events(
+        &mut self,
+        events: Vec<ChannelEvent<ProposedChanges>>,
+        serving: &mut Serving<'_, '_>,
+    ) {
         for event in events {
             let ChannelEvent::Answered(sent, response) = event else { continue };
             let ResponseKind::AlterPartition(body) = &response.body else { continue };
@@ -177,7 +181,9 @@ impl Broker {
         let Some(partition) = self.partitions.get_mut(tp) else { return };
         let is_pending = partition.leader().is_some_and(|leader| leader.pending_isr.as_ref() == Some(&change.isr));
         let current = &partition.metadata;
-        if !is_pending || (current.leader_epoch, current.partition_epoch) != (change.leader_epoch, change.partition_epoch) {
+        if !is_pending
+            || (current.leader_epoch, current.partition_epoch) != (change.leader_epoch, change.partition_epoch)
+        {
             // The metadata log delivered a newer state first.
             return;
         }

@@ -297,7 +297,8 @@ impl Lifecycle {
                 self.identity.id,
                 body.broker_epoch
             );
-            (self.next_at, self.send_immediately) = (ctx.now(), false);
+            self.next_at = ctx.now();
+            self.send_immediately = false;
         } else {
             log!(
                 ctx,
@@ -317,7 +318,11 @@ impl Lifecycle {
         self.next_at = ctx.now() + self.heartbeat_interval;
     }
 
-    fn handle_heartbeat_response(&mut self, body: &BrokerHeartbeatResponse, ctx: &mut Ctx<'_>) -> Option<LifecycleEvent> {
+    fn handle_heartbeat_response(
+        &mut self,
+        body: &BrokerHeartbeatResponse,
+        ctx: &mut Ctx<'_>,
+    ) -> Option<LifecycleEvent> {
         if ErrorCode(body.error_code) != ErrorCode::NONE {
             self.schedule_retry(ctx);
             return None;

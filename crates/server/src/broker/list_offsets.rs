@@ -68,7 +68,8 @@ impl Broker {
         };
         // A new leader's high watermark may be lower than one that was already reported, until it reaches the start of
         // the leader's own epoch (KIP-207).
-        let is_high_watermark_stale = requester != Requester::Replica && leader.epoch_start_offset > log.high_watermark();
+        let is_high_watermark_stale =
+            requester != Requester::Replica && leader.epoch_start_offset > log.high_watermark();
         let leader_epoch = partition.metadata.leader_epoch;
         let epoch_at = |offset| log.batch_at(offset).map_or(leader_epoch, |batch| batch.leader_epoch);
         Ok(match requested.timestamp {
@@ -97,7 +98,11 @@ fn max_timestamp(log: &Log, end: i64) -> Option<(i64, i64, i32)> {
     log.offset_for_timestamp(latest, end)
 }
 
-fn partition_response(index: i32, found: Result<Option<(i64, i64, i32)>, ErrorCode>, version: i16) -> ListOffsetsPartitionResponse {
+fn partition_response(
+    index: i32,
+    found: Result<Option<(i64, i64, i32)>, ErrorCode>,
+    version: i16,
+) -> ListOffsetsPartitionResponse {
     let response = ListOffsetsPartitionResponse::default().with_partition_index(index);
     match found {
         Err(error) => response.with_error_code(error.0).with_timestamp(-1).with_offset(-1),

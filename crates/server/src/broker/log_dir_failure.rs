@@ -16,7 +16,8 @@ impl Broker {
         while let Some(dir) = serving.disk.take_failed_dir() {
             let (info, logs) = (serving.disk.dir_info(dir), serving.disk.logs_in(dir));
             serving.ctx.fact(Fact::LogDirFailed { path: info.path, full: !info.failed, partitions: logs.clone() });
-            let has_metadata = self.zookeeper.is_none() && ConfigLayers::file(&self.static_configs).metadata_dir() == Some(dir);
+            let has_metadata =
+                self.zookeeper.is_none() && ConfigLayers::file(&self.static_configs).metadata_dir() == Some(dir);
             if has_metadata || serving.disk.online_dirs().next().is_none() {
                 // The process exits before it can report the failure.
                 return;

@@ -19,7 +19,8 @@ use std::sync::Arc;
 const MECHANISMS: &str = "sasl.enabled.mechanisms";
 const PLAIN_USERS: &str = "listener.name.sasl_plaintext.plain.sasl.jaas.config";
 
-const AUTHORIZATION_ID_MISMATCH: &str = "Authentication failed: Client requested an authorization id that is different from username";
+const AUTHORIZATION_ID_MISMATCH: &str =
+    "Authentication failed: Client requested an authorization id that is different from username";
 
 /// The SASL settings and the logins in progress.
 #[derive(Clone, Debug)]
@@ -61,7 +62,8 @@ impl Logins {
         for name in names.iter().filter(|name| Mechanism::named(name).is_none()) {
             ctx.fact(Fact::ConfigNotBuilt { name: format!("{MECHANISMS}={name}").into() });
         }
-        let plain_users = file.explicit_value(PLAIN_USERS).map(|text| Jaas::parse(text).expect("the JAAS config was validated"));
+        let plain_users =
+            file.explicit_value(PLAIN_USERS).map(|text| Jaas::parse(text).expect("the JAAS config was validated"));
         Self {
             mechanisms: Mechanism::ALL.into_iter().filter(|mechanism| names.contains(&mechanism.name())).collect(),
             plain_users: Arc::new(plain_users.unwrap_or_default()),
@@ -89,7 +91,9 @@ impl Logins {
         let cause = match self.plain_users.get(&format!("user_{user}")) {
             None => format!("{PLAIN_USERS} has no such user"),
             Some(expected) if expected != password => "the password is wrong".into(),
-            Some(_) if !authorization_id.is_empty() && authorization_id != user => return reject(AUTHORIZATION_ID_MISMATCH),
+            Some(_) if !authorization_id.is_empty() && authorization_id != user => {
+                return reject(AUTHORIZATION_ID_MISMATCH);
+            }
             Some(_) => return Ok(user.into()),
         };
         let message = "Authentication failed: Invalid username or password".into();
@@ -205,7 +209,10 @@ impl Broker {
         let credential = self.metadata.scram_credential(&first.user, scram).filter(|_| !first.has_token);
         let credential = credential.ok_or_else(|| scram_failure(scram, &first.user, "there is no such credential"))?;
         if first.acts_as.as_ref().is_some_and(|other| *other != first.user) {
-            return Err(LoginFailure { message: AUTHORIZATION_ID_MISMATCH.into(), reason: AUTHORIZATION_ID_MISMATCH.into() });
+            return Err(LoginFailure {
+                message: AUTHORIZATION_ID_MISMATCH.into(),
+                reason: AUTHORIZATION_ID_MISMATCH.into(),
+            });
         }
         Ok((Challenge::new(scram, first, credential), credential.clone()))
     }

@@ -15,10 +15,10 @@
 //! a response body or parks the request. A frame that isn't a valid request closes its connection and affects nothing
 //! else.
 
-mod authorization;
 mod alter_configs;
 mod alter_replica_log_dirs;
 mod api_versions;
+mod authorization;
 mod auto_topic_creation;
 mod cleaner;
 mod client_quota;
@@ -31,6 +31,7 @@ mod describe_configs;
 mod describe_log_dirs;
 mod describe_producers;
 mod describe_topic_partitions;
+mod disabled_features;
 mod fetch;
 mod fetch_session;
 mod fetcher;
@@ -61,7 +62,6 @@ mod rate;
 mod replication_quota;
 mod retention;
 mod share;
-mod disabled_features;
 mod tasks;
 pub mod transaction;
 mod transaction_markers;
@@ -557,7 +557,8 @@ impl Broker {
 
     /// Returns when the broker next needs to wake up.
     pub fn next_deadline(&self, leader: &ActiveController) -> Option<SimTime> {
-        let channels = self.cached_poll(leader).map_or_else(|| self.channels_deadline(leader), |polled| polled.deadline);
+        let channels =
+            self.cached_poll(leader).map_or_else(|| self.channels_deadline(leader), |polled| polled.deadline);
         debug_assert_eq!(channels, self.channels_deadline(leader), "a channel changed without clearing `polled`");
         let mut deadline = earlier(self.purgatory.next_deadline(), channels);
         deadline = earlier(deadline, self.server.next_deadline());
@@ -621,7 +622,9 @@ impl Broker {
             RequestKind::Fetch(body) => self.fetch(&pending, request, body, serving),
             RequestKind::ListOffsets(body) => self.list_offsets(&pending, body, serving.disk),
             RequestKind::InitProducerId(body) => self.init_producer_id(&pending, request, body, serving),
-            RequestKind::AddPartitionsToTxn(body) => self.handle_add_partitions_to_txn(&pending, request, body, serving),
+            RequestKind::AddPartitionsToTxn(body) => {
+                self.handle_add_partitions_to_txn(&pending, request, body, serving)
+            }
             RequestKind::AddOffsetsToTxn(body) => self.handle_add_offsets_to_txn(&pending, request, body, serving),
             RequestKind::EndTxn(body) => self.handle_end_txn(&pending, request, body, serving),
             RequestKind::DescribeTransactions(body) => self.handle_describe_transactions(&pending, body),
@@ -639,7 +642,9 @@ impl Broker {
                 self.describe_consumer_groups(&pending, body)
             }
             RequestKind::OffsetCommit(body) => self.offset_commit(&pending, request, body, serving),
-            RequestKind::TxnOffsetCommit(body) => self.handle_txn_offset_commit((&pending, request), body, None, serving),
+            RequestKind::TxnOffsetCommit(body) => {
+                self.handle_txn_offset_commit((&pending, request), body, None, serving)
+            }
             RequestKind::OffsetFetch(body) => self.offset_fetch(&pending, request, body, serving),
             RequestKind::OffsetDelete(body) => self.offset_delete(&pending, request, body, serving),
             RequestKind::DescribeGroups(body) => self.describe_groups(&pending, body),
@@ -716,7 +721,9 @@ impl Broker {
         let is_eligible = |replica: i32, epoch: Option<i64>| {
             let registered = brokers.registration(replica).filter(|broker| broker.is_active());
             // Followers that predate KIP-903 don't send their broker epoch.
-            let is_same = |registered_epoch: i64, epoch: i64| epoch == -1 || epoch == registered_epoch || registered_epoch == UNKNOWN_BROKER_EPOCH;
+            let is_same = |registered_epoch: i64, epoch: i64| {
+                epoch == -1 || epoch == registered_epoch || registered_epoch == UNKNOWN_BROKER_EPOCH
+            };
             registered.is_some_and(|broker| epoch.is_some_and(|epoch| is_same(broker.epoch, epoch)))
         };
         let lag_time_max = self.config.replica_lag_time_max;

@@ -218,7 +218,8 @@ impl Partition {
             leader.pending_isr = None;
             let previous = std::mem::take(&mut leader.followers);
             let new_state = |replica: &i32| FollowerState::new(metadata.isr.contains(replica), now);
-            let state = |replica: &i32| (*replica, previous.get(replica).copied().unwrap_or_else(|| new_state(replica)));
+            let state =
+                |replica: &i32| (*replica, previous.get(replica).copied().unwrap_or_else(|| new_state(replica)));
             leader.followers = metadata.replicas.iter().filter(|replica| **replica != broker).map(state).collect();
         }
         self.metadata = metadata;

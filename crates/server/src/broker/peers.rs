@@ -50,7 +50,9 @@ impl<E: Clone> Peers<E> {
 
     /// Drops the unsent entries for which `keep` returns `false`.
     pub(super) fn retain(&mut self, mut keep: impl FnMut(&E) -> bool) {
-        self.queued.values_mut().for_each(|entries| entries.retain(&mut keep));
+        for entries in self.queued.values_mut() {
+            entries.retain(&mut keep);
+        }
     }
 
     pub(super) fn next_deadline(&self) -> Option<SimTime> {

@@ -4,7 +4,7 @@
 //! the ISR has them. `min.insync.replicas` is checked before the append. It isn't the number of replicas to wait for.
 
 use super::metadata::is_internal;
-use super::purgatory::{Parked, NEW_RECORDS, DelayedOperation};
+use super::purgatory::{DelayedOperation, NEW_RECORDS, Parked};
 use super::transaction_verification::{PRODUCE_VERSIONS, RejectedPartitions};
 use super::validator::{BatchRejection, validate};
 use super::{Broker, Served, Serving, str_bytes};
@@ -55,7 +55,8 @@ struct PendingPartition {
 impl DelayedProduce {
     #[cfg(test)]
     pub(super) fn awaiting(awaited: impl Iterator<Item = (TopicPartition, i64)>) -> Self {
-        let to_pending = |(tp, required_offset)| PendingPartition { tp, log: None, response_index: (0, 0), required_offset };
+        let to_pending =
+            |(tp, required_offset)| PendingPartition { tp, log: None, response_index: (0, 0), required_offset };
         Self { response: ProduceResponse::default(), waiting: awaited.map(to_pending).collect() }
     }
 
@@ -91,7 +92,8 @@ impl Broker {
                 };
                 match (&result, &topic) {
                     (Ok((info, _)), Ok(topic)) => {
-                        let (tp, response_index) = (TopicPartition::new(topic.clone(), data.index), (topic_index, partition_index));
+                        let (tp, response_index) =
+                            (TopicPartition::new(topic.clone(), data.index), (topic_index, partition_index));
                         let (log, required_offset) = (self.partitions.log(&tp), info.last_offset + 1);
                         waiting.push(PendingPartition { tp, log, response_index, required_offset });
                     }
@@ -276,7 +278,11 @@ impl Broker {
         self.leader_partition_with_hint(tp, None)
     }
 
-    fn leader_partition_with_hint(&self, tp: &TopicPartition, log: Option<LogId>) -> Result<&super::Partition, ErrorCode> {
+    fn leader_partition_with_hint(
+        &self,
+        tp: &TopicPartition,
+        log: Option<LogId>,
+    ) -> Result<&super::Partition, ErrorCode> {
         match self.partitions.get_with_hint(tp, log) {
             Some(partition) if partition.leader().is_some() => Ok(partition),
             Some(_) => Err(ErrorCode::NOT_LEADER_OR_FOLLOWER),
@@ -340,7 +346,10 @@ impl Broker {
 
     /// Returns `true` if none of a delayed produce's partitions has to wait any longer.
     pub(super) fn can_complete_produce(&self, produce: &DelayedProduce, serving: &Serving<'_, '_>) -> bool {
-        produce.waiting.iter().all(|it| self.replication_result((&it.tp, it.log), it.required_offset, serving).is_some())
+        produce
+            .waiting
+            .iter()
+            .all(|it| self.replication_result((&it.tp, it.log), it.required_offset, serving).is_some())
     }
 
     /// Builds the response for a delayed produce. Partitions that are still pending time out.
@@ -361,7 +370,11 @@ impl Broker {
                     false => self.metadata.topics().by_name(&topic.name),
                 };
                 let Some(info) = info else { continue };
-                for partition_response in topic.partition_responses.iter_mut().filter(|partition_response| is_wrong_leader(partition_response.error_code)) {
+                for partition_response in topic
+                    .partition_responses
+                    .iter_mut()
+                    .filter(|partition_response| is_wrong_leader(partition_response.error_code))
+                {
                     let Some(partition) = info.partitions.get(&partition_response.index) else { continue };
                     partition_response.current_leader = LeaderIdAndEpoch::default()
                         .with_leader_id(BrokerId(partition.leader))
@@ -444,7 +457,9 @@ fn single_batch(records: Option<&Bytes>, version: i16) -> Result<(BatchHeader, B
 }
 
 fn record_error((index, message): (i32, String)) -> BatchIndexAndErrorMessage {
-    BatchIndexAndErrorMessage::default().with_batch_index(index).with_batch_index_error_message(Some(str_bytes(&message)))
+    BatchIndexAndErrorMessage::default()
+        .with_batch_index(index)
+        .with_batch_index_error_message(Some(str_bytes(&message)))
 }
 
 fn partition_response(index: i32, result: Result<(AppendInfo, i64), BatchRejection>) -> PartitionProduceResponse {

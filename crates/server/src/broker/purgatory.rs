@@ -90,7 +90,9 @@ impl Purgatory {
 
     /// Makes a fetch watch its own partitions, because its session may now change.
     pub(super) fn leave_session(&mut self, id: u64, partitions: FetchOrder) {
-        let Some(DelayedOperation::Fetch(fetch)) = self.parked.get_mut(&id).map(|parked| &mut parked.request) else { return };
+        let Some(DelayedOperation::Fetch(fetch)) = self.parked.get_mut(&id).map(|parked| &mut parked.request) else {
+            return;
+        };
         Arc::make_mut(fetch).partitions = Some(partitions);
         let request = DelayedOperation::Fetch(fetch.clone());
         self.watch(id, &request);

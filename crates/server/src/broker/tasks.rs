@@ -30,7 +30,11 @@ impl Tasks {
     }
 
     pub(super) fn next_deadline(&self) -> SimTime {
-        let earliest = self.shrink_isrs.min(self.checkpoint_high_watermarks).min(self.checkpoint_recovery_points).min(self.checkpoint_log_start_offsets);
+        let earliest = self
+            .shrink_isrs
+            .min(self.checkpoint_high_watermarks)
+            .min(self.checkpoint_recovery_points)
+            .min(self.checkpoint_log_start_offsets);
         let earliest = earliest.min(self.check_retention);
         self.flush.map_or(earliest, |flush| earliest.min(flush))
     }
@@ -88,5 +92,7 @@ impl Broker {
     }
 
     #[deprecated(note = "renamed to `next_retention_check`")]
-    pub fn looks_for_old_segments(&self, at: SimTime) -> SimTime { self.next_retention_check(at) }
+    pub fn looks_for_old_segments(&self, at: SimTime) -> SimTime {
+        self.next_retention_check(at)
+    }
 }

@@ -45,7 +45,8 @@ impl Broker {
             }
         }
         for (leader, partitions) in by_leader.iter() {
-            let entry = QueuedMarkers { coordinator, markers: Markers { partitions: partitions.clone(), ..markers.clone() } };
+            let entry =
+                QueuedMarkers { coordinator, markers: Markers { partitions: partitions.clone(), ..markers.clone() } };
             match self.metadata.brokers().endpoint(*leader) {
                 Some(_) => self.markers.peers.queue_mut(*leader).push(entry),
                 None => self.markers.leaderless.push(entry),
@@ -80,11 +81,15 @@ impl Broker {
                     let ResponseKind::WriteTxnMarkers(body) = &response.body else {
                         panic!("expected a WriteTxnMarkers response, found {:?}", response.body)
                     };
-                    entries.into_iter().for_each(|entry| self.handle_markers_response(entry, body, serving));
+                    for entry in entries {
+                        self.handle_markers_response(entry, body, serving);
+                    }
                 }
                 // Route the markers again, because the leaders may have changed.
                 PeerEvent::Failed(entries) => {
-                    for entry in entries.into_iter().filter(|entry| self.is_coordinator_current(entry)).collect::<Vec<_>>() {
+                    for entry in
+                        entries.into_iter().filter(|entry| self.is_coordinator_current(entry)).collect::<Vec<_>>()
+                    {
                         self.write_markers(entry.coordinator, entry.markers, serving);
                     }
                 }
@@ -98,7 +103,12 @@ impl Broker {
         shard.is_ok_and(|shard| shard.epoch() == entry.markers.coordinator_epoch)
     }
 
-    fn handle_markers_response(&mut self, entry: QueuedMarkers, response: &WriteTxnMarkersResponse, serving: &mut Serving<'_, '_>) {
+    fn handle_markers_response(
+        &mut self,
+        entry: QueuedMarkers,
+        response: &WriteTxnMarkersResponse,
+        serving: &mut Serving<'_, '_>,
+    ) {
         if !self.is_coordinator_current(&entry) {
             return;
         }

@@ -1,6 +1,6 @@
 //! Routes transaction requests to the coordinator for their transactional ID, and sends the responses.
 
-use super::coordinators::{RequestToken, TRANSACTIONS_TOPIC, unpack_token, request_token};
+use super::coordinators::{RequestToken, TRANSACTIONS_TOPIC, request_token, unpack_token};
 use super::group::coordinator_partition;
 use super::transaction::{TransactionShard, TxnShardResponse, Writer};
 use super::{Broker, Served, Serving};
@@ -39,7 +39,8 @@ pub(super) enum PartialTxnResponse {
 impl Broker {
     /// Returns the partition of `__transaction_state` that stores a transactional ID.
     pub(super) fn partition_of_transaction(&self, id: &str) -> i32 {
-        let existing_count = self.metadata.topics().by_name(TRANSACTIONS_TOPIC).map(|topic| topic.partitions.len() as i32);
+        let existing_count =
+            self.metadata.topics().by_name(TRANSACTIONS_TOPIC).map(|topic| topic.partitions.len() as i32);
         coordinator_partition(id, existing_count.unwrap_or(self.config.transactions.partitions))
     }
 
@@ -104,7 +105,8 @@ impl Broker {
         if let Err(error) = self.transactions.shard(self.partition_of_transaction(&body.transactional_id)) {
             return Served::Now(AddOffsetsToTxnResponse::default().with_error_code(error.0).into());
         }
-        let offsets_partition = TopicPartition::new(super::coordinators::OFFSETS_TOPIC, self.partition_of_group(&body.group_id));
+        let offsets_partition =
+            TopicPartition::new(super::coordinators::OFFSETS_TOPIC, self.partition_of_group(&body.group_id));
         let writer = Writer {
             id: body.transactional_id.0.clone(),
             producer_id: body.producer_id.0,
@@ -125,7 +127,8 @@ impl Broker {
         serving: &mut Serving<'_, '_>,
     ) -> Served {
         let transactions = requested_transactions(pending.version, body);
-        let results: Vec<_> = transactions.iter().map(|transaction| self.immediate_add_partitions_result(pending, transaction)).collect();
+        let results: Vec<_> =
+            transactions.iter().map(|transaction| self.immediate_add_partitions_result(pending, transaction)).collect();
         let waiting: Vec<usize> = (0..results.len()).filter(|n| results[*n].is_none()).collect();
         if waiting.is_empty() {
             return Served::Now(add_partitions_response(pending.version, results.into_iter().flatten().collect()));
@@ -173,7 +176,9 @@ impl Broker {
             return None;
         }
         Some(match shard.verify_partitions(&to_writer(version, transaction), &requested_partitions) {
-            Ok(errors) => transaction_result(transaction, |tp| errors[requested_partitions.iter().position(|other| other == tp).unwrap_or_default()]),
+            Ok(errors) => transaction_result(transaction, |tp| {
+                errors[requested_partitions.iter().position(|other| other == tp).unwrap_or_default()]
+            }),
             Err(error) => transaction_result(transaction, |_| error),
         })
     }
@@ -188,7 +193,8 @@ impl Broker {
                 _ if id.is_empty() => failed(ErrorCode::INVALID_REQUEST),
                 Ok(shard) => {
                     let mut state = shard.describe(id);
-                    let is_visible = |topic: &str| self.allows(pending.conn, AclOperation::Describe, Resource::Topic(topic));
+                    let is_visible =
+                        |topic: &str| self.allows(pending.conn, AclOperation::Describe, Resource::Topic(topic));
                     state.topics.retain(|topic| is_visible(&topic.topic));
                     state
                 }

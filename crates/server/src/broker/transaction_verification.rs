@@ -78,7 +78,8 @@ impl Verifications {
 
     /// Returns `true` if a batch would be appended ahead of its transaction's first batch.
     pub(super) fn overtakes_first_batch(&self, tp: &TopicPartition, header: &BatchHeader, log: &Log) -> bool {
-        let tracked = header.is_transactional().then(|| self.first_batches.get(&(tp.clone(), header.producer_id))).flatten();
+        let tracked =
+            header.is_transactional().then(|| self.first_batches.get(&(tp.clone(), header.producer_id))).flatten();
         tracked.is_some_and(|(_, first)| !first.admits(header.base_sequence, log.producers().get(header.producer_id)))
     }
 
@@ -113,7 +114,8 @@ impl Broker {
         if self.authorize_transactional_id(pending, body).is_err() {
             return false;
         }
-        let (supports_abortable, should_add) = (pending.version >= PRODUCE_VERSIONS.0, pending.version >= PRODUCE_VERSIONS.1);
+        let (supports_abortable, should_add) =
+            (pending.version >= PRODUCE_VERSIONS.0, pending.version >= PRODUCE_VERSIONS.1);
         let (mut producer, mut partitions) = (None, Vec::new());
         for topic in &body.topic_data {
             let Ok(name) = self.resolve_produce_topic(pending, &request.client_id, topic) else { continue };
@@ -148,13 +150,25 @@ impl Broker {
             return false;
         }
         let version = client_request.0.version;
-        let (supports_abortable, should_add) = (version >= TXN_OFFSET_COMMIT_VERSIONS.0, version >= TXN_OFFSET_COMMIT_VERSIONS.1);
-        self.start_verification(client_request, Writer { id, producer_id, epoch, version: 0 }, vec![tp], (should_add, supports_abortable), serving)
+        let (supports_abortable, should_add) =
+            (version >= TXN_OFFSET_COMMIT_VERSIONS.0, version >= TXN_OFFSET_COMMIT_VERSIONS.1);
+        self.start_verification(
+            client_request,
+            Writer { id, producer_id, epoch, version: 0 },
+            vec![tp],
+            (should_add, supports_abortable),
+            serving,
+        )
     }
 
     /// Returns `true` if this broker leads the partition and the producer has no open transaction in it. Returns
     /// `false` for a fenced producer, which the log rejects anyway.
-    fn needs_verification(&self, tp: &TopicPartition, (producer, epoch): (i64, i16), serving: &Serving<'_, '_>) -> bool {
+    fn needs_verification(
+        &self,
+        tp: &TopicPartition,
+        (producer, epoch): (i64, i16),
+        serving: &Serving<'_, '_>,
+    ) -> bool {
         let Ok(partition) = self.leader_partition(tp) else { return false };
         let log = serving.disk.get(partition.log).expect("the leader has a log for the partition");
         match log.producers().get(producer) {
@@ -180,7 +194,15 @@ impl Broker {
         self.verifications.waiting.insert(request_id, (pending.clone(), request.clone()));
         let first_attempt_at = serving.ctx.now();
         let is_produce = matches!(request.body, RequestKind::Produce(_));
-        let verification = VerificationRequest { request_id, writer, partitions, should_add, supports_abortable, is_produce, first_attempt_at };
+        let verification = VerificationRequest {
+            request_id,
+            writer,
+            partitions,
+            should_add,
+            supports_abortable,
+            is_produce,
+            first_attempt_at,
+        };
         self.queue_verification(verification, serving);
         true
     }
@@ -216,7 +238,9 @@ impl Broker {
     pub(super) fn send_verifications(&mut self, serving: &mut Serving<'_, '_>) {
         let now = serving.ctx.now();
         let due: Vec<_> = self.verifications.retries.extract_if(.., |(at, _)| *at <= now).collect();
-        due.into_iter().for_each(|(_, verification)| self.queue_verification(verification, serving));
+        for (_, verification) in due {
+            self.queue_verification(verification, serving);
+        }
         let brokers = self.metadata.brokers();
         self.verifications.peers.poll(|broker| brokers.endpoint(broker), build_request, serving.ctx);
     }
@@ -228,7 +252,9 @@ impl Broker {
                     let ResponseKind::AddPartitionsToTxn(body) = &response.body else {
                         panic!("expected an AddPartitionsToTxn response, found {:?}", response.body)
                     };
-                    verifications.into_iter().for_each(|verification| self.handle_verification_response(verification, body, serving));
+                    for verification in verifications {
+                        self.handle_verification_response(verification, body, serving);
+                    }
                 }
                 PeerEvent::Failed(verifications) => {
                     for verification in verifications {
@@ -251,13 +277,19 @@ impl Broker {
         let errors: OrdMap<TopicPartition, ErrorCode> = topics
             .flat_map(|topic| topic.results_by_partition.iter().map(move |partition| (topic, partition)))
             .map(|(topic, partition)| {
-                (TopicPartition::new(&**topic.name, partition.partition_index), ErrorCode(partition.partition_error_code))
+                (
+                    TopicPartition::new(&**topic.name, partition.partition_index),
+                    ErrorCode(partition.partition_error_code),
+                )
             })
             .collect();
         let config = &self.config.transactions;
         let (now, is_busy) = (serving.ctx.now(), errors.values().any(|e| *e == ErrorCode::CONCURRENT_TRANSACTIONS));
         let should_retry = verification.should_add && verification.is_produce;
-        if should_retry && is_busy && now < verification.first_attempt_at + config.add_retry_backoff_max.min(self.config.request_timeout) {
+        if should_retry
+            && is_busy
+            && now < verification.first_attempt_at + config.add_retry_backoff_max.min(self.config.request_timeout)
+        {
             return self.verifications.retries.push((now + config.add_retry_backoff, verification));
         }
         let supports_abortable = verification.supports_abortable;

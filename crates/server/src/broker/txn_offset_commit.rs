@@ -35,7 +35,10 @@ impl Broker {
             self.authorize(pending.conn, AclOperation::Write, Resource::TransactionalId(&body.transactional_id));
         let may_read = || self.authorize(pending.conn, AclOperation::Read, Resource::Group(&body.group_id));
         if let Err(error) = may_write.and_then(|()| may_read()) {
-            return Served::Now(response(pending.version, SplitCommit::from_request(&to_offset_commit(body)).into_error_response(error)));
+            return Served::Now(response(
+                pending.version,
+                SplitCommit::from_request(&to_offset_commit(body)).into_error_response(error),
+            ));
         }
         let commit = self.split_commit(pending, &to_offset_commit(body));
         if commit.accepted.topics.is_empty() {
@@ -78,7 +81,9 @@ pub(super) fn to_offset_commit(body: &TxnOffsetCommitRequest) -> OffsetCommitReq
 /// Converts an OffsetCommit response to a TxnOffsetCommit response.
 pub(super) fn response(version: i16, commit_response: OffsetCommitResponse) -> ResponseKind {
     let error = |error: i16| match ErrorCode(error) {
-        ErrorCode::COORDINATOR_LOAD_IN_PROGRESS if version < MIN_VERSION_WITH_LOAD_IN_PROGRESS => ErrorCode::COORDINATOR_NOT_AVAILABLE,
+        ErrorCode::COORDINATOR_LOAD_IN_PROGRESS if version < MIN_VERSION_WITH_LOAD_IN_PROGRESS => {
+            ErrorCode::COORDINATOR_NOT_AVAILABLE
+        }
         error => error,
     };
     let topics = commit_response.topics.into_iter().map(|topic| {

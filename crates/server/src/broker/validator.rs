@@ -68,7 +68,10 @@ fn check_records(batch: &Bytes, tp: &TopicPartition, rules: &RecordRules, now_ms
     let mut batch_index = 0;
     let parsed = records::for_each_record(batch, |offset, record| {
         if rules.compacted && record.key.is_none() {
-            record_errors.push((batch_index, format!("Compacted topic cannot accept message without key in topic partition {tp}")));
+            record_errors.push((
+                batch_index,
+                format!("Compacted topic cannot accept message without key in topic partition {tp}"),
+            ));
         } else if let Some(message) = rules.timestamp_error(offset, record.timestamp_ms, now_ms) {
             record_errors.push((batch_index, message));
             has_invalid_timestamp = true;

@@ -4,7 +4,7 @@
 //! waits until the high watermark has passed every marker. At that point, `read_committed` consumers can continue.
 
 use super::coordinators::OFFSETS_TOPIC;
-use super::purgatory::{Parked, DelayedOperation};
+use super::purgatory::{DelayedOperation, Parked};
 use super::{Broker, Served, Serving, str_bytes};
 use crate::base::{SortedMap, TopicPartition};
 use crate::cluster::Resource;

@@ -86,7 +86,12 @@ impl Broker {
         self.zookeeper.as_mut().is_some_and(|mode| std::mem::take(&mut mode.has_failed_dir))
     }
 
-    pub(super) fn delegate(&mut self, pending: Option<Pending>, request: Arc<Request>, rejected: RejectedResources) -> Served {
+    pub(super) fn delegate(
+        &mut self,
+        pending: Option<Pending>,
+        request: Arc<Request>,
+        rejected: RejectedResources,
+    ) -> Served {
         let mode = self.zookeeper.as_mut().expect("only a broker in ZooKeeper mode delegates");
         mode.delegated.push_back(Delegated { request, pending, rejected });
         Served::Parked
@@ -101,10 +106,17 @@ impl Broker {
     }
 
     /// Completes a delegated request with its response.
-    pub fn complete_delegated(&mut self, delegated: Delegated, mut response: ResponseKind, serving: &mut Serving<'_, '_>) {
+    pub fn complete_delegated(
+        &mut self,
+        delegated: Delegated,
+        mut response: ResponseKind,
+        serving: &mut Serving<'_, '_>,
+    ) {
         insert_rejected(&mut response, delegated.rejected);
         match (delegated.pending, response) {
-            (Some(pending), response) if self.server.owns(pending.conn) => self.complete_request(&pending, response, serving),
+            (Some(pending), response) if self.server.owns(pending.conn) => {
+                self.complete_request(&pending, response, serving)
+            }
             (None, ResponseKind::CreateTopics(response)) => self.handle_auto_create_response(&response, serving),
             _ => {}
         }
@@ -112,7 +124,13 @@ impl Broker {
     }
 
     /// Applies topic or broker configs that were read from ZooKeeper.
-    pub fn apply_zookeeper_configs(&mut self, kind: ResourceType, name: &str, configs: &ConfigMap, serving: &mut Serving<'_, '_>) {
+    pub fn apply_zookeeper_configs(
+        &mut self,
+        kind: ResourceType,
+        name: &str,
+        configs: &ConfigMap,
+        serving: &mut Serving<'_, '_>,
+    ) {
         let mut delta = MetadataDelta::default();
         for record in self.metadata.records_for_configs(kind, name, configs) {
             self.replay_metadata_record(&record, self.metadata_offset, &mut delta);
@@ -129,11 +147,23 @@ impl Broker {
     }
 
     #[deprecated(note = "renamed to `complete_delegated`")]
-    pub fn answer_delegated(&mut self, delegated: Delegated, response: ResponseKind, serving: &mut Serving<'_, '_>) { self.complete_delegated(delegated, response, serving) }
+    pub fn answer_delegated(&mut self, delegated: Delegated, response: ResponseKind, serving: &mut Serving<'_, '_>) {
+        self.complete_delegated(delegated, response, serving)
+    }
 
     #[deprecated(note = "renamed to `apply_zookeeper_configs`")]
-    pub fn take_in_configs(&mut self, kind: ResourceType, name: &str, configs: &ConfigMap, serving: &mut Serving<'_, '_>) { self.apply_zookeeper_configs(kind, name, configs, serving) }
+    pub fn take_in_configs(
+        &mut self,
+        kind: ResourceType,
+        name: &str,
+        configs: &ConfigMap,
+        serving: &mut Serving<'_, '_>,
+    ) {
+        self.apply_zookeeper_configs(kind, name, configs, serving)
+    }
 
     #[deprecated(note = "renamed to `resume`")]
-    pub fn go_on(&mut self, serving: &mut Serving<'_, '_>) { self.resume(serving) }
+    pub fn go_on(&mut self, serving: &mut Serving<'_, '_>) {
+        self.resume(serving)
+    }
 }

@@ -57,7 +57,9 @@ impl Controller {
                     records.extend(altered);
                     response.with_error_message(None)
                 }
-                Err(rejection) => response.with_error_code(rejection.error.0).with_error_message(rejection.wire_message()),
+                Err(rejection) => {
+                    response.with_error_code(rejection.error.0).with_error_message(rejection.wire_message())
+                }
             }
         });
         let response = IncrementalAlterConfigsResponse::default().with_responses(responses.collect());
@@ -76,7 +78,9 @@ impl Controller {
                     records.extend(altered);
                     response.with_error_message(None)
                 }
-                Err(rejection) => response.with_error_code(rejection.error.0).with_error_message(rejection.wire_message()),
+                Err(rejection) => {
+                    response.with_error_code(rejection.error.0).with_error_message(rejection.wire_message())
+                }
             }
         });
         let response = AlterConfigsResponse::default().with_responses(responses.collect());
@@ -91,7 +95,8 @@ impl Controller {
         let nulls = resource.configs.iter().filter(|config| config.value.is_none()).map(|config| &*config.name);
         check_no_nulls(nulls.collect())?;
         let is_listed = |name: &str| resource.configs.iter().any(|config| &*config.name == name);
-        let entries = resource.configs.iter().map(|config| (&*config.name, config.value.as_deref().unwrap_or_default()));
+        let entries =
+            resource.configs.iter().map(|config| (&*config.name, config.value.as_deref().unwrap_or_default()));
         let mut ops: Vec<(&str, ConfigOp<'_>)> = entries.map(|(name, value)| (name, ConfigOp::Set(value))).collect();
         let current = self.configs.of(kind, &resource.resource_name).into_iter().flat_map(|configs| configs.keys());
         ops.extend(current.filter(|name| !is_listed(name)).map(|name| (&**name, ConfigOp::Delete)));
@@ -336,7 +341,11 @@ fn apply_op(
 }
 
 /// Rejects unknown config names.
-fn check_names(configs: &ConfigMap, table: &'static [config_defs::ConfigKey], resource_kind: &str) -> Result<(), String> {
+fn check_names(
+    configs: &ConfigMap,
+    table: &'static [config_defs::ConfigKey],
+    resource_kind: &str,
+) -> Result<(), String> {
     let unknown = |name: &&Arc<str>| config_defs::find(table, name, |key| key.name).is_none();
     configs.keys().find(unknown).map_or(Ok(()), |name| Err(format!("Unknown {resource_kind} config name: {name}")))
 }

@@ -92,7 +92,8 @@ impl Controller {
             return Err(ErrorCode::INVALID_UPDATE_VERSION);
         }
         let is_duplicate = |index: usize| new_isr[..index].iter().any(|other| other.0 == new_isr[index].0);
-        let is_valid = (0..new_isr.len()).all(|index| !is_duplicate(index) && partition.replicas.contains(&new_isr[index].0));
+        let is_valid =
+            (0..new_isr.len()).all(|index| !is_duplicate(index) && partition.replicas.contains(&new_isr[index].0));
         if !is_valid || !new_isr.iter().any(|(id, _)| *id == partition.leader) {
             return Err(ErrorCode::INVALID_REQUEST);
         }

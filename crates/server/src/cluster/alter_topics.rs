@@ -41,13 +41,15 @@ impl Controller {
         }
         for topic in request.topics.iter().filter(|topic| !is_duplicate(topic)) {
             let deadline_check = self.check_deadline(request.timeout_ms);
-            results.push(match deadline_check.and_then(|()| self.add_partitions(topic, records.len(), quota, random)) {
-                Ok(mut added) => {
-                    records.append(&mut added);
-                    CreatePartitionsTopicResult::default().with_name(topic.name.clone()).with_error_message(None)
-                }
-                Err(rejection) => error_result(topic, rejection),
-            });
+            results.push(
+                match deadline_check.and_then(|()| self.add_partitions(topic, records.len(), quota, random)) {
+                    Ok(mut added) => {
+                        records.append(&mut added);
+                        CreatePartitionsTopicResult::default().with_name(topic.name.clone()).with_error_message(None)
+                    }
+                    Err(rejection) => error_result(topic, rejection),
+                },
+            );
         }
         let response = CreatePartitionsResponse::default().with_results(results);
         if request.validate_only { Outcome::unchanged(response) } else { Outcome { records, response } }
@@ -94,11 +96,14 @@ impl Controller {
         random: &mut impl ControllerRandom,
     ) -> Result<Vec<super::PartitionRegistration>, ApiError> {
         let additional = (topic.count - current_count) as usize;
-        let replication_factor = info.partitions.values().next().expect("a topic has at least one partition").replicas.len();
+        let replication_factor =
+            info.partitions.values().next().expect("a topic has at least one partition").replicas.len();
         let Some(assignments) = &topic.assignments else {
             let placed = place_replicas(self.brokers.usable(), additional, replication_factor as i16, random);
             let placed = placed.map_err(|reason| ApiError::new(ErrorCode::INVALID_REPLICATION_FACTOR, reason))?;
-            let partition = |replicas| self.new_partition(replicas).ok_or_else(|| no_active_brokers_error(replication_factor as i16));
+            let partition = |replicas| {
+                self.new_partition(replicas).ok_or_else(|| no_active_brokers_error(replication_factor as i16))
+            };
             return placed.into_iter().map(partition).collect();
         };
         if assignments.len() != additional {
@@ -165,13 +170,19 @@ impl Controller {
                     let name = TopicName(super::result::str_bytes(&found.name));
                     result.with_name(Some(name)).with_topic_id(found.id)
                 }
-                Err(rejection) => result.with_error_code(rejection.error.0).with_error_message(rejection.wire_message()),
+                Err(rejection) => {
+                    result.with_error_code(rejection.error.0).with_error_message(rejection.wire_message())
+                }
             });
         }
         Ok(Outcome { records, response: DeleteTopicsResponse::default().with_responses(responses) })
     }
 
-    fn find_topic_to_delete(&self, topic: &DeleteTopicState, requested: &[DeleteTopicState]) -> Result<&TopicInfo, ApiError> {
+    fn find_topic_to_delete(
+        &self,
+        topic: &DeleteTopicState,
+        requested: &[DeleteTopicState],
+    ) -> Result<&TopicInfo, ApiError> {
         let with_default_message = |error: ErrorCode| ApiError::new(error, error.message());
         let Some(name) = &topic.name else {
             return self.topics.by_id(topic.topic_id).ok_or_else(|| with_default_message(ErrorCode::UNKNOWN_TOPIC_ID));

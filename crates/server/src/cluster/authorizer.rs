@@ -87,7 +87,9 @@ fn acl_applies(acl: &Acl, caller: &Caller, operation: AclOperation) -> bool {
             AclOperation::DescribeConfigs => acl.operation == AclOperation::AlterConfigs,
             _ => false,
         };
-    principal_matches && host_matches && (acl.operation == operation || acl.operation == AclOperation::All || is_implied)
+    principal_matches
+        && host_matches
+        && (acl.operation == operation || acl.operation == AclOperation::All || is_implied)
 }
 
 impl Controller {

@@ -45,7 +45,13 @@ impl Quota {
     /// Returns the fact that reports that the client was throttled.
     pub fn exceeded(&self, wait: SimDuration, is_repeat: bool) -> Fact {
         let (client_id, set_for) = (self.client_id.as_str().into(), self.set_for.to_string().into());
-        Fact::Throttled { client_id, quota: format!("{}={}", self.key, self.limit).into(), set_for, wait, again: is_repeat }
+        Fact::Throttled {
+            client_id,
+            quota: format!("{}={}", self.key, self.limit).into(),
+            set_for,
+            wait,
+            again: is_repeat,
+        }
     }
 }
 
@@ -75,7 +81,8 @@ impl ClientQuotas {
         let (limit, set_for) =
             entities.find_map(|entity| Some((self.value(&entity, &StrBytes::from_static_str(key))?, entity)))?;
         let actual_name = |kind: &StrBytes| if **kind == *USER { user.clone() } else { client_id.clone() };
-        let shared_by = QuotaEntity::new(set_for.parts().iter().map(|(kind, _)| (kind.clone(), Some(actual_name(kind)))));
+        let shared_by =
+            QuotaEntity::new(set_for.parts().iter().map(|(kind, _)| (kind.clone(), Some(actual_name(kind)))));
         Some(Quota { key, limit, set_for, shared_by, client_id: client_id.clone() })
     }
 
@@ -97,7 +104,8 @@ impl ClientQuotas {
 
     /// Returns the quota records for a snapshot.
     pub(super) fn to_records(&self) -> impl Iterator<Item = VersionedRecord> {
-        self.iter().flat_map(|(entity, values)| values.iter().map(|(key, value)| quota_record(entity, key, Some(*value))))
+        self.iter()
+            .flat_map(|(entity, values)| values.iter().map(|(key, value)| quota_record(entity, key, Some(*value))))
     }
 
     /// Returns the records that apply `ops` to one entity's quotas.
@@ -149,7 +157,10 @@ impl Controller {
     pub fn describe_client_quotas(&self, request: &DescribeClientQuotasRequest) -> DescribeClientQuotasResponse {
         let (filter, response) = (&request.components, DescribeClientQuotasResponse::default());
         if let Err(rejection) = check_filter(filter) {
-            return response.with_error_code(rejection.error.0).with_error_message(rejection.wire_message()).with_entries(None);
+            return response
+                .with_error_code(rejection.error.0)
+                .with_error_message(rejection.wire_message())
+                .with_entries(None);
         }
         let matches = |entity: &QuotaEntity| {
             let has_component = |wanted: &ComponentData| {

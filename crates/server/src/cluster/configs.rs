@@ -128,8 +128,11 @@ impl Controller {
     fn topic_value(&self, topic: &str, name: &str) -> Option<Arc<str>> {
         let empty = ConfigMap::new();
         let overrides = self.configs.of(ResourceType::Topic, topic).unwrap_or(&empty);
-        self.effective_topic_config(config_defs::topic_config(name).expect("the name is a known topic config"), overrides)
-            .value
+        self.effective_topic_config(
+            config_defs::topic_config(name).expect("the name is a known topic config"),
+            overrides,
+        )
+        .value
     }
 
     /// Returns a topic's effective `min.insync.replicas`.

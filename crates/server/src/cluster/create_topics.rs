@@ -35,7 +35,8 @@ impl Controller {
         let is_duplicate = |topic: &CreatableTopic| duplicate_names.contains::<str>(&topic.name);
         let is_internal = |topic: &CreatableTopic| &**topic.name == CLUSTER_METADATA_TOPIC;
         let accepted = || request.topics.iter().filter(|topic| !is_duplicate(topic) && !is_internal(topic));
-        let has_too_many_partitions = accepted().map(|topic| self.requested_partition_count(topic)).sum::<i64>() > MAX_PARTITIONS_PER_BATCH;
+        let has_too_many_partitions =
+            accepted().map(|topic| self.requested_partition_count(topic)).sum::<i64>() > MAX_PARTITIONS_PER_BATCH;
         for topic in accepted() {
             let created = if let Err(expired) = self.check_deadline(request.timeout_ms) {
                 Err(expired)
@@ -106,7 +107,8 @@ impl Controller {
 
     /// Returns all of the new topic's effective configs.
     fn configs_of_new_topic(&self, configs: &SortedMap<&str, Option<&str>>) -> Vec<CreatableTopicConfigs> {
-        let overrides = configs.iter().filter_map(|(name, value)| Some((Arc::from(*name), Arc::from((*value)?)))).collect();
+        let overrides =
+            configs.iter().filter_map(|(name, value)| Some((Arc::from(*name), Arc::from((*value)?)))).collect();
         let effective = self.effective_topic_configs(&overrides).into_iter();
         let entry = |config: super::EffectiveConfig| {
             CreatableTopicConfigs::default()
@@ -137,7 +139,10 @@ impl Controller {
             or_default(i32::from(topic.replication_factor), i32::from(self.settings.default_replication_factor)) as i16;
         let placed = place_replicas(self.brokers.usable(), partitions, replication_factor, random);
         let placed = placed.map_err(|reason| cannot_replicate_error(replication_factor, &reason))?;
-        placed.into_iter().map(|replicas| self.new_partition(replicas).ok_or_else(|| no_active_brokers_error(replication_factor))).collect()
+        placed
+            .into_iter()
+            .map(|replicas| self.new_partition(replicas).ok_or_else(|| no_active_brokers_error(replication_factor)))
+            .collect()
     }
 
     /// Builds the partitions of a topic that has a manual replica assignment.
@@ -180,7 +185,8 @@ impl Controller {
 
     /// Validates a manual replica assignment.
     pub(super) fn check_assignment(&self, replicas: &[i32], replication_factor: Option<usize>) -> Result<(), ApiError> {
-        let reject = |problem: String| Err(invalid_assignment(format!("The manual partition assignment includes {problem}")));
+        let reject =
+            |problem: String| Err(invalid_assignment(format!("The manual partition assignment includes {problem}")));
         if replicas.is_empty() {
             return reject("an empty replica list.".into());
         }

@@ -3,7 +3,9 @@
 //! Reports a resource's effective configs on this node, with each value's source and the values that it overrides (its
 //! synonyms, KIP-226).
 
-use super::config_defs::{self, ConfigType, Scope, is_simulated_broker_config, is_simulated_topic_config, list_parts, unsimulated_reason};
+use super::config_defs::{
+    self, ConfigType, Scope, is_simulated_broker_config, is_simulated_topic_config, list_parts, unsimulated_reason,
+};
 use super::configs::ConfigSource;
 use super::names::check_topic_name;
 use super::result::{ApiError, str_bytes};
@@ -139,7 +141,9 @@ impl Controller {
         let node_id = self.settings.node_id;
         match name.parse::<i32>() {
             Ok(id) if id == node_id => Ok(()),
-            Ok(_) => Err(invalid(format!("Unexpected broker id, expected {node_id}{alternative}, but received {name}"))),
+            Ok(_) => {
+                Err(invalid(format!("Unexpected broker id, expected {node_id}{alternative}, but received {name}")))
+            }
             Err(_) => Err(invalid(format!("Broker id must be an integer, but it is: {name}"))),
         }
     }
@@ -148,12 +152,20 @@ impl Controller {
         let describe = |key: &config_defs::ConfigKey, value: Option<Arc<str>>| {
             let value = value.map(|value| format_value(key.kind, &value));
             let topic_override = overrides.get(key.name).map(|_| (ConfigSource::Topic, value.clone()));
-            let mut synonyms: Vec<Synonym> = topic_override.into_iter().map(|source_and_value| Synonym::new(key.name, source_and_value)).collect();
+            let mut synonyms: Vec<Synonym> =
+                topic_override.into_iter().map(|source_and_value| Synonym::new(key.name, source_and_value)).collect();
             if let Some((broker_config, _)) = key.synonyms.first() {
                 synonyms.extend(self.broker_config_synonyms(broker_config));
             }
             let is_simulated = is_simulated_topic_config(key.name);
-            DescribedConfig { name: key.name.into(), kind: Some(key.kind), value, synonyms, read_only: false, is_simulated }
+            DescribedConfig {
+                name: key.name.into(),
+                kind: Some(key.kind),
+                value,
+                synonyms,
+                read_only: false,
+                is_simulated,
+            }
         };
         let listed = config_defs::topic_configs().iter().filter(|key| key.is_listed(overrides));
         listed.map(|key| describe(key, self.effective_topic_config(key, overrides).value)).collect()
@@ -185,7 +197,8 @@ impl Controller {
     fn describe_broker(&self) -> Vec<DescribedConfig> {
         let listed = config_defs::broker_configs().iter().filter(|key| !INTERNAL_CONFIGS.contains(&key.name));
         let known = listed.map(|key| Arc::from(key.name));
-        let configured = self.broker_layers().into_iter().flat_map(|(configs, _)| configs).flat_map(|configs| configs.keys());
+        let configured =
+            self.broker_layers().into_iter().flat_map(|(configs, _)| configs).flat_map(|configs| configs.keys());
         let names: SortedSet<Arc<str>> = known.chain(configured.cloned()).collect();
         let describe = |name: Arc<str>| {
             let key = config_defs::broker_config(&name);
@@ -269,7 +282,8 @@ fn describe_client_metrics(overrides: &ConfigMap) -> Vec<DescribedConfig> {
         let value = overrides.get(key.name).cloned().or_else(|| key.default.map(Arc::from));
         let value = value.map(|value| format_value(key.kind, &value));
         let configured = overrides.get(key.name).map(|_| (ConfigSource::ClientMetrics, value.clone()));
-        let synonyms = configured.into_iter().map(|source_and_value| Synonym::new(key.name, source_and_value)).collect();
+        let synonyms =
+            configured.into_iter().map(|source_and_value| Synonym::new(key.name, source_and_value)).collect();
         let read_only = false;
         DescribedConfig { name: key.name.into(), kind: Some(key.kind), value, synonyms, read_only, is_simulated: false }
     };

@@ -60,7 +60,12 @@ impl Controller {
         let response = AssignReplicasToDirsResponse::default().with_directories(directories.collect());
         for (position, &(topic, index, partition)) in lost.iter().enumerate() {
             if !lost[..position].iter().any(|(other, i, _)| (other.id, *i) == (topic.id, index)) {
-                records.extend(self.leader_and_isr_update(BrokerTransition { remove: id, ..NO_TRANSITION }, topic, index, partition));
+                records.extend(self.leader_and_isr_update(
+                    BrokerTransition { remove: id, ..NO_TRANSITION },
+                    topic,
+                    index,
+                    partition,
+                ));
             }
         }
         Ok(Outcome { records, response })
@@ -115,7 +120,11 @@ impl Controller {
         let is_offline = |directory: &Uuid| offline.contains(directory);
         for failed in broker.directories.iter().filter(|directory| is_offline(directory)) {
             let is_affected = |partition: &PartitionRegistration| partition.directories.contains(failed);
-            self.generate_leader_and_isr_updates(BrokerTransition { remove: id, ..NO_TRANSITION }, is_affected, records);
+            self.generate_leader_and_isr_updates(
+                BrokerTransition { remove: id, ..NO_TRANSITION },
+                is_affected,
+                records,
+            );
         }
         if !broker.directories.iter().any(is_offline) {
             return;

@@ -215,7 +215,10 @@ impl Controller {
                 let records = if request.validate_only { Vec::new() } else { records.into_iter().flatten().collect() };
                 Outcome { records, response: UpdateFeaturesResponse::default().with_error_message(None) }
             }
-            Err(rejection) => Outcome::unchanged(update_features_error_response(rejection.error, &rejection.message.unwrap_or_default())),
+            Err(rejection) => Outcome::unchanged(update_features_error_response(
+                rejection.error,
+                &rejection.message.unwrap_or_default(),
+            )),
         }
     }
 }

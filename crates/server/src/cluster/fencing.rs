@@ -114,7 +114,11 @@ impl Controller {
             BrokerRegistrationChangeRecord { broker_id: id, broker_epoch: epoch, fenced: -1, ..Default::default() };
         let has_change_record = self.features.metadata_version().registration_change_record_version() > 0;
         records.push(if has_change_record { v0(record) } else { v0(UnfenceBrokerRecord { id, epoch }) });
-        self.generate_leader_and_isr_updates(BrokerTransition { add: id, ..NO_TRANSITION }, |partition| !partition.has_leader(), records);
+        self.generate_leader_and_isr_updates(
+            BrokerTransition { add: id, ..NO_TRANSITION },
+            |partition| !partition.has_leader(),
+            records,
+        );
     }
 
     fn handle_controlled_shutdown(&self, id: i32, epoch: i64, records: &mut Vec<VersionedRecord>) {
@@ -137,7 +141,11 @@ impl Controller {
 
     pub(super) fn handle_broker_unregistered(&self, id: i32, epoch: i64, records: &mut Vec<VersionedRecord>) {
         let transition = BrokerTransition { remove: id, ..NO_TRANSITION };
-        self.generate_leader_and_isr_updates(transition, |partition| partition.isr.contains(&id) || partition.elr.contains(&id), records);
+        self.generate_leader_and_isr_updates(
+            transition,
+            |partition| partition.isr.contains(&id) || partition.elr.contains(&id),
+            records,
+        );
         records.push(v0(UnregisterBrokerRecord { broker_id: id, broker_epoch: epoch }));
     }
 

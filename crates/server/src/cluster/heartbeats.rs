@@ -116,7 +116,9 @@ impl Heartbeats {
 
     /// Returns `true` if the broker has an unexpired session at this epoch.
     pub fn has_valid_session(&self, id: i32, epoch: i64, now: SimTime) -> bool {
-        self.last_heartbeats.get(&(id, epoch)).is_some_and(|last_heartbeat| now <= *last_heartbeat + self.session_timeout)
+        self.last_heartbeats
+            .get(&(id, epoch))
+            .is_some_and(|last_heartbeat| now <= *last_heartbeat + self.session_timeout)
     }
 
     /// Returns the time of a broker's last heartbeat and the time its session expires, or `None` if it has no session.
@@ -128,7 +130,8 @@ impl Heartbeats {
     /// Removes the oldest expired session, if any, and returns its broker ID and epoch. A broker that's already fenced
     /// is returned too, once.
     pub fn remove_expired(&mut self, now: SimTime) -> Option<(i32, i64)> {
-        let (&broker, last_heartbeat) = self.last_heartbeats.iter().min_by_key(|(_, last_heartbeat)| **last_heartbeat)?;
+        let (&broker, last_heartbeat) =
+            self.last_heartbeats.iter().min_by_key(|(_, last_heartbeat)| **last_heartbeat)?;
         if now <= *last_heartbeat + self.session_timeout {
             return None;
         }

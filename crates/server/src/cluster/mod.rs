@@ -59,7 +59,9 @@ pub use client_quotas::{ClientQuotas, Quota};
 pub use configs::{ConfigControl, ConfigMap, ConfigSource, EffectiveConfig, ResourceType};
 pub use controller::{Controller, ControllerRandom, ControllerSettings, PRODUCER_ID_BLOCK_SIZE};
 pub use describe_configs::double_text;
-pub use features::{ELR_FEATURE, FeatureControl, GROUP_FEATURE, KRAFT_FEATURE, TRANSACTION_FEATURE, update_features_error_response};
+pub use features::{
+    ELR_FEATURE, FeatureControl, GROUP_FEATURE, KRAFT_FEATURE, TRANSACTION_FEATURE, update_features_error_response,
+};
 pub use fencing::HeartbeatReply;
 pub use heartbeats::{BrokerState, HeartbeatIntent, Heartbeats};
 pub use metadata_version::MetadataVersion;

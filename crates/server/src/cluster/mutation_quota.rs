@@ -49,5 +49,7 @@ impl MutationQuota {
     }
 
     #[deprecated(note = "renamed to `throttle_time`")]
-    pub fn wait(&self) -> Option<SimDuration> { self.throttle_time() }
+    pub fn wait(&self) -> Option<SimDuration> {
+        self.throttle_time()
+    }
 }

@@ -113,7 +113,8 @@ impl PartitionRegistration {
     /// Returns a `PartitionRecord` with the current state.
     pub fn to_record(&self, topic_id: Uuid, partition_id: i32, version: MetadataVersion) -> VersionedRecord {
         let with_elr = version.may_have_elr();
-        let optional_list = |optional_list: &Vec<i32>| (with_elr && !optional_list.is_empty()).then(|| optional_list.clone());
+        let optional_list =
+            |optional_list: &Vec<i32>| (with_elr && !optional_list.is_empty()).then(|| optional_list.clone());
         let record = PartitionRecord {
             partition_id,
             topic_id,

@@ -204,7 +204,8 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
         let mut candidates = java_hash_set_order(self.target_elr.iter().chain(&self.partition.isr));
         let is_trusted = |replica: &i32| !self.unclean_shutdown_replicas.contains(replica);
         let is_outside_isr = |replica: &i32| !self.target_isr.contains(replica);
-        self.target_elr = candidates.iter().copied().filter(|replica| is_outside_isr(replica) && is_trusted(replica)).collect();
+        self.target_elr =
+            candidates.iter().copied().filter(|replica| is_outside_isr(replica) && is_trusted(replica)).collect();
         candidates = java_hash_set_order(candidates.iter().chain(&self.partition.last_known_elr));
         candidates.retain(|replica| is_outside_isr(replica) && !self.target_elr.contains(replica));
         self.target_last_known_elr = candidates;
@@ -297,11 +298,11 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
 /// records.
 fn java_hash_set_order<'a>(replicas: impl Iterator<Item = &'a i32>) -> Vec<i32> {
     let mut unique = Vec::new();
-    replicas.for_each(|replica| {
+    for replica in replicas {
         if !unique.contains(replica) {
             unique.push(*replica);
         }
-    });
+    }
     let buckets = (unique.len() * 4 / 3 + 1).next_power_of_two().max(16);
     unique.order_by_key(|replica| *replica as usize & (buckets - 1));
     unique
@@ -381,7 +382,8 @@ mod tests {
     fn a_reassignment_completes_when_all_targets_are_in_the_isr() {
         let mut moving = partition(&[4, 5, 1, 2], &[1, 2]);
         moving.leader = 1;
-        (moving.removing_replicas, moving.adding_replicas) = (vec![1, 2], vec![4, 5]);
+        moving.removing_replicas = vec![1, 2];
+        moving.adding_replicas = vec![4, 5];
         let half = change(&moving, &[1, 2, 4], &[1, 2, 4, 5], &[]);
         assert_eq!((half.is_reassigning(), half.leader_epoch), (true, 0));
         let done = change(&half, &[1, 2, 4, 5], &[1, 2, 4, 5], &[]);

@@ -37,7 +37,9 @@ impl Controller {
                         records.extend(record);
                         response.with_error_message(None)
                     }
-                    Err(rejection) => response.with_error_code(rejection.error.0).with_error_message(rejection.wire_message()),
+                    Err(rejection) => {
+                        response.with_error_code(rejection.error.0).with_error_message(rejection.wire_message())
+                    }
                 }
             });
             ReassignableTopicResponse::default().with_name(topic.name.clone()).with_partitions(partitions.collect())
@@ -130,8 +132,10 @@ impl Controller {
         if may_be_unclean {
             builder.election = Election::Unclean;
         }
-        (builder.target_isr, builder.target_replicas) = (isr, replicas);
-        (builder.target_removing, builder.target_adding) = (Vec::new(), Vec::new());
+        builder.target_isr = isr;
+        builder.target_replicas = replicas;
+        builder.target_removing = Vec::new();
+        builder.target_adding = Vec::new();
         Ok(builder.build(topic.id, index, |id| self.brokers.default_directory(id)))
     }
 
@@ -145,8 +149,10 @@ impl Controller {
             Some(topics) => topics.iter().any(|t| **t.name == *topic.name && t.partition_indexes.contains(&index)),
         };
         let topics = self.topics.iter_by_name().filter_map(|topic| {
-            let ongoing = topic.partitions.iter().filter(|(index, p)| p.is_reassigning() && is_requested(topic, **index));
-            let partitions: Vec<_> = ongoing.map(|(index, partition)| describe_reassignment(*index, partition)).collect();
+            let ongoing =
+                topic.partitions.iter().filter(|(index, p)| p.is_reassigning() && is_requested(topic, **index));
+            let partitions: Vec<_> =
+                ongoing.map(|(index, partition)| describe_reassignment(*index, partition)).collect();
             let name = TopicName(str_bytes(&topic.name));
             let found = OngoingTopicReassignment::default().with_name(name).with_partitions(partitions);
             (!found.partitions.is_empty()).then_some(found)

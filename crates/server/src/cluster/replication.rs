@@ -94,7 +94,8 @@ impl ReplicationControl {
     /// Panics if the topic doesn't exist. Like the other replay methods, this one assumes that the controller wrote a
     /// consistent log.
     pub fn replay_partition(&mut self, record: &PartitionRecord) {
-        let partition = intern_registration(record.topic_id, record.partition_id, PartitionRegistration::from_record(record));
+        let partition =
+            intern_registration(record.topic_id, record.partition_id, PartitionRegistration::from_record(record));
         let partitions = &mut self.topic_mut(record.topic_id).partitions;
         partitions.insert(record.partition_id, partition);
         partitions.share_last_chunk(|chunk_index, chunk| {

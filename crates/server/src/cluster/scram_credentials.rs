@@ -37,7 +37,9 @@ impl ScramCredentials {
 
     /// Returns the credential records for a snapshot.
     pub(super) fn to_records(&self) -> impl Iterator<Item = VersionedRecord> {
-        self.by_user.iter().map(|((name, mechanism), credential)| credential_record(name, *mechanism, credential.clone()))
+        self.by_user
+            .iter()
+            .map(|((name, mechanism), credential)| credential_record(name, *mechanism, credential.clone()))
     }
 }
 
@@ -63,7 +65,9 @@ impl Controller {
             let duplicate_message = "A user credential cannot be altered twice in the same request";
             match changes.get(user) {
                 None => changes.insert(user.clone(), change),
-                Some(Ok(_)) => changes.insert(user.clone(), Err(ApiError::new(ErrorCode::DUPLICATE_RESOURCE, duplicate_message))),
+                Some(Ok(_)) => {
+                    changes.insert(user.clone(), Err(ApiError::new(ErrorCode::DUPLICATE_RESOURCE, duplicate_message)))
+                }
                 Some(Err(_)) => continue,
             };
         }
@@ -71,13 +75,19 @@ impl Controller {
         for (user, change) in changes {
             let error = change.map(|record| outcome.records.push(record)).err().unwrap_or(ErrorCode::NONE.into());
             let result = AlterUserScramCredentialsResult::default().with_user(user);
-            outcome.response.results.push(result.with_error_code(error.error.0).with_error_message(error.wire_message()));
+            outcome
+                .response
+                .results
+                .push(result.with_error_code(error.error.0).with_error_message(error.wire_message()));
         }
         outcome
     }
 
     fn delete_credential(&self, deletion: &ScramCredentialDeletion) -> Result<VersionedRecord, ApiError> {
-        if self.scram_credential(&deletion.name, validate_user_and_mechanism(&deletion.name, deletion.mechanism)?).is_none() {
+        if self
+            .scram_credential(&deletion.name, validate_user_and_mechanism(&deletion.name, deletion.mechanism)?)
+            .is_none()
+        {
             let message = "Attempt to delete a user credential that does not exist";
             return Err(ApiError::new(ErrorCode::RESOURCE_NOT_FOUND, message));
         }
@@ -90,7 +100,9 @@ impl Controller {
         request: &DescribeUserScramCredentialsRequest,
     ) -> DescribeUserScramCredentialsResponse {
         let mut request_counts: SortedMap<&StrBytes, usize> = SortedMap::new();
-        request.users.iter().flatten().for_each(|user| *request_counts.entry(&user.name).or_default() += 1);
+        for user in request.users.iter().flatten() {
+            *request_counts.entry(&user.name).or_default() += 1;
+        }
         if request_counts.is_empty() {
             request_counts = self.credentials.by_user.keys().map(|(user, _)| (user, 1)).collect();
         }

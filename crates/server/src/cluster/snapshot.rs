@@ -20,7 +20,8 @@ impl Controller {
     /// Returns the current metadata as records, in the order that Kafka writes them.
     pub fn to_records(&self) -> Vec<VersionedRecord> {
         let version = self.features().metadata_version();
-        let feature = |(name, level): (&str, i16)| v0(FeatureLevelRecord { name: str_bytes(name), feature_level: level });
+        let feature =
+            |(name, level): (&str, i16)| v0(FeatureLevelRecord { name: str_bytes(name), feature_level: level });
         // The log stores `kraft.version` in its control records instead.
         let features = self.features().finalized().filter(|(name, _)| *name != KRAFT_FEATURE);
         let mut snapshot_records: Vec<VersionedRecord> = features.map(feature).collect();
@@ -80,7 +81,9 @@ impl Controller {
             for (_, record) in records::decode(&batch).expect("a snapshot contains only valid batches") {
                 if header.is_control() {
                     let level = control::kraft_version_level(&record);
-                    level.into_iter().for_each(|level| metadata.replay(&level.record, header.base_offset));
+                    if let Some(level) = level {
+                        metadata.replay(&level.record, header.base_offset);
+                    }
                     continue;
                 }
                 let value = record.value.expect("a metadata record has a value");

@@ -22,8 +22,11 @@ impl Controller {
     pub fn on_zookeeper(settings: ControllerSettings) -> Self {
         let mut metadata = Self::new(settings);
         metadata.is_on_zookeeper = true;
-        let level = MetadataVersion::from_name(EQUIVALENT_METADATA_VERSION).expect("RULES_OF is a known metadata version");
-        metadata.features.replay(&FeatureLevelRecord { name: str_bytes(MetadataVersion::FEATURE), feature_level: level.0 });
+        let level =
+            MetadataVersion::from_name(EQUIVALENT_METADATA_VERSION).expect("RULES_OF is a known metadata version");
+        metadata
+            .features
+            .replay(&FeatureLevelRecord { name: str_bytes(MetadataVersion::FEATURE), feature_level: level.0 });
         metadata
     }
 
@@ -33,14 +36,17 @@ impl Controller {
         let removed = before.keys().filter(|key| !configs.contains_key(*key)).map(|key| (key, None));
         let changed = configs.iter().filter(|(key, value)| before.get(*key) != Some(value));
         let record = |(key, value): (&std::sync::Arc<str>, _)| {
-            ConfigRecord { resource_type: kind as i8, resource_name: str_bytes(name), name: str_bytes(key), value }.into()
+            ConfigRecord { resource_type: kind as i8, resource_name: str_bytes(name), name: str_bytes(key), value }
+                .into()
         };
         removed.chain(changed.map(|(key, value)| (key, Some(str_bytes(value))))).map(record).collect()
     }
 
     /// Replaces a resource's configs with `configs`.
     pub fn replace_configs_of(&mut self, kind: ResourceType, name: &str, configs: &ConfigMap) {
-        self.records_for_configs(kind, name, configs).iter().for_each(|record| self.replay(record, 0));
+        for record in self.records_for_configs(kind, name, configs).iter() {
+            self.replay(record, 0);
+        }
     }
 
     /// Returns the partition with the `is_removed` replicas removed from its ISR, electing a leader if possible. The last ISR
@@ -53,7 +59,8 @@ impl Controller {
     ) -> PartitionRegistration {
         let without_reassignment = partition.without_reassignment();
         // A leader that's shutting down keeps leading until another replica can take over.
-        let may_lead = |replica| !is_removed(replica) && (replica == partition.leader || self.brokers.is_active(replica));
+        let may_lead =
+            |replica| !is_removed(replica) && (replica == partition.leader || self.brokers.is_active(replica));
         let mut builder = self.partition_change_builder(topic, &without_reassignment, may_lead);
         if self.unclean_election_enabled(&topic.name) {
             builder.election = Election::Unclean;

@@ -138,7 +138,12 @@ impl QuorumController {
     }
 
     /// Appends an operation's records and sends the response once they're committed.
-    pub(super) fn append_and_respond(&mut self, pending: Pending, outcome: Outcome<ResponseKind>, node: &mut Node<'_, '_>) {
+    pub(super) fn append_and_respond(
+        &mut self,
+        pending: Pending,
+        outcome: Outcome<ResponseKind>,
+        node: &mut Node<'_, '_>,
+    ) {
         let wait_for = match outcome.records.is_empty() {
             // Even a read-only response can depend on uncommitted records from any writer, so it has to wait for them
             // (`deferredEventQueue.highestPendingOffset`).
@@ -157,7 +162,9 @@ impl QuorumController {
             },
         };
         match (wait_for, &mut self.active) {
-            (Some(offset), Some(active)) => active.deferred.entry(offset).or_default().push((pending, outcome.response)),
+            (Some(offset), Some(active)) => {
+                active.deferred.entry(offset).or_default().push((pending, outcome.response))
+            }
             _ => self.server.respond(&pending, outcome.response, node.ctx),
         }
     }

@@ -112,12 +112,14 @@ impl QuorumController {
             }
             (RequestKind::AlterConfigs(authorized), RequestKind::AlterConfigs(denied)) => {
                 split_allowed(&mut authorized.resources, &mut denied.resources, |r| {
-                    authorize(AclOperation::AlterConfigs, config_acl_resource(r.resource_type, &r.resource_name)).is_ok()
+                    authorize(AclOperation::AlterConfigs, config_acl_resource(r.resource_type, &r.resource_name))
+                        .is_ok()
                 });
             }
             (RequestKind::IncrementalAlterConfigs(authorized), RequestKind::IncrementalAlterConfigs(denied)) => {
                 split_allowed(&mut authorized.resources, &mut denied.resources, |r| {
-                    authorize(AclOperation::AlterConfigs, config_acl_resource(r.resource_type, &r.resource_name)).is_ok()
+                    authorize(AclOperation::AlterConfigs, config_acl_resource(r.resource_type, &r.resource_name))
+                        .is_ok()
                 });
             }
             _ => return None,
@@ -158,7 +160,8 @@ impl QuorumController {
             let allowed = self.committed.authorize(caller, AclOperation::DescribeConfigs, Resource::Topic(&topic.name));
             if let Err(error) = allowed {
                 topic.topic_config_error_code = error.0;
-                (topic.num_partitions, topic.replication_factor) = (-1, -1);
+                topic.num_partitions = -1;
+                topic.replication_factor = -1;
                 topic.configs = Some(Vec::new());
             }
         }

@@ -29,7 +29,8 @@ pub(super) fn metadata_facts(record: &MetadataRecord, metadata: &mut Controller,
         },
         MetadataRecord::Topic(r) => Some(Fact::TopicCreated { topic: r.name.as_str().into(), id: r.topic_id }),
         MetadataRecord::Config(r) if r.value.is_some() => {
-            let is_simulated = ResourceType::from_value(r.resource_type).is_some_and(|kind| is_simulated_config(kind, &r.name));
+            let is_simulated =
+                ResourceType::from_value(r.resource_type).is_some_and(|kind| is_simulated_config(kind, &r.name));
             (!is_simulated).then(|| Fact::ConfigNotBuilt { name: r.name.as_str().into() })
         }
         MetadataRecord::ClientQuota(r) if !r.remove && !is_simulated_quota(&r.key) => {

@@ -97,7 +97,10 @@ pub(super) fn log_create_topics(request: &CreateTopicsRequest, response: &Create
         };
         let assignments = topic.assignments.iter().map(|assignment| {
             let brokers = Value::list(", ", assignment.broker_ids.iter().map(|id| id.0));
-            Value::of("CreatableReplicaAssignment(partitionIndex={}, brokerIds=[{}])", &[&assignment.partition_index, &brokers])
+            Value::of(
+                "CreatableReplicaAssignment(partitionIndex={}, brokerIds=[{}])",
+                &[&assignment.partition_index, &brokers],
+            )
         });
         let configs = topic
             .configs

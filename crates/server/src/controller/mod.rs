@@ -13,8 +13,8 @@
 //! - It moves leadership back to preferred replicas.
 //! - It runs unclean elections where they're enabled.
 
-mod authorization;
 mod active;
+mod authorization;
 mod facts;
 mod logging;
 mod registration;
@@ -220,7 +220,9 @@ impl QuorumController {
             // The leader also reports batches that commit before it becomes active. The simulation reports each batch
             // only once.
             if is_leader {
-                facts.into_iter().for_each(|fact| node.ctx.fact(fact));
+                for fact in facts {
+                    node.ctx.fact(fact);
+                }
             }
             self.next_offset = batch.header.next_offset();
         }

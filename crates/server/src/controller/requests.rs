@@ -184,13 +184,18 @@ impl QuorumController {
 
     /// Handles UpdateFeatures. The Raft replica sets `kraft.version`, because the metadata log itself stores that
     /// level.
-    fn handle_update_features(&mut self, body: &UpdateFeaturesRequest, node: &mut Node<'_, '_>) -> Outcome<ResponseKind> {
+    fn handle_update_features(
+        &mut self,
+        body: &UpdateFeaturesRequest,
+        node: &mut Node<'_, '_>,
+    ) -> Outcome<ResponseKind> {
         let active = self.active.as_ref().expect("the caller checked that this controller is active");
         let mut outcome = active.state.update_features(body);
         let level = body.feature_updates.iter().find(|update| *update.feature == *KRAFT_FEATURE);
         if let Some(level) = level.filter(|_| outcome.response.error_code == 0) {
             let (level, validate_only) = (level.max_version_level, body.validate_only);
-            let upgrade = |replica: &mut Replica, turn: &mut Turn<'_>| replica.upgrade_kraft_version(level, validate_only, turn);
+            let upgrade =
+                |replica: &mut Replica, turn: &mut Turn<'_>| replica.upgrade_kraft_version(level, validate_only, turn);
             if let Err((error, message)) = node.raft.act(node.ctx, node.events, upgrade) {
                 outcome = Outcome::unchanged(update_features_error_response(error, &message));
             }
@@ -199,7 +204,11 @@ impl QuorumController {
         outcome.map(ResponseKind::UpdateFeatures)
     }
 
-    fn handle_broker_registration(&mut self, body: &BrokerRegistrationRequest, node: &mut Node<'_, '_>) -> OperationResult {
+    fn handle_broker_registration(
+        &mut self,
+        body: &BrokerRegistrationRequest,
+        node: &mut Node<'_, '_>,
+    ) -> OperationResult {
         let now = node.ctx.now();
         let active = self.active.as_mut().ok_or(ErrorCode::NOT_CONTROLLER)?;
         let outcome = active.state.register_broker(body, &active.heartbeats, active.next_write_offset, now)?;

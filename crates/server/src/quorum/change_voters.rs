@@ -66,7 +66,9 @@ impl Replica {
         body: &RemoveRaftVoterRequest,
         turn: &mut Turn<'_>,
     ) -> Option<RemoveRaftVoterResponse> {
-        self.start_removing_voter(request, body, turn).err().map(|(error, message)| remove_voter_response(error, message))
+        self.start_removing_voter(request, body, turn)
+            .err()
+            .map(|(error, message)| remove_voter_response(error, message))
     }
 
     fn start_adding_voter(
@@ -89,7 +91,8 @@ impl Replica {
         };
         let voters = self.changeable_voters("adding", turn.now)?;
         if voters.contains_key(&key.id) {
-            let message = format!("The voter id for {key} is already part of the set of voters {}.", format_voters(voters));
+            let message =
+                format!("The voter id for {key} is already part of the set of voters {}.", format_voters(voters));
             return reject(ErrorCode::DUPLICATE_VOTER, message);
         }
         let endpoint = Endpoint { host: listener.host.as_str().into(), port: listener.port };
@@ -142,7 +145,8 @@ impl Replica {
 
     /// Returns the current voters, or an error if they can't be changed right now.
     fn changeable_voters(&self, action: &str, now: SimTime) -> Result<&Voters, VoterChangeError> {
-        let timed_out = |awaited: &str| reject(ErrorCode::REQUEST_TIMED_OUT, format!("Request timed out waiting for {awaited}"));
+        let timed_out =
+            |awaited: &str| reject(ErrorCode::REQUEST_TIMED_OUT, format!("Request timed out waiting for {awaited}"));
         if self.voter_change.as_ref().is_some_and(|change| change.deadline > now) {
             return timed_out("leader to handle previous voter change request");
         }
@@ -170,14 +174,20 @@ impl Replica {
     }
 
     /// Handles the new voter's ApiVersions response, and adds the voter if it's compatible and caught up.
-    pub(super) fn handle_api_versions_response(&mut self, from: i32, body: &ApiVersionsResponse, turn: &mut Turn<'_>) -> ResponseOutcome {
+    pub(super) fn handle_api_versions_response(
+        &mut self,
+        from: i32,
+        body: &ApiVersionsResponse,
+        turn: &mut Turn<'_>,
+    ) -> ResponseOutcome {
         let waiting = self.voter_change.as_ref().filter(|change| change.offset.is_none());
         let Some(voter) = waiting.and_then(|change| change.added.clone()).filter(|voter| voter.key.id == from) else {
             return ResponseOutcome::Handled;
         };
         let key = voter.key;
         let versions = body.supported_features.iter().find(|feature| *feature.name == *"kraft.version");
-        let is_compatible = versions.is_some_and(|range| (range.min_version..=range.max_version).contains(&KRAFT_VERSIONS.1));
+        let is_compatible =
+            versions.is_some_and(|range| (range.min_version..=range.max_version).contains(&KRAFT_VERSIONS.1));
         let error = ErrorCode(body.error_code);
         if error != ErrorCode::NONE {
             let message = format!("Aborted add voter operation for since API_VERSIONS returned an error {error}");
@@ -223,11 +233,14 @@ impl Replica {
     /// resigns.
     pub(super) fn maybe_complete_voter_change(&mut self, turn: &mut Turn<'_>) {
         let committed = self.high_watermark;
-        let is_done = |change: &VoterChange| change.offset.zip(committed).is_some_and(|(offset, high_watermark)| high_watermark > offset);
+        let is_done = |change: &VoterChange| {
+            change.offset.zip(committed).is_some_and(|(offset, high_watermark)| high_watermark > offset)
+        };
         if self.voter_change.as_ref().is_some_and(is_done) {
             self.complete_voter_change(ErrorCode::NONE, None, turn);
         }
-        let is_committed = self.log.voters_offset().zip(committed).is_some_and(|(offset, high_watermark)| high_watermark > offset);
+        let is_committed =
+            self.log.voters_offset().zip(committed).is_some_and(|(offset, high_watermark)| high_watermark > offset);
         if is_committed && !self.is_voter() {
             self.wake_at = Some(turn.now);
             if let State::Leader(leader) = &mut self.state {

@@ -39,7 +39,9 @@ impl ReplicaKey {
     }
 
     #[deprecated(note = "renamed to `matches`")]
-    pub fn fits(&self, other: &Self) -> bool { self.matches(other) }
+    pub fn fits(&self, other: &Self) -> bool {
+        self.matches(other)
+    }
 }
 
 /// Matches Kafka's `toString`.

@@ -87,7 +87,8 @@ impl Replica {
         let [requested] = &topic.partitions[..] else { return reject(ErrorCode::INVALID_REQUEST) };
         let id = OffsetAndEpoch { offset: requested.snapshot_id.end_offset, epoch: requested.snapshot_id.epoch };
         let is_metadata_topic = self.is_own_topic(&topic.name, std::iter::once(&requested.partition));
-        let Some((size, records)) = self.snapshot_chunk(requested, id, request.max_bytes).filter(|_| is_metadata_topic) else {
+        let Some((size, records)) = self.snapshot_chunk(requested, id, request.max_bytes).filter(|_| is_metadata_topic)
+        else {
             // Kafka 4.1 tries to return a partition-level error here, but it can't encode a partition without records.
             return reject(ErrorCode::UNKNOWN_SERVER_ERROR);
         };
@@ -128,7 +129,8 @@ impl Replica {
 /// caught-up time.
 fn describe_replica(progress: &Progress, leader: i32, version: i16, turn: &Turn<'_>) -> ReplicaState {
     let leader_time = (progress.key.id == leader).then_some(turn.now);
-    let timestamp_ms = |time: Option<SimTime>| leader_time.or(time).map_or(-1, |timestamp_ms| turn.wall_clock_ms(timestamp_ms));
+    let timestamp_ms =
+        |time: Option<SimTime>| leader_time.or(time).map_or(-1, |timestamp_ms| turn.wall_clock_ms(timestamp_ms));
     let mut state = ReplicaState::default()
         .with_replica_id(BrokerId(progress.key.id))
         .with_log_end_offset(progress.end_offset.unwrap_or(-1));

@@ -56,8 +56,11 @@ impl Replica {
         if request.max_wait_ms < 0 || partition.fetch_offset < 0 || last_epoch < 0 || last_epoch > epoch {
             return Some(self.fetch_error(version, ErrorCode::INVALID_REQUEST));
         }
-        let replica =
-            if version >= MIN_VERSION_WITH_REPLICA_STATE { request.replica_state.replica_id } else { request.replica_id };
+        let replica = if version >= MIN_VERSION_WITH_REPLICA_STATE {
+            request.replica_state.replica_id
+        } else {
+            request.replica_id
+        };
         let params = MetadataFetchParams {
             version,
             replica: ReplicaKey::new(replica.0, partition.replica_directory_id),
@@ -155,7 +158,8 @@ impl Replica {
 
     /// Completes the parked fetches whose offsets satisfy `is_ready`.
     pub(super) fn complete_parked_fetches(&mut self, is_ready: impl Fn(i64) -> bool, turn: &mut Turn<'_>) {
-        let ready: Vec<ParkedFetch> = self.parked_fetches.extract_if(.., |parked| is_ready(parked.params.offset)).collect();
+        let ready: Vec<ParkedFetch> =
+            self.parked_fetches.extract_if(.., |parked| is_ready(parked.params.offset)).collect();
         for parked in ready {
             let response = self.try_fetch(&parked.params, turn);
             turn.push(Effect::Respond { request: parked.request, body: ResponseKind::Fetch(response) });

@@ -121,7 +121,8 @@ impl LeaderState {
     /// Returns `true` if the observer has caught up at least once and has fetched within `max_fetch_age`.
     pub(super) fn has_caught_up(&self, key: &ReplicaKey, now: SimTime, max_fetch_age: SimDuration) -> bool {
         let progress = self.observers.get(key);
-        let has_fetched_recently = |progress: &Progress| progress.last_fetch.is_some_and(|at| now.since(at) < max_fetch_age);
+        let has_fetched_recently =
+            |progress: &Progress| progress.last_fetch.is_some_and(|at| now.since(at) < max_fetch_age);
         progress.is_some_and(|progress| progress.last_caught_up.is_some() && has_fetched_recently(progress))
     }
 

@@ -363,9 +363,13 @@ impl MetadataLog {
     /// Replaces the whole log with the leader's snapshot.
     pub(super) fn reset_to_snapshot(&mut self, id: OffsetAndEpoch, content: Bytes) {
         let batches = records::split(content.clone()).unwrap_or_default().into_iter();
-        let last_record = batches.filter(|(header, _)| header.is_control()).flat_map(|(_, batch)| voters_records(&batch)).last();
+        let last_record =
+            batches.filter(|(header, _)| header.is_control()).flat_map(|(_, batch)| voters_records(&batch)).last();
         *self = Self {
-            voters: last_record.map(|(_, record)| (id.offset - 1, Arc::new(from_record(&record)))).into_iter().collect(),
+            voters: last_record
+                .map(|(_, record)| (id.offset - 1, Arc::new(from_record(&record))))
+                .into_iter()
+                .collect(),
             start_offset: id.offset,
             end_offset: id.offset,
             flushed_offset: id.offset,
@@ -462,12 +466,18 @@ mod tests {
     fn a_follower_rejects_corrupt_batches_later_epochs_and_gaps() {
         let leader_log = log(&[(1, 2), (3, 4)]);
         let mut follower = MetadataLog::new();
-        assert!(follower.append_as_follower(leader_log.read(0, usize::MAX), 2), "batches from a later epoch are skipped");
+        assert!(
+            follower.append_as_follower(leader_log.read(0, usize::MAX), 2),
+            "batches from a later epoch are skipped"
+        );
         assert_eq!(follower.end(), at(2, 1));
         let mut corrupt = leader_log.read(2, usize::MAX).to_vec();
         *corrupt.last_mut().unwrap() ^= 1;
         assert!(follower.append_as_follower(corrupt.into(), 3));
         assert_eq!(follower.end(), at(3, 3), "the append stops at the corrupt batch");
-        assert!(!follower.append_as_follower(leader_log.read(1, 1), 3), "offsets must continue from the log end offset");
+        assert!(
+            !follower.append_as_follower(leader_log.read(1, 1), 3),
+            "offsets must continue from the log end offset"
+        );
     }
 }

@@ -118,7 +118,12 @@ impl RaftManager {
         });
     }
 
-    fn fail_unsent(&mut self, ctx: &mut Ctx<'_>, events: &mut Vec<RaftEvent>, should_fail: impl Fn(&UnsentRequest) -> bool) {
+    fn fail_unsent(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        events: &mut Vec<RaftEvent>,
+        should_fail: impl Fn(&UnsentRequest) -> bool,
+    ) {
         let failed: Vec<UnsentRequest> = self.unsent.extract_if(.., |unsent| should_fail(unsent)).collect();
         for unsent in failed {
             self.fail_request(unsent.to, unsent.correlation_id, ctx, events);
@@ -173,7 +178,8 @@ impl RaftManager {
     ) -> R {
         let mut effects = Vec::new();
         let (now, start_ms, mutant) = (ctx.now(), ctx.start_ms(), ctx.mutant());
-        let result = action(&mut self.replica, &mut Turn::new(now, start_ms, ctx.rng(), &mut effects).with_mutant(mutant));
+        let result =
+            action(&mut self.replica, &mut Turn::new(now, start_ms, ctx.rng(), &mut effects).with_mutant(mutant));
         self.apply_effects(effects, ctx, events);
         result
     }

@@ -57,7 +57,13 @@ impl QuorumConfig {
     }
 
     /// Builds a request for `voter`'s vote or pre-vote in `epoch`.
-    pub(super) fn vote_request(&self, voter: &ReplicaKey, epoch: i32, end: OffsetAndEpoch, pre_vote: bool) -> VoteRequest {
+    pub(super) fn vote_request(
+        &self,
+        voter: &ReplicaKey,
+        epoch: i32,
+        end: OffsetAndEpoch,
+        pre_vote: bool,
+    ) -> VoteRequest {
         let partition = vote_request::PartitionData::default()
             .with_replica_epoch(epoch)
             .with_replica_id(BrokerId(self.node_id))
@@ -151,7 +157,12 @@ impl QuorumConfig {
         EndQuorumEpochRequest::default().with_cluster_id(self.wire_cluster_id()).with_topics(vec![topic])
     }
 
-    pub(super) fn end_quorum_epoch_response(&self, leader_info: &QuorumLeaderInfo, version: i16, error: ErrorCode) -> EndQuorumEpochResponse {
+    pub(super) fn end_quorum_epoch_response(
+        &self,
+        leader_info: &QuorumLeaderInfo,
+        version: i16,
+        error: ErrorCode,
+    ) -> EndQuorumEpochResponse {
         let partition = end_response::PartitionData::default()
             .with_error_code(error.0)
             .with_leader_id(leader_info.leader_id())
@@ -189,8 +200,9 @@ impl QuorumConfig {
         version: i16,
         partition: fetch_response::PartitionData,
     ) -> FetchResponse {
-        let leader =
-            fetch_response::LeaderIdAndEpoch::default().with_leader_id(leader_info.leader_id()).with_leader_epoch(leader_info.epoch);
+        let leader = fetch_response::LeaderIdAndEpoch::default()
+            .with_leader_id(leader_info.leader_id())
+            .with_leader_epoch(leader_info.epoch);
         let topic = fetch_response::FetchableTopicResponse::default()
             .with_topic_id(self.topic_id)
             .with_partitions(vec![partition.with_current_leader(leader)]);

@@ -182,8 +182,9 @@ impl Replica {
         leader.next_begin_epoch = next;
         for voter in self.remote_voters() {
             let key = self.voters()[&voter].key;
-            let body =
-                |replica: &Self| RequestKind::BeginQuorumEpoch(replica.config.begin_quorum_epoch_request(&key, replica.epoch));
+            let body = |replica: &Self| {
+                RequestKind::BeginQuorumEpoch(replica.config.begin_quorum_epoch_request(&key, replica.epoch))
+            };
             self.send(voter, ApiKey::BeginQuorumEpoch, body, turn);
         }
         next
@@ -257,8 +258,9 @@ impl Replica {
             return self.send(leader, ApiKey::Fetch, Self::build_fetch_request, turn);
         };
         let (id, position) = (download.id, download.received.len() as i64);
-        let body =
-            |replica: &Self| RequestKind::FetchSnapshot(replica.config.fetch_snapshot_request(replica.epoch, id, position));
+        let body = |replica: &Self| {
+            RequestKind::FetchSnapshot(replica.config.fetch_snapshot_request(replica.epoch, id, position))
+        };
         self.send(leader, ApiKey::FetchSnapshot, body, turn)
     }
 

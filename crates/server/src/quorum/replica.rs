@@ -252,7 +252,9 @@ impl Replica {
     }
 
     #[deprecated(note = "renamed to `leader_timeout_deadline`")]
-    pub fn patience(&self) -> Option<SimTime> { self.leader_timeout_deadline() }
+    pub fn patience(&self) -> Option<SimTime> {
+        self.leader_timeout_deadline()
+    }
 }
 
 /// State transitions. A transition that Kafka forbids means there's a bug here, or a peer violated the protocol.
@@ -415,7 +417,8 @@ impl Replica {
         };
         assert!(tally.is_won(), "cannot become Leader without a majority of the votes");
         let granting_voters = tally.granting_voters();
-        let mut leader = LeaderState::new(&self.config, self.voters(), self.log.end_offset(), granting_voters, turn.now);
+        let mut leader =
+            LeaderState::new(&self.config, self.voters(), self.log.end_offset(), granting_voters, turn.now);
         let (batch, record_count) = self.leader_change_batch(&leader.granting_voters, turn);
         leader.accumulator.append_control(batch, record_count, turn.now);
         self.log.begin_epoch(self.epoch);

@@ -33,16 +33,22 @@ impl Replica {
             RequestKind::BeginQuorumEpoch(body) => {
                 ResponseKind::BeginQuorumEpoch(self.handle_begin_quorum_epoch(version, body, turn))
             }
-            RequestKind::EndQuorumEpoch(body) => ResponseKind::EndQuorumEpoch(self.handle_end_quorum_epoch(version, body, turn)),
+            RequestKind::EndQuorumEpoch(body) => {
+                ResponseKind::EndQuorumEpoch(self.handle_end_quorum_epoch(version, body, turn))
+            }
             RequestKind::Fetch(body) => match self.handle_fetch(request, version, body, turn) {
                 Some(response) => ResponseKind::Fetch(response),
                 None => return true,
             },
-            RequestKind::FetchSnapshot(body) => ResponseKind::FetchSnapshot(self.handle_fetch_snapshot(version, body, turn)),
+            RequestKind::FetchSnapshot(body) => {
+                ResponseKind::FetchSnapshot(self.handle_fetch_snapshot(version, body, turn))
+            }
             RequestKind::DescribeQuorum(body) => {
                 ResponseKind::DescribeQuorum(self.handle_describe_quorum(version, body, turn))
             }
-            RequestKind::UpdateRaftVoter(body) => ResponseKind::UpdateRaftVoter(self.handle_update_voter_request(body, turn)),
+            RequestKind::UpdateRaftVoter(body) => {
+                ResponseKind::UpdateRaftVoter(self.handle_update_voter_request(body, turn))
+            }
             RequestKind::AddRaftVoter(body) => match self.handle_add_voter(request, body, turn) {
                 Some(response) => response.into(),
                 None => return true,
@@ -137,8 +143,8 @@ impl Replica {
         if !self.is_addressed_to_self(voter) {
             return Err(ErrorCode::INVALID_VOTER_KEY);
         }
-        let granted =
-            self.state.can_grant_vote(&candidate, end >= self.log_end(), pre_vote) || turn.is_mutant(Mutant::VoteGrantedTwice);
+        let granted = self.state.can_grant_vote(&candidate, end >= self.log_end(), pre_vote)
+            || turn.is_mutant(Mutant::VoteGrantedTwice);
         if granted && !pre_vote {
             self.add_vote(candidate, turn);
         }
@@ -221,7 +227,9 @@ impl Replica {
     pub(super) fn maybe_transition(&mut self, leader: Option<i32>, epoch: i32, turn: &mut Turn<'_>) {
         if !self.has_consistent_leader(leader, epoch) {
             let (own_epoch, known_leader) = (self.epoch, self.leader());
-            let reason = format!("told of leader {leader:?} of epoch {epoch}, but knows {known_leader:?} as leader of {own_epoch}");
+            let reason = format!(
+                "told of leader {leader:?} of epoch {epoch}, but knows {known_leader:?} as leader of {own_epoch}"
+            );
             return self.fail(reason, turn);
         }
         match leader {

@@ -3,7 +3,7 @@
 use super::effect::{Effect, Turn};
 use super::log::OffsetAndEpoch;
 use super::replica::Replica;
-use super::state::{SnapshotDownload, Role, State};
+use super::state::{Role, SnapshotDownload, State};
 use crate::wire::messages::fetch_response::PartitionData;
 use crate::wire::messages::{
     BeginQuorumEpochResponse, EndQuorumEpochResponse, FetchResponse, FetchSnapshotResponse, VoteResponse,
@@ -67,7 +67,13 @@ impl Replica {
 
     /// Handles the error, leader, and epoch that all responses share. Returns `None` if the caller should process the
     /// rest of the response.
-    pub(super) fn maybe_handle_common_response(&mut self, error: ErrorCode, leader: i32, epoch: i32, turn: &mut Turn<'_>) -> Option<ResponseOutcome> {
+    pub(super) fn maybe_handle_common_response(
+        &mut self,
+        error: ErrorCode,
+        leader: i32,
+        epoch: i32,
+        turn: &mut Turn<'_>,
+    ) -> Option<ResponseOutcome> {
         let leader = (leader >= 0).then_some(leader);
         if epoch < self.epoch || error == ErrorCode::UNKNOWN_LEADER_EPOCH {
             return Some(Handled);
@@ -106,7 +112,9 @@ impl Replica {
         }
         let partition = &topic.partitions[0];
         let error = ErrorCode(partition.error_code);
-        if let Some(outcome) = self.maybe_handle_common_response(error, partition.leader_id.0, partition.leader_epoch, turn) {
+        if let Some(outcome) =
+            self.maybe_handle_common_response(error, partition.leader_id.0, partition.leader_epoch, turn)
+        {
             return outcome;
         }
         if error != ErrorCode::NONE {
@@ -141,7 +149,11 @@ impl Replica {
         }
     }
 
-    fn handle_begin_quorum_epoch_response(&mut self, body: &BeginQuorumEpochResponse, turn: &mut Turn<'_>) -> ResponseOutcome {
+    fn handle_begin_quorum_epoch_response(
+        &mut self,
+        body: &BeginQuorumEpochResponse,
+        turn: &mut Turn<'_>,
+    ) -> ResponseOutcome {
         if body.error_code != 0 {
             return self.handle_top_level_error(ErrorCode(body.error_code), turn);
         }
@@ -155,7 +167,12 @@ impl Replica {
         outcome.unwrap_or(if error == ErrorCode::NONE { Handled } else { BackOff })
     }
 
-    fn handle_end_quorum_epoch_response(&mut self, from: i32, body: &EndQuorumEpochResponse, turn: &mut Turn<'_>) -> ResponseOutcome {
+    fn handle_end_quorum_epoch_response(
+        &mut self,
+        from: i32,
+        body: &EndQuorumEpochResponse,
+        turn: &mut Turn<'_>,
+    ) -> ResponseOutcome {
         if body.error_code != 0 {
             return self.handle_top_level_error(ErrorCode(body.error_code), turn);
         }
@@ -165,7 +182,9 @@ impl Replica {
         }
         let partition = &topic.partitions[0];
         let error = ErrorCode(partition.error_code);
-        if let Some(outcome) = self.maybe_handle_common_response(error, partition.leader_id.0, partition.leader_epoch, turn) {
+        if let Some(outcome) =
+            self.maybe_handle_common_response(error, partition.leader_id.0, partition.leader_epoch, turn)
+        {
             return outcome;
         }
         match &mut self.state {

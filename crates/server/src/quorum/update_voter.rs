@@ -60,7 +60,8 @@ impl Replica {
             self.store_voter_update(request, turn);
         }
         let leader_info = self.leader_info();
-        let mut leader = CurrentLeader::default().with_leader_id(leader_info.leader_id()).with_leader_epoch(leader_info.epoch);
+        let mut leader =
+            CurrentLeader::default().with_leader_id(leader_info.leader_id()).with_leader_epoch(leader_info.epoch);
         if let Some((_, host, port)) = leader_info.node_endpoint(true) {
             leader = leader.with_host(host).with_port(i32::from(port));
         }
@@ -109,7 +110,11 @@ impl Replica {
     }
 
     /// Handles the response on a follower, which stops sending updates to this leader unless it needs to retry.
-    pub(super) fn handle_update_voter_response(&mut self, body: &UpdateRaftVoterResponse, turn: &mut Turn<'_>) -> ResponseOutcome {
+    pub(super) fn handle_update_voter_response(
+        &mut self,
+        body: &UpdateRaftVoterResponse,
+        turn: &mut Turn<'_>,
+    ) -> ResponseOutcome {
         let (error, leader) = (ErrorCode(body.error_code), &body.current_leader);
         if let Some(outcome) = self.maybe_handle_common_response(error, leader.leader_id.0, leader.leader_epoch, turn) {
             return outcome;

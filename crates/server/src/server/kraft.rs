@@ -97,7 +97,8 @@ impl KraftProcess {
             let is_due = |at: Option<SimTime>| matches!(input, Input::Started) || at.is_some_and(|at| at <= ctx.now());
             let controller = self.controller.as_ref().and_then(|controller| controller.next_deadline(&self.leader));
             if !is_due(self.raft_deadline) && !is_due(controller) {
-                return self.handle_broker_input(Input::Woken, ctx, disk) | (self.shutdown_phase == ShutdownPhase::Halted);
+                return self.handle_broker_input(Input::Woken, ctx, disk)
+                    | (self.shutdown_phase == ShutdownPhase::Halted);
             }
             self.raft.handle(Input::Woken, ctx, &mut events);
             self.handle_controller_input(Input::Woken, ctx, &mut events);
@@ -235,9 +236,11 @@ impl KraftProcess {
         let log = self.raft.replica().log();
         let uncounted = log.batches_from(self.snapshots.counted_to_offset.max(log.start_offset()));
         let is_committed = |batch: &&LogBatch| batch.header.last_offset() < high_watermark;
-        self.snapshots.bytes_since_snapshot += uncounted.take_while(is_committed).map(|batch| batch.bytes.len()).sum::<usize>();
+        self.snapshots.bytes_since_snapshot +=
+            uncounted.take_while(is_committed).map(|batch| batch.bytes.len()).sum::<usize>();
         self.snapshots.counted_to_offset = self.snapshots.counted_to_offset.max(high_watermark);
-        let is_interval_over = self.snapshots.max_interval.is_some_and(|interval| self.snapshots.last_snapshot_at + interval <= now);
+        let is_interval_over =
+            self.snapshots.max_interval.is_some_and(|interval| self.snapshots.last_snapshot_at + interval <= now);
         if self.snapshots.bytes_since_snapshot < self.snapshots.max_bytes && !is_interval_over {
             return;
         }

@@ -190,7 +190,8 @@ impl Server {
             Some(Process::Kraft(process)) => {
                 let end_offset = process.raft.replica().log().end_offset();
                 let has_stopped = process.handle(input, ctx, disk);
-                if let Some(dir) = self.metadata_dir.filter(|_| process.raft.replica().log().end_offset() != end_offset) {
+                if let Some(dir) = self.metadata_dir.filter(|_| process.raft.replica().log().end_offset() != end_offset)
+                {
                     disk.try_write(dir, 1);
                 }
                 has_stopped.then(|| process.exit_reason())
@@ -289,7 +290,11 @@ fn broker_setup(setup: &ServerSetup) -> Option<BrokerSetup> {
     Some(BrokerSetup {
         id: setup.id,
         rack: setup.rack.clone(),
-        listeners: if is_default_listener { [Listener::plaintext(listener)].into() } else { setup.listeners[..].into() },
+        listeners: if is_default_listener {
+            [Listener::plaintext(listener)].into()
+        } else {
+            setup.listeners[..].into()
+        },
         cluster_id: setup.cluster_id.clone(),
         log_dir: setup.directory_id,
         file: setup.file.clone(),

@@ -31,7 +31,11 @@ fn metadata(active: &Server) -> &Controller {
 /// Returns the reason that the partition can't get into this state.
 pub fn plan(active: &Server, tp: &TopicPartition, state: &PartitionState) -> Result<StateChange, String> {
     let (change, result) = metadata(active).change_to_state(tp, state)?;
-    Ok(StateChange { id: (change.topic_id, tp.partition), record: metadata(active).to_versioned_record(change), result })
+    Ok(StateChange {
+        id: (change.topic_id, tp.partition),
+        record: metadata(active).to_versioned_record(change),
+        result,
+    })
 }
 
 /// Returns the records that bring a partition's offline replicas back.

@@ -74,7 +74,9 @@ impl Batches {
     pub fn partition_point(&self, before: impl Fn(&StoredBatch) -> bool) -> usize {
         // Most searches are for one of the last batches.
         let (len, blocks) = (self.len(), self.full_blocks.len());
-        if let Some(index) = (len.saturating_sub(LINEAR_SEARCH_LEN)..len).rfind(|index| self.get(*index).is_some_and(&before)) {
+        if let Some(index) =
+            (len.saturating_sub(LINEAR_SEARCH_LEN)..len).rfind(|index| self.get(*index).is_some_and(&before))
+        {
             return index + 1;
         }
         let (mut low, mut high) = (0, blocks);
@@ -136,7 +138,10 @@ mod tests {
         for len in (0..=100).rev() {
             let mut truncated = batches.clone();
             truncated.truncate(len);
-            assert_eq!(truncated.iter().map(|b| b.base_offset).collect::<Vec<_>>(), (0..len as i64).collect::<Vec<_>>());
+            assert_eq!(
+                truncated.iter().map(|b| b.base_offset).collect::<Vec<_>>(),
+                (0..len as i64).collect::<Vec<_>>()
+            );
             assert_eq!(batches.partition_point(|b| b.base_offset < len as i64), len);
             truncated.push(batch(len as i64));
             assert_eq!(truncated.len(), len + 1);

@@ -41,7 +41,11 @@ impl CleanedTransactions {
 
     /// Processes a control batch. Returns whether the marker is no longer needed, and the transaction index entry if
     /// part of an aborted transaction remains.
-    pub(super) fn on_control_batch_read(&mut self, header: &BatchHeader, bytes: &Bytes) -> (bool, Option<AbortedTransaction>) {
+    pub(super) fn on_control_batch_read(
+        &mut self,
+        header: &BatchHeader,
+        bytes: &Bytes,
+    ) -> (bool, Option<AbortedTransaction>) {
         self.consume_aborted_up_to(header.last_offset());
         if header.record_count == 0 {
             return (true, None);

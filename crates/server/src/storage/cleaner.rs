@@ -143,7 +143,8 @@ impl Log {
         let limits = [self.config.segment_bytes, self.config.segment_index_bytes, self.config.segment_index_bytes];
         let (mut groups, mut group_sizes) = (Vec::<Range<usize>>::new(), [0; 3]);
         for index in 0..segment_count {
-            let (segment, next) = (&self.segments[index], self.segments.get(index + 1).filter(|_| index + 1 < segment_count));
+            let (segment, next) =
+                (&self.segments[index], self.segments.get(index + 1).filter(|_| index + 1 < segment_count));
             let segment_sizes = sizes(segment);
             let merged_sizes = [0, 1, 2].map(|n| group_sizes[n] + segment_sizes[n]);
             let last_offset = next.map_or(end, |next| next.base_offset()) - 1;
@@ -175,7 +176,8 @@ impl Log {
         for segment in old.iter() {
             let base = segment.base_offset();
             // A segment that was merged into the previous one no longer needs its producer snapshot.
-            let snapshot_size = if base_offsets.contains(&base) { None } else { self.producers.remove_snapshot_at(base) };
+            let snapshot_size =
+                if base_offsets.contains(&base) { None } else { self.producers.remove_snapshot_at(base) };
             self.deleted.retain(|deleted| deleted.segment.base_offset() != base);
             self.deleted.push(DeletedSegment { segment: segment.clone(), snapshot_size, remove_at });
         }
@@ -243,7 +245,9 @@ impl CopyPass<'_> {
         let (mut kept, mut has_tombstones) = (0, false);
         if !should_discard_batch {
             records::for_each_record(&batch.bytes, |offset, record| {
-                if header.is_control() || self.should_retain_record(offset, record.key, record.value.is_some() || !is_past_horizon) {
+                if header.is_control()
+                    || self.should_retain_record(offset, record.key, record.value.is_some() || !is_past_horizon)
+                {
                     kept += 1;
                     has_tombstones |= record.value.is_none();
                 }
@@ -254,10 +258,16 @@ impl CopyPass<'_> {
             if kept == header.record_count && !needs_horizon {
                 return Ok(Some((*header, batch.bytes.clone())));
             }
-            let horizon = if needs_horizon { Some(now_ms.saturating_add(self.config.delete_retention_ms)) } else { horizon };
+            let horizon =
+                if needs_horizon { Some(now_ms.saturating_add(self.config.delete_retention_ms)) } else { horizon };
             let mut retained = records::decode(&batch.bytes)?;
             retained.retain(|(offset, record)| {
-                header.is_control() || self.should_retain_record(*offset, record.key.as_deref(), record.value.is_some() || !is_past_horizon)
+                header.is_control()
+                    || self.should_retain_record(
+                        *offset,
+                        record.key.as_deref(),
+                        record.value.is_some() || !is_past_horizon,
+                    )
             });
             cleaned_batch::with_records(&batch.bytes, &retained, horizon)?
         } else if self.is_last_of_producer(header) || header.next_offset() == self.params.end {

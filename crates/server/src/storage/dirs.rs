@@ -72,7 +72,9 @@ impl Disk {
     pub fn emptiest_dir_for(&self, new_partition: &TopicPartition) -> usize {
         let mut counts = vec![0; self.dirs.paths.len().max(1)];
         let others = self.logs().filter(|(partition, _)| *partition != new_partition);
-        others.for_each(|(partition, _)| counts[self.dir_of(partition)] += 1);
+        for (partition, _) in others {
+            counts[self.dir_of(partition)] += 1;
+        }
         self.online_dirs().min_by_key(|dir| (counts[*dir], *dir)).unwrap_or(0)
     }
 
@@ -125,10 +127,14 @@ impl Disk {
     }
 
     #[deprecated(note = "renamed to `assign_dir`")]
-    pub fn put_into(&mut self, partition: &TopicPartition, dir: usize) { self.assign_dir(partition, dir) }
+    pub fn put_into(&mut self, partition: &TopicPartition, dir: usize) {
+        self.assign_dir(partition, dir)
+    }
 
     #[deprecated(note = "renamed to `advance_move`")]
-    pub fn copy_on(&mut self, partition: &TopicPartition, max_bytes: usize) -> Option<usize> { self.advance_move(partition, max_bytes) }
+    pub fn copy_on(&mut self, partition: &TopicPartition, max_bytes: usize) -> Option<usize> {
+        self.advance_move(partition, max_bytes)
+    }
 }
 
 #[cfg(test)]

@@ -263,7 +263,9 @@ impl Disk {
         self.update_logs(|_| true, |log| work += log.close());
         self.write_checkpoint(Checkpoint::RecoveryPoint);
         self.write_checkpoint(Checkpoint::LogStart);
-        Checkpoint::ALL.into_iter().for_each(|file| work += self.checkpoint_work(file));
+        for file in Checkpoint::ALL {
+            work += self.checkpoint_work(file);
+        }
         // A shutdown is only clean if every directory has the marker.
         match self.online_dirs().count() < self.dirs().len() {
             true => self.crash(),
@@ -329,8 +331,12 @@ impl Disk {
     }
 
     #[deprecated(note = "renamed to `record_work`")]
-    pub fn did(&mut self, work: &IoWork) { self.record_work(work) }
+    pub fn did(&mut self, work: &IoWork) {
+        self.record_work(work)
+    }
 
     #[deprecated(note = "renamed to `lose_power_randomly`")]
-    pub fn lose_power_by_chance(&mut self, rng: &mut Rng) { self.lose_power_randomly(rng) }
+    pub fn lose_power_by_chance(&mut self, rng: &mut Rng) {
+        self.lose_power_randomly(rng)
+    }
 }

@@ -79,7 +79,9 @@ impl<E: Entry> Index<E> {
     /// [`Self::file_len`].
     pub fn bytes(&self) -> Vec<u8> {
         let mut file = Vec::with_capacity(self.entries.len() * E::LEN);
-        self.entries.iter().for_each(|entry| entry.put(&mut file));
+        for entry in self.entries.iter() {
+            entry.put(&mut file);
+        }
         file
     }
 
@@ -128,7 +130,9 @@ impl<E: Entry> Index<E> {
     }
 
     #[deprecated(note = "renamed to `max_entries`")]
-    pub fn room(segment_index_bytes: usize) -> usize { Self::max_entries(segment_index_bytes) }
+    pub fn room(segment_index_bytes: usize) -> usize {
+        Self::max_entries(segment_index_bytes)
+    }
 }
 
 /// The offset index (`.index`).
@@ -149,7 +153,11 @@ impl Index<OffsetEntry> {
 
     pub(super) fn append(&mut self, relative_offset: u32, position: u32) {
         let is_increasing = self.entries.last().is_none_or(|last| last.relative_offset < relative_offset);
-        assert!(is_increasing, "offset index entries must increase: got {relative_offset} after {:?}", self.entries.last());
+        assert!(
+            is_increasing,
+            "offset index entries must increase: got {relative_offset} after {:?}",
+            self.entries.last()
+        );
         self.entries.push_back(OffsetEntry { relative_offset, position });
     }
 
@@ -191,7 +199,9 @@ mod tests {
     fn a_lookup_finds_the_closest_earlier_entry() {
         let mut index = OffsetIndex::default();
         assert_eq!(index.lookup(9), None);
-        [(3, 388), (5, 728), (7, 1068)].iter().for_each(|(offset, position)| index.append(*offset, *position));
+        for (offset, position) in [(3, 388), (5, 728), (7, 1068)].iter() {
+            index.append(*offset, *position);
+        }
         let found = |offset| index.lookup(offset).map(|entry| entry.position);
         assert_eq!(
             [2, 3, 4, 5, 6, 7, 99].map(found),

@@ -325,7 +325,9 @@ impl Log {
         }
         let mut joined = BytesMut::with_capacity(size + others.iter().map(|part| part.len()).sum::<usize>());
         joined.extend_from_slice(&first.bytes[..size]);
-        others.iter().for_each(|part| joined.extend_from_slice(part));
+        for part in others.iter() {
+            joined.extend_from_slice(part);
+        }
         Some(joined.freeze())
     }
 

@@ -18,5 +18,7 @@ pub fn disk_memory(disk: &Disk) -> u64 {
 }
 
 fn segment_memory(segment: &Segment) -> u64 {
-    BYTES_PER_SEGMENT + segment.batches().len() as u64 * BYTES_PER_BATCH + segment.size().saturating_sub(segment.shared_bytes) as u64
+    BYTES_PER_SEGMENT
+        + segment.batches().len() as u64 * BYTES_PER_BATCH
+        + segment.size().saturating_sub(segment.shared_bytes) as u64
 }

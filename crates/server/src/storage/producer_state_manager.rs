@@ -225,11 +225,12 @@ impl Producers {
     /// (`producer.id.expiration.ms`, 1 day). The broker checks on startup and every
     /// `producer.id.expiration.check.interval.ms` (10 min).
     pub fn expire(&mut self, now_ms: i64, expiration_ms: i64) {
-        let is_active =
-            |entry: &ProducerEntry| entry.transaction_start.is_some() || now_ms - entry.last_timestamp_ms < expiration_ms;
+        let is_active = |entry: &ProducerEntry| {
+            entry.transaction_start.is_some() || now_ms - entry.last_timestamp_ms < expiration_ms
+        };
         let expired: Vec<i64> = self.iter().filter(|(_, entry)| !is_active(entry)).map(|(id, _)| id).collect();
-        expired.iter().for_each(|id| {
+        for id in expired.iter() {
             self.entries.remove(id);
-        });
+        }
     }
 }

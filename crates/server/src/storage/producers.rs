@@ -119,7 +119,9 @@ impl ProducerEntry {
     /// Applies the result of an append.
     pub(super) fn update(&mut self, appended: ProducerEntry) {
         self.maybe_update_epoch(appended.epoch);
-        appended.batches.into_iter().for_each(|batch| self.add_batch(batch));
+        for batch in appended.batches {
+            self.add_batch(batch);
+        }
         self.coordinator_epoch = appended.coordinator_epoch;
         self.transaction_start = appended.transaction_start;
         self.last_timestamp_ms = appended.last_timestamp_ms;
@@ -235,7 +237,8 @@ impl ProducerAppend {
         if self.new.coordinator_epoch > marker.coordinator_epoch && self.origin != Origin::Replication {
             return Err(ErrorCode::TRANSACTION_COORDINATOR_FENCED);
         }
-        let to_completed = |first_offset| CompletedTransaction { first_offset, last_offset: offset, aborted: !marker.commit };
+        let to_completed =
+            |first_offset| CompletedTransaction { first_offset, last_offset: offset, aborted: !marker.commit };
         let completed = self.new.transaction_start.take().map(to_completed);
         self.new.maybe_update_epoch(epoch);
         self.new.coordinator_epoch = marker.coordinator_epoch;
@@ -274,7 +277,8 @@ impl ProducerAppend {
                     None if epoch == self.known.epoch => self.known.last_sequence(),
                     None => NO_SEQUENCE,
                 };
-                let is_next = i64::from(first_sequence) == i64::from(last) + 1 || (first_sequence == 0 && last == i32::MAX);
+                let is_next =
+                    i64::from(first_sequence) == i64::from(last) + 1 || (first_sequence == 0 && last == i32::MAX);
                 self.known.epoch == NO_EPOCH || is_next
             }
         };

@@ -88,7 +88,8 @@ impl Log {
             self.producers.reset_in_memory_state();
             if truncated_bytes > 0 {
                 let later_segments = self.segments.split_off(index + 1);
-                recovery.truncated_bytes = truncated_bytes + later_segments.iter().map(|segment| segment.size()).sum::<usize>();
+                recovery.truncated_bytes =
+                    truncated_bytes + later_segments.iter().map(|segment| segment.size()).sum::<usize>();
                 let removed_offsets: Vec<i64> = later_segments.iter().map(|segment| segment.base_offset()).collect();
                 self.producers.remove_snapshots(|offset| removed_offsets.contains(&offset));
                 return;

@@ -57,9 +57,10 @@ impl Log {
                 return Some(SegmentExpiry { at_ms: now_ms, cause: *cause });
             }
             let by_age = rules.iter().find_map(|rule| match rule {
-                SegmentDeletion::RetentionMs(retention_ms) => {
-                    Some(SegmentExpiry { at_ms: newest_ms.saturating_add(*retention_ms).saturating_add(1), cause: *rule })
-                }
+                SegmentDeletion::RetentionMs(retention_ms) => Some(SegmentExpiry {
+                    at_ms: newest_ms.saturating_add(*retention_ms).saturating_add(1),
+                    cause: *rule,
+                }),
                 _ => None,
             });
             by_age.filter(|_| segment.size() > 0)
@@ -145,5 +146,7 @@ impl Log {
     }
 
     #[deprecated(note = "renamed to `segment_expiries`")]
-    pub fn departures(&self, now: SimTime, now_ms: i64) -> Vec<SegmentExpiry> { self.segment_expiries(now, now_ms) }
+    pub fn departures(&self, now: SimTime, now_ms: i64) -> Vec<SegmentExpiry> {
+        self.segment_expiries(now, now_ms)
+    }
 }

@@ -187,7 +187,8 @@ impl Segment {
             return 0;
         }
         let first_crc = self.batches.get(0).map_or(0, |batch| batch.crc);
-        Rng::stream(self.created_at.0 ^ u64::from(first_crc) << 32, "segment.jitter.ms").below(max_jitter_ms as u64) as i64
+        Rng::stream(self.created_at.0 ^ u64::from(first_crc) << 32, "segment.jitter.ms").below(max_jitter_ms as u64)
+            as i64
     }
 
     fn fits_relative_offset(&self, offset: i64) -> bool {
@@ -216,7 +217,8 @@ impl Segment {
     pub(super) fn add_batch(&mut self, header: &BatchHeader, bytes: Bytes, config: &LogConfig) {
         let last_relative_offset = self.relative_offset(header.last_offset());
         if header.max_timestamp_ms > self.max_timestamp.timestamp_ms {
-            self.max_timestamp = MaxTimestampOffset { timestamp_ms: header.max_timestamp_ms, offset: header.last_offset() };
+            self.max_timestamp =
+                MaxTimestampOffset { timestamp_ms: header.max_timestamp_ms, offset: header.last_offset() };
         }
         if self.bytes_since_index_entry > config.index_interval_bytes {
             self.offset_index.append(last_relative_offset, self.size as u32);
@@ -243,7 +245,8 @@ impl Segment {
     /// Adds a time index entry for the largest timestamp. Every segment gets one when it closes.
     pub(super) fn index_max_timestamp(&mut self) {
         if self.max_timestamp.timestamp_ms >= 0 {
-            self.time_index.append_if_later(self.max_timestamp.timestamp_ms, self.relative_offset(self.max_timestamp.offset));
+            self.time_index
+                .append_if_later(self.max_timestamp.timestamp_ms, self.relative_offset(self.max_timestamp.offset));
         }
     }
 
@@ -272,12 +275,13 @@ impl Segment {
     /// Recomputes the largest timestamp from the last time index entry and the batches after it.
     fn recompute_max_timestamp(&mut self) {
         let indexed = self.time_index.entries().last();
-        let mut max_timestamp = indexed.map_or(MaxTimestampOffset { timestamp_ms: -1, offset: self.base_offset }, |entry| {
-            MaxTimestampOffset {
-                timestamp_ms: entry.timestamp_ms,
-                offset: self.base_offset + i64::from(entry.relative_offset),
-            }
-        });
+        let mut max_timestamp =
+            indexed.map_or(MaxTimestampOffset { timestamp_ms: -1, offset: self.base_offset }, |entry| {
+                MaxTimestampOffset {
+                    timestamp_ms: entry.timestamp_ms,
+                    offset: self.base_offset + i64::from(entry.relative_offset),
+                }
+            });
         for batch in self.batches.from(self.index_of(max_timestamp.offset)) {
             if batch.max_timestamp_ms > max_timestamp.timestamp_ms {
                 max_timestamp = MaxTimestampOffset { timestamp_ms: batch.max_timestamp_ms, offset: batch.last_offset };
@@ -367,13 +371,16 @@ impl Segment {
         self.offset_index.clear();
         self.time_index.clear();
         self.with_transaction_index(TransactionIndex::clear);
-        (self.size, self.bytes_since_index_entry) = (0, 0);
+        self.size = 0;
+        self.bytes_since_index_entry = 0;
         self.max_timestamp = MaxTimestampOffset { timestamp_ms: -1, offset: self.base_offset };
         let mut try_add = |bytes: Bytes| match records::check_crc(&bytes) {
-            Ok(header) if self.fits_relative_offset(header.base_offset) && self.fits_relative_offset(header.last_offset()) => {
-                on_batch(&header, &bytes).into_iter().for_each(|aborted| {
+            Ok(header)
+                if self.fits_relative_offset(header.base_offset) && self.fits_relative_offset(header.last_offset()) =>
+            {
+                if let Some(aborted) = on_batch(&header, &bytes) {
                     self.update_txn_index(aborted);
-                });
+                }
                 self.add_batch(&header, bytes.slice(..header.size), config);
                 Some(header.size)
             }

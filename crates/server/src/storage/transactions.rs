@@ -80,7 +80,9 @@ impl Transactions {
     /// Creates the state from the first offsets and producer IDs of the open transactions.
     pub(super) fn from_undecided(open: impl Iterator<Item = (i64, i64)>) -> Self {
         let mut transactions = Self::default();
-        open.for_each(|(first_offset, producer_id)| transactions.begin(first_offset, producer_id));
+        for (first_offset, producer_id) in open {
+            transactions.begin(first_offset, producer_id);
+        }
         transactions
     }
 

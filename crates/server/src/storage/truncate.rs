@@ -58,7 +58,8 @@ impl Log {
             self.truncate_fully_and_start_at(offset);
             return true;
         }
-        let removed_offsets: Vec<i64> = self.segments().map(Segment::base_offset).filter(|base| *base > offset).collect();
+        let removed_offsets: Vec<i64> =
+            self.segments().map(Segment::base_offset).filter(|base| *base > offset).collect();
         self.segments.truncate(self.segments.len() - removed_offsets.len());
         self.producers.remove_snapshots(|snapshot| removed_offsets.contains(&snapshot));
         let (config, now) = (self.config.clone(), self.clock);

@@ -4,8 +4,8 @@
 //! does the rest when its watches fire. The response to a topic request is delayed until the controller tells this
 //! broker that the change is done.
 
-use super::zk_client::{self, Call, create, get_data, set_data};
 use super::configs::AfterConfigRead;
+use super::zk_client::{self, Call, create, get_data, set_data};
 use super::znodes::{self, Assignment, Entity};
 use super::{KafkaServer, Turn, controller};
 use crate::base::{SimDuration, SimTime, SortedMap, SortedSet};
@@ -69,7 +69,9 @@ impl KafkaServer {
                 | RequestKind::UpdateFeatures(_),
                 _,
             ) => ApiError::new(ErrorCode::INVALID_REQUEST, KRAFT_ONLY_MESSAGE),
-            (RequestKind::CreateTopics(_), _) if delegated.is_automatic() => return self.start_admin_job(delegated, turn),
+            (RequestKind::CreateTopics(_), _) if delegated.is_automatic() => {
+                return self.start_admin_job(delegated, turn);
+            }
             (
                 RequestKind::CreateTopics(_) | RequestKind::CreatePartitions(_) | RequestKind::DeleteTopics(_),
                 Some(_),
@@ -101,8 +103,13 @@ impl KafkaServer {
             }
         };
         let deadline = turn.ctx.after(SimDuration::from_millis(timeout_ms.max(0) as u64));
-        let mut job =
-            AdminJob { delegated, response: outcome.response, op_batches: VecDeque::new(), targets: SortedMap::new(), deadline };
+        let mut job = AdminJob {
+            delegated,
+            response: outcome.response,
+            op_batches: VecDeque::new(),
+            targets: SortedMap::new(),
+            deadline,
+        };
         job.plan(image, &outcome.records);
         self.send_next_op_batch(job, turn);
     }
@@ -156,7 +163,9 @@ fn validate_request(
         RequestKind::DeleteTopics(body) => {
             let mut outcome = image.delete_topics(body, quota, request.version)?;
             // ZooKeeper mode never sets an error message here.
-            outcome.response.responses.iter_mut().for_each(|topic| topic.error_message = None);
+            for topic in outcome.response.responses.iter_mut() {
+                topic.error_message = None;
+            }
             (outcome.map(Into::into), body.timeout_ms)
         }
         RequestKind::AlterConfigs(body) => (image.alter_configs(body).map(Into::into), 0),
@@ -189,7 +198,11 @@ fn create_topics(
     for result in
         outcome.response.topics.iter_mut().filter(|it| it.error_code == ErrorCode::INVALID_REPLICATION_FACTOR.0)
     {
-        let requested = request.topics.iter().find(|requested| requested.name == result.name).map(|requested| requested.replication_factor);
+        let requested = request
+            .topics
+            .iter()
+            .find(|requested| requested.name == result.name)
+            .map(|requested| requested.replication_factor);
         let factor = requested.filter(|factor| *factor != -1).unwrap_or(image.settings.default_replication_factor);
         if factor > 0 {
             let message = format!("Replication factor: {factor} larger than available brokers: {broker_count}.");
@@ -241,13 +254,18 @@ impl AdminJob {
                     after.replace_configs_of(ResourceType::Topic, &topic.name, &SortedMap::new());
                     created.insert(topic.topic_id);
                 }
-                MetadataRecord::Partition(partition) if !created.contains(&partition.topic_id) => drop(expanded.insert(partition.topic_id)),
+                MetadataRecord::Partition(partition) if !created.contains(&partition.topic_id) => {
+                    expanded.insert(partition.topic_id);
+                }
                 MetadataRecord::Config(config) if created.is_empty() => {
                     changed.extend(config_entity(config.resource_type, &config.resource_name))
                 }
                 MetadataRecord::RemoveTopic(removal) => {
-                    let name =
-                        &before.topics().by_id(removal.topic_id).expect("a topic should exist until it is removed").name;
+                    let name = &before
+                        .topics()
+                        .by_id(removal.topic_id)
+                        .expect("a topic should exist until it is removed")
+                        .name;
                     writes.push(create(znodes::child_path(znodes::DELETIONS, name), None));
                     self.targets.insert(name.clone(), TopicTarget::Deleted(removal.topic_id));
                 }
@@ -275,8 +293,10 @@ impl AdminJob {
         }
         for entity in &changed {
             config_writes.push(write_configs(entity));
-            let (path, data) =
-                (znodes::child_path(znodes::CONFIG_CHANGES, "config_change_"), Some(znodes::encode_config_change(entity)));
+            let (path, data) = (
+                znodes::child_path(znodes::CONFIG_CHANGES, "config_change_"),
+                Some(znodes::encode_config_change(entity)),
+            );
             writes.push(Op::Create { path, data, mode: CreateMode::PersistentSequential });
         }
         self.op_batches = [reads, config_writes, writes].into();
@@ -286,15 +306,14 @@ impl AdminJob {
     fn handle_result(&mut self, call: &Call) -> Option<Op> {
         let path = call.path();
         let topic = path.rsplit('/').next().unwrap_or_default();
-        let exists_error = |problem: &str| ApiError::new(ErrorCode::TOPIC_ALREADY_EXISTS, format!("Topic '{topic}' {problem}."));
+        let exists_error =
+            |problem: &str| ApiError::new(ErrorCode::TOPIC_ALREADY_EXISTS, format!("Topic '{topic}' {problem}."));
         match (&call.op, call.error()) {
             (Op::Exists { .. }, None) if path.starts_with(znodes::DELETIONS) => {
                 self.fail_topic(topic, &exists_error("is marked for deletion"))
             }
             (Op::Exists { .. }, None) => self.fail_topic(topic, &exists_error("already exists")),
-            (Op::Create { .. }, Some(ZkError::NodeExists))
-                if path.starts_with(znodes::TOPICS) && !call.was_retried =>
-            {
+            (Op::Create { .. }, Some(ZkError::NodeExists)) if path.starts_with(znodes::TOPICS) && !call.was_retried => {
                 self.fail_topic(topic, &exists_error("already exists"));
             }
             (Op::SetData { data, .. }, Some(ZkError::NoNode)) if znodes::config_entity(path).is_some() => {
@@ -325,7 +344,9 @@ impl AdminJob {
     fn fail_topic(&mut self, topic: &str, error: &ApiError) {
         if self.targets.remove(topic).is_some() {
             set_topic_error(&mut self.response, topic, error);
-            self.op_batches.iter_mut().for_each(|ops| ops.retain(|op| op.path().rsplit('/').next() != Some(topic)));
+            for ops in self.op_batches.iter_mut() {
+                ops.retain(|op| op.path().rsplit('/').next() != Some(topic));
+            }
         }
     }
 }
@@ -346,18 +367,26 @@ fn set_topic_error(response: &mut ResponseKind, topic: &str, api_error: &ApiErro
     let (error, message) = (api_error.error.0, api_error.message.clone().map(StrBytes::from_string));
     let is_topic = |name: &TopicName| ***name == *topic;
     match response {
-        ResponseKind::CreateTopics(body) => body.topics.iter_mut().filter(|result| is_topic(&result.name)).for_each(|result| {
-            (result.error_code, result.error_message, result.configs) = (error, message.clone(), Some(Vec::new()));
-            (result.topic_id, result.num_partitions, result.replication_factor) = (Uuid::nil(), -1, -1);
-        }),
-        ResponseKind::CreatePartitions(body) => body.results.iter_mut().filter(|result| is_topic(&result.name)).for_each(|result| {
-            (result.error_code, result.error_message) = (error, message.clone());
-        }),
+        ResponseKind::CreateTopics(body) => {
+            body.topics.iter_mut().filter(|result| is_topic(&result.name)).for_each(|result| {
+                result.error_code = error;
+                result.error_message = message.clone();
+                result.configs = Some(Vec::new());
+                result.topic_id = Uuid::nil();
+                result.num_partitions = -1;
+                result.replication_factor = -1;
+            })
+        }
+        ResponseKind::CreatePartitions(body) => {
+            body.results.iter_mut().filter(|result| is_topic(&result.name)).for_each(|result| {
+                result.error_code = error;
+                result.error_message = message.clone();
+            })
+        }
         ResponseKind::DeleteTopics(body) => {
-            body.responses
-                .iter_mut()
-                .filter(|it| it.name.as_ref().is_some_and(is_topic))
-                .for_each(|it| it.error_code = error);
+            for it in body.responses.iter_mut().filter(|it| it.name.as_ref().is_some_and(is_topic)) {
+                it.error_code = error;
+            }
         }
         _ => {}
     }

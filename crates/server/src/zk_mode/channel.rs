@@ -48,7 +48,9 @@ impl Channel {
     fn conn(&self) -> Option<ConnId> {
         match self.state {
             ConnectionState::Disconnected { .. } => None,
-            ConnectionState::Connecting { conn, .. } | ConnectionState::Idle { conn } | ConnectionState::AwaitingResponse { conn, .. } => Some(conn),
+            ConnectionState::Connecting { conn, .. }
+            | ConnectionState::Idle { conn }
+            | ConnectionState::AwaitingResponse { conn, .. } => Some(conn),
         }
     }
 
@@ -83,9 +85,10 @@ impl Channel {
                 self.queue.pop_front().map(|request| Outcome::Response(request, response))
             }
             (Input::Disconnected(_), _) => self.fail(ctx),
-            (Input::Woken, ConnectionState::Connecting { until, .. } | ConnectionState::AwaitingResponse { until, .. }) if until <= ctx.now() => {
-                self.fail(ctx)
-            }
+            (
+                Input::Woken,
+                ConnectionState::Connecting { until, .. } | ConnectionState::AwaitingResponse { until, .. },
+            ) if until <= ctx.now() => self.fail(ctx),
             _ => None,
         };
         self.poll(ctx);
@@ -93,7 +96,9 @@ impl Channel {
     }
 
     pub(super) fn close(&self, ctx: &mut Ctx<'_>) {
-        self.conn().into_iter().for_each(|conn| ctx.close(conn));
+        if let Some(conn) = self.conn() {
+            ctx.close(conn);
+        }
     }
 
     fn fail(&mut self, ctx: &mut Ctx<'_>) -> Option<Outcome> {

@@ -48,7 +48,11 @@ impl KafkaServer {
     }
 
     pub(super) fn check_config_changes(&mut self, ctx: &mut Ctx<'_>) {
-        self.zk_client.send_batch(zk_client::Continuation::Configs(Step::ListNotifications), vec![watch_children(znodes::CONFIG_CHANGES)], ctx);
+        self.zk_client.send_batch(
+            zk_client::Continuation::Configs(Step::ListNotifications),
+            vec![watch_children(znodes::CONFIG_CHANGES)],
+            ctx,
+        );
     }
 
     pub(super) fn read_topic_configs(&mut self, topics: Vec<Arc<str>>, then: AfterConfigRead, ctx: &mut Ctx<'_>) {
@@ -79,11 +83,14 @@ impl KafkaServer {
                 self.zk_client.send_batch(zk_client::Continuation::Configs(Step::ReadNotifications), reads, turn.ctx);
             }
             Step::ReadNotifications => {
-                let entities = calls.iter().filter_map(|notification| znodes::decode_config_change(notification.data()));
+                let entities =
+                    calls.iter().filter_map(|notification| znodes::decode_config_change(notification.data()));
                 self.read_configs(entities, AfterConfigRead::Nothing, turn.ctx);
             }
             Step::ReadConfigs(then) => {
-                calls.iter().for_each(|call| self.apply_configs(call, turn));
+                for call in calls.iter() {
+                    self.apply_configs(call, turn);
+                }
                 match then {
                     AfterConfigRead::Register(session) if session == self.zk_client.session_id() => self.register(turn),
                     AfterConfigRead::Nothing | AfterConfigRead::Register(_) => {}
@@ -107,7 +114,9 @@ impl KafkaServer {
     fn apply_configs(&mut self, call: &Call, turn: &mut Turn<'_, '_>) {
         let Some(entity) = znodes::config_entity(call.path()) else { return };
         let configs = znodes::decode_configs(&entity, call.data());
-        self.with_broker(turn, |broker, serving| broker.apply_zookeeper_configs(entity.0, &entity.1, &configs, serving));
+        self.with_broker(turn, |broker, serving| {
+            broker.apply_zookeeper_configs(entity.0, &entity.1, &configs, serving)
+        });
         if let Some(controller) = &mut self.controller {
             controller.apply_configs(&entity, &configs);
         }

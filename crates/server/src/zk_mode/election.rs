@@ -31,7 +31,11 @@ pub(super) enum Step {
 
 impl KafkaServer {
     pub(super) fn check_controller_znode(&mut self, ctx: &mut Ctx<'_>) {
-        self.send_election_ops(Step::CheckController, vec![watch_exists(znodes::CONTROLLER), watch_data(znodes::CONTROLLER)], ctx);
+        self.send_election_ops(
+            Step::CheckController,
+            vec![watch_exists(znodes::CONTROLLER), watch_data(znodes::CONTROLLER)],
+            ctx,
+        );
     }
 
     pub(super) fn resume_election(&mut self, step: Step, calls: &[Call], turn: &mut Turn<'_, '_>) {
@@ -40,7 +44,9 @@ impl KafkaServer {
         match step {
             Step::CheckController if self.is_electing || is_own_znode && self.controller.is_some() => {}
             // This broker's controller failed. The next controller, which may be this broker again, rereads everything.
-            Step::CheckController if is_own_znode => self.zk_client.send_batch(zk_client::Continuation::Ignore, vec![delete(znodes::CONTROLLER)], turn.ctx),
+            Step::CheckController if is_own_znode => {
+                self.zk_client.send_batch(zk_client::Continuation::Ignore, vec![delete(znodes::CONTROLLER)], turn.ctx)
+            }
             Step::CheckController => {
                 self.resign(turn);
                 if call.znode().is_none() {
@@ -51,17 +57,24 @@ impl KafkaServer {
             Step::ReadEpoch => match call.znode() {
                 Some((data, stat)) => {
                     let last_epoch: i32 = data.and_then(|data| data.trim().parse().ok()).unwrap_or(0);
-                    self.try_register_controller(ControllerEpoch { number: last_epoch.saturating_add(1), zk_version: stat.version + 1 }, turn.ctx);
+                    self.try_register_controller(
+                        ControllerEpoch { number: last_epoch.saturating_add(1), zk_version: stat.version + 1 },
+                        turn.ctx,
+                    );
                 }
                 None => {
                     let create_epoch = create(znodes::CONTROLLER_EPOCH, Some("0".into()));
                     self.send_election_ops(Step::CreateEpoch, vec![create_epoch], turn.ctx);
                 }
             },
-            Step::CreateEpoch if call.error().is_none() => self.try_register_controller(ControllerEpoch { number: 1, zk_version: 1 }, turn.ctx),
+            Step::CreateEpoch if call.error().is_none() => {
+                self.try_register_controller(ControllerEpoch { number: 1, zk_version: 1 }, turn.ctx)
+            }
             Step::CreateEpoch => self.read_epoch(turn.ctx),
             Step::RegisterController(epoch) if call.error().is_none() => self.finish_election(Some(epoch), turn.ctx),
-            Step::RegisterController(epoch) => self.send_election_ops(Step::CheckWinner(epoch), vec![watch_data(znodes::CONTROLLER)], turn.ctx),
+            Step::RegisterController(epoch) => {
+                self.send_election_ops(Step::CheckWinner(epoch), vec![watch_data(znodes::CONTROLLER)], turn.ctx)
+            }
             Step::CheckWinner(epoch) => {
                 if let Some(winner) = znodes::decode_controller(call.data()).filter(|_| !is_own_znode) {
                     turn.ctx.fact(Fact::ZkMode(ZkModeFact::RaceLost { winner }));

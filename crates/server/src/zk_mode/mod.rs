@@ -15,13 +15,13 @@
 //! `configs`).
 
 mod admin;
-mod zk_client;
 mod channel;
 mod configs;
 mod controller;
 mod election;
 mod registration;
 mod shutdown;
+mod zk_client;
 mod znodes;
 
 pub use controller::KafkaController;
@@ -37,9 +37,9 @@ use crate::storage::Disk;
 use crate::wire::controller_requests::{ControlBody, ControlMessage};
 use crate::wire::zookeeper::{CreateMode, Op};
 use crate::wire::{Message, ResponseKind};
-use zk_client::{KafkaZkClient, Event, Continuation};
 use std::collections::VecDeque;
 use std::sync::Arc;
+use zk_client::{Continuation, Event, KafkaZkClient};
 
 /// How a broker's process exited.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -141,10 +141,14 @@ impl KafkaServer {
             None => self.handle_wakeup(turn),
             Some(conn) if self.zk_client.owns(conn) => self.zk_client.handle(input, turn.ctx),
             Some(conn) if self.is_closing() => turn.ctx.close(conn),
-            Some(conn) if self.shutdown.as_ref().is_some_and(|it| it.owns(conn)) => self.handle_shutdown_input(input, turn),
+            Some(conn) if self.shutdown.as_ref().is_some_and(|it| it.owns(conn)) => {
+                self.handle_shutdown_input(input, turn)
+            }
             Some(conn) => match (self.controller.as_mut().filter(|it| it.owns(conn)), input) {
                 (Some(controller), input) => controller.handle(input, turn.ctx),
-                (None, Input::Received(_, Message::Control(request))) => self.handle_control_request(conn, request, turn),
+                (None, Input::Received(_, Message::Control(request))) => {
+                    self.handle_control_request(conn, request, turn)
+                }
                 (None, input) => drop(self.with_broker(turn, |broker, serving| broker.handle(input, serving))),
             },
         }
@@ -193,7 +197,9 @@ impl KafkaServer {
     fn handle_zookeeper_event(&mut self, event: Event, turn: &mut Turn<'_, '_>) {
         self.connect_deadline = None;
         match event {
-            Event::BatchCompleted(Continuation::Registration(step), calls) => self.resume_registration(step, &calls, turn),
+            Event::BatchCompleted(Continuation::Registration(step), calls) => {
+                self.resume_registration(step, &calls, turn)
+            }
             Event::BatchCompleted(Continuation::Election(step), calls) => self.resume_election(step, &calls[..], turn),
             Event::BatchCompleted(Continuation::Configs(step), calls) => self.resume_config_read(step, &calls, turn),
             Event::BatchCompleted(Continuation::Admin(job), calls) => self.resume_admin_job(*job, &calls, turn),
@@ -206,9 +212,11 @@ impl KafkaServer {
             Event::Watch(watch) => match (watch.path.as_str(), &mut self.controller) {
                 (znodes::CONTROLLER, _) => self.check_controller_znode(turn.ctx),
                 (znodes::CONFIG_CHANGES, _) => self.check_config_changes(turn.ctx),
-                (znodes::FEATURE, _) => {
-                    self.zk_client.send_batch(Continuation::Ignore, vec![zk_client::watch_exists(znodes::FEATURE)], turn.ctx)
-                }
+                (znodes::FEATURE, _) => self.zk_client.send_batch(
+                    Continuation::Ignore,
+                    vec![zk_client::watch_exists(znodes::FEATURE)],
+                    turn.ctx,
+                ),
                 (path, Some(controller)) => controller.handle_watch_event(path),
                 (_, None) => {}
             },
@@ -239,7 +247,9 @@ impl KafkaServer {
 
     fn handle_control_request(&mut self, conn: ConnId, request: Arc<ControlMessage>, turn: &mut Turn<'_, '_>) {
         match (&request.body, &mut self.controller) {
-            (ControlBody::ControlledShutdown(_), Some(controller)) => controller.enqueue_controlled_shutdown(conn, request),
+            (ControlBody::ControlledShutdown(_), Some(controller)) => {
+                controller.enqueue_controlled_shutdown(conn, request)
+            }
             (ControlBody::ControlledShutdown(_), None) => controller::reject_shutdown(conn, &request, turn.ctx),
             _ => {
                 self.control_requests.push_back((conn, request));

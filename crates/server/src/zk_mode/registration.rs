@@ -42,7 +42,9 @@ impl KafkaServer {
 
     fn create_next_path(&mut self, remaining: Vec<(String, Option<String>)>, has_cluster_id: bool, ctx: &mut Ctx<'_>) {
         match remaining.last().cloned() {
-            Some((path, data)) => self.send_registration_op(Step::Create { remaining, has_cluster_id }, create(path, data), ctx),
+            Some((path, data)) => {
+                self.send_registration_op(Step::Create { remaining, has_cluster_id }, create(path, data), ctx)
+            }
             None if has_cluster_id => self.read_all_configs(ctx),
             None => self.send_registration_op(Step::ReadClusterId, get_data(znodes::CLUSTER_ID), ctx),
         }

@@ -109,7 +109,8 @@ impl KafkaZkClient {
             self.tickets.push_back((self.client.send(op.clone(), ctx), id, index));
         }
         let connection_loss = ZkOpFailure { error: ZkError::ConnectionLoss, at: 0 };
-        let calls: Vec<Call> = ops.into_iter().map(|op| Call { op, reply: Err(connection_loss), was_retried: false }).collect();
+        let calls: Vec<Call> =
+            ops.into_iter().map(|op| Call { op, reply: Err(connection_loss), was_retried: false }).collect();
         self.batches.insert(id, Batch { step, pending_count: calls.len(), calls });
     }
 
@@ -165,7 +166,9 @@ impl KafkaZkClient {
     /// Opens a new session. Registration, election, and controller calls depended on the old session's znodes, so
     /// they're dropped. All other calls are retried.
     fn open_new_session(&mut self, ctx: &mut Ctx<'_>) {
-        self.cancel_batches(|step| matches!(step, Continuation::Registration(_) | Continuation::Election(_) | Continuation::Controller(_)));
+        self.cancel_batches(|step| {
+            matches!(step, Continuation::Registration(_) | Continuation::Election(_) | Continuation::Controller(_))
+        });
         self.client = ZooKeeperClient::new(self.servers.clone(), self.session_timeout, ctx);
         for (_, id, index) in std::mem::take(&mut self.tickets) {
             self.retry(id, index, ctx);

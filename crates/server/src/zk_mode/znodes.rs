@@ -333,10 +333,14 @@ mod tests {
         let partition = decode_state(&assignment.partitions[0], 3, Some(STATE)).unwrap();
         assert_eq!((partition.partition_epoch, encode_state(&partition, 1).as_str()), (3, STATE));
         let endpoint = &decode_broker("1", 25, Some(BROKER)).unwrap().end_points[0];
-        let listener = Listener::plaintext(&crate::base::Endpoint { host: (*endpoint.host).into(), port: endpoint.port });
+        let listener =
+            Listener::plaintext(&crate::base::Endpoint { host: (*endpoint.host).into(), port: endpoint.port });
         assert_eq!(encode_broker(&[listener], None, 1_797_613_383_643), BROKER);
         assert_eq!(encode_configs(&decode_configs(&(ResourceType::Topic, "t".into()), Some(CONFIG))), CONFIG);
-        assert_eq!((encode_producer_id_block(3, 0).as_str(), decode_next_producer_id(Some(BLOCK))), (BLOCK, Some(1_000)));
+        assert_eq!(
+            (encode_producer_id_block(3, 0).as_str(), decode_next_producer_id(Some(BLOCK))),
+            (BLOCK, Some(1_000))
+        );
         assert_eq!(decode_partitions(Some(PLAN)), [(TopicPartition::new("t", 0), Some(vec![2, 3]))]);
     }
 

@@ -97,7 +97,9 @@ impl ZooKeeperClient {
         if self.is_connected() {
             self.enqueue(Call::Close, ctx);
         } else {
-            self.conn().into_iter().for_each(|conn| ctx.close(conn));
+            if let Some(conn) = self.conn() {
+                ctx.close(conn);
+            }
             self.state = State::BackingOff { until: ctx.now() };
         }
         self.is_closing = true;
@@ -138,7 +140,9 @@ impl ZooKeeperClient {
         if self.next_deadline().is_some_and(|at| at <= ctx.now()) {
             match self.state {
                 State::BackingOff { .. } if !self.is_closing => self.connect(ctx),
-                State::Connected { last_received_at, .. } if ctx.now() < last_received_at + self.ping_interval() * 2 => {
+                State::Connected { last_received_at, .. }
+                    if ctx.now() < last_received_at + self.ping_interval() * 2 =>
+                {
                     self.transmit(PING_XID, Call::Ping, ctx);
                 }
                 _ => self.switch_server(&mut events, ctx),
@@ -152,7 +156,9 @@ impl ZooKeeperClient {
             Input::Received(conn, Message::ZooKeeper(message)) if self.owns(conn) => {
                 self.receive(conn, &message, &mut events, ctx);
             }
-            Input::Received(conn, _) | Input::Disconnected(conn) if self.owns(conn) => self.switch_server(&mut events, ctx),
+            Input::Received(conn, _) | Input::Disconnected(conn) if self.owns(conn) => {
+                self.switch_server(&mut events, ctx)
+            }
             _ => {}
         }
         events
@@ -209,7 +215,9 @@ impl ZooKeeperClient {
             return self.terminate(ClientEvent::Closed, events, ctx);
         }
         events.extend(self.is_connected().then_some(ClientEvent::Disconnected));
-        self.conn().into_iter().for_each(|conn| ctx.close(conn));
+        if let Some(conn) = self.conn() {
+            ctx.close(conn);
+        }
         self.server_index = (self.server_index + 1) % self.servers.len();
         let backoff = SimDuration::from_millis(ctx.rng().below(RECONNECT_BACKOFF.as_millis()));
         let backoff = if self.server_index == self.last_server_index { backoff + RECONNECT_BACKOFF } else { backoff };
@@ -217,7 +225,9 @@ impl ZooKeeperClient {
     }
 
     fn terminate(&mut self, event: ClientEvent, events: &mut Vec<ClientEvent>, ctx: &mut Ctx<'_>) {
-        self.conn().into_iter().for_each(|conn| ctx.close(conn));
+        if let Some(conn) = self.conn() {
+            ctx.close(conn);
+        }
         self.state = State::Closed;
         self.queued.clear();
         events.push(event);
@@ -228,9 +238,13 @@ impl ZooKeeperClient {
             *last_received_at = ctx.now();
         }
         match message {
-            ZkMessage::Connected { timeout: SimDuration::ZERO, .. } => self.terminate(ClientEvent::Expired, events, ctx),
+            ZkMessage::Connected { timeout: SimDuration::ZERO, .. } => {
+                self.terminate(ClientEvent::Expired, events, ctx)
+            }
             &ZkMessage::Connected { session, timeout } if !self.is_connected() => {
-                (self.session, self.timeout, self.last_server_index) = (Some(session), timeout, self.server_index);
+                self.session = Some(session);
+                self.timeout = timeout;
+                self.last_server_index = self.server_index;
                 self.state = State::Connected { conn, last_received_at: ctx.now(), last_sent_at: ctx.now() };
                 if self.watches != Watches::default() {
                     self.transmit(SET_WATCHES_XID, Call::SetWatches(self.watches.clone(), self.last_zxid), ctx);
@@ -246,7 +260,9 @@ impl ZooKeeperClient {
                 events.push(ClientEvent::Answered(*xid, reply.clone()));
             }
             ZkMessage::Response { zxid, call: Call::SetWatches(..), .. } => self.last_zxid = *zxid,
-            ZkMessage::Event(event) if self.remove_triggered_watches(event) => events.push(ClientEvent::Watch(event.clone())),
+            ZkMessage::Event(event) if self.remove_triggered_watches(event) => {
+                events.push(ClientEvent::Watch(event.clone()))
+            }
             _ => {}
         }
     }
@@ -267,6 +283,7 @@ impl ZooKeeperClient {
         let triggers_znode = *kind != WatchKind::NodeChildrenChanged;
         let triggers_children = matches!(kind, WatchKind::NodeChildrenChanged | WatchKind::NodeDeleted);
         let lists = [(data, triggers_znode), (exist, triggers_znode), (child, triggers_children)];
-        lists.into_iter().filter(|(_, is_triggered)| *is_triggered).filter_map(|(paths, _)| paths.remove(path)).count() > 0
+        lists.into_iter().filter(|(_, is_triggered)| *is_triggered).filter_map(|(paths, _)| paths.remove(path)).count()
+            > 0
     }
 }

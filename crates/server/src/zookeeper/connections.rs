@@ -68,7 +68,11 @@ impl Connections {
         let mut watches = Vec::new();
         for Connection { session, data_watches, child_watches, .. } in self.by_conn.values() {
             for (paths, is_child_watch) in [(data_watches, false), (child_watches, true)] {
-                watches.extend(paths.iter().map(|path| Watch { session: *session, path, is_of_children: is_child_watch }));
+                watches.extend(paths.iter().map(|path| Watch {
+                    session: *session,
+                    path,
+                    is_of_children: is_child_watch,
+                }));
             }
         }
         watches
@@ -147,7 +151,13 @@ impl Connections {
     }
 
     /// Responds to an applied transaction's client if it's connected to this server.
-    pub(super) fn handle_applied_transaction(&mut self, transaction: &Transaction, reply: Reply, tree: &Tree, ctx: &mut Ctx<'_>) {
+    pub(super) fn handle_applied_transaction(
+        &mut self,
+        transaction: &Transaction,
+        reply: Reply,
+        tree: &Tree,
+        ctx: &mut Ctx<'_>,
+    ) {
         let Transaction { zxid, session, xid, .. } = *transaction;
         let Some(conn) = self.connection_of(session) else { return };
         let connection = self.by_conn.get_mut(&conn).expect("the connection was found above");
@@ -205,7 +215,13 @@ impl Connection {
 
     /// Restores a reconnecting client's watches. A watch fires immediately if its znode has changed since the client's
     /// last seen zxid.
-    fn set_watches(&mut self, conn: ConnId, (watches, last_seen_zxid): (&Watches, i64), tree: &Tree, ctx: &mut Ctx<'_>) {
+    fn set_watches(
+        &mut self,
+        conn: ConnId,
+        (watches, last_seen_zxid): (&Watches, i64),
+        tree: &Tree,
+        ctx: &mut Ctx<'_>,
+    ) {
         use WatchKind::{NodeChildrenChanged, NodeCreated, NodeDataChanged, NodeDeleted};
         let lists =
             [(&watches.data, NodeDataChanged), (&watches.exist, NodeCreated), (&watches.child, NodeChildrenChanged)];

@@ -98,12 +98,15 @@ impl Election {
             ZkElectionState::Following(_) => return None,
             ZkElectionState::Looking(round, vote) => (round, vote),
         };
-        (self.notification_timeout, self.resend_at) = (FINALIZE_WAIT, ctx.after(FINALIZE_WAIT));
+        self.notification_timeout = FINALIZE_WAIT;
+        self.resend_at = ctx.after(FINALIZE_WAIT);
         if (round, vote) > (self.round, self.vote) {
             if round > self.round {
                 self.votes.clear();
             }
-            (self.round, self.vote, self.decide_at) = (round, vote.max(replica.vote()), None);
+            self.round = round;
+            self.vote = vote.max(replica.vote());
+            self.decide_at = None;
             self.broadcast_vote(replica, ctx);
         } else if (round, vote) < (self.round, self.vote) {
             self.send_vote(conn, replica, ctx);
@@ -128,9 +131,12 @@ impl Election {
                 Some(PeerConnection { conn, connect_deadline: None }) => self.send_vote(conn, replica, ctx),
                 Some(PeerConnection { connect_deadline: Some(until), .. }) if ctx.now() < until => {}
                 stale => {
-                    stale.into_iter().for_each(|link| ctx.close(link.conn));
+                    if let Some(link) = stale {
+                        ctx.close(link.conn);
+                    }
                     let conn = ctx.connect(replica.address_of(server));
-                    self.peers.insert(server, PeerConnection { conn, connect_deadline: Some(ctx.after(CONNECT_TIMEOUT)) });
+                    self.peers
+                        .insert(server, PeerConnection { conn, connect_deadline: Some(ctx.after(CONNECT_TIMEOUT)) });
                 }
             }
         }

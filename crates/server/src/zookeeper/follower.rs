@@ -35,7 +35,8 @@ impl Follower {
                 send_peer(self.conn, Peer::AckEpoch(is_new.then(|| replica.vote())), ctx);
             }
             Peer::Sync(tree, proposed) => {
-                (replica.tree, replica.proposed) = (Tree(tree.clone()), proposed.iter().cloned().collect());
+                replica.tree = Tree(tree.clone());
+                replica.proposed = proposed.iter().cloned().collect();
                 replica.current_epoch = replica.accepted_epoch;
                 send_peer(self.conn, Peer::Ack(replica.last_zxid().max(replica.epoch_start_zxid())), ctx);
             }

@@ -131,7 +131,15 @@ impl Leader {
             }
             self.drop_followers(&|follower| follower.id == id, ctx);
             let (phase, last_contact) = (Phase::Discovery, ctx.now());
-            let follower = Learner { id, phase, is_ready: true, counts_toward_quorum: true, accepted_epoch, acked_zxid: 0, last_contact };
+            let follower = Learner {
+                id,
+                phase,
+                is_ready: true,
+                counts_toward_quorum: true,
+                accepted_epoch,
+                acked_zxid: 0,
+                last_contact,
+            };
             self.followers.insert(conn, follower);
         }
         let follower = self.followers.get_mut(&conn)?;
@@ -139,10 +147,13 @@ impl Leader {
         match message {
             Peer::AckEpoch(history) => {
                 let local = (replica.current_epoch, replica.last_zxid());
-                if self.phase == Phase::ProposingEpoch && history.is_some_and(|remote| (remote.epoch, remote.zxid) > local) {
+                if self.phase == Phase::ProposingEpoch
+                    && history.is_some_and(|remote| (remote.epoch, remote.zxid) > local)
+                {
                     return Some(NextRole::Look);
                 }
-                (follower.is_ready, follower.counts_toward_quorum) = (true, history.is_some());
+                follower.is_ready = true;
+                follower.counts_toward_quorum = history.is_some();
             }
             Peer::Ack(zxid) => (follower.is_ready, follower.acked_zxid) = (true, *zxid),
             Peer::Pong(sessions) => self.touch_sessions(sessions, ctx.now()),
@@ -211,7 +222,11 @@ impl Leader {
     /// Enters the next phase if a majority is ready, and moves every ready follower forward.
     fn advance_phase(&mut self, replica: &mut Replica, ctx: &mut Ctx<'_>) {
         let phase = self.phase;
-        let is_ready = |follower: &&Learner| follower.phase == phase && follower.is_ready && (follower.counts_toward_quorum || phase != Phase::ProposingEpoch);
+        let is_ready = |follower: &&Learner| {
+            follower.phase == phase
+                && follower.is_ready
+                && (follower.counts_toward_quorum || phase != Phase::ProposingEpoch)
+        };
         if 1 + self.followers.values().filter(is_ready).count() >= replica.majority() {
             match phase {
                 Phase::Discovery => {
@@ -232,7 +247,8 @@ impl Leader {
                 }
                 Phase::Syncing | Phase::Serving => (Phase::Serving, Peer::UpToDate(replica.tree.zxid())),
             };
-            (follower.phase, follower.is_ready) = (phase, false);
+            follower.phase = phase;
+            follower.is_ready = false;
             send_peer(*conn, message, ctx);
         }
     }
@@ -241,8 +257,11 @@ impl Leader {
     /// because a new leader doesn't know when each was last active.
     fn start_serving(&mut self, replica: &mut Replica, ctx: &mut Ctx<'_>) {
         replica.commit(replica.epoch_start_zxid(), true, ctx);
-        replica.tree.sessions().for_each(|(id, timeout)| self.track_session(id, timeout, None, ctx.now()));
-        (self.phase, self.next_check_at) = (Phase::Serving, Some(ctx.after(PING_INTERVAL)));
+        for (id, timeout) in replica.tree.sessions() {
+            self.track_session(id, timeout, None, ctx.now());
+        }
+        self.phase = Phase::Serving;
+        self.next_check_at = Some(ctx.after(PING_INTERVAL));
         let sessions = self.sessions.len() as u32;
         ctx.fact(Fact::ZooKeeper(ZooKeeperFact::Elected { epoch: replica.current_epoch, sessions }));
     }
@@ -260,7 +279,8 @@ impl Leader {
         if !self.is_serving() || replica.proposed.is_empty() {
             return;
         }
-        let mut acked: Vec<i64> = self.followers.values().map(|it| it.acked_zxid).chain([replica.last_zxid()]).collect();
+        let mut acked: Vec<i64> =
+            self.followers.values().map(|it| it.acked_zxid).chain([replica.last_zxid()]).collect();
         acked.order_by_key(|zxid| -zxid);
         if let Some(&zxid) = acked.get(replica.majority() - 1).filter(|zxid| **zxid > replica.tree.zxid()) {
             self.broadcast(&Peer::Commit(zxid), ctx);
@@ -280,7 +300,9 @@ impl Leader {
     }
 
     fn drop_followers(&mut self, should_drop: &dyn Fn(&Learner) -> bool, ctx: &mut Ctx<'_>) {
-        self.followers.iter().filter(|(_, follower)| should_drop(follower)).for_each(|(conn, _)| ctx.close(*conn));
+        for (conn, _) in self.followers.iter().filter(|(_, follower)| should_drop(follower)) {
+            ctx.close(*conn);
+        }
         self.followers.retain(|_, follower| !should_drop(follower));
     }
 }

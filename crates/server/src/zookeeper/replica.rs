@@ -65,7 +65,9 @@ impl Replica {
             if is_leader {
                 ctx.fact(Fact::ZooKeeper(transaction_fact(&transaction, &reply, &events)));
             }
-            events.iter().for_each(|event| self.clients.trigger_watches(event, ctx));
+            for event in events.iter() {
+                self.clients.trigger_watches(event, ctx);
+            }
             self.clients.handle_applied_transaction(&transaction, reply, &self.tree, ctx);
         }
         self.tree.0.zxid = self.tree.zxid().max(zxid);

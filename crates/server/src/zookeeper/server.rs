@@ -153,7 +153,8 @@ impl ZooKeeperServer {
 
     /// Handles any kind of process exit. The disk is preserved.
     pub fn end(&mut self) {
-        (self.state, self.round) = (State::Down, 0);
+        self.state = State::Down;
+        self.round = 0;
         self.replica.clients.clear();
     }
 
@@ -188,7 +189,9 @@ impl ZooKeeperServer {
                 return Some(if replica.servers.len() == 1 { NextRole::Lead } else { NextRole::Look });
             }
             (Input::Connected(conn), State::Looking(election)) => election.handle_connect(conn, replica, ctx),
-            (Input::Connected(conn), State::Following(follower)) if conn == follower.conn => follower.handle_connect(replica, ctx),
+            (Input::Connected(conn), State::Following(follower)) if conn == follower.conn => {
+                follower.handle_connect(replica, ctx)
+            }
             (Input::Disconnected(conn), state) => {
                 replica.clients.handle_disconnect(conn);
                 match state {
@@ -228,7 +231,9 @@ impl ZooKeeperServer {
                 return self.handle_peer_message(conn, message, ctx);
             }
             (_, State::Leading(leader)) => return leader.receive(conn, message, &mut self.replica, ctx),
-            (_, State::Following(follower)) if conn == follower.conn => return follower.receive(message, &mut self.replica, ctx),
+            (_, State::Following(follower)) if conn == follower.conn => {
+                return follower.receive(message, &mut self.replica, ctx);
+            }
             _ => ctx.close(conn),
         }
         None
@@ -244,7 +249,9 @@ impl ZooKeeperServer {
             (State::Following(follower), Some(request)) => send_peer(follower.conn, request, ctx),
             (State::Leading(leader), request) => {
                 leader.touch_sessions(&replica.clients.take_touched_sessions(), ctx.now());
-                if let Some(decision) = request.and_then(|request| leader.handle_forwarded_request(replica.id, &request, replica, ctx)) {
+                if let Some(decision) =
+                    request.and_then(|request| leader.handle_forwarded_request(replica.id, &request, replica, ctx))
+                {
                     replica.clients.handle_session_decision(&decision, ctx);
                 }
             }
@@ -265,7 +272,9 @@ impl ZooKeeperServer {
             State::Following(follower) => vec![follower.conn],
             State::Leading(leader) => leader.connections(),
         };
-        peer_conns.into_iter().chain(self.replica.clients.clear()).for_each(|conn| ctx.close(conn));
+        for conn in peer_conns.into_iter().chain(self.replica.clients.clear()) {
+            ctx.close(conn);
+        }
         self.state = match next {
             NextRole::Look => {
                 ctx.fact(Fact::ZooKeeper(ZooKeeperFact::Looking { stops_serving }));

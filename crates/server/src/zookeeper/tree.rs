@@ -9,7 +9,8 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 /// ZooKeeper's built-in znodes and their child counts. They can't be deleted.
-const BUILT_IN_ZNODES: [(&str, i32); 4] = [("/", 1), ("/zookeeper", 2), ("/zookeeper/config", 0), ("/zookeeper/quota", 0)];
+const BUILT_IN_ZNODES: [(&str, i32); 4] =
+    [("/", 1), ("/zookeeper", 2), ("/zookeeper/config", 0), ("/zookeeper/quota", 0)];
 
 /// One server's znode tree. Cloning is cheap.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,7 +38,8 @@ pub fn check_path(path: &str) -> Result<(), String> {
     if path.len() > 1 && path.ends_with('/') {
         return Err("Path must not end with / character".into());
     }
-    let invalid = |reason: &str, position: usize| Err(format!("Invalid path string \"{path}\" caused by {reason} @{position}"));
+    let invalid =
+        |reason: &str, position: usize| Err(format!("Invalid path string \"{path}\" caused by {reason} @{position}"));
     let mut position = 1;
     for name in path[1..].split('/').filter(|_| path != "/") {
         match (name, name.chars().position(char::is_control)) {
@@ -113,7 +115,9 @@ impl Tree {
             }
             Change::Close | Change::Expire(_) => {
                 writer.tree.0.sessions.remove(&session);
-                writer.tree.ephemerals(session).iter().for_each(|path| writer.remove(path));
+                for path in writer.tree.ephemerals(session).iter() {
+                    writer.remove(path);
+                }
                 Ok(ZkOpResult::Done)
             }
             Change::Write(op) => match &**op {
@@ -147,7 +151,9 @@ impl Writer<'_> {
     fn write(&mut self, op: &Op) -> Result<ZkOpResult, ZkError> {
         match op {
             Op::Create { path, data, mode } => self.create(path, data.clone(), *mode),
-            Op::Delete { path, .. } if BUILT_IN_ZNODES.iter().any(|(built_in, _)| built_in == path) => Err(ZkError::BadArguments),
+            Op::Delete { path, .. } if BUILT_IN_ZNODES.iter().any(|(built_in, _)| built_in == path) => {
+                Err(ZkError::BadArguments)
+            }
             Op::Delete { path, version } => {
                 if self.stat(path, *version)?.num_children > 0 {
                     return Err(ZkError::NotEmpty);
@@ -158,7 +164,8 @@ impl Writer<'_> {
             Op::SetData { path, data, version } => {
                 let old = self.stat(path, *version)?;
                 let (mzxid, mtime) = (self.transaction.zxid, self.transaction.time_ms);
-                let stat = Stat { mzxid, mtime, version: old.version + 1, data_length: data_length(data.as_ref()), ..old };
+                let stat =
+                    Stat { mzxid, mtime, version: old.version + 1, data_length: data_length(data.as_ref()), ..old };
                 self.put(path, Znode { data: data.clone(), stat }, WatchKind::NodeDataChanged);
                 Ok(ZkOpResult::Stat(stat))
             }

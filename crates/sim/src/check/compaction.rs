@@ -34,7 +34,13 @@ impl CompactionCheck {
     }
 
     /// Checks that the noted records survived the cleaning.
-    pub(super) fn on_cleaning_finished(&mut self, broker: i32, tp: &TopicPartition, log: &Log, violations: &mut Violations) {
+    pub(super) fn on_cleaning_finished(
+        &mut self,
+        broker: i32,
+        tp: &TopicPartition,
+        log: &Log,
+        violations: &mut Violations,
+    ) {
         let Some(must_survive) = self.must_survive.remove(&(broker, tp.clone())) else { return };
         let mut found = SortedSet::new();
         for batch in log.batches_from(log.log_start_offset()) {
@@ -43,7 +49,8 @@ impl CompactionCheck {
             });
             debug_assert_eq!(result, Ok(()), "the cleaner writes readable batches");
         }
-        let is_missing = |fingerprint: &&RecordFingerprint| fingerprint.0 >= log.log_start_offset() && !found.contains(*fingerprint);
+        let is_missing =
+            |fingerprint: &&RecordFingerprint| fingerprint.0 >= log.log_start_offset() && !found.contains(*fingerprint);
         if let Some((offset, _)) = must_survive.iter().find(is_missing) {
             let message =
                 format!("broker {broker} compacted {tp} and removed the latest record for a key (offset {offset})");
@@ -73,7 +80,9 @@ pub fn newest_committed(log: &Log, end_offset: i64) -> Vec<(i64, u64)> {
         if header.is_control() {
             let written = undecided.remove(&header.producer_id).unwrap_or_default();
             if control::end_of_transaction(&batch.bytes) == Some(true) {
-                written.into_iter().for_each(|(key, offset, hash)| keep_if_newer(key, offset, hash));
+                for (key, offset, hash) in written {
+                    keep_if_newer(key, offset, hash);
+                }
             }
             continue;
         }

@@ -48,7 +48,9 @@ impl ConnectCheck {
                     // Users are free to skip records with a tool or their own consumer.
                     if !member.starts_with("connector-consumer-") {
                         progress.first_undelivered = None;
-                    } else if let Some(undelivered) = progress.first_undelivered.filter(|undelivered| undelivered < offset) {
+                    } else if let Some(undelivered) =
+                        progress.first_undelivered.filter(|undelivered| undelivered < offset)
+                    {
                         let message = format!(
                             "{connector} committed offset {offset} for {partition} but never delivered offset \
                          {undelivered} to the sink"
@@ -67,7 +69,10 @@ impl ConnectCheck {
             ConnectFact::Copied { connector, partition, ends, reached } => {
                 let progress = self.progress_mut(connector, partition);
                 let duplicates = ends.iter().filter(|end| Some(**end) <= progress.delivered_to).count() as u64;
-                *progress = ConnectorProgress { delivered_to: progress.delivered_to.max(Some(*reached)), first_undelivered: None };
+                *progress = ConnectorProgress {
+                    delivered_to: progress.delivered_to.max(Some(*reached)),
+                    first_undelivered: None,
+                };
                 let counts = self.counts.entry(connector.clone()).or_default();
                 *counts = (counts.0 + ends.len() as u64, counts.1 + duplicates);
             }

@@ -67,13 +67,21 @@ impl CopierCheck {
             Fact::Copied { group, id, producer_id, epoch, read, to, written } => {
                 self.groups.insert(host, group.clone());
                 let (group, producer) = (group.clone(), (*producer_id, *epoch));
-                let transaction = CopierTransaction { group, producer, read: read.clone(), output_topic: to.clone(), written: *written };
+                let transaction = CopierTransaction {
+                    group,
+                    producer,
+                    read: read.clone(),
+                    output_topic: to.clone(),
+                    written: *written,
+                };
                 self.pending_commits.entry(id.clone()).or_default().push(Arc::new(transaction));
             }
             Fact::TransactionChanged { id, producer_id, epoch, state, .. } if state.starts_with("Complete") => {
                 let pending = self.pending_commits.get_mut(id)?;
                 // Depending on the transaction version, ending a transaction may bump the epoch.
-                let is_match = |transaction: &CopierTransaction| transaction.producer.0 == *producer_id && transaction.producer.1 <= *epoch;
+                let is_match = |transaction: &CopierTransaction| {
+                    transaction.producer.0 == *producer_id && transaction.producer.1 <= *epoch
+                };
                 let newest = pending.iter().rposition(|copy| is_match(copy))?;
                 let transaction = pending.remove(newest);
                 if &**state == "CompleteCommit" {
@@ -111,8 +119,8 @@ impl CopierCheck {
             let Some(reached) = reached.filter(|reached| intact_log(tp, *reached).is_some()) else { continue };
             let key = || (group.clone(), tp.clone());
             if *first < reached {
-                let has_lost_position =
-                    self.deleted_topics.contains_key(&tp.topic) || self.deleted_topics.contains_key("__consumer_offsets");
+                let has_lost_position = self.deleted_topics.contains_key(&tp.topic)
+                    || self.deleted_topics.contains_key("__consumer_offsets");
                 if has_lost_position && self.started_over.insert(key()) {
                     continue;
                 }
@@ -141,9 +149,13 @@ impl CopierCheck {
             // Old records may have been deleted before they were counted.
             is_complete &= log.log_start_offset() <= *marker_end;
             let (count, end) = last_transaction(log, transaction.producer, *marker_end);
-            (found, *marker_end) = (found + count, end);
+            found = found + count;
+            *marker_end = end;
         }
-        let may_be_partial = self.deleted_topics.get_mut(&transaction.output_topic).is_some_and(|since| since.insert(transaction.producer.0));
+        let may_be_partial = self
+            .deleted_topics
+            .get_mut(&transaction.output_topic)
+            .is_some_and(|since| since.insert(transaction.producer.0));
         // A log that lost committed records may also have lost the marker before them.
         let has_lost = violations.breach_of(Guarantee::AckedLost).is_some();
         if found != transaction.written && is_complete && !may_be_partial && !has_lost {
@@ -158,7 +170,9 @@ impl CopierCheck {
 
     /// Returns `true` if a transaction that read past `from` may have committed without being reported.
     fn may_have_copied(&self, group: &str, tp: &TopicPartition, from: i64) -> bool {
-        let reads_past = |transaction: &CopierTransaction| transaction.read.iter().any(|(partition, _, end)| partition == tp && *end > from);
+        let reads_past = |transaction: &CopierTransaction| {
+            transaction.read.iter().any(|(partition, _, end)| partition == tp && *end > from)
+        };
         self.pending_commits.values().flatten().any(|copy| &*copy.group == group && reads_past(copy))
     }
 }

@@ -66,7 +66,9 @@ impl IdenticalRecords {
             return Err("identical records look like retries, so give each record its own key or value");
         }
         // A retry is never older than the first attempt.
-        let retried = self.unacknowledged.iter().filter(|timestamp| Some(**timestamp) <= self.newest_acked_timestamp).count() as u64;
+        let retried =
+            self.unacknowledged.iter().filter(|timestamp| Some(**timestamp) <= self.newest_acked_timestamp).count()
+                as u64;
         Ok(retried + (self.acked_late + self.acked_on_time.min(1)).saturating_sub(1))
     }
 }

@@ -21,7 +21,13 @@ impl FencingCheck {
 
     /// Checks a batch that a leader appended at `offset`. Anything previously at or after that offset has been
     /// truncated, so the epochs seen there are forgotten.
-    pub(super) fn check_append(&mut self, tp: &TopicPartition, offset: i64, batch: &BatchHeader, violations: &mut Violations) {
+    pub(super) fn check_append(
+        &mut self,
+        tp: &TopicPartition,
+        offset: i64,
+        batch: &BatchHeader,
+        violations: &mut Violations,
+    ) {
         if let Some(producers) = self.partitions.get_mut(tp) {
             let is_truncated = |(_, (_, seen_offset)): &(&i64, &(i16, i64))| *seen_offset >= offset;
             for id in producers.iter().filter(is_truncated).map(|(id, _)| *id).collect::<Vec<_>>() {

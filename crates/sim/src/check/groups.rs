@@ -132,7 +132,9 @@ impl PartitionProgress {
         kept.order();
         for (span, owner) in kept {
             match self.processed.last_mut() {
-                Some((last_span, last_owner)) if last_span.1 + 1 == span.0 && *last_owner == owner => last_span.1 = span.1,
+                Some((last_span, last_owner)) if last_span.1 + 1 == span.0 && *last_owner == owner => {
+                    last_span.1 = span.1
+                }
                 _ => self.processed.push((span, owner)),
             }
         }
@@ -141,8 +143,11 @@ impl PartitionProgress {
 
     /// Returns the offset after the last record that was processed or skipped, or `None` if no member has started.
     fn next_offset(&self) -> Option<i64> {
-        let spans =
-            [self.processed.last().map(|it| it.0), self.passed_over.last().copied(), self.skipped.back().map(|it| it.span)];
+        let spans = [
+            self.processed.last().map(|it| it.0),
+            self.passed_over.last().copied(),
+            self.skipped.back().map(|it| it.span),
+        ];
         Some(spans.into_iter().flatten().map(|(_, last)| last + 1).fold(self.start?, i64::max))
     }
 
@@ -151,7 +156,8 @@ impl PartitionProgress {
         let touches = |other: &Span| other.0 <= last + 1 && first <= other.1 + 1;
         let (touching, mut others): (Vec<Span>, Vec<Span>) = self.passed_over.iter().partition(|other| touches(other));
         for other in touching {
-            (first, last) = (first.min(other.0), last.max(other.1));
+            first = first.min(other.0);
+            last = last.max(other.1);
         }
         others.insert(others.partition_point(|other| *other < (first, last)), (first, last));
         self.passed_over = others;
@@ -176,7 +182,13 @@ impl PartitionProgress {
 
     /// Records that a member starts reading at `offset`. `deleted` is the offset up to which old records were deleted,
     /// and why.
-    fn start_reading(&mut self, offset: i64, from: PositionFrom, member: &Arc<str>, deleted: Option<(i64, &'static str)>) {
+    fn start_reading(
+        &mut self,
+        offset: i64,
+        from: PositionFrom,
+        member: &Arc<str>,
+        deleted: Option<(i64, &'static str)>,
+    ) {
         // Records before the group's own commit were processed by members that we can't observe, such as real clients.
         let continues = from == PositionFrom::Committed && !self.is_set_externally;
         let start = self.start.unwrap_or(if continues { offset } else { self.initial_log_start }).min(offset);
@@ -192,9 +204,9 @@ impl PartitionProgress {
             // The group made this commit itself but never got the response.
             PositionFrom::Committed => return self.committed = offset,
             // If the position was deleted, no consumer could have read the skipped records.
-            PositionFrom::Policy => {
-                deleted.filter(|(deleted_to, _)| *deleted_to > reached).map_or("auto.offset.reset", |(_, reason)| reason)
-            }
+            PositionFrom::Policy => deleted
+                .filter(|(deleted_to, _)| *deleted_to > reached)
+                .map_or("auto.offset.reset", |(_, reason)| reason),
             PositionFrom::Seek => "seek",
             PositionFrom::Truncation => "truncation",
         };
@@ -275,12 +287,16 @@ impl Groups {
                 if let Some((group, member)) = self.members.get(&host).cloned() {
                     let deleted = self.deletions.get(partition).copied();
                     self.group_mut(&group).unstarted.remove(partition);
-                    self.group_mut(&group).progress_mut(partition, evidence).start_reading(*offset, *from, &member, deleted);
+                    self.group_mut(&group)
+                        .progress_mut(partition, evidence)
+                        .start_reading(*offset, *from, &member, deleted);
                 }
             }
             Fact::SegmentsDeleted { partition, to, cause, .. } => match cause {
                 SegmentDeletion::RetentionMs(_) => self.record_deletion(partition, *to, "deleted by retention.ms"),
-                SegmentDeletion::RetentionBytes(_) => self.record_deletion(partition, *to, "deleted by retention.bytes"),
+                SegmentDeletion::RetentionBytes(_) => {
+                    self.record_deletion(partition, *to, "deleted by retention.bytes")
+                }
                 SegmentDeletion::LogStart => {}
             },
             Fact::LogStartMoved { partition, to, cause: LogStartMove::DeleteRecords, .. } => {
@@ -294,7 +310,9 @@ impl Groups {
                 let position = self.consumer_positions.entry((host, partition.clone())).or_default();
                 position.furthest_offset = position.furthest_offset.max(last_offset + 1);
                 if let Some((group, _)) = self.members.get(&host).cloned() {
-                    self.group_mut(&group).progress_mut(partition, evidence).mark_passed_over((*first_offset, *last_offset));
+                    self.group_mut(&group)
+                        .progress_mut(partition, evidence)
+                        .mark_passed_over((*first_offset, *last_offset));
                 }
             }
             Fact::Processed { group, partition, first_offset, last_offset, .. } => {
@@ -319,10 +337,13 @@ impl Groups {
                 self.group_mut(group).revoked += partitions.len() as u64;
                 self.group_mut(group).release_partitions(member, partitions);
             }
-            Fact::PartitionsLost { group, member, partitions } => self.group_mut(group).release_partitions(member, partitions),
+            Fact::PartitionsLost { group, member, partitions } => {
+                self.group_mut(group).release_partitions(member, partitions)
+            }
             Fact::CommitAcknowledged { group, offsets, .. } => {
                 for (tp, offset) in offsets {
-                    let furthest = self.consumer_positions.get(&(host, tp.clone())).map_or(0, |position| position.furthest_offset);
+                    let furthest =
+                        self.consumer_positions.get(&(host, tp.clone())).map_or(0, |position| position.furthest_offset);
                     if *offset > furthest {
                         let message = format!(
                             "a consumer committed offset {offset} for {tp} but had only reached offset {furthest}"
@@ -336,7 +357,8 @@ impl Groups {
             Fact::TransactionOffsetsEnded { group, offsets, is_commit: true, .. } => {
                 for (tp, offset) in offsets {
                     let progress = self.group_mut(group).progress_mut(tp, evidence);
-                    (progress.committed, progress.is_set_externally) = (*offset, false);
+                    progress.committed = *offset;
+                    progress.is_set_externally = false;
                 }
             }
             Fact::OffsetsCommitted { group, member, offsets, .. } => {
@@ -386,7 +408,8 @@ impl Groups {
         let reprocessed = group.progress_mut(tp, evidence).mark_processed(span, &member);
         for (span, previous_member) in reprocessed {
             group.duplicates += (span.1 - span.0 + 1) as u64;
-            let cause = ReprocessedSpan { partition: tp.clone(), span, previous_member, member: member.clone(), start_offset };
+            let cause =
+                ReprocessedSpan { partition: tp.clone(), span, previous_member, member: member.clone(), start_offset };
             group.add_cause(cause);
         }
     }
@@ -409,7 +432,10 @@ impl Groups {
     /// Returns the offsets that a group has processed in a partition, in order, and the offset that it has reached.
     pub(super) fn processed_spans(&self, group: &str, tp: &TopicPartition) -> Option<(Vec<Span>, i64)> {
         let progress = self.groups.get(group)?.partitions.get(tp)?;
-        Some((progress.processed.iter().map(|(span, _)| *span).collect(), progress.committed.max(progress.next_offset().unwrap_or(0))))
+        Some((
+            progress.processed.iter().map(|(span, _)| *span).collect(),
+            progress.committed.max(progress.next_offset().unwrap_or(0)),
+        ))
     }
 
     /// Returns the number of records before a group's committed offsets that it never processed.
@@ -429,7 +455,11 @@ impl Groups {
     /// Returns how many unprocessed records are before a group's offsets, whoever set those, or have been deleted.
     pub(super) fn missing(&self, group: &str) -> u64 {
         let count = |(tp, progress): (&TopicPartition, &PartitionProgress)| {
-            let ends = [progress.stored, progress.skipped.back().map(|it| it.span.1 + 1), self.deletions.get(tp).map(|it| it.0)];
+            let ends = [
+                progress.stored,
+                progress.skipped.back().map(|it| it.span.1 + 1),
+                self.deletions.get(tp).map(|it| it.0),
+            ];
             let end = ends.into_iter().flatten().fold(progress.committed, i64::max);
             progress.start.map_or(0, |start| progress.count_unprocessed((start, end - 1)))
         };
@@ -439,7 +469,11 @@ impl Groups {
     /// Returns how many records a group has skipped without committing past them yet.
     pub(super) fn skipped_uncommitted(&self, group: &str) -> u64 {
         let count = |progress: &PartitionProgress| {
-            progress.skipped.iter().map(|it| progress.count_unprocessed(it.span) - progress.committed_unprocessed_in(it.span)).sum::<u64>()
+            progress
+                .skipped
+                .iter()
+                .map(|it| progress.count_unprocessed(it.span) - progress.committed_unprocessed_in(it.span))
+                .sum::<u64>()
         };
         self.groups.get(group).map_or(0, |group| group.partitions.values().map(count).sum())
     }
@@ -447,8 +481,10 @@ impl Groups {
     /// Returns how many records a group skipped when it first started, because of `auto.offset.reset`.
     pub(super) fn skipped_at_start(&self, group: &str) -> u64 {
         let count = |progress: &PartitionProgress| {
-            let first =
-                progress.skipped.front().filter(|it| it.reason == "auto.offset.reset" && Some(it.span.0) == progress.start);
+            let first = progress
+                .skipped
+                .front()
+                .filter(|it| it.reason == "auto.offset.reset" && Some(it.span.0) == progress.start);
             first.map_or(0, |skipped| progress.count_unprocessed(skipped.span))
         };
         self.groups.get(group).map_or(0, |group| group.partitions.values().map(count).sum())

@@ -64,7 +64,9 @@ impl Mirror {
             let shift = run.upstream - run.downstream;
             (first <= last).then(|| (first + shift, last + shift))
         };
-        merge_spans(self.runs.iter().flat_map(|run| spans.iter().filter_map(move |span| to_source(run, *span))).collect())
+        merge_spans(
+            self.runs.iter().flat_map(|run| spans.iter().filter_map(move |span| to_source(run, *span))).collect(),
+        )
     }
 }
 
@@ -123,12 +125,15 @@ impl Mirrors {
         let processed = |tp: &TopicPartition| groups.processed_spans(&qualified(split_topic(&tp.topic).0, group), tp);
         let mut totals = Failover::default();
         for (to, mirror) in self.0.iter() {
-            let (Some((in_source, _)), Some((in_target, reached))) = (processed(&mirror.source), processed(to)) else { continue };
+            let (Some((in_source, _)), Some((in_target, reached))) = (processed(&mirror.source), processed(to)) else {
+                continue;
+            };
             let (in_source, in_target) = (merge_spans(in_source), mirror.to_source_spans(&in_target));
             let since_start = [(in_source.first().map_or(0, |(first, _)| *first), i64::MAX)];
             let passed = intersect_spans(&mirror.to_source_spans(&[(0, reached - 1)]), &since_start);
             totals.duplicates += count_offsets(&intersect_spans(&in_source, &in_target));
-            totals.skipped += count_offsets(&passed) - count_offsets(&intersect_spans(&passed, &merge_spans([in_source, in_target].concat())));
+            totals.skipped += count_offsets(&passed)
+                - count_offsets(&intersect_spans(&passed, &merge_spans([in_source, in_target].concat())));
         }
         totals
     }

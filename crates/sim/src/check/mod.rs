@@ -41,10 +41,10 @@
 //! Memory use is bounded. The checks keep a summary of the batches in each partition's log (see `window`), and the last
 //! hour of the metadata log.
 
+mod acked_counts;
 mod compaction;
 mod connectors;
 mod copiers;
-mod streams_counts;
 mod duplicate_writes;
 mod evidence;
 mod fencing;
@@ -53,15 +53,15 @@ pub mod jepsen;
 mod loss;
 mod mirrors;
 mod offset_set;
-mod send_order;
+mod ownership;
 mod partition;
 mod quorum;
-mod ownership;
+mod send_order;
 mod shares;
+mod streams_counts;
 mod transactions;
 mod violations;
 mod window;
-mod acked_counts;
 
 use crate::machine::reasons::Rebalance;
 pub use compaction::newest_committed;
@@ -70,7 +70,9 @@ pub use evidence::Evidence;
 pub use loss::{Allowance, Loss};
 pub use mirrors::Failover;
 pub(crate) use offset_set::OffsetSet;
-pub use violations::{Breach, GUARANTEES, LOSS_GUARANTEE, METADATA_GUARANTEE, MIRROR_GUARANTEE, SHARE_GUARANTEE_PREFIX, STREAMS_GUARANTEE};
+pub use violations::{
+    Breach, GUARANTEES, LOSS_GUARANTEE, METADATA_GUARANTEE, MIRROR_GUARANTEE, SHARE_GUARANTEE_PREFIX, STREAMS_GUARANTEE,
+};
 
 use crate::base::{EventId, HostId, OrdMap, SimDuration, SimTime, TopicPartition};
 use crate::machine::{Fact, MirrorFact, SharePartitionEvent, qualified, split_topic};
@@ -78,18 +80,18 @@ use crate::wire::records;
 use crate::wire::share::SHARE_STATE_TOPIC;
 use compaction::CompactionCheck;
 use copiers::CopierCheck;
-use streams_counts::StreamsCountCheck;
 use duplicate_writes::Doubt;
 use fencing::FencingCheck;
 use groups::Groups;
 use mirrors::Mirrors;
-use send_order::SendOrderCheck;
+use ownership::OwnershipTracker;
 use partition::{CheckContext, ObservedMetadata, PartitionCheck};
 use quorum::QuorumCheck;
-use ownership::OwnershipTracker;
+use send_order::SendOrderCheck;
 use serde::{Deserialize, Serialize};
 use std::ops::RangeInclusive;
 use std::sync::Arc;
+use streams_counts::StreamsCountCheck;
 use transactions::{RangeSummary, TransactionCheck};
 use uuid::Uuid;
 use violations::{Guarantee, Violations};
@@ -146,7 +148,11 @@ pub fn stranded_records(guarantees: &Guarantees, producer: Option<HostId>) -> u6
 
 /// Returns how many of the [`stranded_records`] the truncation at `event` removed from a follower.
 pub fn stranded_by_truncation(guarantees: &Guarantees, tp: &TopicPartition, event: EventId) -> u64 {
-    guarantees.partitions.get(tp).and_then(|check| Some(check.stranded_at(&check.truncation(event)?.offsets))).unwrap_or(0)
+    guarantees
+        .partitions
+        .get(tp)
+        .and_then(|check| Some(check.stranded_at(&check.truncation(event)?.offsets)))
+        .unwrap_or(0)
 }
 
 /// Returns how many records were already there when a new group started at the end of its logs.
@@ -271,7 +277,11 @@ impl Guarantees {
 
     /// Records that a host's process froze or resumed.
     pub fn set_consumer_paused(&mut self, host: HostId, is_paused: bool, now: SimTime) {
-        if is_paused { self.ownership.on_consumer_paused(host, now) } else { self.ownership.on_consumer_resumed(host, now) }
+        if is_paused {
+            self.ownership.on_consumer_paused(host, now)
+        } else {
+            self.ownership.on_consumer_resumed(host, now)
+        }
     }
 
     /// Returns how many times a group reprocessed a record.
@@ -408,7 +418,9 @@ impl Guarantees {
             return Ok(0);
         }
         let logs = partitions.map(|(tp, check)| Some((&check.in_doubt, check.last_leader_log(tp, evidence)?)));
-        duplicate_writes::count_duplicates(&logs.collect::<Option<Vec<_>>>().ok_or("a partition is currently unreadable")?)
+        duplicate_writes::count_duplicates(
+            &logs.collect::<Option<Vec<_>>>().ok_or("a partition is currently unreadable")?,
+        )
     }
 
     /// Returns the checksum of the batch that a real producer's acknowledgment refers to, or `None` if that batch was
@@ -465,14 +477,16 @@ impl Guarantees {
         if !self.is_of_former_topic(fact) {
             self.groups.observe(host, fact, evidence, &mut self.violations);
         }
-        let has_lost = |topic: &str| self.partitions.range(topic_range(&topic.into())).any(|(_, check)| check.may_have_lost());
+        let has_lost =
+            |topic: &str| self.partitions.range(topic_range(&topic.into())).any(|(_, check)| check.may_have_lost());
         self.streams_counts.observe(host, fact, &has_lost, &mut self.violations);
         // Exactly-once semantics depend on the coordinators' logs being intact.
         if let Some(transaction) = self.copiers.observe(host, fact)
             && !["__consumer_offsets", "__transaction_state"].into_iter().any(|topic| self.may_have_lost(topic))
         {
             let log = |tp: &TopicPartition, from: i64| self.partitions.get(tp)?.intact_leader_log(tp, from, evidence);
-            let partitions: Vec<_> = self.partitions.range(topic_range(&transaction.output_topic)).map(|(tp, _)| tp.clone()).collect();
+            let partitions: Vec<_> =
+                self.partitions.range(topic_range(&transaction.output_topic)).map(|(tp, _)| tp.clone()).collect();
             self.copiers.check_committed(&transaction, &partitions, &log, &mut self.violations);
         }
         match fact {
@@ -501,7 +515,9 @@ impl Guarantees {
                 }
             }
             Fact::Rewritten { partition, base_offset, sent_crc, crc, .. } => {
-                self.with_partition(partition, evidence, |check, _| check.record_rewrite((*base_offset, *sent_crc), *crc));
+                self.with_partition(partition, evidence, |check, _| {
+                    check.record_rewrite((*base_offset, *sent_crc), *crc)
+                });
             }
             Fact::Polled { partition, first_offset, last_offset, records, topic_id } => {
                 self.check_poll_offsets(host, partition, *first_offset, *last_offset);
@@ -723,10 +739,14 @@ impl Guarantees {
     }
 
     #[deprecated(note = "renamed to `consumer_stopped`")]
-    pub fn reads_no_more(&mut self, host: HostId, now: SimTime) { self.consumer_stopped(host, now) }
+    pub fn reads_no_more(&mut self, host: HostId, now: SimTime) {
+        self.consumer_stopped(host, now)
+    }
 
     #[deprecated(note = "renamed to `set_consumer_paused`")]
-    pub fn stands_still(&mut self, host: HostId, is_paused: bool, now: SimTime) { self.set_consumer_paused(host, is_paused, now) }
+    pub fn stands_still(&mut self, host: HostId, is_paused: bool, now: SimTime) {
+        self.set_consumer_paused(host, is_paused, now)
+    }
 }
 
 /// Returns the key range that covers all of a topic's partitions.

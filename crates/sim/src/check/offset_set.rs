@@ -18,7 +18,9 @@ impl OffsetSet {
         };
         let kept = if is_present { [(start, end), (0, 0)] } else { [(start, from), (to, end)] };
         self.0.drain(first..after);
-        kept.into_iter().rev().filter(|range| range.0 < range.1).for_each(|range| self.0.insert(first, range));
+        for range in kept.into_iter().rev().filter(|range| range.0 < range.1) {
+            self.0.insert(first, range);
+        }
     }
 
     /// Counts the offsets from `from` up to `to`.

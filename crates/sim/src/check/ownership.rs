@@ -32,7 +32,8 @@ pub(crate) struct Unowned {
 
 impl Unowned {
     fn add(&mut self, gap: SimDuration) {
-        (self.longest, self.total) = (self.longest.max(gap), self.total + gap);
+        self.longest = self.longest.max(gap);
+        self.total = self.total + gap;
     }
 }
 
@@ -54,9 +55,12 @@ impl OwnershipTracker {
             }
             Fact::PartitionsRevoked { partitions, .. } | Fact::PartitionsLost { partitions, .. } => {
                 let reading = self.partitions_mut(host);
-                let revoked: Vec<&TopicPartition> = partitions.iter().filter(|tp| reading.remove(*tp).is_some()).collect();
+                let revoked: Vec<&TopicPartition> =
+                    partitions.iter().filter(|tp| reading.remove(*tp).is_some()).collect();
                 if !self.paused_consumers.contains(&host) {
-                    revoked.into_iter().for_each(|tp| self.remove_consumer(tp, now));
+                    for tp in revoked {
+                        self.remove_consumer(tp, now);
+                    }
                 }
             }
             _ => {}
@@ -79,14 +83,18 @@ impl OwnershipTracker {
     pub(super) fn on_consumer_paused(&mut self, host: HostId, now: SimTime) {
         let Some(reading) = self.reading.get(&host).cloned() else { return };
         if self.paused_consumers.insert(host) {
-            reading.iter().for_each(|tp| self.remove_consumer(tp, now));
+            for tp in reading.iter() {
+                self.remove_consumer(tp, now);
+            }
         }
     }
 
     pub(super) fn on_consumer_resumed(&mut self, host: HostId, now: SimTime) {
         if self.paused_consumers.remove(&host).is_some() {
             let reading = self.reading.get(&host).cloned().unwrap_or_default();
-            reading.iter().for_each(|tp| self.add_consumer(tp, now));
+            for tp in reading.iter() {
+                self.add_consumer(tp, now);
+            }
         }
     }
 
@@ -116,7 +124,8 @@ impl OwnershipTracker {
     }
 
     pub(super) fn reset_unowned(&mut self, now: SimTime) {
-        (self.closed_gaps, self.counted_from) = (Unowned::default(), now);
+        self.closed_gaps = Unowned::default();
+        self.counted_from = now;
     }
 
     fn partitions_mut(&mut self, host: HostId) -> &mut OrdSet<TopicPartition> {

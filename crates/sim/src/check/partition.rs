@@ -7,7 +7,7 @@ use super::duplicate_writes::BatchesInDoubt;
 use super::evidence::Evidence;
 use super::loss::{Allowance, Loss, LostTail, MissingRecords, Truncation, due_to};
 use super::violations::{Guarantee, Violations};
-use super::window::{Span, CommittedWindow};
+use super::window::{CommittedWindow, Span};
 use crate::base::{EventId, HostId, OrdMap, Sort, TopicPartition};
 use crate::storage::Log;
 use std::ops::Range;
@@ -195,7 +195,9 @@ impl PartitionCheck {
         if let Some(log) = ctx.evidence.log(broker, ctx.tp) {
             // Recovery truncates a partially written tail.
             let lost_tails = self.lost_tails.iter_mut().filter(|cut| cut.broker == broker);
-            lost_tails.for_each(|tail| tail.offset = tail.offset.min(log.log_end_offset()));
+            for tail in lost_tails {
+                tail.offset = tail.offset.min(log.log_end_offset());
+            }
         }
         self.resolve_missing(ctx);
     }
@@ -237,7 +239,12 @@ impl PartitionCheck {
     }
 
     /// Returns the leader's log, unless committed records at or after `from` may have been removed.
-    pub(super) fn intact_leader_log<'a>(&self, tp: &TopicPartition, from: i64, evidence: &'a dyn Evidence) -> Option<&'a Log> {
+    pub(super) fn intact_leader_log<'a>(
+        &self,
+        tp: &TopicPartition,
+        from: i64,
+        evidence: &'a dyn Evidence,
+    ) -> Option<&'a Log> {
         let is_intact = from >= self.cleaned_offset && !self.may_have_lost();
         let leader = self.active_leader().filter(|_| is_intact)?;
         evidence.log(leader, tp).filter(|log| log.topic_id() == Some(self.topic_id))
@@ -279,7 +286,14 @@ impl PartitionCheck {
                 }
                 view.next_offset = next_offset;
             }
-            _ => self.set_view(ReplicaView { broker, epoch, is_leader: true, high_watermark: 0, next_offset, log_epoch: epoch }),
+            _ => self.set_view(ReplicaView {
+                broker,
+                epoch,
+                is_leader: true,
+                high_watermark: 0,
+                next_offset,
+                log_epoch: epoch,
+            }),
         }
     }
 
@@ -293,7 +307,8 @@ impl PartitionCheck {
             return self.check_follower(broker, epoch, from, to, ctx);
         }
         if to < view.high_watermark.max(from) {
-            let message = format!("leader {broker} moved the high watermark of {} backward, from {from} to {to}", ctx.tp);
+            let message =
+                format!("leader {broker} moved the high watermark of {} backward, from {from} to {to}", ctx.tp);
             ctx.report_violation(Guarantee::HwMonotonic, message);
         }
         view.high_watermark = to;
@@ -332,14 +347,18 @@ impl PartitionCheck {
     fn on_stale_leader_commit(&mut self, log: &Log, leader: i32, from: i64, to: i64, ctx: &mut CheckContext<'_>) {
         let Some(leader_log) = ctx.log(leader, self.topic_id) else { return };
         let batches = log.batches_from(from).take_while(|batch| batch.last_offset < to);
-        let unknown: Vec<Span> = batches.map(Span::from_batch).filter(|span| !span.is_in(leader_log, self.cleaned_offset)).collect();
+        let unknown: Vec<Span> =
+            batches.map(Span::from_batch).filter(|span| !span.is_in(leader_log, self.cleaned_offset)).collect();
         for mut span in unknown {
-            let acked: Vec<(i64, u32)> =
-                self.acked.iter().filter(|(_, acked_span)| acked_span.digest == span.digest).map(|(key, _)| *key).collect();
-            acked
+            let acked: Vec<(i64, u32)> = self
+                .acked
                 .iter()
-                .filter_map(|key| self.acked.remove(key))
-                .for_each(|acked_span| span = Span { epoch: span.epoch, ..acked_span });
+                .filter(|(_, acked_span)| acked_span.digest == span.digest)
+                .map(|(key, _)| *key)
+                .collect();
+            for acked_span in acked.iter().filter_map(|key| self.acked.remove(key)) {
+                span = Span { epoch: span.epoch, ..acked_span };
+            }
             self.mark_missing(span, true);
         }
         self.resolve_missing(ctx);
@@ -418,7 +437,8 @@ impl PartitionCheck {
         let leader_log = self.active_leader().and_then(|leader| ctx.log(leader, self.topic_id));
         let (topic_id, wanted, cleaned) = (self.topic_id, batch.clone(), self.cleaned_offset);
         let has_batch = |log: &&Log| log.topic_id() == Some(topic_id) && wanted.is_in(log, cleaned);
-        let log_with_batch = leader_log.filter(has_batch).or_else(|| ctx.evidence.logs(ctx.tp).into_iter().find(has_batch));
+        let log_with_batch =
+            leader_log.filter(has_batch).or_else(|| ctx.evidence.logs(ctx.tp).into_iter().find(has_batch));
         let stored = log_with_batch.and_then(|log| log.batch_at(batch.base));
         // If no replica has the batch anymore, all we know is that an earlier leader wrote it.
         batch.epoch = stored.map_or(self.metadata.leader_epoch - 1, |stored| stored.leader_epoch);
@@ -449,7 +469,9 @@ impl PartitionCheck {
 
     /// Scans a new leader's log for the acknowledged and committed records, once it has taken over.
     fn scan_leader_log(&mut self, ctx: &mut CheckContext<'_>) {
-        let Some(leader) = self.active_leader().filter(|_| self.scanned_epoch != self.metadata.leader_epoch) else { return };
+        let Some(leader) = self.active_leader().filter(|_| self.scanned_epoch != self.metadata.leader_epoch) else {
+            return;
+        };
         let Some(log) = ctx.log(leader, self.topic_id) else { return };
         self.scanned_epoch = self.metadata.leader_epoch;
         for span in self.window.split_off_missing(log, self.cleaned_offset) {
@@ -478,7 +500,8 @@ impl PartitionCheck {
                 ctx.violations.record_recovery(loss, &span.acked);
                 self.mark_found(span, leader_log);
             }
-            let is_on_some_replica = |span: &Span| logs.iter().any(|log| span.is_fully_in(log) || span.split_by(log).is_some());
+            let is_on_some_replica =
+                |span: &Span| logs.iter().any(|log| span.is_fully_in(log) || span.split_by(log).is_some());
             if let Some(span) = still_lost.filter(is_on_some_replica) {
                 self.lost.insert((span.base, span.digest), (span, loss));
             }
@@ -508,12 +531,16 @@ impl PartitionCheck {
 
     /// Returns each producer's acknowledged records that the leader doesn't have, although they don't count as lost yet.
     pub(super) fn stranded(&self) -> impl Iterator<Item = (HostId, u32)> {
-        self.missing.iter().filter(|_| self.active_leader().is_some()).flat_map(|(_, missing)| missing.span.acked.by_producer())
+        self.missing
+            .iter()
+            .filter(|_| self.active_leader().is_some())
+            .flat_map(|(_, missing)| missing.span.acked.by_producer())
     }
 
     /// Returns how many of the [`Self::stranded`] records are in batches that start at these offsets.
     pub(super) fn stranded_at(&self, offsets: &Range<i64>) -> u64 {
-        let in_range = self.missing.iter().filter(|((base, _), _)| self.active_leader().is_some() && offsets.contains(base));
+        let in_range =
+            self.missing.iter().filter(|((base, _), _)| self.active_leader().is_some() && offsets.contains(base));
         in_range.flat_map(|(_, missing)| missing.span.acked.by_producer()).map(|(_, records)| u64::from(records)).sum()
     }
 
@@ -526,7 +553,8 @@ impl PartitionCheck {
         let logs: Vec<&Log> = logs.into_iter().filter(|log| log.topic_id() == Some(self.topic_id)).collect();
         let leader_log = self.active_leader().and_then(|leader| ctx.log(leader, self.topic_id));
         // A log that conflicts with committed records gets truncated from that point, so nothing later in it is safe either.
-        let logs: Vec<&Log> = logs.into_iter().filter(|log| leader_log.is_none_or(|it| !conflicts_with_leader(log, it))).collect();
+        let logs: Vec<&Log> =
+            logs.into_iter().filter(|log| leader_log.is_none_or(|it| !conflicts_with_leader(log, it))).collect();
         for (_, MissingRecords { mut span, was_committed }) in std::mem::take(&mut self.missing) {
             if let Some(log) = leader_log.filter(|log| span.is_in(log, self.cleaned_offset)) {
                 self.mark_found(span, log);

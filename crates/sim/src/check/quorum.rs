@@ -21,14 +21,17 @@ impl QuorumCheck {
     pub(super) fn check_leader(&mut self, host: HostId, epoch: i32, violations: &mut Violations) {
         let leader = *self.leaders.entry(epoch).or_insert(host);
         if leader != host {
-            violations.report(Guarantee::OneLeaderPerEpoch, format!("two controllers both led the quorum in epoch {epoch}"));
+            violations
+                .report(Guarantee::OneLeaderPerEpoch, format!("two controllers both led the quorum in epoch {epoch}"));
         }
         evict_oldest(&mut self.leaders);
     }
 
     /// Checks a batch that a node considers committed.
     pub(super) fn check_committed(&mut self, base_offset: i64, batch: Batch, violations: &mut Violations) {
-        if self.committed.len() == MAX_HISTORY_LEN && self.committed.get_min().is_some_and(|(oldest, _)| base_offset < *oldest) {
+        if self.committed.len() == MAX_HISTORY_LEN
+            && self.committed.get_min().is_some_and(|(oldest, _)| base_offset < *oldest)
+        {
             return;
         }
         let known = *self.committed.entry(base_offset).or_insert(batch);

@@ -82,7 +82,8 @@ impl SendOrderCheck {
                 match history.producers.get(id).copied() {
                     Some((last, last_offset)) if (sequence > last) != (offset > last_offset) && sequence != last => {
                         let (earlier, later) = (last.min(sequence).1, last.max(sequence).1);
-                        let (first, second) = if last < sequence { (last_offset, offset) } else { (offset, last_offset) };
+                        let (first, second) =
+                            if last < sequence { (last_offset, offset) } else { (offset, last_offset) };
                         let message = format!(
                             "producer {id} sent sequence {earlier} before {later} to {partition}, but they \
                              were stored at offsets {first} and {second}"

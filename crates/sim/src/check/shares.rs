@@ -120,7 +120,9 @@ impl SharePartitionProgress {
     fn reset(&mut self, start_offset: i64) {
         self.saved = OffsetSet::default();
         self.passable.set((0, start_offset), true);
-        self.leaders.iter_mut().for_each(|leader| leader.is_stale = true);
+        for leader in self.leaders.iter_mut() {
+            leader.is_stale = true;
+        }
     }
 
     fn check_start_offset(&self, to: i64, violations: &mut Violations) {
@@ -142,7 +144,8 @@ impl SharePartitionProgress {
         let Self { group, tp, .. } = self;
         let Some(leader) = self.leaders.iter_mut().find(|leader| leader.host == host) else { return };
         if let ShareRecordEvent::Acquired { member, .. } = event {
-            let checks = [(&leader.locked, Guarantee::OneLock, "locked"), (&leader.saved, Guarantee::FinishedStays, "finished")];
+            let checks =
+                [(&leader.locked, Guarantee::OneLock, "locked"), (&leader.saved, Guarantee::FinishedStays, "finished")];
             for (_, guarantee, state_name) in checks.into_iter().filter(|(offsets, ..)| offsets.count(span) > 0) {
                 let (first, last) = (span.0, span.1 - 1);
                 let message = format!(

@@ -50,14 +50,19 @@ impl StreamsCountCheck {
     ) {
         match fact {
             Fact::Streams(StreamsFact::Committing { application, tasks }) => {
-                let violations: Vec<String> = tasks.iter().filter_map(|task| self.record_commit_request(application, task)).collect();
+                let violations: Vec<String> =
+                    tasks.iter().filter_map(|task| self.record_commit_request(application, task)).collect();
                 let (application, tasks) = (application.clone(), tasks.clone());
-                self.pending_commits
-                    .insert(host, Arc::new(PendingCommit { application, tasks, violation: violations.into_iter().next() }));
+                self.pending_commits.insert(
+                    host,
+                    Arc::new(PendingCommit { application, tasks, violation: violations.into_iter().next() }),
+                );
             }
             Fact::TransactionCalled { call: TransactionCall::Commit, .. } => {
                 let Some(pending) = self.pending_commits.remove(&host) else { return };
-                pending.tasks.iter().for_each(|task| self.record_commit_success(&pending.application, task));
+                for task in pending.tasks.iter() {
+                    self.record_commit_success(&pending.application, task);
+                }
                 let Some(violation) = &pending.violation else { return };
                 let inputs = pending.tasks.iter().flat_map(|task| &task.read).map(|(tp, ..)| &tp.topic);
                 let topics = inputs.chain(pending.tasks.iter().flat_map(|task| &task.changelogs)).map(|topic| &**topic);
@@ -71,7 +76,9 @@ impl StreamsCountCheck {
             _ if self.tasks.is_empty() => {}
             Fact::OffsetReset { partition, from: PositionFrom::Policy | PositionFrom::Truncation, .. } => {
                 let group = self.groups.get(&host);
-                self.tasks.retain(|(application, _), commits| Some(application) != group || !commits.partitions.contains(partition));
+                self.tasks.retain(|(application, _), commits| {
+                    Some(application) != group || !commits.partitions.contains(partition)
+                });
             }
             // Offsets committed outside a transaction carry no guarantee.
             Fact::OffsetsCommitted { group, member, .. } if member.is_empty() => self.remove_application(group),
@@ -101,7 +108,9 @@ impl StreamsCountCheck {
         let violation = (!commits.positions.contains(&from)).then(|| {
             let task = format!("task {} of {application}", progress.task);
             let format_offset = |(tp, offset): (&TopicPartition, &i64)| format!("{tp} offset {offset}");
-            let format_offsets = |offsets: &[i64]| commits.partitions.iter().zip(offsets).map(format_offset).collect::<Vec<_>>().join(", ");
+            let format_offsets = |offsets: &[i64]| {
+                commits.partitions.iter().zip(offsets).map(format_offset).collect::<Vec<_>>().join(", ")
+            };
             match (commits.positions.iter().find(|(offsets, _)| *offsets == from.0), from.1) {
                 (Some((_, Some(expected))), Some(total)) => {
                     format!(
@@ -109,7 +118,11 @@ impl StreamsCountCheck {
                         format_offsets(&from.0)
                     )
                 }
-                _ => format!("{task} resumed at {}, but it had committed {}", format_offsets(&from.0), format_offsets(&commits.positions[0].0)),
+                _ => format!(
+                    "{task} resumed at {}, but it had committed {}",
+                    format_offsets(&from.0),
+                    format_offsets(&commits.positions[0].0)
+                ),
             }
         });
         if !commits.positions.contains(&to) {
@@ -122,7 +135,9 @@ impl StreamsCountCheck {
     fn record_commit_success(&mut self, application: &Arc<str>, progress: &TaskProgress) {
         let Some(commits) = self.tasks.get_mut(&(application.clone(), progress.task.clone())) else { return };
         let (_, (reached, _)) = commit_positions(progress);
-        Arc::make_mut(commits).positions.retain(|(offsets, _)| offsets.iter().zip(&reached).all(|(offset, min)| offset >= min));
+        Arc::make_mut(commits)
+            .positions
+            .retain(|(offsets, _)| offsets.iter().zip(&reached).all(|(offset, min)| offset >= min));
     }
 }
 

@@ -66,7 +66,11 @@ impl RangeSummary {
             let index = open.iter().position(|it| it.producer_id == header.producer_id);
             if header.is_control() {
                 if let Some(is_commit) = index.and_then(|_| control::end_of_transaction(&batch.bytes)) {
-                    summary.complete_transaction(open.remove(index.expect("the transaction is open")), &header, is_commit);
+                    summary.complete_transaction(
+                        open.remove(index.expect("the transaction is open")),
+                        &header,
+                        is_commit,
+                    );
                 }
             } else if is_inside {
                 let records = records_in(batch, &header, (first, last));
@@ -95,7 +99,9 @@ impl RangeSummary {
         let OpenTransaction { producer_id, epoch, first_offset, records } = transaction;
         match is_commit {
             true => self.committed += records,
-            false => self.first_aborted = Some(self.first_aborted.map_or(first_offset, |other| other.min(first_offset))),
+            false => {
+                self.first_aborted = Some(self.first_aborted.map_or(first_offset, |other| other.min(first_offset)))
+            }
         }
         self.completed.push((producer_id, epoch, marker.producer_epoch, is_commit));
     }

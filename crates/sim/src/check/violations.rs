@@ -1,7 +1,7 @@
 //! The list of guarantees, and the violations found so far.
 
-use super::loss::Loss;
 use super::acked_counts::AckedCounts;
+use super::loss::Loss;
 use crate::base::{EventId, HostId, OrdMap};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -124,7 +124,8 @@ impl Violations {
     pub(super) fn record_loss(&mut self, counts: &AckedCounts, loss: Loss) -> usize {
         self.adjust_loss_counts(&loss.partition.topic, counts, |sum, records| sum + records);
         if loss.causes.is_empty() {
-            self.unexplained_loss.get_or_insert_with(|| Box::new(Breach { event: loss.event, what: loss.without_count() }));
+            self.unexplained_loss
+                .get_or_insert_with(|| Box::new(Breach { event: loss.event, what: loss.without_count() }));
         }
         let losses = Arc::make_mut(&mut self.losses);
         let latest = losses.iter().rposition(|known| known.partition == loss.partition);
@@ -147,13 +148,17 @@ impl Violations {
     }
 
     fn describe_losses(&mut self) {
-        let breach = Loss::summary(&self.losses).map(|message| Box::new(Breach { event: self.losses[0].event, what: message }));
+        let breach =
+            Loss::summary(&self.losses).map(|message| Box::new(Breach { event: self.losses[0].event, what: message }));
         self.breaches[Guarantee::AckedLost as usize] = breach;
     }
 
     fn adjust_loss_counts(&mut self, topic: &Arc<str>, counts: &AckedCounts, change: fn(u64, u64) -> u64) {
         for (producer, records) in counts.by_producer() {
-            let (producer_total, topic_total) = (self.lost_by_producer.entry(producer).or_default(), self.lost_by_topic.entry(topic.clone()).or_default());
+            let (producer_total, topic_total) = (
+                self.lost_by_producer.entry(producer).or_default(),
+                self.lost_by_topic.entry(topic.clone()).or_default(),
+            );
             for sum in [&mut self.lost_records, producer_total, topic_total] {
                 *sum = change(*sum, u64::from(records));
             }

@@ -8,8 +8,8 @@
 //! as markers, and neither are different leader epochs. That keeps the count exact when a loss starts in the middle of
 //! a span. The window therefore has about [`MAX_SPANS`] spans, or more if the log has more such boundaries.
 
-use super::evidence::Evidence;
 use super::acked_counts::AckedCounts;
+use super::evidence::Evidence;
 use crate::base::{HostId, TopicPartition, Vector};
 use crate::storage::{Log, StoredBatch};
 
@@ -99,7 +99,10 @@ impl Span {
         let epochs = self.epoch..=self.max_epoch?;
         let batches = log.batches_from(self.base).take_while(|batch| batch.last_offset <= self.last);
         let matching = batches.take_while(|batch| epochs.contains(&batch.leader_epoch));
-        let head = matching.map(Self::from_batch).reduce(|head, next| head.merge(&next)).filter(|head| head.last < self.last)?;
+        let head = matching
+            .map(Self::from_batch)
+            .reduce(|head, next| head.merge(&next))
+            .filter(|head| head.last < self.last)?;
         let tail_len = u32::try_from(self.last - head.last).unwrap_or(u32::MAX);
         let (head_acked, tail_acked) = self.acked.split_off(tail_len);
         let digest = self.digest.wrapping_sub(head.digest);
@@ -145,7 +148,13 @@ impl CommittedWindow {
 
     /// Drops the spans that every replica has deleted, and merges old ones. Below `cleaned_offset`, where compaction has run,
     /// any spans can be merged.
-    pub(super) fn shrink(&mut self, tp: &TopicPartition, replicas: &[i32], cleaned_offset: i64, evidence: &dyn Evidence) {
+    pub(super) fn shrink(
+        &mut self,
+        tp: &TopicPartition,
+        replicas: &[i32],
+        cleaned_offset: i64,
+        evidence: &dyn Evidence,
+    ) {
         let start = |replica: &i32| evidence.log(*replica, tp).map_or(0, Log::log_start_offset);
         let floor = replicas.iter().map(start).min().unwrap_or(0);
         let deleted_count = self.spans.iter().take_while(|span| span.last < floor).count();
@@ -154,7 +163,8 @@ impl CommittedWindow {
         let mut old = std::mem::take(&mut self.spans).into_iter().peekable();
         while let Some(span) = old.next() {
             let can_merge = |next: &Span| {
-                next.last < cleaned_offset || (next.epoch, next.is_acknowledged()) == (span.epoch, span.is_acknowledged())
+                next.last < cleaned_offset
+                    || (next.epoch, next.is_acknowledged()) == (span.epoch, span.is_acknowledged())
             };
             self.spans.push_back(old.next_if(can_merge).map_or_else(|| span.clone(), |next| span.merge(&next)));
         }
@@ -164,7 +174,9 @@ impl CommittedWindow {
 
     /// Removes and returns the first span that `log` doesn't have, and all spans after it.
     pub(super) fn split_off_missing(&mut self, log: &Log, cleaned_offset: i64) -> Vec<Span> {
-        let Some(index) = self.spans.iter().position(|span| !span.is_in(log, cleaned_offset)) else { return Vec::new() };
+        let Some(index) = self.spans.iter().position(|span| !span.is_in(log, cleaned_offset)) else {
+            return Vec::new();
+        };
         self.end = self.spans[index].base;
         self.spans.split_off(index).into_iter().collect()
     }

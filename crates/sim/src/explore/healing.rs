@@ -46,7 +46,14 @@ pub(super) fn heal(explorer: &mut Explorer<'_>) -> Vec<String> {
     close_producers(explorer);
     wait_for_full_recovery(explorer);
     let world = explorer.world();
-    [cluster_problems(world), client_problems(world), shares::lag_problems(world, explorer.script), replica_problems(world), guarantee_problems(world)].concat()
+    [
+        cluster_problems(world),
+        client_problems(world),
+        shares::lag_problems(world, explorer.script),
+        replica_problems(world),
+        guarantee_problems(world),
+    ]
+    .concat()
 }
 
 /// Waits for a full recovery, allowing extra time if the clients' settings call for it.
@@ -64,7 +71,9 @@ fn wait_for_full_recovery(explorer: &mut Explorer<'_>) {
     }
     let release_time = recovery_time::time_to_revoke_deleted(explorer.world());
     if release_time > SimDuration::ZERO {
-        wait_until(explorer, checks_for(release_time), |world| recovery_time::time_to_revoke_deleted(world) == SimDuration::ZERO);
+        wait_until(explorer, checks_for(release_time), |world| {
+            recovery_time::time_to_revoke_deleted(world) == SimDuration::ZERO
+        });
         // The groups can only start to recover now.
         if wait_until(explorer, MAX_HEALTH_CHECKS, is_recovered) {
             return;
@@ -188,7 +197,8 @@ fn abort_hanging_transactions(
         let log = leader_log(world, &tp).filter(|log| log.open_transactions() > 0)?;
         Some((tp, log.last_stable_offset()))
     };
-    let still_open: SortedSet<(TopicPartition, i64)> = world.all_partitions().into_iter().filter_map(first_open).collect();
+    let still_open: SortedSet<(TopicPartition, i64)> =
+        world.all_partitions().into_iter().filter_map(first_open).collect();
     open.retain(|transaction, _| still_open.contains(transaction));
     for transaction in &still_open {
         if check - *open.entry(transaction.clone()).or_insert(check) > MAX_OPEN_TRANSACTION_CHECKS {
@@ -237,7 +247,10 @@ fn restart_copiers_of_deleted_partitions(explorer: &mut Explorer<'_>) {
 /// Restarts, as an operator would, any copier whose latest batches the leader has lost. With transaction version 1, an
 /// OUT_OF_ORDER_SEQUENCE_NUMBER during a commit doesn't bump the epoch, so every later transaction fails the same way.
 /// Kafka 3.9.1 does this too. `rejections` counts these errors by producer and epoch.
-fn restart_copiers_out_of_sequence(explorer: &mut Explorer<'_>, rejections: &mut SortedMap<(HostId, Option<i16>), u32>) {
+fn restart_copiers_out_of_sequence(
+    explorer: &mut Explorer<'_>,
+    rejections: &mut SortedMap<(HostId, Option<i16>), u32>,
+) {
     let is_rejection = |event: &TraceEvent| {
         matches!(event.kind, TraceKind::Fact(Fact::SendFailed { error: ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER, .. }))
     };
@@ -411,7 +424,10 @@ fn replica_problems(world: &World) -> Vec<String> {
         let pruned_to = |log: &Log| if &*tp.topic == SHARE_STATE_TOPIC { log.log_start_offset() } else { 0 };
         let differs = |log: &Log| match may_differ {
             true => log.log_end_offset() != leader.log_end_offset(),
-            false => comparable_content(log, 0) != comparable_content(leader, pruned_to(log)) && !missed_a_tombstone(log, leader),
+            false => {
+                comparable_content(log, 0) != comparable_content(leader, pruned_to(log))
+                    && !missed_a_tombstone(log, leader)
+            }
         };
         for replica in info.replicas {
             let log = world.replica(replica, &tp);
@@ -430,8 +446,11 @@ fn replica_problems(world: &World) -> Vec<String> {
 fn missed_a_tombstone(log: &Log, other: &Log) -> bool {
     let has_short_retention = log.config().compaction.is_some_and(|config| config.delete_retention_ms < 60_000);
     let (records, other_records) = (newest_committed(log, i64::MAX), newest_committed(other, i64::MAX));
-    let (fewer, more) = if records.len() < other_records.len() { (records, other_records) } else { (other_records, records) };
-    has_short_retention && log.log_end_offset() == other.log_end_offset() && fewer.iter().all(|record| more.contains(record))
+    let (fewer, more) =
+        if records.len() < other_records.len() { (records, other_records) } else { (other_records, records) };
+    has_short_retention
+        && log.log_end_offset() == other.log_end_offset()
+        && fewer.iter().all(|record| more.contains(record))
 }
 
 /// Returns the parts of a log that replicas must agree on. This excludes the high watermark: a follower only learns it
@@ -441,7 +460,8 @@ fn comparable_content(log: &Log, from: i64) -> impl PartialEq + use<> {
     let (end, batches) = (log.log_end_offset(), log.batches_from(log.log_start_offset().max(from)));
     // Replicas are compacted at different times, so they only agree on the latest record for each key.
     let newest = log.config().compaction.map(|_| newest_committed(log, end));
-    let fingerprints = batches.filter(|_| newest.is_none()).map(|batch| (batch.base_offset, batch.crc, batch.leader_epoch));
+    let fingerprints =
+        batches.filter(|_| newest.is_none()).map(|batch| (batch.base_offset, batch.crc, batch.leader_epoch));
     let fingerprints: Vec<(i64, u32, i32)> = fingerprints.collect();
     (end, fingerprints, newest)
 }

@@ -13,15 +13,15 @@
 
 pub mod experiment;
 mod healing;
+mod incident;
+mod random_setup;
 mod recovery_time;
 mod search;
-mod random_setup;
 mod shares;
-mod incident;
 mod walk;
 
-pub use search::{Counterexample, FaultKind, Options, Outcome, Progress, Search, SearchGoal, suggested_goals};
 pub use incident::{Clue, IncidentCase, IncidentCause, Verdict, check_durability};
+pub use search::{Counterexample, FaultKind, Options, Outcome, Progress, Search, SearchGoal, suggested_goals};
 
 use crate::base::{HostId, Rng, SimDuration, SimTime, SortedSet};
 use crate::script::{Line, Runner, Script, Statement};
@@ -85,7 +85,9 @@ impl Explorer<'_> {
     /// Returns the trace events since the last call.
     fn take_trace(&mut self) -> Vec<TraceEvent> {
         let trace = self.runner.world_mut().take_trace();
-        trace.iter().for_each(|event| self.history.read(event));
+        for event in trace.iter() {
+            self.history.read(event);
+        }
         trace
     }
 

@@ -124,7 +124,9 @@ impl<'a, 'b> Walk<'a, 'b> {
             StepKind::Start => self.pick_down_node().map(|node| format!("start {node}")),
             StepKind::Pause => self.pick_node_in("running").map(|node| format!("pause {node}")),
             StepKind::Resume => self.pick_node_in("paused").map(|node| format!("resume {node}")),
-            StepKind::Cut => self.pick_link().map(|(a, b)| format!("cut {a} {b}{}", pick_random(self.rng, &["", "", " --one-way"]))),
+            StepKind::Cut => {
+                self.pick_link().map(|(a, b)| format!("cut {a} {b}{}", pick_random(self.rng, &["", "", " --one-way"])))
+            }
             StepKind::Heal if chance(self.rng, 50) => Some("heal".into()),
             StepKind::Heal => self.pick_link().map(|(a, b)| format!("heal {a} {b}")),
             StepKind::SlowLink => self.pick_link().map(|(a, b)| {
@@ -141,7 +143,8 @@ impl<'a, 'b> Walk<'a, 'b> {
                 self.pick_node_in("running").map(|node| format!("skew {node} {offset}"))
             }
             StepKind::Slow => {
-                let (resource, factor) = (pick_random(self.rng, &["disk", "cpu"]), pick_random(self.rng, &["x10", "x100", "x1000"]));
+                let (resource, factor) =
+                    (pick_random(self.rng, &["disk", "cpu"]), pick_random(self.rng, &["x10", "x100", "x1000"]));
                 let node = self.pick_node_in("running").filter(|node| resource == "cpu" || has_disk(node));
                 node.map(|node| format!("slow {resource} {node} {factor}"))
             }
@@ -150,7 +153,9 @@ impl<'a, 'b> Walk<'a, 'b> {
             StepKind::Diagnose => Some(pick_random(self.rng, &DIAGNOSTIC_COMMANDS).to_owned()),
             StepKind::Admin => self.admin_command(),
             StepKind::Transaction => self.transaction_command(),
-            StepKind::Voters if self.explorer.world().spec().has_zookeeper() => Some(FORCE_CONTROLLER_ELECTION.to_owned()),
+            StepKind::Voters if self.explorer.world().spec().has_zookeeper() => {
+                Some(FORCE_CONTROLLER_ELECTION.to_owned())
+            }
             StepKind::Voters => self.voter_command(),
             StepKind::Reassign => self.reassign_command(),
             StepKind::Quota => self.quota_command(),

@@ -131,7 +131,12 @@ impl Breakpoints {
         }
         let leadership = |tp: TopicPartition| world.partition(&tp).map(|info| (tp, (info.leader, info.isr)));
         self.partitions = world.all_partitions().into_iter().filter_map(leadership).collect();
-        self.broken_guarantees = world.guarantees().into_iter().filter(|guarantee| guarantee.breach.is_some()).map(|guarantee| guarantee.name).collect();
+        self.broken_guarantees = world
+            .guarantees()
+            .into_iter()
+            .filter(|guarantee| guarantee.breach.is_some())
+            .map(|guarantee| guarantee.name)
+            .collect();
         self.next_event = world.event_count();
     }
 
@@ -148,14 +153,20 @@ impl Breakpoints {
                     self.reset(world);
                 }
                 let warning = new.warning(world).map(|warning| format!(" {warning}")).unwrap_or_default();
-                Ok(format!("Breakpoint {}: {new}.{warning}", existing_index.map_or(self.entries.len(), |index| index + 1)))
+                Ok(format!(
+                    "Breakpoint {}: {new}.{warning}",
+                    existing_index.map_or(self.entries.len(), |index| index + 1)
+                ))
             }
             BreakCommand::List if self.is_empty() => {
                 Ok("No breakpoints are set. Try `break when leader changes`.".into())
             }
-            BreakCommand::List => {
-                Ok(self.all().zip(1..).map(|(breakpoint, n)| format!("{n}  {breakpoint}")).collect::<Vec<_>>().join("\n"))
-            }
+            BreakCommand::List => Ok(self
+                .all()
+                .zip(1..)
+                .map(|(breakpoint, n)| format!("{n}  {breakpoint}"))
+                .collect::<Vec<_>>()
+                .join("\n")),
             BreakCommand::Remove(number) if (1..=self.entries.len()).contains(number) => {
                 Ok(format!("Removed breakpoint {number}: {}.", self.entries.remove(number - 1).0))
             }
@@ -185,7 +196,11 @@ impl Breakpoints {
             if let (false, true, BreakTrigger::True(expression)) =
                 (std::mem::replace(was_true, is_true), is_true, &breakpoint.when)
             {
-                triggered.push((index, None, format!("{} became true: {}.", expression.text, expression.findings(world))));
+                triggered.push((
+                    index,
+                    None,
+                    format!("{} became true: {}.", expression.text, expression.findings(world)),
+                ));
             }
         }
         let (index, event, _) = triggered.first()?;
@@ -226,13 +241,16 @@ impl Breakpoints {
     }
 
     fn check_guarantees(&mut self, world: &World, triggered: &mut Vec<Triggered>) {
-        if !self.all().any(|breakpoint| matches!(breakpoint.when, BreakTrigger::GuaranteeBreaks(_))) || world.guarantees_hold() {
+        if !self.all().any(|breakpoint| matches!(breakpoint.when, BreakTrigger::GuaranteeBreaks(_)))
+            || world.guarantees_hold()
+        {
             return;
         }
         for guarantee in world.guarantees() {
-            let Some(breach) = guarantee.breach.filter(|_| !self.broken_guarantees.contains(&guarantee.name)) else { continue };
-            let watches =
-                |breakpoint: &Breakpoint| matches!(&breakpoint.when, BreakTrigger::GuaranteeBreaks(name) if matches_filter(name, &guarantee.name));
+            let Some(breach) = guarantee.breach.filter(|_| !self.broken_guarantees.contains(&guarantee.name)) else {
+                continue;
+            };
+            let watches = |breakpoint: &Breakpoint| matches!(&breakpoint.when, BreakTrigger::GuaranteeBreaks(name) if matches_filter(name, &guarantee.name));
             let sentence = format!("The {} guarantee was broken: {}.", guarantee.name, breach.what);
             triggered.extend(self.all().position(watches).map(|index| (index, Some(breach.event), sentence)));
             self.broken_guarantees.push(guarantee.name);
@@ -240,16 +258,26 @@ impl Breakpoints {
     }
 
     #[deprecated(note = "renamed to `check`")]
-    pub fn look(&mut self, events: &[TraceEvent], world: &World) -> Option<Hit> { self.check(events, world) }
+    pub fn look(&mut self, events: &[TraceEvent], world: &World) -> Option<Hit> {
+        self.check(events, world)
+    }
 }
 
 impl BreakTrigger {
     /// Describes a fact from `host` if it triggers this breakpoint.
-    fn describe_match(&self, fact: &Fact, before: Option<&PartitionLeadership>, host: &str, world: &World) -> Option<String> {
+    fn describe_match(
+        &self,
+        fact: &Fact,
+        before: Option<&PartitionLeadership>,
+        host: &str,
+        world: &World,
+    ) -> Option<String> {
         let set = |ids: &[i32]| Value::Set(ids.iter().map(|id| Value::Number(i64::from(*id))).collect());
         let broker = |id: &Option<i32>| id.map_or("none".into(), |id| format!("broker {id}"));
         match (self, fact) {
-            (Self::IsrShrinks(scope), Fact::PartitionChanged { partition, isr, .. }) if is_in_scope(scope, partition) => {
+            (Self::IsrShrinks(scope), Fact::PartitionChanged { partition, isr, .. })
+                if is_in_scope(scope, partition) =>
+            {
                 let (_, old) = before.filter(|(_, old)| old.len() > isr.len())?;
                 Some(format!("The ISR of {partition} shrank from {} to {}.", set(old), set(isr)))
             }
@@ -257,12 +285,16 @@ impl BreakTrigger {
                 let (old, _) = before.filter(|(old, _)| old != leader && is_in_scope(scope, partition))?;
                 Some(format!("The leader of {partition} changed from {} to {}.", broker(old), broker(leader)))
             }
-            (Self::GroupRebalances(name), Fact::GroupRebalancing { group, reason, .. }) if matches_filter(name, group) => {
+            (Self::GroupRebalances(name), Fact::GroupRebalancing { group, reason, .. })
+                if matches_filter(name, group) =>
+            {
                 Some(format!("Group {group} is rebalancing: {}.", reason.trim_end_matches('.')))
             }
-            (Self::GroupRebalances(name), Fact::GroupTargeted { group, epoch, .. }) if matches_filter(name, group) => Some(
-                format!("Group {group} is rebalancing: its coordinator computed the assignment for epoch {epoch}."),
-            ),
+            (Self::GroupRebalances(name), Fact::GroupTargeted { group, epoch, .. }) if matches_filter(name, group) => {
+                Some(format!(
+                    "Group {group} is rebalancing: its coordinator computed the assignment for epoch {epoch}."
+                ))
+            }
             (Self::KeyIsRead(key), Fact::Polled { partition, first_offset, last_offset, .. }) => {
                 let offset = offset_of_key(world, partition, (*first_offset, *last_offset), key)?;
                 Some(format!("Key {key} was read by {host} at offset {offset} of {partition}."))
@@ -288,7 +320,8 @@ fn offset_of_key(world: &World, tp: &TopicPartition, (first, last): (i64, i64), 
     let batches = logs.find(|log| log.log_end_offset() > last)?.batches_from(first);
     let batches = batches.take_while(|batch| batch.base_offset <= last);
     let mut decoded = batches.flat_map(|batch| records::decode(&batch.bytes).unwrap_or_default());
-    decoded.find(|(offset, record)| (first..=last).contains(offset) && record.key.as_deref() == Some(key.as_bytes()))
+    decoded
+        .find(|(offset, record)| (first..=last).contains(offset) && record.key.as_deref() == Some(key.as_bytes()))
         .map(|(offset, _)| offset)
 }
 

@@ -92,7 +92,8 @@ pub fn loss_note(expression: &Expression, world: &World) -> Option<String> {
 fn acks_zero_note(world: &World, producer_or_topic: Option<&str>) -> Option<String> {
     let sent = world.guarantee_state().records_without_acks().filter(|((host, topic), _)| {
         producer_or_topic.is_none_or(|name| {
-            *topic == world.trace_name(name) || world.producers().any(|(id, producer)| id == *host && producer.name() == name)
+            *topic == world.trace_name(name)
+                || world.producers().any(|(id, producer)| id == *host && producer.name() == name)
         })
     });
     let records = match sent.map(|(_, count)| count).sum::<u64>() {

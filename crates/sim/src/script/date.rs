@@ -19,7 +19,8 @@ pub(super) fn parse_utc(text: &str) -> Option<i64> {
         return None;
     }
     let days: i64 =
-        (1970..year).map(days_in_year).sum::<i64>() + (1..month).map(|m| days_in_month(year, m)).sum::<i64>() + date - 1;
+        (1970..year).map(days_in_year).sum::<i64>() + (1..month).map(|m| days_in_month(year, m)).sum::<i64>() + date
+            - 1;
     Some((((days * 24 + hour) * 60 + minute) * 60 + second) * 1_000 + millis)
 }
 

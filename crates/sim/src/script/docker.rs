@@ -75,7 +75,9 @@ pub(super) fn classify(call: &ContainerCall<'_>, at: Position) -> Result<CallKin
         "pull" | "build" | "login" => return Ok(CallKind::Prepare),
         _ if is_resource && matches!(object, "create" | "pull") => return Ok(CallKind::Prepare),
         _ if is_read_only(verb) || (is_resource && is_read_only(object)) => {
-            return Ok(CallKind::Inspect(format!("`{name}` isn't simulated. Use `status` to see the cluster's nodes.\n")));
+            return Ok(CallKind::Inspect(format!(
+                "`{name}` isn't simulated. Use `status` to see the cluster's nodes.\n"
+            )));
         }
         "stop" => return Ok(CallKind::Lifecycle(Action::Stop)),
         "kill" => return Ok(CallKind::Lifecycle(Action::Kill)),

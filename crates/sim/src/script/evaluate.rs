@@ -138,7 +138,11 @@ fn broken_guarantees(world: &World) -> Vec<String> {
     if guarantees.iter().all(|guarantee| guarantee.breach.is_none()) {
         return vec!["all guarantees hold".into()];
     }
-    guarantees.iter().filter(|guarantee| guarantee.breach.is_some()).map(|guarantee| guarantee_finding(world, &guarantee.name)).collect()
+    guarantees
+        .iter()
+        .filter(|guarantee| guarantee.breach.is_some())
+        .map(|guarantee| guarantee_finding(world, &guarantee.name))
+        .collect()
 }
 
 fn guarantee_finding(world: &World, name: &str) -> String {
@@ -252,7 +256,9 @@ impl<'a> Evaluator<'a> {
     fn extended(&mut self, query: &ExtendedQuery, at: Position) -> Value {
         let world = self.world;
         match query {
-            ExtendedQuery::Streams(query) => query.value(world).unwrap_or_else(|missing| self.report_missing(at, missing)),
+            ExtendedQuery::Streams(query) => {
+                query.value(world).unwrap_or_else(|missing| self.report_missing(at, missing))
+            }
             ExtendedQuery::Refetched(group) => world
                 .refetched(group)
                 .map_or_else(|reason| self.report_unknown(at, &format!("refetched({group})"), reason), count),
@@ -273,7 +279,8 @@ impl<'a> Evaluator<'a> {
                     Some(_) => world.guarantee_state().duplicate_writes(&topic, world).map_err(String::from),
                     None => Err(no_such_topic(world, name)),
                 };
-                found.map_or_else(|reason| self.report_unknown(at, &format!("duplicate-writes({name})"), &reason), count)
+                found
+                    .map_or_else(|reason| self.report_unknown(at, &format!("duplicate-writes({name})"), &reason), count)
             }
         }
     }
@@ -313,11 +320,13 @@ impl<'a> Evaluator<'a> {
             Query::Lost(None) => count(self.world.lost()),
             Query::Lost(Some(name)) => match self.world.lost_of(name).or_else(|| lost_in(self.world, name)) {
                 Some(lost) => count(lost),
-                None => self.report_missing(at, format!("{}; {}", no_such_producer(self.world, name), no_such_topic(self.world, name))),
+                None => self.report_missing(
+                    at,
+                    format!("{}; {}", no_such_producer(self.world, name), no_such_topic(self.world, name)),
+                ),
             },
-            Query::LostIn(name) => {
-                lost_in(self.world, name).map_or_else(|| self.report_missing(at, no_such_topic(self.world, name)), count)
-            }
+            Query::LostIn(name) => lost_in(self.world, name)
+                .map_or_else(|| self.report_missing(at, no_such_topic(self.world, name)), count),
             Query::Requests(api, None) => count(self.world.requests(*api)),
             Query::Requests(api, Some(name)) => match self.world.requests_of(*api, name) {
                 Some(requests) => count(requests),
@@ -328,7 +337,8 @@ impl<'a> Evaluator<'a> {
                 self.partition(tp, at, |_| unread)
             }
             Query::Versions(subject) => {
-                let count = self.world.registry().map_or(0, |(_, registry)| registry.store().versions(subject, false).len());
+                let count =
+                    self.world.registry().map_or(0, |(_, registry)| registry.store().versions(subject, false).len());
                 Value::Number(count as i64)
             }
             Query::Record(tp, offset) => match self.world.partition(tp) {
@@ -350,9 +360,10 @@ impl<'a> Evaluator<'a> {
                 Ok(cluster) => self.world.active_controller_of(cluster).map_or(Value::None, number),
                 Err(error) => self.report_missing(at, error.0),
             },
-            Query::MirrorLag(name) => {
-                self.world.mirror_lag(name).map_or_else(|| self.report_missing(at, no_such_topic(self.world, name)), count)
-            }
+            Query::MirrorLag(name) => self
+                .world
+                .mirror_lag(name)
+                .map_or_else(|| self.report_missing(at, no_such_topic(self.world, name)), count),
             Query::MirrorDuplicates(group) => count(self.world.failover(group).duplicates),
             Query::MirrorSkipped(group) => count(self.world.failover(group).skipped),
             Query::Assigned(name) => match self.world.consumer(name) {
@@ -382,7 +393,9 @@ impl<'a> Evaluator<'a> {
                 None => self.report_missing(at, no_such_consumer(self.world, name)),
             },
             Query::Streams(query) => self.extended(query, at),
-            Query::ZooKeeper(query) => query.value(self.world).unwrap_or_else(|missing| self.report_missing(at, missing)),
+            Query::ZooKeeper(query) => {
+                query.value(self.world).unwrap_or_else(|missing| self.report_missing(at, missing))
+            }
             Query::Duplicates(group) => count(self.world.duplicates(group)),
             Query::Unprocessed(group) => count(self.world.unprocessed(group)),
             Query::ConnectorTasks(name, state) => count(self.world.connector_tasks(name, state) as u64),
@@ -445,7 +458,10 @@ impl<'a> Evaluator<'a> {
         let Some(id) = broker.or(info.leader) else { return Value::None };
         match self.world.replica(id, tp) {
             Some(log) => Value::Number(read(log)),
-            None => self.report_missing(at, format!("broker {id} has no replica of {tp} (replicas: {})", id_set(&info.replicas))),
+            None => self.report_missing(
+                at,
+                format!("broker {id} has no replica of {tp} (replicas: {})", id_set(&info.replicas)),
+            ),
         }
     }
 
@@ -465,7 +481,9 @@ impl<'a> Evaluator<'a> {
 
     /// Returns the values of the records delivered to a consumer's application, in order.
     fn sequence(&mut self, name: &str, at: Position) -> Value {
-        let Some(consumer) = self.world.consumer(name) else { return self.report_missing(at, no_such_consumer(self.world, name)) };
+        let Some(consumer) = self.world.consumer(name) else {
+            return self.report_missing(at, no_such_consumer(self.world, name));
+        };
         let value = |value: &Option<Arc<str>>| value.as_ref().map_or(Value::None, |text| Value::Name((**text).into()));
         match consumer.sequence() {
             Some(values) => Value::Sequence(values.iter().map(value).collect()),
@@ -477,9 +495,16 @@ impl<'a> Evaluator<'a> {
         match self.host(node, at) {
             Some(host) => {
                 let is_active = self.world.is_running(host) && !self.world.is_paused(host);
-                let instance_state = self.world.instance(host).filter(|_| is_active).map(|instance| instance.state().name());
-                let role = self.world.zookeeper_server(host).filter(|_| is_active).map(|server| server.role().to_string());
-                Value::Name(instance_state.map(str::to_lowercase).or(role).unwrap_or_else(|| self.world.host_state(host).into()))
+                let instance_state =
+                    self.world.instance(host).filter(|_| is_active).map(|instance| instance.state().name());
+                let role =
+                    self.world.zookeeper_server(host).filter(|_| is_active).map(|server| server.role().to_string());
+                Value::Name(
+                    instance_state
+                        .map(str::to_lowercase)
+                        .or(role)
+                        .unwrap_or_else(|| self.world.host_state(host).into()),
+                )
             }
             None => Value::None,
         }
@@ -595,7 +620,8 @@ fn committed_log<'a>(world: &'a World, tp: &TopicPartition) -> Option<(&'a Log, 
 /// partitions with a committed offset. Returns `none` if nothing has been committed.
 fn lag(world: &World, group: &GroupInfo, tp: Option<&TopicPartition>) -> Value {
     let partition_lag = |(partition, offset): &(TopicPartition, i64)| Some(committed_log(world, partition)?.1 - offset);
-    let selected = group.committed.iter().filter(|(partition, _)| tp.is_none_or(|tp| is_same_partition(world, partition, tp)));
+    let selected =
+        group.committed.iter().filter(|(partition, _)| tp.is_none_or(|tp| is_same_partition(world, partition, tp)));
     let lags: Vec<Option<i64>> = selected.map(partition_lag).collect();
     match lags.is_empty() {
         true => Value::None,

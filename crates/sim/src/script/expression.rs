@@ -360,7 +360,9 @@ impl Expression {
     }
 
     #[deprecated(note = "renamed to `refers_to_guarantees`")]
-    pub fn asks_laws(&self) -> bool { self.refers_to_guarantees() }
+    pub fn asks_laws(&self) -> bool {
+        self.refers_to_guarantees()
+    }
 }
 
 impl Operator {

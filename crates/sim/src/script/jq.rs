@@ -72,7 +72,8 @@ impl Jq {
             let mut parser = FilterParser { rest: &word.text, depth: 0 };
             let filter = if word.text.trim().is_empty() { Some(jq.filter) } else { parser.pipe() };
             let filter = filter.filter(|_| parser.rest.trim().is_empty());
-            jq.filter = filter.ok_or_else(|| word.error(format!("unsupported `jq` filter `{}`: {SUPPORTED_SYNTAX}", word.text)))?;
+            jq.filter = filter
+                .ok_or_else(|| word.error(format!("unsupported `jq` filter `{}`: {SUPPORTED_SYNTAX}", word.text)))?;
         }
         Ok((jq, positional))
     }
@@ -81,7 +82,9 @@ impl Jq {
     pub(super) fn run(&self, text: &str) -> Result<String, String> {
         let mut out = String::new();
         for value in Json::parse_all(text).map_err(|reason| format!("parse error: {reason}"))? {
-            for value in self.filter.apply(&value, &mut { MAX_CREATED_BYTES }).map_err(|reason| format!("error: {reason}"))? {
+            for value in
+                self.filter.apply(&value, &mut { MAX_CREATED_BYTES }).map_err(|reason| format!("error: {reason}"))?
+            {
                 out += &match value {
                     Json::Text(text) if self.raw => text,
                     value if self.compact => value.to_string(),
@@ -107,7 +110,9 @@ impl Filter {
                     concat_results(&mut values.iter().map(|value| filter.apply(value, budget)))
                 });
             }
-            (Self::Comma(filters), _) => return concat_results(&mut filters.iter().map(|filter| filter.apply(value, budget))),
+            (Self::Comma(filters), _) => {
+                return concat_results(&mut filters.iter().map(|filter| filter.apply(value, budget)));
+            }
             (Self::Field(_) | Self::Index(_), Json::Null) => vec![Json::Null],
             (Self::Field(name), Json::Object(_)) => vec![value.field(name).cloned().unwrap_or(Json::Null)],
             (Self::Field(name), _) => return Err(format!("Cannot index {} with \"{name}\"", value.kind())),

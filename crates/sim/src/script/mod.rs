@@ -25,7 +25,6 @@
 mod access;
 mod ast;
 mod breakpoints;
-mod unsimulated;
 mod coverage;
 mod cursor;
 mod date;
@@ -39,14 +38,15 @@ mod jq;
 mod logs;
 mod output;
 mod overrides;
-mod shell_utilities;
 mod real_clients;
 mod runner;
 mod shares;
 mod shell;
+mod shell_utilities;
 pub(crate) mod size;
 mod streams;
 mod tools;
+mod unsimulated;
 mod verbs;
 mod zookeeper;
 
@@ -63,12 +63,12 @@ pub use expression::{Comparison, Expression, ExpressionKind, Kind, Operator, Que
 pub use functions::{FUNCTIONS, Function, all_functions};
 pub(crate) use grammar::MAX_ACCURATE_WORK;
 pub use output::{CommandResult, Origin, Output, Summary};
-pub use shell_utilities::Program;
 pub use runner::{NodeChoice, ReadOffsets, Reply, Runner, Turn};
 pub use shares::ShareQuery;
 pub use shell::{
     Pipeline, is_omitted, only_reads_text, partition_healed_by, partition_set_by, request_fault_of, with_heredoc,
 };
+pub use shell_utilities::Program;
 pub use source::{Continuation, MAX_SCRIPT_BYTES, is_incomplete, quoted, text_of_file};
 pub use verbs::{VERBS, Verb};
 pub use zookeeper::ZooKeeperQuery;

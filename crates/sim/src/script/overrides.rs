@@ -20,7 +20,9 @@ impl Override {
                 if target == name =>
             {
                 (*config, *workload) = (changes.config(config)?, changes.workload(workload.as_ref())?);
-                changes.topic.iter().for_each(|new| topic.clone_from(new));
+                for new in changes.topic.iter() {
+                    topic.clone_from(new);
+                }
             }
             (Self::Consumer(_, changes) | Self::Group(_, changes), Command::Consumer { name, reads, config })
                 if self.applies_to(name, config) =>
@@ -28,7 +30,9 @@ impl Override {
                 // Unlike a restart, this keeps a planned crash.
                 let changes = ConsumerChanges { dies: changes.dies.or(config.application.dies), ..changes.clone() };
                 *config = changes.config(config)?;
-                changes.reads(Some(reads), config)?.into_iter().for_each(|new| *reads = new);
+                if let Some(new) = changes.reads(Some(reads), config)? {
+                    *reads = new;
+                }
             }
             _ => {}
         }

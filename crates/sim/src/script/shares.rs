@@ -27,7 +27,12 @@ pub enum ShareQuery {
 
 impl ShareQuery {
     /// Evaluates the query, or says what is missing.
-    pub(super) fn value(self, world: &World, group: &str, partition_filter: Option<&TopicPartition>) -> Result<Value, String> {
+    pub(super) fn value(
+        self,
+        world: &World,
+        group: &str,
+        partition_filter: Option<&TopicPartition>,
+    ) -> Result<Value, String> {
         if !world.is_share_group(group) {
             let known = world.groups().into_iter().filter(|it| world.is_share_group(&it.id));
             let known: Vec<String> = known.map(|it| it.id.to_string()).collect();
@@ -46,8 +51,10 @@ impl ShareQuery {
             Self::Redelivered => Some(progress.redelivered()),
             Self::Deliveries(offset) => Some(progress.deliveries(offset)),
         };
-        let selected =
-            world.share_progress(group).into_iter().filter(|(tp, _)| partition_filter.is_none_or(|it| is_same_partition(world, tp, it)));
+        let selected = world
+            .share_progress(group)
+            .into_iter()
+            .filter(|(tp, _)| partition_filter.is_none_or(|it| is_same_partition(world, tp, it)));
         let sum = selected.filter_map(partition_value).reduce(|a, b| a + b);
         // A count is 0 before the group has any state, but an offset and a lag are unknown.
         let sum = sum.or((!matches!(self, Self::Lag | Self::StartOffset)).then_some(0));

@@ -5,7 +5,7 @@
 
 use super::ast::Statement;
 use super::cursor::{Cursor, Word};
-use super::docker::{self, Action, Lifecycle, CallKind};
+use super::docker::{self, Action, CallKind, Lifecycle};
 use super::error::{Error, Position};
 use super::logs::{LogsCommand, LogsRequest};
 use super::shell_utilities::Program;
@@ -253,7 +253,9 @@ pub fn with_heredoc(line: &super::Line) -> Option<String> {
         _ => return None,
     };
     let used_tags: SortedSet<&str> = input.lines().map(str::trim_end).filter(|text| text.starts_with("END")).collect();
-    let tag = (0..=used_tags.len()).map(|n| format!("END{}", "_".repeat(n))).find(|tag| !used_tags.contains(&tag.as_str()))?;
+    let tag = (0..=used_tags.len())
+        .map(|n| format!("END{}", "_".repeat(n)))
+        .find(|tag| !used_tags.contains(&tag.as_str()))?;
     Some(format!("{} <<{tag}\n{input}{tag}", line.text))
 }
 
@@ -335,7 +337,8 @@ impl Pipeline {
                     };
                 }
                 CallKind::Lifecycle(action) => {
-                    return Lifecycle::parse(action, call.is_compose, &self.parse_arguments(cursor)?, at).map(Part::Containers);
+                    return Lifecycle::parse(action, call.is_compose, &self.parse_arguments(cursor)?, at)
+                        .map(Part::Containers);
                 }
             }
         }
@@ -419,7 +422,8 @@ impl Pipeline {
 fn sleep(verb: &Word, words: &[Word]) -> Result<Part, Error> {
     let [word] = words else { return Err(verb.error("expected one duration after `sleep`, such as `sleep 5`")) };
     let duration = word.text.parse().or_else(|_| format!("{}s", word.text).parse());
-    duration.map(Part::Sleep)
+    duration
+        .map(Part::Sleep)
         .map_err(|_| word.error(format!("invalid duration `{}`: expected seconds, such as `5`", word.text)))
 }
 

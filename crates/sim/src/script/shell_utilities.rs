@@ -147,7 +147,8 @@ fn list(paths: &[String], files: &Files) -> ToolOutput {
     for path in paths.iter().map(String::as_str).chain(paths.is_empty().then_some(".")) {
         let normalized = path.trim_start_matches("./").trim_end_matches('/');
         let is_all = path.starts_with('.') && matches!(normalized, "" | ".");
-        let is_below = |file: &&str| file.strip_prefix(normalized).is_some_and(|it| it.is_empty() || it.starts_with('/'));
+        let is_below =
+            |file: &&str| file.strip_prefix(normalized).is_some_and(|it| it.is_empty() || it.starts_with('/'));
         let found: String = files.paths().filter(|file| is_all || is_below(file)).map(|it| format!("{it}\n")).collect();
         if found.is_empty() && !is_all {
             output.stderr += &format!("ls: {path}: No such file or directory (only this session's files exist)\n");
@@ -167,7 +168,8 @@ impl Action {
         let lines = match self {
             Self::Grep { pattern, inverted, counts_only } => {
                 let pattern = regex_lite::Regex::new(pattern).expect("it compiled when the line was parsed");
-                let found: Vec<&str> = input_lines.into_iter().filter(|line| pattern.is_match(line) != *inverted).collect();
+                let found: Vec<&str> =
+                    input_lines.into_iter().filter(|line| pattern.is_match(line) != *inverted).collect();
                 if *counts_only {
                     return format!("{}\n", found.len());
                 }

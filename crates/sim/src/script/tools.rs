@@ -1,8 +1,8 @@
 //! Parses calls to Kafka's command-line tools and passes them to [`crate::tools`].
 
-use super::unsimulated::not_simulated_error;
 use super::cursor::Word;
 use super::error::Error;
+use super::unsimulated::not_simulated_error;
 use crate::tools::Invocation;
 
 /// Parses a tool's arguments.

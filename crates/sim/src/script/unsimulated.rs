@@ -25,14 +25,17 @@ pub(super) fn no_effect_notice(names: &[String]) -> Option<String> {
         }
     }
     let describe = |reason: Option<&str>| {
-        let matching: Vec<&str> = names.iter().map(String::as_str).filter(|name| unsimulated_reason(name) == reason).collect();
+        let matching: Vec<&str> =
+            names.iter().map(String::as_str).filter(|name| unsimulated_reason(name) == reason).collect();
         match (matching.as_slice(), reason) {
             ([name], None) => format!("{name} isn't simulated yet. Its value is stored but has no effect.\n"),
             (names, None) => {
                 format!("{} aren't simulated yet. Their values are stored but have no effect.\n", names.join(", "))
             }
             ([name], Some(explanation)) => format!("{name} is stored but has no effect. {explanation}\n"),
-            (names, Some(explanation)) => format!("{} are stored but have no effect. {explanation}\n", names.join(", ")),
+            (names, Some(explanation)) => {
+                format!("{} are stored but have no effect. {explanation}\n", names.join(", "))
+            }
         }
     };
     (!names.is_empty()).then(|| reasons.into_iter().map(describe).collect())

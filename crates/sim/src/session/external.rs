@@ -147,7 +147,9 @@ impl Session {
     pub fn external_take(&mut self, conn: ConnId) -> Vec<Bytes> {
         let responses = self.runner.world_mut().external_take(conn);
         if self.external_inputs.is_some() {
-            responses.iter().for_each(|response| self.responses.on_response(conn, response));
+            for response in responses.iter() {
+                self.responses.on_response(conn, response);
+            }
         }
         responses
     }
@@ -190,8 +192,12 @@ impl Session {
     }
 
     #[deprecated(note = "renamed to `resume_script`")]
-    pub fn script_goes_on(&mut self) -> bool { self.resume_script() }
+    pub fn script_goes_on(&mut self) -> bool {
+        self.resume_script()
+    }
 
     #[deprecated(note = "renamed to `external_take_updates`")]
-    pub fn external_news(&mut self) -> SortedSet<ConnId> { self.external_take_updates() }
+    pub fn external_news(&mut self) -> SortedSet<ConnId> {
+        self.external_take_updates()
+    }
 }

@@ -9,7 +9,7 @@ use crate::base::SimTime;
 use crate::base::reports::Unit;
 use crate::script::{Error, Expression, Reply, Turn};
 use crate::sim::World;
-use crate::sim::usage::{WORK_PER_EVENT, MEGABYTE, default_memory_limit};
+use crate::sim::usage::{MEGABYTE, WORK_PER_EVENT, default_memory_limit};
 
 /// The most work, in events, for a script that has to finish before anything is shown.
 pub const MAX_OPENING_EVENTS: u64 = 50_000_000;
@@ -94,7 +94,12 @@ pub fn command(session: &mut Session, text: &str) -> Result<Reply, Error> {
 }
 
 /// Skips toward `end`, or until a predicate is true, for at most `turns` turns. Returns the result once it's there.
-pub fn skip_bounded(session: &mut Session, end: SimTime, predicate: Option<&Expression>, mut turns: u64) -> Option<Reply> {
+pub fn skip_bounded(
+    session: &mut Session,
+    end: SimTime,
+    predicate: Option<&Expression>,
+    mut turns: u64,
+) -> Option<Reply> {
     let mut has_budget = |session: &Session| {
         turns -= 1;
         turns > 0 && !has_large_trace(session)
@@ -139,7 +144,8 @@ pub fn command_within(session: &mut Session, text: &str, max_events: u64) -> Res
 pub fn replay_warning(save: &[u8]) -> Option<String> {
     let end = Save::from_bytes(save).ok()?.position;
     let steps = Unit::Count.format(end.steps);
-    (end.steps > LONG_REPLAY_STEPS).then(|| format!("Replaying {steps} steps, up to {}, which can take a long time.", end.at))
+    (end.steps > LONG_REPLAY_STEPS)
+        .then(|| format!("Replaying {steps} steps, up to {}, which can take a long time.", end.at))
 }
 
 /// Like [`Session::from_save`], but may discard the trace.

@@ -3,8 +3,8 @@
 //! While the histories match, each command runs at its exact recorded step. A different engine version takes different
 //! steps, so after a divergence each command runs at its recorded simulated time instead.
 
-use super::response_tracker::ErroredResponse;
 use super::checkpoints::Checkpoint;
+use super::response_tracker::ErroredResponse;
 use super::run_input::{RunInput, merge_inputs};
 use super::save::{FORMAT_VERSION, ReplayInfo, Save};
 use super::{Difference, External, Session};
@@ -123,11 +123,14 @@ fn start_skipping_invalid(script: &str, seed: u64) -> Result<(Session, Vec<Strin
             Ok(session) => return Ok((session, skipped)),
             Err(error) => error,
         };
-        let Some(command) = command_at(&lines, error.line as usize).filter(|_| skipped.len() < MAX_SKIPPED_LINES) else {
+        let Some(command) = command_at(&lines, error.line as usize).filter(|_| skipped.len() < MAX_SKIPPED_LINES)
+        else {
             return Err(LoadError::Script(error));
         };
         skipped.push(lines[command.start].trim().to_owned());
-        lines[command].iter_mut().for_each(|line| line.insert_str(0, "# left out: "));
+        for line in lines[command].iter_mut() {
+            line.insert_str(0, "# left out: ");
+        }
     }
 }
 
@@ -327,7 +330,8 @@ impl SessionLoader {
         if session.resume_script() {
             return false;
         }
-        let limit = self.next_input.as_ref().map_or(SimTime::ZERO, |input| input.position().1 + SCRIPT_CATCH_UP_TIMEOUT);
+        let limit =
+            self.next_input.as_ref().map_or(SimTime::ZERO, |input| input.position().1 + SCRIPT_CATCH_UP_TIMEOUT);
         if session.world().now() >= limit || !session.runner.waits_for_the_world() {
             self.stuck_at_line = Some(done);
             return true;
@@ -388,7 +392,8 @@ impl SessionLoader {
             return (!difference.left_out.is_empty()).then_some(difference);
         }
         difference.from = Some(self.matches_until);
-        let response_divergence = session.responses.first_divergence(self.errored_responses.as_deref(), self.matches_until);
+        let response_divergence =
+            session.responses.first_divergence(self.errored_responses.as_deref(), self.matches_until);
         difference.outside = difference.outside.into_iter().chain(response_divergence).min();
         if self.replay_info.is_none() {
             let reevaluated = session.runner.chosen().iter().filter(|choice| choice.at > self.matches_until);

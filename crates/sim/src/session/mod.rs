@@ -5,32 +5,32 @@
 //! history and compares the hashes. If a different engine version diverges, the inputs are replayed at their original
 //! times, and [`Difference`] describes what changed.
 
-mod response_tracker;
 mod checkpoints;
 mod difference;
 mod engine;
-mod run_input;
+mod external;
+mod legacy_formats;
 pub mod limits;
 mod link;
 mod load;
-mod legacy_formats;
-mod external;
-mod time_travel;
 mod programs;
-mod save;
 mod rebalance_comparison;
+mod response_tracker;
+mod run_input;
+mod save;
+mod time_travel;
 mod tree;
 
 pub use difference::Difference;
 pub use engine::engine;
-pub use link::{MAX_LINK_LEN, LinkError, link_in, link_of, packed, part_of, save_of_link, unpacked};
-pub use load::{LoadError, Loading, SessionLoader};
 pub use external::{External, ExternalInput};
-pub use time_travel::SnapshotLadder;
-pub use save::{FORMAT_VERSION, SaveSummary, describe, is_save, retitled};
+pub use link::{LinkError, MAX_LINK_LEN, link_in, link_of, packed, part_of, save_of_link, unpacked};
+pub use load::{LoadError, Loading, SessionLoader};
 pub use rebalance_comparison::{
     ConsumerInterval, MemberChange, Observation, PartitionOutcome, Rebalancing, Trial, TrialResult, observe_group,
 };
+pub use save::{FORMAT_VERSION, SaveSummary, describe, is_save, retitled};
+pub use time_travel::SnapshotLadder;
 pub use tree::{Branch, ChangedSetting, Fork, Tree};
 
 use crate::base::{SimDuration, SimTime, Vector};
@@ -40,10 +40,10 @@ use crate::script::{
 };
 use crate::sim::{TraceEvent, World};
 use crate::tools::Invocation;
-use response_tracker::ResponseTracker;
 use checkpoints::Checkpoints;
-use run_input::RunInput;
 use programs::Programs;
+use response_tracker::ResponseTracker;
+use run_input::RunInput;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -372,5 +372,7 @@ impl Session {
     }
 
     #[deprecated(note = "renamed to `background_tool_name`")]
-    pub fn behind_others(&self, origin: Origin) -> Option<&str> { self.background_tool_name(origin) }
+    pub fn behind_others(&self, origin: Origin) -> Option<&str> {
+        self.background_tool_name(origin)
+    }
 }

@@ -81,7 +81,9 @@ impl Observation {
                 protocol.flags(name, timeouts)
             )
         };
-        members.iter().for_each(|member| script += &(consumer_line(member.name(), member) + "\n"));
+        for member in members.iter() {
+            script += &(consumer_line(member.name(), member) + "\n");
+        }
         script += &format!("run 25s\nrun until rebalancing({}) = 0\n", quoted(group));
         let change = change.line(first.name(), consumer_line("new-consumer", first));
         Self::start(&script, group, &change, 1, OBSERVATION_TIME + timeouts[0]).ok()
@@ -94,7 +96,14 @@ impl Observation {
 
     fn start(scenario: &str, group: &str, line: &str, seed: u64, duration: SimDuration) -> Result<Self, script::Error> {
         let session = Session::start(scenario, seed)?;
-        Ok(Self { session, group: group.into(), line: line.into(), duration, observer: GroupObserver::default(), command_time: None })
+        Ok(Self {
+            session,
+            group: group.into(),
+            line: line.into(),
+            duration,
+            observer: GroupObserver::default(),
+            command_time: None,
+        })
     }
 
     fn finish(mut self) -> Result<TrialResult, script::Error> {
@@ -130,7 +139,9 @@ impl Observation {
     }
 
     #[deprecated(note = "renamed to `advance`")]
-    pub fn go_on(&mut self) -> Result<Option<TrialResult>, script::Error> { self.advance() }
+    pub fn go_on(&mut self) -> Result<Option<TrialResult>, script::Error> {
+        self.advance()
+    }
 }
 
 /// The observations of a group so far.
@@ -149,7 +160,9 @@ impl GroupObserver {
         let events = session.take_trace();
         let consumers = session.world().consumers().filter(|(_, consumer)| consumer.group() == Some(group));
         self.members.extend(consumers.map(|(host, _)| host));
-        events.iter().for_each(|event| self.on_event(event, session));
+        for event in events.iter() {
+            self.on_event(event, session);
+        }
     }
 
     fn on_event(&mut self, event: &TraceEvent, session: &Session) {
@@ -180,15 +193,23 @@ impl GroupObserver {
 
     fn close_intervals(&mut self, host: HostId, at: SimTime, is_affected: impl Fn(&TopicPartition) -> bool) {
         let ended = self.intervals.iter_mut().filter(|(tp, _)| is_affected(tp)).flat_map(|(_, intervals)| intervals);
-        ended.filter(|(owner, interval)| *owner == host && interval.to.is_none()).for_each(|(_, interval)| interval.to = Some(at));
+        for (_, interval) in ended.filter(|(owner, interval)| *owner == host && interval.to.is_none()) {
+            interval.to = Some(at);
+        }
     }
 
     fn into_result(self, at: SimTime, until: SimTime) -> TrialResult {
         let outcome = |(partition, by_host): (TopicPartition, Vec<(HostId, ConsumerInterval)>)| {
             let intervals = by_host.into_iter().map(|(_, interval)| interval);
-            let recent: Vec<ConsumerInterval> = intervals.filter(|interval| interval.to.is_none_or(|to| to >= at)).collect();
+            let recent: Vec<ConsumerInterval> =
+                intervals.filter(|interval| interval.to.is_none_or(|to| to >= at)).collect();
             let reprocessed = self.reprocessed.get(&partition).copied().unwrap_or(0);
-            PartitionOutcome { unread: unread_time(&recent, at, until), partition, readings: recent, again: reprocessed }
+            PartitionOutcome {
+                unread: unread_time(&recent, at, until),
+                partition,
+                readings: recent,
+                again: reprocessed,
+            }
         };
         TrialResult { at, until, partitions: self.intervals.into_iter().map(outcome).collect() }
     }
@@ -213,7 +234,8 @@ mod tests {
     #[test]
     fn unread_time_is_the_gaps_between_consumers() {
         let at = |seconds: u64| SimTime(seconds * 1_000_000);
-        let interval = |from, to: Option<u64>| ConsumerInterval { consumer: "c".into(), from: at(from), to: to.map(at) };
+        let interval =
+            |from, to: Option<u64>| ConsumerInterval { consumer: "c".into(), from: at(from), to: to.map(at) };
         let seconds = |intervals: &[ConsumerInterval]| unread_time(intervals, at(10), at(30)).0 / 1_000_000;
         assert_eq!(seconds(&[interval(1, None)]), 0);
         assert_eq!(seconds(&[interval(1, Some(12)), interval(15, None)]), 3);
@@ -228,8 +250,9 @@ mod tests {
         let interrupted = |protocol| {
             let result = Observation::run_trial(&trial, protocol);
             assert!(result.settled().is_some(), "{protocol:?}: {result:#?}");
-            let count =
-                |predicate: &dyn Fn(&PartitionOutcome) -> bool| result.partitions.iter().filter(|outcome| predicate(outcome)).count();
+            let count = |predicate: &dyn Fn(&PartitionOutcome) -> bool| {
+                result.partitions.iter().filter(|outcome| predicate(outcome)).count()
+            };
             (count(&|outcome| outcome.unread > SimDuration::ZERO), count(&PartitionOutcome::has_moved))
         };
         let [eager, cooperative, consumer] = Rebalancing::ALL.map(interrupted);

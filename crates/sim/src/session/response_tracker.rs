@@ -56,7 +56,9 @@ impl ResponseTracker {
         let Some(Request { at, api, version, .. }) = request else { return };
         let body = ApiKey::try_from(api).ok().and_then(|api| response(frame, api, version).ok());
         let mut codes = Vec::new();
-        body.iter().for_each(|(_, fields)| collect_error_codes(fields, &mut codes));
+        for (_, fields) in body.iter() {
+            collect_error_codes(fields, &mut codes);
+        }
         if !codes.is_empty() {
             self.failed.push_back(ErroredResponse { at, codes });
         }
@@ -69,7 +71,11 @@ impl ResponseTracker {
     /// Returns the time of the first request whose errors differ from the original run's (`original`). If the save didn't
     /// record them, falls back to the first request after `diverged_at` that refers to a member or fetch session from the
     /// original history.
-    pub(super) fn first_divergence(&self, original: Option<&[ErroredResponse]>, diverged_at: SimTime) -> Option<SimTime> {
+    pub(super) fn first_divergence(
+        &self,
+        original: Option<&[ErroredResponse]>,
+        diverged_at: SimTime,
+    ) -> Option<SimTime> {
         let Some(original) = original else {
             let stale_codes = [ErrorCode::UNKNOWN_MEMBER_ID.0, ErrorCode::FETCH_SESSION_ID_NOT_FOUND.0];
             let is_stale = |failed: &&ErroredResponse| failed.codes.iter().any(|code| stale_codes.contains(code));
@@ -118,7 +124,8 @@ mod tests {
         let found: Vec<ErroredResponse> = session.responses.failed().cloned().collect();
         let seconds: Vec<u64> = found.iter().map(|failed| failed.at.0 / 1_000_000).collect();
         assert_eq!(seconds, [9, 10, 11], "{found:?}");
-        let divergence = |original: &[ErroredResponse]| session.responses.first_divergence(Some(original), SimTime::ZERO);
+        let divergence =
+            |original: &[ErroredResponse]| session.responses.first_divergence(Some(original), SimTime::ZERO);
         assert_eq!(divergence(&found), None);
         assert_eq!(divergence(&found[..2]), Some(SimTime(11_000_000)), "an error that is new in the replay");
         let more = [&found[..], &[ErroredResponse { at: SimTime(10_500_000), codes: vec![6] }]].concat();

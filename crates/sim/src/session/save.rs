@@ -11,10 +11,10 @@
 //! New data can be appended after [`Save`] without changing the format version. An older build ignores the extra data
 //! when it loads the save, and preserves it when it renames the save.
 
-use super::response_tracker::ErroredResponse;
 use super::checkpoints::Checkpoint;
-use super::load::LoadError;
 use super::legacy_formats::{SaveV1, SaveV2};
+use super::load::LoadError;
+use super::response_tracker::ErroredResponse;
 use super::{ExternalInput, Session, Tree, TypedCommand, engine};
 use crate::base::SimTime;
 use crate::script::NodeChoice;

@@ -114,7 +114,9 @@ impl Session {
     }
 
     #[deprecated(note = "renamed to `stop_following`")]
-    pub fn leave(&mut self) { self.stop_following() }
+    pub fn leave(&mut self) {
+        self.stop_following()
+    }
 }
 
 #[cfg(test)]

@@ -267,9 +267,15 @@ impl World {
         };
         let brokers = self.bootstrap_for(new_is_in_docker.or(super::docker::is_in_docker(node)));
         Some(match (node, restart) {
-            (Node::Producer(producer), Restart::Producer(_, changes)) => producer.with_changes(changes, brokers).map(Node::Producer),
-            (Node::Consumer(consumer), Restart::Consumer(_, changes)) => consumer.with_changes(changes, brokers).map(Node::Consumer),
-            (Node::Copier(copier), _) => copier.with_changes(&restart.of_copier(), brokers).map(Box::new).map(Node::Copier),
+            (Node::Producer(producer), Restart::Producer(_, changes)) => {
+                producer.with_changes(changes, brokers).map(Node::Producer)
+            }
+            (Node::Consumer(consumer), Restart::Consumer(_, changes)) => {
+                consumer.with_changes(changes, brokers).map(Node::Consumer)
+            }
+            (Node::Copier(copier), _) => {
+                copier.with_changes(&restart.of_copier(), brokers).map(Box::new).map(Node::Copier)
+            }
             _ => return None,
         })
     }

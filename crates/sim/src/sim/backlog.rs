@@ -53,7 +53,8 @@ impl World {
         topic: &str,
         backlog: &Backlog,
     ) -> Result<Option<HostId>, CommandError> {
-        let partitions = (0..).take_while(|n| self.partition_registration(&TopicPartition::new(topic, *n)).is_some()).count();
+        let partitions =
+            (0..).take_while(|n| self.partition_registration(&TopicPartition::new(topic, *n)).is_some()).count();
         if partitions == 0 {
             return Err(CommandError(format!("unknown topic `{topic}`")));
         }

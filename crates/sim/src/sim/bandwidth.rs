@@ -29,7 +29,8 @@ impl TransmitQueue {
         self.transfers.retain(|_, (done, _)| *done > now);
         let (start, queued) = self.transfers.remove(&conn).unwrap_or((now, 0));
         let quantum = bytes.max(SOCKET_BUFFER_BYTES);
-        let max_wait = transmit_time(self.transfers.values().map(|(_, queued)| quantum.min(*queued)).sum::<u64>().max(quantum));
+        let max_wait =
+            transmit_time(self.transfers.values().map(|(_, queued)| quantum.min(*queued)).sum::<u64>().max(quantum));
         let done = self.free_at.clamp(start, start + max_wait) + transmit_time(bytes);
         self.free_at = self.free_at.max(now) + transmit_time(bytes);
         self.transfers.insert(conn, (done, queued + bytes));
@@ -61,7 +62,11 @@ impl World {
             if let Some(bytes_per_second) = limit {
                 self.interfaces.insert(
                     host,
-                    NetworkInterface { bytes_per_second, outgoing: TransmitQueue::default(), incoming: TransmitQueue::default() },
+                    NetworkInterface {
+                        bytes_per_second,
+                        outgoing: TransmitQueue::default(),
+                        incoming: TransmitQueue::default(),
+                    },
                 );
             }
         }

@@ -193,10 +193,14 @@ impl World {
         match &mut command {
             Command::Producer { topic, config, .. } => self.resolve_client_cluster(vec![topic], &mut config.common)?,
             Command::Consumer { reads, config, .. } => {
-                self.resolve_client_cluster(topics(reads).into_iter().chain(&mut config.group_id).collect(), &mut config.common)?;
+                self.resolve_client_cluster(
+                    topics(reads).into_iter().chain(&mut config.group_id).collect(),
+                    &mut config.common,
+                )?;
             }
             Command::Restart(Restart::Producer(_, changes)) => {
-                let servers = self.resolve_bootstrap_servers(changes.topic.iter_mut().collect(), changes.cluster.as_deref())?;
+                let servers =
+                    self.resolve_bootstrap_servers(changes.topic.iter_mut().collect(), changes.cluster.as_deref())?;
                 changes.properties.extend(servers.map(|servers| ("bootstrap.servers".into(), servers)));
             }
             Command::Restart(Restart::Consumer(_, changes)) => {
@@ -210,7 +214,11 @@ impl World {
         Ok(Cow::Owned(command))
     }
 
-    fn resolve_client_cluster(&self, names: Vec<&mut String>, config: &mut CommonClientConfigs) -> Result<(), CommandError> {
+    fn resolve_client_cluster(
+        &self,
+        names: Vec<&mut String>,
+        config: &mut CommonClientConfigs,
+    ) -> Result<(), CommandError> {
         let by_host =
             config.bootstrap.first().map(|server| &*server.host).filter(|host| self.cluster_named(host).is_ok());
         match self.resolve_bootstrap_servers(names, config.cluster.as_deref().or(by_host))? {
@@ -236,7 +244,11 @@ impl World {
 
     /// Strips the cluster prefix from topic and group names. Returns the bootstrap servers of that cluster, or else of
     /// `cluster`.
-    fn resolve_bootstrap_servers(&self, names: Vec<&mut String>, cluster: Option<&str>) -> Result<Option<String>, CommandError> {
+    fn resolve_bootstrap_servers(
+        &self,
+        names: Vec<&mut String>,
+        cluster: Option<&str>,
+    ) -> Result<Option<String>, CommandError> {
         let mut named = cluster.map(|name| self.cluster_named(name)).transpose()?;
         for name in names {
             let (cluster, local_name) = self.split_name(name);
@@ -269,7 +281,9 @@ impl World {
             }
         };
         let cause = self.record_command(line);
-        faults.iter().for_each(|fault| self.inject_fault(fault, cause));
+        for fault in faults.iter() {
+            self.inject_fault(fault, cause);
+        }
         Ok(Applied::Done)
     }
 

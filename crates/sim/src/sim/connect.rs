@@ -41,7 +41,11 @@ impl Node {
 }
 
 impl World {
-    pub(super) fn apply_connect_command(&mut self, line: &str, command: &ConnectCommand) -> Result<Applied, CommandError> {
+    pub(super) fn apply_connect_command(
+        &mut self,
+        line: &str,
+        command: &ConnectCommand,
+    ) -> Result<Applied, CommandError> {
         let mut systems = self.systems();
         match command {
             ConnectCommand::Worker { name, port, config } => return self.start_worker(line, name, *port, config),

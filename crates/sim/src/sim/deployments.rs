@@ -116,7 +116,12 @@ impl World {
         let Some((from, to)) = host(original).zip(host(name)) else { return };
         let rename = |consumer: &Consumer| {
             let bootstrap = self.bootstrap_for(consumer.config().common.is_in_docker);
-            Arc::new(Node::Consumer(Consumer::new(name, consumer.reads().clone(), cloned_config(consumer, name), bootstrap)))
+            Arc::new(Node::Consumer(Consumer::new(
+                name,
+                consumer.reads().clone(),
+                cloned_config(consumer, name),
+                bootstrap,
+            )))
         };
         let versions = self.host(from).deploys.versions.iter().filter_map(|it| it.consumer()).map(rename).collect();
         self.host_mut(to).deploys.versions = versions;

@@ -141,7 +141,9 @@ impl BrokerSpec {
     }
 
     #[deprecated(note = "renamed to `network_location`")]
-    pub fn place(&self) -> NetworkLocation { self.network_location() }
+    pub fn place(&self) -> NetworkLocation {
+        self.network_location()
+    }
 }
 
 impl ClusterSpec {
@@ -162,7 +164,9 @@ impl ClusterSpec {
                 NetworkLocation::Docker => Err(Unreachable::OwnContainer),
                 NetworkLocation::Broker(id) => {
                     let broker_spec = self.brokers.iter().find(|broker| broker.id == id);
-                    broker_spec.and_then(|broker| broker.route_to_port(to.port, true).ok()).ok_or(Unreachable::OwnContainer)
+                    broker_spec
+                        .and_then(|broker| broker.route_to_port(to.port, true).ok())
+                        .ok_or(Unreachable::OwnContainer)
                 }
             };
         }
@@ -195,14 +199,17 @@ impl ClusterSpec {
                     .map(|(port, _)| Endpoint { host: "localhost".into(), port: *port })
                     .collect(),
                 (Some(container), _) => {
-                    let address_of = |listener: &Listener| Some(Endpoint { host: container.names.first()?.clone(), ..listener.socket });
+                    let address_of = |listener: &Listener| {
+                        Some(Endpoint { host: container.names.first()?.clone(), ..listener.socket })
+                    };
                     broker.own_listeners().filter_map(address_of).collect()
                 }
                 (None, _) => {
                     broker.own_listeners().map(|it| Endpoint { host: DOCKER_HOST.into(), ..it.socket }).collect()
                 }
             };
-            let mut reachable = addresses.iter().filter_map(|address| Some((address, self.route(from, address).ok()?.1)));
+            let mut reachable =
+                addresses.iter().filter_map(|address| Some((address, self.route(from, address).ok()?.1)));
             let preferred = reachable.clone().find(|(_, listener)| self.route(from, &listener.advertised).is_ok());
             preferred.or(reachable.next()).map(|(address, _)| address.clone())
         };
@@ -222,7 +229,8 @@ impl ClusterSpec {
 
     fn route_to_host_port(&self, port: u16, is_local: bool) -> Route<'_> {
         for broker in &self.brokers {
-            if let Some((_, container_port)) = broker.host_ports().into_iter().find(|(host_port, _)| *host_port == port) {
+            if let Some((_, container_port)) = broker.host_ports().into_iter().find(|(host_port, _)| *host_port == port)
+            {
                 return broker.route_to_port(container_port, is_local && broker.container.is_none());
             }
         }
@@ -242,7 +250,9 @@ impl ClusterSpec {
     }
 
     #[deprecated(note = "renamed to `bootstrap_addresses`")]
-    pub fn entrances(&self, from: NetworkLocation) -> Vec<Endpoint> { self.bootstrap_addresses(from) }
+    pub fn entrances(&self, from: NetworkLocation) -> Vec<Endpoint> {
+        self.bootstrap_addresses(from)
+    }
 }
 
 /// Returns a client's configured location, if any.
@@ -271,7 +281,9 @@ impl World {
             return Some(Ok((host(broker), broker.listeners.last()?.socket.clone())));
         }
         let location = match node {
-            Node::Server(server) => spec.brokers.iter().find(|it| it.id == server.id()).map(BrokerSpec::network_location),
+            Node::Server(server) => {
+                spec.brokers.iter().find(|it| it.id == server.id()).map(BrokerSpec::network_location)
+            }
             _ => configured_location(is_in_docker(node)),
         };
         let route = location.map_or_else(|| spec.route_from_anywhere(to), |from| spec.route(from, to));

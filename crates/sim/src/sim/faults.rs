@@ -132,7 +132,9 @@ impl World {
                     .chain(self.registry)
                     .filter(|host| !self.is_running(*host))
                     .collect();
-                down.into_iter().for_each(|host| self.start(host, cause));
+                for host in down {
+                    self.start(host, cause);
+                }
             }
             Fault::Pause(host) => self.pause(host),
             Fault::Resume(host) => self.resume(host, cause),
@@ -153,7 +155,9 @@ impl World {
             Fault::Heal(None) => {
                 self.request_faults.cancel();
                 let links: Vec<(HostId, HostId)> = self.links.keys().copied().collect();
-                links.into_iter().for_each(|(from, to)| self.heal_link(from, to, cause));
+                for (from, to) in links {
+                    self.heal_link(from, to, cause);
+                }
                 for tp in self.stalled_partitions() {
                     self.resume_replicas(&tp, cause);
                 }
@@ -317,7 +321,10 @@ impl World {
             let if_truncated = |((tp, end), (_, before)): ((TopicPartition, i64), &(TopicPartition, i64))| {
                 (end < *before).then_some((tp, end))
             };
-            truncated = Some((server.id(), end_offsets(disk).into_iter().zip(&before).filter_map(if_truncated).collect::<Vec<_>>()));
+            truncated = Some((
+                server.id(),
+                end_offsets(disk).into_iter().zip(&before).filter_map(if_truncated).collect::<Vec<_>>(),
+            ));
         }
         if let Some((node, end_offsets)) = truncated {
             self.report_log_truncation(cause, (node, Allowance::PowerLoss), &end_offsets);
@@ -335,7 +342,8 @@ impl World {
     fn power_off(&mut self, id: HostId, cause: EventId) {
         let now = self.now();
         let host = self.host_mut(id);
-        (host.is_running, host.state_since) = (false, now);
+        host.is_running = false;
+        host.state_since = now;
         let conns: Vec<ConnId> = self.connections.iter().map(|(conn, _)| conn).collect();
         for conn in conns {
             for side in [Side::Client, Side::Server] {
@@ -373,7 +381,10 @@ impl World {
     pub(super) fn start(&mut self, id: HostId, cause: EventId) {
         let now = self.now();
         let host = self.host_mut(id);
-        (host.is_running, host.has_crashed, host.is_powered_off, host.is_paused) = (true, false, false, false);
+        host.is_running = true;
+        host.has_crashed = false;
+        host.is_powered_off = false;
+        host.is_paused = false;
         host.state_since = now;
         let name = host.name.clone();
         self.requests.on_started(id);
@@ -384,7 +395,8 @@ impl World {
     fn pause(&mut self, id: HostId) {
         let now = self.now();
         let host = self.host_mut(id);
-        (host.is_paused, host.state_since) = (true, now);
+        host.is_paused = true;
+        host.state_since = now;
         host.alarm = None;
         self.guarantee_state_mut().set_consumer_paused(id, true, now);
     }
@@ -393,7 +405,8 @@ impl World {
     fn resume(&mut self, id: HostId, cause: EventId) {
         let now = self.now();
         let host = self.host_mut(id);
-        (host.is_paused, host.state_since) = (false, now);
+        host.is_paused = false;
+        host.state_since = now;
         let (mut waiting, buffered) = (Vec::new(), std::mem::take(&mut host.buffered_inputs));
         self.guarantee_state_mut().set_consumer_paused(id, false, now);
         self.real_clients.resumed_at.insert(id, now);
@@ -439,7 +452,8 @@ impl World {
         let from = connection.host(side.other());
         let Some(front) = connection.front(side) else { return true };
         let (sent, arrives) = (front.sent, front.arrives);
-        let (is_message, is_open) = (matches!(front.payload, LaneItem::Message(_)), matches!(front.payload, LaneItem::Open));
+        let (is_message, is_open) =
+            (matches!(front.payload, LaneItem::Message(_)), matches!(front.payload, LaneItem::Open));
         if arrives > self.now() {
             self.scheduler.plan(arrives, ScheduledAction::Arrival(conn, side));
             return true;
@@ -471,7 +485,8 @@ impl World {
             (client, server) == (a, Some(b)) || (client, server) == (b, Some(a))
         };
         let affected = self.connections.iter().filter(|(conn, connection)| {
-            is_between(connection.client, connection.server) || self.client_handle(*conn).is_some_and(|client| is_between(client, connection.server))
+            is_between(connection.client, connection.server)
+                || self.client_handle(*conn).is_some_and(|client| is_between(client, connection.server))
         });
         let conns: Vec<ConnId> = affected.map(|(conn, _)| conn).collect();
         for conn in conns {
@@ -522,5 +537,7 @@ impl World {
     }
 
     #[deprecated(note = "renamed to `is_in_flight`")]
-    pub fn is_under_way(&self, message: EventId) -> bool { self.is_in_flight(message) }
+    pub fn is_under_way(&self, message: EventId) -> bool {
+        self.is_in_flight(message)
+    }
 }

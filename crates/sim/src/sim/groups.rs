@@ -68,7 +68,9 @@ impl World {
     /// Returns a group's running consumers, in the order they were first started. Tools and copiers aren't included.
     pub fn group_consumers<'a>(&'a self, group: &'a str) -> impl Iterator<Item = (HostId, &'a Consumer)> {
         self.hosts().filter_map(move |(id, host)| match &host.node {
-            super::host::Node::Consumer(consumer) if host.is_running && consumer.group() == Some(group) => Some((id, consumer)),
+            super::host::Node::Consumer(consumer) if host.is_running && consumer.group() == Some(group) => {
+                Some((id, consumer))
+            }
             _ => None,
         })
     }
@@ -107,19 +109,23 @@ impl World {
         };
         let committed = shard.committed_offsets(&id).map(offset).collect();
         let mut info = match (shard.consumer_group(&id), shard.group(&id)) {
-            (Some(consumer_group), _) => self.consumer_group((cluster, shard), consumer_group, committed, include_members),
+            (Some(consumer_group), _) => {
+                self.consumer_group((cluster, shard), consumer_group, committed, include_members)
+            }
             (None, Some(classic)) => classic_group(shard, classic, committed, include_members),
             (None, None) => self.share_group(group)?,
         };
         if let prefix @ Some(_) = self.prefix(cluster) {
             let qualify_target = |target: &mut (i32, Vec<TopicPartition>)| {
-                target.1.iter_mut().for_each(|tp| tp.topic = qualified(prefix, &tp.topic))
+                for tp in target.1.iter_mut() {
+                    tp.topic = qualified(prefix, &tp.topic);
+                }
             };
             info.members.iter_mut().filter_map(|member| member.target.as_mut()).for_each(qualify_target);
             let assigned = info.members.iter_mut().flat_map(|member| &mut member.assigned);
-            assigned
-                .chain(info.committed.iter_mut().map(|(tp, _)| tp))
-                .for_each(|tp| tp.topic = qualified(prefix, &tp.topic));
+            for tp in assigned.chain(info.committed.iter_mut().map(|(tp, _)| tp)) {
+                tp.topic = qualified(prefix, &tp.topic);
+            }
             info.id = qualified(prefix, local_name);
         }
         Some(info)
@@ -176,7 +182,8 @@ impl World {
             ids.extend(broker.share_groups().iter().map(|group| group.id.to_string()));
             ids
         };
-        let ids = |cluster| brokers(cluster).flat_map(broker_group_ids).map(move |id| qualified(self.prefix(cluster), &id));
+        let ids =
+            |cluster| brokers(cluster).flat_map(broker_group_ids).map(move |id| qualified(self.prefix(cluster), &id));
         let ids: SortedSet<Arc<str>> = self.clusters().flat_map(ids).collect();
         ids.iter().filter_map(|id| self.group(id)).collect()
     }

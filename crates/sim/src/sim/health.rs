@@ -25,8 +25,10 @@ impl World {
 
     /// Returns what blocks the oldest stuck write, if there is one.
     pub(crate) fn write_blocker(&self) -> Option<Blocker> {
-        let waiting = self.producers().filter_map(|(host, producer)| Some((host, producer, WaitingWrites(producer).oldest()?)));
-        let stuck = waiting.filter(|(_, producer, (since, _))| self.now().since(*since) >= STUCK_THRESHOLD + producer.config().linger);
+        let waiting =
+            self.producers().filter_map(|(host, producer)| Some((host, producer, WaitingWrites(producer).oldest()?)));
+        let stuck = waiting
+            .filter(|(_, producer, (since, _))| self.now().since(*since) >= STUCK_THRESHOLD + producer.config().linger);
         let (host, producer, (_, partition)) = stuck.min_by_key(|(_, _, (since, _))| *since)?;
         let Some(partition) = partition else {
             return Some(self.topic_blocker(host, producer).unwrap_or(Blocker::Unknown));
@@ -57,7 +59,8 @@ impl World {
     pub(crate) fn read_blocker(&self) -> Option<Blocker> {
         let share_positions = self.share_positions().map(|(group, tp, start, _)| (group, tp, start));
         let stuck = self.guarantee_state().positions().chain(share_positions).filter_map(|(group, tp, next)| {
-            let (offset, age) = self.record_ages(tp, next, self.now()).next().filter(|(_, age)| *age >= STUCK_THRESHOLD)?;
+            let (offset, age) =
+                self.record_ages(tp, next, self.now()).next().filter(|(_, age)| *age >= STUCK_THRESHOLD)?;
             Some((group, tp, offset, age))
         });
         let mut groups = SortedMap::new();
@@ -145,7 +148,8 @@ impl World {
         let Some(stuck) = self.partition_registration(tp) else { return false };
         let is_working = |id: &&i32| self.host_of_node(**id).is_some_and(|host| self.is_working(host));
         let partitions = self.all_partitions().into_iter();
-        let mut siblings = partitions.filter_map(|tp| self.partition_registration(&tp)).filter(|it| it.leader == stuck.leader);
+        let mut siblings =
+            partitions.filter_map(|tp| self.partition_registration(&tp)).filter(|it| it.leader == stuck.leader);
         siblings.any(|sibling| {
             stuck
                 .replicas
@@ -161,8 +165,9 @@ impl World {
         if self.is_paused(client) || self.is_blocked(client, leader) {
             return Some(Blocker::ClientUnreachable);
         }
-        let is_unresponsive =
-            |broker: HostId| self.host(broker).is_powered_off || self.is_paused(broker) || self.is_blocked(client, broker);
+        let is_unresponsive = |broker: HostId| {
+            self.host(broker).is_powered_off || self.is_paused(broker) || self.is_blocked(client, broker)
+        };
         // A request that was sent before a power loss still hangs after the broker is back.
         let mut connections = self.connections.iter().map(|(_, connection)| connection);
         let is_hung = self.brokers().any(|(broker, _)| is_unresponsive(broker))

@@ -196,7 +196,8 @@ impl History {
             let text = abbreviate(record.value.as_deref());
             let identity = (partition, record.timestamp_ms, record.key, record.value);
             let is_unused = |value: &String| !values.contains(value);
-            let earlier_send = self.unacknowledged.get(&(process, identity.clone())).filter(|(value, _)| is_unused(value)).cloned();
+            let earlier_send =
+                self.unacknowledged.get(&(process, identity.clone())).filter(|(value, _)| is_unused(value)).cloned();
             let (value, sent_at) = earlier_send.unwrap_or_else(|| {
                 let mut value = text.clone();
                 while !self.seen_values.insert(value.clone()) {
@@ -247,7 +248,8 @@ impl History {
             Fact::PassedOver { partition, topic_id, first_offset, last_offset, is_aborted: true } => {
                 let batches = self.fetched.get(&(host, *topic_id, partition.partition));
                 let skipped = batches.into_iter().flat_map(|batches| batches.range(*first_offset..=*last_offset));
-                self.aborted.extend(skipped.filter_map(|(_, (_, batch_key))| self.values.get(batch_key)).flatten().cloned());
+                self.aborted
+                    .extend(skipped.filter_map(|(_, (_, batch_key))| self.values.get(batch_key)).flatten().cloned());
             }
             Fact::PartitionsRevoked { partitions, .. } | Fact::PartitionsLost { partitions, .. } => {
                 self.forget_positions(process, partitions);
@@ -258,7 +260,9 @@ impl History {
 
     fn on_acknowledged(&mut self, process: i64, crc: u32, base_offset: i64, outcome: Outcome) {
         let Some((topic, partition, began, batch_key)) = self.pending.remove(&(process, crc)) else { return };
-        let (Some(key), Some(values)) = (self.key_by_topic_id(topic, partition), self.values.get(&batch_key)) else { return };
+        let (Some(key), Some(values)) = (self.key_by_topic_id(topic, partition), self.values.get(&batch_key)) else {
+            return;
+        };
         let acknowledged: SortedSet<&String> = values.iter().collect();
         self.unacknowledged.retain(|(sender, _), (value, _)| *sender != process || !acknowledged.contains(value));
         let send = |(value, offset): (&String, i64)| {
@@ -350,7 +354,8 @@ impl History {
     /// Excludes compacted partitions, where a lost record looks the same as a superseded one.
     fn exclude_compacted(&mut self, world: &World) {
         let partitions = world.all_partitions().into_iter();
-        let compacted: SortedSet<String> = partitions.filter(|tp| is_compacted(world, tp)).map(|tp| self.key(&tp)).collect();
+        let compacted: SortedSet<String> =
+            partitions.filter(|tp| is_compacted(world, tp)).map(|tp| self.key(&tp)).collect();
         for op in &mut self.ops {
             if let Kind::Work(actions) = &mut op.kind {
                 actions.retain_mut(|action| match action {
@@ -372,7 +377,9 @@ impl History {
                 actions.retain_mut(|action| match action {
                     Action::Send { value, .. } => !self.aborted.contains(value),
                     Action::Poll(read) => {
-                        read.values_mut().for_each(|read| read.retain(|(_, value)| !self.aborted.contains(value)));
+                        for read in read.values_mut() {
+                            read.retain(|(_, value)| !self.aborted.contains(value));
+                        }
                         true
                     }
                 });
@@ -413,8 +420,9 @@ impl History {
                 }
             }
         }
-        unreadable
-            .extend(self.ops.iter().flat_map(Op::keys).filter(|key| !values_by_key.contains_key(*key)).map(str::to_owned));
+        unreadable.extend(
+            self.ops.iter().flat_map(Op::keys).filter(|key| !values_by_key.contains_key(*key)).map(str::to_owned),
+        );
         let (rebalanced, began) = (values_by_key.keys().cloned().collect(), Some(self.start_moment()));
         self.now.0 += 1;
         self.push_op(-1, began, Outcome::Ok, Kind::Work(vec![Action::Poll(values_by_key)]));
@@ -438,7 +446,9 @@ impl History {
     }
 
     #[deprecated(note = "renamed to `analyze`")]
-    pub fn judge(self, world: &World) -> HistoryAnalysis { self.analyze(world) }
+    pub fn judge(self, world: &World) -> HistoryAnalysis {
+        self.analyze(world)
+    }
 }
 
 /// Counts the acknowledged records that were stored after a batch that their producer sent later.

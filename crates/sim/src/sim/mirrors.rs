@@ -16,7 +16,8 @@ impl World {
     ) -> Result<Applied, CommandError> {
         self.check_new_process(ApplicationKind::MirrorMaker, name)?;
         let config = MirrorConfig::read(properties).map_err(|error| CommandError(error.0))?;
-        let [(first, a), (second, b)] = [self.resolve_site(&config.clusters[0])?, self.resolve_site(&config.clusters[1])?];
+        let [(first, a), (second, b)] =
+            [self.resolve_site(&config.clusters[0])?, self.resolve_site(&config.clusters[1])?];
         if first == second {
             return Err(CommandError(format!("{} and {} are the same cluster", a.alias, b.alias)));
         }
@@ -48,10 +49,9 @@ impl World {
         let mut config = CommonClientConfigs::default();
         config.set_servers(servers).map_err(|error| CommandError(error.0))?;
         let is_bootstrap_server = |address: &Endpoint| {
-            config
-                .bootstrap
-                .iter()
-                .any(|server| server.port == address.port && (server.host == address.host || super::is_loopback(&server.host)))
+            config.bootstrap.iter().any(|server| {
+                server.port == address.port && (server.host == address.host || super::is_loopback(&server.host))
+            })
         };
         let by_host = config.bootstrap.first().and_then(|server| self.cluster_named(&server.host).ok());
         Ok(by_host.or_else(|| self.clusters().find(|cluster| self.addresses(*cluster).iter().any(is_bootstrap_server))))
@@ -74,7 +74,9 @@ impl World {
     fn resolve_site(&self, (alias, servers): &(String, String)) -> Result<(Cluster, Site), CommandError> {
         let cluster = match (self.cluster_at(servers)?, self.cluster_named(alias)) {
             (Some(cluster), _) | (None, Ok(cluster)) => cluster,
-            (None, Err(error)) if self.spec().second.is_none() || *servers == format!("{alias}:9092") => return Err(error),
+            (None, Err(error)) if self.spec().second.is_none() || *servers == format!("{alias}:9092") => {
+                return Err(error);
+            }
             (None, Err(_)) => {
                 let address = |cluster| {
                     let first = self.addresses(cluster).first().map(ToString::to_string).unwrap_or_default();

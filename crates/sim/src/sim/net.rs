@@ -237,7 +237,12 @@ impl Connection {
     }
 
     /// Delays a message and everything after it. Returns the affected messages with their new arrival times.
-    pub(super) fn delay_message(&mut self, side: Side, message: EventId, duration: SimDuration) -> Vec<(EventId, SimTime)> {
+    pub(super) fn delay_message(
+        &mut self,
+        side: Side,
+        message: EventId,
+        duration: SimDuration,
+    ) -> Vec<(EventId, SimTime)> {
         let lane = self.lane_to_mut(side);
         let first = lane.in_flight.iter().position(|f| f.sent == message).expect("the message is in flight");
         let until = lane.in_flight[first].arrives + duration;

@@ -55,7 +55,11 @@ impl World {
     }
 
     /// Adds a controller. It follows the metadata log as an observer until an admin makes it a voter.
-    pub(super) fn add_controller(&mut self, line: &str, new_controller: &NewController) -> Result<Applied, CommandError> {
+    pub(super) fn add_controller(
+        &mut self,
+        line: &str,
+        new_controller: &NewController,
+    ) -> Result<Applied, CommandError> {
         self.check_new_node(new_controller.id)?;
         let cluster = self.cluster_for_new_node(new_controller.id, |spec| Some(spec.first_controller_id));
         let controllers: Vec<(i32, Endpoint)> = self

@@ -148,7 +148,9 @@ impl World {
 
     /// Returns `true` if an external connection is open.
     pub fn external_is_open(&self, conn: ConnId) -> bool {
-        self.outside_host().and_then(|outside| outside.connections.get(&conn)).is_some_and(|connection| !connection.is_closed)
+        self.outside_host()
+            .and_then(|outside| outside.connections.get(&conn))
+            .is_some_and(|connection| !connection.is_closed)
     }
 
     /// Returns `true` if the broker has handled everything sent on an external connection and would read more. Kafka
@@ -184,11 +186,17 @@ impl World {
     }
 
     #[deprecated(note = "renamed to `ensure_external_host`")]
-    pub fn external_arrive(&mut self) -> HostId { self.ensure_external_host() }
+    pub fn external_arrive(&mut self) -> HostId {
+        self.ensure_external_host()
+    }
 
     #[deprecated(note = "renamed to `external_take_updates`")]
-    pub fn external_news(&mut self) -> SortedSet<ConnId> { self.external_take_updates() }
+    pub fn external_news(&mut self) -> SortedSet<ConnId> {
+        self.external_take_updates()
+    }
 
     #[deprecated(note = "renamed to `external_discard_responses`")]
-    pub fn external_forget(&mut self) { self.external_discard_responses() }
+    pub fn external_forget(&mut self) {
+        self.external_discard_responses()
+    }
 }

@@ -6,7 +6,10 @@ use super::world::World;
 use crate::base::{HostId, SimDuration, SimTime, Sort, SortedSet, TopicPartition};
 use crate::broker::Broker;
 use crate::broker::group::{GroupShard, coordinator_partition};
-use crate::check::{Breach, CONNECT_GUARANTEE, Evidence, GuaranteeReport, Loss, METADATA_GUARANTEE, MIRROR_GUARANTEE, SHARE_GUARANTEE_PREFIX, STREAMS_GUARANTEE};
+use crate::check::{
+    Breach, CONNECT_GUARANTEE, Evidence, GuaranteeReport, Loss, METADATA_GUARANTEE, MIRROR_GUARANTEE,
+    SHARE_GUARANTEE_PREFIX, STREAMS_GUARANTEE,
+};
 use crate::client::{Consumer, Producer};
 use crate::cluster::{Controller, PartitionRegistration};
 use crate::machine::qualified;
@@ -374,7 +377,11 @@ impl World {
         let is_down = self.host_of_node(broker_id).is_some_and(|host| !self.is_running(host));
         let last_known = if is_down { guarantees.last_high_watermark(tp, broker_id) } else { None };
         let local = last_known.unwrap_or(0).min(log.log_end_offset()).max(log.high_watermark());
-        let Some(registration) = self.partition_registration(tp).filter(|registration| registration.leader == broker_id) else { return local };
+        let Some(registration) =
+            self.partition_registration(tp).filter(|registration| registration.leader == broker_id)
+        else {
+            return local;
+        };
         // A follower that was just elected really does have a lower high watermark (KIP-207).
         let replica = self.broker(broker_id).and_then(|broker| broker.partition(&self.split_partition(tp).1));
         let is_taking_over = !is_down && replica.is_some_and(|it| it.metadata.leader_epoch < registration.leader_epoch);
@@ -489,30 +496,45 @@ impl World {
     pub fn guarantees(&self) -> Vec<GuaranteeReport> {
         let mut guarantees = self.guarantee_state().report();
         guarantees.retain(|guarantee| self.guarantee_state().has_connect() || guarantee.name != CONNECT_GUARANTEE);
-        guarantees.retain(|guarantee| self.guarantee_state().has_shares() || !guarantee.name.starts_with(SHARE_GUARANTEE_PREFIX));
+        guarantees.retain(|guarantee| {
+            self.guarantee_state().has_shares() || !guarantee.name.starts_with(SHARE_GUARANTEE_PREFIX)
+        });
         guarantees.retain(|guarantee| !self.spec().has_zookeeper() || guarantee.name != METADATA_GUARANTEE);
         guarantees.retain(|guarantee| self.spec().second.is_some() || guarantee.name != MIRROR_GUARANTEE);
-        guarantees.retain(|guarantee| guarantee.name != STREAMS_GUARANTEE || self.processes::<Instance>().next().is_some());
+        guarantees
+            .retain(|guarantee| guarantee.name != STREAMS_GUARANTEE || self.processes::<Instance>().next().is_some());
         if let Some(loss) = self.first_loss().filter(|_| self.allows_losses()) {
-            guarantees.iter_mut().filter(|guarantee| guarantee.breach.as_ref() == Some(loss)).for_each(|guarantee| guarantee.breach = None);
+            for guarantee in guarantees.iter_mut().filter(|guarantee| guarantee.breach.as_ref() == Some(loss)) {
+                guarantee.breach = None;
+            }
         }
         guarantees
     }
 
     #[deprecated(note = "renamed to `is_broker_working`")]
-    pub fn broker_acts(&self, broker_id: i32) -> bool { self.is_broker_working(broker_id) }
+    pub fn broker_acts(&self, broker_id: i32) -> bool {
+        self.is_broker_working(broker_id)
+    }
 
     #[deprecated(note = "renamed to `upcoming_producer`")]
-    pub fn producer_to_be(&self, name: &str) -> Option<&Producer> { self.upcoming_producer(name) }
+    pub fn producer_to_be(&self, name: &str) -> Option<&Producer> {
+        self.upcoming_producer(name)
+    }
 
     #[deprecated(note = "renamed to `upcoming_consumer`")]
-    pub fn consumer_to_be(&self, name: &str) -> Option<&Consumer> { self.upcoming_consumer(name) }
+    pub fn consumer_to_be(&self, name: &str) -> Option<&Consumer> {
+        self.upcoming_consumer(name)
+    }
 
     #[deprecated(note = "renamed to `guarantees_hold`")]
-    pub fn laws_hold(&self) -> bool { self.guarantees_hold() }
+    pub fn laws_hold(&self) -> bool {
+        self.guarantees_hold()
+    }
 
     #[deprecated(note = "renamed to `guarantees`")]
-    pub fn laws(&self) -> Vec<GuaranteeReport> { self.guarantees() }
+    pub fn laws(&self) -> Vec<GuaranteeReport> {
+        self.guarantees()
+    }
 }
 
 impl Evidence for World {
@@ -540,9 +562,11 @@ impl Evidence for World {
         // In ZooKeeper mode, a replica that was moved away while its broker was down stays on that disk forever and is
         // never read.
         let metadata = self.spec().has_zookeeper().then(|| self.metadata_of(cluster)).flatten();
-        let registration = metadata.and_then(|it| it.topics().by_name(&partition.topic)?.partitions.get(&partition.partition));
-        let replicas =
-            self.servers_of(cluster).filter(|(_, server)| registration.is_none_or(|it| it.replicas.contains(&server.id())));
+        let registration =
+            metadata.and_then(|it| it.topics().by_name(&partition.topic)?.partitions.get(&partition.partition));
+        let replicas = self
+            .servers_of(cluster)
+            .filter(|(_, server)| registration.is_none_or(|it| it.replicas.contains(&server.id())));
         replicas.filter_map(|(host, _)| self.host(host).disk.log(&partition)).collect()
     }
 

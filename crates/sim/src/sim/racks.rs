@@ -58,7 +58,9 @@ impl World {
             return Err(error);
         }
         let cause = self.record_command(line);
-        faults.iter().for_each(|fault| self.inject_fault(fault, cause));
+        for fault in faults.iter() {
+            self.inject_fault(fault, cause);
+        }
         Ok(Applied::Done)
     }
 

@@ -97,7 +97,8 @@ impl ReportedLog {
                 let (reporter, base, end) = self.batch.expect("a batch is committed before its records are reported");
                 assert_eq!(reporter, host, "a host only reports the batch that it just committed");
                 if base >= self.end_offset {
-                    (self.last_base_offset, self.end_offset) = (base, end);
+                    self.last_base_offset = base;
+                    self.end_offset = end;
                 }
                 base != self.last_base_offset
             }

@@ -131,7 +131,9 @@ impl World {
             let faults = self.connections.get_mut(conn)?.faults.as_mut()?;
             let watched = remove_first(&mut faults.watched, |it| it.correlation_id == id);
             let delay = watched.and_then(|request| self.fire_request_fault(conn, server, &request, Side::Client));
-            if let Some(failure) = remove_first(&mut self.connection_faults_mut(conn).failures, |it| it.correlation_id == id) {
+            if let Some(failure) =
+                remove_first(&mut self.connection_faults_mut(conn).failures, |it| it.correlation_id == id)
+            {
                 *response = Arc::new(with_brokers(failure, response));
             }
             return delay;
@@ -160,7 +162,9 @@ impl World {
         if self.connection_faults_mut(conn).withheld.is_some() {
             return None;
         }
-        let is_match = |fault: &RequestFault| fault.on_response == (to == Side::Client) && self.fault_matches(fault, request, server);
+        let is_match = |fault: &RequestFault| {
+            fault.on_response == (to == Side::Client) && self.fault_matches(fault, request, server)
+        };
         let index = self.pending_faults().position(is_match)?;
         let (action, event) = self.record_firing(index, request);
         let sent = EventId(self.event_count());

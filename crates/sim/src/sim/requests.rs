@@ -40,7 +40,11 @@ impl World {
 
     /// Returns the host of the client with this name, running or closed.
     fn client_named(&self, name: &str) -> Option<HostId> {
-        let short_name = |host| client_of(host).map(|(_, short_name)| short_name).or(super::process_of(host).map(|(_, short_name)| short_name));
+        let short_name = |host| {
+            client_of(host)
+                .map(|(_, short_name)| short_name)
+                .or(super::process_of(host).map(|(_, short_name)| short_name))
+        };
         let has_name = |(id, _): &(HostId, _)| short_name(self.host_name(*id)) == Some(name);
         self.hosts().find(has_name).map(|(id, _)| id)
     }

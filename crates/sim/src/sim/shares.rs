@@ -66,7 +66,11 @@ impl ShareProgress {
     /// Returns the number of records that were skipped, accepted, or archived without being processed.
     pub(super) fn unprocessed(&self) -> u64 {
         let count_unprocessed = |offsets: &OffsetSet| offsets.len() - offsets.count_shared(&self.processed);
-        if self.is_observed { self.skipped + count_unprocessed(&self.accepted) + count_unprocessed(&self.archived) } else { 0 }
+        if self.is_observed {
+            self.skipped + count_unprocessed(&self.accepted) + count_unprocessed(&self.archived)
+        } else {
+            0
+        }
     }
 
     /// Returns whether a record has yet to be processed.
@@ -209,7 +213,8 @@ impl World {
     /// of committed offsets.
     pub(super) fn share_group(&self, group: &str) -> Option<GroupInfo> {
         let local_name = self.split_name(group).1;
-        let info = self.broker(self.coordinator(group)?)?.share_groups().into_iter().find(|it| *it.id == *local_name)?;
+        let info =
+            self.broker(self.coordinator(group)?)?.share_groups().into_iter().find(|it| *it.id == *local_name)?;
         let start = |(tp, progress): (&TopicPartition, &ShareProgress)| {
             Some((self.split_partition(tp).1.into_owned(), progress.start_offset?))
         };

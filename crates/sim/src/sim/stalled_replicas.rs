@@ -19,7 +19,9 @@ pub fn unwritable_imports(world: &World) -> Vec<TopicPartition> {
     let mut partitions = world.stalled_partitions();
     partitions.retain(|tp| {
         let partition = world.partition(tp);
-        partition.is_some_and(|info| info.leader.is_none() || info.isr.len() < info.min_insync_replicas.min(info.replicas.len()))
+        partition.is_some_and(|info| {
+            info.leader.is_none() || info.isr.len() < info.min_insync_replicas.min(info.replicas.len())
+        })
     });
     partitions
 }
@@ -97,7 +99,9 @@ impl World {
 
     /// Returns a partition's replicas that are waiting to be healed.
     pub(crate) fn stalled_replicas(&self, tp: &TopicPartition) -> Vec<i32> {
-        let (Some(partition), Some(id)) = (self.partition_registration(tp), self.partition_id(tp)) else { return Vec::new() };
+        let (Some(partition), Some(id)) = (self.partition_registration(tp), self.partition_id(tp)) else {
+            return Vec::new();
+        };
         // In ZooKeeper mode, the lost directory stands for a failed disk.
         let is_kraft = !self.spec_of(self.split_partition(tp).0).has_zookeeper();
         let is_stalled = |replica: &i32| {

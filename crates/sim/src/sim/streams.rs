@@ -43,7 +43,11 @@ impl World {
         self.processes::<Instance>().filter(move |(_, instance)| *instance.next_config().application == *application)
     }
 
-    pub(super) fn apply_streams_command(&mut self, line: &str, command: &StreamsCommand) -> Result<Applied, CommandError> {
+    pub(super) fn apply_streams_command(
+        &mut self,
+        line: &str,
+        command: &StreamsCommand,
+    ) -> Result<Applied, CommandError> {
         let (config, instances, should_restart) = match command {
             StreamsCommand::Start(config, _) if self.instances(&config.application).next().is_some() => {
                 let name = &config.application;
@@ -158,7 +162,8 @@ impl World {
             return None;
         }
         let expected = streams::replay(topology, &|topic| {
-            let mut records: Vec<Record> = self.leader_logs(topic).into_iter().flatten().flat_map(committed_records).collect();
+            let mut records: Vec<Record> =
+                self.leader_logs(topic).into_iter().flatten().flat_map(committed_records).collect();
             records.order_by_key(|record| record.timestamp_ms);
             records
         })?;
@@ -189,7 +194,8 @@ fn committed_records(log: &Log) -> Vec<Record> {
             }
             continue;
         }
-        let target = if header.is_transactional() { open.entry(header.producer_id).or_default() } else { &mut committed };
+        let target =
+            if header.is_transactional() { open.entry(header.producer_id).or_default() } else { &mut committed };
         target.extend(records::decode(&batch.bytes).unwrap_or_default().into_iter().map(|(_, record)| record));
     }
     committed

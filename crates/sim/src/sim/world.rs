@@ -11,13 +11,13 @@ use super::net::{Connection, Connections, InFlight, LaneItem, Side};
 use super::nodes::node_setups;
 use super::permission::Permission;
 use super::real_clients::RealClients;
+use super::reported_metadata::ReportedMetadata;
 use super::request_faults::RequestFaults;
 use super::requests::Requests;
 use super::scheduler::Scheduler;
 use super::shares::Shares;
 use super::slow_disk::records_in;
 use super::spec::{ClusterSpec, NetworkProfile};
-use super::reported_metadata::ReportedMetadata;
 use super::trace::{Packet, TraceEvent, TraceKind};
 use super::usage::{Counters, Usage};
 use crate::base::{
@@ -155,7 +155,9 @@ impl World {
         let mut setups = node_setups(&world.spec, seed);
         let first_cluster_size = setups.len();
         setups.extend(world.spec.second.iter().flat_map(|second| node_setups(second, seed)));
-        (first_cluster_size..setups.len()).for_each(|host| world.assign_to_cluster(HostId(first_host + host as u32), Cluster::Second));
+        for host in first_cluster_size..setups.len() {
+            world.assign_to_cluster(HostId(first_host + host as u32), Cluster::Second);
+        }
         world.nodes = Arc::new(setups.iter().zip(first_host..).map(|(setup, host)| (setup.id, HostId(host))).collect());
         for setup in setups {
             let name = match setup.broker {
@@ -480,7 +482,12 @@ impl World {
     }
 
     /// Tells the checks where a node's logs end after a power loss or a disk replacement.
-    pub(super) fn report_log_truncation(&mut self, event: EventId, node: (i32, Allowance), end_offsets: &[(TopicPartition, i64)]) {
+    pub(super) fn report_log_truncation(
+        &mut self,
+        event: EventId,
+        node: (i32, Allowance),
+        end_offsets: &[(TopicPartition, i64)],
+    ) {
         let mut guarantees = self.guarantees.take().expect(GUARANTEES_IN_USE);
         let prefix = self.host_of_node(node.0).and_then(|host| self.prefix(self.cluster_of(host)));
         let end_offsets: Vec<_> = end_offsets.iter().map(|(tp, end)| (qualified_partition(prefix, tp), *end)).collect();
@@ -502,10 +509,12 @@ impl World {
         self.count_abandoned(id);
         let now = self.now();
         let host = self.host_mut(id);
-        (host.is_running, host.state_since) = (false, now);
+        host.is_running = false;
+        host.state_since = now;
         self.guarantee_state_mut().consumer_stopped(id, now);
         let involves_host = |connection: &Connection| connection.client == id || connection.server == Some(id);
-        let open: Vec<ConnId> = self.connections.iter().filter(|(_, c)| involves_host(c)).map(|(conn, _)| conn).collect();
+        let open: Vec<ConnId> =
+            self.connections.iter().filter(|(_, c)| involves_host(c)).map(|(conn, _)| conn).collect();
         for conn in open {
             let server_end = self.local_conn_id(conn, Side::Server);
             self.close(id, conn, cause);
@@ -526,7 +535,11 @@ impl World {
         match route {
             Some(Ok((host, socket))) => return (Some(host), socket),
             Some(Err(reason)) if self.unreachable.insert((client, to.clone())) => {
-                self.report_fact(client, Fact::Unreachable { address: to.to_string(), reason: reason.trace_reason(to) }, cause);
+                self.report_fact(
+                    client,
+                    Fact::Unreachable { address: to.to_string(), reason: reason.trace_reason(to) },
+                    cause,
+                );
             }
             _ => {}
         }
@@ -535,7 +548,9 @@ impl World {
 
     fn connect(&mut self, client: HostId, conn: ConnId, to: &Endpoint, cause: Option<EventId>) {
         let (host, socket) = self.find_listener(client, to, cause);
-        host.into_iter().for_each(|server| self.move_client_to_server_cluster(client, server));
+        if let Some(server) = host {
+            self.move_client_to_server_cluster(client, server);
+        }
         let to = &socket;
         let listens = |id: &HostId| {
             let host = self.host(*id);
@@ -553,7 +568,11 @@ impl World {
             // A machine without power doesn't respond.
             None if is_powered_off => None,
             // Nothing is listening, so the connection is refused.
-            None => Some((Side::Client, LaneItem::Close, connection.reserve_arrival(Side::Client, arrives_at_server, || 0, &network))),
+            None => Some((
+                Side::Client,
+                LaneItem::Close,
+                connection.reserve_arrival(Side::Client, arrives_at_server, || 0, &network),
+            )),
         };
         if let Some((side, payload, at)) = planned {
             connection.push(side, InFlight { sent, arrives: at, payload });
@@ -574,7 +593,9 @@ impl World {
     pub(super) fn local_conn_id(&self, conn: ConnId, side: Side) -> ConnId {
         let is_loopback = |connection: &Connection| connection.server == Some(connection.client);
         match side == Side::Server && self.connections.get(conn).is_some_and(is_loopback) {
-            true => self.loopback_ends.iter().find(|(_, target)| **target == conn).map_or(conn, |(local_id, _)| *local_id),
+            true => {
+                self.loopback_ends.iter().find(|(_, target)| **target == conn).map_or(conn, |(local_id, _)| *local_id)
+            }
             false => conn,
         }
     }
@@ -594,7 +615,14 @@ impl World {
         let network = self.apply_link_limits(self.network_between(from, Some(to)), client_link);
         let unsimulated_per_record = self.traffic_scale() - 1;
         // Scaled records use the bandwidth of all the records that they stand for.
-        let size = || message.size() + if unsimulated_per_record > 0 { (records_in(&message).1 * unsimulated_per_record) as usize } else { 0 };
+        let size = || {
+            message.size()
+                + if unsimulated_per_record > 0 {
+                    (records_in(&message).1 * unsimulated_per_record) as usize
+                } else {
+                    0
+                }
+        };
         let departs = self.transmit(conn, from, to, size) + delay.unwrap_or(SimDuration::ZERO);
         let connection = self.connections.get_mut(conn).expect("the connection exists");
         let mut arrives = connection.reserve_arrival(toward, departs, size, &network);
@@ -607,8 +635,10 @@ impl World {
             self.requests.on_sent(from, packet.api);
         }
         // The connection needs the event's ID before the event is emitted.
-        connection
-            .push(toward, InFlight { sent: EventId(self.event_count), arrives, payload: LaneItem::Message(message.clone()) });
+        connection.push(
+            toward,
+            InFlight { sent: EventId(self.event_count), arrives, payload: LaneItem::Message(message.clone()) },
+        );
         if !self.is_lean {
             self.meter_message(&packet, &message);
         }
@@ -771,7 +801,9 @@ impl World {
     }
 
     #[deprecated(note = "renamed to `guarantee_state`")]
-    pub fn law_state(&self) -> &Guarantees { self.guarantee_state() }
+    pub fn law_state(&self) -> &Guarantees {
+        self.guarantee_state()
+    }
 }
 
 fn packet_for(message: &Message, conn: ConnId, from: HostId, to: HostId, arrives: SimTime) -> Packet {
@@ -786,7 +818,9 @@ fn packet_for(message: &Message, conn: ConnId, from: HostId, to: HostId, arrives
         Message::HttpRequest(_) => (HTTP_API, HTTP_API, 0, false),
         Message::HttpResponse(_) => (HTTP_API, HTTP_API, 0, true),
         Message::Control(control) => (control.api(), control.version(), control.correlation_id, control.is_response()),
-        Message::ZooKeeper(zk_message) => (zk_message.kind(), ZOOKEEPER_API, zk_message.xid(), zk_message.is_response()),
+        Message::ZooKeeper(zk_message) => {
+            (zk_message.kind(), ZOOKEEPER_API, zk_message.xid(), zk_message.is_response())
+        }
     };
     Packet { conn, from, to, api, version, correlation_id, response, arrives }
 }

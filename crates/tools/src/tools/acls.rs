@@ -1,6 +1,6 @@
 //! Implements `kafka-acls.sh` (`AclCommand`).
 
-use super::files::{Files, command_config, apply_configs};
+use super::files::{Files, apply_configs, command_config};
 use super::options::{BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, Options, Spec, VERSION, optional, switch, valued};
 use super::out::{Out, ToolOutput};
 use super::topics::parse_failure;
@@ -274,7 +274,8 @@ impl Acls {
             permission: entry.permission,
             ..acl_filter(pattern)
         };
-        let filters = if entries.is_empty() { vec![acl_filter(pattern)] } else { entries.iter().map(entry_filter).collect() };
+        let filters =
+            if entries.is_empty() { vec![acl_filter(pattern)] } else { entries.iter().map(entry_filter).collect() };
         future_get(admin.delete_acls(&filters))
     }
 
@@ -416,7 +417,8 @@ impl Acls {
 
     fn operations(&self) -> Vec<AclOperation> {
         let parse = |text: &str| {
-            let has_name = |operation: &&AclOperation| operation.name().replace('_', "").eq_ignore_ascii_case(text.trim());
+            let has_name =
+                |operation: &&AclOperation| operation.name().replace('_', "").eq_ignore_ascii_case(text.trim());
             AclOperation::ALL.iter().find(has_name).copied().unwrap_or(AclOperation::Unknown)
         };
         let given: Vec<AclOperation> = self.options.values_of("operation").map(parse).collect();

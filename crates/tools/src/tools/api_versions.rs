@@ -1,6 +1,6 @@
 //! Implements `kafka-broker-api-versions.sh` (`BrokerApiVersionsCommand`).
 
-use super::files::{Files, command_config, apply_configs};
+use super::files::{Files, apply_configs, command_config};
 use super::java::{JavaHash, hash_order, string_hash};
 use super::options::{BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, Options, Spec, VERSION};
 use super::out::Out;

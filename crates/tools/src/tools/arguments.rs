@@ -1,7 +1,7 @@
 //! Parses arguments like argparse4j, which Kafka's tools with subcommands use.
 
 use super::out::ToolOutput;
-use super::{UnsimulatedFeature, Rejection};
+use super::{Rejection, UnsimulatedFeature};
 use crate::base::Sort;
 
 /// The definition of an argument.
@@ -152,7 +152,10 @@ impl Grammar {
             }
             let Some((found, attached)) = self.find_option(parser, word)? else { return Err(self.help(parser).into()) };
             if !found.is_simulated {
-                return Err(Rejection::Unsimulated(UnsimulatedFeature { argument: Some(index), what: format!("`{word}`") }));
+                return Err(Rejection::Unsimulated(UnsimulatedFeature {
+                    argument: Some(index),
+                    what: format!("`{word}`"),
+                }));
             }
             let value = self.parse_value(parser, found, attached, args, &mut next)?;
             values.push((found.names[0], value));
@@ -229,7 +232,9 @@ impl Grammar {
         };
         match found.is_simulated {
             true => Ok(found),
-            false => Err(Rejection::Unsimulated(UnsimulatedFeature { argument: Some(index), what: format!("`{word}`") })),
+            false => {
+                Err(Rejection::Unsimulated(UnsimulatedFeature { argument: Some(index), what: format!("`{word}`") }))
+            }
         }
     }
 
@@ -243,9 +248,8 @@ impl Grammar {
     ) -> Result<String, Rejection> {
         if argument.kind == ArgumentKind::Switch {
             let Some(value) = attached else { return Ok(String::new()) };
-            return Err(
-                self.error(parser, &format!("argument {}: ignore implicit argument '{value}'", argument.display_name()))
-            );
+            return Err(self
+                .error(parser, &format!("argument {}: ignore implicit argument '{value}'", argument.display_name())));
         }
         let following = args.get(*next).map(String::as_str).filter(|word| !word.starts_with('-') || is_number(word));
         let Some(value) = attached.or(following) else {

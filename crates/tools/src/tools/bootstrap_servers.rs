@@ -39,7 +39,8 @@ pub(super) fn resolve(endpoints: &[Endpoint], brokers: &[Endpoint]) -> Result<Ve
         let host = &*endpoint.host;
         let is_loopback = LOOPBACK_HOSTS.contains(&host);
         // A broker is also reachable as localhost from its own host.
-        let is_same_broker = |broker: &&Endpoint| broker.port == endpoint.port && (is_loopback || broker.host == endpoint.host);
+        let is_same_broker =
+            |broker: &&Endpoint| broker.port == endpoint.port && (is_loopback || broker.host == endpoint.host);
         let is_known = is_loopback || brokers.iter().any(|broker| broker.host == endpoint.host);
         let is_ip_address = host.starts_with('[') || host.chars().all(|c| c.is_ascii_digit() || c == '.');
         if is_known || is_ip_address {
@@ -52,11 +53,11 @@ pub(super) fn resolve(endpoints: &[Endpoint], brokers: &[Endpoint]) -> Result<Ve
         return Err(ConfigError("No resolvable bootstrap urls given in bootstrap.servers".into()));
     }
     let mut unique: Vec<Endpoint> = Vec::new();
-    resolved.into_iter().for_each(|endpoint| {
+    for endpoint in resolved {
         if !unique.contains(&endpoint) {
             unique.push(endpoint)
         }
-    });
+    }
     Ok(unique)
 }
 
@@ -91,8 +92,10 @@ fn apply_properties<T>(
     brokers: &[Endpoint],
 ) -> Result<(T, Vec<Endpoint>), Throwable> {
     // Every tool sets its own serializers, and `partitioner` is a librdkafka config.
-    let is_set_by_tool = |name: &str| matches!(name, "bootstrap.servers" | "partitioner") || name.ends_with("serializer");
-    let others = properties.iter().filter(|(name, value)| !is_set_by_tool(name) || value == crate::client::AVRO_DESERIALIZER);
+    let is_set_by_tool =
+        |name: &str| matches!(name, "bootstrap.servers" | "partitioner") || name.ends_with("serializer");
+    let others =
+        properties.iter().filter(|(name, value)| !is_set_by_tool(name) || value == crate::client::AVRO_DESERIALIZER);
     for (name, value) in others {
         match set(&mut config, name, value) {
             // Kafka's clients just log an unknown config.
@@ -117,7 +120,8 @@ pub(super) fn producer_config(
     brokers: &[Endpoint],
 ) -> Result<ProducerConfig, Throwable> {
     let (set, validate) = (ProducerConfig::set, ProducerConfig::validate);
-    let (mut config, bootstrap) = apply_properties(properties, ProducerConfig::default(), set, validate, "producer", brokers)?;
+    let (mut config, bootstrap) =
+        apply_properties(properties, ProducerConfig::default(), set, validate, "producer", brokers)?;
     config.common.bootstrap = bootstrap;
     Ok(config)
 }

@@ -108,7 +108,10 @@ impl ConsumerToolProcess {
         out: &mut Out,
     ) -> Option<Self> {
         let group_suffix = ctx.rng().below(100_000);
-        let setup = tool.consumer_setup(brokers, group_suffix).map_err(|thrown| tool.on_startup_error(&thrown, ctx, out)).ok()?;
+        let setup = tool
+            .consumer_setup(brokers, group_suffix)
+            .map_err(|thrown| tool.on_startup_error(&thrown, ctx, out))
+            .ok()?;
         let ConsumerSetup { reads, config, seek, max_records, finishes_last_poll, timeout } = setup;
         let consumer = Consumer::new(name, reads, config, brokers.to_vec());
         let consumer = consumer.reading(max_records.unwrap_or(usize::MAX), finishes_last_poll);
@@ -117,7 +120,8 @@ impl ConsumerToolProcess {
             None => consumer,
         };
         let unattended_timeout = if max_records.is_some() { UNATTENDED_TIMEOUTS.1 } else { UNATTENDED_TIMEOUTS.0 };
-        let idle_timeout = timeout.map(|timeout| (timeout, false)).or((!is_interactive).then_some((unattended_timeout, true)));
+        let idle_timeout =
+            timeout.map(|timeout| (timeout, false)).or((!is_interactive).then_some((unattended_timeout, true)));
         Some(Self { tool, consumer, idle_timeout, idle_since: ctx.now(), exit: None })
     }
 

@@ -2,7 +2,7 @@
 
 use super::files::Files;
 use super::out::Out;
-use super::{UnsimulatedFeature, ParseResult, Rejection, ToolOutput};
+use super::{ParseResult, Rejection, ToolOutput, UnsimulatedFeature};
 use crate::base::{Endpoint, SimDuration, SimTime};
 use crate::client::{HttpCall, HttpError};
 use crate::machine::{Ctx, Input};
@@ -93,7 +93,9 @@ fn parse_options(args: &[String]) -> ParseResult<CurlOptions> {
             let value = match (placeholder.is_empty(), rest.is_empty()) {
                 (true, _) => "",
                 (false, false) => std::mem::take(&mut rest),
-                (false, true) => words.next().ok_or_else(|| usage_error(&format!("option {flag}: requires parameter")))?.1,
+                (false, true) => {
+                    words.next().ok_or_else(|| usage_error(&format!("option {flag}: requires parameter")))?.1
+                }
             };
             if *name == "--output" && value != "/dev/null" {
                 return Err(unsimulated(Some(index), &format!("{flag} FILE")));
@@ -194,9 +196,8 @@ impl CurlProcess {
                 self.print(response, out);
                 ToolOutput::default()
             }
-            Err(HttpError::Refused) => {
-                options.failure(7, &format!("Failed to connect to {host} port {port} after {ms} ms: Connection refused"))
-            }
+            Err(HttpError::Refused) => options
+                .failure(7, &format!("Failed to connect to {host} port {port} after {ms} ms: Connection refused")),
             Err(HttpError::Closed) => options.failure(52, "Empty reply from server"),
             Err(HttpError::TimedOut) => {
                 options.failure(28, &format!("Operation timed out after {ms} milliseconds with 0 bytes received"))
@@ -214,8 +215,12 @@ impl CurlProcess {
         if options.has("--verbose") {
             let request = self.curl.request.bytes();
             let request = String::from_utf8_lossy(&request[..request.len() - self.curl.request.body.len()]);
-            request.lines().for_each(|line| out.error_line(format_args!("> {line}")));
-            response.head().lines().for_each(|line| out.error_line(format_args!("< {line}")));
+            for line in request.lines() {
+                out.error_line(format_args!("> {line}"));
+            }
+            for line in response.head().lines() {
+                out.error_line(format_args!("< {line}"));
+            }
         }
         // Start on a new line, because the body doesn't end with a line break.
         let mut gap = "\n";
@@ -226,7 +231,9 @@ impl CurlProcess {
             return;
         }
         if options.has("--include") {
-            response.head().lines().for_each(|line| out.line(line));
+            for line in response.head().lines() {
+                out.line(line);
+            }
         }
         out.print(response.text());
     }

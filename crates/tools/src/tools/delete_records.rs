@@ -1,6 +1,6 @@
 //! Implements `kafka-delete-records.sh` (`DeleteRecordsCommand`).
 
-use super::files::{Files, command_config, apply_configs};
+use super::files::{Files, apply_configs, command_config};
 use super::java::{Json, hash_order};
 use super::options::{BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, Options, Spec, VERSION, valued};
 use super::out::Out;
@@ -49,13 +49,15 @@ impl AdminTool for DeleteRecords {
 
     fn run(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
         let delete_before = parse_offsets(self.read_json_file()?)?;
-        let duplicates: Vec<String> = delete_before.iter().filter(|(_, offsets)| offsets.len() > 1).map(|(tp, _)| tp.to_string()).collect();
+        let duplicates: Vec<String> =
+            delete_before.iter().filter(|(_, offsets)| offsets.len() > 1).map(|(tp, _)| tp.to_string()).collect();
         if !duplicates.is_empty() {
             let message = format!("Offset json file contains duplicate topic partitions: {}", duplicates.join(","));
             return Err(Throwable::new(COMMAND_FAILED_EXCEPTION, message).into());
         }
         out.line("Executing records delete operation");
-        let delete_before: SortedMap<TopicPartition, i64> = delete_before.into_iter().map(|(tp, offsets)| (tp, offsets[0])).collect();
+        let delete_before: SortedMap<TopicPartition, i64> =
+            delete_before.into_iter().map(|(tp, offsets)| (tp, offsets[0])).collect();
         let deleted = admin.delete_records(&delete_before)?;
         let (_, now_ms) = admin.clock();
         for (tp, error) in deleted.iter().filter_map(|(tp, result)| Some((tp, result.as_ref().err()?.error()?))) {
@@ -85,19 +87,24 @@ impl DeleteRecords {
 /// Parses `{"partitions": [{"topic": "foo", "partition": 1, "offset": 1}], "version": 1}` into each partition's
 /// offsets, in `HashMap` order.
 fn parse_offsets(text: &str) -> Result<Vec<(TopicPartition, Vec<i64>)>, Throwable> {
-    let json = Json::parse(text).map_err(|_| Throwable::new(OPERATION_EXCEPTION, "The input string is not a valid JSON"))?;
+    let json =
+        Json::parse(text).map_err(|_| Throwable::new(OPERATION_EXCEPTION, "The input string is not a valid JSON"))?;
     let version = expect_object(&json)?.field("version").map_or(Ok(1), expect_int)?;
     if version != 1 {
         return Err(Throwable::new(OPERATION_EXCEPTION, format!("Not supported version field value {version}")));
     }
-    let list = json.field("partitions").ok_or_else(|| Throwable::new(OPERATION_EXCEPTION, "Missing partitions field"))?;
     let list =
-        list.elements().ok_or_else(|| Throwable::new(JSON_MAPPING_EXCEPTION, format!("Expected JSON array, received {list}")))?;
+        json.field("partitions").ok_or_else(|| Throwable::new(OPERATION_EXCEPTION, "Missing partitions field"))?;
+    let list = list
+        .elements()
+        .ok_or_else(|| Throwable::new(JSON_MAPPING_EXCEPTION, format!("Expected JSON array, received {list}")))?;
     let mut offsets: SortedMap<TopicPartition, Vec<i64>> = SortedMap::new();
     for entry in list {
         let entry = expect_object(entry)?;
         let field = |name: &str| {
-            entry.field(name).ok_or_else(|| Throwable::new(JSON_MAPPING_EXCEPTION, format!("No such field exists: `{name}`")))
+            entry
+                .field(name)
+                .ok_or_else(|| Throwable::new(JSON_MAPPING_EXCEPTION, format!("No such field exists: `{name}`")))
         };
         let Json::Text(topic) = field("topic")? else { return Err(type_mismatch("String", field("topic")?)) };
         let tp = TopicPartition::new(topic.as_str(), expect_int(field("partition")?)?);

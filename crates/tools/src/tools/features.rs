@@ -180,7 +180,9 @@ fn skip_enabling_share_groups(
     admin: &mut Admin<'_, '_>,
     out: &mut Out,
 ) -> Step<bool> {
-    let is_enabling = |update: &FeatureUpdate| update.feature == SHARE_FEATURE && update.level == 1 && update.kind == UpgradeType::Upgrade;
+    let is_enabling = |update: &FeatureUpdate| {
+        update.feature == SHARE_FEATURE && update.level == 1 && update.kind == UpgradeType::Upgrade
+    };
     let Some(index) = updates.iter().position(is_enabling) else { return Ok(false) };
     let level = future_get(admin.describe_features())?.finalized.get(SHARE_FEATURE).copied().unwrap_or(0);
     if level <= 1 {
@@ -231,7 +233,10 @@ impl Features {
         let release = self.arguments.value_of("--release-version").unwrap_or(&latest);
         let version = parse_metadata_version(release).ok_or_else(|| {
             let range = format!("{} to {latest}", MetadataVersion::MINIMUM);
-            Throwable::new(TERSE_EXCEPTION, format!("Unknown release version '{release}'. Supported versions are: {range}"))
+            Throwable::new(
+                TERSE_EXCEPTION,
+                format!("Unknown release version '{release}'. Supported versions are: {range}"),
+            )
         })?;
         out.line(format_args!("metadata.version={} ({release})", version.0));
         for (name, since) in FEATURES {
@@ -250,7 +255,8 @@ impl Features {
                 continue;
             }
             let found = FEATURES.iter().find(|(known, _)| *known == name);
-            let (_, since) = found.ok_or_else(|| Throwable::new(TERSE_EXCEPTION, format!("Unknown feature: {name}")))?;
+            let (_, since) =
+                found.ok_or_else(|| Throwable::new(TERSE_EXCEPTION, format!("Unknown feature: {name}")))?;
             if level < 0 || level as usize > since.len() {
                 let message = format!("No feature:{name} with feature level {level}");
                 return Err(Throwable::new(Throwable::ILLEGAL_ARGUMENT, message));
@@ -316,7 +322,11 @@ impl Features {
         out: &mut Out,
     ) -> Step<()> {
         if updates.is_empty() {
-            return Err(Throwable::new(TERSE_EXCEPTION, format!("You must specify at least one feature to {operation}")).into());
+            return Err(Throwable::new(
+                TERSE_EXCEPTION,
+                format!("You must specify at least one feature to {operation}"),
+            )
+            .into());
         }
         let dry_run = self.arguments.has("--dry-run");
         let by_name = updates.into_iter().map(|update| (update.feature.clone(), update)).collect();
@@ -325,8 +335,11 @@ impl Features {
             Ok(results) => results,
             Err(error) => vec![Some(error); updates.len()],
         };
-        let results: SortedMap<&str, (i16, Option<Throwable>)> =
-            updates.iter().zip(results).map(|(update, error)| (update.feature.as_str(), (update.level, error))).collect();
+        let results: SortedMap<&str, (i16, Option<Throwable>)> = updates
+            .iter()
+            .zip(results)
+            .map(|(update, error)| (update.feature.as_str(), (update.level, error)))
+            .collect();
         let failures = results.values().filter(|(_, error)| error.is_some()).count();
         for (name, (level, error)) in results {
             let is_disable = operation == "disable";
@@ -374,8 +387,9 @@ fn require_metadata_version(text: &str) -> Result<MetadataVersion, Throwable> {
 
 /// Parses `feature=level`.
 fn parse_name_and_level(text: &str) -> Result<(String, i16), Throwable> {
-    let invalid =
-        |reason: String| Throwable::new(Throwable::RUNTIME, format!("Can't parse feature=level string {text}: {reason}"));
+    let invalid = |reason: String| {
+        Throwable::new(Throwable::RUNTIME, format!("Can't parse feature=level string {text}: {reason}"))
+    };
     let (name, level) = text.split_once('=').ok_or_else(|| invalid("equals sign not found.".into()))?;
     let level = level.trim();
     let parsed = parse_short(level).map_err(|_| invalid(format!("unable to parse {level} as a short.")))?;

@@ -1,6 +1,6 @@
 //! Implements `kafka-get-offsets.sh` (`GetOffsetShell`).
 
-use super::files::{Files, command_config, apply_configs};
+use super::files::{Files, apply_configs, command_config};
 use super::java::{parse_int, parse_long, split};
 use super::options::{
     BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, OptionParseError, Options, Spec, VERSION, switch, valued,
@@ -92,7 +92,9 @@ impl AdminTool for GetOffsets {
                 }
             }
         }
-        lines.values().for_each(|line| out.line(line));
+        for line in lines.values() {
+            out.line(line);
+        }
         Ok(0)
     }
 
@@ -187,7 +189,8 @@ fn parse_filters(options: &Options) -> Result<Vec<Filter>, Throwable> {
 
 /// Parses `topic`, `topic:3`, `topic:0-3`, `topic:5-`, or `topic:-3`. The topic is optional.
 fn parse_rule(pattern: &str) -> Result<Filter, Throwable> {
-    let invalid = || Throwable::around(Throwable::RUNTIME, terse_exception(&format!("Invalid rule specification: {pattern}")));
+    let invalid =
+        || Throwable::around(Throwable::RUNTIME, terse_exception(&format!("Invalid rule specification: {pattern}")));
     let (topic, partitions) = pattern.split_once(':').map_or((pattern, ""), |(topic, partitions)| (topic, partitions));
     let is_number = |text: &str| text.bytes().all(|b| b.is_ascii_digit());
     let number = |text: &str, default: i32| if text.is_empty() { Ok(default) } else { parse_int(text) };

@@ -1,8 +1,10 @@
 //! Implements `kafka-leader-election.sh` (`LeaderElectionCommand`).
 
-use super::files::{Files, command_config, apply_configs};
+use super::files::{Files, apply_configs, command_config};
 use super::java::{Json, hash_order, hash_order_sized};
-use super::options::{BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, Options, Spec, VERSION, switch, conversion_exception, valued};
+use super::options::{
+    BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, Options, Spec, VERSION, conversion_exception, switch, valued,
+};
 use super::out::Out;
 use super::topics::parse_failure;
 use super::{AdminTool, Rejection};
@@ -71,7 +73,9 @@ impl AdminTool for LeaderElection {
                 return fail_with("Not authorized to perform leader election", error, out);
             }
             Err(error) => {
-                return Err(Throwable::around(Throwable::RUNTIME, Throwable::around(Throwable::EXECUTION, error)).into());
+                return Err(
+                    Throwable::around(Throwable::RUNTIME, Throwable::around(Throwable::EXECUTION, error)).into()
+                );
             }
         };
         print_results(kind, elected, out)
@@ -123,7 +127,8 @@ impl LeaderElection {
         }
         let topic = self.options.value_of("topic")?.map(str::to_owned);
         let partition = self.options.value_of("partition")?;
-        let number = |text: &str| super::java::parse_int(text).map_err(|cause| conversion_exception("partition", text, cause));
+        let number =
+            |text: &str| super::java::parse_int(text).map_err(|cause| conversion_exception("partition", text, cause));
         let partition = partition.map(number).transpose()?;
         Ok(topic.zip(partition).map(|(topic, partition)| vec![TopicPartition::new(topic, partition)]))
     }
@@ -143,7 +148,8 @@ fn parse_partitions_json(text: &str) -> Result<Vec<TopicPartition>, Throwable> {
     };
     let mut partitions = Vec::new();
     for entry in list.elements().ok_or_else(|| mapping_exception(format!("Expected JSON array, received {list}")))? {
-        let field = |name: &str| entry.field(name).ok_or_else(|| mapping_exception(format!("No such field exists: `{name}`")));
+        let field =
+            |name: &str| entry.field(name).ok_or_else(|| mapping_exception(format!("No such field exists: `{name}`")));
         let (Json::Text(topic), Json::Number(partition)) = (field("topic")?, field("partition")?) else {
             return Err(mapping_exception(format!("Expected a topic and a partition, received {entry}")));
         };
@@ -183,8 +189,9 @@ fn print_results(kind: ElectionType, elected: Vec<(TopicPartition, Option<Throwa
             Some(error) => failed.push((tp, error)),
         }
     }
-    let list =
-        |tps: Vec<TopicPartition>| hash_set_order(tps).iter().map(TopicPartition::to_string).collect::<Vec<_>>().join(", ");
+    let list = |tps: Vec<TopicPartition>| {
+        hash_set_order(tps).iter().map(TopicPartition::to_string).collect::<Vec<_>>().join(", ")
+    };
     if !succeeded.is_empty() {
         out.line(format_args!("Successfully completed leader election ({kind}) for partitions {}", list(succeeded)));
     }
@@ -194,7 +201,8 @@ fn print_results(kind: ElectionType, elected: Vec<(TopicPartition, Option<Throwa
     if failed.is_empty() {
         return Ok(0);
     }
-    let mut failure = Throwable::new(COMMAND_FAILED_EXCEPTION, format!("{} replica(s) could not be elected", failed.len()));
+    let mut failure =
+        Throwable::new(COMMAND_FAILED_EXCEPTION, format!("{} replica(s) could not be elected", failed.len()));
     for (tp, error) in hash_order(failed) {
         out.line(format_args!("Error completing leader election ({kind}) for partition: {tp}: {error}"));
         failure = failure.suppressing(error);

@@ -1,6 +1,6 @@
 //! Implements `kafka-log-dirs.sh` (`LogDirsCommand`).
 
-use super::files::{Files, command_config, apply_configs};
+use super::files::{Files, apply_configs, command_config};
 use super::java::{Json, hash_order, parse_int, split};
 use super::options::{BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, Options, Spec, VERSION, switch, valued};
 use super::out::Out;

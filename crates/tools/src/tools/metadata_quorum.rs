@@ -179,8 +179,10 @@ impl MetadataQuorum {
         let directory =
             directory.ok_or_else(|| terse(format!("Neither metadata.log.dir nor log.dirs were found. {hint}")))?;
         let meta = self.files.read(&format!("{directory}/meta.properties"));
-        let meta = parse_properties(meta.map_err(|_| terse(format!("Unable to read meta.properties from {directory}")))?);
-        let directory_id = meta.iter().find(|(key, _)| key == "directory.id").and_then(|(_, id)| uuid_from_text(id).ok());
+        let meta =
+            parse_properties(meta.map_err(|_| terse(format!("Unable to read meta.properties from {directory}")))?);
+        let directory_id =
+            meta.iter().find(|(key, _)| key == "directory.id").and_then(|(_, id)| uuid_from_text(id).ok());
         let directory_id = directory_id.ok_or_else(|| terse(format!("No directory id found in {directory}")))?;
         let names: Vec<&str> = get("controller.listener.names").unwrap_or_default().split(',').map(str::trim).collect();
         let listeners = get("advertised.listeners").or_else(|| get("listeners")).unwrap_or_default();
@@ -203,9 +205,11 @@ impl MetadataQuorum {
         if id < 0 {
             return Err(Throwable::new(TERSE_EXCEPTION, format!("Invalid negative --controller-id: {id}")).into());
         }
-        let text = self.arguments.value_of("--controller-directory-id").expect("`--controller-directory-id` is required");
-        let directory = uuid_from_text(text)
-            .map_err(|reason| Throwable::new(TERSE_EXCEPTION, format!("Failed to parse --controller-directory-id: {reason}")))?;
+        let text =
+            self.arguments.value_of("--controller-directory-id").expect("`--controller-directory-id` is required");
+        let directory = uuid_from_text(text).map_err(|reason| {
+            Throwable::new(TERSE_EXCEPTION, format!("Failed to parse --controller-directory-id: {reason}"))
+        })?;
         let is_dry_run = self.arguments.has("--dry-run");
         if !is_dry_run {
             future_get(admin.remove_raft_voter(id, directory))?;

@@ -12,9 +12,10 @@
 //! other path exists, and reading one fails with Java's error.
 
 mod acls;
+mod admin_process;
 mod api_versions;
 mod arguments;
-mod admin_process;
+mod bootstrap_servers;
 mod cluster;
 mod configs;
 mod console;
@@ -33,12 +34,11 @@ mod log_dirs;
 mod metadata_quorum;
 mod options;
 mod out;
-mod throttler;
 mod perf;
 mod producer_process;
 mod reassign_partitions;
 mod renamed_flags;
-mod bootstrap_servers;
+mod throttler;
 mod topics;
 mod transactions;
 mod verifiable;
@@ -53,12 +53,12 @@ use crate::client::{Consumer, Producer};
 use crate::machine::{Ctx, Input};
 use admin_process::AdminToolProcess;
 use bytes::Bytes;
-use consumer_process::{ConsumerToolProcess, ConsumerTool};
+use consumer_process::{ConsumerTool, ConsumerToolProcess};
 use curl::{Curl, CurlProcess};
 use dump_log::DumpLog;
 use files::Files;
 use out::Out;
-use producer_process::{ProducerToolProcess, ProducerTool};
+use producer_process::{ProducerTool, ProducerToolProcess};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::sync::Arc;
@@ -239,7 +239,9 @@ impl Invocation {
             if !is_long && !matches!(name, "-b" | "-bootstrap-server") {
                 return None;
             }
-            attached.map(|servers| (index..index + 1, servers)).or_else(|| Some((index..index + 2, &**self.args.get(index + 1)?)))
+            attached
+                .map(|servers| (index..index + 1, servers))
+                .or_else(|| Some((index..index + 2, &**self.args.get(index + 1)?)))
         })
     }
 
@@ -455,8 +457,12 @@ impl Tool {
     pub fn input(&mut self, input: &ToolInput, ctx: &mut Ctx<'_>) {
         let mut out = Out::default();
         let exit = match (&mut self.process, input) {
-            (Process::Producer(process), ToolInput::Interrupt) => process.interrupt(INTERRUPTED_EXIT_CODE, ctx, &mut out),
-            (Process::Consumer(process), ToolInput::Interrupt) => process.interrupt(INTERRUPTED_EXIT_CODE, ctx, &mut out),
+            (Process::Producer(process), ToolInput::Interrupt) => {
+                process.interrupt(INTERRUPTED_EXIT_CODE, ctx, &mut out)
+            }
+            (Process::Consumer(process), ToolInput::Interrupt) => {
+                process.interrupt(INTERRUPTED_EXIT_CODE, ctx, &mut out)
+            }
             (Process::Admin(process), ToolInput::Interrupt) => {
                 process.close(ctx);
                 Some(INTERRUPTED_EXIT_CODE)

@@ -176,11 +176,15 @@ impl Options {
     }
 
     pub(super) fn int(&self, name: &str) -> Result<Option<i32>, Throwable> {
-        self.value_of(name)?.map(|text| parse_int(text).map_err(|cause| conversion_exception(name, text, cause))).transpose()
+        self.value_of(name)?
+            .map(|text| parse_int(text).map_err(|cause| conversion_exception(name, text, cause)))
+            .transpose()
     }
 
     pub(super) fn long(&self, name: &str) -> Result<Option<i64>, Throwable> {
-        self.value_of(name)?.map(|text| parse_long(text).map_err(|cause| conversion_exception(name, text, cause))).transpose()
+        self.value_of(name)?
+            .map(|text| parse_long(text).map_err(|cause| conversion_exception(name, text, cause)))
+            .transpose()
     }
 
     /// Returns the output for `--help` or `--version`, if either was given

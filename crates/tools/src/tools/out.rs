@@ -30,7 +30,9 @@ impl ToolOutput {
     }
 
     #[deprecated(note = "renamed to `combined_output`")]
-    pub fn said(&self) -> String { self.combined_output() }
+    pub fn said(&self) -> String {
+        self.combined_output()
+    }
 }
 
 /// A running tool's stdout and stderr.
@@ -61,7 +63,9 @@ impl Out {
             self.line(padded.collect::<String>());
         };
         print(columns.to_vec());
-        rows.iter().for_each(|row| print(row.iter().map(String::as_str).collect()));
+        for row in rows.iter() {
+            print(row.iter().map(String::as_str).collect());
+        }
     }
 
     /// `System.err.print`.

@@ -9,13 +9,19 @@ use std::fmt::Display;
 use terrarium_model::activity::Answer;
 use terrarium_model::scene::is_system_topic;
 use terrarium_model::stage::Selection;
-use terrarium_model::text::{count, format_ids, format_duration};
+use terrarium_model::text::{count, format_duration, format_ids};
 use terrarium_model::timeline::MarkKind;
 
 /// Says who took over from the leader that crashed at `at`, if one did.
 pub(super) fn takeover(track: &Track, at: SimTime, now: SimTime) -> Option<Answer> {
     let has_crashed = |id: &&i32| track.chronicle.processes(**id).iter().any(|it| it.at == at && !it.up);
-    let text = track.watch.scene().brokers.keys().filter(has_crashed).find_map(|id| describe_successors(track, *id, at, now))?;
+    let text = track
+        .watch
+        .scene()
+        .brokers
+        .keys()
+        .filter(has_crashed)
+        .find_map(|id| describe_successors(track, *id, at, now))?;
     Some(Answer { since: at, text })
 }
 
@@ -56,7 +62,8 @@ fn describe_successors(track: &Track, broker: i32, at: SimTime, now: SimTime) ->
     }
     if !offline.is_empty() {
         let partitions = name_or_count(&offline, "partition");
-        sentences.push(format!("No broker could take over {partitions}, because no other in-sync replica was available."));
+        sentences
+            .push(format!("No broker could take over {partitions}, because no other in-sync replica was available."));
     }
     if !regained.is_empty() {
         let partitions = name_or_count(&regained, "partition");
@@ -101,13 +108,14 @@ fn describe_pauses(track: &Track, name: &str, group: &str, at: SimTime, now: Sim
     let before = history.iter().rev().filter(|it| it.at <= at).find_map(|it| it.assigned.as_ref());
     let owned_before = || before.into_iter().flatten().map(|(_, partitions)| partitions);
     let old: SortedSet<&TopicPartition> = owned_before().flatten().collect();
-    let (decided, target) = history.iter().filter(|assignment| assignment.at > at && assignment.at <= now).find_map(|assignment| {
-        let members = assignment.assigned.as_ref()?;
-        let (_, target) = members.iter().find(|(client, _)| &**client == member || &**client == name)?;
-        // The first round of a cooperative rebalance leaves out the partitions that move.
-        let assigned: SortedSet<&TopicPartition> = members.iter().flat_map(|(_, partitions)| partitions).collect();
-        old.is_subset(&assigned).then_some((assignment.at, target))
-    })?;
+    let (decided, target) =
+        history.iter().filter(|assignment| assignment.at > at && assignment.at <= now).find_map(|assignment| {
+            let members = assignment.assigned.as_ref()?;
+            let (_, target) = members.iter().find(|(client, _)| &**client == member || &**client == name)?;
+            // The first round of a cooperative rebalance leaves out the partitions that move.
+            let assigned: SortedSet<&TopicPartition> = members.iter().flat_map(|(_, partitions)| partitions).collect();
+            old.is_subset(&assigned).then_some((assignment.at, target))
+        })?;
     let (mut revokers, mut revoked, mut unowned) = (SortedSet::new(), SortedSet::new(), SortedMap::new());
     let (mut longest_pause, mut has_partitions) = (SimDuration::ZERO, target.is_empty());
     for (time, host, fact) in track.watch.whole_digest().rebalances.ownership_changes(group).filter(|it| it.0 > at) {
@@ -140,7 +148,10 @@ fn describe_pauses(track: &Track, name: &str, group: &str, at: SimTime, now: Sim
     } else if !kept_reading {
         format!("{consumers} stopped reading for up to {pause} while the group rebalanced.")
     } else {
-        format!("{consumers} stopped reading only {}, which had no consumer for {pause}.", name_or_count(revoked.iter(), "partition"))
+        format!(
+            "{consumers} stopped reading only {}, which had no consumer for {pause}.",
+            name_or_count(revoked.iter(), "partition")
+        )
     };
     let received = if target.is_empty() { "no partitions".into() } else { name_or_count(target, "partition") };
     (has_partitions && unowned.is_empty()).then(|| format!("{stopped} `{name}` got {received}."))
@@ -166,7 +177,8 @@ pub(super) fn acks(track: &Track) -> Option<Answer> {
         text +=
             &format!(" With `acks=all`, `{name}` lost {}.", if lost == 0 { "none".into() } else { lost.to_string() });
     }
-    let last_loss_mark = track.chronicle.marks().iter().rfind(|mark| matches!(mark.kind, MarkKind::Cut | MarkKind::Broken));
+    let last_loss_mark =
+        track.chronicle.marks().iter().rfind(|mark| matches!(mark.kind, MarkKind::Cut | MarkKind::Broken));
     Some(Answer { since: last_loss_mark.map_or(track.chronicle.ready(), |mark| mark.at), text })
 }
 

@@ -25,7 +25,8 @@ const MAX_QUOTED_CHARS: usize = 60;
 pub fn activity(track: &Track, now: SimTime) -> Activity {
     let (session, mut activity) = (track.watch.full_session(), Activity::default());
     let mut newest_consumer = None;
-    for (nth, typed) in session.log().iter().enumerate().skip(session.log().len().saturating_sub(MAX_REPORTED_COMMANDS)) {
+    for (nth, typed) in session.log().iter().enumerate().skip(session.log().len().saturating_sub(MAX_REPORTED_COMMANDS))
+    {
         let (None, Ok(line)) = (&typed.refused, Line::parse(&typed.line)) else { continue };
         activity.actions.extend(action(session, nth, typed, &line.kind));
         if let Statement::Change(Command::Consumer { name, config, reads }) = line.kind

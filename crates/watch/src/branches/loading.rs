@@ -60,5 +60,7 @@ impl BranchesLoader {
     }
 
     #[deprecated(note = "renamed to `advance`")]
-    pub fn go_on(&mut self, turns: u64) -> Result<Option<Branches>, LoadError> { self.advance(turns) }
+    pub fn go_on(&mut self, turns: u64) -> Result<Option<Branches>, LoadError> {
+        self.advance(turns)
+    }
 }

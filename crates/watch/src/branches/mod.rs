@@ -85,7 +85,9 @@ impl Branches {
 
     /// Encodes all branches as a save that reopens at the open branch's current time.
     pub fn to_save(&self) -> Vec<u8> {
-        let save_entry = |track: &Track| (track.branch.clone(), (track.branch.id != self.open_id).then(|| track.watch.full_session().to_save()));
+        let save_entry = |track: &Track| {
+            (track.branch.clone(), (track.branch.id != self.open_id).then(|| track.watch.full_session().to_save()))
+        };
         let tree = Tree { branches: self.tracks.iter().map(save_entry).collect(), next: self.next_id };
         let watch = &self.open().watch;
         watch.full_session().to_save_with(Some(watch.position().at), tree)
@@ -118,7 +120,8 @@ impl Branches {
     /// Adds a branch and returns its ID.
     fn add(&mut self, mut track: Track) -> u32 {
         let id = self.next_id;
-        (track.branch.id, track.branch.name) = (id, self.unique_name("what if", id));
+        track.branch.id = id;
+        track.branch.name = self.unique_name("what if", id);
         self.next_id += 1;
         self.undone.clear();
         self.tracks.push(track);
@@ -261,7 +264,9 @@ impl Branches {
         let (scene, title) = (before.scene().clone(), before.session().title().map(str::to_owned));
         self.open_id = id;
         let track = self.open_mut();
-        title.iter().for_each(|title| track.watch.rename(title));
+        for title in title.iter() {
+            track.watch.rename(title);
+        }
         let mut seek_result = track.seek_to(at);
         seek_result.frame.delta = Delta::between(&scene, track.watch.scene());
         seek_result.branch = Some((track.chronicle.whole(), track.undone.clone()));
@@ -270,5 +275,7 @@ impl Branches {
     }
 
     #[deprecated(note = "renamed to `continue_seek`")]
-    pub fn seek_on(&mut self, goal: Goal, turns: u64) -> Option<SeekResult> { self.continue_seek(goal, turns) }
+    pub fn seek_on(&mut self, goal: Goal, turns: u64) -> Option<SeekResult> {
+        self.continue_seek(goal, turns)
+    }
 }

@@ -45,7 +45,9 @@ impl Track {
     /// Advances toward `to` in large, unwatched strides. Returns whether it arrived.
     pub(crate) fn fast_forward(&mut self, to: SimTime) -> bool {
         let (frame, arrived) = self.watch.advance_unwatched(to);
-        frame.into_iter().for_each(|frame| self.chronicle.apply(frame.chapter));
+        if let Some(frame) = frame {
+            self.chronicle.apply(frame.chapter);
+        }
         arrived
     }
 
@@ -63,13 +65,19 @@ impl Track {
     }
 
     /// Like [`Watch::command`], but also updates the chronicle.
-    pub(crate) fn command(&mut self, line: &str, starts_branch: bool) -> Result<(Reply, Option<Frame>, Option<u64>), Error> {
+    pub(crate) fn command(
+        &mut self,
+        line: &str,
+        starts_branch: bool,
+    ) -> Result<(Reply, Option<Frame>, Option<u64>), Error> {
         let (reply, frame, truncated_at) = self.watch.command(line, starts_branch)?;
         if let Some(events) = truncated_at {
             self.chronicle.cut(events);
             self.undone.clear();
         }
-        frame.iter().for_each(|frame| self.chronicle.apply(frame.chapter.clone()));
+        for frame in frame.iter() {
+            self.chronicle.apply(frame.chapter.clone());
+        }
         Ok((reply, frame, truncated_at))
     }
 }

@@ -63,7 +63,8 @@ impl Rerun {
         }
         let mut track = parent.clone();
         let client = what_if.setting.as_ref().filter(|_| what_if.line.starts_with("override "));
-        let (fork_at, started) = client.map_or((what_if.at, what_if.at), |(owner, ..)| bisect_start_time(&mut track, owner));
+        let (fork_at, started) =
+            client.map_or((what_if.at, what_if.at), |(owner, ..)| bisect_start_time(&mut track, owner));
         track.seek_to(started);
         let session = track.watch.session();
         let setting = what_if.setting.clone().map(|(owner, name, value)| {
@@ -86,7 +87,9 @@ impl Rerun {
 
     /// Takes a clone of `parent` back to just before the command `line`, which the user typed at `what.at`.
     fn without_command(parent: &Track, what_if: &WhatIf, line: &str) -> Result<Self, String> {
-        let is_target = |typed: &TypedCommand| typed.at == what_if.at && typed.line.trim() == line.trim() && typed.refused.is_none();
+        let is_target = |typed: &TypedCommand| {
+            typed.at == what_if.at && typed.line.trim() == line.trim() && typed.refused.is_none()
+        };
         let Some(nth) = parent.watch.full_session().log().iter().position(is_target) else {
             return Err(format!("cannot leave out `{line}`: you didn’t run it at {}", what_if.at));
         };
@@ -99,7 +102,8 @@ impl Rerun {
         }
         track.watch.clear_redo();
         track.undone.clear();
-        let fork = Fork { parent: parent.branch.id, at: what_if.at, line: what_if.line.clone(), setting: None, commands: 0 };
+        let fork =
+            Fork { parent: parent.branch.id, at: what_if.at, line: what_if.line.clone(), setting: None, commands: 0 };
         Ok(Self::continuing(parent, track, fork, nth + 1))
     }
 
@@ -113,9 +117,9 @@ impl Rerun {
             track,
             change_origin: None,
             later_commands: session.log().iter().skip(next).filter(|typed| typed.refused.is_none()).cloned().collect(),
-            end: parent
-                .end()
-                .max(fault.map_or(fork.at, |mark| mark.at) + settling_time(fork.line.trim_start_matches(WITHOUT_PREFIX))),
+            end: parent.end().max(
+                fault.map_or(fork.at, |mark| mark.at) + settling_time(fork.line.trim_start_matches(WITHOUT_PREFIX)),
+            ),
             stopped_line: session.stopped().map(|error| error.line),
             fork,
         }
@@ -142,20 +146,22 @@ impl Rerun {
             return Some(error.message.clone());
         }
         let outputs = self.track.watch.session().outputs();
-        outputs.iter().filter(|output| Some(output.origin) == self.change_origin).find_map(|output| match &output.said {
-            CommandResult::Tool(tool) if !matches!(tool.exit, 0 | 130) => {
-                // Java prints a chain of exceptions with the root cause last.
-                let output = tool.combined_output();
-                let cause = output.rsplit("Exception: ").next().map(str::trim).filter(|cause| !cause.is_empty());
-                Some(match cause {
-                    None if output.contains("UnknownTopicOrPartition") => {
-                        "the topic doesn’t exist at this point".into()
-                    }
-                    _ => cause.unwrap_or(tool.reason()).into(),
-                })
+        outputs.iter().filter(|output| Some(output.origin) == self.change_origin).find_map(|output| {
+            match &output.said {
+                CommandResult::Tool(tool) if !matches!(tool.exit, 0 | 130) => {
+                    // Java prints a chain of exceptions with the root cause last.
+                    let output = tool.combined_output();
+                    let cause = output.rsplit("Exception: ").next().map(str::trim).filter(|cause| !cause.is_empty());
+                    Some(match cause {
+                        None if output.contains("UnknownTopicOrPartition") => {
+                            "the topic doesn’t exist at this point".into()
+                        }
+                        _ => cause.unwrap_or(tool.reason()).into(),
+                    })
+                }
+                CommandResult::Refused(message) => Some(message.clone()),
+                _ => None,
             }
-            CommandResult::Refused(message) => Some(message.clone()),
-            _ => None,
         })
     }
 

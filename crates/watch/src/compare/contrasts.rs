@@ -34,7 +34,10 @@ pub(super) fn between(tracks: &[Track; 2], fork: SimTime) -> Vec<Contrast> {
     let [left, mut right] = [0, 1].map(|side| events(tracks, side, fork));
     let (mut shared, mut differences) = (Vec::new(), Vec::new());
     for event in left {
-        match right.iter().position(|it| it.at.0.abs_diff(event.at.0) <= MATCH_TOLERANCE_MICROS && it.text == event.text) {
+        match right
+            .iter()
+            .position(|it| it.at.0.abs_diff(event.at.0) <= MATCH_TOLERANCE_MICROS && it.text == event.text)
+        {
             Some(index) => shared.push(right.remove(index)),
             None => differences.push(event),
         }
@@ -44,7 +47,9 @@ pub(super) fn between(tracks: &[Track; 2], fork: SimTime) -> Vec<Contrast> {
     let (mut rows, mut rest) = (Vec::new(), &differences[..]);
     while let Some(first) = rest.first() {
         // Commands get their own rows, so that their effects don't hide them.
-        let is_in_row = |event: &&Event| event.at.0 - first.at.0 <= ROW_WINDOW_MICROS && event.kind.is_command() == first.kind.is_command();
+        let is_in_row = |event: &&Event| {
+            event.at.0 - first.at.0 <= ROW_WINDOW_MICROS && event.kind.is_command() == first.kind.is_command()
+        };
         let (row, later) = rest.split_at(rest.iter().take_while(is_in_row).count());
         rows.push(contrast(row, &differences, &shared, tracks));
         rest = later;
@@ -62,8 +67,9 @@ fn contrast(row: &[Event], differences: &[Event], shared: &[Event], tracks: &[Tr
             (Some(event), 1) => event.text.clone(),
             (Some(event), n) => format!("{} (and {})", event.text, count(n as i64 - 1, "other event")),
             (None, _) => {
-                let matching =
-                    differences.iter().filter(|it| it.side == describe_side && it.text == most_severe.text && it.kind != MarkKind::Resumed);
+                let matching = differences.iter().filter(|it| {
+                    it.side == describe_side && it.text == most_severe.text && it.kind != MarkKind::Resumed
+                });
                 match matching.min_by_key(|it| it.at.0.abs_diff(at.0)) {
                     Some(nearest) => format!(
                         "Same, {:.1} s {}",
@@ -75,15 +81,25 @@ fn contrast(row: &[Event], differences: &[Event], shared: &[Event], tracks: &[Tr
             }
         }
     };
-    let recent_shared = shared.iter().filter(|it| it.at <= at && at.0 - it.at.0 <= MATCH_TOLERANCE_MICROS && !most_severe.kind.is_command());
-    let both = recent_shared.max_by_key(|it| (it.kind.is_command(), it.kind)).map(|it| it.text.clone()).unwrap_or_default();
-    Contrast { at, both, sides: elide_common_prefix([0, 1].map(describe_side)), kind: most_severe.kind, about: most_severe.about.clone() }
+    let recent_shared = shared
+        .iter()
+        .filter(|it| it.at <= at && at.0 - it.at.0 <= MATCH_TOLERANCE_MICROS && !most_severe.kind.is_command());
+    let both =
+        recent_shared.max_by_key(|it| (it.kind.is_command(), it.kind)).map(|it| it.text.clone()).unwrap_or_default();
+    Contrast {
+        at,
+        both,
+        sides: elide_common_prefix([0, 1].map(describe_side)),
+        kind: most_severe.kind,
+        about: most_severe.about.clone(),
+    }
 }
 
 /// Elides the common prefix of two long commands, except for the verb and its object.
 fn elide_common_prefix(sides: [String; 2]) -> [String; 2] {
     let words = sides.each_ref().map(|text| text.split(' ').collect::<Vec<_>>());
-    let common = words[0].iter().zip(&words[1]).take_while(|(left, right)| left == right && !left.ends_with('`')).count();
+    let common =
+        words[0].iter().zip(&words[1]).take_while(|(left, right)| left == right && !left.ends_with('`')).count();
     if common < 5 || !sides[0].starts_with('`') {
         return sides;
     }
@@ -116,7 +132,11 @@ fn describe_other_side(track: &Track, event: &Event) -> String {
                 return "Still no writes".into();
             }
             let writes_continue = track.chronicle.writes().of(tp).iter().any(|it| it.at >= at);
-            if writes_continue { format!("Writes to `{tp}` continue") } else { format!("No acknowledged writes to `{tp}`") }
+            if writes_continue {
+                format!("Writes to `{tp}` continue")
+            } else {
+                format!("No acknowledged writes to `{tp}`")
+            }
         }
         (MarkKind::Cut, _) => "Nothing is truncated".into(),
         (MarkKind::Broken, _) if track.watch.session().world().guarantees_hold() => "All guarantees hold".into(),
@@ -137,7 +157,9 @@ fn events(tracks: &[Track; 2], side: usize, fork: SimTime) -> Vec<Event> {
         for (from, _) in outages(&track.chronicle, scene, tp, track.end()) {
             // It's no difference if the other side has stopped too, or is about to.
             let is_idle = other.chronicle.writes().of(tp).last().is_none_or(|write| write.at < from);
-            if is_idle || other_outages.iter().any(|(start, end)| start.0 <= from.0 + MATCH_TOLERANCE_MICROS && from <= *end) {
+            if is_idle
+                || other_outages.iter().any(|(start, end)| start.0 <= from.0 + MATCH_TOLERANCE_MICROS && from <= *end)
+            {
                 continue;
             }
             add(from, MarkKind::Resumed, Some(Selection::Partition(tp.clone())), format!("Writes to `{tp}` stop"));
@@ -169,8 +191,10 @@ fn describe_mark(mark: &Mark, track: &Track) -> String {
         (MarkKind::Unfenced, Some(Selection::Broker(id))) => format!("Broker {id} is in service"),
         (MarkKind::Election | MarkKind::UncleanElection | MarkKind::NoLeader, Some(Selection::Partition(tp))) => {
             let suffix = if mark.kind == MarkKind::UncleanElection { " (unclean)" } else { "" };
-            leader(tp)
-                .map_or_else(|| format!("`{tp}` has no eligible leader"), |id| format!("Broker {id} leads `{tp}`{suffix}"))
+            leader(tp).map_or_else(
+                || format!("`{tp}` has no eligible leader"),
+                |id| format!("Broker {id} leads `{tp}`{suffix}"),
+            )
         }
         (MarkKind::IsrShrinks, Some(Selection::Partition(tp))) => format!("The ISR of `{tp}` shrinks"),
         (MarkKind::IsrGrows, Some(Selection::Partition(tp))) => format!("The ISR of `{tp}` grows"),

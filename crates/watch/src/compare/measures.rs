@@ -1,6 +1,6 @@
 //! The figures that two runs are compared on: how each one is measured, worded, and explained.
 
-use super::survey::{Stall, Survey, user_partitions, readable_records};
+use super::survey::{Stall, Survey, readable_records, user_partitions};
 use super::{causes, reruns};
 use crate::base::reports::Series;
 use crate::base::{HostId, SimDuration, SimTime, Sort, SortedMap, TopicPartition};
@@ -57,7 +57,9 @@ impl<'a> Run<'a> {
     /// Says which partitions had an outage, unless all of them did.
     fn outage_scope(self) -> String {
         match self.outages().collect::<Vec<_>>()[..] {
-            ref affected if affected.is_empty() || affected.len() == user_partitions(self.scene()).count() => String::new(),
+            ref affected if affected.is_empty() || affected.len() == user_partitions(self.scene()).count() => {
+                String::new()
+            }
             [(tp, ..)] => format!(" on `{tp}`"),
             ref affected => format!(" on {} partitions", affected.len()),
         }
@@ -110,7 +112,8 @@ fn skipped_records(scene: &Scene, world: &World, group: &str) -> u64 {
     if scene.side_of_name(group) == 1 && has_source {
         return world.failover(group).skipped;
     }
-    (world.unprocessed(group) + skipped_uncommitted(guarantees, group)).saturating_sub(skipped_at_start(guarantees, group))
+    (world.unprocessed(group) + skipped_uncommitted(guarantees, group))
+        .saturating_sub(skipped_at_start(guarantees, group))
 }
 
 /// A figure that two runs are compared on. Times are in microseconds.
@@ -150,12 +153,14 @@ impl<'a> Measure<'a> {
     /// Returns the measures that apply to both runs, most serious first.
     pub(super) fn applicable(runs: [Run<'a>; 2]) -> Vec<Self> {
         let gap = |measure: &Self| measure.value(runs[0]).abs_diff(measure.value(runs[1]));
-        let change_mentions = |name: &str| runs[1].track.branch.fork.as_ref().is_some_and(|fork| fork.line.contains(name));
+        let change_mentions =
+            |name: &str| runs[1].track.branch.fork.as_ref().is_some_and(|fork| fork.line.contains(name));
         let [left, right] = runs.map(|run| &run.scene().producers);
         // A side must not look better because a producer stopped, or stopped asking for acknowledgments.
         let has_same_load = left.keys().eq(right.keys()) && left.values().chain(right.values()).all(|it| it.acks != 0);
         // A producer that asks for no acknowledgments can neither wait for one nor lose an acknowledged record.
-        let is_acknowledged = |name: &str| [left, right].iter().all(|producers| producers.get(name).is_some_and(|it| it.acks != 0));
+        let is_acknowledged =
+            |name: &str| [left, right].iter().all(|producers| producers.get(name).is_some_and(|it| it.acks != 0));
         let producers = left.keys().filter(|name| is_acknowledged(name)).map(|name| Self::Blocked(name));
         let consumers = runs.into_iter().flat_map(|run| run.survey.read_stalls.keys());
         let consumers = consumers
@@ -186,7 +191,14 @@ impl<'a> Measure<'a> {
         // Incremental protocols rebalance in more steps on purpose, so they're compared on what they revoke.
         let changes_protocol = change_mentions("group.protocol") || change_mentions("partition.assignment.strategy");
         measures.extend(changes_protocol.then_some(Self::Revoked));
-        measures.extend([Self::Offline, Self::Reprocessed, Self::WrittenTwice, Self::Reordered, Self::Readable, Self::Lag]);
+        measures.extend([
+            Self::Offline,
+            Self::Reprocessed,
+            Self::WrittenTwice,
+            Self::Reordered,
+            Self::Readable,
+            Self::Lag,
+        ]);
         measures.extend([
             Self::UnderReplicated,
             Self::WriteLatency,
@@ -224,7 +236,9 @@ impl<'a> Measure<'a> {
             Self::Reordered => run.survey.reordered,
             Self::Outage => run.longest_outage().map_or(0, |(_, total, _)| total),
             Self::Blocked(_) | Self::Stalled(_) => self.stalls(run).into_iter().map(Stall::total).sum(),
-            Self::Offline => user_partitions(scene).filter_map(|tp| causes::explain_missing_leader(scene, tp)).count() as u64,
+            Self::Offline => {
+                user_partitions(scene).filter_map(|tp| causes::explain_missing_leader(scene, tp)).count() as u64
+            }
             Self::Readable => readable_records(scene).saturating_sub(run.survey.readable_at_fork),
             Self::Lag => run.survey.metrics.samples.last().map_or(0, |sample| sample[Series::Lag as usize]),
             Self::UnderReplicated => run.under_replicated().count() as u64,
@@ -296,8 +310,13 @@ impl<'a> Measure<'a> {
             };
             [format!("{subject} {clause}"), clause.clone(), format!("{subject} {clause}")]
         };
-        let latency_phrases =
-            |subject: &str| [format!("{subject} took about {}", duration_text(value)), duration_text(value), format!("{subject} took {}", duration_text(value))];
+        let latency_phrases = |subject: &str| {
+            [
+                format!("{subject} took about {}", duration_text(value)),
+                duration_text(value),
+                format!("{subject} took {}", duration_text(value)),
+            ]
+        };
         match self {
             Self::LostBy(name) => count_phrases(&format!("`{name}` lost"), noun, " lost"),
             Self::Lost => count_phrases("Kafka lost", noun, " lost"),
@@ -319,7 +338,8 @@ impl<'a> Measure<'a> {
             Self::Outage => duration_phrases("writes", &format!("stopped{}", run.outage_scope()), value),
             Self::Blocked(name) | Self::Stalled(name) => {
                 // The samples aren't precise enough for tenths of a second.
-                let rounded = (value + MICROS_PER_SECOND / 2).max(MICROS_PER_SECOND) / MICROS_PER_SECOND * MICROS_PER_SECOND;
+                let rounded =
+                    (value + MICROS_PER_SECOND / 2).max(MICROS_PER_SECOND) / MICROS_PER_SECOND * MICROS_PER_SECOND;
                 duration_phrases(&format!("`{name}`"), "stalled", rounded)
             }
         }
@@ -368,15 +388,20 @@ impl<'a> Measure<'a> {
                 })
             }
             Self::BrokenGuarantees => {
-                let is_new =
-                    |name: &str| other.is_none_or(|it| it.scene().laws.iter().all(|guarantee| guarantee.holds || guarantee.name != name));
+                let is_new = |name: &str| {
+                    other.is_none_or(|it| {
+                        it.scene().laws.iter().all(|guarantee| guarantee.holds || guarantee.name != name)
+                    })
+                };
                 let broken = scene.laws.iter().find(|guarantee| !guarantee.holds && is_new(&guarantee.name))?;
                 Some(format!("“{}” no longer held", broken.title))
             }
             Self::WrittenTwice => Some("a producer without idempotence resent a batch that was already stored".into()),
             Self::Reordered => Some("a producer without idempotence retried a batch after sending a later one".into()),
             Self::Offline => user_partitions(scene).find_map(|tp| causes::explain_missing_leader(scene, tp)),
-            Self::UnderReplicated => run.under_replicated().find_map(|(tp, id)| causes::explain_lagging_replica(scene, tp, id)),
+            Self::UnderReplicated => {
+                run.under_replicated().find_map(|(tp, id)| causes::explain_lagging_replica(scene, tp, id))
+            }
             Self::Readable => {
                 let stopped = other?.scene().producers.iter().find(|(name, _)| {
                     let host = scene.producers.get(*name).and_then(|producer| scene.hosts.get(&producer.host));

@@ -52,7 +52,9 @@ impl Pair {
     /// time.
     pub fn of_branches(branches: &Branches, [left, right]: [u32; 2]) -> Option<Self> {
         let mut tracks = [branches.get(left)?.clone(), branches.get(right)?.clone()];
-        tracks.iter_mut().for_each(|track| drop(track.seek_to(track.end())));
+        for track in tracks.iter_mut() {
+            track.seek_to(track.end());
+        }
         let diverging = diverging_commands(&tracks);
         let first = diverging.iter().flatten().min_by_key(|typed| typed.at);
         let fork = first.map_or(tracks[0].end().min(tracks[1].end()), |typed| typed.at);
@@ -67,12 +69,14 @@ impl Pair {
         let change = sole_change(&tracks, &diverging);
         if let Some(setting) = change.and_then(|fork| fork.setting.as_ref()) {
             for (n, value) in setting.values.iter().enumerate() {
-                (sides[n].change, sides[n].value) = (setting.name.clone(), value.clone());
+                sides[n].change = setting.name.clone();
+                sides[n].value = value.clone();
             }
             names = setting_names(setting);
         } else if let Some(fork) = change {
             names = [format!("without {}", command_name(&fork.line)), "with it".into()];
-        } else if let ([left_out], []) = (&commands_only_in(&diverging[0], &diverging[1])[..], &commands_only_in(&diverging[1], &diverging[0])[..])
+        } else if let ([left_out], []) =
+            (&commands_only_in(&diverging[0], &diverging[1])[..], &commands_only_in(&diverging[1], &diverging[0])[..])
             && !outcome::external_input_differs(tracks.each_ref())
         {
             names = [format!("with {}", command_name(&left_out.line)), "without it".into()];
@@ -121,7 +125,9 @@ impl Pair {
                 return None;
             }
             let runs = [0, 1].map(|n| Run { track: &self.tracks[n], survey: &surveys[n] });
-            if surveys[0].reruns.is_none() && Measure::applicable(runs).into_iter().any(|it| reruns::may_be_timing_noise(it, runs)) {
+            if surveys[0].reruns.is_none()
+                && Measure::applicable(runs).into_iter().any(|it| reruns::may_be_timing_noise(it, runs))
+            {
                 for (survey, track) in surveys.iter_mut().zip(&self.tracks) {
                     survey.reruns = Some(Rerun::for_side(track, survey.fork));
                 }
@@ -143,13 +149,15 @@ impl Pair {
                 .keys()
                 .find(|tp| !terrarium_model::scene::is_system_topic(&tp.topic));
             comparison.start = most_severe.map_or(comparison.end, |row| row.at);
-            comparison.subject =
-                most_severe.and_then(|row| subject(row.about.as_ref()?)).or(first_partition.cloned().map(Subject::Partition));
+            comparison.subject = most_severe
+                .and_then(|row| subject(row.about.as_ref()?))
+                .or(first_partition.cloned().map(Subject::Partition));
             if self.modes.take().is_some() {
                 modes::summarize_reactions(&self.tracks, comparison);
             }
         }
-        let sides = comparison.sides.each_ref().map(|side| side.result.clone().map(|(label, _)| label).unwrap_or_default());
+        let sides =
+            comparison.sides.each_ref().map(|side| side.result.clone().map(|(label, _)| label).unwrap_or_default());
         if sides[0] != sides[1] {
             comparison.contrasts.push(Contrast {
                 at: comparison.end,
@@ -159,7 +167,8 @@ impl Pair {
                 about: None,
             });
         }
-        let initial_state = |track: &Track| (track.watch.scene().clone(), track.watch.position(), track.chronicle.whole());
+        let initial_state =
+            |track: &Track| (track.watch.scene().clone(), track.watch.position(), track.chronicle.whole());
         let hop = self.tracks[0].watch.session().world().spec().network.typical_hop();
         Some(PairResponse::Opened(Box::new(comparison.clone()), self.tracks.iter().map(initial_state).collect(), hop))
     }
@@ -183,7 +192,9 @@ impl Pair {
     }
 
     #[deprecated(note = "renamed to `move_to`")]
-    pub fn go(&mut self, to: SimTime, jump: bool) -> PairResponse { self.move_to(to, jump) }
+    pub fn go(&mut self, to: SimTime, jump: bool) -> PairResponse {
+        self.move_to(to, jump)
+    }
 }
 
 /// Returns how the summary refers to a command. The command itself is above its stage.
@@ -224,7 +235,8 @@ fn setting_names(ChangedSetting { name, values: [old, new] }: &ChangedSetting) -
 fn before_loss(track: &Track, to: SimTime) -> SimTime {
     let mut cuts = track.chronicle.marks().iter().filter(|mark| mark.kind == MarkKind::Cut && !mark.is_internal());
     let cut = cuts.find(|mark| mark.at <= to && to < mark.at + FALLING);
-    cut.filter(|_| track.watch.full_session().world().lost() > 0).map_or(to, |mark| SimTime(mark.at.0.saturating_sub(1)))
+    cut.filter(|_| track.watch.full_session().world().lost() > 0)
+        .map_or(to, |mark| SimTime(mark.at.0.saturating_sub(1)))
 }
 
 /// Returns the producer that the what-if changed, or else the one that lost the most records.
@@ -254,8 +266,10 @@ fn diverging_commands(tracks: &[Track; 2]) -> [Vec<TypedCommand>; 2] {
 
 /// Returns the commands that took effect on one side and were never issued on the other.
 fn commands_only_in<'a>(commands: &'a [TypedCommand], other: &[TypedCommand]) -> Vec<&'a TypedCommand> {
-    let is_missing = |typed: &&TypedCommand| other.iter().all(|other| (other.at, &other.line) != (typed.at, &typed.line));
-    commands.iter()
+    let is_missing =
+        |typed: &&TypedCommand| other.iter().all(|other| (other.at, &other.line) != (typed.at, &typed.line));
+    commands
+        .iter()
         .filter(|it| it.refused.is_none() && crate::queries::check_line(&it.line).changes)
         .filter(is_missing)
         .collect()
@@ -274,6 +288,7 @@ fn describe_extra_commands(commands: &[TypedCommand], other: &[TypedCommand]) ->
 /// to it.
 fn sole_change<'a>(tracks: &'a [Track; 2], [left, right]: &[Vec<TypedCommand>; 2]) -> Option<&'a Fork> {
     let fork = tracks[1].branch.fork.as_ref()?;
-    let is_sole = commands_only_in(left, right).is_empty() && matches!(commands_only_in(right, left)[..], [one] if one.line == fork.line);
+    let is_sole = commands_only_in(left, right).is_empty()
+        && matches!(commands_only_in(right, left)[..], [one] if one.line == fork.line);
     (is_sole && !outcome::external_input_differs(tracks.each_ref())).then_some(fork)
 }

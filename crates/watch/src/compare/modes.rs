@@ -56,12 +56,18 @@ impl ModeComparison {
         let other = Session::start(&translate_script(&original), session.seed())
             .map_err(|error| format!("This session can’t run in the other mode: {}.", error.message))?;
         let typed = session.log().iter().filter(|it| it.refused.is_none() && check_line(&it.line).changes);
-        let mut pending_commands = [VecDeque::new(), typed.map(|it| (it.at, translate_node_names(&it.line, spec))).collect()];
+        let mut pending_commands =
+            [VecDeque::new(), typed.map(|it| (it.at, translate_node_names(&it.line, spec))).collect()];
         let mut faults: Vec<SimTime> = faults(&original).map(|mark| mark.at).collect();
         if faults.is_empty() {
-            let crash = (original.end() + FAULT_DELAY, default_crash_command(&original).ok_or("This session has no broker to crash.")?);
+            let crash = (
+                original.end() + FAULT_DELAY,
+                default_crash_command(&original).ok_or("This session has no broker to crash.")?,
+            );
             faults.push(crash.0);
-            pending_commands.iter_mut().for_each(|commands| commands.push_back(crash.clone()));
+            for commands in pending_commands.iter_mut() {
+                commands.push_back(crash.clone());
+            }
         }
         let (fork, end) = (faults[0], original.end().max(faults[faults.len() - 1] + SETTLING_TIME));
         let mut stopped_lines = [session.stopped().map(|error| error.line), None];
@@ -76,12 +82,18 @@ impl ModeComparison {
         }
         let sides = MODE_NAMES.map(|name| Side { name: name.into(), end, ..Side::default() });
         let from = SimTime(fork.0.saturating_sub(super::LEAD_IN_MICROS));
-        Ok((Self { pending_commands, stopped_lines }, tracks, Comparison { sides, from, fork, end, ..Comparison::default() }))
+        Ok((
+            Self { pending_commands, stopped_lines },
+            tracks,
+            Comparison { sides, from, fork, end, ..Comparison::default() },
+        ))
     }
 
     /// Runs a little further. Returns `true` once both sides have reached `end`.
     pub(super) fn advance(&mut self, tracks: &mut [Track; 2], end: SimTime) -> bool {
-        for ((track, commands), stopped_line) in tracks.iter_mut().zip(&mut self.pending_commands).zip(self.stopped_lines) {
+        for ((track, commands), stopped_line) in
+            tracks.iter_mut().zip(&mut self.pending_commands).zip(self.stopped_lines)
+        {
             // A line that one mode rejects is listed as a difference, and the rest of the script still runs.
             track.watch.skip_rejected_lines(stopped_line);
             if !track.fast_forward(commands.front().map_or(end, |(at, _)| *at)) {
@@ -195,7 +207,8 @@ fn translate_node_names(line: &str, spec: &ClusterSpec) -> String {
             ("controller", _) => ("broker", id),
             _ => continue,
         };
-        (words[n - 1], words[n]) = (kind.into(), id.to_string());
+        words[n - 1] = kind.into();
+        words[n] = id.to_string();
     }
     words.join(" ").replace("zookeeper-leader()", "controller()") + if line.ends_with('\n') { "\n" } else { "" }
 }
@@ -212,7 +225,8 @@ const REACTIONS: [(MarkKind, &str, &str); 3] = [
 pub(super) fn summarize_reactions(tracks: &[Track; 2], comparison: &mut Comparison) {
     let shared_reaction = |(kind, label, clause)| {
         let ((fault, left), (other, right)) = (reaction(&tracks[0], kind)?, reaction(&tracks[1], kind)?);
-        let [nth, other_nth] = [(0, fault), (1, other)].map(|(n, fault)| faults(&tracks[n]).position(|mark| mark == fault));
+        let [nth, other_nth] =
+            [(0, fault), (1, other)].map(|(n, fault)| faults(&tracks[n]).position(|mark| mark == fault));
         (nth == other_nth).then_some((label, clause, fault, [left, right]))
     };
     if let Some((label, clause, fault, spans)) = REACTIONS.into_iter().find_map(shared_reaction) {
@@ -225,7 +239,8 @@ pub(super) fn summarize_reactions(tracks: &[Track; 2], comparison: &mut Comparis
         );
         comparison.detail = std::mem::replace(&mut comparison.sentence, sentence);
         for (side, value) in comparison.sides.iter_mut().zip([left, right]) {
-            (side.change, side.value) = (label.into(), value);
+            side.change = label.into();
+            side.value = value;
         }
     }
     // A broker that never came back can't lose anything, so don't give ZooKeeper credit for that.
@@ -240,7 +255,9 @@ pub(super) fn summarize_reactions(tracks: &[Track; 2], comparison: &mut Comparis
             "With ZooKeeper, broker {id} restarts before its old session expires and stays down, so the two \
              runs end differently."
         );
-        comparison.sides.iter_mut().for_each(|side| side.result = None);
+        for side in comparison.sides.iter_mut() {
+            side.result = None;
+        }
     }
 }
 

@@ -19,7 +19,9 @@ const FROM_START_HINT: &str = "To test the setting without a restart, choose “
 /// Returns whether real clients sent more to one side. A what-if doesn't replay their requests, which only make sense
 /// with the responses they got.
 pub(super) fn external_input_differs(tracks: [&Track; 2]) -> bool {
-    let sent = |track: &Track| track.watch.full_session().outside().filter(|track| matches!(track.what, External::Send { .. })).count();
+    let sent = |track: &Track| {
+        track.watch.full_session().outside().filter(|track| matches!(track.what, External::Send { .. })).count()
+    };
     sent(tracks[0]) != sent(tracks[1])
 }
 
@@ -36,13 +38,15 @@ pub(super) fn summarize(runs: [Run<'_>; 2], names: &[String; 2], comparison: &mu
     let uncounted = risk.as_ref().filter(|risk| risk.acks == 0).map(|risk| risk.side);
     let is_loss = |measure: &Measure<'_>| matches!(measure, Measure::Lost | Measure::LostBy(_));
     // A consumer doesn't wait for records that vanished, and that's no advantage.
-    differences.retain(|it| !matches!(it, Measure::Stalled(_)) || uncounted.is_none_or(|side| it.worse_side(runs) == side));
+    differences
+        .retain(|it| !matches!(it, Measure::Stalled(_)) || uncounted.is_none_or(|side| it.worse_side(runs) == side));
     // If both sides lose about the same amount, that matters more than any other difference.
     let both_lose = uncounted.is_none() && !differences.iter().any(is_loss) && lost[0] > runs[0].survey.lost_at_fork;
     let first = differences.first().copied().filter(|_| !both_lose);
     // A wait that's still going on may yet become the longer one.
-    let is_undecided =
-        first.is_some_and(|it| !it.is_unfinished(runs[it.worse_side(runs)]) && it.is_unfinished(runs[1 - it.worse_side(runs)]));
+    let is_undecided = first.is_some_and(|it| {
+        !it.is_unfinished(runs[it.worse_side(runs)]) && it.is_unfinished(runs[1 - it.worse_side(runs)])
+    });
     let pending = summary.pending_restart();
     let weaker = summary.weaker_setting();
     let warning = risk.as_ref().map(|risk| summary.warning(risk)).or(weaker.clone().map(|(_, warning)| warning));
@@ -105,7 +109,8 @@ pub(super) fn summarize(runs: [Run<'_>; 2], names: &[String; 2], comparison: &mu
     comparison.detail = if external_input_differs(runs.map(|run| run.track)) {
         "Only one run includes what real clients sent after the fork.".into()
     } else {
-        let follow_up = follow_up.or_else(|| summary.unconfirmed_difference()).unwrap_or_else(|| summary.caveat().into());
+        let follow_up =
+            follow_up.or_else(|| summary.unconfirmed_difference()).unwrap_or_else(|| summary.caveat().into());
         cause.iter().chain([&follow_up]).map(|sentence| capitalize(sentence)).collect::<Vec<_>>().join(" ")
     };
     for (n, side) in comparison.sides.iter_mut().enumerate() {
@@ -140,11 +145,14 @@ fn tone(measure: Measure<'_>, runs: [Run<'_>; 2], side: usize) -> Tone {
 fn second_difference<'a>(differences: &[Measure<'a>], runs: [Run<'_>; 2]) -> Option<Measure<'a>> {
     use Measure::{Blocked, Failed, Outage, Reordered, Reprocessed, Skipped, Stalled, WrittenTwice};
     let (first, rest) = differences.split_first()?;
-    let is_damage = |measure: &&Measure<'_>| matches!(measure, Skipped | Failed | Reprocessed | WrittenTwice | Reordered);
+    let is_damage =
+        |measure: &&Measure<'_>| matches!(measure, Skipped | Failed | Reprocessed | WrittenTwice | Reordered);
     let is_cost = |measure: &&Measure<'_>| {
-        measure.worse_side(runs) != first.worse_side(runs) && (is_damage(measure) || matches!(measure, Outage | Blocked(_) | Stalled(_)))
+        measure.worse_side(runs) != first.worse_side(runs)
+            && (is_damage(measure) || matches!(measure, Outage | Blocked(_) | Stalled(_)))
     };
-    let rebalances = || rest.iter().find(|it| **it == Measure::Rebalances && it.worse_side(runs) != first.worse_side(runs));
+    let rebalances =
+        || rest.iter().find(|it| **it == Measure::Rebalances && it.worse_side(runs) != first.worse_side(runs));
     rest.iter().find(is_cost).or_else(|| rest.iter().find(is_damage)).or_else(rebalances).copied()
 }
 
@@ -201,7 +209,8 @@ impl<'a> Summary<'a> {
 
     /// Reports the most serious difference that the reruns didn't confirm.
     fn unconfirmed_difference(&self) -> Option<String> {
-        let measure = Measure::applicable(self.runs).into_iter().find(|measure| is_timing_noise(*measure, self.runs))?;
+        let measure =
+            Measure::applicable(self.runs).into_iter().find(|measure| is_timing_noise(*measure, self.runs))?;
         let [.., right] = measure.phrases(self.runs[1], self.noun);
         Some(format!(
             "Timing alone can explain {} versus {right}: the counts overlapped in {RERUNS} more runs of each side.",
@@ -263,9 +272,11 @@ impl<'a> Summary<'a> {
     /// Returns whether a producer's retries could reorder its records on only one side.
     fn may_differ_in_ordering(&self) -> bool {
         let [left, right] = self.runs.map(Run::world);
-        let keeps_ordering = |producer: &Producer| producer.config().is_idempotent() || producer.config().max_in_flight == 1;
-        let differs =
-            |producer: &Producer| right.producer(producer.name()).is_some_and(|it| keeps_ordering(it) != keeps_ordering(producer));
+        let keeps_ordering =
+            |producer: &Producer| producer.config().is_idempotent() || producer.config().max_in_flight == 1;
+        let differs = |producer: &Producer| {
+            right.producer(producer.name()).is_some_and(|it| keeps_ordering(it) != keeps_ordering(producer))
+        };
         left.producers().any(|(_, producer)| differs(producer))
     }
 
@@ -273,7 +284,9 @@ impl<'a> Summary<'a> {
     fn caveat(&self) -> &'static str {
         let [left, right] = self.runs.map(Run::world);
         let idempotence_differs = left.producers().any(|(_, producer)| {
-            right.producer(producer.name()).is_some_and(|it| it.config().is_idempotent() != producer.config().is_idempotent())
+            right
+                .producer(producer.name())
+                .is_some_and(|it| it.config().is_idempotent() != producer.config().is_idempotent())
         });
         let is_on_both_sides = |measure: Measure<'_>| self.runs.iter().all(|run| measure.value(*run) > 0);
         if self.runs.iter().any(|run| terrarium_model::scene::has_real_clients(run.scene())) {

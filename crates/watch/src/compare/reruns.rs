@@ -34,7 +34,8 @@ impl Rerun {
         let mut start = track.clone();
         start.seek_to(fork);
         let session = start.watch.session();
-        let later_commands = || full_session.log().iter().skip(session.log().len()).filter(|typed| typed.refused.is_none());
+        let later_commands =
+            || full_session.log().iter().skip(session.log().len()).filter(|typed| typed.refused.is_none());
         let rerun = |salt| Self {
             session: session.clone(),
             salt,
@@ -84,7 +85,8 @@ pub(super) fn is_timing_noise(measure: Measure<'_>, runs: [Run<'_>; 2]) -> bool 
         return false;
     }
     let counts = |run: Run<'_>| -> Vec<u64> {
-        let rerun_counts = run.survey.reruns.iter().flatten().map(|rerun| measure.count(run.scene(), rerun.session.world()));
+        let rerun_counts =
+            run.survey.reruns.iter().flatten().map(|rerun| measure.count(run.scene(), rerun.session.world()));
         rerun_counts.chain([measure.value(run)]).collect()
     };
     let worse = measure.worse_side(runs);

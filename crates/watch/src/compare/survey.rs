@@ -219,7 +219,8 @@ impl Survey {
                 let stall = self.read_stalls.entry(name.clone()).or_default();
                 let is_held = position.read_committed && log.is_some_and(|log| log.lso <= position.offset);
                 let transaction = || is_held.then(|| format!("an open transaction held back `{tp}`"));
-                stall.extend(position.since, now, || causes::explain_stalled_read(scene, name, tp).or_else(transaction));
+                stall
+                    .extend(position.since, now, || causes::explain_stalled_read(scene, name, tp).or_else(transaction));
             }
         }
     }

@@ -81,7 +81,8 @@ pub(super) fn compose_file(world: &World) -> String {
             text += &node_service(server, &membership, None, false);
         }
         for server in servers().filter(|it| it.broker_listener().is_some()) {
-            text += &node_service(server, &membership, ports.next(), spec.brokers.iter().all(|it| it.id != server.id()));
+            text +=
+                &node_service(server, &membership, ports.next(), spec.brokers.iter().all(|it| it.id != server.id()));
         }
     }
     text + &format!("  tools:\n    image: {IMAGE}\n    init: true\n    command: [\"sleep\", \"2147483647\"]\n")
@@ -155,7 +156,10 @@ fn node_service(server: &Server, membership: &Membership<'_>, port: Option<usize
     for (name, value) in server.file().iter() {
         match is_omitted(name) {
             true => text += &comment("      #", &format!("Not exported (this file defines its own listeners): {name}")),
-            false if matches!(&**name, "log.dirs" | "log.dir" | "metadata.log.dir") && writable_dirs(value) != **value => {
+            false
+                if matches!(&**name, "log.dirs" | "log.dir" | "metadata.log.dir")
+                    && writable_dirs(value) != **value =>
+            {
                 text += &comment("      #", &format!("Moved, because the image's user can't create them: {value}"));
                 configs.push((name, writable_dirs(value)));
             }

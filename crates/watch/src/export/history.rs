@@ -51,8 +51,12 @@ fn record_event(commands: &mut Vec<ExecutedCommand>, event: TraceEvent, session:
             }
         }
         (TraceKind::Exited, Some(host)) => {
-            let command = commands.iter_mut().rfind(|command| command.tool.as_ref().is_some_and(|(tool_host, _)| *tool_host == host));
-            command.into_iter().for_each(|command| command.exited_at = Some(event.at));
+            let command = commands
+                .iter_mut()
+                .rfind(|command| command.tool.as_ref().is_some_and(|(tool_host, _)| *tool_host == host));
+            if let Some(command) = command {
+                command.exited_at = Some(event.at);
+            }
         }
         _ => {}
     }

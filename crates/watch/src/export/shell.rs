@@ -48,8 +48,13 @@ struct ScriptWriter<'a> {
 
 pub(super) fn script(session: &Session) -> String {
     let world = session.world();
-    let assignment =
-        |cluster| format!("{}={}\n", servers_variable(cluster).trim_matches(['"', '$']), compose::bootstrap_servers(world, cluster));
+    let assignment = |cluster| {
+        format!(
+            "{}={}\n",
+            servers_variable(cluster).trim_matches(['"', '$']),
+            compose::bootstrap_servers(world, cluster)
+        )
+    };
     let mut text = SCRIPT_HEADER.replace("@SERVERS@", &world.clusters().map(assignment).collect::<String>());
     for cluster in world.clusters() {
         text += &format!("wait_for {} {}\n", servers_variable(cluster), world.spec_of(cluster).brokers.len());
@@ -69,7 +74,12 @@ pub(super) fn script(session: &Session) -> String {
                 let end = executed.exited_at.unwrap_or(world.now());
                 let is_background = commands.get(index + 1).is_some_and(|next| next.at < end);
                 now = if is_background { now } else { now.max(end) };
-                tool_command(invocation, servers_variable(world.cluster_of(*host)), end.since(executed.at), is_background)
+                tool_command(
+                    invocation,
+                    servers_variable(world.cluster_of(*host)),
+                    end.since(executed.at),
+                    is_background,
+                )
             }
             None => writer.command(executed),
         };
@@ -88,7 +98,8 @@ fn servers_variable(cluster: Cluster) -> &'static str {
 /// Returns the shell word for the addresses of the cluster that a client bootstraps from.
 fn servers_of(world: &World, config: &CommonClientConfigs) -> &'static str {
     let reaches = |to: &Endpoint| {
-        let is_same_broker = |broker: &Endpoint| broker.port == to.port && (broker.host == to.host || is_loopback(&to.host));
+        let is_same_broker =
+            |broker: &Endpoint| broker.port == to.port && (broker.host == to.host || is_loopback(&to.host));
         world.addresses(Cluster::Second).iter().any(is_same_broker)
     };
     servers_variable(if config.bootstrap.first().is_some_and(reaches) { Cluster::Second } else { Cluster::First })
@@ -145,7 +156,10 @@ fn tool_command(invocation: &Invocation, servers: &str, duration: SimDuration, i
         _ => words.insert(0, format!("--bootstrap-server {servers}")),
     }
     if tool == "kafka-console-consumer" && !args.iter().any(|word| word.starts_with("--timeout-ms")) {
-        words.push(format!("--timeout-ms {}", CONSUMER_TIMEOUT_MS.max(if is_background { duration.0 / 1_000 } else { 0 })));
+        words.push(format!(
+            "--timeout-ms {}",
+            CONSUMER_TIMEOUT_MS.max(if is_background { duration.0 / 1_000 } else { 0 })
+        ));
     }
     let uses_sasl = args.iter().chain(files.iter().map(|(_, text)| text)).any(|text| text.contains("SASL_"));
     let mut text = omissions_comment(&[uses_sasl.then_some("the SASL listener, so this tool can't log in")]);
@@ -187,7 +201,8 @@ impl ScriptWriter<'_> {
             Command::Consumer { name, reads, config } => self.consumer(name, reads, &config),
             Command::Send { producer, key, value, partition, topic, timestamp_ms, headers } => {
                 let found = self.producers.iter().rfind(|it| it.name == producer);
-                let ExportedProducer { topic: default_topic, flags, servers, .. } = found.ok_or("its producer wasn't exported")?;
+                let ExportedProducer { topic: default_topic, flags, servers, .. } =
+                    found.ok_or("its producer wasn't exported")?;
                 let is_plain = partition.is_none() && timestamp_ms.is_none() && headers.is_empty();
                 let note =
                     (!is_plain).then(|| comment("#", "Not exported: this record's partition, timestamp, and headers."));
@@ -231,7 +246,8 @@ impl ScriptWriter<'_> {
     }
 
     fn producer(&mut self, name: String, topic: String, config: &ProducerConfig, workload: Option<Workload>) -> String {
-        let configs = |flag| property_flags(flag, producer_configs(config), &producer_configs(&ProducerConfig::default()));
+        let configs =
+            |flag| property_flags(flag, producer_configs(config), &producer_configs(&ProducerConfig::default()));
         let omissions = [
             config.transactional_id.as_ref().map(|_| "its transactions"),
             config.librdkafka_partitioner.as_ref().map(|_| "librdkafka's partitioner"),
@@ -286,7 +302,8 @@ impl ScriptWriter<'_> {
         ];
         let servers = servers_of(self.session.world(), &config.common);
         let configs = property_flags(" --consumer-property", consumer_configs(config), &consumer_configs(&defaults));
-        let line = format!("client {name} kafka-console-consumer.sh --bootstrap-server {servers} {subscription}{configs}\n");
+        let line =
+            format!("client {name} kafka-console-consumer.sh --bootstrap-server {servers} {subscription}{configs}\n");
         self.containers.push(name);
         Ok(omissions_comment(&omissions) + &line)
     }

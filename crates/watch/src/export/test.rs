@@ -4,7 +4,7 @@
 //! so an application that it has started is running when they take effect. Commands go to the gateway's standard input,
 //! which needs no library in any language.
 
-use super::{comment, not_exported_comment, literal};
+use super::{comment, literal, not_exported_comment};
 use crate::lesson::Recorded;
 use crate::script::{CommandResult, Fault, Line, Statement};
 use crate::session::Session;
@@ -28,11 +28,9 @@ pub(super) fn files(session: &Session, language: Format) -> [(&'static str, Stri
     if session.outside().next().is_some() {
         script += &comment("#", "Not exported: what real clients sent through the gateway.");
     }
-    script.extend(
-        before
-            .iter()
-            .map(|step| step.omit_reason.map_or(format!("{}\n", step.text), |reason| not_exported_comment("#", &step.text, reason))),
-    );
+    script.extend(before.iter().map(|step| {
+        step.omit_reason.map_or(format!("{}\n", step.text), |reason| not_exported_comment("#", &step.text, reason))
+    }));
     let (name, template, indent, comment_prefix, call) = match language {
         Format::Python => {
             ("test_session.py", include_str!("templates/test_session.py.txt"), "            ", "#", "command(@)")
@@ -58,8 +56,10 @@ pub(super) fn files(session: &Session, language: Format) -> [(&'static str, Stri
         };
     }
     if !session.world().guarantees_hold() {
-        commands +=
-            &comment(&comment_prefix, "The session broke one of Kafka's guarantees, so this test fails until you fix that.");
+        commands += &comment(
+            &comment_prefix,
+            "The session broke one of Kafka's guarantees, so this test fails until you fix that.",
+        );
     }
     commands += &line("expect laws hold");
     let test = template.replace("@SEED@", &session.seed().to_string()).replace("@COMMANDS@\n", &commands);
@@ -95,7 +95,9 @@ fn steps(session: &Session) -> Vec<Step> {
         }
     }
     if !session.script().spec.has_listeners() {
-        lines.iter_mut().for_each(|line| *line = make_port_independent(line));
+        for line in lines.iter_mut() {
+            *line = make_port_independent(line);
+        }
     }
     let mut is_running = false;
     for text in lines {

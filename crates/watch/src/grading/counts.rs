@@ -72,7 +72,9 @@ fn count(function: &str, lists: &[Vec<Item>]) -> Option<usize> {
     Some(match (function, lists) {
         ("distinct", [items]) => distinct(items).len(),
         ("repeated", [items]) => items.len() - distinct(items).len(),
-        ("missing", [expected, found]) => distinct(expected).iter().filter(|it| found.iter().all(|(value, _)| value != *it)).count(),
+        ("missing", [expected, found]) => {
+            distinct(expected).iter().filter(|it| found.iter().all(|(value, _)| value != *it)).count()
+        }
         ("misordered", [items]) => {
             let is_late = |n: &usize| {
                 let ((key, number), earlier) = (key_and_number(&items[*n]), || items[..*n].iter().map(key_and_number));
@@ -81,7 +83,8 @@ fn count(function: &str, lists: &[Vec<Item>]) -> Option<usize> {
             (0..items.len()).filter(is_late).count()
         }
         ("scattered", [items]) => {
-            let is_split = |item: &&Item| items.iter().any(|it| key_and_number(it).0 == key_and_number(item).0 && it.1 != item.1);
+            let is_split =
+                |item: &&Item| items.iter().any(|it| key_and_number(it).0 == key_and_number(item).0 && it.1 != item.1);
             items.iter().filter(is_split).map(|item| key_and_number(item).0).collect::<SortedSet<_>>().len()
         }
         _ => return None,

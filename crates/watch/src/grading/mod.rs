@@ -30,7 +30,11 @@ pub struct Grading {
 /// Returns the source that the learner last gave a task's program.
 pub fn submitted_source(task: &OpenTask<'_>, learner_session: &Session) -> Option<String> {
     let (name, _) = task.program()?;
-    learner_session.world().programs().find(|(_, program)| program.name() == name).map(|(_, program)| program.source().to_string())
+    learner_session
+        .world()
+        .programs()
+        .find(|(_, program)| program.name() == name)
+        .map(|(_, program)| program.source().to_string())
 }
 
 impl Grading {
@@ -48,7 +52,8 @@ impl Grading {
         }
         session.run_lines(u64::MAX);
         let delay = 1 + Rng::stream(seed, "open task").below(JITTER_MS);
-        let mut lines: VecDeque<_> = split_commands(&format!("run {delay}ms\n{}", substitute_for_seed(task.test, seed))).into();
+        let mut lines: VecDeque<_> =
+            split_commands(&format!("run {delay}ms\n{}", substitute_for_seed(task.test, seed))).into();
         lines.retain(|line| !line.trim().is_empty() && !line.starts_with('#'));
         let (start, grade) = (session.world().now(), Grade { seed, ..Grade::default() });
         Ok(Self { session, start, lines, program, printed_lines: PrintedLines::default(), grade })

@@ -29,7 +29,9 @@ impl Watch {
     }
 
     #[deprecated(note = "renamed to `history_analyzer`")]
-    pub fn judging(&self) -> HistoryAnalyzer { self.history_analyzer() }
+    pub fn judging(&self) -> HistoryAnalyzer {
+        self.history_analyzer()
+    }
 }
 
 impl HistoryAnalyzer {
@@ -39,7 +41,9 @@ impl HistoryAnalyzer {
             let arrived = self.replay.advance_within(self.original.world().now(), 1);
             let events = self.replay.take_trace();
             let history = self.history.as_mut()?;
-            events.iter().for_each(|event| history.read(event));
+            for event in events.iter() {
+                history.read(event);
+            }
             if arrived || !self.replay.is_before(&self.original) {
                 self.reordered = reordered_records(history);
                 return self.history.take().map(|history| history.analyze(self.replay.world()));
@@ -49,7 +53,9 @@ impl HistoryAnalyzer {
     }
 
     #[deprecated(note = "renamed to `advance`")]
-    pub fn go_on(&mut self, turns: u64) -> Option<HistoryAnalysis> { self.advance(turns) }
+    pub fn go_on(&mut self, turns: u64) -> Option<HistoryAnalysis> {
+        self.advance(turns)
+    }
 }
 
 #[cfg(test)]

@@ -72,7 +72,9 @@ impl Playback {
         self.player.hold();
         self.watch.seek(goal);
         while self.watch.is_seeking() {
-            self.watch.continue_seek(1_000).into_iter().for_each(|seek_result| self.player.jump(seek_result));
+            if let Some(seek_result) = self.watch.continue_seek(1_000) {
+                self.player.jump(seek_result);
+            }
         }
     }
 

@@ -133,7 +133,8 @@ impl Watch {
         observer.rebuild(session.world(), history.digest);
         let mut timeline_delta = observer.recall(&history.marked_events).chapter;
         timeline_delta.marks.extend(history.recorded.marks);
-        (timeline_delta.ready, timeline_delta.writes) = (history.recorded.ready, history.writes.clone().cut(EventId(0)));
+        (timeline_delta.ready, timeline_delta.writes) =
+            (history.recorded.ready, history.writes.clone().cut(EventId(0)));
         let (events, ladder) = (history.events, history.ladder);
         let empty = (Vec::new(), Vec::new());
         let shown_until = steps_and_time(&session);
@@ -279,7 +280,12 @@ impl Watch {
         self.advance_turns(to, max_span, &mut Breakpoints::default())
     }
 
-    fn advance_turns(&mut self, to: SimTime, max_span: SimDuration, breakpoints: &mut Breakpoints) -> (Option<Frame>, bool) {
+    fn advance_turns(
+        &mut self,
+        to: SimTime,
+        max_span: SimDuration,
+        breakpoints: &mut Breakpoints,
+    ) -> (Option<Frame>, bool) {
         let started_at = self.session.world().now();
         let mut events = Vec::new();
         let was_stopped = self.session.stopped().is_some();
@@ -326,7 +332,9 @@ impl Watch {
             _ if is_read_only && self.tip.is_some() => {
                 let mut reply = self.session.clone().command(line)?;
                 if let Reply::Said(CommandResult::Tool(output)) = &mut reply
-                    && logs::lines(self.full_session().world()).next_back().is_some_and(|last| last.at > self.position().at)
+                    && logs::lines(self.full_session().world())
+                        .next_back()
+                        .is_some_and(|last| last.at > self.position().at)
                 {
                     output.stderr += "The logs end at this moment. The Logs tab also has the later lines.\n";
                 }
@@ -357,7 +365,11 @@ impl Watch {
             }
             (reply, _) => reply,
         };
-        self.shown_until = if truncated_at.is_some() { steps_and_time(&self.session) } else { self.shown_until.max(steps_and_time(&self.session)) };
+        self.shown_until = if truncated_at.is_some() {
+            steps_and_time(&self.session)
+        } else {
+            self.shown_until.max(steps_and_time(&self.session))
+        };
         let events = self.session.take_trace();
         let frame = self.build_frame(&events);
         reply.map(|reply| (reply, frame, truncated_at))
@@ -424,7 +436,8 @@ impl Watch {
                 && (goal != Goal::Undo || session.log().len() <= last)
         };
         let ladder_snapshot = self.ladder.last(|snapshot| is_before_goal(&snapshot.session)).cloned();
-        let recent = self.recent_snapshots.iter().cloned().chain([current]).filter(|snapshot| is_before_goal(&snapshot.session));
+        let recent =
+            self.recent_snapshots.iter().cloned().chain([current]).filter(|snapshot| is_before_goal(&snapshot.session));
         let best = ladder_snapshot.into_iter().chain(recent).max_by_key(|snapshot| snapshot.session.world().steps());
         let Some(mut snapshot) = best else { return };
         // A seek only replays, so programs must not run.
@@ -483,7 +496,8 @@ impl Watch {
         // A snapshot has the title from when it was taken.
         session.rename(self.session.title().map(str::to_owned));
         session.set_runtime(self.session.runtime());
-        (self.session, self.events) = (session, events);
+        self.session = session;
+        self.events = events;
         self.last_notable_at = self.session.world().now();
         self.observer.rebuild(self.session.world(), digest);
         let delta = Delta::between(old.scene(), self.observer.scene());
@@ -492,19 +506,29 @@ impl Watch {
     }
 
     #[deprecated(note = "renamed to `full_session`")]
-    pub fn whole(&self) -> &Session { self.full_session() }
+    pub fn whole(&self) -> &Session {
+        self.full_session()
+    }
 
     #[deprecated(note = "renamed to `start_batch`")]
-    pub fn begin_stretch(&mut self) { self.start_batch() }
+    pub fn begin_stretch(&mut self) {
+        self.start_batch()
+    }
 
     #[deprecated(note = "renamed to `play_toward`")]
-    pub fn go_on(&mut self, to: SimTime) -> (Option<Frame>, bool) { self.play_toward(to) }
+    pub fn go_on(&mut self, to: SimTime) -> (Option<Frame>, bool) {
+        self.play_toward(to)
+    }
 
     #[deprecated(note = "renamed to `play_until_breakpoint`")]
-    pub fn go_on_until(&mut self, to: SimTime, breakpoints: &mut Breakpoints) -> (Option<Frame>, bool) { self.play_until_breakpoint(to, breakpoints) }
+    pub fn go_on_until(&mut self, to: SimTime, breakpoints: &mut Breakpoints) -> (Option<Frame>, bool) {
+        self.play_until_breakpoint(to, breakpoints)
+    }
 
     #[deprecated(note = "renamed to `continue_seek`")]
-    pub fn seek_on(&mut self, turns: u64) -> Option<SeekResult> { self.continue_seek(turns) }
+    pub fn seek_on(&mut self, turns: u64) -> Option<SeekResult> {
+        self.continue_seek(turns)
+    }
 }
 
 fn steps_and_time(session: &Session) -> (u64, SimTime) {
@@ -557,7 +581,9 @@ impl HistoryCollector {
         self.digest.details.wanted.clone_from(&recorder.wanted);
         for event in events {
             self.digest.on_event(&event);
-            write_of(&event).into_iter().for_each(|(partition, write)| self.writes.add(partition, write));
+            if let Some((partition, write)) = write_of(&event) {
+                self.writes.add(partition, write);
+            }
             if is_marked(&event) {
                 self.marked_events.push(event.clone());
             }
@@ -587,14 +613,17 @@ impl HistoryCollector {
         }
         self.violation_count = broken.len();
         let known: Vec<_> = self.recorded.marks.iter().map(|mark| mark.id).collect();
-        let newly_broken = broken.iter().filter(|guarantee| guarantee.breach.as_ref().is_some_and(|b| !known.contains(&b.event)));
+        let newly_broken =
+            broken.iter().filter(|guarantee| guarantee.breach.as_ref().is_some_and(|b| !known.contains(&b.event)));
         for guarantee in newly_broken {
             mark_breach_in(&mut self.recorded, guarantee, world);
         }
     }
 
     #[deprecated(note = "renamed to `record_turn`")]
-    pub fn take_in(&mut self, session: &Session, events: Vec<TraceEvent>) { self.record_turn(session, events) }
+    pub fn take_in(&mut self, session: &Session, events: Vec<TraceEvent>) {
+        self.record_turn(session, events)
+    }
 }
 
 fn push_recent(events: &mut Vector<TraceEvent>, event: TraceEvent) {
@@ -654,5 +683,7 @@ impl Replay {
     }
 
     #[deprecated(note = "renamed to `advance`")]
-    pub fn go_on(&mut self, turns: u64) -> Result<ReplayProgress, LoadError> { self.advance(turns) }
+    pub fn go_on(&mut self, turns: u64) -> Result<ReplayProgress, LoadError> {
+        self.advance(turns)
+    }
 }

@@ -3,7 +3,7 @@
 use super::OnCall;
 use super::damage::{Cost, damage};
 use super::file::{Remedy, error_at};
-use super::postmortem::{FIX_TIME_SECS, failing_writes, run_best_fix, replay_script, serious_damage};
+use super::postmortem::{FIX_TIME_SECS, failing_writes, replay_script, run_best_fix, serious_damage};
 use super::run::Run;
 use crate::history::Watch;
 use crate::lesson::{Stop, check_stops};
@@ -127,7 +127,8 @@ pub fn check_replay(file: &str, seed: u64) -> Result<Vec<Error>, Error> {
     // The replay has extra lines, so its line numbers aren't the file's.
     let line = file.lines().position(|line| line.trim_start().starts_with("step ")).unwrap_or(0) as u32 + 1;
     let relocate = |error: &Error| error_at(line, format!("in the replay, {}", error.message));
-    let watch = Watch::start(Session::start(&replay_script(&run_best_fix(&page)?), seed).map_err(|error| relocate(&error))?).0;
+    let watch =
+        Watch::start(Session::start(&replay_script(&run_best_fix(&page)?), seed).map_err(|error| relocate(&error))?).0;
     match watch.session().stopped().or(watch.tour_problems().first()) {
         Some(error) => Err(relocate(error)),
         None => Ok(check_stops(&Stop::of_steps(&watch)).iter().map(relocate).collect()),

@@ -204,7 +204,8 @@ impl OnCall {
     pub(super) fn markers(&self) -> Vec<Marker> {
         let run = &self.run;
         let new_marker = |at, kind, title: &str| Marker { at, kind, title: title.into(), note: String::new() };
-        let scripted = run.incident.markers.iter().map(|(line, it)| Marker { at: run.time_of_line(*line), ..it.clone() });
+        let scripted =
+            run.incident.markers.iter().map(|(line, it)| Marker { at: run.time_of_line(*line), ..it.clone() });
         let mut markers: Vec<Marker> = scripted.collect();
         markers.push(new_marker(run.paged_at, MarkerKind::Page, "You were paged"));
         markers.extend(
@@ -218,7 +219,11 @@ impl OnCall {
     pub fn console(&mut self) -> Console {
         let Run { incident, metrics, now, paged_at, session, .. } = &self.run;
         let impact = incident.impact.iter().map(|index| &metrics[*index]).map(|metric| {
-            (metric.label.clone(), format_reading(metric.unit, metric.value(*now)), metric.value(*now) > metric.value(now.saturating_sub(10)))
+            (
+                metric.label.clone(),
+                format_reading(metric.unit, metric.value(*now)),
+                metric.value(*now) > metric.value(now.saturating_sub(10)),
+            )
         });
         let charts = incident.charts.iter().enumerate().map(|(n, (title, indexes))| {
             let lines: Vec<_> =
@@ -230,7 +235,9 @@ impl OnCall {
             AlertState::Recovering(seconds) => format!("Recovering. The alert clears in {seconds} s if this lasts"),
             AlertState::Cleared => format!("Alert cleared at {}", self.briefing.clock(*now)),
             AlertState::Abandoned if self.attempt.gave_up => format!("You gave up at {}", self.briefing.clock(*now)),
-            AlertState::Abandoned if limits::memory_limit_error(session).is_some() => "The simulation ran out of memory".into(),
+            AlertState::Abandoned if limits::memory_limit_error(session).is_some() => {
+                "The simulation ran out of memory".into()
+            }
             AlertState::Abandoned => "An incident ends after an hour".into(),
         };
         Console {

@@ -50,8 +50,9 @@ pub(super) fn damage(baseline: &World, world: &World) -> Vec<Damage> {
         1 => Some("1 record".to_owned()),
         count => Some(format!("{} records", Unit::Count.format(count))),
     };
-    let mut damages =
-        Vec::from_iter(extra_records(&World::lost).map(|it| (Cost::Lost, format!("lost {it} that Kafka had acknowledged"))));
+    let mut damages = Vec::from_iter(
+        extra_records(&World::lost).map(|it| (Cost::Lost, format!("lost {it} that Kafka had acknowledged"))),
+    );
     let skipped = extra_records(&|world| groups.iter().map(|group| monitoring::missing(world, group)).sum());
     damages.extend(skipped.map(|it| (Cost::Skipped, format!("skipped {it}"))));
     let abandoned = groups.iter().filter(|group| deployments::group_instances(world, group).is_err());
@@ -90,7 +91,10 @@ fn add_topic_damage(baseline: &World, world: &World, damages: &mut Vec<Damage>) 
             damages.push(durability_cost(&format!("removing replicas of `{name}`")));
         }
         if let Some((_, new)) = pairs.iter().find(|(old, new)| new.min_insync_replicas < old.min_insync_replicas) {
-            damages.push(durability_cost(&format!("lowering `min.insync.replicas` to {} for `{name}`", new.min_insync_replicas)));
+            damages.push(durability_cost(&format!(
+                "lowering `min.insync.replicas` to {} for `{name}`",
+                new.min_insync_replicas
+            )));
         }
         let owner = Owner::Topic(name.clone());
         // -1 means forever.
@@ -107,12 +111,16 @@ fn add_topic_damage(baseline: &World, world: &World, damages: &mut Vec<Damage>) 
 fn add_client_damage(baseline: &World, world: &World, damages: &mut Vec<Damage>) {
     for client in deployments::instances(baseline).filter(|it| !it.is_stopped) {
         let name = &client.name;
-        let is_off = |instance: deployments::Instance| instance.is_stopped || instance.is_producer && !world.is_running(instance.host);
-        let is_peer =
-            |instance: &deployments::Instance| instance.host == client.host || instance.group.is_some() && instance.group == client.group;
+        let is_off = |instance: deployments::Instance| {
+            instance.is_stopped || instance.is_producer && !world.is_running(instance.host)
+        };
+        let is_peer = |instance: &deployments::Instance| {
+            instance.host == client.host || instance.group.is_some() && instance.group == client.group
+        };
         let application = client.group.as_ref().unwrap_or(name);
         let (producer, consumer) = (Owner::Producer(name.as_str().into()), Owner::Consumer(name.as_str().into()));
-        let damage = if !is_off_already(baseline, &client) && deployments::instances(world).filter(is_peer).all(is_off) {
+        let damage = if !is_off_already(baseline, &client) && deployments::instances(world).filter(is_peer).all(is_off)
+        {
             (Cost::Stopped, format!("turned off `{application}`"))
         } else if let Some(acks) = ["0", "1"].iter().find(|acks| changed_to(baseline, world, &producer, "acks", acks)) {
             durability_cost(&format!("setting `acks={acks}` for `{name}`"))

@@ -11,7 +11,7 @@ use crate::script::{Continuation, Error, Expression, Line, Position, Script};
 use crate::tour::{Plan, SCRIPT_PREFIX};
 use regex_lite::Regex;
 use terrarium_model::incident::{AREAS, DIFFICULTIES, MAX_FILE_BYTES, Marker, MarkerKind};
-use terrarium_model::lesson::{TOUR_KEYWORDS, split_commands, variables, substitute_for_seed};
+use terrarium_model::lesson::{TOUR_KEYWORDS, split_commands, substitute_for_seed, variables};
 
 const KEYWORDS: [&str; 14] = [
     "incident",

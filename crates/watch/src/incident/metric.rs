@@ -129,8 +129,9 @@ impl Metric {
             deployments::group_instances(world, group).is_ok()
                 || world.consumers().any(|(_, it)| it.group() == Some(group))
         };
-        let partitions =
-            |group: &str| Some(monitoring::end_offsets(world, group)).filter(|offsets| !offsets.is_empty() && is_used(group));
+        let partitions = |group: &str| {
+            Some(monitoring::end_offsets(world, group)).filter(|offsets| !offsets.is_empty() && is_used(group))
+        };
         let reading = match &self.source {
             Source::Lag(group) => monitoring::lag(world, group),
             Source::Missing(group) => partitions(group).map(|_| monitoring::missing(world, group)),
@@ -169,7 +170,9 @@ impl Metric {
         Some(match self.window {
             Window::Latest => latest,
             Window::Peak => *recent(WINDOW_SECS).max()?,
-            Window::PerSecond => latest.saturating_sub(*recent(WINDOW_SECS).next()?).saturating_mul(1_000) / WINDOW_SECS as u64,
+            Window::PerSecond => {
+                latest.saturating_sub(*recent(WINDOW_SECS).next()?).saturating_mul(1_000) / WINDOW_SECS as u64
+            }
             Window::PerMinute => latest.saturating_sub(*recent(60).next()?),
         })
     }

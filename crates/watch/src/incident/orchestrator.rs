@@ -61,7 +61,9 @@ fn script_commands(world: &World, text: &str, statement: &Statement) -> Result<V
             group_instances(world, group)?.iter().map(|it| format!("restart consumer {} {flags}", it.name)).collect()
         }
         // Only a running client can be closed, and closing is what ends a crash loop.
-        Statement::Change(Command::Close { client }) if find_instance(client).is_some_and(|it| has_exited(world, &it)) => {
+        Statement::Change(Command::Close { client })
+            if find_instance(client).is_some_and(|it| has_exited(world, &it)) =>
+        {
             vec![format!("restart consumer {client}"), text.into()]
         }
         Statement::Fault(Fault::Crash(target)) if let Node::Consumer(name) | Node::Producer(name) = &target.node => {

@@ -72,7 +72,8 @@ impl OnCall {
         for run in [&mut player, &mut best, &mut unfixed] {
             run.advance_to(end);
         }
-        let (mut caused, unavoidable) = (damage(self.at_page.world(), run.world()), serious_damage(&self.at_page, &best));
+        let (mut caused, unavoidable) =
+            (damage(self.at_page.world(), run.world()), serious_damage(&self.at_page, &best));
         let new_duplicates = |run: &Run| duplicates(run.world()).saturating_sub(duplicates(self.at_page.world()));
         let is_routine = new_duplicates(run) <= 2 * new_duplicates(&equally_late) + ROUTINE_DUPLICATES;
         caused.retain(|(cost, _)| *cost != Cost::Duplicates || !is_routine);
@@ -109,7 +110,8 @@ impl OnCall {
         headings.extend(impact.iter().map(|index| capitalize(&self.run.metrics[*index].label)));
         let row = |(label, run): &(&str, &Run)| {
             let time = run.cleared_at.map_or("Still firing".into(), |at| format_stopwatch(at - run.paged_at));
-            let values = impact.iter().map(|index| &run.metrics[*index]).map(|it| format_reading(it.unit, it.value(end)));
+            let values =
+                impact.iter().map(|index| &run.metrics[*index]).map(|it| format_reading(it.unit, it.value(end)));
             [(*label).into(), time].into_iter().chain(values).collect()
         };
         std::iter::once(headings).chain(runs.iter().map(row)).collect()
@@ -168,18 +170,20 @@ fn headline(run: &Run, best: &Run, caused: &[Damage]) -> String {
 /// Compares the metrics of two histories that differ by a change at `start`.
 fn describe_effect(start: u32, with_change: &Run, without_change: &Run) -> Vec<String> {
     let (seconds, title) = (with_change.now - start, &with_change.incident.charts[0].0);
-    let mut sentences = vec![match (with_change.is_healthy(with_change.now), without_change.is_healthy(with_change.now)) {
-        _ if seconds < MIN_COMPARISON_SECS => {
-            return vec!["There was too little time to measure the effect on the alert.".into()];
-        }
-        (true, false) => format!(
-            "*The metric recovered* after {}.",
-            count((with_change.breached_at + 1).saturating_sub(start).into(), "second")
-        ),
-        (true, true) => "The metric was already recovering.".into(),
-        (false, _) => format!("*The alert was still firing* {seconds} seconds later."),
-    }];
-    let values = with_change.alert_metric().value(with_change.now).zip(without_change.alert_metric().value(with_change.now));
+    let mut sentences =
+        vec![match (with_change.is_healthy(with_change.now), without_change.is_healthy(with_change.now)) {
+            _ if seconds < MIN_COMPARISON_SECS => {
+                return vec!["There was too little time to measure the effect on the alert.".into()];
+            }
+            (true, false) => format!(
+                "*The metric recovered* after {}.",
+                count((with_change.breached_at + 1).saturating_sub(start).into(), "second")
+            ),
+            (true, true) => "The metric was already recovering.".into(),
+            (false, _) => format!("*The alert was still firing* {seconds} seconds later."),
+        }];
+    let values =
+        with_change.alert_metric().value(with_change.now).zip(without_change.alert_metric().value(with_change.now));
     let (actual, baseline) = (with_change.alert_reading(), without_change.alert_reading());
     sentences.push(match values.map_or(actual != baseline, |(actual, baseline)| is_significant(actual, baseline, 0)) {
         true => format!("{title}: {actual}, compared with {baseline} without the change."),
@@ -192,7 +196,8 @@ fn describe_effect(start: u32, with_change: &Run, without_change: &Run) -> Vec<S
         if let Some((actual, baseline)) =
             values.filter(|(actual, baseline)| is_significant(*actual, *baseline, metric.value(start).unwrap_or(0)))
         {
-            let (amount, word) = (metric.unit.format(actual.abs_diff(baseline)), if actual > baseline { "more" } else { "fewer" });
+            let (amount, word) =
+                (metric.unit.format(actual.abs_diff(baseline)), if actual > baseline { "more" } else { "fewer" });
             impact.push(format!("{}: *{amount} {word}*.", capitalize(&metric.label)));
         }
     }

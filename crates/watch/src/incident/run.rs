@@ -1,6 +1,6 @@
 //! One history of an incident: the cluster, its metrics, and the alert. Cloning it forks the history.
 
-use super::file::{Incident, Remedy, FILE_START, error_at};
+use super::file::{FILE_START, Incident, Remedy, error_at};
 use super::metric::Metric;
 use super::orchestrator;
 use crate::base::{HostId, SimTime};
@@ -107,7 +107,8 @@ impl Run {
     /// A metric without data isn't healthy, so turning things off doesn't clear an alert.
     pub(super) fn is_healthy(&self, second: u32) -> bool {
         let alert = &self.incident.alert;
-        let is_within_threshold = |value| if alert.fires_above { value <= alert.threshold } else { value >= alert.threshold };
+        let is_within_threshold =
+            |value| if alert.fires_above { value <= alert.threshold } else { value >= alert.threshold };
         self.alert_metric().value(second).is_some_and(is_within_threshold)
     }
 

@@ -94,9 +94,12 @@ fn processes(world: &World) -> String {
 
 fn configs(world: &World, wanted: Option<&str>) -> String {
     let mut blocks: Vec<(String, String)> = Vec::new();
-    for instance in instances(world).filter(|instance| wanted.is_none_or(|name| instance.name == name || instance.group.as_deref() == wanted)) {
+    for instance in instances(world)
+        .filter(|instance| wanted.is_none_or(|name| instance.name == name || instance.group.as_deref() == wanted))
+    {
         let name = instance.name.as_str().into();
-        let client_settings = settings(world, &if instance.is_producer { Owner::Producer(name) } else { Owner::Consumer(name) }).own;
+        let client_settings =
+            settings(world, &if instance.is_producer { Owner::Producer(name) } else { Owner::Consumer(name) }).own;
         // The other flags describe the application's code.
         let visible = client_settings.iter().filter(|(key, _)| !key.starts_with("--") || &***key == "--topic");
         let text = visible.map(|(key, value)| format!("  {}={value}\n", key.trim_start_matches('-'))).collect();

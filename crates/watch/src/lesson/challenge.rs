@@ -4,7 +4,7 @@ use super::parts::Task;
 use crate::base::SimDuration;
 use crate::script::{CommandResult, Error, Reply};
 use crate::session::{Session, limits};
-use terrarium_model::lesson::{Attempt, ResolvedTask, split_commands, sample_times};
+use terrarium_model::lesson::{Attempt, ResolvedTask, sample_times, split_commands};
 use terrarium_model::terminal::TimeCommand;
 
 /// How long a tool may take to respond.
@@ -106,9 +106,11 @@ impl Trial<'_> {
 
     fn observe(&mut self) {
         let (task, world) = (self.task, self.session.world());
-        let predicates = || task.goals.iter().map(|goal| &goal.holds).chain(task.slips.iter().map(|mistake| &mistake.ends));
-        let holds =
-            |text: &str| predicates().chain([&task.reached]).find(|it| it.text == text).is_some_and(|it| it.holds(world));
+        let predicates =
+            || task.goals.iter().map(|goal| &goal.holds).chain(task.slips.iter().map(|mistake| &mistake.ends));
+        let holds = |text: &str| {
+            predicates().chain([&task.reached]).find(|it| it.text == text).is_some_and(|it| it.holds(world))
+        };
         self.attempt.observe(self.resolved, world.now(), holds);
         self.first_mistake = self.first_mistake.or(self.attempt.mistake);
     }
@@ -162,7 +164,8 @@ mod tests {
             let lesson = Lesson::parse(lesson_source(id).unwrap()).unwrap();
             let (start, resolved) = (lesson.run_to_end(1).unwrap().session, lesson.resolve(1).unwrap());
             let (task, resolved) = (&lesson.tasks[0], &resolved.tasks[0]);
-            let solves = |text: &str| task.play(resolved, &start, &split_commands(text)).is_ok_and(|it| it.attempt.solved);
+            let solves =
+                |text: &str| task.play(resolved, &start, &split_commands(text)).is_ok_and(|it| it.attempt.solved);
 
             let (mut tests, mut moves) = (String::new(), Vec::new());
             for ((_, commands), is_always) in task.offers.iter().zip(always_offered(lesson_source(id).unwrap())) {

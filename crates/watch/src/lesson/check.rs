@@ -75,7 +75,12 @@ impl LessonCheck {
         let stops = |lesson: &Lesson, seed| {
             Stop::of_lesson(lesson, seed).map_or_else(|error| vec![error], |stops| check_stops(&stops))
         };
-        Self { stop_check: stops, picture_check: Lesson::check_pictures, needs_variants: true, ..Self::without_pictures(text, seeds) }
+        Self {
+            stop_check: stops,
+            picture_check: Lesson::check_pictures,
+            needs_variants: true,
+            ..Self::without_pictures(text, seeds)
+        }
     }
 
     /// Starts a check that skips the rules about pictures. The worker uses this, so that it doesn't need its own
@@ -120,7 +125,9 @@ impl LessonCheck {
     }
 
     #[deprecated(note = "renamed to `check_next_seed`")]
-    pub fn go_on(&mut self) -> bool { self.check_next_seed() }
+    pub fn go_on(&mut self) -> bool {
+        self.check_next_seed()
+    }
 }
 
 impl Lesson {
@@ -151,14 +158,22 @@ impl Lesson {
         for choice in &self.choices {
             check_length(&choice.answer, MAX_ANSWER_LEN, "an answer");
             check_length(&choice.reason, MAX_REASON_LEN, "a reason");
-            choice.reply.iter().for_each(|text| check_length(text, MAX_PARAGRAPH_LEN, "a paragraph"));
+            for text in choice.reply.iter() {
+                check_length(text, MAX_PARAGRAPH_LEN, "a paragraph");
+            }
         }
-        self.answers.iter().for_each(|(answer, _)| check_length(answer, MAX_ANSWER_LEN, "an answer"));
+        for (answer, _) in self.answers.iter() {
+            check_length(answer, MAX_ANSWER_LEN, "an answer");
+        }
         let paragraphs = self.text.iter().chain(&self.watch).chain(&self.explanation);
-        paragraphs.chain(self.marks.iter().map(|(_, text)| text)).for_each(|text| check_length(text, MAX_PARAGRAPH_LEN, "a paragraph"));
+        for text in paragraphs.chain(self.marks.iter().map(|(_, text)| text)) {
+            check_length(text, MAX_PARAGRAPH_LEN, "a paragraph");
+        }
         for task in &self.tasks {
             check_length(&task.goal, MAX_QUESTION_LEN, "a goal");
-            task.hints.iter().for_each(|hint| check_length(hint, MAX_PARAGRAPH_LEN, "a hint"));
+            for hint in task.hints.iter() {
+                check_length(hint, MAX_PARAGRAPH_LEN, "a hint");
+            }
         }
         if self.heading.title.chars().count() > MAX_TITLE_LEN {
             errors.push(Error::new(start, format!("expected a title of at most {MAX_TITLE_LEN} characters")));
@@ -183,10 +198,11 @@ impl Lesson {
     fn check_run(&self, seed: u64, check: &mut LessonCheck) -> Vec<Error> {
         let (pictures, needs_variants, warnings) = (check.picture_check, check.needs_variants, &mut check.warnings);
         let mut recorder = (seed == 1 || !self.plan.is_empty()).then(|| self.recorder());
-        let run = match self.run(seed, |session, events| recorder.iter_mut().for_each(|it| it.on_turn(session, &events))) {
-            Ok(run) => run,
-            Err(error) => return vec![error],
-        };
+        let run =
+            match self.run(seed, |session, events| recorder.iter_mut().for_each(|it| it.on_turn(session, &events))) {
+                Ok(run) => run,
+                Err(error) => return vec![error],
+            };
         if let Some(failure) = run.failure() {
             return vec![failure];
         }
@@ -217,9 +233,14 @@ impl Lesson {
             if self.heading.format == 1 { warnings.extend(found) } else { problems.extend(found) }
         }
         // An assessment varies its settings instead of showing alternate runs.
-        let wrong_options =
-            self.choices.iter().zip(&resolved.choices).filter(|(_, resolved_choice)| !resolved_choice.holds && self.heading.see.is_none());
-        problems.extend(wrong_options.filter_map(|(choice, _)| self.check_wrong_option(choice, seed, needs_variants).err()));
+        let wrong_options = self
+            .choices
+            .iter()
+            .zip(&resolved.choices)
+            .filter(|(_, resolved_choice)| !resolved_choice.holds && self.heading.see.is_none());
+        problems.extend(
+            wrong_options.filter_map(|(choice, _)| self.check_wrong_option(choice, seed, needs_variants).err()),
+        );
         problems.extend(
             self.tasks
                 .iter()
@@ -261,7 +282,8 @@ impl Lesson {
             let message = format!("expected this change to make the option true, but it's still false: {findings}");
             return Err(Error::new(choice.elsewhere[0].at, message));
         }
-        self.check_one_option_true(&other.session).map_or(Ok(()), |error| Err(Error::new(choice.elsewhere[0].at, error.message)))
+        self.check_one_option_true(&other.session)
+            .map_or(Ok(()), |error| Err(Error::new(choice.elsewhere[0].at, error.message)))
     }
 
     /// Returns the errors and the warnings for the lesson's tour. Only the first seed's pictures are drawn.

@@ -1,8 +1,8 @@
 //! Supports the lesson maker: runs a draft, and reports the available choices and the remaining problems.
 
-use super::suggestions::suggestions;
 use super::parts::Lesson;
 use super::run::LessonRun;
+use super::suggestions::suggestions;
 use crate::base::Sort;
 use crate::history::{HistoryCollector, Watch};
 use terrarium_model::lesson::{Draft, DraftProblem, DraftReport, Field, ResolvedLesson, letter};
@@ -60,7 +60,8 @@ impl DraftRuns {
         let mut report =
             DraftReport { offers: suggestions(&run.causes, run.before.world(), &worlds), ..DraftReport::default() };
         let missing = draft.missing().into_iter();
-        report.wrong = missing.map(|(field, message)| DraftProblem { field: Some(field), message, seed: None }).collect();
+        report.wrong =
+            missing.map(|(field, message)| DraftProblem { field: Some(field), message, seed: None }).collect();
         let lesson = match Lesson::parse(&filled.text()) {
             Ok(lesson) => lesson,
             Err(error) => {
@@ -87,10 +88,14 @@ impl DraftRuns {
     }
 
     #[deprecated(note = "renamed to `has_same_script`")]
-    pub fn is_of(&self, text: &str) -> bool { self.has_same_script(text) }
+    pub fn is_of(&self, text: &str) -> bool {
+        self.has_same_script(text)
+    }
 
     #[deprecated(note = "renamed to `analyze`")]
-    pub fn look(&self, text: &str) -> (DraftReport, Option<ResolvedLesson>) { self.analyze(text) }
+    pub fn look(&self, text: &str) -> (DraftReport, Option<ResolvedLesson>) {
+        self.analyze(text)
+    }
 }
 
 /// Says what to do unless exactly one option is true.
@@ -121,8 +126,8 @@ fn commands(lesson: &Lesson) -> Vec<&str> {
 #[cfg(test)]
 mod tests {
     use super::super::check::check;
-    use super::super::variants::Search;
     use super::super::recorded::lesson_of;
+    use super::super::variants::Search;
     use super::*;
     use crate::base::SimDuration;
     use crate::session::Session;

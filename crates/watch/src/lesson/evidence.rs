@@ -5,7 +5,7 @@ use super::stops::{Screen, Stop, StopKind};
 use super::text::Text;
 use crate::script::{Error, Position};
 use crate::sim::World;
-use crate::tour::{calls_in, call_texts_in};
+use crate::tour::{call_texts_in, calls_in};
 use terrarium_model::picture::{Fill, Moment, Op, Picture, Reading, Setup, Shape, draw, find_flaws};
 use terrarium_model::stage::Selection;
 
@@ -81,7 +81,9 @@ fn missing_evidence(stop: &Stop, stops: &[Stop], screen: Screen, picture: &Pictu
     for (call, (function, argument)) in call_texts_in(&stop.verdict).into_iter().zip(calls_in(&stop.verdict)) {
         let actual = evaluate_call(call, &stop.world);
         // Nothing is drawn for something that doesn't exist.
-        let decides = !BOOKKEEPING_FUNCTIONS.contains(&&*function) && actual.is_some() && actual != evaluate_call(call, &other.world);
+        let decides = !BOOKKEEPING_FUNCTIONS.contains(&&*function)
+            && actual.is_some()
+            && actual != evaluate_call(call, &other.world);
         let is_drawn = match &*function {
             "record" | "partition-of" => picture.readable.iter().any(|it| it == call),
             _ => picture.readable.iter().any(|it| it == call || *it == format!("{function}({argument})")),
@@ -100,8 +102,11 @@ fn missing_evidence(stop: &Stop, stops: &[Stop], screen: Screen, picture: &Pictu
 
 /// Draws a stop without what depends on the exact moment: messages, waiting fetches, timers, and animations.
 fn static_ops(stop: &Stop, setup: &Setup) -> Vec<Op> {
-    let mut ops =
-        draw(Moment { in_flight: &[], ..Moment::of(&stop.player) }, &Setup { has_reduced_motion: true, ..setup.clone() }).ops;
+    let mut ops = draw(
+        Moment { in_flight: &[], ..Moment::of(&stop.player) },
+        &Setup { has_reduced_motion: true, ..setup.clone() },
+    )
+    .ops;
     ops.retain(|op| op.fill.is_some());
     ops
 }

@@ -67,7 +67,9 @@ impl Lesson {
             self.outcome.at,
             &format!("the explanation has {words} words: shorten it to {MAX_EXPLANATION_WORDS}"),
         );
-        self.tasks.iter().for_each(|task| task.require_parts(&mut require));
+        for task in self.tasks.iter() {
+            task.require_parts(&mut require);
+        }
         if self.heading.see.is_some() {
             return errors;
         }
@@ -78,7 +80,11 @@ impl Lesson {
             RealKind::ALL.into_iter().filter(|(kind, ..)| !kind.is_runnable() && *kind != RealKind::Log)
         {
             let is_present = self.real.iter().any(|real| real.kind == kind && !real.text.is_empty());
-            require(is_present, self.outcome.at, &format!("missing `real {keyword}`: add it after `why`, with a `>` line"));
+            require(
+                is_present,
+                self.outcome.at,
+                &format!("missing `real {keyword}`: add it after `why`, with a `>` line"),
+            );
         }
         let has_code = self.real.iter().any(|real| real.kind.is_runnable() && !real.code.is_empty());
         require(has_code, self.outcome.at, "missing commands or code: add a block such as `real sh <<END`");
@@ -95,14 +101,22 @@ impl Task {
         require(!self.hints.is_empty(), at, "missing `hint`: add at least one");
         require(!self.success.is_empty(), at, "missing success message: add a `>` line below `task`");
         for mistake in &self.slips {
-            require(!mistake.text.is_empty(), mistake.ends.at, "missing message: add a `>` line after the slip's block");
+            require(
+                !mistake.text.is_empty(),
+                mistake.ends.at,
+                "missing message: add a `>` line after the slip's block",
+            );
         }
         for goal in self.goals.iter().filter(|goal| goal.lasts.is_none()) {
             require(!goal.broken.is_empty(), goal.text.at, "missing message: add a `>` line below `keep`");
         }
         for (label, _) in &self.offers {
             let fits = label.replace('`', "").chars().count() <= MAX_MOVE_LABEL_LEN;
-            require(fits, at, &format!("the label \"{label}\" is too long: shorten it to {MAX_MOVE_LABEL_LEN} characters"));
+            require(
+                fits,
+                at,
+                &format!("the label \"{label}\" is too long: shorten it to {MAX_MOVE_LABEL_LEN} characters"),
+            );
         }
     }
 }

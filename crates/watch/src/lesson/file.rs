@@ -12,7 +12,11 @@ pub(crate) const MAX_LESSON_BYTES: usize = 1 << 18;
 /// Returns a clause that says what's wrong with the file.
 pub fn lesson_of_file(bytes: &[u8]) -> Result<String, String> {
     if bytes.len() > MAX_LESSON_BYTES {
-        return Err(format!("it’s {} kB, and the limit for a lesson is {} kB", bytes.len() >> 10, MAX_LESSON_BYTES >> 10));
+        return Err(format!(
+            "it’s {} kB, and the limit for a lesson is {} kB",
+            bytes.len() >> 10,
+            MAX_LESSON_BYTES >> 10
+        ));
     }
     let text = plain_text(&text_of_file(bytes.to_vec()).ok_or("it isn’t a text file")?);
     if !text.lines().any(|line| line.starts_with("lesson ")) {

@@ -19,7 +19,8 @@ impl LessonLine {
     pub(crate) fn parse(line: &str, number: u32) -> Result<Self, Error> {
         let chars: Vec<char> = line.chars().collect();
         let position_of = |n: usize| Position { line: number, column: n as u32 + 1 };
-        let mut parsed = Self { at: position_of(0), texts: vec![], words: vec![], flags: vec![], end: position_of(chars.len()) };
+        let mut parsed =
+            Self { at: position_of(0), texts: vec![], words: vec![], flags: vec![], end: position_of(chars.len()) };
         let mut at = chars.iter().position(|c| c.is_whitespace()).unwrap_or(chars.len());
         while at < chars.len() {
             if chars[at].is_whitespace() {
@@ -43,11 +44,15 @@ impl LessonLine {
             }
             if piece == "--if" || piece == "--chain" {
                 // The value contains spaces and runs to the end of the line.
-                parsed.flags.push((piece, chars[value..].iter().collect::<String>().trim_end().to_owned(), position_of(value)));
+                parsed.flags.push((
+                    piece,
+                    chars[value..].iter().collect::<String>().trim_end().to_owned(),
+                    position_of(value),
+                ));
                 break;
             }
-            let (text, from, next) =
-                self::read_token(&chars, value).ok_or_else(|| Error::new(position_of(value), "missing closing quote"))?;
+            let (text, from, next) = self::read_token(&chars, value)
+                .ok_or_else(|| Error::new(position_of(value), "missing closing quote"))?;
             parsed.flags.push((piece, text, position_of(from)));
             at = next;
         }

@@ -15,37 +15,37 @@
 //! The page's side of lessons is in the `model` crate, and the course itself is in the `course` crate. docs/teach/writing-lessons.md
 //! explains how to write a lesson.
 
-mod picture_check;
 mod challenge;
 mod check;
-mod variants;
+mod draft_runs;
 mod evidence;
 mod fairness;
 mod file;
-mod draft_runs;
-mod suggestions;
-mod parts;
+mod line;
 mod parser;
+mod parts;
+mod picture_check;
 mod recorded;
 mod run;
 mod stops;
+mod suggestions;
 #[cfg(test)]
 mod tests;
 mod text;
-mod line;
+mod variants;
 
 pub use challenge::run_to_completion;
 pub use check::{LessonCheck, check};
-pub use variants::Search;
+pub use draft_runs::DraftRuns;
 pub use evidence::{check_stops, wrong_values};
 #[cfg(test)]
 pub(crate) use file::MAX_LESSON_BYTES;
 pub use file::lesson_of_file;
-pub use draft_runs::DraftRuns;
+pub(crate) use line::LessonLine;
 pub use parts::{Choice, Goal, Heading, Lesson, Stage, Task};
 pub use recorded::{Marks, Recorded, lesson_of};
 pub use run::StartedLesson;
 pub use stops::{Screen, Stop, StopKind};
 pub use text::Text;
 pub(crate) use text::{expression_at, predicate_at};
-pub(crate) use line::LessonLine;
+pub use variants::Search;

@@ -4,14 +4,16 @@
 //! the current part. Every other line belongs to the script. Script lines must keep their line numbers, so that errors
 //! point to the right line of the file.
 
+use super::line::LessonLine;
 use super::parts::{Change, Choice, Goal, Heading, Lesson, Mistake, Stage, Task};
 use super::text::{Text, predicate_at};
-use super::line::LessonLine;
 use crate::base::{SimDuration, TopicPartition};
 use crate::script::{Continuation, Error, Line, Position, Script, Statement};
 use crate::tour::{Plan, SCRIPT_PREFIX};
 use crate::why::About;
-use terrarium_model::lesson::{FORMAT_2_KEYWORDS, LESSON_KEYWORDS, Real, RealKind, TOUR_KEYWORDS, block_end, split_commands};
+use terrarium_model::lesson::{
+    FORMAT_2_KEYWORDS, LESSON_KEYWORDS, Real, RealKind, TOUR_KEYWORDS, block_end, split_commands,
+};
 use terrarium_model::presentation::Subject;
 
 /// The script line that separates the setup from the run. It marks the moment of the prediction.
@@ -171,7 +173,10 @@ impl<'a> LessonParser<'a> {
         self.script.push(line.to_owned());
         // A continuation line belongs to the command, even if it starts with a lesson keyword.
         let mut continuation = Continuation::default();
-        while is_command && continuation.continues_after(self.script.last().map_or("", |it| it)) && self.next_line < self.lines.len() {
+        while is_command
+            && continuation.continues_after(self.script.last().map_or("", |it| it))
+            && self.next_line < self.lines.len()
+        {
             let next_line = self.lines[self.next_line];
             command.extend(["\n", next_line]);
             self.script.push(next_line.to_owned());
@@ -243,7 +248,8 @@ impl<'a> LessonParser<'a> {
         self.require_part(&args, Part::SetUp, "cannot put `bet` here: expected one `bet`, after the setup")?;
         let text = args.text("a question")?;
         args.finish()?;
-        (self.question, self.part) = (Some(Text::parse(&text.0, text.1)?), Part::Prediction);
+        self.question = Some(Text::parse(&text.0, text.1)?);
+        self.part = Part::Prediction;
         Ok(())
     }
 
@@ -272,7 +278,11 @@ impl<'a> LessonParser<'a> {
     }
 
     fn parse_with(&mut self, mut args: LessonLine) -> Result<(), Error> {
-        self.require_part(&args, Part::Option, "cannot put `with` here: move it below the `option` that it makes true")?;
+        self.require_part(
+            &args,
+            Part::Option,
+            "cannot put `with` here: move it below the `option` that it makes true",
+        )?;
         let new = args.text("the replacement text")?.0;
         if args.word("`for`")? != "for" {
             return Err(Error::new(args.at, "invalid `with` line: expected `with \"NEW\" for \"OLD\"`"));
@@ -311,7 +321,8 @@ impl<'a> LessonParser<'a> {
                 Some(index.filter(|index| self.plan.caption_position(*index).is_some()).ok_or_else(invalid)?);
         }
         args.finish()?;
-        (self.check_question, self.part) = (Some(Text::parse(&text.0, text.1)?), Part::Look);
+        self.check_question = Some(Text::parse(&text.0, text.1)?);
+        self.part = Part::Look;
         Ok(())
     }
 
@@ -385,7 +396,8 @@ impl<'a> LessonParser<'a> {
             chain.parse().map_err(|message: String| Error::new(at, message))?
         };
         args.finish()?;
-        (self.outcome, self.part) = (Some((Text::parse(&text.0, text.1)?, figure, chain)), Part::Why);
+        self.outcome = Some((Text::parse(&text.0, text.1)?, figure, chain));
+        self.part = Part::Why;
         Ok(())
     }
 
@@ -491,8 +503,9 @@ impl<'a> LessonParser<'a> {
             let position = Position { line: self.next_line as u32, column: 1 };
             if let Some(label) = command.trim().strip_prefix("click ").map(|label| label.trim().trim_matches('"')) {
                 let offer = self.current_task(position)?.offers.iter().find(|(offer_label, _)| offer_label == label);
-                let unknown =
-                    || Error::new(position, format!("unknown move \"{label}\": expected the label of an earlier `offer`"));
+                let unknown = || {
+                    Error::new(position, format!("unknown move \"{label}\": expected the label of an earlier `offer`"))
+                };
                 commands.extend(split_commands(&offer.ok_or_else(unknown)?.1));
                 continue;
             }

@@ -197,5 +197,7 @@ impl Lesson {
     }
 
     #[deprecated(note = "renamed to `act_commands`")]
-    pub fn deeds(&self) -> impl Iterator<Item = &str> { self.act_commands() }
+    pub fn deeds(&self) -> impl Iterator<Item = &str> {
+        self.act_commands()
+    }
 }

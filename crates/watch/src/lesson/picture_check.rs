@@ -23,8 +23,13 @@ impl Lesson {
             Err(error) => return vec![error],
         };
         let Some(tour) = watched.0.tour().cloned() else { return Vec::new() };
-        let setup =
-            Setup { width: STAGE_SIZE.0, height: STAGE_SIZE.1, detail: Detail::Simple, cast: tour.cast, ..Setup::default() };
+        let setup = Setup {
+            width: STAGE_SIZE.0,
+            height: STAGE_SIZE.1,
+            detail: Detail::Simple,
+            cast: tour.cast,
+            ..Setup::default()
+        };
         let mut playback = Playback::of(watched);
         let mut picture_at = |at: SimTime| -> Picture {
             playback.go_to(at);
@@ -44,7 +49,9 @@ impl Lesson {
             }
             readable.extend(picture.readable);
         }
-        for (choice, _) in self.choices.iter().zip(&resolved.choices).filter(|(_, resolved_choice)| resolved_choice.holds) {
+        for (choice, _) in
+            self.choices.iter().zip(&resolved.choices).filter(|(_, resolved_choice)| resolved_choice.holds)
+        {
             // The clock isn't part of the picture, but it's always next to it. The others always get a readout.
             let always_shown = ["time", "slowest-ack", "unprocessed", "skipped", "duplicates"];
             let calls = calls_in(&choice.holds.text).into_iter().filter(|(name, _)| !always_shown.contains(&&**name));

@@ -151,8 +151,9 @@ fn recorded_commands(original: &Session, with_checks: bool) -> Vec<RecordedComma
         while script_index < canceled.map_or(session.next_line(), |command| command.script as usize) {
             let line = &lines[script_index];
             // `consumer --count` expands to several lines with one position.
-            let is_expanded =
-                [script_index.wrapping_sub(1), script_index + 1].iter().any(|n| lines.get(*n).is_some_and(|it| it.at == line.at));
+            let is_expanded = [script_index.wrapping_sub(1), script_index + 1]
+                .iter()
+                .any(|n| lines.get(*n).is_some_and(|it| it.at == line.at));
             script_index += 1;
             // In a lesson, the JSON of a `curl` command has to be on one line.
             let text = match is_expanded || line.text.starts_with("curl") && line.text.contains('\n') {
@@ -178,11 +179,13 @@ fn recorded_commands(original: &Session, with_checks: bool) -> Vec<RecordedComma
                     commands.retain(|command| command.is_typed || !is_scheduled_after(&command.text, line.at));
                 }
                 Some(Statement::Input(input)) => append_tool_input(&mut commands, input),
-                Some(kind) => commands.extend(record_command(&kind, &line.line, line.at, true, with_checks).map(|command| {
-                    let origin = Origin::Typed(typed_index as u32 - 1);
-                    let result = original.outputs().iter().find(|output| output.origin == origin);
-                    RecordedCommand { finished_at: result.map_or(command.at, |result| result.time), ..command }
-                })),
+                Some(kind) => {
+                    commands.extend(record_command(&kind, &line.line, line.at, true, with_checks).map(|command| {
+                        let origin = Origin::Typed(typed_index as u32 - 1);
+                        let result = original.outputs().iter().find(|output| output.origin == origin);
+                        RecordedCommand { finished_at: result.map_or(command.at, |result| result.time), ..command }
+                    }))
+                }
                 None => {}
             }
         }
@@ -203,7 +206,13 @@ fn source_text(source: &[&str], at: usize) -> String {
     lines[..last.map_or(lines.len(), |last| last + 1)].join("\n")
 }
 
-fn record_command(kind: &Statement, text: &str, at: SimTime, is_typed: bool, with_checks: bool) -> Option<RecordedCommand> {
+fn record_command(
+    kind: &Statement,
+    text: &str,
+    at: SimTime,
+    is_typed: bool,
+    with_checks: bool,
+) -> Option<RecordedCommand> {
     let is_wait = match kind {
         Statement::Note(_) | Statement::Front(_) | Statement::Input(_) => return None,
         Statement::Show(_)
@@ -346,7 +355,11 @@ mod tests {
             let lesson = Lesson::parse(&text).unwrap_or_else(|error| panic!("{error}\n{text}"));
             let run = lesson.run_to_end(7).expect("it runs").session;
             let (original_end, replayed_end) = (session.world().now(), run.world().now());
-            let apart = if original_end > replayed_end { original_end.since(replayed_end) } else { replayed_end.since(original_end) };
+            let apart = if original_end > replayed_end {
+                original_end.since(replayed_end)
+            } else {
+                replayed_end.since(original_end)
+            };
             assert!(apart < SimDuration::from_secs(2), "{original_end} {replayed_end}\n{text}");
             assert_eq!(run.world().producer("checkout").map(|it| it.acked()), {
                 session.world().producer("checkout").map(|it| it.acked())

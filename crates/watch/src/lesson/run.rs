@@ -8,7 +8,7 @@ use crate::history::{HistoryCollector, Watch};
 use crate::script::{CommandResult, Error, Line, Output, Position, Statement};
 use crate::session::{Session, limits};
 use crate::sim::{Command, TraceEvent, World};
-use crate::tour::{LessonContext, Recorder, calls_in, call_texts_in};
+use crate::tour::{LessonContext, Recorder, call_texts_in, calls_in};
 use crate::why::Causes;
 use terrarium_model::inspector::{Cause, CauseKind};
 use terrarium_model::lesson::{Check, Goal, Moments, ResolvedChoice, ResolvedLesson, ResolvedTask, ResolvedToolOutput};
@@ -79,10 +79,9 @@ impl Lesson {
     /// Returns a recorder for a run's tour.
     pub(super) fn recorder(&self) -> Recorder {
         let predicted = self.choices.iter().map(|choice| (choice.holds.text.clone(), true));
-        let verdicts = self
-            .tasks
-            .iter()
-            .flat_map(|task| task.slips.iter().map(|mistake| mistake.ends.text.clone()).chain([success_predicate(task)]));
+        let verdicts = self.tasks.iter().flat_map(|task| {
+            task.slips.iter().map(|mistake| mistake.ends.text.clone()).chain([success_predicate(task)])
+        });
         let mut judged = Vec::new();
         for (predicate, is_predicted) in predicted.chain(verdicts.map(|predicate| (predicate, false))) {
             judged.extend(call_texts_in(&predicate).into_iter().map(|call| (call.to_owned(), is_predicted)));
@@ -119,7 +118,11 @@ impl Lesson {
     }
 
     /// Runs the script to its end, and passes each turn's events to `on_turn`.
-    pub(super) fn run(&self, seed: u64, mut on_turn: impl FnMut(&Session, Vec<TraceEvent>)) -> Result<LessonRun, Error> {
+    pub(super) fn run(
+        &self,
+        seed: u64,
+        mut on_turn: impl FnMut(&Session, Vec<TraceEvent>),
+    ) -> Result<LessonRun, Error> {
         let mut session = Session::start(&self.script, seed)?;
         on_turn(&session, Vec::new());
         let lines = session.script().lines.clone();
@@ -130,7 +133,9 @@ impl Lesson {
             limits::check_work(&session, limits::MAX_OPENING_EVENTS)?;
             session.advance_within(MAX_RUN_TIME, 1);
             let events = session.take_trace();
-            events.iter().for_each(|event| causes.on_event(event));
+            for event in events.iter() {
+                causes.on_event(event);
+            }
             on_turn(&session, events);
             let (now, next) = (session.world().now(), session.next_line());
             if next == lines_started {
@@ -140,7 +145,8 @@ impl Lesson {
             match lines[next - 1].kind {
                 _ if next == act => moments.begin = now,
                 _ if next == act + 1 => {
-                    (moments.bet, before) = (now, Some(session.clone()));
+                    moments.bet = now;
+                    before = Some(session.clone());
                     moments.begin = moments.begin.max(SimTime(now.0.saturating_sub(MAX_SETUP_SHOWN.0)));
                 }
                 Statement::Run(span) if next > act + 1 => moments.pauses.push((now, now + span)),
@@ -155,9 +161,13 @@ impl Lesson {
     /// Fills in the lesson's text from a run.
     pub(super) fn resolve_from_run(&self, run: &LessonRun, seed: u64) -> Result<ResolvedLesson, Error> {
         let (before, after) = (run.before.world(), run.session.world());
-        let resolve_all = |texts: &[Text], world: &World| texts.iter().map(|text| text.resolve(world)).collect::<Result<_, _>>();
-        let marks =
-            self.marks.iter().map(|(term, text)| Ok((term.clone(), text.resolve(before)?))).collect::<Result<_, _>>()?;
+        let resolve_all =
+            |texts: &[Text], world: &World| texts.iter().map(|text| text.resolve(world)).collect::<Result<_, _>>();
+        let marks = self
+            .marks
+            .iter()
+            .map(|(term, text)| Ok((term.clone(), text.resolve(before)?)))
+            .collect::<Result<_, _>>()?;
         let explanation = (self.heading.format == 1).then(|| run.causes.explain(&self.chain, after)).flatten();
         let causes = explanation.map(|explanation| explanation.causes).unwrap_or_default();
         let choices = self.choices.iter().enumerate().map(|(position, choice)| choice.resolve(position, before, after));
@@ -165,7 +175,10 @@ impl Lesson {
         let answers = if self.answers.is_empty() {
             choices.iter().map(|choice| (choice.answer.clone(), choice.holds)).collect()
         } else {
-            self.answers.iter().map(|(text, is_right)| Ok((text.resolve(after)?, *is_right))).collect::<Result<_, _>>()?
+            self.answers
+                .iter()
+                .map(|(text, is_right)| Ok((text.resolve(after)?, *is_right)))
+                .collect::<Result<_, _>>()?
         };
         Ok(ResolvedLesson {
             id: self.heading.id.clone(),
@@ -180,7 +193,13 @@ impl Lesson {
             choices,
             deed: self.deed.resolve(before)?,
             watch: resolve_all(&self.watch, before)?,
-            tools: run.session.outputs().iter().filter(|output| output.at.line > self.act).filter_map(tool_output).collect(),
+            tools: run
+                .session
+                .outputs()
+                .iter()
+                .filter(|output| output.at.line > self.act)
+                .filter_map(tool_output)
+                .collect(),
             look: self.look.resolve(after)?,
             outcome: self.outcome.resolve(after)?,
             figure: self.figure.as_ref().map(|figure| figure.resolve(after)).transpose()?,
@@ -196,10 +215,14 @@ impl Lesson {
     }
 
     #[deprecated(note = "renamed to `start`")]
-    pub fn begin(&self, seed: u64) -> Result<StartedLesson, Error> { self.start(seed) }
+    pub fn begin(&self, seed: u64) -> Result<StartedLesson, Error> {
+        self.start(seed)
+    }
 
     #[deprecated(note = "renamed to `resolve`")]
-    pub fn tell(&self, seed: u64) -> Result<ResolvedLesson, Error> { self.resolve(seed) }
+    pub fn tell(&self, seed: u64) -> Result<ResolvedLesson, Error> {
+        self.resolve(seed)
+    }
 }
 
 /// Converts a tour step to a cause of the outcome.
@@ -211,7 +234,11 @@ fn cause_of_step(step: &TourStep) -> Cause {
 /// Returns the output of a Kafka tool, if that's what `output` is.
 fn tool_output(output: &Output) -> Option<ResolvedToolOutput> {
     let CommandResult::Tool(tool) = &output.said else { return None };
-    Some(ResolvedToolOutput { at: output.time, line: output.text.to_string(), said: tool.combined_output().trim().to_owned() })
+    Some(ResolvedToolOutput {
+        at: output.time,
+        line: output.text.to_string(),
+        said: tool.combined_output().trim().to_owned(),
+    })
 }
 
 impl LessonRun {

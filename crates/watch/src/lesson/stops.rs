@@ -113,7 +113,8 @@ impl Stop {
         let Some(cast) = watch.tour().map(|tour| &tour.cast) else { return Ok(Vec::new()) };
         let mut playback = playback_of(watch.clone());
         let mut end = Self { at: lesson.look.at, ..Self::new(StopKind::Check, "the check".into(), &playback, cast) };
-        end.verdict = resolved.correct_choice().map(|right| lesson.choices[right].holds.text.clone()).unwrap_or_default();
+        end.verdict =
+            resolved.correct_choice().map(|right| lesson.choices[right].holds.text.clone()).unwrap_or_default();
         playback.go_to(resolved.moments.bet);
         let before = Cast { from_outside: resolved.asks_why, ..cast.clone() };
         let mut stops = vec![Self::new(StopKind::Setup, "the setup".into(), &playback, &before)];

@@ -32,7 +32,9 @@ pub(super) fn suggestions(causes: &Causes, before: &World, worlds: &[&World]) ->
     let partitions = partitions(world);
     add_member_facts(&mut out, before, world, &partitions);
     add_client_facts(&mut out, world);
-    partitions.iter().for_each(|tp| add_partition_facts(&mut out, world, tp));
+    for tp in partitions.iter() {
+        add_partition_facts(&mut out, world, tp);
+    }
     add_loss_facts(&mut out, world, &partitions);
     add_group_facts(&mut out, before, world);
     let start = Position { line: 1, column: 1 };
@@ -74,7 +76,12 @@ fn add_client_facts(out: &mut DraftSuggestions, world: &World) {
     }
     for (_, producer) in world.producers() {
         let name = producer.name();
-        add_count_facts(out, &format!("Kafka acknowledged {{}} from `{name}`"), &format!("acked({name})"), producer.acked());
+        add_count_facts(
+            out,
+            &format!("Kafka acknowledged {{}} from `{name}`"),
+            &format!("acked({name})"),
+            producer.acked(),
+        );
         add_count_facts(out, &format!("{{}} from `{name}` failed"), &format!("failed({name})"), producer.failed());
     }
 }
@@ -88,7 +95,11 @@ fn add_partition_facts(out: &mut DraftSuggestions, world: &World, tp: &TopicPart
     if info.replicas.len() > 1 {
         let (replica_count, isr_count) = (info.replicas.len(), info.isr.len());
         let set: Vec<String> = info.isr.iter().map(ToString::to_string).collect();
-        let replicas = if isr_count == replica_count { "all replicas".to_owned() } else { format!("{isr_count} of {replica_count} replicas") };
+        let replicas = if isr_count == replica_count {
+            "all replicas".to_owned()
+        } else {
+            format!("{isr_count} of {replica_count} replicas")
+        };
         add_fact(out, format!("the ISR of `{tp}` has {replicas}"), format!("isr({tp}) = {{{}}}", set.join(",")));
     }
     if let Some(log) = info.leader.and_then(|leader| world.replica(leader, tp)) {
@@ -131,10 +142,13 @@ fn add_member_facts(out: &mut DraftSuggestions, before: &World, world: &World, p
                     let names = all_members.iter().enumerate().filter(|(at, _)| mask >> at & 1 == 1);
                     format!("members({id}) = {}", set(&names.map(|(_, name)| name.clone()).collect::<Vec<_>>()))
                 };
-                (0..1 << all_members.len()).filter(|mask| mask >> n & 1 == bit).map(subset).collect::<Vec<_>>().join(" or ")
+                (0..1 << all_members.len())
+                    .filter(|mask| mask >> n & 1 == bit)
+                    .map(subset)
+                    .collect::<Vec<_>>()
+                    .join(" or ")
             };
-            let mut add =
-                |verb: &str, predicate| add_fact(out, format!("`{name}` {verb} the group `{id}`"), predicate);
+            let mut add = |verb: &str, predicate| add_fact(out, format!("`{name}` {verb} the group `{id}`"), predicate);
             match requests_since(before, "LeaveGroup", name) {
                 _ if !old_members.contains(name) => {
                     add("isn't in", any_set(0));
@@ -161,10 +175,15 @@ fn add_member_facts(out: &mut DraftSuggestions, before: &World, world: &World, p
         }
         if all_members.len() > 1 {
             add_fact(out, format!("`{id}` has no members"), format!("members({id}) = {{}}"));
-            add_fact(out, format!("`{id}` has the same members{suffix}"), format!("members({id}) = {}", set(&old_members)));
+            add_fact(
+                out,
+                format!("`{id}` has the same members{suffix}"),
+                format!("members({id}) = {}", set(&old_members)),
+            );
         }
         for name in &all_members {
-            let old_assignment = before.consumer(name).map(|it| it.assigned()).filter(|old_assignment| !old_assignment.is_empty());
+            let old_assignment =
+                before.consumer(name).map(|it| it.assigned()).filter(|old_assignment| !old_assignment.is_empty());
             let assignment = world.consumer(name).map(|it| it.assigned()).unwrap_or_default();
             let mut owns = |verb: &str, owned: &[TopicPartition]| {
                 let predicate = format!("assigned({name}) = {}", names(owned));
@@ -176,7 +195,8 @@ fn add_member_facts(out: &mut DraftSuggestions, before: &World, world: &World, p
             if new_members.contains(name) {
                 owns("owns no partitions", &[]);
                 let topic = assignment.iter().chain(old_assignment.iter().flatten()).next().map(|tp| &tp.topic);
-                let topic_partitions: Vec<_> = partitions.iter().filter(|tp| Some(&tp.topic) == topic).cloned().collect();
+                let topic_partitions: Vec<_> =
+                    partitions.iter().filter(|tp| Some(&tp.topic) == topic).cloned().collect();
                 owns("owns every partition", &topic_partitions);
                 if let Some(old_assignment) = old_assignment.as_ref().filter(|_| !any_rejoined) {
                     owns("still owns the same partitions", old_assignment);

@@ -3,11 +3,11 @@ use super::check::{LessonCheck, check};
 use super::parts::Lesson;
 use super::run::StartedLesson;
 use crate::script::CommandResult;
-use crate::tests::course::{FORMAT_1, format_2, lessons, released_lesson, released_text, lesson_source};
+use crate::tests::course::{FORMAT_1, format_2, lesson_source, lessons, released_lesson, released_text};
 use terrarium_course::{ExamKind, ItemKind};
+use terrarium_legacy::hall::Hall;
 use terrarium_model::lesson::{Step, substitute_choices};
 use terrarium_model::playback::Goal;
-use terrarium_legacy::hall::Hall;
 use terrarium_model::timeline::TimelineLog;
 
 /// How many seeds the default test tier checks each lesson on.
@@ -95,7 +95,8 @@ fn incident_lessons_ask_why() {
 #[test]
 fn only_tools_reveal_the_cause_before_the_prediction() {
     let lesson = released_lesson("12.3");
-    let StartedLesson { told: resolved, watched: (mut watch, _), at_bet: mut at_prediction } = lesson.start(1).expect("it runs");
+    let StartedLesson { told: resolved, watched: (mut watch, _), at_bet: mut at_prediction } =
+        lesson.start(1).expect("it runs");
     assert_eq!(Ok(&resolved), lesson.resolve(1).as_ref(), "both come from the same run");
     assert_eq!(watch.position().at, resolved.moments.end);
     assert!(resolved.tools[0].said.contains("min.insync.replicas=3"), "{:?}", resolved.tools);
@@ -119,7 +120,8 @@ fn only_tools_reveal_the_cause_before_the_prediction() {
 #[test]
 #[expect(deprecated, reason = "it's a released function")]
 fn reduced_motion_shows_a_run_as_a_few_still_pictures() {
-    let StartedLesson { told: resolved, watched: (watch, history), .. } = released_lesson("6.1").start(1).expect("it runs");
+    let StartedLesson { told: resolved, watched: (watch, history), .. } =
+        released_lesson("6.1").start(1).expect("it runs");
     let mut timeline = TimelineLog::default();
     timeline.apply(history);
     let stills = resolved.moments.stills(&timeline);
@@ -262,7 +264,8 @@ fn released_lessons_still_pass_their_check() {
 #[test]
 fn an_assessment_question_has_a_different_answer_on_the_next_attempt() {
     for id in questions() {
-        let right = |seed| Lesson::named(lesson_source(&id).unwrap(), seed).unwrap().resolve(seed).unwrap().correct_choice();
+        let right =
+            |seed| Lesson::named(lesson_source(&id).unwrap(), seed).unwrap().resolve(seed).unwrap().correct_choice();
         let [first, second, third] = [1, 2, 3].map(right);
         assert!(first.is_some() && first != second && second != third, "{id}");
     }
@@ -271,13 +274,19 @@ fn an_assessment_question_has_a_different_answer_on_the_next_attempt() {
 #[test]
 fn every_field_of_the_design_matters() {
     let points = |picks: &[usize]| {
-        let resolved = Lesson::parse(&substitute_choices(lesson_source("final-design").unwrap(), picks)).unwrap().resolve(1).unwrap();
+        let resolved = Lesson::parse(&substitute_choices(lesson_source("final-design").unwrap(), picks))
+            .unwrap()
+            .resolve(1)
+            .unwrap();
         resolved.tasks[0].goals.iter().filter(|goal| goal.holds).count() as u32
     };
     let designs = [[2, 1, 2, 1, 2, 3], [2, 2, 2, 1, 2, 1], [1, 1, 2, 0, 2, 3]];
     for (column, best) in designs.iter().enumerate().skip(1) {
         let in_variant = |design: &[usize]| points(&[design, &[column; 99]].concat());
-        assert!(in_variant(best) == ItemKind::Design.points() && in_variant(&designs[0]) < in_variant(best), "{column}");
+        assert!(
+            in_variant(best) == ItemKind::Design.points() && in_variant(&designs[0]) < in_variant(best),
+            "{column}"
+        );
     }
     let passing = designs[0];
     assert_eq!(points(&passing), ItemKind::Design.points());

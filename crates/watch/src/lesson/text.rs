@@ -72,7 +72,9 @@ impl Text {
     }
 
     #[deprecated(note = "renamed to `resolve`")]
-    pub fn tell(&self, world: &World) -> Result<String, Error> { self.resolve(world) }
+    pub fn tell(&self, world: &World) -> Result<String, Error> {
+        self.resolve(world)
+    }
 }
 
 /// Parses an expression that starts at `at` in a lesson.

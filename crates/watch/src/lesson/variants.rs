@@ -73,7 +73,9 @@ impl Search {
     }
 
     #[deprecated(note = "renamed to `try_next_change`")]
-    pub fn go_on(&mut self) -> bool { self.try_next_change() }
+    pub fn go_on(&mut self) -> bool {
+        self.try_next_change()
+    }
 }
 
 impl Lesson {
@@ -92,7 +94,8 @@ impl Lesson {
         let other = other.ok().filter(|run| choice.holds.holds(run.session.world())).ok_or_else(no_variant)?;
         let tracks = [Track::new(watched), Track::new(Watch::after(other.session, history))];
         let (prediction, correct) = (&resolved.choices[option], resolved.choices.iter().find(|it| it.holds));
-        let results = [correct.map(|it| (it.answer.clone(), Tone::Quiet)), Some((prediction.answer.clone(), Tone::Plain))];
+        let results =
+            [correct.map(|it| (it.answer.clone(), Tone::Quiet)), Some((prediction.answer.clone(), Tone::Plain))];
         let sides = [0, 1].map(|n| Side {
             name: ["lesson", "your prediction"][n].into(),
             change: describe_changes(&choice.elsewhere, n),
@@ -117,7 +120,9 @@ impl Lesson {
     }
 
     #[deprecated(note = "renamed to `compare_with_option`")]
-    pub fn beside(&self, option: usize, seed: u64) -> Result<Pair, String> { self.compare_with_option(option, seed) }
+    pub fn beside(&self, option: usize, seed: u64) -> Result<Pair, String> {
+        self.compare_with_option(option, seed)
+    }
 }
 
 /// Describes the changed parts of the old script (side 0) or the new one (side 1). Text that the other side only

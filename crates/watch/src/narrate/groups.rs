@@ -110,8 +110,10 @@ pub(crate) fn group_text(fact: &Fact, actor: &str) -> Option<(Weight, String)> {
             (Routine, text)
         }
         Fact::TransactionOffsetsEnded { group, offsets, .. } => {
-            let text =
-                format!("Group {group} doesn’t commit {}, because the transaction was aborted.", format_offsets(offsets));
+            let text = format!(
+                "Group {group} doesn’t commit {}, because the transaction was aborted.",
+                format_offsets(offsets)
+            );
             (Notable, text)
         }
         _ => return None,
@@ -120,7 +122,8 @@ pub(crate) fn group_text(fact: &Fact, actor: &str) -> Option<(Weight, String)> {
 
 /// Lists each member's partitions, for up to `MAX_LISTED` members.
 fn format_assignment(assignment: &[Assigned], name: impl Fn(&str) -> String) -> String {
-    let describe = |assigned: &Assigned| format!("{} gets {}", name(&assigned.member), format_list(assigned.partitions.iter()));
+    let describe =
+        |assigned: &Assigned| format!("{} gets {}", name(&assigned.member), format_list(assigned.partitions.iter()));
     let entries: Vec<String> = assignment.iter().take(MAX_LISTED).map(describe).collect();
     let more = if assignment.len() > MAX_LISTED { "; …" } else { "" };
     entries.join("; ") + more

@@ -6,7 +6,7 @@ use super::registry::schema_event;
 use super::shares::share_detail;
 use super::{actor_name, reasons};
 use crate::base::{SimTime, TopicPartition};
-use crate::check::{LOSS_GUARANTEE, GuaranteeReport};
+use crate::check::{GuaranteeReport, LOSS_GUARANTEE};
 use crate::machine::LogStartMove;
 use crate::machine::reasons::Halt;
 use crate::machine::{Assigned, Fact, RegistryFact, TransactionCall, ZooKeeperFact};
@@ -15,7 +15,7 @@ use crate::sim::{TraceEvent, TraceKind, World};
 use std::sync::Arc;
 use terrarium_model::scene::{BROKERS_ZNODE, PartitionView, ReassignmentStep, Role, Scene, ZnodeChange};
 use terrarium_model::stage::Selection;
-use terrarium_model::timeline::{Assignment, TimelineDelta, Leadership, Line, Mark, MarkKind, ProcessChange, Write};
+use terrarium_model::timeline::{Assignment, Leadership, Line, Mark, MarkKind, ProcessChange, TimelineDelta, Write};
 use terrarium_model::timeline::{MarkDetail, ShareEvent};
 
 /// Returns whether an event may add anything to a chapter.
@@ -108,7 +108,8 @@ pub fn mark_breach(delta: &mut TimelineDelta, guarantee: &GuaranteeReport, at: S
 /// Adds a mark for a guarantee that just broke in `world`. A mark is written once, while the count of a loss can still
 /// grow, so the mark for a loss gives only its position and its cause.
 pub(crate) fn mark_breach_in(delta: &mut TimelineDelta, guarantee: &GuaranteeReport, world: &World) {
-    let Some(loss) = world.losses().first().filter(|_| guarantee.name == LOSS_GUARANTEE && guarantee.breach.is_some()) else {
+    let Some(loss) = world.losses().first().filter(|_| guarantee.name == LOSS_GUARANTEE && guarantee.breach.is_some())
+    else {
         return mark_breach(delta, guarantee, world.now());
     };
     let text = format!("“{}” is broken: {}", guarantee.title, loss.without_count());

@@ -26,7 +26,9 @@ pub(super) fn member_text(fact: &Fact, actor: &str) -> Option<(Weight, String)> 
         Fact::MemberEpoch { group, epoch, joins: true, .. } => {
             (Notable, format!("{actor} joins group {group} in epoch {epoch}."))
         }
-        Fact::MemberEpoch { group, epoch, .. } => (Notable, format!("{actor} moves to epoch {epoch} of group {group}.")),
+        Fact::MemberEpoch { group, epoch, .. } => {
+            (Notable, format!("{actor} moves to epoch {epoch} of group {group}."))
+        }
         Fact::MemberFenced { group, reason, .. } => {
             let reason = reason.trim_end_matches('.');
             (Alarm, format!("{actor} is fenced and has to rejoin group {group} ({reason})."))

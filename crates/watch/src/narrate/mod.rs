@@ -3,8 +3,8 @@
 //! Sentences use the present tense, start with the actor, and use Kafka's terms. They are output only: code that needs
 //! a mark's facts must read its `MarkDetail`, not its text.
 
-mod connect;
 mod confirmation;
+mod connect;
 mod groups;
 mod marks;
 mod members;
@@ -47,38 +47,39 @@ pub type PreviousPartitions = SortedMap<TopicPartition, PartitionView>;
 /// changes.
 pub fn narrate(event: &TraceEvent, scene: &Scene, before: &PreviousPartitions) -> Option<Line> {
     let actor = event.host.map_or_else(|| "Someone".into(), |host| actor_name(scene, host));
-    let (weight, text) = match &event.kind {
-        TraceKind::Started { name } if name == "outside" => (Notable, "External clients can now connect.".into()),
-        TraceKind::Started { name } => (Notable, format!("{} starts.", started_name(scene, event.host, name))),
-        TraceKind::Exited => (Notable, format!("{actor} exits.")),
-        TraceKind::Commanded { .. } if let Some(fault) = fired_fault(event) => (Alarm, fired_text(&fault)),
-        TraceKind::Commanded { line } => (Notable, format!("› {line}")),
-        TraceKind::Connecting { to: Some(to), .. } => (Routine, format!("{actor} connects to {}.", host_name(scene, *to))),
-        TraceKind::Connecting { to: None, .. } => {
-            (Routine, format!("{actor} tries to connect, but nothing is listening at that address."))
-        }
-        TraceKind::Sent { packet, .. } => (Routine, request_text(scene, &actor, packet)?),
-        TraceKind::Lost { .. } => (Alarm, format!("A message to {actor} is lost.")),
-        TraceKind::Delayed { arrives: None, .. } => (Notable, format!("A message to {actor} is held up.")),
-        TraceKind::Delayed { arrives: Some(_), .. } => (Routine, format!("A message to {actor} arrives late.")),
-        TraceKind::Fact(fact @ Fact::PartitionChanged { partition, .. }) => {
-            let actor = if scene.ensemble.is_some() { "The controller" } else { &actor };
-            partition_text(fact, actor, scene, before.get(partition))?
-        }
-        TraceKind::Fact(Fact::HighWatermark { partition, from, to }) => {
-            high_watermark_text(scene, event, partition, *from, *to)?
-        }
-        TraceKind::Fact(fact @ (Fact::SegmentsDeleted { partition, .. } | Fact::LogStartMoved { partition, .. }))
-            if is_on_leader(scene, event, partition) =>
-        {
-            retention_text(fact)?
-        }
-        TraceKind::Fact(Fact::GroupAssigned { group, generation, .. }) if scene.is_connect(group) => {
-            (Notable, format!("The workers in {group} have their tasks for generation {generation}."))
-        }
-        TraceKind::Fact(fact) => fact_text(fact, &actor)?,
-        TraceKind::Connected { .. } | TraceKind::Disconnected { .. } | TraceKind::Received { .. } => return None,
-    };
+    let (weight, text) =
+        match &event.kind {
+            TraceKind::Started { name } if name == "outside" => (Notable, "External clients can now connect.".into()),
+            TraceKind::Started { name } => (Notable, format!("{} starts.", started_name(scene, event.host, name))),
+            TraceKind::Exited => (Notable, format!("{actor} exits.")),
+            TraceKind::Commanded { .. } if let Some(fault) = fired_fault(event) => (Alarm, fired_text(&fault)),
+            TraceKind::Commanded { line } => (Notable, format!("› {line}")),
+            TraceKind::Connecting { to: Some(to), .. } => {
+                (Routine, format!("{actor} connects to {}.", host_name(scene, *to)))
+            }
+            TraceKind::Connecting { to: None, .. } => {
+                (Routine, format!("{actor} tries to connect, but nothing is listening at that address."))
+            }
+            TraceKind::Sent { packet, .. } => (Routine, request_text(scene, &actor, packet)?),
+            TraceKind::Lost { .. } => (Alarm, format!("A message to {actor} is lost.")),
+            TraceKind::Delayed { arrives: None, .. } => (Notable, format!("A message to {actor} is held up.")),
+            TraceKind::Delayed { arrives: Some(_), .. } => (Routine, format!("A message to {actor} arrives late.")),
+            TraceKind::Fact(fact @ Fact::PartitionChanged { partition, .. }) => {
+                let actor = if scene.ensemble.is_some() { "The controller" } else { &actor };
+                partition_text(fact, actor, scene, before.get(partition))?
+            }
+            TraceKind::Fact(Fact::HighWatermark { partition, from, to }) => {
+                high_watermark_text(scene, event, partition, *from, *to)?
+            }
+            TraceKind::Fact(
+                fact @ (Fact::SegmentsDeleted { partition, .. } | Fact::LogStartMoved { partition, .. }),
+            ) if is_on_leader(scene, event, partition) => retention_text(fact)?,
+            TraceKind::Fact(Fact::GroupAssigned { group, generation, .. }) if scene.is_connect(group) => {
+                (Notable, format!("The workers in {group} have their tasks for generation {generation}."))
+            }
+            TraceKind::Fact(fact) => fact_text(fact, &actor)?,
+            TraceKind::Connected { .. } | TraceKind::Disconnected { .. } | TraceKind::Received { .. } => return None,
+        };
     Some(Line { at: event.at, weight, text })
 }
 
@@ -172,7 +173,10 @@ fn fact_text(fact: &Fact, actor: &str) -> Option<(Weight, String)> {
         }
         Fact::Polled { partition, first_offset, last_offset, records, .. } => {
             let records = records_text(u64::from(*records));
-            (Routine, format!("{actor} reads {records} from {partition}, {}.", offset_range(*first_offset, *last_offset)))
+            (
+                Routine,
+                format!("{actor} reads {records} from {partition}, {}.", offset_range(*first_offset, *last_offset)),
+            )
         }
         Fact::PassedOver { is_aborted: false, .. } => return None,
         Fact::PassedOver { partition, first_offset, last_offset, .. } => {
@@ -203,7 +207,9 @@ fn fact_text(fact: &Fact, actor: &str) -> Option<(Weight, String)> {
         Fact::Unreachable { address, reason } => {
             (Alarm, format!("{actor} can’t reach {address}: {}.", Unreachable::explain(address, reason)?))
         }
-        Fact::FrameRefused { reason, .. } => (Alarm, format!("{actor} closes a connection: {}.", reasons::display_text(reason))),
+        Fact::FrameRefused { reason, .. } => {
+            (Alarm, format!("{actor} closes a connection: {}.", reasons::display_text(reason)))
+        }
         Fact::Refused { partition, error } => (Alarm, format!("{actor} rejects a request for {partition}: {error}.")),
         Fact::ProducerIdSet { producer_id: -1, .. } => {
             (Notable, format!("{actor} has run out of producer epochs and requests a new producer ID."))
@@ -225,7 +231,9 @@ fn fact_text(fact: &Fact, actor: &str) -> Option<(Weight, String)> {
             let replicas = count(partitions.len() as i64, "replica");
             (Alarm, format!("{actor} takes {path} ({replicas}) offline because the disk {state}."))
         }
-        Fact::FatalFault { reason } => (Alarm, format!("{actor} halts with a fatal error: {}.", reasons::display_text(reason))),
+        Fact::FatalFault { reason } => {
+            (Alarm, format!("{actor} halts with a fatal error: {}.", reasons::display_text(reason)))
+        }
         Fact::CoordinatorLoaded { .. }
         | Fact::CoordinatorUnloaded { .. }
         | Fact::CoordinatorFailed { .. }
@@ -261,7 +269,13 @@ pub(super) fn is_on_leader(scene: &Scene, event: &TraceEvent, tp: &TopicPartitio
 }
 
 /// Describes a change to the leader's high watermark. The followers' values trail it and add nothing.
-fn high_watermark_text(scene: &Scene, event: &TraceEvent, tp: &TopicPartition, from: i64, to: i64) -> Option<(Weight, String)> {
+fn high_watermark_text(
+    scene: &Scene,
+    event: &TraceEvent,
+    tp: &TopicPartition,
+    from: i64,
+    to: i64,
+) -> Option<(Weight, String)> {
     let (weight, verb) = if to > from { (Routine, "rises") } else { (Alarm, "falls") };
     is_on_leader(scene, event, tp).then(|| (weight, format!("The high watermark of {tp} {verb} from {from} to {to}.")))
 }
@@ -316,7 +330,9 @@ fn reassignment_text(tp: &TopicPartition, step: ReassignmentStep, current: &Part
     match (step, &current.adding[..], &current.removing[..]) {
         (ReassignmentStep::Begins, [], from) => format!("{actor} starts removing {tp} from {}.", brokers(from)),
         (ReassignmentStep::Begins, to, []) => format!("{actor} starts replicating {tp} to {}.", brokers(to)),
-        (ReassignmentStep::Begins, to, from) => format!("{actor} starts moving {tp} from {} to {}.", brokers(from), brokers(to)),
+        (ReassignmentStep::Begins, to, from) => {
+            format!("{actor} starts moving {tp} from {} to {}.", brokers(from), brokers(to))
+        }
         (ReassignmentStep::Done, ..) => format!("{tp} is now on {}{leader}.", brokers(&current.replicas)),
         (ReassignmentStep::CalledOff, ..) => {
             format!("The reassignment of {tp} is canceled. It stays on {}.", brokers(&current.replicas))
@@ -426,7 +442,10 @@ fn replica_text(fact: &Fact, actor: &str) -> Option<(Weight, String)> {
         }
         Fact::LogsRecovered { logs, truncated_bytes, .. } => {
             let logs = count(i64::from(*logs), "log");
-            (Notable, format!("{actor} recovers {logs} after an unclean shutdown and truncates {truncated_bytes} bytes."))
+            (
+                Notable,
+                format!("{actor} recovers {logs} after an unclean shutdown and truncates {truncated_bytes} bytes."),
+            )
         }
         _ => return None,
     })

@@ -65,7 +65,8 @@ const WORDING: &[(&str, &str)] = &[
 /// Returns the text to show for a frozen reason, without a final period.
 pub(crate) fn display_text(reason: &str) -> String {
     let reason = reason.trim_end_matches('.');
-    let Some((wording, values)) = WORDING.iter().find_map(|(frozen, shown)| Some((shown, match_pattern(frozen, reason)?)))
+    let Some((wording, values)) =
+        WORDING.iter().find_map(|(frozen, shown)| Some((shown, match_pattern(frozen, reason)?)))
     else {
         return reason.to_owned();
     };
@@ -134,7 +135,8 @@ mod tests {
     #[test]
     fn the_engine_still_uses_the_frozen_wording() {
         let crates = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
-        let engine = ["protocol", "server", "clients"].map(|name| read_sources(&crates.join(name).join("src"))).concat();
+        let engine =
+            ["protocol", "server", "clients"].map(|name| read_sources(&crates.join(name).join("src"))).concat();
         for part in WORDING.iter().flat_map(|(frozen, _)| frozen.split("{}")) {
             assert!(engine.contains(part), "{part:?} is hashed, so rewording it would change saved sessions");
         }

@@ -1,8 +1,8 @@
 //! Sentences for records deleted by retention or by DeleteRecords.
 
 use crate::machine::{Fact, LogStartMove, SegmentDeletion};
-use terrarium_model::inspector::oldest_segments_text;
 use terrarium_model::inspector::deletion_reason;
+use terrarium_model::inspector::oldest_segments_text;
 use terrarium_model::timeline::Weight;
 
 /// Describes a deletion on a partition's leader. Its followers do the same at about the same time.
@@ -10,7 +10,14 @@ pub(crate) fn retention_text(fact: &Fact) -> Option<(Weight, String)> {
     Some(match fact {
         Fact::SegmentsDeleted { partition, segments, cause, .. } => {
             let weight = if *cause == SegmentDeletion::LogStart { Weight::Routine } else { Weight::Notable };
-            (weight, format!("{partition} dropped its {} because {}.", oldest_segments_text(*segments), deletion_reason(*segments, *cause)))
+            (
+                weight,
+                format!(
+                    "{partition} dropped its {} because {}.",
+                    oldest_segments_text(*segments),
+                    deletion_reason(*segments, *cause)
+                ),
+            )
         }
         Fact::LogStartMoved { partition, to, cause: LogStartMove::DeleteRecords, .. } => (
             Weight::Notable,

@@ -17,7 +17,9 @@ pub(super) fn share_text(
 ) -> Option<(Weight, String)> {
     let state = format!("the state of share group {group} for {tp}");
     Some(match event {
-        SharePartitionEvent::Initialized { start_offset: ..0, .. } => (Routine, format!("{actor} initializes {state}.")),
+        SharePartitionEvent::Initialized { start_offset: ..0, .. } => {
+            (Routine, format!("{actor} initializes {state}."))
+        }
         SharePartitionEvent::Initialized { start_offset, .. } => {
             (Notable, format!("{actor} initializes {state}, with start offset {start_offset}."))
         }
@@ -45,8 +47,11 @@ pub(super) fn share_text(
 fn records_text(actor: &str, records: &str, deliveries: i16, event: &ShareRecordEvent) -> Option<(Weight, String)> {
     Some(match event {
         ShareRecordEvent::Acquired { member, lock } => {
-            let text =
-                format!("{} acquires {records} for {} (delivery {deliveries}).", member_client(member), format_duration(*lock));
+            let text = format!(
+                "{} acquires {records} for {} (delivery {deliveries}).",
+                member_client(member),
+                format_duration(*lock)
+            );
             (if deliveries > 1 { Notable } else { Routine }, text)
         }
         ShareRecordEvent::Renewed { member, lock } => {
@@ -64,9 +69,10 @@ fn records_text(actor: &str, records: &str, deliveries: i16, event: &ShareRecord
         ShareRecordEvent::LockExpired { member } => {
             (Alarm, format!("The lock that {} has on {records} expires.", member_client(member)))
         }
-        ShareRecordEvent::SessionClosed { member } => {
-            (Notable, format!("{actor} releases {records}, because the share session of {} closed.", member_client(member)))
-        }
+        ShareRecordEvent::SessionClosed { member } => (
+            Notable,
+            format!("{actor} releases {records}, because the share session of {} closed.", member_client(member)),
+        ),
         ShareRecordEvent::Archived { cause } => {
             let (weight, reason) = match cause {
                 ArchiveCause::Rejected => (Alarm, "a consumer’s rejection"),

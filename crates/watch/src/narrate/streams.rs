@@ -10,8 +10,11 @@ pub(crate) fn streams_text(fact: &StreamsFact, actor: &str) -> Option<(Weight, S
     Some(match fact {
         StreamsFact::State(state) => (Weight::Routine, format!("{actor} is {state}.")),
         StreamsFact::Tasks { active, standby } => {
-            let standby_clause =
-                if standby.is_empty() { String::new() } else { format!(" and is the standby for {}", format_tasks(standby)) };
+            let standby_clause = if standby.is_empty() {
+                String::new()
+            } else {
+                format!(" and is the standby for {}", format_tasks(standby))
+            };
             (Weight::Notable, format!("{actor} has {}{standby_clause}.", format_tasks(active)))
         }
         StreamsFact::Restored { task, records: 0, .. } => {

@@ -15,7 +15,8 @@ pub(super) fn transaction_text(fact: &Fact, actor: &str) -> Option<(Weight, Stri
         Fact::TransactionChanged { id, producer_id, epoch, state, partitions } => {
             let (weight, text) = match &**state {
                 "Empty" => {
-                    let text = format!("{actor} assigns transactional ID {id} to producer {producer_id}, epoch {epoch}");
+                    let text =
+                        format!("{actor} assigns transactional ID {id} to producer {producer_id}, epoch {epoch}");
                     (Weight::Notable, text)
                 }
                 "Ongoing" => (Weight::Notable, format!("Transaction {id} writes to {}", format_partitions(partitions))),

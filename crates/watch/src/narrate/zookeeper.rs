@@ -55,7 +55,11 @@ pub(crate) fn zookeeper_text(fact: &ZooKeeperFact, actor: &str) -> (Weight, Stri
         }
         ZooKeeperFact::Refused { session, path, error, .. } => (
             Routine,
-            format!("ZooKeeper rejects a write from {} to {path}: {} ({error}).", client_name(session), error_text(*error)),
+            format!(
+                "ZooKeeper rejects a write from {} to {path}: {} ({error}).",
+                client_name(session),
+                error_text(*error)
+            ),
         ),
         ZooKeeperFact::WatchFired { session, event } => {
             let change = match event.kind {
@@ -78,9 +82,10 @@ pub(crate) fn zk_mode_text(fact: &ZkModeFact, actor: &str) -> (Weight, String) {
         ZkModeFact::BrokerGone { broker } => {
             (Alarm, format!("The controller sees that broker {broker}’s znode is gone."))
         }
-        ZkModeFact::RaceLost { winner } => {
-            (Notable, format!("{actor} loses the controller election because broker {winner} created /controller first."))
-        }
+        ZkModeFact::RaceLost { winner } => (
+            Notable,
+            format!("{actor} loses the controller election because broker {winner} created /controller first."),
+        ),
         ZkModeFact::SessionLost => {
             (Alarm, format!("{actor} learns that its session has expired. It opens a new one and registers again."))
         }

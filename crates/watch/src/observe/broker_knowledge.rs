@@ -73,7 +73,8 @@ impl Observer {
 
     /// Whether a broker has the topic configs that the scene shows.
     fn has_topic_configs(&self, broker: &Broker, topic: &str, local_name: &str) -> bool {
-        let broker_configs = broker.metadata_image().configs().of(ResourceType::Topic, local_name).into_iter().flatten();
+        let broker_configs =
+            broker.metadata_image().configs().of(ResourceType::Topic, local_name).into_iter().flatten();
         let shown = self.scene.topics.get(topic).into_iter().flat_map(|it| &it.configs);
         broker_configs.eq(shown.map(|(name, config)| (name, &config.value)))
     }
@@ -88,8 +89,10 @@ impl Observer {
                 for (id, transaction) in shard.transactions() {
                     let since = sim_time_of(transaction.start_ms, start_ms);
                     let until = since + SimDuration::from_millis(transaction.timeout_ms.max(0) as u64);
-                    let timeout = (transaction.state == TransactionState::Ongoing).then_some(Countdown { since, until });
-                    let view = TransactionView { coordinator: broker.id(), state: transaction.state.name().into(), timeout };
+                    let timeout =
+                        (transaction.state == TransactionState::Ongoing).then_some(Countdown { since, until });
+                    let view =
+                        TransactionView { coordinator: broker.id(), state: transaction.state.name().into(), timeout };
                     // A deposed coordinator may not know yet that it has been replaced.
                     let id = qualified(prefix, id);
                     if found.get(&id).is_none_or(|(epoch, _)| *epoch < shard.epoch()) {

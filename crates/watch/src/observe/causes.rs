@@ -2,15 +2,17 @@
 
 use super::Observer;
 use super::details::WantedDetails;
-use super::readouts::{readout_about, readout};
+use super::readouts::{readout, readout_about};
 use crate::base::{HostId, SortedSet};
 use crate::client::Producer;
 use crate::sim::{BrokerMetric, World, bandwidth_limits, last_send_time};
 use crate::wire::records;
 use std::slice::from_ref;
 use terrarium_clients::client::{key_hash, retry_queue, uses_avro};
-use terrarium_model::scene::{Cell, RECORD_HISTORY_LEN, Readout, Role, TAIL, Tone, is_system_topic, key_label, user_value_label};
-use terrarium_model::text::{count, format_ids, format_duration};
+use terrarium_model::scene::{
+    Cell, RECORD_HISTORY_LEN, Readout, Role, TAIL, Tone, is_system_topic, key_label, user_value_label,
+};
+use terrarium_model::text::{count, format_duration, format_ids};
 
 const MEGABYTE: usize = 1_000_000;
 const OFFSETS_TOPIC: &str = "__consumer_offsets";
@@ -26,10 +28,12 @@ impl Observer {
                 }),
                 wanted.has("sequences").then(|| describe_producer_id(producer)),
                 wanted.has("sent").then(|| describe_retries(producer)),
-                (self.scene.registry.is_some() && !wanted.has("compatibility")).then(|| Some(describe_format(producer).into())),
+                (self.scene.registry.is_some() && !wanted.has("compatibility"))
+                    .then(|| Some(describe_format(producer).into())),
             ];
             let name = [producer.name().into()];
-            readouts.extend(causes.into_iter().flatten().flatten().map(|text| readout_about(&name, &text, Tone::Plain)));
+            readouts
+                .extend(causes.into_iter().flatten().flatten().map(|text| readout_about(&name, &text, Tone::Plain)));
             if (wanted.has("buffer.memory") || wanted.has("delivery.timeout.ms")) && producer.blocked() > 0 {
                 readouts.push(readout_about(&name, "send() is blocked", Tone::Warn));
             }
@@ -93,7 +97,11 @@ impl Observer {
             let repeats = client.processed.len() - distinct.len();
             if repeats > 0 && !wanted.has(&format!("replay:{name}")) {
                 let at_least = if client.processed.len() == RECORD_HISTORY_LEN { "at least " } else { "" };
-                readouts.push(readout_about(from_ref(name), &format!("{at_least}{repeats} processed twice"), Tone::Bad));
+                readouts.push(readout_about(
+                    from_ref(name),
+                    &format!("{at_least}{repeats} processed twice"),
+                    Tone::Bad,
+                ));
             }
         }
         readouts
@@ -124,9 +132,11 @@ impl Observer {
                 }
             }
             if wanted.has("epochs") {
-                let log =
-                    |id: &i32| self.scene.replicas.get(&(tp.clone(), *id)).map_or(String::new(), |it| describe_epochs(&it.tail));
-                for brokers in partition.replicas.chunk_by(|a, b| log(a) == log(b)).filter(|it| !log(&it[0]).is_empty()) {
+                let log = |id: &i32| {
+                    self.scene.replicas.get(&(tp.clone(), *id)).map_or(String::new(), |it| describe_epochs(&it.tail))
+                };
+                for brokers in partition.replicas.chunk_by(|a, b| log(a) == log(b)).filter(|it| !log(&it[0]).is_empty())
+                {
                     let names: Vec<String> = brokers.iter().map(|id| format!("B{id}")).collect();
                     readouts.push(readout(format!("{}: {}", names.join(", "), log(&brokers[0])), Tone::Plain));
                 }
@@ -186,7 +196,10 @@ fn metric_readouts(world: &World, wanted: &WantedDetails) -> Vec<Readout> {
     }
     for (function, label, count, tone) in counts {
         let value = Some((format!("{function}()"), count.to_string()));
-        readouts.push(Readout { value, ..readout(format!("{label}: {count}"), if count > 0 { tone } else { Tone::Plain }) });
+        readouts.push(Readout {
+            value,
+            ..readout(format!("{label}: {count}"), if count > 0 { tone } else { Tone::Plain })
+        });
     }
     for (host, producer) in world.producers().filter(|_| wanted.has("latency")) {
         // One quick acknowledgment would look healthy next to records that are stuck.

@@ -1,8 +1,8 @@
 //! What each client knows and what it did recently.
 
 use super::Observer;
-use super::recent_fetches::RecentFetches;
 use super::produced_batches::MAX_KEYS;
+use super::recent_fetches::RecentFetches;
 use crate::base::{HostId, OrdMap, SimTime, SortedSet, TopicPartition};
 use crate::client::{CachedLeaders, Consumer, Producer, Reads, last_failure};
 use crate::machine::{ConnectFact, Fact, RegistryFact, SharePartitionEvent, ShareRecordEvent, qualified};
@@ -10,7 +10,9 @@ use crate::sim::{TraceEvent, TraceKind, World, client_of};
 use crate::wire::{ApiKey, Message, ResponseKind};
 use std::collections::VecDeque;
 use std::sync::Arc;
-use terrarium_model::scene::{ClientKnowledge, Delta, RECORD_HISTORY_LEN, ConsumedRecord, OutgoingRecord, Role, is_system_topic, key_label};
+use terrarium_model::scene::{
+    ClientKnowledge, ConsumedRecord, Delta, OutgoingRecord, RECORD_HISTORY_LEN, Role, is_system_topic, key_label,
+};
 
 /// How many records the scene has of a producer's outbox, and of a consumer's last poll.
 const MAX_RECENT_RECORDS: usize = 3;
@@ -78,14 +80,17 @@ impl ClientHistories {
             TraceKind::Started { name } => {
                 let restarts = self.0.get(&host).map_or(0, |history| history.restarts + 1);
                 let history = self.history_mut(host);
-                (history.restarts, history.error) = (restarts, None);
+                history.restarts = restarts;
+                history.error = None;
                 history.is_consumer = matches!(client_of(name), Some(("consumer" | "copier", _)));
                 history.may_be_application = client_of(name).is_none();
                 history.used_partitions.clear();
             }
             TraceKind::Exited => {
                 let history = self.history_mut(host);
-                (history.added, history.revoked, history.has_failed_to_connect) = (None, Vec::new(), false);
+                history.added = None;
+                history.revoked = Vec::new();
+                history.has_failed_to_connect = false;
                 history.has_died = history.failed_at == Some(event.at) || history.error.is_some();
             }
             TraceKind::Fact(Fact::Registry(RegistryFact::NotDeserialized { .. })) => {
@@ -112,7 +117,8 @@ impl ClientHistories {
             // Only a client that has reached a leader sends these.
             TraceKind::Sent { packet, .. } if packet.api == ApiKey::Produce as i16 && !packet.response => {
                 let history = self.history_mut(host);
-                (history.unreachable, history.produced_at) = (None, Some(event.at));
+                history.unreachable = None;
+                history.produced_at = Some(event.at);
             }
             TraceKind::Sent { packet, .. }
                 if (packet.api == ApiKey::Fetch as i16 || packet.api == ApiKey::ShareFetch as i16)
@@ -130,7 +136,9 @@ impl ClientHistories {
                 self.history_mut(host).used_partitions.clear();
             }
             TraceKind::Connecting { to: None, .. } => self.history_mut(host).has_failed_to_connect = true,
-            TraceKind::Fact(Fact::Unreachable { address, .. }) => self.history_mut(host).unreachable = Some(address.clone()),
+            TraceKind::Fact(Fact::Unreachable { address, .. }) => {
+                self.history_mut(host).unreachable = Some(address.clone())
+            }
             TraceKind::Fact(Fact::Polled { partition, first_offset, last_offset, records, .. }) => {
                 let history = self.history_mut(host);
                 let last = history.handled(partition, *last_offset, event.at);
@@ -163,7 +171,8 @@ impl ClientHistories {
             }
             TraceKind::Fact(Fact::Processed { group, partition, first_offset, last_offset, records, .. }) => {
                 let history = self.history_mut(host);
-                let last = ConsumedRecord { group: Some(group.clone()), ..history.handled(partition, *last_offset, event.at) };
+                let last =
+                    ConsumedRecord { group: Some(group.clone()), ..history.handled(partition, *last_offset, event.at) };
                 push_run(&mut history.processed, &history.fetched, *first_offset, *records, last);
             }
             TraceKind::Fact(Fact::PartitionsRevoked { group, partitions, .. })
@@ -203,8 +212,9 @@ impl ClientHistories {
         if !added.is_empty() {
             history.added = Some((at, added.to_vec()));
         }
-        let is_previous_owner =
-            |history: &History| history.group.as_ref() == Some(group) && history.revoked.iter().any(|tp| added.contains(tp));
+        let is_previous_owner = |history: &History| {
+            history.group.as_ref() == Some(group) && history.revoked.iter().any(|tp| added.contains(tp))
+        };
         let owners: Vec<HostId> = self.0.iter().filter(|(_, it)| is_previous_owner(it)).map(|(id, _)| *id).collect();
         for owner in owners {
             self.history_mut(owner).revoked.retain(|tp| !added.contains(tp));
@@ -214,7 +224,13 @@ impl ClientHistories {
 }
 
 /// Adds a run of records to a history.
-fn push_run(history: &mut VecDeque<ConsumedRecord>, fetched: &RecentFetches, first: i64, records: u32, last: ConsumedRecord) {
+fn push_run(
+    history: &mut VecDeque<ConsumedRecord>,
+    fetched: &RecentFetches,
+    first: i64,
+    records: u32,
+    last: ConsumedRecord,
+) {
     let offsets = if last.offset - first + 1 == i64::from(records) {
         (first.max(last.offset - RECORD_HISTORY_LEN as i64)..=last.offset).collect()
     } else {
@@ -304,7 +320,12 @@ impl Observer {
         let knowledge = ClientKnowledge {
             leaders,
             outbox: producer.map(outbox).unwrap_or_default(),
-            polled: history.polled.iter().skip(history.polled.len().saturating_sub(MAX_RECENT_RECORDS)).cloned().collect(),
+            polled: history
+                .polled
+                .iter()
+                .skip(history.polled.len().saturating_sub(MAX_RECENT_RECORDS))
+                .cloned()
+                .collect(),
             processed: processed.iter().take(processed.len().saturating_sub(pending)).cloned().collect(),
             group,
             uses_assign: consumer.is_some_and(|it| matches!(it.reads(), Reads::Partitions(_))),

@@ -33,7 +33,9 @@ impl Observer {
 pub(super) fn qualify_producer(world: &World, view: &mut ProducerView) {
     let prefix @ Some(_) = world.prefix(world.cluster_of(HostId(view.host))) else { return };
     view.topic = qualified(prefix, &view.topic);
-    view.oldest.iter_mut().for_each(|(tp, _)| tp.topic = qualified(prefix, &tp.topic));
+    for (tp, _) in view.oldest.iter_mut() {
+        tp.topic = qualified(prefix, &tp.topic);
+    }
 }
 
 /// Prefixes a consumer's group and topics with its cluster's name if it's in the second cluster.

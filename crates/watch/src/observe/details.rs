@@ -44,7 +44,12 @@ impl WantedDetails {
                 && let Ok(expression) = Text::parse(&format!("{{{call}}}"), Position { line: 1, column: 1 })
             {
                 let is_judged = calls.contains(&(call.clone(), false));
-                counters.push(Counter { call: call.clone(), expression, is_predicted: *is_predicted, is_in_challenge: is_judged });
+                counters.push(Counter {
+                    call: call.clone(),
+                    expression,
+                    is_predicted: *is_predicted,
+                    is_in_challenge: is_judged,
+                });
             }
         }
         Self { words, counters }
@@ -150,7 +155,9 @@ impl DetailHistory {
                 return self.errors.retain(|(_, it, _)| *it != Operation::Request);
             }
             Fact::CommitAcknowledged { .. } => {
-                return self.errors.retain(|(error_host, operation, _)| (*error_host, *operation) != (host, Operation::Commit));
+                return self
+                    .errors
+                    .retain(|(error_host, operation, _)| (*error_host, *operation) != (host, Operation::Commit));
             }
             Fact::ClientError { message } if message.starts_with("the application fails on") => {
                 (Operation::Process, message.clone())
@@ -224,10 +231,12 @@ impl Observer {
     fn removed_cells(&self, world: &World, tp: &TopicPartition) -> Vec<Cell> {
         let Some(log) = self.scene.foremost_replica(tp).filter(|log| log.leo <= TAIL as i64) else { return Vec::new() };
         let batches = self.digest.produced.batches_between(tp, 0, log.leo, log.epoch);
-        let produced = batches
-            .iter()
-            .flat_map(|it| cells(world, records::decode(&it.bytes).unwrap_or_default(), it.base_offset, it.epoch, None));
-        produced.filter(|cell| cell.offset < log.start || log.tail.iter().all(|kept| kept.offset != cell.offset)).collect()
+        let produced = batches.iter().flat_map(|it| {
+            cells(world, records::decode(&it.bytes).unwrap_or_default(), it.base_offset, it.epoch, None)
+        });
+        produced
+            .filter(|cell| cell.offset < log.start || log.tail.iter().all(|kept| kept.offset != cell.offset))
+            .collect()
     }
 }
 

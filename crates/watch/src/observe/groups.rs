@@ -56,7 +56,8 @@ impl Observer {
                 current.insert(id.clone(), GroupView::unknown(world.coordinator(id)));
             }
         }
-        let removed: Vec<Arc<str>> = self.scene.groups.keys().filter(|id| !current.contains_key(*id)).cloned().collect();
+        let removed: Vec<Arc<str>> =
+            self.scene.groups.keys().filter(|id| !current.contains_key(*id)).cloned().collect();
         for id in removed {
             delta.groups.remove(&mut self.scene.groups, &id);
         }

@@ -5,7 +5,7 @@ use super::payload::is_metadata;
 use crate::base::{ConnId, EventId, OrdMap, SimTime};
 use crate::sim::{Packet, TraceEvent, TraceKind};
 use crate::wire::{ApiKey, Message, RequestKind};
-use terrarium_model::scene::{Delta, HeldRequestKind, HeldRequestKey};
+use terrarium_model::scene::{Delta, HeldRequestKey, HeldRequestKind};
 
 /// The Fetch, ShareFetch, and `acks=all` Produce requests that were sent and have no response yet.
 #[derive(Clone, Debug, Default)]
@@ -49,7 +49,11 @@ impl OpenRequests {
         }
     }
 
-    fn close(&mut self, is_closed: &dyn Fn(&RequestKey, &OpenRequest) -> bool, on_change: &mut dyn FnMut(HeldRequestKey)) {
+    fn close(
+        &mut self,
+        is_closed: &dyn Fn(&RequestKey, &OpenRequest) -> bool,
+        on_change: &mut dyn FnMut(HeldRequestKey),
+    ) {
         let closed: Vec<RequestKey> = self.0.iter().filter(|it| is_closed(it.0, it.1)).map(|(key, _)| *key).collect();
         for key in closed {
             self.0.remove(&key);
@@ -79,7 +83,9 @@ fn request_key(packet: &Packet, message: &Message) -> Option<RequestKey> {
         },
         Message::Response(response) if response.api == ApiKey::ShareFetch => HeldRequestKind::Fetch,
         Message::Response(response) if response.api == ApiKey::Produce => HeldRequestKind::Produce,
-        Message::Response(response) if response.api == ApiKey::Fetch && !is_metadata(None, message) => HeldRequestKind::Fetch,
+        Message::Response(response) if response.api == ApiKey::Fetch && !is_metadata(None, message) => {
+            HeldRequestKind::Fetch
+        }
         _ => return None,
     };
     let (broker, sender) = if packet.response { (packet.from, packet.to) } else { (packet.to, packet.from) };

@@ -37,8 +37,12 @@ impl Observer {
             (None, Some(("copier", name))) => (Role::Copier, name),
             // A program's actual role depends on the clients that it creates.
             (None, Some(("program", name))) => (Role::Producer, name),
-            _ if let Some((_, registry)) = world.registry().filter(|(id, _)| *id == host) => (Role::Registry, registry.name()),
-            _ => process_of(&full_name).map_or((Role::Tool, &*full_name), |(kind, name)| (Role::Application(kind), name)),
+            _ if let Some((_, registry)) = world.registry().filter(|(id, _)| *id == host) => {
+                (Role::Registry, registry.name())
+            }
+            _ => {
+                process_of(&full_name).map_or((Role::Tool, &*full_name), |(kind, name)| (Role::Application(kind), name))
+            }
         };
         let view = HostView {
             name: display_name.into(),
@@ -71,7 +75,8 @@ impl Observer {
         let Some(mut view) = self.scene.hosts.get(&host.0).cloned() else { return };
         let process = process_state(world, host);
         if view.process != process {
-            (view.process, view.since) = (process, world.host_since(host));
+            view.process = process;
+            view.since = world.host_since(host);
         }
         delta.hosts.put(&mut self.scene.hosts, host.0, with_impairments(world, host, view));
     }
@@ -147,7 +152,9 @@ impl Observer {
     /// Updates every controller and the quorum.
     pub(super) fn update_controllers(&mut self, world: &World, delta: &mut Delta) {
         if !world.spec().has_zookeeper() {
-            world.clusters().for_each(|cluster| self.update_quorum(world, cluster, delta));
+            for cluster in world.clusters() {
+                self.update_quorum(world, cluster, delta);
+            }
         }
     }
 
@@ -177,8 +184,14 @@ impl Observer {
         let hw = controllers.iter().filter_map(committed).max().unwrap_or(0);
         // To the other nodes, a frozen active controller is the same as none.
         let active_host = active.and_then(|id| controllers.iter().find(|c| c.id == id)).map(|c| c.host);
-        let frozen = active_host.filter(|host| process_state(world, *host) != Process::Running).map(|host| world.host_since(host));
-        let since = controllers.iter().filter_map(|c| self.digest.controller_terms.get(&c.host)).max().and_then(|(_, ended)| *ended);
+        let frozen = active_host
+            .filter(|host| process_state(world, *host) != Process::Running)
+            .map(|host| world.host_since(host));
+        let since = controllers
+            .iter()
+            .filter_map(|c| self.digest.controller_terms.get(&c.host))
+            .max()
+            .and_then(|(_, ended)| *ended);
         let leaderless_since = frozen.or(since.filter(|_| active.is_none()));
         for controller in &controllers {
             let last_role = || self.digest.raft_roles.get(&controller.host).map(|role| &**role);
@@ -192,7 +205,8 @@ impl Observer {
             };
             delta.controllers.put(&mut self.scene.controllers, controller.id, view);
         }
-        let active_controller = active_host.and_then(|host| world.servers().find(|(id, _)| *id == host)?.1.controller());
+        let active_controller =
+            active_host.and_then(|host| world.servers().find(|(id, _)| *id == host)?.1.controller());
         let brokers: Vec<i32> = world.servers_of(cluster).map(|(_, server)| server.id()).collect();
         for id in brokers {
             let session = active_controller.and_then(|controller| controller.broker_session(id));
@@ -202,7 +216,8 @@ impl Observer {
         }
         let record = self.committed_record(world, cluster).or(before.record);
         // A cluster that is completely down has no metadata to describe the record with.
-        let record = record.filter(|_| controllers.iter().any(|c| c.role.is_some()) || world.metadata_of(cluster).is_some());
+        let record =
+            record.filter(|_| controllers.iter().any(|c| c.role.is_some()) || world.metadata_of(cluster).is_some());
         self.set_quorum(cluster, QuorumView { active, epoch: latest_epoch, hw, record, leaderless_since }, delta);
     }
 
@@ -240,7 +255,8 @@ impl Observer {
             let view = LinkView { cut: link.cut, latency: link.latency };
             current.extend(endpoints(link.from).flat_map(|from| endpoints(link.to).map(move |to| ((from, to), view))));
         }
-        let removed: Vec<(u32, u32)> = self.scene.links.keys().filter(|key| !current.contains_key(key)).copied().collect();
+        let removed: Vec<(u32, u32)> =
+            self.scene.links.keys().filter(|key| !current.contains_key(key)).copied().collect();
         for key in removed {
             delta.links.remove(&mut self.scene.links, &key);
         }
@@ -280,7 +296,8 @@ impl Observer {
         }
         let (mut live_hosts, mut has_new_consumer) = (SortedSet::new(), false);
         for (host, producer) in world.producers() {
-            let (acks, pending, acked, failed) = (producer.config().acks, producer.pending(), producer.acked(), producer.failed());
+            let (acks, pending, acked, failed) =
+                (producer.config().acks, producer.pending(), producer.acked(), producer.failed());
             let oldest = producer.oldest_batch().map(|(tp, countdown)| (tp.clone(), countdown));
             let transaction = producer.transaction_manager().and_then(transaction_stage);
             let (host, topic) = (host.0, producer.topic().into());
@@ -292,8 +309,9 @@ impl Observer {
         for (host, c) in world.consumers() {
             let mut view = consumer_view(host, c);
             qualify_consumer(world, &mut view);
-            let start_offset =
-                |(tp, at): &(_, i64)| self.digest.reset_offsets.get(&(host, TopicPartition::clone(tp))).copied().unwrap_or(*at);
+            let start_offset = |(tp, at): &(_, i64)| {
+                self.digest.reset_offsets.get(&(host, TopicPartition::clone(tp))).copied().unwrap_or(*at)
+            };
             view.begun = view.positions.iter().map(start_offset).collect();
             has_new_consumer |= !self.scene.consumers.contains_key(c.name());
             delta.consumers.put(&mut self.scene.consumers, c.name().into(), view);
@@ -301,11 +319,13 @@ impl Observer {
         }
         has_new_consumer |= self.update_programs(world, &mut live_hosts, delta);
         let is_gone = |host: u32| !live_hosts.contains(&host) && !is_real_client(host);
-        let producers: Vec<Arc<str>> = self.scene.producers.iter().filter(|(_, p)| is_gone(p.host)).map(key_of).collect();
+        let producers: Vec<Arc<str>> =
+            self.scene.producers.iter().filter(|(_, p)| is_gone(p.host)).map(key_of).collect();
         for name in &producers {
             delta.producers.remove(&mut self.scene.producers, name);
         }
-        let consumers: Vec<Arc<str>> = self.scene.consumers.iter().filter(|(_, c)| is_gone(c.host)).map(key_of).collect();
+        let consumers: Vec<Arc<str>> =
+            self.scene.consumers.iter().filter(|(_, c)| is_gone(c.host)).map(key_of).collect();
         for name in &consumers {
             delta.consumers.remove(&mut self.scene.consumers, name);
         }

@@ -117,7 +117,10 @@ fn with_acks_all_the_leader_holds_the_write_until_the_high_watermark_passes_it()
 
     let replicated = run.until_sent(Channel::Replication, Signal::Records);
     let knowledge = &run.scene().beliefs[&leader];
-    assert_eq!((replicated.parts[0].value, replicated.parts[0].records, &knowledge.followers), (2, 1, &vec![(2, 2), (3, 2)]));
+    assert_eq!(
+        (replicated.parts[0].value, replicated.parts[0].records, &knowledge.followers),
+        (2, 1, &vec![(2, 2), (3, 2)])
+    );
     assert_eq!(knowledge.appended.map(|it| (it.at, it.from)), Some((produce.arrives, 2)));
     assert_eq!(run.scene().beliefs[&(orders(0), 2)].follows, Some(1));
 
@@ -146,7 +149,10 @@ fn an_idle_cluster_sends_only_heartbeats_and_fetches() {
     kinds.dedup();
     assert_eq!(kinds, [(Channel::Replication, Signal::Fetch), (Channel::Controller, Signal::Heartbeat)]);
     let leader = run.host("broker 1");
-    assert!(!run.scene().held.is_empty() && run.scene().held.keys().all(|key| (key.0, key.2) == (leader, HeldRequestKind::Fetch)));
+    assert!(
+        !run.scene().held.is_empty()
+            && run.scene().held.keys().all(|key| (key.0, key.2) == (leader, HeldRequestKind::Fetch))
+    );
 }
 
 #[test]

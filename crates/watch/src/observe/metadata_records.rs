@@ -6,7 +6,8 @@ use uuid::Uuid;
 
 /// Returns a summary of a record, or `None` if it isn't notable. `metadata` provides the topic names.
 pub(super) fn summarize_record(record: &MetadataRecord, metadata: &Controller) -> Option<String> {
-    let topic_name = |id: Uuid| metadata.topics().by_id(id).map_or_else(|| id.to_string(), |topic| topic.name.to_string());
+    let topic_name =
+        |id: Uuid| metadata.topics().by_id(id).map_or_else(|| id.to_string(), |topic| topic.name.to_string());
     Some(match record {
         MetadataRecord::RegisterBroker(r) => format!("broker {} registers", r.broker_id),
         MetadataRecord::UnregisterBroker(r) => format!("broker {} unregistered", r.broker_id),

@@ -1,26 +1,25 @@
 //! Observes a simulation, and reports what happened and how the scene changed after each step.
 
-mod trace_digest;
 mod broker_knowledge;
-mod payload;
 mod causes;
 mod clients;
 mod clusters;
-mod partitions;
 mod details;
-mod recent_fetches;
 mod groups;
 mod held_requests;
 mod hosts;
 #[cfg(test)]
 mod knowledge_tests;
+mod metadata_records;
+mod partitions;
 mod parts;
+mod payload;
 mod produced_batches;
 mod programs;
 mod readouts;
 mod real_clients;
 mod real_events;
-mod metadata_records;
+mod recent_fetches;
 mod registry;
 mod sampler;
 #[cfg(test)]
@@ -29,18 +28,19 @@ mod shares;
 mod signal;
 #[cfg(test)]
 mod tests;
+mod trace_digest;
 mod traffic;
 mod zookeeper;
 
 use crate::narrate::{mark_breach_in, mark_event};
 use crate::script::{Fault, Line, Statement};
 use crate::storage::DiskFault;
-pub use trace_digest::TraceDigest;
-pub(crate) use payload::{api_label, is_metadata};
 pub(crate) use details::WantedDetails;
+pub(crate) use payload::{api_label, is_metadata};
 pub(crate) use readouts::is_setting;
 pub use sampler::Sampler;
 pub(crate) use signal::classify;
+pub use trace_digest::TraceDigest;
 
 use crate::base::{Countdown, HostId, SortedMap, SortedSet, TopicPartition};
 use crate::check::GuaranteeReport;
@@ -50,7 +50,9 @@ use crate::sim::{Packet, TraceEvent, TraceKind, World};
 use crate::wire::{ApiKey, Message};
 use payload::{TopicNames, payload_of};
 use terrarium_model::playback::{Frame, NotableEvent, Position};
-use terrarium_model::scene::{Delta, HeldRequestKey, GuaranteeView, PacketView, Readout, ReplicaKey, Scene, is_real_client};
+use terrarium_model::scene::{
+    Delta, GuaranteeView, HeldRequestKey, PacketView, Readout, ReplicaKey, Scene, is_real_client,
+};
 use terrarium_model::timeline::TimelineDelta;
 
 /// Maintains a simulation's scene and produces a frame for each step.
@@ -173,9 +175,13 @@ impl Observer {
         }
         self.update_details(world, touched.topics || touched.clusters, &mut delta);
         let reports = world.guarantees();
-        let was_holding = |guarantee: &&GuaranteeReport| self.scene.laws.iter().all(|known| known.name != guarantee.name || known.holds);
+        let was_holding = |guarantee: &&GuaranteeReport| {
+            self.scene.laws.iter().all(|known| known.name != guarantee.name || known.holds)
+        };
         let mut broken = TimelineDelta::default();
-        reports.iter().filter(was_holding).for_each(|guarantee| mark_breach_in(&mut broken, guarantee, world));
+        for guarantee in reports.iter().filter(was_holding) {
+            mark_breach_in(&mut broken, guarantee, world);
+        }
         let guarantees: Vec<GuaranteeView> = reports.into_iter().map(guarantee_view).collect();
         if guarantees != self.scene.laws {
             self.scene.laws.clone_from(&guarantees);
@@ -185,8 +191,9 @@ impl Observer {
             self.add_to_frame(event, &before, &mut frame);
         }
         frame.chapter.marks.extend(broken.marks);
-        frame.news =
-            NotableEvent::greatest([NotableEvent::of(&frame.chapter), producer_event, new_candidate, exited].into_iter().flatten());
+        frame.news = NotableEvent::greatest(
+            [NotableEvent::of(&frame.chapter), producer_event, new_candidate, exited].into_iter().flatten(),
+        );
         frame.delta = delta;
         frame
     }
@@ -204,7 +211,9 @@ impl Observer {
         self.update_controllers(world, &mut delta);
         self.zxid = None;
         self.update_zookeeper(world, &mut delta);
-        world.clusters().for_each(|cluster| self.update_last_record(world, cluster, &mut delta));
+        for cluster in world.clusters() {
+            self.update_last_record(world, cluster, &mut delta);
+        }
         self.update_links(world, &mut delta);
         self.update_topics(world, &mut delta);
         let partitions_of = |(name, topic): (_, &terrarium_model::scene::TopicView)| {
@@ -260,9 +269,13 @@ impl Observer {
                     Line::parse(line),
                     Ok(Line { kind: Statement::Fault(Fault::Disk(.., DiskFault::Replace)), .. })
                 ) {
-                    hosts.iter().for_each(|host| self.touch_logs(HostId(*host), touched));
+                    for host in hosts.iter() {
+                        self.touch_logs(HostId(*host), touched);
+                    }
                 }
-                hosts.into_iter().for_each(|host| self.update_process(world, HostId(host), delta));
+                for host in hosts {
+                    self.update_process(world, HostId(host), delta);
+                }
                 self.update_links(world, delta);
                 self.update_controllers(world, delta);
             }
@@ -344,10 +357,14 @@ impl Observer {
     }
 
     #[deprecated(note = "renamed to `digest`")]
-    pub fn annals(&self) -> &TraceDigest { self.digest() }
+    pub fn annals(&self) -> &TraceDigest {
+        self.digest()
+    }
 
     #[deprecated(note = "renamed to `rebuild`")]
-    pub fn survey(&mut self, world: &World, digest: TraceDigest) { self.rebuild(world, digest) }
+    pub fn survey(&mut self, world: &World, digest: TraceDigest) {
+        self.rebuild(world, digest)
+    }
 }
 
 /// Marks what a fact may have changed.

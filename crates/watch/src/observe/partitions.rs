@@ -43,7 +43,8 @@ impl Observer {
         for cluster in world.clusters().filter(|cluster| world.metadata_of(*cluster).is_none()) {
             current.extend(self.topics_on_disk(world, cluster));
         }
-        let deleted: Vec<Arc<str>> = self.scene.topics.keys().filter(|name| !current.contains_key(*name)).cloned().collect();
+        let deleted: Vec<Arc<str>> =
+            self.scene.topics.keys().filter(|name| !current.contains_key(*name)).cloned().collect();
         for (name, view) in current {
             if self.scene.topics.get(&name).is_some_and(|known| known.configs != view.configs) {
                 self.unsettle_topic(&name);
@@ -159,11 +160,13 @@ impl Observer {
             let leads = leads && !has_stepped_down(world, *broker, tp);
             let other_leader = leader.filter(|(id, _)| id != broker);
             let diverges = other_leader.and_then(|(_, leader)| divergence(log, leader));
-            let behind =
-                other_leader.and_then(|(id, log)| isr_removal_countdown(world.broker(id)?, &world.split_partition(tp).1, *broker, log));
+            let behind = other_leader.and_then(|(id, log)| {
+                isr_removal_countdown(world.broker(id)?, &world.split_partition(tp).1, *broker, log)
+            });
             let on_failed_disk = host.is_some_and(|host| world.is_log_offline(host, tp));
             let hw = world.shown_high_watermark(*broker, tp, log);
-            let mut view = ReplicaView { on_failed_disk, leads, epoch, diverges, behind, ..replica_view(world, log, hw) };
+            let mut view =
+                ReplicaView { on_failed_disk, leads, epoch, diverges, behind, ..replica_view(world, log, hw) };
             // A crashed broker's checkpoint can be older than its last deletion.
             let down = host.filter(|host| !world.is_running(*host));
             if let Some(changes) = down.and_then(|host| self.digest.replica_changes.get(&(tp.clone(), host))) {
@@ -194,7 +197,8 @@ impl Observer {
             let (tp, broker) = &key;
             let leader = world.acting_leader(tp).filter(|id| id != broker);
             let log = leader.and_then(|id| Some((world.broker(id)?, world.replica(id, tp)?)));
-            let behind = log.and_then(|(leader, log)| isr_removal_countdown(leader, &world.split_partition(tp).1, *broker, log));
+            let behind =
+                log.and_then(|(leader, log)| isr_removal_countdown(leader, &world.split_partition(tp).1, *broker, log));
             let Some(known) = self.scene.replicas.get(&key) else { continue };
             if known.behind != behind {
                 let view = ReplicaView { behind, ..known.clone() };
@@ -206,7 +210,14 @@ impl Observer {
         }
     }
 
-    fn update_truncation(&mut self, world: &World, tp: &TopicPartition, broker: i32, host: Option<HostId>, delta: &mut Delta) {
+    fn update_truncation(
+        &mut self,
+        world: &World,
+        tp: &TopicPartition,
+        broker: i32,
+        host: Option<HostId>,
+        delta: &mut Delta,
+    ) {
         let key = (tp.clone(), broker);
         let Some(cut) = host.and_then(|host| self.digest.truncations.get(&(tp.clone(), host))) else { return };
         let (at, from, to) = (cut.at, cut.from, cut.to);
@@ -307,7 +318,9 @@ fn divergence(log: &Log, leader: &Log) -> Option<i64> {
 /// Returns the text for a record's cell. For Avro, that's the first string field.
 fn label(world: &World, value: &[u8]) -> Option<Arc<str>> {
     match world.decoded(value) {
-        Some((_, Json::Object(fields))) => user_value_label(fields.iter().find_map(|(_, value)| value.text())?.as_bytes()),
+        Some((_, Json::Object(fields))) => {
+            user_value_label(fields.iter().find_map(|(_, value)| value.text())?.as_bytes())
+        }
         Some((_, other)) => user_value_label(other.text()?.as_bytes()),
         None => user_value_label(value),
     }

@@ -1,7 +1,7 @@
 //! What a message says about each of its partitions.
 
-use super::payload::{TopicNames, topic_name};
 use super::hosts::NO_LEADER_CHANGE;
+use super::payload::{TopicNames, topic_name};
 use super::signal::metadata_records;
 use crate::base::TopicPartition;
 use crate::machine::qualified;
@@ -12,7 +12,7 @@ use crate::wire::share::PartitionData;
 use crate::wire::{Message, MetadataRecord, RequestKind, ResponseKind, records};
 use bytes::Bytes;
 use std::sync::Arc;
-use terrarium_model::scene::{PartitionSignal, Signal, MAX_DRAWN_BATCH_RECORDS, is_system_topic, key_label};
+use terrarium_model::scene::{MAX_DRAWN_BATCH_RECORDS, PartitionSignal, Signal, is_system_topic, key_label};
 use uuid::Uuid;
 
 const MAX_PARTS: usize = 12;
@@ -21,7 +21,12 @@ const MAX_PARTS: usize = 12;
 const NO_VALUE: i64 = -1;
 
 /// A message's parts, with user topics before internal ones. `cluster` is the prefix of the cluster that it belongs to.
-pub(super) fn parts(message: &Message, signal: Signal, names: &TopicNames, cluster: Option<&str>) -> Vec<PartitionSignal> {
+pub(super) fn parts(
+    message: &Message,
+    signal: Signal,
+    names: &TopicNames,
+    cluster: Option<&str>,
+) -> Vec<PartitionSignal> {
     let mut collector = PartCollector { names, cluster, topic: None, user: Vec::new(), internal: Vec::new() };
     match message {
         _ if signal == Signal::Routine => {}
@@ -180,7 +185,10 @@ impl PartCollector<'_> {
             ResponseKind::Produce(body) => {
                 for topic in &body.responses {
                     self.start_topic(&topic.name, topic.topic_id);
-                    for partition in topic.partition_responses.iter().filter(|partition| signal == Signal::Ack || partition.error_code != 0)
+                    for partition in topic
+                        .partition_responses
+                        .iter()
+                        .filter(|partition| signal == Signal::Ack || partition.error_code != 0)
                     {
                         self.add(partition.index, partition.base_offset);
                     }

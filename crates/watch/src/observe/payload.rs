@@ -11,7 +11,7 @@ use crate::wire::zookeeper::{Call, Op, ZkError, ZkMessage, kind_name};
 use crate::wire::{ApiKey, ErrorCode, Message, RequestKind, ResponseKind, api_key_name, records};
 use bytes::Bytes;
 use std::sync::Arc;
-use terrarium_model::scene::{MessagePayload, MAX_DRAWN_RECORDS, key_label, user_value_label};
+use terrarium_model::scene::{MAX_DRAWN_RECORDS, MessagePayload, key_label, user_value_label};
 use terrarium_model::text::count;
 use uuid::Uuid;
 
@@ -30,16 +30,23 @@ pub(super) fn payload_of(message: &Message, names: &TopicNames, acks: i16) -> (M
         Message::Request(request) => match &request.body {
             RequestKind::Produce(body) => (produce_request_payload(body, names), None),
             RequestKind::Fetch(body) => (fetch_request_payload(body, names), None),
-            RequestKind::ShareFetch(body) | RequestKind::ShareAcknowledge(body) => {
-                (MessagePayload::Words { label: label(request.api), summary: describe_acknowledgments(body, names).into() }, None)
-            }
+            RequestKind::ShareFetch(body) | RequestKind::ShareAcknowledge(body) => (
+                MessagePayload::Words {
+                    label: label(request.api),
+                    summary: describe_acknowledgments(body, names).into(),
+                },
+                None,
+            ),
             _ => (MessagePayload::Metadata, None),
         },
         Message::Response(response) => match &response.body {
             ResponseKind::Produce(body) => produce_response_payload(body, names, acks),
             ResponseKind::Fetch(body) => fetch_response_payload(body, names),
             ResponseKind::ShareFetch(body) | ResponseKind::ShareAcknowledge(body) => (
-                MessagePayload::Words { label: label(response.api), summary: describe_acquired_records(body, names).into() },
+                MessagePayload::Words {
+                    label: label(response.api),
+                    summary: describe_acquired_records(body, names).into(),
+                },
                 error_name(share_error(body)),
             ),
             other => (MessagePayload::Metadata, first_error(other)),
@@ -140,17 +147,27 @@ fn describe_control_message(body: &ControlBody) -> (String, i16) {
     };
     match body {
         ControlBody::LeaderAndIsr(request) => {
-            let partitions = request.topic_states.iter().flat_map(|topic| topic.partition_states.iter().map(move |p| (topic, p)));
-            (first_and_count(partitions.map(|(topic, p)| state(&topic.topic_name, p.partition_index, p.leader, &p.isr))), 0)
+            let partitions =
+                request.topic_states.iter().flat_map(|topic| topic.partition_states.iter().map(move |p| (topic, p)));
+            (
+                first_and_count(
+                    partitions.map(|(topic, p)| state(&topic.topic_name, p.partition_index, p.leader, &p.isr)),
+                ),
+                0,
+            )
         }
         ControlBody::UpdateMetadata(request) => {
-            let partitions = request.topic_states.iter().flat_map(|topic| topic.partition_states.iter().map(move |p| (topic, p)));
-            let states = first_and_count(partitions.map(|(topic, p)| state(&topic.topic_name, p.partition_index, p.leader, &p.isr)));
+            let partitions =
+                request.topic_states.iter().flat_map(|topic| topic.partition_states.iter().map(move |p| (topic, p)));
+            let states = first_and_count(
+                partitions.map(|(topic, p)| state(&topic.topic_name, p.partition_index, p.leader, &p.isr)),
+            );
             let live = count(request.live_brokers.len() as i64, "live broker");
             (if states.is_empty() { live } else { format!("{live}; {states}") }, 0)
         }
         ControlBody::StopReplica(request) => {
-            let partitions = request.topic_states.iter().flat_map(|topic| topic.partition_states.iter().map(move |p| (topic, p)));
+            let partitions =
+                request.topic_states.iter().flat_map(|topic| topic.partition_states.iter().map(move |p| (topic, p)));
             let verb = |deletes| if deletes { "delete" } else { "stop" };
             (
                 first_and_count(partitions.map(|(topic, p)| {
@@ -194,8 +211,12 @@ fn describe_acquired_records(body: &ShareFetchResponse, names: &TopicNames) -> S
     for topic in &body.responses {
         for partition in &topic.partitions {
             for run in &partition.acquired_records {
-                let (range, topic) = (offset_range(run.first_offset, run.last_offset), topic_name("", topic.topic_id, names));
-                descriptions.push(format!("{range} of {topic}-{} (delivery {})", partition.partition_index, run.delivery_count));
+                let (range, topic) =
+                    (offset_range(run.first_offset, run.last_offset), topic_name("", topic.topic_id, names));
+                descriptions.push(format!(
+                    "{range} of {topic}-{} (delivery {})",
+                    partition.partition_index, run.delivery_count
+                ));
             }
         }
     }
@@ -282,7 +303,11 @@ fn fetch_response_payload(body: &FetchResponse, names: &TopicNames) -> (MessageP
         for data in &topic.partitions {
             error = error.or(error_name(data.error_code));
             if data.records.as_ref().is_some_and(|records| !records.is_empty()) {
-                payload.add(topic_name(&topic.topic.0, topic.topic_id, names), data.partition_index, data.records.as_ref());
+                payload.add(
+                    topic_name(&topic.topic.0, topic.topic_id, names),
+                    data.partition_index,
+                    data.records.as_ref(),
+                );
             }
         }
     }

@@ -92,7 +92,13 @@ impl ProducedBatches {
     }
 
     /// Records that a leader appended the batch that was sent with this checksum.
-    pub(super) fn on_appended(&mut self, tp: &TopicPartition, (base_offset, last_offset): (i64, i64), epoch: i32, crc: u32) {
+    pub(super) fn on_appended(
+        &mut self,
+        tp: &TopicPartition,
+        (base_offset, last_offset): (i64, i64),
+        epoch: i32,
+        crc: u32,
+    ) {
         let index = self.in_flight.iter().position(|batch| batch.0 == crc);
         let Some((_, bytes)) = index.and_then(|index| self.in_flight.remove(index)) else { return };
         let epochs = Arc::make_mut(self.appended.entry(tp.clone()).or_default());

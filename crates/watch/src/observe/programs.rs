@@ -8,7 +8,12 @@ use terrarium_model::scene::{ConsumerView, Delta, HostView, ProducerView, Progra
 
 impl Observer {
     /// Updates every program and adds the hosts of the running ones to `running_hosts`. Returns whether a consumer was added.
-    pub(super) fn update_programs(&mut self, world: &World, running_hosts: &mut SortedSet<u32>, delta: &mut Delta) -> bool {
+    pub(super) fn update_programs(
+        &mut self,
+        world: &World,
+        running_hosts: &mut SortedSet<u32>,
+        delta: &mut Delta,
+    ) -> bool {
         let hosts = self.scene.hosts.iter().filter(|(_, host)| host.program.is_some());
         let mut consumer_added = false;
         for (id, previous) in hosts.map(|(id, host)| (*id, host.clone())).collect::<Vec<_>>() {
@@ -27,7 +32,11 @@ impl Observer {
             match &clients.consumer {
                 Some(client) => {
                     consumer_added |= !self.scene.consumers.contains_key(&name);
-                    delta.consumers.put(&mut self.scene.consumers, name, consumer_view(id, client, program.is_stopping()));
+                    delta.consumers.put(
+                        &mut self.scene.consumers,
+                        name,
+                        consumer_view(id, client, program.is_stopping()),
+                    );
                 }
                 None => delta.consumers.remove(&mut self.scene.consumers, &name),
             }

@@ -177,8 +177,10 @@ impl Observer {
     fn error_readouts(&self, world: &World) -> Vec<Readout> {
         let newest_tool = self.scene.hosts.iter().rfind(|(_, view)| view.role == Role::Tool).map(|(host, _)| *host);
         let mut clients_by_error: Vec<(Vec<Arc<str>>, String)> = Vec::new();
-        for (host, view) in self.scene.hosts.iter().filter(|(host, _)| !terrarium_model::scene::is_real_client(**host)) {
-            let recorded_error = self.digest.details.errors.iter().find(|(own, ..)| own.0 == *host).map(|(.., error)| &**error);
+        for (host, view) in self.scene.hosts.iter().filter(|(host, _)| !terrarium_model::scene::is_real_client(**host))
+        {
+            let recorded_error =
+                self.digest.details.errors.iter().find(|(own, ..)| own.0 == *host).map(|(.., error)| &**error);
             let error = match view.role {
                 Role::Tool => {
                     world.tool_output(HostId(*host)).filter(|_| newest_tool == Some(*host)).and_then(|output| {

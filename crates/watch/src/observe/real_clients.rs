@@ -1,13 +1,14 @@
 //! Puts real clients on the stage, each as a separate host.
 
 use super::Observer;
-use super::traffic::{Client, PRODUCER_SLOT, ClientInstance, STANDALONE_SLOT, is_producer};
+use super::traffic::{Client, ClientInstance, PRODUCER_SLOT, STANDALONE_SLOT, is_producer};
 use crate::base::{SimDuration, SimTime, SortedMap, SortedSet, TopicPartition};
 use crate::sim::{World, real_client_host};
 use crate::wire::api_key_name;
 use std::sync::Arc;
 use terrarium_model::scene::{
-    ClientKnowledge, ConsumerView, Delta, ConsumedRecord, HostView, OutgoingRecord, Process, ProducerView, RealClient, Role, is_real_client,
+    ClientKnowledge, ConsumedRecord, ConsumerView, Delta, HostView, OutgoingRecord, Process, ProducerView, RealClient,
+    Role, is_real_client,
 };
 
 /// How long a producer or a standalone consumer stays on the stage without a connection. It may be waiting to retry.
@@ -40,8 +41,12 @@ impl Observer {
         }
         let clients = self.digest.traffic.clients.clone();
         let (mut cards, mut names) = (Vec::new(), SortedSet::new());
-        names.extend(self.scene.hosts.iter().filter(|(host, _)| !is_real_client(**host)).map(|(_, view)| view.name.clone()));
-        clients.iter().for_each(|(key, client)| self.collect_cards(world, *key, client, &mut names, &mut cards));
+        names.extend(
+            self.scene.hosts.iter().filter(|(host, _)| !is_real_client(**host)).map(|(_, view)| view.name.clone()),
+        );
+        for (key, client) in clients.iter() {
+            self.collect_cards(world, *key, client, &mut names, &mut cards);
+        }
         let is_current = |host: u32, name: &Arc<str>| cards.iter().any(|card| card.host == host && card.name == *name);
         let old = self.scene.real.keys().map(|host| (*host, self.scene.host_name(*host)));
         let gone: Vec<(u32, Arc<str>)> = old.filter(|(host, name)| !is_current(*host, name)).collect();
@@ -53,7 +58,9 @@ impl Observer {
             delta.producers.remove(&mut self.scene.producers, name);
             delta.consumers.remove(&mut self.scene.consumers, name);
         }
-        cards.into_iter().for_each(|card| self.update_card(world, card, delta));
+        for card in cards {
+            self.update_card(world, card, delta);
+        }
         if has_changed {
             self.update_links(world, delta);
         }
@@ -97,10 +104,16 @@ impl Observer {
         }
     }
 
-    fn update_card(&mut self, world: &World, ClientCard { host, name, client, instance, brokers }: ClientCard<'_>, delta: &mut Delta) {
+    fn update_card(
+        &mut self,
+        world: &World,
+        ClientCard { host, name, client, instance, brokers }: ClientCard<'_>,
+        delta: &mut Delta,
+    ) {
         let empty = ClientInstance::default();
         let (slot, instance) = instance.map_or((None, &empty), |(slot, instance)| (Some(slot), instance));
-        let mut knowledge = ClientKnowledge { leaders: self.last_serving_brokers(instance), ..ClientKnowledge::default() };
+        let mut knowledge =
+            ClientKnowledge { leaders: self.last_serving_brokers(instance), ..ClientKnowledge::default() };
         let role = match slot {
             None => Role::Tool,
             Some(slot) if is_producer(slot) => {
@@ -183,7 +196,11 @@ fn consumer_view(host: u32, slot: u32, instance: &ClientInstance, is_connected: 
         rebalances: instance.is_joining,
         is_closing: false,
         assigned: if slot == STANDALONE_SLOT { fetched() } else { instance.assigned.clone() },
-        heartbeat: if is_connected { instance.heartbeat_interval.max(DEFAULT_HEARTBEAT_INTERVAL) } else { DEFAULT_HEARTBEAT_INTERVAL },
+        heartbeat: if is_connected {
+            instance.heartbeat_interval.max(DEFAULT_HEARTBEAT_INTERVAL)
+        } else {
+            DEFAULT_HEARTBEAT_INTERVAL
+        },
         overworked: None,
     }
 }

@@ -74,7 +74,8 @@ impl Observer {
         let (client, slot) = open_owner.or_else(|| self.digest.real_events.get(event.id)?.owner)?;
         let slot_host = slot.map(|slot| client + slot).filter(|host| self.scene.real.contains_key(host));
         let id = &traffic.clients.get(&client)?.id;
-        let host = slot_host.or_else(|| self.scene.real.iter().find(|(_, it)| it.client_id == *id).map(|(host, _)| *host))?;
+        let host =
+            slot_host.or_else(|| self.scene.real.iter().find(|(_, it)| it.client_id == *id).map(|(host, _)| *host))?;
         let mut packet = packet.clone();
         *(if packet.response { &mut packet.to } else { &mut packet.from }) = HostId(host);
         let (host, kind) = (Some(packet.from), TraceKind::Sent { packet, message: message.clone() });
@@ -94,9 +95,10 @@ impl Observer {
             TraceKind::Delayed { sent, arrives: None } if let Some(description) = self.describe_real_message(*sent) => {
                 (Weight::Notable, format!("{description} is stalled."))
             }
-            TraceKind::Sent { packet, message: Message::Response(response) } if is_real_client(packet.to.0) => {
-                (Weight::Notable, format!("{} has the error {}.", self.describe_packet(packet)?, first_error(&response.body)?))
-            }
+            TraceKind::Sent { packet, message: Message::Response(response) } if is_real_client(packet.to.0) => (
+                Weight::Notable,
+                format!("{} has the error {}.", self.describe_packet(packet)?, first_error(&response.body)?),
+            ),
             TraceKind::Sent { packet, .. } if is_real_client(packet.from.0) && packet.api == ApiKey::Produce as i16 => {
                 let [client, broker] = [packet.from, packet.to].map(|host| self.scene.host_name(host.0));
                 (Weight::Routine, format!("{client} sends records to {broker} (Produce)."))

@@ -6,7 +6,8 @@ use terrarium_model::scene::{RegistryView, SubjectView, VersionView};
 pub(crate) fn registry_view(host: u32, registry: &Registry) -> RegistryView {
     let store = registry.store();
     let version_view = |version: &&Version| {
-        let (name, fields, text) = (version.schema.name().into(), version.schema.fields(), version.schema.text().into());
+        let (name, fields, text) =
+            (version.schema.name().into(), version.schema.fields(), version.schema.text().into());
         VersionView { version: version.version, id: version.id, deleted: version.deleted, name, fields, text }
     };
     let subject_view = |subject_versions: &[&Version]| {

@@ -17,13 +17,16 @@ fn assert_same_scenes(script: &str) -> Scene {
         assert_eq!(session.stopped(), None);
         session.advance_within(SimTime::ZERO + SimDuration::from_secs(600), 1);
         let events = session.take_trace();
-        events.iter().for_each(|event| digest.on_event(event));
+        for event in events.iter() {
+            digest.on_event(event);
+        }
         playing.frame(session.world(), &events).delta.apply(&mut from_deltas);
         turn += 1;
         if events.iter().any(|event| matches!(event.kind, crate::sim::TraceKind::Commanded { .. })) {
             last_command_turn = turn;
         }
-        if last_command_turn > 0 && (turn % COMPARE_EVERY_TURNS == 0 || turn - last_command_turn < TURNS_AFTER_COMMAND) {
+        if last_command_turn > 0 && (turn % COMPARE_EVERY_TURNS == 0 || turn - last_command_turn < TURNS_AFTER_COMMAND)
+        {
             let mut seeking = Observer::default();
             seeking.rebuild(session.world(), digest.clone());
             let (now, played, after_seek) = (session.world().now(), playing.scene(), seeking.scene());

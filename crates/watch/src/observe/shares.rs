@@ -110,7 +110,8 @@ impl Observer {
         let tp = &share.partition;
         let log = world.replica(self.scene.partitions.get(tp)?.leader?, tp)?;
         // Rounding lets most frames reuse the previous frame's cells.
-        let from = Some(share.window(MAX_BAR_SLOTS) / 8 * 8).filter(|from| from + (TAIL as i64) < log.log_end_offset())?;
+        let from =
+            Some(share.window(MAX_BAR_SLOTS) / 8 * 8).filter(|from| from + (TAIL as i64) < log.log_end_offset())?;
         let cached = self.scene.groups.get(group).and_then(|it| it.share(tp)).map(|it| &it.cells);
         if let Some(cached) = cached.filter(|it| it.len() == OLDER_CELL_COUNT && it[0].offset == from) {
             return Some(cached.clone());

@@ -36,7 +36,9 @@ impl ObservedSession {
     fn step(&mut self, end: SimTime) -> (bool, usize) {
         let reached_end = self.session.advance_within(end, 1);
         let events = self.session.take_trace();
-        events.iter().for_each(|event| self.digest.on_event(event));
+        for event in events.iter() {
+            self.digest.on_event(event);
+        }
         let frame = self.observer.frame(self.session.world(), &events);
         let sent = frame.sent.len();
         frame.delta.apply(&mut self.scene);

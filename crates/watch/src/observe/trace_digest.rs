@@ -124,7 +124,9 @@ impl TraceDigest {
     }
 
     pub(super) fn on_traffic(&mut self, event: &TraceEvent) {
-        if let Some(request) = self.traffic.on_event(event).filter(|_| !self.is_sampled || self.produced.is_collecting_keys()) {
+        if let Some(request) =
+            self.traffic.on_event(event).filter(|_| !self.is_sampled || self.produced.is_collecting_keys())
+        {
             self.produced.on_produce_request(&request);
         }
     }
@@ -215,7 +217,8 @@ impl TraceDigest {
             }
             Fact::Replicated { partition, base_offset, .. } => self.record_append(partition, host, *base_offset, at),
             Fact::HighWatermark { partition, from, .. } => {
-                self.replica_changes.entry((partition.clone(), host)).or_default().watermark = Some(Change { at, from: *from });
+                self.replica_changes.entry((partition.clone(), host)).or_default().watermark =
+                    Some(Change { at, from: *from });
             }
             Fact::LogStartMoved { partition, to, .. } => {
                 self.replica_changes.entry((partition.clone(), host)).or_default().log_start_offset = *to;
@@ -272,7 +275,8 @@ impl TraceDigest {
         let changes = self.replica_changes.entry(key).or_default();
         // Batches that arrive together count as one append.
         let first = changes.appended.filter(|last| last.at == at && last.from < from);
-        (changes.appended, changes.epoch) = (first.or(Some(Change { at, from })), epoch);
+        changes.appended = first.or(Some(Change { at, from }));
+        changes.epoch = epoch;
     }
 
     fn record_partition_change(&mut self, tp: &TopicPartition, view: PartitionView, at: SimTime) {
@@ -291,7 +295,9 @@ impl TraceDigest {
     }
 
     #[deprecated(note = "renamed to `on_event`")]
-    pub fn hear(&mut self, event: &TraceEvent) { self.on_event(event) }
+    pub fn hear(&mut self, event: &TraceEvent) {
+        self.on_event(event)
+    }
 }
 
 fn push_batch(batches: &mut OrdMap<TopicPartition, VecDeque<Batch>>, tp: &TopicPartition, batch: Batch) {

@@ -11,7 +11,7 @@ use crate::wire::messages::{FetchResponse, ProduceRequest};
 use crate::wire::{ErrorCode, Message, Request, RequestKind, Response, ResponseKind, records};
 use std::collections::VecDeque;
 use std::sync::Arc;
-use terrarium_model::scene::{FIRST_REAL_HOST, ConsumedRecord, OUTSIDE, RATE_WINDOW_SECONDS};
+use terrarium_model::scene::{ConsumedRecord, FIRST_REAL_HOST, OUTSIDE, RATE_WINDOW_SECONDS};
 use uuid::Uuid;
 
 /// The slots of a client's parts. Members take the first free slot from `FIRST_MEMBER_SLOT` on, and further producers from
@@ -154,7 +154,8 @@ impl ClientInstance {
 
 impl Client {
     fn slot_of(&self, group: &str, member: &str) -> Option<u32> {
-        let is_member = |instance: &ClientInstance| instance.member.as_ref().is_some_and(|it| (&*it.0, &*it.1) == (group, member));
+        let is_member =
+            |instance: &ClientInstance| instance.member.as_ref().is_some_and(|it| (&*it.0, &*it.1) == (group, member));
         self.instances.iter().find(|(_, instance)| is_member(instance)).map(|(slot, _)| *slot)
     }
 
@@ -165,8 +166,13 @@ impl Client {
             return None;
         }
         self.slot_of(group, member).or_else(|| {
-            let slot = (FIRST_MEMBER_SLOT..FIRST_EXTRA_PRODUCER_SLOT).find(|slot| !self.instances.contains_key(slot))?;
-            let instance = ClientInstance { member: Some((group.into(), member.into())), is_joining: true, ..ClientInstance::default() };
+            let slot =
+                (FIRST_MEMBER_SLOT..FIRST_EXTRA_PRODUCER_SLOT).find(|slot| !self.instances.contains_key(slot))?;
+            let instance = ClientInstance {
+                member: Some((group.into(), member.into())),
+                is_joining: true,
+                ..ClientInstance::default()
+            };
             self.instances.insert(slot, instance);
             Some(slot)
         })
@@ -183,7 +189,9 @@ impl Traffic {
                 self.topics.retain(|_, name| name != topic);
                 for (_, client) in self.clients.iter_mut() {
                     let instances = Arc::make_mut(client).instances.values_mut();
-                    instances.for_each(|instance| instance.flows.retain(|tp, _| tp.topic != *topic));
+                    for instance in instances {
+                        instance.flows.retain(|tp, _| tp.topic != *topic);
+                    }
                 }
             }
             _ if self.outside.is_none() => {}
@@ -211,7 +219,9 @@ impl Traffic {
                 | Fact::MemberReplaced { group, old: member, .. },
             ) => {
                 let found = self.clients.iter().find_map(|(id, client)| Some((*id, client.slot_of(group, member)?)));
-                found.into_iter().for_each(|(client, slot)| self.remove_member(client, slot));
+                if let Some((client, slot)) = found {
+                    self.remove_member(client, slot);
+                }
             }
             _ => {}
         }
@@ -221,7 +231,16 @@ impl Traffic {
     fn remove_member(&mut self, client: u32, slot: u32) {
         if let Some(client) = self.clients.get_mut(&client).map(Arc::make_mut) {
             let as_former_member = |instance| {
-                (slot, ClientInstance { member: None, assigned: Vec::new(), flows: SortedMap::new(), is_joining: false, ..instance })
+                (
+                    slot,
+                    ClientInstance {
+                        member: None,
+                        assigned: Vec::new(),
+                        flows: SortedMap::new(),
+                        is_joining: false,
+                        ..instance
+                    },
+                )
             };
             client.former_member = client.instances.remove(&slot).map(as_former_member);
         }
@@ -279,7 +298,9 @@ impl Traffic {
                 }
                 if body.acks == 0 {
                     // No response will say where the records went.
-                    connection.produced.drain(..).for_each(|(tp, count)| instance.record_served(tp, packet.to, (count, 0), at));
+                    for (tp, count) in connection.produced.drain(..) {
+                        instance.record_served(tp, packet.to, (count, 0), at);
+                    }
                 }
                 return Some(body);
             }
@@ -308,7 +329,8 @@ impl Traffic {
             }
             RequestKind::ShareGroupHeartbeat(body) => {
                 let slot = client.join(&body.group_id, &body.member_id)?;
-                (connection.slot, connection.group) = (Some(slot), Some(body.group_id.as_str().into()));
+                connection.slot = Some(slot);
+                connection.group = Some(body.group_id.as_str().into());
                 client.instances.get_mut(&slot)?.is_share = true;
                 if body.member_epoch < 0 {
                     let client = connection.client;
@@ -323,7 +345,13 @@ impl Traffic {
         None
     }
 
-    fn handle_response(&mut self, conn: ConnId, body: &ResponseKind, produced: &RecordCounts, at: SimTime) -> Option<()> {
+    fn handle_response(
+        &mut self,
+        conn: ConnId,
+        body: &ResponseKind,
+        produced: &RecordCounts,
+        at: SimTime,
+    ) -> Option<()> {
         if let ResponseKind::Fetch(body) = body {
             self.handle_fetch_response(conn, body, at);
         }
@@ -332,14 +360,21 @@ impl Traffic {
         let error = first_error(body);
         match (body, error) {
             (ResponseKind::Produce(body), _) => {
-                let instance =
-                    client.instances.get_mut(&connection.slot.filter(|slot| is_producer(*slot)).unwrap_or(PRODUCER_SLOT))?;
+                let instance = client
+                    .instances
+                    .get_mut(&connection.slot.filter(|slot| is_producer(*slot)).unwrap_or(PRODUCER_SLOT))?;
                 for topic in &body.responses {
                     let name = topic_name(&self.topics, &topic.name, topic.topic_id);
                     for partition in topic.partition_responses.iter().filter(|partition| partition.error_code == 0) {
-                        let is_same_partition = |tp: &TopicPartition| tp.partition == partition.index && Some(&tp.topic) == name.as_ref();
+                        let is_same_partition =
+                            |tp: &TopicPartition| tp.partition == partition.index && Some(&tp.topic) == name.as_ref();
                         if let Some((tp, count)) = produced.iter().find(|(tp, _)| is_same_partition(tp)) {
-                            instance.record_served(tp.clone(), connection.broker, (*count, partition.base_offset + count), at);
+                            instance.record_served(
+                                tp.clone(),
+                                connection.broker,
+                                (*count, partition.base_offset + count),
+                                at,
+                            );
                         }
                     }
                 }
@@ -356,12 +391,14 @@ impl Traffic {
             (ResponseKind::ConsumerGroupHeartbeat(body), None) if body.member_epoch > 0 => {
                 connection.slot = client.join(connection.group.as_ref()?, body.member_id.as_ref()?);
                 let instance = client.instances.get_mut(&connection.slot?)?;
-                (instance.generation, instance.is_joining) = (body.member_epoch, false);
+                instance.generation = body.member_epoch;
+                instance.is_joining = false;
                 instance.heartbeat_interval = SimDuration::from_millis(body.heartbeat_interval_ms.max(0) as u64);
             }
             (ResponseKind::ShareGroupHeartbeat(body), None) => {
                 let instance = client.instances.get_mut(&connection.slot?)?;
-                (instance.generation, instance.is_joining) = (body.member_epoch, false);
+                instance.generation = body.member_epoch;
+                instance.is_joining = false;
                 let mut assigned = Vec::new();
                 for topic in &body.assignment.as_ref()?.topic_partitions {
                     let name = self.topics.get(&topic.topic_id)?;
@@ -374,7 +411,8 @@ impl Traffic {
                 for topic in &body.responses {
                     let name = self.topics.get(&topic.topic_id)?;
                     for partition in topic.partitions.iter().filter(|partition| partition.error_code == 0) {
-                        let count = partition.acquired_records.iter().map(|run| run.last_offset - run.first_offset + 1).sum();
+                        let count =
+                            partition.acquired_records.iter().map(|run| run.last_offset - run.first_offset + 1).sum();
                         let end = partition.acquired_records.last().map_or(0, |run| run.last_offset + 1);
                         instance.record_served(
                             TopicPartition::new(name.clone(), partition.partition_index),
@@ -405,11 +443,13 @@ impl Traffic {
         for topic in &body.responses {
             let Some(name) = topic_name(&self.topics, &topic.topic, topic.topic_id) else { continue };
             for partition in topic.partitions.iter().filter(|partition| partition.error_code == 0) {
-                let (mut rest, mut count, mut end) = (partition.records.as_deref().unwrap_or_default(), 0, partition.high_watermark);
+                let (mut rest, mut count, mut end) =
+                    (partition.records.as_deref().unwrap_or_default(), 0, partition.high_watermark);
                 // The last batch may be truncated.
                 while let Some(header) = records::header(rest).ok().filter(|header| header.size <= rest.len()) {
                     if !header.is_control() {
-                        (count, end) = (count + i64::from(header.record_count), header.next_offset());
+                        count = count + i64::from(header.record_count);
+                        end = header.next_offset();
                     }
                     rest = &rest[header.size..];
                 }
@@ -419,8 +459,11 @@ impl Traffic {
         let slot = self.consumer_slot(conn, &served.first()?.0)?;
         let connection = self.connections.get_mut(&conn)?;
         let instance = Arc::make_mut(self.clients.get_mut(&connection.client)?).instances.entry(slot).or_default();
-        (connection.slot, instance.read_committed) = (Some(slot), connection.read_committed);
-        served.into_iter().for_each(|(tp, records)| instance.record_served(tp, connection.broker, records, at));
+        connection.slot = Some(slot);
+        instance.read_committed = connection.read_committed;
+        for (tp, records) in served {
+            instance.record_served(tp, connection.broker, records, at);
+        }
         Some(())
     }
 
@@ -434,13 +477,15 @@ impl Traffic {
         let instances = &self.clients.get(&connection.client)?.instances;
         let batch = request.topic_data.first()?.partition_data.first()?.records.as_deref()?;
         let producer_id = Some(records::header(batch).ok()?.producer_id).filter(|id| *id >= 0);
-        if let Some((slot, _)) = instances.iter().find(|(_, instance)| producer_id.is_some() && instance.producer_id == producer_id)
+        if let Some((slot, _)) =
+            instances.iter().find(|(_, instance)| producer_id.is_some() && instance.producer_id == producer_id)
         {
             return Some(*slot);
         }
         let is_taken = |slot: u32| {
             let differs = instances.get(&slot).is_some_and(|instance| instance.producer_id != producer_id);
-            let mut used = self.connections.values().filter(|it| it.client == connection.client && it.slot == Some(slot));
+            let mut used =
+                self.connections.values().filter(|it| it.client == connection.client && it.slot == Some(slot));
             // A connection that's waiting for a response may be the one that this producer has given up on.
             used.any(|it| differs || it.broker == connection.broker && it.produced.is_empty())
         };
@@ -452,12 +497,16 @@ impl Traffic {
     fn consumer_slot(&self, conn: ConnId, tp: &TopicPartition) -> Option<u32> {
         let connection = self.connections.get(&conn)?;
         let client = self.clients.get(&connection.client)?;
-        let owners = || client.instances.iter().filter(|(_, instance)| instance.assigned.binary_search(tp).is_ok()).map(|it| *it.0);
+        let owners = || {
+            client.instances.iter().filter(|(_, instance)| instance.assigned.binary_search(tp).is_ok()).map(|it| *it.0)
+        };
         let connection_count = |slot: &u32| {
-            let others = self.connections.values().filter(|it| (it.client, it.broker) == (connection.client, connection.broker));
+            let others =
+                self.connections.values().filter(|it| (it.client, it.broker) == (connection.client, connection.broker));
             others.filter(|it| it.slot == Some(*slot) && it.group.is_none()).count()
         };
-        let owner = owners().find(|slot| connection.slot == Some(*slot)).or_else(|| owners().min_by_key(connection_count));
+        let owner =
+            owners().find(|slot| connection.slot == Some(*slot)).or_else(|| owners().min_by_key(connection_count));
         owner.or((!client.has_joined).then_some(STANDALONE_SLOT))
     }
 }
@@ -477,24 +526,36 @@ pub(super) fn first_error(body: &ResponseKind) -> Option<ErrorCode> {
             first_nonzero(response.responses.iter().flat_map(|it| &it.partition_responses).map(|it| it.error_code))
         }
         ResponseKind::Fetch(response) if response.error_code != 0 => response.error_code,
-        ResponseKind::Fetch(response) => first_nonzero(response.responses.iter().flat_map(|response| &response.partitions).map(|response| response.error_code)),
-        ResponseKind::ListOffsets(response) => first_nonzero(response.topics.iter().flat_map(|response| &response.partitions).map(|response| response.error_code)),
-        ResponseKind::OffsetCommit(response) => first_nonzero(response.topics.iter().flat_map(|response| &response.partitions).map(|response| response.error_code)),
+        ResponseKind::Fetch(response) => first_nonzero(
+            response.responses.iter().flat_map(|response| &response.partitions).map(|response| response.error_code),
+        ),
+        ResponseKind::ListOffsets(response) => first_nonzero(
+            response.topics.iter().flat_map(|response| &response.partitions).map(|response| response.error_code),
+        ),
+        ResponseKind::OffsetCommit(response) => first_nonzero(
+            response.topics.iter().flat_map(|response| &response.partitions).map(|response| response.error_code),
+        ),
         ResponseKind::TxnOffsetCommit(response) => {
             first_nonzero(response.topics.iter().flat_map(|it| &it.partitions).map(|it| it.error_code))
         }
-        ResponseKind::OffsetFetch(response) => first_nonzero(response.groups.iter().map(|response| response.error_code).chain([response.error_code])),
+        ResponseKind::OffsetFetch(response) => {
+            first_nonzero(response.groups.iter().map(|response| response.error_code).chain([response.error_code]))
+        }
         ResponseKind::FindCoordinator(response) => {
             first_nonzero(response.coordinators.iter().map(|it| it.error_code).chain([response.error_code]))
         }
         ResponseKind::Metadata(response) => first_nonzero(response.topics.iter().map(|response| response.error_code)),
-        ResponseKind::CreateTopics(response) => first_nonzero(response.topics.iter().map(|response| response.error_code)),
+        ResponseKind::CreateTopics(response) => {
+            first_nonzero(response.topics.iter().map(|response| response.error_code))
+        }
         ResponseKind::JoinGroup(response) => response.error_code,
         ResponseKind::SyncGroup(response) => response.error_code,
         ResponseKind::Heartbeat(response) => response.error_code,
         ResponseKind::ConsumerGroupHeartbeat(response) => response.error_code,
         ResponseKind::ShareGroupHeartbeat(response) => response.error_code,
-        ResponseKind::ShareFetch(response) | ResponseKind::ShareAcknowledge(response) => super::signal::share_error(response),
+        ResponseKind::ShareFetch(response) | ResponseKind::ShareAcknowledge(response) => {
+            super::signal::share_error(response)
+        }
         ResponseKind::InitProducerId(response) => response.error_code,
         ResponseKind::AddOffsetsToTxn(response) => response.error_code,
         ResponseKind::EndTxn(response) => response.error_code,

@@ -129,7 +129,9 @@ impl Observer {
             }
         }
         let gone: Vec<Arc<str>> = self.scene.znodes.keys().filter(|path| tree.get(path).is_none()).cloned().collect();
-        gone.iter().for_each(|path| delta.znodes.remove(&mut self.scene.znodes, path));
+        for path in gone.iter() {
+            delta.znodes.remove(&mut self.scene.znodes, path);
+        }
     }
 }
 
@@ -147,7 +149,10 @@ fn server_view(host: HostId, server: &ZooKeeperServer) -> ZooKeeperView {
 fn watches(world: &World) -> SortedMap<Arc<str>, Vec<u32>> {
     let mut hosts_by_path: SortedMap<Arc<str>, Vec<u32>> = SortedMap::new();
     for watch in world.zookeeper_servers().flat_map(|(_, server)| server.watches()) {
-        hosts_by_path.entry(watch.path.into()).or_default().extend(world.zookeeper_client(watch.session).map(|host| host.0));
+        hosts_by_path
+            .entry(watch.path.into())
+            .or_default()
+            .extend(world.zookeeper_client(watch.session).map(|host| host.0));
     }
     for hosts in hosts_by_path.values_mut() {
         hosts.order();

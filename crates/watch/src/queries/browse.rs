@@ -86,7 +86,7 @@ mod tests {
     use crate::session::Session;
     use crate::sim::Command;
     use terrarium_model::inspector::Format;
-    use terrarium_model::inspector::{send_line, format_bytes};
+    use terrarium_model::inspector::{format_bytes, send_line};
 
     fn tp() -> TopicPartition {
         TopicPartition::new("orders", 0)

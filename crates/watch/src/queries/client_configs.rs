@@ -217,7 +217,9 @@ fn keys_text(keys: &Keys) -> String {
     match *keys {
         Keys::None => "none".into(),
         Keys::Uniform(keys) => format!("uniform:{keys}"),
-        Keys::Zipf { keys, exponent_thousandths } => format!("zipf:{keys},{}", format_thousandths(exponent_thousandths.into())),
+        Keys::Zipf { keys, exponent_thousandths } => {
+            format!("zipf:{keys},{}", format_thousandths(exponent_thousandths.into()))
+        }
         Keys::Hot { keys, share_thousandths } => format!("hot:{keys},{}", format_thousandths(share_thousandths.into())),
     }
 }
@@ -233,7 +235,9 @@ pub(crate) fn consumer_settings(consumer: &Consumer) -> Vec<(&'static str, Strin
     settings.push(match consumer.reads() {
         Reads::All(topics) | Reads::Topics(topics) => ("--topic", topics.join(",")),
         Reads::Pattern(pattern) | Reads::BrokerPattern(pattern) => ("--include", pattern.clone()),
-        Reads::Partitions(partitions) => ("--assign", partitions.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")),
+        Reads::Partitions(partitions) => {
+            ("--assign", partitions.iter().map(ToString::to_string).collect::<Vec<_>>().join(","))
+        }
     });
     settings.extend([("--work", application.work.to_string()), ("--commit", commits_text(application.commits).into())]);
     settings.push(("--on-close", if application.on_close == OnClose::Drop { "drop" } else { "finish" }.into()));
@@ -405,7 +409,9 @@ mod tests {
         }
         for config in [config, ProducerConfig::default()] {
             let (values, mut restored) = (producer_configs(&config), ProducerConfig::default());
-            values.iter().for_each(|(name, value)| restored.set(name, value).expect("the value is valid"));
+            for (name, value) in values.iter() {
+                restored.set(name, value).expect("the value is valid");
+            }
             assert_eq!(producer_configs(&restored), values);
             assert_eq!(restored.validate(), Ok(()));
         }
@@ -420,7 +426,9 @@ mod tests {
         }
         for config in [config, ConsumerConfig::default()] {
             let (values, mut restored) = (consumer_configs(&config), ConsumerConfig::default());
-            values.iter().for_each(|(name, value)| restored.set(name, value).expect("the value is valid"));
+            for (name, value) in values.iter() {
+                restored.set(name, value).expect("the value is valid");
+            }
             assert_eq!(consumer_configs(&restored), values);
             assert_eq!(restored.validate(), Ok(()));
         }
@@ -436,7 +444,8 @@ mod tests {
         assert!(configs.iter().all(|(name, _)| producers.iter().any(|known| known == name)), "{configs:?}");
         let mut config = ConsumerConfig::default();
         let protocol_configs = [("group.protocol", "consumer"), ("group.remote.assignor", "uniform")];
-        for (name, value) in [("group.id", "g"), ("group.instance.id", "i"), ("client.id", "c")].into_iter().chain(protocol_configs)
+        for (name, value) in
+            [("group.id", "g"), ("group.instance.id", "i"), ("client.id", "c")].into_iter().chain(protocol_configs)
         {
             config.set(name, value).expect("the value is valid");
         }
@@ -448,6 +457,9 @@ mod tests {
     fn rates_are_formatted_in_script_syntax() {
         let text = |us| rate_text(SimDuration(us));
         assert_eq!([text(200_000), text(333_333), text(2_000_000), text(1)], ["5/s", "3/s", "30/m", "1000000/s"]);
-        assert_eq!((format_thousandths(900), format_thousandths(1_000), format_thousandths(1_050)), ("0.9".into(), "1".into(), "1.05".into()));
+        assert_eq!(
+            (format_thousandths(900), format_thousandths(1_000), format_thousandths(1_050)),
+            ("0.9".into(), "1".into(), "1.05".into())
+        );
     }
 }

@@ -78,8 +78,11 @@ impl RowBuilder<'_> {
             bytes.iter().fold(sign, |value: i64, byte| value << 8 | i64::from(*byte))
         };
         for (name, at, width) in BATCH_HEADER_FIELDS {
-            let value =
-                if name == "crc" { format!("0x{:08x}", read_int(at, width) as u32) } else { read_int(at, width).to_string() };
+            let value = if name == "crc" {
+                format!("0x{:08x}", read_int(at, width) as u32)
+            } else {
+                read_int(at, width).to_string()
+            };
             self.add(depth, name, value, batch.start + at..batch.start + at + width);
         }
         let records_start = batch.start + BATCH_HEADER_LEN;
@@ -92,7 +95,8 @@ impl RowBuilder<'_> {
         let mut index = 0;
         while at < batch.end {
             let Some(end) = self.add_record(depth, index, at, batch.end) else { return };
-            (at, index) = (end, index + 1);
+            at = end;
+            index = index + 1;
         }
     }
 
@@ -296,7 +300,12 @@ fn dissect_http(frame: &[u8], body: usize) -> Dissection {
         at += line.len() + 2;
     }
     if !body.is_empty() {
-        rows.add(0, "Body", String::from_utf8_lossy(&body[..body.len().min(MAX_SHOWN_BYTES)]).into(), head.len()..frame.len());
+        rows.add(
+            0,
+            "Body",
+            String::from_utf8_lossy(&body[..body.len().min(MAX_SHOWN_BYTES)]).into(),
+            head.len()..frame.len(),
+        );
     }
     let bytes = frame[..frame.len().min(MAX_SHOWN_BYTES)].to_vec();
     Dissection { rows: rows.rows, size: frame.len() as u32, bytes, ..Dissection::default() }
@@ -342,7 +351,8 @@ mod tests {
         assert_eq!(value("RequestApiKey"), Some("0 Produce"));
         assert_eq!((value("Acks"), value("CorrelationId")), (Some("-1 all"), Some("211")));
         assert_eq!((value("recordsCount"), value("magic")), (Some("2"), Some("2")));
-        let keys: Vec<&str> = dissection.rows.iter().filter(|row| row.name == "key").map(|row| row.value.as_str()).collect();
+        let keys: Vec<&str> =
+            dissection.rows.iter().filter(|row| row.name == "key").map(|row| row.value.as_str()).collect();
         assert_eq!(keys, ["\"cart-04\"", "\"cart-05\""]);
         assert_eq!(value("header \"trace\""), Some("0x0001"));
     }

@@ -15,7 +15,8 @@ pub(super) fn check(draft: &Experiment) -> FormCheck {
         Ok(original) => original,
         Err(error) => return FormCheck { experiment: draft.clone(), errors: vec![(Field::Script, error.message)] },
     };
-    let changed = (0..draft.parameters.len()).filter(|index| original.parameters.get(*index) != draft.parameters.get(*index));
+    let changed =
+        (0..draft.parameters.len()).filter(|index| original.parameters.get(*index) != draft.parameters.get(*index));
     let mut rejected: Vec<Field> =
         changed.map(Field::Parameter).chain((0..draft.vary.len()).map(Field::Varied)).chain([Field::Seeds]).collect();
     let mut valid = original.clone();

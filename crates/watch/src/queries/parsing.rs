@@ -34,14 +34,20 @@ pub fn parse(request: &Parse) -> Parsed {
 
 /// Returns a form's first invalid field and the reason. Unlike [`Draft::mistake`], this also checks topic configs.
 pub fn check_draft(draft: &Draft) -> Option<(usize, String)> {
-    draft.mistake().or_else(|| draft.topic_configs().and_then(|(field, text)| Some((field, topic_configs_error(text)?))))
+    draft
+        .mistake()
+        .or_else(|| draft.topic_configs().and_then(|(field, text)| Some((field, topic_configs_error(text)?))))
 }
 
 fn parse_config(name: &str, text: &str, cluster: Option<&str>) -> Result<ConfigReport, (u32, String)> {
     if FileKind::of(name, text) == FileKind::Client {
         let spec = cluster.and_then(|script| Script::parse(script).ok()).map(|script| script.spec);
         let report = spec.map(|spec| check_client(text, &spec)).unwrap_or_default();
-        return Ok(config_report("Client properties, checked against the current cluster’s setup.".into(), report, None));
+        return Ok(config_report(
+            "Client properties, checked against the current cluster’s setup.".into(),
+            report,
+            None,
+        ));
     }
     let imported = Imported::read(name, text, &|_| None);
     let imported = imported.map_err(|error| (error.line, error.message))?;

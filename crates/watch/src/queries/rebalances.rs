@@ -68,7 +68,9 @@ impl RebalanceLog {
 
     /// Whether [`Self::ownership_changes`] still has every change after `at`.
     pub(crate) fn knows_ownership_since(&self, group: &str, at: SimTime) -> bool {
-        self.ownership.get(group).is_none_or(|changes| changes.len() < MAX_EVENTS_PER_GROUP || changes.iter().any(|change| change.0 <= at))
+        self.ownership
+            .get(group)
+            .is_none_or(|changes| changes.len() < MAX_EVENTS_PER_GROUP || changes.iter().any(|change| change.0 <= at))
     }
 
     fn on_message_sent(&mut self, event: &TraceEvent, packet: &Packet, message: &Message) {
@@ -225,7 +227,9 @@ fn add_fact(round: &mut Round, fact: &Fact, at: SimTime) -> bool {
             false
         }
         Fact::GroupTargeted { epoch, .. } => {
-            (round.generation, round.is_of_consumers, round.to) = (Some(*epoch), true, Some(at));
+            round.generation = Some(*epoch);
+            round.is_of_consumers = true;
+            round.to = Some(at);
             true
         }
         Fact::GroupAssigned { .. } | Fact::GroupEmpty { .. } => {
@@ -249,7 +253,9 @@ mod tests {
         let mut session = Session::start(script, 3).expect("the script is valid");
         session.advance_to(SimTime(60_000_000));
         let mut log = RebalanceLog::default();
-        session.take_trace().iter().for_each(|event| log.on_event(event));
+        for event in session.take_trace().iter() {
+            log.on_event(event);
+        }
         let rebalances = log.rebalances("g", |host| session.world().host_name(host).to_owned());
         let generations: Vec<Option<i32>> = rebalances.rounds.iter().map(|round| round.generation).collect();
         assert_eq!(generations, [Some(1), Some(2), Some(3), None], "{:#?}", rebalances.rounds);
@@ -272,11 +278,16 @@ mod tests {
         let mut session = Session::start(script, 3).expect("the script is valid");
         session.advance_to(SimTime(60_000_000));
         let mut log = RebalanceLog::default();
-        session.take_trace().iter().for_each(|event| log.on_event(event));
+        for event in session.take_trace().iter() {
+            log.on_event(event);
+        }
         let rebalances = log.rebalances("g", |host| session.world().host_name(host).to_owned());
         let epochs: Vec<Option<i32>> = rebalances.rounds.iter().map(|round| round.generation).collect();
         assert_eq!(epochs, [Some(1), Some(2), Some(3)], "{:#?}", rebalances.rounds);
         let join_round = &rebalances.rounds[1];
-        assert!(join_round.to.is_some_and(|to| to.since(join_round.from).0 > 1_000_000), "c1 finds out later: {join_round:#?}");
+        assert!(
+            join_round.to.is_some_and(|to| to.since(join_round.from).0 > 1_000_000),
+            "c1 finds out later: {join_round:#?}"
+        );
     }
 }

@@ -33,8 +33,13 @@ pub(crate) fn record_view(world: &World, tp: &TopicPartition, offset: i64) -> Re
         let status = match world.replica(*broker, tp) {
             None => "has no log".to_owned(),
             Some(log) => match log.batches_from(offset).take(1).find(contains_offset) {
-                Some(replica_batch) if replica_batch.crc != batch.crc && record_at(replica_batch, offset).is_none() => COMPACTED_STATUS.into(),
-                Some(replica_batch) if replica_batch.crc != batch.crc && record_at(replica_batch, offset) != record_at(batch, offset) => {
+                Some(replica_batch) if replica_batch.crc != batch.crc && record_at(replica_batch, offset).is_none() => {
+                    COMPACTED_STATUS.into()
+                }
+                Some(replica_batch)
+                    if replica_batch.crc != batch.crc
+                        && record_at(replica_batch, offset) != record_at(batch, offset) =>
+                {
                     format!("has a different record here, from epoch {}", replica_batch.leader_epoch)
                 }
                 Some(_) if offset < world.shown_high_watermark(*broker, tp, log) => {
@@ -118,7 +123,11 @@ mod tests {
         let value = |name: &str| view.rows.iter().find(|(n, _)| n == name).map(|(_, value)| value.as_str());
         assert_eq!((value("Key"), value("Value"), value("Sequence")), (Some("k"), Some("v"), Some("0")));
         assert_eq!(value("State"), Some("committed: the high watermark is 2"));
-        assert!(view.replicas.iter().all(|(_, words)| words == "has it and knows it’s committed"), "{:?}", view.replicas);
+        assert!(
+            view.replicas.iter().all(|(_, words)| words == "has it and knows it’s committed"),
+            "{:?}",
+            view.replicas
+        );
         assert_eq!(view.groups, [("g".to_owned(), "past it: committed offset 2".to_owned())]);
         assert_eq!(record_view(session.world(), &tp, 7).rows, []);
         assert_eq!(record_view(session.world(), &TopicPartition::new("u", 0), 0).rows, []);

@@ -77,13 +77,18 @@ mod tests {
         let deleted_at = 22_000_000 + span.0;
         assert_eq!(segments_at(deleted_at - 50_000)[0].base, 0);
         assert!(segments_at(deleted_at + 50_000)[0].base > 0);
-        assert!(first.deletion_explanation().contains("will be older than retention.ms (20 s)"), "{}", first.deletion_explanation());
+        assert!(
+            first.deletion_explanation().contains("will be older than retention.ms (20 s)"),
+            "{}",
+            first.deletion_explanation()
+        );
     }
 
     #[test]
     fn sizes_and_durations_are_rounded() {
         assert_eq!([812, 2_140, 14_000_000].map(format_size), ["812 B", "2.1 kB", "14 MB"]);
-        let spans = [7_400, 300_000, 10_800_000, 604_800_000].map(|ms| format_approx_duration(SimDuration::from_millis(ms)));
+        let spans =
+            [7_400, 300_000, 10_800_000, 604_800_000].map(|ms| format_approx_duration(SimDuration::from_millis(ms)));
         assert_eq!(spans, ["8 s", "5 min", "3 h", "7 days"]);
     }
 }

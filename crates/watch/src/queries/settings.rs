@@ -25,12 +25,22 @@ pub fn settings(world: &World, owner: &Owner) -> Settings {
         Owner::Topic(topic) => fill_topic_settings(&mut result, world, topic),
         Owner::Brokers => result.own = dynamic_configs(world, Cluster::First, ResourceType::Broker, ""),
         Owner::Broker(id) => fill_broker_settings(&mut result, world, *id),
-        Owner::Producer(name) => fill_client_settings(&mut result, world.upcoming_producer(name).map(client_configs::producer_settings), true),
-        Owner::Consumer(name) => fill_client_settings(&mut result, world.upcoming_consumer(name).map(client_configs::consumer_settings), false),
+        Owner::Producer(name) => fill_client_settings(
+            &mut result,
+            world.upcoming_producer(name).map(client_configs::producer_settings),
+            true,
+        ),
+        Owner::Consumer(name) => fill_client_settings(
+            &mut result,
+            world.upcoming_consumer(name).map(client_configs::consumer_settings),
+            false,
+        ),
         // The first member stands for the group.
-        Owner::Group(group) => {
-            fill_client_settings(&mut result, world.group_consumers(group).next().map(|(_, it)| client_configs::consumer_settings(it)), false)
-        }
+        Owner::Group(group) => fill_client_settings(
+            &mut result,
+            world.group_consumers(group).next().map(|(_, it)| client_configs::consumer_settings(it)),
+            false,
+        ),
     }
     result
 }

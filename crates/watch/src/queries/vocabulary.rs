@@ -100,7 +100,11 @@ fn tool_usage(tool: &str, command: Option<&str>) -> Option<Usage> {
             }
             None if is_in_commands => {
                 let subcommand_usage = if command.is_none() { tool_usage(tool, Some(title)) } else { None };
-                help.commands.push(Usage { name: title.into(), about: about.into(), ..subcommand_usage.unwrap_or_default() });
+                help.commands.push(Usage {
+                    name: title.into(),
+                    about: about.into(),
+                    ..subcommand_usage.unwrap_or_default()
+                });
             }
             None => {}
         }

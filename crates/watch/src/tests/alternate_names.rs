@@ -1,6 +1,6 @@
 //! Every lesson still parses with its alternate names.
 
-use crate::tests::course::{lessons, lesson_source};
+use crate::tests::course::{lesson_source, lessons};
 use terrarium_model::lesson::text_for_seed;
 use terrarium_model::lesson::{CLIENT_NAMES, TOPICS_AND_GROUPS};
 

@@ -7,9 +7,9 @@ use crate::base::{SimDuration, SimTime};
 use crate::history::Watch;
 use crate::session::Session;
 use std::fmt::Write;
+use terrarium_legacy::hall::{Hall, HallLane};
 use terrarium_model::caption::{Caption, CaptionContext, CaptionSpan, CaptionWeight, Captioner, caption, pieces};
 use terrarium_model::playback::{Goal, Player};
-use terrarium_legacy::hall::{Hall, HallLane};
 use terrarium_model::presentation::Subject;
 use terrarium_model::scenarios::Scenario;
 use terrarium_model::scene::{Scene, fixture, waits};
@@ -72,7 +72,11 @@ const CAPTION_SCENARIOS: &[CaptionScenario] = &[
     ("A follower crashes", ORDERS_SETUP, &[("crash broker 1", 18)]),
     ("A leader shuts down gracefully", ORDERS_SETUP, &[("stop broker 2", 18)]),
     ("A leader is paused", ORDERS_SETUP, &[("pause broker 2", 16), ("resume broker 2", 10)]),
-    ("A partition moves", REASSIGNMENT_SETUP, &[("kafka-reassign-partitions.sh --execute --reassignment-json-file plan.json", 12)]),
+    (
+        "A partition moves",
+        REASSIGNMENT_SETUP,
+        &[("kafka-reassign-partitions.sh --execute --reassignment-json-file plan.json", 12)],
+    ),
     ("A follower is cut off", ORDERS_SETUP, &[("cut broker 2 broker 3", 20), ("heal", 10)]),
     (
         "A leader is cut off from the controllers",
@@ -153,7 +157,8 @@ impl Page {
     fn seek(&mut self, goal: Goal) {
         self.player.hold();
         self.watch.seek(goal);
-        let seek_result = std::iter::repeat_with(|| self.watch.continue_seek(1_000)).find_map(|seek_result| seek_result);
+        let seek_result =
+            std::iter::repeat_with(|| self.watch.continue_seek(1_000)).find_map(|seek_result| seek_result);
         self.player.jump(seek_result.expect("it is found"));
     }
 
@@ -208,7 +213,11 @@ fn caption_transcript((title, setup, commands): &CaptionScenario) -> String {
     write_captions(&mut out, &page.shown[shown..]);
     for pair in page.shown.windows(2) {
         let ((current, ms), (next, _)) = (&pair[0], &pair[1]);
-        assert!(*ms + 1.0 >= current.reading_ms() || next.weight > current.weight, "{title}: {} for {ms} ms", current.plain());
+        assert!(
+            *ms + 1.0 >= current.reading_ms() || next.weight > current.weight,
+            "{title}: {} for {ms} ms",
+            current.plain()
+        );
     }
     for (caption, _) in &page.shown {
         let longest = caption.plain().split(". ").map(|sentence| sentence.split_whitespace().count()).max();
@@ -248,7 +257,12 @@ fn captions_give_the_real_reason() {
             "Writes with acks=1 have resumed.",
             "Writes have resumed",
         ),
-        (ORDERS_SETUP, "crash controller 101\ncrash controller 102\ncrash broker 2\n", "majority", "The controller waits"),
+        (
+            ORDERS_SETUP,
+            "crash controller 101\ncrash controller 102\ncrash broker 2\n",
+            "majority",
+            "The controller waits",
+        ),
         (
             ORDERS_SETUP,
             "stop broker 1\nrun 3s\nkafka-configs.sh --topic orders --alter --add-config min.insync.replicas=1\n\
@@ -272,8 +286,9 @@ fn captions_give_the_real_reason() {
 }
 
 fn write_captions(out: &mut String, captions: &[(Caption, f64)]) {
-    captions.iter()
-        .for_each(|(caption, _)| writeln!(out, "  {}", caption.plain()).expect("writing to a `String` cannot fail"));
+    for (caption, _) in captions.iter() {
+        writeln!(out, "  {}", caption.plain()).expect("writing to a `String` cannot fail");
+    }
 }
 
 #[test]
@@ -322,7 +337,11 @@ fn a_presentation_shows_why_a_broker_leads() {
     // Step forward and back. Each stop has its own caption, however close together they are.
     page.seek(Goal::Time(stops[2]));
     page.update_caption(2_000.0);
-    assert!(page.captioner.caption().plain().starts_with("Writes have resumed."), "{}", page.captioner.caption().plain());
+    assert!(
+        page.captioner.caption().plain().starts_with("Writes have resumed."),
+        "{}",
+        page.captioner.caption().plain()
+    );
     page.seek(Goal::Time(stops[1]));
     page.update_caption(FRAME_MS);
     assert_eq!(page.captioner.caption().headline, "Broker 3 is the *new leader* of `orders-0`.");
@@ -365,7 +384,13 @@ fn a_group_presentation_shows_the_assignment() {
 }
 
 fn current_caption(scene: &Scene) -> Caption {
-    caption(&CaptionContext { scene, at: SimTime::ZERO, timeline: &TimelineLog::default(), waits: &[], notable_events: &[] })
+    caption(&CaptionContext {
+        scene,
+        at: SimTime::ZERO,
+        timeline: &TimelineLog::default(),
+        waits: &[],
+        notable_events: &[],
+    })
 }
 
 #[test]

@@ -68,7 +68,8 @@ fn unknown_contexts_have_no_completions() {
 
 #[test]
 fn every_simulated_tool_has_a_description() {
-    let tools: Vec<(String, String)> = vocabulary().tools.iter().map(|it| (it.name.clone(), it.about.clone())).collect();
+    let tools: Vec<(String, String)> =
+        vocabulary().tools.iter().map(|it| (it.name.clone(), it.about.clone())).collect();
     assert!(tools.len() >= 11, "{tools:?}");
     for (name, about) in &tools {
         assert!(about.len() > 10, "{name}: {about}");

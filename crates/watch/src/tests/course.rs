@@ -9,7 +9,8 @@ use terrarium_model::terminal::TimeCommand;
 
 pub(crate) fn lessons() -> &'static [Lesson] {
     static LESSONS: OnceLock<Vec<Lesson>> = OnceLock::new();
-    let parse = |outline: &Outline| Lesson::parse(lesson_source(&outline.id).expect("it has a file")).expect(&outline.id);
+    let parse =
+        |outline: &Outline| Lesson::parse(lesson_source(&outline.id).expect("it has a file")).expect(&outline.id);
     LESSONS.get_or_init(|| terrarium_course::lessons().iter().map(parse).collect())
 }
 

@@ -2,7 +2,7 @@
 
 use crate::base::Rng;
 use crate::script::Position;
-use crate::tests::course::{FORMAT_1, format_2, lessons, lesson_source};
+use crate::tests::course::{FORMAT_1, format_2, lesson_source, lessons};
 use terrarium_model::lesson::{Draft, Field, Phase};
 
 #[test]

@@ -33,7 +33,9 @@ fn fault_menus_depend_on_the_current_state() {
     assert_eq!(line(Tool::Restart, &broker_1, &scene).as_deref(), Some("restart broker 1"), "it runs");
     assert_eq!(line(Tool::Restart, &Selection::Broker(2), &scene).as_deref(), Some("start broker 2"), "it is down");
     assert_eq!(line(Tool::Crash, &Selection::Broker(2), &scene), None, "it is down");
-    let offered_lines = |selection: &Selection| available_actions(selection, &scene).into_iter().map(|offer| offer.line).collect::<Vec<_>>();
+    let offered_lines = |selection: &Selection| {
+        available_actions(selection, &scene).into_iter().map(|offer| offer.line).collect::<Vec<_>>()
+    };
     assert!(offered_lines(&Selection::Broker(2)).contains(&"kafka-cluster.sh unregister --id 2".to_owned()));
     assert!(!offered_lines(&broker_1).iter().any(|line| line.contains("unregister")), "it runs");
     let topic = Selection::Partition(crate::base::TopicPartition::new("orders", 0));
@@ -46,8 +48,11 @@ fn fault_menus_depend_on_the_current_state() {
     assert_eq!(line(Tool::Slow, &link, &scene).as_deref(), Some("heal broker 1 broker 3"), "it is already slow");
     assert_eq!(line(Tool::Cut, &link, &scene).as_deref(), Some("cut broker 1 broker 3"));
     let view = scene.hosts.get_mut(&scene.brokers[&3].host).expect("it exists");
-    (view.skew_ms, view.slow_disk, view.slow_cpu) = (500, 10, 10);
-    let lines: Vec<String> = available_actions(&Selection::Broker(3), &scene).into_iter().map(|offer| offer.line).collect();
+    view.skew_ms = 500;
+    view.slow_disk = 10;
+    view.slow_cpu = 10;
+    let lines: Vec<String> =
+        available_actions(&Selection::Broker(3), &scene).into_iter().map(|offer| offer.line).collect();
     for reset_line in ["skew broker 3 +0ms", "slow disk broker 3 x1", "slow cpu broker 3 x1"] {
         assert!(lines.iter().any(|line| line == reset_line), "{reset_line} in {lines:?}");
         script::Line::parse(reset_line).expect("a valid script line");

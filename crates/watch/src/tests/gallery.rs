@@ -18,7 +18,8 @@ fn every_gallery_scenario_declares_a_tour_that_happens_and_fits() {
         assert!(tour.is_declared && scenario.script.contains("\n#: cast "), "{name} needs a cast and steps");
         assert!((4..=7).contains(&tour.steps.len()), "{name} has {} steps", tour.steps.len());
         for step in &tour.steps {
-            let fits = visible_len(&step.title) <= 32 && visible_len(&step.caption) <= 70 && visible_len(&step.detail) <= 110;
+            let fits =
+                visible_len(&step.title) <= 32 && visible_len(&step.caption) <= 70 && visible_len(&step.detail) <= 110;
             assert!(fits, "{name}: too long: {step:?}");
             assert_eq!(step.caption.matches('*').count(), 2, "{name}: expected one bold phrase: {step:?}");
             assert!(!step.detail.is_empty(), "{name}: missing second line: {step:?}");

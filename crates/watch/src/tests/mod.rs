@@ -1,6 +1,7 @@
 //! Tests of `model` code that need a running engine.
 
 mod additions;
+mod alternate_names;
 mod captions;
 mod completion;
 pub(crate) mod course;
@@ -9,9 +10,8 @@ mod drafts;
 mod faults;
 mod gallery;
 mod lesson_links;
-mod alternate_names;
-mod presenter_notes;
 mod player;
+mod presenter_notes;
 
 mod terms;
 mod tours;

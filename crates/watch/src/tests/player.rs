@@ -188,7 +188,9 @@ fn a_scenario_shows_the_first_records_messages_one_by_one() {
     while page.player().now() < end {
         page.frame();
         let requests = page.player().flights().iter().filter(|packet| !packet.response && !packet.is_idle());
-        requests.for_each(|packet| *frames.entry(packet.api.to_string()).or_default() += 1);
+        for packet in requests {
+            *frames.entry(packet.api.to_string()).or_default() += 1;
+        }
     }
     for api in ["ApiVersions", "Metadata", "InitProducerId", "Produce", "FindCoordinator", "JoinGroup", "Fetch"] {
         assert!(frames.get(api).is_some_and(|frames| *frames >= 6), "{api}: {frames:?}");
@@ -211,7 +213,9 @@ fn a_scenario_shows_every_message_at_low_speed_or_without_auto_tempo() {
 fn going_back_to_the_default_speed_restores_the_default_pace() {
     let seconds_to_the_end = |speeds: &[f64]| {
         let mut page = open_without_tour(Scenario::named("leader-crash").expect("the scenario exists"));
-        speeds.iter().for_each(|factor| page.player_mut().set_speed(Speed::of(*factor).expect("a speed")));
+        for factor in speeds.iter() {
+            page.player_mut().set_speed(Speed::of(*factor).expect("a speed"));
+        }
         let end = page.player().timeline().ready().0 as f64;
         page.seconds_until(300.0, |player| player.now() >= end)
     };
@@ -224,8 +228,9 @@ fn going_back_to_the_default_speed_restores_the_default_pace() {
 fn metric(page: &Playback, name: &str, owner: &str) -> (Option<f64>, Vec<(f64, f64)>) {
     let player = page.player();
     let metrics = player.gauges().metrics(player.scene(), player.now());
-    let is_wanted =
-        |(bean, metric_owner, attribute): &(String, String, &str)| metric_owner == owner && (bean.ends_with(name) || *attribute == name);
+    let is_wanted = |(bean, metric_owner, attribute): &(String, String, &str)| {
+        metric_owner == owner && (bean.ends_with(name) || *attribute == name)
+    };
     let metric = metrics.iter().find(|metric| is_wanted(&metric.name)).expect("the metric");
     let seconds = |at: f64| (at / 1e6).round();
     (metric.now, metric.history.iter().map(|it| (seconds(it.samples[0].0), seconds(it.until))).collect())

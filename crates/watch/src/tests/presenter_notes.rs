@@ -29,7 +29,8 @@ fn notes_follow_the_same_slides_as_the_audience() {
 fn notes_list_what_to_point_at_and_the_setting_for_each_cause() {
     let lesson = released_lesson("6.1").resolve(1).expect("it runs");
     assert_eq!(lesson.speaker_notes(Slide::default()).len(), lesson.marks.len());
-    let settings = (1..=lesson.causes.len()).flat_map(|reasons| lesson.speaker_notes(Slide { step: Step::Why, reasons }));
+    let settings =
+        (1..=lesson.causes.len()).flat_map(|reasons| lesson.speaker_notes(Slide { step: Step::Why, reasons }));
     let settings: Vec<String> = settings.collect();
     assert!(settings.iter().any(|text| text.contains("`broker.session.timeout.ms=9000`")), "{settings:?}");
 }

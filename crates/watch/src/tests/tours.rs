@@ -4,7 +4,7 @@ use crate::base::TopicPartition;
 use crate::history::Playback;
 use crate::lesson::{Lesson, LessonCheck, StartedLesson, check};
 use crate::script::{Line, Statement};
-use crate::tests::course::{FORMAT_1, lesson, lessons, released_lesson, lesson_source};
+use crate::tests::course::{FORMAT_1, lesson, lesson_source, lessons, released_lesson};
 use terrarium_model::lesson::{Draft, Field, Phase, SEEDS};
 use terrarium_model::playback::Goal;
 use terrarium_model::scene::Signal;
@@ -27,7 +27,10 @@ fn every_lesson_has_a_tour_that_fits_the_screen_time_and_an_answer_that_cannot_b
         let (id, tour) = (&resolved.id, watch.tour().expect("every lesson has a tour"));
         assert!((1..=MAX_STEPS).contains(&tour.steps.len()), "{id}");
         assert_eq!(tour.start, resolved.moments.bet, "{id}");
-        assert!(if tour.is_declared { tour.end() <= resolved.moments.end } else { tour.end() == resolved.moments.end }, "{id}");
+        assert!(
+            if tour.is_declared { tour.end() <= resolved.moments.end } else { tour.end() == resolved.moments.end },
+            "{id}"
+        );
         let mut previous = tour.start;
         for step in &tour.steps {
             assert!(previous < step.from && step.from <= step.key, "{id}: {step:?}");
@@ -171,7 +174,8 @@ fn assert_captions_are_true(seeds: u64) {
             let is_in_flight = |signal: Signal| {
                 let mut flights = playback.player().flights().iter().filter(|it| it.signal == signal);
                 flights.any(|flight| {
-                    signal != Signal::Leaders || flight.parts.iter().any(|part| Some(part.value) == leader.map(i64::from))
+                    signal != Signal::Leaders
+                        || flight.parts.iter().any(|part| Some(part.value) == leader.map(i64::from))
                 })
             };
             let world = watch.session().world();

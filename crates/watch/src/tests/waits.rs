@@ -34,7 +34,8 @@ fn start() -> Watch {
 fn the_wait_for_a_crashed_broker_lasts_its_session_timeout() {
     let mut watch = start();
     let pending = waits_after(&mut watch, "crash broker 2", 0.01);
-    let Some(Wait { kind: WaitKind::BrokerSilent { broker: 2 }, since, until, setting, overdue }) = pending.first() else {
+    let Some(Wait { kind: WaitKind::BrokerSilent { broker: 2 }, since, until, setting, overdue }) = pending.first()
+    else {
         panic!("{pending:?}")
     };
     assert_eq!((*until, *overdue), (Some(*since + SimDuration::from_secs(9)), false));
@@ -58,7 +59,10 @@ fn a_crashed_member_causes_a_session_wait_and_then_a_rebalance() {
     let silent = WaitKind::MemberSilent { group: group.clone(), member };
     assert_eq!(pending.iter().map(|wait| &wait.kind).collect::<Vec<_>>(), [&silent]);
     let until = pending[0].until.expect("the session expires");
-    assert_eq!((until.since(pending[0].since), pending[0].setting), (SimDuration::from_secs(45), Some("session.timeout.ms")));
+    assert_eq!(
+        (until.since(pending[0].since), pending[0].setting),
+        (SimDuration::from_secs(45), Some("session.timeout.ms"))
+    );
     let remaining_seconds = until.since(watch.position().at).0 as f64 / 1e6;
     let pending = waits_after(&mut watch, "show time()", remaining_seconds + 0.01);
     let rebalance = WaitKind::Rebalance { group, missing: vec!["c2".into()] };

@@ -26,7 +26,11 @@ pub(super) fn caption_name(host: HostId, roster: &Roster) -> String {
 
 /// Returns the highlight for a command. `selected_hosts` yields the hosts that expressions such as `leader(orders-0)` selected,
 /// in order.
-pub(super) fn command_highlight(line: &str, roster: &Roster, selected_hosts: &mut dyn Iterator<Item = HostId>) -> Option<Highlight> {
+pub(super) fn command_highlight(
+    line: &str,
+    roster: &Roster,
+    selected_hosts: &mut dyn Iterator<Item = HostId>,
+) -> Option<Highlight> {
     match Line::parse(line).ok()?.kind {
         Statement::Fault(fault) => fault_highlight(&fault, roster, selected_hosts),
         Statement::Change(command) => change_highlight(&command),
@@ -70,7 +74,11 @@ pub(super) fn quote(text: &str) -> String {
     }
 }
 
-fn fault_highlight(fault: &Fault, roster: &Roster, selected_hosts: &mut dyn Iterator<Item = HostId>) -> Option<Highlight> {
+fn fault_highlight(
+    fault: &Fault,
+    roster: &Roster,
+    selected_hosts: &mut dyn Iterator<Item = HostId>,
+) -> Option<Highlight> {
     let (mut client, mut is_voter) = (None, false);
     let mut name = |named: &LocatedNode| {
         let name = match &named.node {
@@ -159,9 +167,10 @@ fn change_highlight(command: &Command) -> Option<Highlight> {
         Command::Copier { name, .. } => client_highlight(name, "An application starts", "*starts*"),
         Command::Close { client } => client_highlight(client, "A shutdown", "*shuts down*").tone(Tone::Warn),
         Command::Restart(restart) => client_highlight(restart.client(), "A restart", "*restarts*").tone(Tone::Warn),
-        Command::Send { producer, .. } => {
-            Highlight { kind: HighlightKind::Send, ..client_highlight(producer, "A new record", "has *a new record* to send") }
-        }
+        Command::Send { producer, .. } => Highlight {
+            kind: HighlightKind::Send,
+            ..client_highlight(producer, "A new record", "has *a new record* to send")
+        },
         Command::Call { consumer, call: Call::Seek(partition, to) } => {
             let to = match to {
                 SeekTo::Offset(offset) => format!("offset {offset}"),
@@ -171,12 +180,15 @@ fn change_highlight(command: &Command) -> Option<Highlight> {
             client_highlight(consumer, "A seek", &format!("*seeks to {to}* of `{partition}`")).with_partition(partition)
         }
         Command::Call { consumer, call: Call::Busy(span) } => {
-            let busy = client_highlight(consumer, "A busy consumer", &format!("is *busy for {}*", format_duration(*span)));
+            let busy =
+                client_highlight(consumer, "A busy consumer", &format!("is *busy for {}*", format_duration(*span)));
             Highlight { kind: HighlightKind::Fault, ..busy }
                 .detail("It stops polling, but a group member’s background thread keeps sending heartbeats.")
                 .tone(Tone::Warn)
         }
-        Command::Broker(broker) => plain_highlight("A new broker", format!("Broker {} *joins the cluster*.", broker.id)),
+        Command::Broker(broker) => {
+            plain_highlight("A new broker", format!("Broker {} *joins the cluster*.", broker.id))
+        }
         Command::Clusters(ClusterCommand::Nodes(cluster, NodesFault::Start)) => {
             plain_highlight("A cluster returns", format!("Cluster {cluster} *starts* again."))
         }

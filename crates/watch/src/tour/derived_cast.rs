@@ -1,6 +1,6 @@
 //! Derives a cast and a closing caption for a lesson that doesn't declare its own.
 
-use super::highlights::{Highlights, HighlightKind};
+use super::highlights::{HighlightKind, Highlights};
 use super::roster::Roster;
 use crate::lesson::Text;
 use crate::script::Position;
@@ -79,15 +79,23 @@ impl LessonContext {
         let has_multiple_brokers = world.brokers().count() > 1;
         let (is_partition, is_group) =
             (matches!(self.stage, Subject::Partition(_)), matches!(self.stage, Subject::Group(_)));
-        let has_failover = has_multiple_brokers && has_any(&[HighlightKind::Fencing, HighlightKind::Election, HighlightKind::Offline]);
-        let voters = has_any(&[HighlightKind::QuorumFault, HighlightKind::QuorumElection]) || asks_about(&["controller", "zookeeper-leader"]);
+        let has_failover =
+            has_multiple_brokers && has_any(&[HighlightKind::Fencing, HighlightKind::Election, HighlightKind::Offline]);
+        let voters = has_any(&[HighlightKind::QuorumFault, HighlightKind::QuorumElection])
+            || asks_about(&["controller", "zookeeper-leader"]);
         let counts_work = asks_about(&["duplicates", "unprocessed", "skipped", "worked"]);
         let commits = counts_work || asks_about(&["committed", "lag"]) || has_any(&[HighlightKind::Resume]);
         let mut cast = Cast {
             expected: roster.clients.clone(),
-            controller: voters || has_failover || has_any(&[HighlightKind::Isr]) || (has_multiple_brokers && asks_about(&["leader", "epoch"])),
+            controller: voters
+                || has_failover
+                || has_any(&[HighlightKind::Isr])
+                || (has_multiple_brokers && asks_about(&["leader", "epoch"])),
             voters,
-            followers: has_multiple_brokers && (is_partition || has_any(&[HighlightKind::Isr, HighlightKind::Truncation]) || asks_about(&["isr", "hw"])),
+            followers: has_multiple_brokers
+                && (is_partition
+                    || has_any(&[HighlightKind::Isr, HighlightKind::Truncation])
+                    || asks_about(&["isr", "hw"])),
             metadata: has_failover || has_any(&[HighlightKind::Unreachable]) || asks_about(&["topics"]),
             coordinator: is_group
                 || commits

@@ -24,7 +24,9 @@ pub(super) fn message_highlight(packet: &Packet, kind: (Channel, Signal), roster
             (HighlightKind::Produce, "A write", format!("`{client}` *sends a write* to {broker}."))
         }
         Signal::Records => (HighlightKind::Delivery, "A read", format!("{broker} *returns records* to `{client}`.")),
-        Signal::Ack => (HighlightKind::Ack, "The acknowledgment", format!("{broker} *acknowledges* the write from `{client}`.")),
+        Signal::Ack => {
+            (HighlightKind::Ack, "The acknowledgment", format!("{broker} *acknowledges* the write from `{client}`."))
+        }
         Signal::Error if packet.api == ApiKey::Produce as i16 => {
             (HighlightKind::Rejection, "A rejected write", format!("{broker} returns *an error* to `{client}`."))
         }
@@ -50,7 +52,8 @@ pub(super) fn fact_highlight(fact: &Fact, host: HostId, roster: &Roster, world: 
             None
         }
         Some(client) => {
-            let highlight = client_highlight(fact, &subject, roster.assignment(host)).or_else(|| application_highlight(fact, &subject))?;
+            let highlight = client_highlight(fact, &subject, roster.assignment(host))
+                .or_else(|| application_highlight(fact, &subject))?;
             Some(Highlight { client: Some(client.into()), ..highlight })
         }
         None => partition_highlight(fact, &subject, roster).or_else(|| cluster_highlight(fact, &subject, world)),
@@ -78,19 +81,25 @@ fn format_partitions(partitions: &[TopicPartition]) -> String {
 
 /// The highlight for a client's fact. `assigned` is its assignment before the fact.
 fn client_highlight(fact: &Fact, subject: &dyn Fn() -> String, assigned: &[TopicPartition]) -> Option<Highlight> {
-    let build = |kind: HighlightKind, title: &str, action: &str| Highlight::new(kind, title, format!("{} {action}.", subject()));
+    let build = |kind: HighlightKind, title: &str, action: &str| {
+        Highlight::new(kind, title, format!("{} {action}.", subject()))
+    };
     Some(match fact {
-        Fact::SendFailed { records, error, .. } => {
-            build(HighlightKind::Failure, "The write fails", &format!("*fails to write* {}", count(i64::from(*records), "record")))
-                .detail(format!("The error is `{}`.", error.name()))
-                .tone(Tone::Bad)
+        Fact::SendFailed { records, error, .. } => build(
+            HighlightKind::Failure,
+            "The write fails",
+            &format!("*fails to write* {}", count(i64::from(*records), "record")),
+        )
+        .detail(format!("The error is `{}`.", error.name()))
+        .tone(Tone::Bad),
+        Fact::ClientError { message } => build(HighlightKind::Failure, "An error", "*reports an error*")
+            .detail(capitalize(&quote(message)))
+            .tone(Tone::Bad),
+        Fact::Unreachable { address, .. } => {
+            build(HighlightKind::Unreachable, "No connection", "*can't connect* to the broker")
+                .detail(format!("It's trying `{}`.", quote(address)))
+                .tone(Tone::Warn)
         }
-        Fact::ClientError { message } => {
-            build(HighlightKind::Failure, "An error", "*reports an error*").detail(capitalize(&quote(message))).tone(Tone::Bad)
-        }
-        Fact::Unreachable { address, .. } => build(HighlightKind::Unreachable, "No connection", "*can't connect* to the broker")
-            .detail(format!("It's trying `{}`.", quote(address)))
-            .tone(Tone::Warn),
         Fact::OffsetReset { partition, offset, from: PositionFrom::Committed } => {
             build(HighlightKind::Resume, "Reading resumes", &format!("*resumes at offset {offset}* of `{partition}`"))
                 .detail("That's the group's committed offset.")
@@ -101,17 +110,24 @@ fn client_highlight(fact: &Fact, subject: &dyn Fn() -> String, assigned: &[Topic
                 .detail("With no valid offset to resume from, `auto.offset.reset` decides.")
                 .with_partition(partition)
         }
-        Fact::Processed { partition, last_offset, .. } => {
-            build(HighlightKind::Processing, "Processing", &format!("*processes offset {last_offset}* of `{partition}`"))
-                .with_partition(partition)
-        }
+        Fact::Processed { partition, last_offset, .. } => build(
+            HighlightKind::Processing,
+            "Processing",
+            &format!("*processes offset {last_offset}* of `{partition}`"),
+        )
+        .with_partition(partition),
         Fact::PartitionsRevoked { partitions, .. } if !partitions.is_empty() => {
-            build(HighlightKind::Revocation, "A revocation", &format!("*revokes* {}", format_partitions(partitions))).tone(Tone::Warn)
+            build(HighlightKind::Revocation, "A revocation", &format!("*revokes* {}", format_partitions(partitions)))
+                .tone(Tone::Warn)
         }
         Fact::PartitionsAssigned { owned, .. } | Fact::ShareAssigned { owned, .. } => match owned.as_slice() {
             [] => build(HighlightKind::Assignment, "An empty assignment", "is assigned *no partitions*"),
             owned => {
-                let highlight = build(HighlightKind::Assignment, "A new assignment", &format!("*is assigned* {}", format_partitions(owned)));
+                let highlight = build(
+                    HighlightKind::Assignment,
+                    "A new assignment",
+                    &format!("*is assigned* {}", format_partitions(owned)),
+                );
                 let gained = Vec::from_iter(owned.iter().filter(|partition| !assigned.contains(partition)).cloned());
                 if gained.is_empty() || gained.len() == owned.len() {
                     highlight
@@ -138,17 +154,22 @@ fn client_highlight(fact: &Fact, subject: &dyn Fn() -> String, assigned: &[Topic
             build(HighlightKind::Transaction, "The transaction commits", "*has committed* its transaction")
         }
         Fact::TransactionCalled { call: TransactionCall::Abort, .. } => {
-            build(HighlightKind::Transaction, "The transaction aborts", "*has aborted* its transaction").tone(Tone::Warn)
+            build(HighlightKind::Transaction, "The transaction aborts", "*has aborted* its transaction")
+                .tone(Tone::Warn)
         }
-        Fact::ProducerFenced { .. } => build(HighlightKind::Failure, "A fenced producer", "*is fenced* and can't write anymore")
-            .detail("Its producer epoch is out of date.")
-            .tone(Tone::Bad),
+        Fact::ProducerFenced { .. } => {
+            build(HighlightKind::Failure, "A fenced producer", "*is fenced* and can't write anymore")
+                .detail("Its producer epoch is out of date.")
+                .tone(Tone::Bad)
+        }
         _ => return None,
     })
 }
 
 fn application_highlight(fact: &Fact, subject: &dyn Fn() -> String) -> Option<Highlight> {
-    let build = |title: &str, action: &str| Highlight::new(HighlightKind::Application, title, format!("{} {action}.", subject()));
+    let build = |title: &str, action: &str| {
+        Highlight::new(HighlightKind::Application, title, format!("{} {action}.", subject()))
+    };
     Some(match fact {
         Fact::Connect(ConnectFact::TaskFailed { why: reason, .. }) => {
             build("A task fails", "reports *a failed task*").detail(quote(reason)).tone(Tone::Bad)
@@ -201,7 +222,8 @@ fn partition_highlight(fact: &Fact, subject: &dyn Fn() -> String, roster: &Roste
                 (_, _, Some(broker)) => {
                     let verb = if before.replicas.contains(&broker) { "is back in" } else { "joins" };
                     let caption = format!("Broker {broker} *{verb} the ISR* of `{partition}`.");
-                    Highlight::new(HighlightKind::Isr, "The ISR grows", caption).detail("It has caught up with the leader.")
+                    Highlight::new(HighlightKind::Isr, "The ISR grows", caption)
+                        .detail("It has caught up with the leader.")
                 }
                 _ => return None,
             };
@@ -225,7 +247,8 @@ fn partition_highlight(fact: &Fact, subject: &dyn Fn() -> String, roster: &Roste
             (partition, Highlight::new(HighlightKind::Failure, title, caption).tone(Tone::Warn))
         }
         Fact::SegmentsDeleted { partition, segments, cause, .. } => {
-            let caption = format!("{} *deletes {}* of `{partition}`.", subject(), count(i64::from(*segments), "segment"));
+            let caption =
+                format!("{} *deletes {}* of `{partition}`.", subject(), count(i64::from(*segments), "segment"));
             let detail = match cause {
                 SegmentDeletion::RetentionMs(_) => "The records are older than `retention.ms`.",
                 SegmentDeletion::RetentionBytes(_) => "The log is larger than `retention.bytes`.",
@@ -234,8 +257,11 @@ fn partition_highlight(fact: &Fact, subject: &dyn Fn() -> String, roster: &Roste
             (partition, Highlight::new(HighlightKind::Retention, "Retention", caption).detail(detail).tone(Tone::Warn))
         }
         Fact::LogCleaned { partition, records: (before, after), .. } if after < before => {
-            let highlight =
-                Highlight::new(HighlightKind::Compaction, "Compaction", format!("{} *compacts* `{partition}`.", subject()));
+            let highlight = Highlight::new(
+                HighlightKind::Compaction,
+                "Compaction",
+                format!("{} *compacts* `{partition}`.", subject()),
+            );
             (partition, highlight.detail(format!("It keeps {after} of {before} records. Offsets don't change.")))
         }
         _ => return None,
@@ -246,16 +272,20 @@ fn partition_highlight(fact: &Fact, subject: &dyn Fn() -> String, roster: &Roste
 
 fn cluster_highlight(fact: &Fact, subject: &dyn Fn() -> String, world: &World) -> Option<Highlight> {
     Some(match fact {
-        Fact::BrokerFenced { broker } => {
-            Highlight::new(HighlightKind::Fencing, "A fenced broker", format!("The controller *fences broker {broker}*."))
-                .detail("A fenced broker can't lead any partition.")
-                .tone(Tone::Warn)
-        }
-        Fact::ZkMode(ZkModeFact::BrokerGone { broker }) => {
-            Highlight::new(HighlightKind::Fencing, "A missing broker", format!("{} sees that *broker {broker} is gone*.", subject()))
-                .detail("Its registration has disappeared from ZooKeeper.")
-                .tone(Tone::Warn)
-        }
+        Fact::BrokerFenced { broker } => Highlight::new(
+            HighlightKind::Fencing,
+            "A fenced broker",
+            format!("The controller *fences broker {broker}*."),
+        )
+        .detail("A fenced broker can't lead any partition.")
+        .tone(Tone::Warn),
+        Fact::ZkMode(ZkModeFact::BrokerGone { broker }) => Highlight::new(
+            HighlightKind::Fencing,
+            "A missing broker",
+            format!("{} sees that *broker {broker} is gone*.", subject()),
+        )
+        .detail("Its registration has disappeared from ZooKeeper.")
+        .tone(Tone::Warn),
         Fact::ControllerActive { .. } => {
             let detail = if world.spec().has_zookeeper() {
                 "It was the first to create `/controller`."

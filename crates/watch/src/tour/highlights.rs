@@ -158,7 +158,9 @@ impl Highlights {
         let is_recent = |highlight: &&Highlight| at.since(highlight.step.from) < SHUTDOWN_TIMEOUT;
         let mut recent = self.all.iter().rev().take_while(is_recent);
         recent.any(|highlight| {
-            highlight.client == exit.client && matches!(highlight.kind, HighlightKind::Fault | HighlightKind::Command) && highlight.step.tone != Tone::Plain
+            highlight.client == exit.client
+                && matches!(highlight.kind, HighlightKind::Fault | HighlightKind::Command)
+                && highlight.step.tone != Tone::Plain
         })
     }
 
@@ -180,7 +182,10 @@ impl Highlights {
         let is_repeat = |old: &Highlight| {
             old.kind == new.kind
                 && match new.kind {
-                    HighlightKind::Fault | HighlightKind::QuorumFault | HighlightKind::Repair | HighlightKind::Command => false,
+                    HighlightKind::Fault
+                    | HighlightKind::QuorumFault
+                    | HighlightKind::Repair
+                    | HighlightKind::Command => false,
                     HighlightKind::Tool => old.step.detail == new.step.detail,
                     _ => old.step.title == new.step.title && old.client == new.client,
                 }
@@ -189,10 +194,18 @@ impl Highlights {
         if !self.has_room() || same_kind_count == MAX_PER_KIND || self.all[self.phase_start..].iter().any(is_repeat) {
             return false;
         }
-        if matches!(new.kind, HighlightKind::Fault | HighlightKind::Repair | HighlightKind::Command | HighlightKind::Election | HighlightKind::Exit) {
+        if matches!(
+            new.kind,
+            HighlightKind::Fault
+                | HighlightKind::Repair
+                | HighlightKind::Command
+                | HighlightKind::Election
+                | HighlightKind::Exit
+        ) {
             self.phase_start = self.all.len();
         }
-        (new.step.from, new.step.key) = (at, key);
+        new.step.from = at;
+        new.step.key = key;
         // The controller writes a fencing and its effects as one batch, with the cause last.
         let is_effect = |old: &&Highlight| {
             new.kind == HighlightKind::Fencing
@@ -222,7 +235,8 @@ impl Highlights {
                 let same_kind = picked.iter().filter(|old| old.kind == highlight.kind);
                 let penalty = |old: &Highlight| if old.step.caption == highlight.step.caption { 2 } else { 1 };
                 highlight.kind.score()
-                    - REPEAT_PENALTY * same_kind.map(penalty).sum::<i32>() / if highlight.kind.is_command() { 2 } else { 1 }
+                    - REPEAT_PENALTY * same_kind.map(penalty).sum::<i32>()
+                        / if highlight.kind.is_command() { 2 } else { 1 }
             };
             // In a tie, the earliest wins.
             let best = remaining.iter().enumerate().rev().max_by_key(|(_, it)| score(it));
@@ -249,7 +263,9 @@ impl Highlights {
             let closing = Highlight::new(HighlightKind::Command, "The result", caption).detail(detail).step;
             steps.push(TourStep { from: (end - hop).max(since), ..closing });
         }
-        steps.last_mut().into_iter().for_each(|last| last.key = end.max(event_key_frame(last.from, hop)));
+        if let Some(last) = steps.last_mut() {
+            last.key = end.max(event_key_frame(last.from, hop));
+        }
         steps
     }
 
@@ -257,12 +273,20 @@ impl Highlights {
     /// its client. Without a fault, a steady commit may be all there is to show.
     fn is_background(&self, index: usize) -> bool {
         let highlight = &self.all[index];
-        let is_traffic = |kind| matches!(kind, HighlightKind::Produce | HighlightKind::Ack | HighlightKind::Delivery | HighlightKind::Processing);
+        let is_traffic = |kind| {
+            matches!(
+                kind,
+                HighlightKind::Produce | HighlightKind::Ack | HighlightKind::Delivery | HighlightKind::Processing
+            )
+        };
         let explains = |earlier: &Highlight| {
             matches!(earlier.kind, HighlightKind::Send | HighlightKind::Election)
-                || (earlier.client == highlight.client && !is_traffic(earlier.kind) && earlier.kind != HighlightKind::Commit)
+                || (earlier.client == highlight.client
+                    && !is_traffic(earlier.kind)
+                    && earlier.kind != HighlightKind::Commit)
         };
-        let is_routine = is_traffic(highlight.kind) || (highlight.kind == HighlightKind::Commit && self.has(HighlightKind::Fault));
+        let is_routine =
+            is_traffic(highlight.kind) || (highlight.kind == HighlightKind::Commit && self.has(HighlightKind::Fault));
         is_routine && !self.all[..index].iter().any(explains)
     }
 
@@ -271,9 +295,13 @@ impl Highlights {
         let mut candidates: Vec<Highlight> = Vec::new();
         for (index, highlight) in self.all.iter().enumerate().filter(|(_, highlight)| highlight.is_shown_by(cast)) {
             let is_its_request = |later: &Highlight| {
-                later.kind == HighlightKind::Produce && later.client == highlight.client && later.step.from <= highlight.step.from + hop * 20
+                later.kind == HighlightKind::Produce
+                    && later.client == highlight.client
+                    && later.step.from <= highlight.step.from + hop * 20
             };
-            if (highlight.kind == HighlightKind::Send && self.all[index..].iter().any(is_its_request)) || self.is_background(index) {
+            if (highlight.kind == HighlightKind::Send && self.all[index..].iter().any(is_its_request))
+                || self.is_background(index)
+            {
                 continue;
             }
             let is_its_error = |last: &mut Highlight| {
@@ -292,7 +320,10 @@ impl Highlights {
                 Some(first) => first.merge(highlight),
                 None => {
                     // Ties in time are broken by key frames, so these must keep the order of the trace.
-                    let key = candidates.last().filter(|last| last.step.from == highlight.step.from).map(|last| last.step.key);
+                    let key = candidates
+                        .last()
+                        .filter(|last| last.step.from == highlight.step.from)
+                        .map(|last| last.step.key);
                     candidates.push(highlight.clone());
                     let added = &mut candidates.last_mut().expect("it was just added").step;
                     added.key = key.map_or(added.key, |key| added.key.max(key + SimDuration(1)));

@@ -242,7 +242,8 @@ fn parse_tone(text: &str, at: Position) -> Result<Tone, Error> {
 }
 
 fn parse_api(name: &str, at: Position) -> Result<i16, Error> {
-    let known = || (0..API_KEY_LIMIT).filter_map(|key| Some((key, api_label(key)?))).chain([(HTTP_API, "HTTP".to_owned())]);
+    let known =
+        || (0..API_KEY_LIMIT).filter_map(|key| Some((key, api_label(key)?))).chain([(HTTP_API, "HTTP".to_owned())]);
     if let Some((key, _)) = known().find(|(_, known)| known == name) {
         return Ok(key);
     }
@@ -277,7 +278,8 @@ impl WordCursor {
         if self.next == self.chars.len() {
             return Ok(None);
         }
-        let (word, _, next) = read_token(&self.chars, self.next).ok_or_else(|| Error::new(at, "missing closing quote"))?;
+        let (word, _, next) =
+            read_token(&self.chars, self.next).ok_or_else(|| Error::new(at, "missing closing quote"))?;
         self.next = next;
         Ok(Some((word, at)))
     }

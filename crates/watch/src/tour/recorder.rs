@@ -83,7 +83,8 @@ impl Recorder {
         let words: Vec<String> = plan.cast.iter().map(|(word, _)| word.clone()).collect();
         let is_wanted = lesson.is_some() || !words.is_empty();
         Self {
-            wanted: is_wanted.then(|| Arc::new(WantedDetails::new(words, lesson.as_ref().map_or(&[], |it| &it.checked_calls)))),
+            wanted: is_wanted
+                .then(|| Arc::new(WantedDetails::new(words, lesson.as_ref().map_or(&[], |it| &it.checked_calls)))),
             plan,
             lesson,
             problems,
@@ -138,7 +139,11 @@ impl Recorder {
         let outputs = session.outputs();
         if self.is_recording() && !self.plan.has_steps() {
             for output in (self.seen_counts.0..outputs.len()).filter_map(|index| outputs.get(index)) {
-                self.add_highlight(commands::tool_output_highlight(output), output.time, event_key_frame(output.time, hop_duration(world)));
+                self.add_highlight(
+                    commands::tool_output_highlight(output),
+                    output.time,
+                    event_key_frame(output.time, hop_duration(world)),
+                );
             }
         }
         self.seen_counts = (outputs.len(), chosen.len());
@@ -178,9 +183,8 @@ impl Recorder {
             _ if let Some(fault) = crate::narrate::fired_fault(event) => Some(commands::fired_fault_highlight(&fault)),
             (TraceKind::Commanded { line }, _) => commands::command_highlight(line, &self.roster, selected_hosts),
             (TraceKind::Fact(fact), Some(host)) => facts::fact_highlight(fact, host, &self.roster, world),
-            (TraceKind::Exited, Some(host)) => {
-                facts::exit_highlight(host, &self.roster).filter(|exit| !self.highlights.is_exit_commanded(exit, event.at))
-            }
+            (TraceKind::Exited, Some(host)) => facts::exit_highlight(host, &self.roster)
+                .filter(|exit| !self.highlights.is_exit_commanded(exit, event.at)),
             _ => None,
         };
         self.add_highlight(highlight, event.at, event_key_frame(event.at, hop_duration(world)));
@@ -294,8 +298,9 @@ impl Recorder {
             self.next_step().is_none() && steps.last().is_some_and(|last| Some(last.key) <= self.interrupted_at);
         let end = self.end.or(self.interrupted_at.filter(|_| is_complete))?;
         space_out_steps(&mut steps, hop, end);
-        let is_shown =
-            |host: &HostId| self.roster.client_name(*host).is_none_or(|name| !cast.hidden.iter().any(|it| &**it == name));
+        let is_shown = |host: &HostId| {
+            self.roster.client_name(*host).is_none_or(|name| !cast.hidden.iter().any(|it| &**it == name))
+        };
         let is_carried = |(flight, ends): &&(Flight, [HostId; 2])| {
             let (channel, signal, _) = flight.kind;
             cast.carries(channel, signal) && (channel != Channel::Quorum || cast.voters) && ends.iter().all(is_shown)

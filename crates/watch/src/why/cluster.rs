@@ -7,7 +7,7 @@ use crate::machine::Fact;
 use crate::script::{Fault, Statement};
 use crate::wire::{ApiKey, ErrorCode};
 use terrarium_model::inspector::{Cause, CauseKind};
-use terrarium_model::text::{count, format_ids, format_duration};
+use terrarium_model::text::{count, format_duration, format_ids};
 
 impl Explainer<'_> {
     /// Explains why a broker was fenced.
@@ -49,7 +49,10 @@ impl Explainer<'_> {
         let Some((event, _)) = fencings.last() else { return causes };
         let Some(controller) = event.host else { return causes };
         for (event, broker) in fencings {
-            causes.extend(self.broker_host(*broker).map_or_else(Vec::new, |host| self.explain_silence(host, controller, event.id)));
+            causes.extend(
+                self.broker_host(*broker)
+                    .map_or_else(Vec::new, |host| self.explain_silence(host, controller, event.id)),
+            );
         }
         // A new controller restarts every broker's session timeout.
         let active = self.facts_before(event.id).find(|(_, fact)| matches!(fact, Fact::ControllerActive { .. }));
@@ -68,7 +71,11 @@ impl Explainer<'_> {
         let since = since.unwrap_or(activation);
         let (subject, ids) =
             (self.controller_subject(event.host), fencings.iter().map(|(_, broker)| *broker).collect::<Vec<_>>());
-        let text = format!("{subject} got no heartbeat from {} for {}.", format_brokers(&ids), format_duration(event.at.since(since.1)));
+        let text = format!(
+            "{subject} got no heartbeat from {} for {}.",
+            format_brokers(&ids),
+            format_duration(event.at.since(since.1))
+        );
         let setting = self.node_setting("broker.session.timeout.ms", self.node_id(event), event.id);
         causes.push(self.missing_cause(since, event, &causes, text).with(setting));
         causes
@@ -130,14 +137,19 @@ impl Explainer<'_> {
             causes = self.explain_silence(previous, host, event.id);
             let previous_name = self.controller_name(Some(previous));
             if let Some(last_contact) = self.messages.last_received((previous, host), None, (EventId(0), event.id)) {
-                let noticed =
-                    self.facts_before(event.id).take_while(|(event, _)| event.id > last_contact.0).filter(|(other, fact)| {
+                let noticed = self.facts_before(event.id).take_while(|(event, _)| event.id > last_contact.0).filter(
+                    |(other, fact)| {
                         other.host == event.host
                             && matches!(fact, Fact::QuorumRole { role, .. } if &**role == "Prospective")
-                    });
+                    },
+                );
                 if let Some((noticed, _)) = noticed.last() {
-                    let text = format!("{subject} didn’t hear from {previous_name} for {}.", format_duration(noticed.at.since(last_contact.1)));
-                    let setting = self.node_setting("controller.quorum.fetch.timeout.ms", self.node_id(event), event.id);
+                    let text = format!(
+                        "{subject} didn’t hear from {previous_name} for {}.",
+                        format_duration(noticed.at.since(last_contact.1))
+                    );
+                    let setting =
+                        self.node_setting("controller.quorum.fetch.timeout.ms", self.node_id(event), event.id);
                     causes.push(self.missing_cause(last_contact, noticed, &causes, text).with(setting));
                 }
             }
@@ -157,7 +169,8 @@ impl Explainer<'_> {
             _ => false,
         };
         let mut causes: Vec<Cause> = self.command_before(event.id, names_topic).into_iter().collect();
-        let is_created = matches!(&event.kind, PastEventKind::Fact(fact) if matches!(**fact, Fact::TopicCreated { .. }));
+        let is_created =
+            matches!(&event.kind, PastEventKind::Fact(fact) if matches!(**fact, Fact::TopicCreated { .. }));
         let store = if self.has_zookeeper() { "ZooKeeper" } else { "the metadata log" };
         let text = format!("{} recorded the change in {store}.", self.controller_subject(event.host));
         causes.push(Cause::new(event.id, event.at, CauseKind::Event, text));

@@ -68,7 +68,9 @@ impl Explainer<'_> {
             Node::Controller(controller) => {
                 self.host_named(&format!("controller {controller}")).or_else(|| self.broker_host(*controller))
             }
-            Node::Producer(name) | Node::Consumer(name) | Node::Copier(name) | Node::Program(name) => self.client_host(name),
+            Node::Producer(name) | Node::Consumer(name) | Node::Copier(name) | Node::Program(name) => {
+                self.client_host(name)
+            }
             Node::ZooKeeper(server) => self.host_named(&format!("zookeeper {server}")),
             Node::Registry => self.host_named(crate::sim::REGISTRY),
             Node::Process(kind, name) => self.host_named(&format!("{} {name}", kind.process_word())),
@@ -121,7 +123,11 @@ pub(crate) fn describe_fault(fault: &Fault, name: &dyn Fn(&LocatedNode) -> Strin
         Fault::Skew(node, 0) => format!("corrected the clock on {}", name(node)),
         Fault::Skew(node, micros) => {
             let direction = if *micros > 0 { "forward" } else { "back" };
-            format!("set the clock on {} {direction} by {}", name(node), format_duration(SimDuration(micros.unsigned_abs())))
+            format!(
+                "set the clock on {} {direction} by {}",
+                name(node),
+                format_duration(SimDuration(micros.unsigned_abs()))
+            )
         }
         Fault::SlowDisk(node, factor) => describe_slowdown(&name(node), "disk", *factor),
         Fault::SlowCpu(node, factor) => describe_slowdown(&name(node), "CPU", *factor),

@@ -23,7 +23,9 @@ impl Explainer<'_> {
         let config = logs.filter_map(|broker| self.world.replica(broker, tp)?.config().compaction).next();
         let ratio = config.unwrap_or_default().min_dirty_ratio;
         let setting = Setting::known("min.cleanable.dirty.ratio", ratio);
-        let trigger = cleaning_start.map(|(cleaning_start, _)| Cause::new(cleaning_start.id, cleaning_start.at, CauseKind::Event, text).with(setting));
+        let trigger = cleaning_start.map(|(cleaning_start, _)| {
+            Cause::new(cleaning_start.id, cleaning_start.at, CauseKind::Event, text).with(setting)
+        });
         let subject = self.subject(event.host);
         let text = format!("{subject} kept the newest record for each key: {after} of {before}.");
         let policy = self.topic_setting("cleanup.policy", &tp.topic, event.id);

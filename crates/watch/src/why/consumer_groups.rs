@@ -62,7 +62,9 @@ impl Explainer<'_> {
     /// Explains why a member was fenced.
     pub(super) fn explain_member_fencing(&self, event: &PastEvent, group: &str, member: &str) -> Vec<Cause> {
         let removed = self.facts_before(event.id).find_map(|(other, fact)| match fact {
-            Fact::MemberRemoved { group: other_group, member: removed_member, reason } if **other_group == *group && **removed_member == *member => {
+            Fact::MemberRemoved { group: other_group, member: removed_member, reason }
+                if **other_group == *group && **removed_member == *member =>
+            {
                 Some(self.explain_member_removal(other, removed_member, reason))
             }
             _ => None,

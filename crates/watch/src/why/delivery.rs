@@ -82,9 +82,9 @@ impl Explainer<'_> {
             None => self.last_append_cause(event.id, tp).into_iter().collect(),
         };
         let is_start_command = |statement: &Statement| match statement {
-            Statement::Change(Command::Consumer { name: consumer, .. } | Command::Restart(Restart::Consumer(consumer, _))) => {
-                *consumer == name
-            }
+            Statement::Change(
+                Command::Consumer { name: consumer, .. } | Command::Restart(Restart::Consumer(consumer, _)),
+            ) => *consumer == name,
             Statement::Change(Command::Call { consumer, call: Call::Seek(..) }) => *consumer == name,
             _ => false,
         };

@@ -21,7 +21,10 @@ impl Explainer<'_> {
     pub(super) fn explain_log_dir_failure(&self, event: &PastEvent, path: &str) -> Vec<Cause> {
         let text =
             format!("{} couldn’t write to {path}, so it took the replicas there offline.", self.subject(event.host));
-        self.disk_fault_command(event).into_iter().chain([Cause::new(event.id, event.at, CauseKind::Event, text)]).collect()
+        self.disk_fault_command(event)
+            .into_iter()
+            .chain([Cause::new(event.id, event.at, CauseKind::Event, text)])
+            .collect()
     }
 
     /// Explains an ISR change that a failed log directory caused, if one did. `previous_isr` is the previous ISR.

@@ -210,7 +210,8 @@ impl<'a> Explainer<'a> {
 
     /// Returns the host of the active controller at an event.
     pub(super) fn active_controller(&self, id: EventId) -> Option<HostId> {
-        let active = |(event, fact): (&PastEvent, &Fact)| matches!(fact, Fact::ControllerActive { .. }).then_some(event.host);
+        let active =
+            |(event, fact): (&PastEvent, &Fact)| matches!(fact, Fact::ControllerActive { .. }).then_some(event.host);
         self.facts_before(id).find_map(active).flatten()
     }
 
@@ -226,7 +227,11 @@ impl<'a> Explainer<'a> {
 
     /// Returns a host's name in its role as a controller, which a broker can also have.
     pub(super) fn controller_name(&self, host: Option<HostId>) -> String {
-        if self.has_zookeeper() { "the controller".into() } else { self.host_name(host).replacen("broker", "controller", 1) }
+        if self.has_zookeeper() {
+            "the controller".into()
+        } else {
+            self.host_name(host).replacen("broker", "controller", 1)
+        }
     }
 
     /// Returns a controller's name for the start of a sentence.
@@ -263,7 +268,10 @@ impl<'a> Explainer<'a> {
     /// Returns the session and rebalance timeouts, in milliseconds, from a member's last join.
     pub(super) fn member_timeouts(&self, host: HostId, id: EventId) -> Option<(i32, i32)> {
         let joins = self.past.joins.range(..id).rev();
-        joins.into_iter().find(|(_, (member_host, ..))| *member_host == host).map(|(_, (_, session, rebalance))| (*session, *rebalance))
+        joins
+            .into_iter()
+            .find(|(_, (member_host, ..))| *member_host == host)
+            .map(|(_, (_, session, rebalance))| (*session, *rebalance))
     }
 
     /// Returns the last committed offset of the metadata log at an event.
@@ -277,7 +285,13 @@ impl<'a> Explainer<'a> {
 
     /// Returns a cause for something that hasn't happened since `since`. It's placed no earlier than the last cause in
     /// `after`.
-    pub(super) fn missing_cause(&self, since: (EventId, SimTime), event: &PastEvent, after: &[Cause], text: String) -> Cause {
+    pub(super) fn missing_cause(
+        &self,
+        since: (EventId, SimTime),
+        event: &PastEvent,
+        after: &[Cause],
+        text: String,
+    ) -> Cause {
         let at = after.last().map_or(since.1, |cause| cause.at.max(since.1));
         Cause::new(since.0, at, CauseKind::Missing(event.at.since(since.1)), text)
     }
@@ -286,7 +300,9 @@ impl<'a> Explainer<'a> {
     /// the controller fences the broker again. That second fencing is ignored.
     fn last_service_change(&self, id: i32) -> Option<EventId> {
         let changes = self.facts_before(EventId(u64::MAX)).filter_map(|(event, fact)| {
-            super::zookeeper::service_change(fact).filter(|(broker, _)| *broker == id).map(|(_, is_in_service)| (event.id, !is_in_service))
+            super::zookeeper::service_change(fact)
+                .filter(|(broker, _)| *broker == id)
+                .map(|(_, is_in_service)| (event.id, !is_in_service))
         });
         let mut changes = changes.peekable();
         let (_, is_fenced_now) = *changes.peek()?;
@@ -347,8 +363,9 @@ impl<'a> Explainer<'a> {
                 // If a consumer failed to deserialize a record, that's why it closed.
                 let is_deserialization_failure = |kind: &PastEventKind| matches!(kind, PastEventKind::Fact(fact) if matches!(**fact, Fact::Registry(RegistryFact::NotDeserialized { .. })));
                 let host_events = self.before(end).filter(|event| event.host == Some(host));
-                let failure =
-                    host_events.take_while(|event| !matches!(event.kind, PastEventKind::Started)).find(|event| is_deserialization_failure(&event.kind));
+                let failure = host_events
+                    .take_while(|event| !matches!(event.kind, PastEventKind::Started))
+                    .find(|event| is_deserialization_failure(&event.kind));
                 let notable = failure.or(notable);
                 let throttled = self.last_throttle(host, end).map(|event| event.id);
                 notable.map(|event| event.id).max(self.last_link_fault(host)).max(throttled)

@@ -53,9 +53,9 @@ impl Explainer<'_> {
             Fact::MemberFenced { group, member, .. } => self.explain_member_fencing(event, group, member),
             Fact::MemberEpoch { group, member, joins: true, .. } => self.explain_member_entry(event, group, member),
             Fact::MemberEpoch { group, .. } => self.explain_reconciliation(event, group).unwrap_or_default(),
-            Fact::PartitionsLost { .. } if self.fencing_behind_loss(event.host, event.id).is_some() => {
-                self.fencing_behind_loss(event.host, event.id).map_or_else(Vec::new, |fenced| self.explain_event(fenced))
-            }
+            Fact::PartitionsLost { .. } if self.fencing_behind_loss(event.host, event.id).is_some() => self
+                .fencing_behind_loss(event.host, event.id)
+                .map_or_else(Vec::new, |fenced| self.explain_event(fenced)),
             Fact::GroupEmpty { group, .. } => {
                 let mut causes = self.explain_membership_change(event, "");
                 causes.push(cause(format!("Group {group} has no members.")));
@@ -131,12 +131,15 @@ impl Explainer<'_> {
 
     /// Explains the membership change that triggered a rebalance.
     fn explain_membership_change(&self, event: &PastEvent, reason: &str) -> Vec<Cause> {
-        let is_same_step = |other: &&PastEvent| (other.at, other.host, other.cause) == (event.at, event.host, event.cause);
+        let is_same_step =
+            |other: &&PastEvent| (other.at, other.host, other.cause) == (event.at, event.host, event.cause);
         for other in self.before(event.id).take_while(is_same_step) {
             let PastEventKind::Fact(fact) = &other.kind else { break };
             match &**fact {
                 Fact::MemberJoined { member, .. } => return self.explain_join(other, member),
-                Fact::MemberRemoved { member, reason, .. } => return self.explain_member_removal(other, member, reason),
+                Fact::MemberRemoved { member, reason, .. } => {
+                    return self.explain_member_removal(other, member, reason);
+                }
                 _ => {}
             }
         }
@@ -214,7 +217,8 @@ impl Explainer<'_> {
             let is_timed_out = |(session, _)| event.at.since(*at).as_millis() as i64 >= i64::from(session);
             Removal::of(reason) == Some(Removal::SessionExpired) && timeouts.is_some_and(is_timed_out)
         };
-        let commit = last(ApiKey::OffsetCommit).filter(restarts_session).filter(|commit| Some(*commit) > last_heartbeat);
+        let commit =
+            last(ApiKey::OffsetCommit).filter(restarts_session).filter(|commit| Some(*commit) > last_heartbeat);
         let awaited = if commit.is_some() { "heartbeat or commit" } else { "heartbeat" };
         let last_contact = commit.or(last_heartbeat).unwrap_or((event.id, event.at));
         let span = format_duration(event.at.since(last_contact.1));
@@ -253,8 +257,9 @@ impl Explainer<'_> {
         let interval =
             event.host.and_then(|host| self.member_timeouts(host, event.id)).map_or(0, |(_, interval)| interval);
         let span = SimDuration::from_millis(u64::from(interval.unsigned_abs()));
-        let started =
-            self.before(event.id).find(|other| other.host == event.host && matches!(other.kind, PastEventKind::Started));
+        let started = self
+            .before(event.id)
+            .find(|other| other.host == event.host && matches!(other.kind, PastEventKind::Started));
         let mut causes = started.map_or_else(Vec::new, |started| self.explain_start(started));
         let text = format!("{subject} didn’t poll for {}.", format_duration(span));
         let since: SimTime = event.at - span;
@@ -278,8 +283,10 @@ impl Explainer<'_> {
 
     /// Explains why a different broker now coordinates a partition's groups.
     pub(super) fn explain_coordinator_move(&self, event: &PastEvent, partition: &TopicPartition) -> Vec<Cause> {
-        let mut causes = self.election_before(partition, event.id).map_or_else(Vec::new, |election| self.explain_event(election));
-        let text = format!("{} loaded {partition} and became the coordinator for its groups.", self.subject(event.host));
+        let mut causes =
+            self.election_before(partition, event.id).map_or_else(Vec::new, |election| self.explain_event(election));
+        let text =
+            format!("{} loaded {partition} and became the coordinator for its groups.", self.subject(event.host));
         causes.push(Cause::new(event.id, event.at, CauseKind::Event, text));
         causes
     }
@@ -311,7 +318,9 @@ fn format_assignment(group: &str, assignment: &[Assigned]) -> String {
     if assignment.len() > MAX_LISTED_MEMBERS {
         return format!("All {} members of {group} have their partitions.", assignment.len());
     }
-    let format_member = |assigned: &Assigned| format!("{} is assigned {}.", member_client(&assigned.member), format_partitions(&assigned.partitions));
+    let format_member = |assigned: &Assigned| {
+        format!("{} is assigned {}.", member_client(&assigned.member), format_partitions(&assigned.partitions))
+    };
     assignment.iter().map(format_member).collect::<Vec<_>>().join(" ")
 }
 

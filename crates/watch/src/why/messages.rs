@@ -131,12 +131,14 @@ impl MessageLog {
             (ChainEventKind::Sent { .. }, None) => true,
             _ => false,
         };
-        self.events_newest_first(start, end).filter(|(_, event)| event.host == Some(to)).find_map(|(_, event)| match event.kind {
-            ChainEventKind::Received(id) => {
-                let sent = self.event(id).filter(|sent| sent.host == Some(from) && is_wanted(&sent.kind));
-                sent.map(|_| (id, event.at))
+        self.events_newest_first(start, end).filter(|(_, event)| event.host == Some(to)).find_map(|(_, event)| {
+            match event.kind {
+                ChainEventKind::Received(id) => {
+                    let sent = self.event(id).filter(|sent| sent.host == Some(from) && is_wanted(&sent.kind));
+                    sent.map(|_| (id, event.at))
+                }
+                _ => None,
             }
-            _ => None,
         })
     }
 
@@ -198,9 +200,12 @@ mod tests {
         let mut session = Session::start(script, 1).expect("the script is valid");
         session.advance_to(SimTime(9_000_000));
         let (mut log, events) = (MessageLog::default(), session.take_trace());
-        events.iter().for_each(|event| log.on_event(event));
+        for event in events.iter() {
+            log.on_event(event);
+        }
         let name = |host: HostId| session.world().host_name(host).to_owned();
-        let first = |predicate: &dyn Fn(&TraceKind) -> bool| events.iter().find(|e| predicate(&e.kind)).expect("it exists").id;
+        let first =
+            |predicate: &dyn Fn(&TraceKind) -> bool| events.iter().find(|e| predicate(&e.kind)).expect("it exists").id;
         let started = first(&|kind| matches!(kind, TraceKind::Started { name } if name == "producer p"));
         let why = log.chain(started, name).expect("there is an explanation");
         assert_eq!(

@@ -13,10 +13,10 @@ mod compaction;
 mod consumer_groups;
 mod delivery;
 mod disks;
+mod explainer;
 mod groups;
 mod messages;
 mod partitions;
-mod explainer;
 mod quotas;
 mod reading;
 mod records;
@@ -39,8 +39,8 @@ use crate::base::{EventId, TopicPartition};
 use crate::machine::{Fact, RegistryFact, SharePartitionEvent};
 use crate::sim::{TraceEvent, World};
 use crate::wire::ErrorCode;
-use messages::MessageLog;
 use explainer::{Explainer, PastEventKind, PastEvents};
+use messages::MessageLog;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
@@ -208,7 +208,9 @@ impl Causes {
     }
 
     #[deprecated(note = "renamed to `on_event`")]
-    pub fn hear(&mut self, event: &TraceEvent) { self.on_event(event) }
+    pub fn hear(&mut self, event: &TraceEvent) {
+        self.on_event(event)
+    }
 }
 
 impl Explainer<'_> {
@@ -228,7 +230,9 @@ impl Explainer<'_> {
                 Fact::ZooKeeper(fact) => self.explain_zookeeper_fact(event, fact),
                 Fact::ControllerActive { epoch } if self.has_zookeeper() => self.explain_controller_race(event, *epoch),
                 Fact::ControllerActive { epoch } => self.explain_controller_election(event, *epoch),
-                Fact::TopicCreated { topic, .. } | Fact::TopicDeleted { topic } => self.explain_topic_change(event, topic),
+                Fact::TopicCreated { topic, .. } | Fact::TopicDeleted { topic } => {
+                    self.explain_topic_change(event, topic)
+                }
                 Fact::TopicNotCreated { .. } => self.explain_topic_not_created(event, fact),
                 Fact::FatalFault { .. } => self.explain_fatal_error(event),
                 Fact::LogDirFailed { path, .. } => self.explain_log_dir_failure(event, path),
@@ -257,7 +261,9 @@ impl Explainer<'_> {
                 | Fact::PartitionsAssigned { .. }
                 | Fact::PartitionsRevoked { .. }
                 | Fact::PartitionsLost { .. } => self.explain_group_event(event, fact),
-                Fact::CoordinatorLoaded { partition, groups: 1.., .. } => self.explain_coordinator_move(event, partition),
+                Fact::CoordinatorLoaded { partition, groups: 1.., .. } => {
+                    self.explain_coordinator_move(event, partition)
+                }
                 Fact::Registry(RegistryFact::NotDeserialized { partition, offset, reason }) => {
                     self.explain_deserialization_failure(event, partition, *offset, reason)
                 }

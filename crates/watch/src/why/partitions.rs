@@ -2,21 +2,23 @@
 
 use super::cluster::SortCauses;
 use super::cluster::format_brokers;
-use super::explainer::{Explainer, PastEvent, PastEventKind, PartitionState};
+use super::explainer::{Explainer, PartitionState, PastEvent, PastEventKind};
 use crate::base::{EventId, HostId, SimDuration, TopicPartition};
 use crate::check::Allowance;
 use crate::machine::Fact;
 use crate::script::{Statement, partition_healed_by, partition_set_by};
 use crate::wire::ApiKey;
 use terrarium_model::inspector::{Cause, CauseKind};
-use terrarium_model::text::{capitalize, format_ids, format_duration};
+use terrarium_model::text::{capitalize, format_duration, format_ids};
 
 impl Explainer<'_> {
     /// Explains a partition change that the controller made.
     pub(super) fn explain_partition_change(&self, event: &PastEvent, fact: &Fact) -> Vec<Cause> {
         let Fact::PartitionChanged { partition: tp, .. } = fact else { return Vec::new() };
         let Some(now) = PartitionState::from_fact(event, fact, tp) else { return Vec::new() };
-        let Some(before) = self.partition_before(tp, event.id) else { return self.explain_partition_creation(event, tp, &now) };
+        let Some(before) = self.partition_before(tp, event.id) else {
+            return self.explain_partition_creation(event, tp, &now);
+        };
         if let Some(causes) = self.explain_reassignment(event, tp, (&before, &now)) {
             return causes;
         }
@@ -36,7 +38,12 @@ impl Explainer<'_> {
     }
 
     /// Explains a change that a `partition` command made, as it does for an imported cluster.
-    fn explain_set_by_command(&self, event: &PastEvent, before: &PartitionState<'_>, now: &PartitionState<'_>) -> Option<Vec<Cause>> {
+    fn explain_set_by_command(
+        &self,
+        event: &PastEvent,
+        before: &PartitionState<'_>,
+        now: &PartitionState<'_>,
+    ) -> Option<Vec<Cause>> {
         let tp = changed_partition(event)?;
         let mut command =
             self.command_since(before.id, event.id, |statement| partition_set_by(statement) == Some(tp))?;
@@ -52,7 +59,12 @@ impl Explainer<'_> {
         Some([command].into_iter().chain(stall).collect())
     }
 
-    fn explain_partition_creation(&self, event: &PastEvent, tp: &TopicPartition, now: &PartitionState<'_>) -> Vec<Cause> {
+    fn explain_partition_creation(
+        &self,
+        event: &PastEvent,
+        tp: &TopicPartition,
+        now: &PartitionState<'_>,
+    ) -> Vec<Cause> {
         let is_create_command = |statement: &Statement| match statement {
             Statement::Tool(tool) => tool.tool == "kafka-topics" && tool.args.iter().any(|word| **word == *tp.topic),
             _ => false,
@@ -72,7 +84,8 @@ impl Explainer<'_> {
         tp: &TopicPartition,
         (before, now): (&PartitionState<'_>, &PartitionState<'_>),
     ) -> Option<Vec<Cause>> {
-        let is_done = !now.is_reassigning() && (before.is_reassigning() || !missing_from(before.replicas, now.replicas).is_empty());
+        let is_done = !now.is_reassigning()
+            && (before.is_reassigning() || !missing_from(before.replicas, now.replicas).is_empty());
         if now.leader.is_none() || now.reassignment == before.reassignment && !is_done {
             return None;
         }
@@ -86,16 +99,21 @@ impl Explainer<'_> {
         let mut causes: Vec<Cause> = self.command_before(event.id, is_reassign_command).into_iter().collect();
         let cause = |text: String| Cause::new(event.id, event.at, CauseKind::Event, text);
         let replicas = format_brokers(now.replicas);
-        let is_canceled = missing_from(now.replicas, before.replicas).iter().all(|id| before.reassignment.0.contains(id));
+        let is_canceled =
+            missing_from(now.replicas, before.replicas).iter().all(|id| before.reassignment.0.contains(id));
         causes.push(match (now.reassignment.0, now.reassignment.1) {
-            ([], []) if is_canceled => cause(format!("The reassignment of {tp} was canceled, so it stays on {replicas}.")),
+            ([], []) if is_canceled => {
+                cause(format!("The reassignment of {tp} was canceled, so it stays on {replicas}."))
+            }
             ([], []) => {
                 let leader_text = now.leader.map_or_else(String::new, |id| format!(" Broker {id} is the leader."));
                 cause(format!("All the new replicas of {tp} caught up, so it’s now on {replicas}.{leader_text}"))
             }
             (to, []) => cause(format!("{tp} started replicating to {}.", format_brokers(to))),
             ([], from) => cause(format!("{tp} started moving off {}.", format_brokers(from))),
-            (to, from) => cause(format!("{tp} started moving from {} to {}.", format_brokers(from), format_brokers(to))),
+            (to, from) => {
+                cause(format!("{tp} started moving from {} to {}.", format_brokers(from), format_brokers(to)))
+            }
         });
         Some(causes)
     }
@@ -197,7 +215,8 @@ impl Explainer<'_> {
     fn election_command(&self, event: &PastEvent) -> Option<Cause> {
         let is_election_command =
             |statement: &Statement| matches!(statement, Statement::Tool(tool) if tool.tool == "kafka-leader-election");
-        self.command_before(event.id, is_election_command).filter(|command| event.at.since(command.at) < SimDuration::from_secs(10))
+        self.command_before(event.id, is_election_command)
+            .filter(|command| event.at.since(command.at) < SimDuration::from_secs(10))
     }
 
     /// Returns the cause of a preferred election: an operator's request, or the controller's periodic check.
@@ -235,7 +254,8 @@ impl Explainer<'_> {
     /// Returns the broker whose fencing changed a partition, if there is one.
     fn triggering_fencing(&self, event: &PastEvent, before: &PartitionState<'_>) -> Option<(&PastEvent, i32)> {
         // The controller changes a broker's partitions first and fences it afterward.
-        let is_same_step = |other: &&PastEvent| (other.at, other.host, other.cause) == (event.at, event.host, event.cause);
+        let is_same_step =
+            |other: &&PastEvent| (other.at, other.host, other.cause) == (event.at, event.host, event.cause);
         self.after(event.id).take_while(is_same_step).find_map(|other| match &other.kind {
             PastEventKind::Fact(fact) => match **fact {
                 Fact::PartitionChanged { .. } => None,
@@ -247,7 +267,12 @@ impl Explainer<'_> {
     }
 
     /// Explains the broker event that changed a partition: the broker was fenced, requested a shutdown, or came back.
-    fn explain_broker_trigger(&self, event: &PastEvent, before: &PartitionState<'_>, now: &PartitionState<'_>) -> Vec<Cause> {
+    fn explain_broker_trigger(
+        &self,
+        event: &PastEvent,
+        before: &PartitionState<'_>,
+        now: &PartitionState<'_>,
+    ) -> Vec<Cause> {
         if self.has_zookeeper() {
             let causes = self.explain_zookeeper_broker_trigger(event, before, now);
             return if causes.is_empty() {
@@ -262,16 +287,21 @@ impl Explainer<'_> {
         if let Some(causes) = self.explain_offline_replica(event, before.isr) {
             return causes;
         }
-        let is_same_step = |other: &&PastEvent| (other.at, other.host, other.cause) == (event.at, event.host, event.cause);
+        let is_same_step =
+            |other: &&PastEvent| (other.at, other.host, other.cause) == (event.at, event.host, event.cause);
         let other_fact = |other_fact: &PastEvent| match &other_fact.kind {
-            PastEventKind::Fact(fact) if !matches!(**fact, Fact::PartitionChanged { .. }) => Some((other_fact.id, fact.clone())),
+            PastEventKind::Fact(fact) if !matches!(**fact, Fact::PartitionChanged { .. }) => {
+                Some((other_fact.id, fact.clone()))
+            }
             _ => None,
         };
         // An unfencing or a shutdown request comes before the partition changes.
         let preceding = self.before(event.id).take_while(is_same_step).find_map(other_fact);
         match preceding.and_then(|(id, fact)| Some((self.event(id)?, fact))) {
             Some((trigger, fact)) => match *fact {
-                Fact::ControlledShutdown { broker } if before.isr.contains(&broker) => self.explain_controlled_shutdown(trigger, broker),
+                Fact::ControlledShutdown { broker } if before.isr.contains(&broker) => {
+                    self.explain_controlled_shutdown(trigger, broker)
+                }
                 Fact::BrokerUnfenced { broker } if before.leader.is_none() => self.explain_unfencing(trigger, broker),
                 _ => Vec::new(),
             },
@@ -280,7 +310,12 @@ impl Explainer<'_> {
     }
 
     /// Explains one ISR change, without the earlier ones.
-    fn isr_change_causes(&self, event: &PastEvent, before: &PartitionState<'_>, now: &PartitionState<'_>) -> Vec<Cause> {
+    fn isr_change_causes(
+        &self,
+        event: &PastEvent,
+        before: &PartitionState<'_>,
+        now: &PartitionState<'_>,
+    ) -> Vec<Cause> {
         if let Some(causes) = self.explain_set_by_command(event, before, now) {
             return causes;
         }
@@ -349,8 +384,11 @@ impl Explainer<'_> {
                 )
             }
             _ => {
-                let text =
-                    format!("Broker {broker} didn’t catch up with leader {} for {}.", id_from_name(&name), format_duration(allowed));
+                let text = format!(
+                    "Broker {broker} didn’t catch up with leader {} for {}.",
+                    id_from_name(&name),
+                    format_duration(allowed)
+                );
                 Cause::new(event.id, event.at, CauseKind::Missing(allowed), text)
             }
         };
@@ -363,7 +401,9 @@ impl Explainer<'_> {
         // A stalled replica only starts fetching when it's healed, however long its broker has been running.
         let healed = changed_partition(event).and_then(|tp| {
             let mut removal = self.partition_before(tp, event.id)?;
-            while let Some(earlier) = self.partition_before(tp, removal.id).filter(|earlier| !earlier.isr.contains(&broker)) {
+            while let Some(earlier) =
+                self.partition_before(tp, removal.id).filter(|earlier| !earlier.isr.contains(&broker))
+            {
                 removal = earlier;
             }
             self.command_since(removal.id, event.id, |statement| partition_healed_by(statement) == Some(tp))

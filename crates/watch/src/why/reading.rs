@@ -12,7 +12,9 @@ impl Explainer<'_> {
     pub(super) fn explain_reprocessing(&self, event: &PastEvent, fact: &Fact) -> Vec<Cause> {
         let Fact::Processed { group, partition: tp, first_offset, .. } = fact else { return Vec::new() };
         let Some(read_start) = self.read_start(event, tp) else { return Vec::new() };
-        let Some((processed, end)) = self.last_processed(group, tp, read_start.0.id).filter(|(_, end)| end >= first_offset) else {
+        let Some((processed, end)) =
+            self.last_processed(group, tp, read_start.0.id).filter(|(_, end)| end >= first_offset)
+        else {
             return Vec::new();
         };
         let (read_start, from, had_no_commit) = read_start;
@@ -50,7 +52,8 @@ impl Explainer<'_> {
         let cause = |text: String| Cause::new(event.id, event.at, CauseKind::Event, text);
         if *from == PositionFrom::Policy {
             let processed = self.last_processed(&group, tp, event.id);
-            let out_of_range = processed.map_or_else(Vec::new, |(_, end)| self.explain_offset_out_of_range(event, tp, *offset, end));
+            let out_of_range =
+                processed.map_or_else(Vec::new, |(_, end)| self.explain_offset_out_of_range(event, tp, *offset, end));
             if !out_of_range.is_empty() {
                 return out_of_range;
             }
@@ -71,8 +74,9 @@ impl Explainer<'_> {
         let Some((committed, _)) = committed.filter(|(_, at)| *from == PositionFrom::Committed && at == offset) else {
             // A command moved the member, or its group, to this offset.
             let word = if *from == PositionFrom::Seek { "seek " } else { "--reset-offsets" };
-            let command =
-                self.before(event.id).find(|event| matches!(&event.kind, PastEventKind::Command(line) if line.contains(word)));
+            let command = self
+                .before(event.id)
+                .find(|event| matches!(&event.kind, PastEventKind::Command(line) if line.contains(word)));
             let Some(command) = command else { return Vec::new() };
             let skipped = offset_range(end + 1, offset - 1);
             return vec![
@@ -186,6 +190,9 @@ impl Explainer<'_> {
         let resets = self.facts_before(EventId(u64::MAX)).filter(|(_, fact)| matches!(fact, Fact::OffsetReset { .. }));
         let group_resets =
             resets.filter(|(event, _)| self.group_of(event.host, event.id).is_some_and(|other| *other == *group));
-        group_resets.into_iter().find(|(event, fact)| !self.explain_skip(event, fact).is_empty()).map(|(event, _)| event.id)
+        group_resets
+            .into_iter()
+            .find(|(event, fact)| !self.explain_skip(event, fact).is_empty())
+            .map(|(event, _)| event.id)
     }
 }

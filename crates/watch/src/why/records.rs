@@ -45,7 +45,8 @@ impl Explainer<'_> {
             }
             _ => false,
         });
-        let mut causes = self.explain_divergence(id, writer.and_then(|(event, _)| event.host), tp, loss.offsets.clone(), Some(loss));
+        let mut causes =
+            self.explain_divergence(id, writer.and_then(|(event, _)| event.host), tp, loss.offsets.clone(), Some(loss));
         causes.sort_and_dedup();
         let (pronoun, leader) = (if loss.records == 1 { "it" } else { "them" }, self.leader_label(tp, id));
         let text = format!("{} {}: {leader} doesn’t have {pronoun}.", Loss::counted(loss.records), loss.cause());
@@ -99,7 +100,9 @@ impl Explainer<'_> {
         let followers =
             partition.replicas.iter().filter_map(|id| self.broker_host(*id)).filter(|host| Some(*host) != written.host);
         followers
-            .flat_map(|host| written.host.map_or_else(Vec::new, |leader| self.explain_silence(host, leader, written.id)))
+            .flat_map(|host| {
+                written.host.map_or_else(Vec::new, |leader| self.explain_silence(host, leader, written.id))
+            })
             .collect()
     }
 
@@ -142,7 +145,8 @@ impl Explainer<'_> {
         let Fact::Refused { partition: tp, error } = fact else { return Vec::new() };
         let subject = self.subject(event.host);
         let Some(partition) = self.partition_before(tp, event.id) else { return Vec::new() };
-        let is_under_min_isr = [ErrorCode::NOT_ENOUGH_REPLICAS, ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND].contains(error);
+        let is_under_min_isr =
+            [ErrorCode::NOT_ENOUGH_REPLICAS, ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND].contains(error);
         let mut causes = Vec::new();
         if is_under_min_isr {
             let setting = self.topic_setting("min.insync.replicas", &tp.topic, event.id);
@@ -259,7 +263,9 @@ impl Explainer<'_> {
             _ => None,
         });
         for tp in partitions.collect::<SortedSet<_>>().iter() {
-            let Some(leader) = self.partition_before(tp, event.id).and_then(|partition| partition.leader) else { continue };
+            let Some(leader) = self.partition_before(tp, event.id).and_then(|partition| partition.leader) else {
+                continue;
+            };
             let Some(host) = self.broker_host(leader) else { continue };
             let mut causes = self.explain_silence(host, client, event.id);
             if causes.is_empty() {

@@ -20,8 +20,7 @@ impl Explainer<'_> {
                 vec![cause.with(Setting::known("retention.bytes", limit))]
             }
             Fact::LogStartMoved { .. } => {
-                let is_delete_command =
-                    |statement: &Statement| matches!(statement, Statement::Tool(tool) if tool.tool == "kafka-delete-records");
+                let is_delete_command = |statement: &Statement| matches!(statement, Statement::Tool(tool) if tool.tool == "kafka-delete-records");
                 let command = self.command_before(event.id, is_delete_command);
                 command.into_iter().chain([cause]).collect()
             }
@@ -36,13 +35,22 @@ impl Explainer<'_> {
 
     /// Explains a reset by `auto.offset.reset` after a member's position was deleted. `last_processed` is the last offset that
     /// its group processed.
-    pub(super) fn explain_offset_out_of_range(&self, event: &PastEvent, tp: &TopicPartition, reset_offset: i64, last_processed: i64) -> Vec<Cause> {
-        let Some((deletion, fact)) = self.deletion_event(tp, last_processed + 1, event.id).filter(|_| last_processed + 1 < reset_offset) else {
+    pub(super) fn explain_offset_out_of_range(
+        &self,
+        event: &PastEvent,
+        tp: &TopicPartition,
+        reset_offset: i64,
+        last_processed: i64,
+    ) -> Vec<Cause> {
+        let Some((deletion, fact)) =
+            self.deletion_event(tp, last_processed + 1, event.id).filter(|_| last_processed + 1 < reset_offset)
+        else {
             return Vec::new();
         };
         let mut causes = self.explain_deletion(deletion, fact);
         let (subject, skipped) = (self.subject(event.host), offset_range(last_processed + 1, reset_offset - 1));
-        let text = format!("{subject}’s offset was out of range, so it reset to offset {reset_offset} and skipped {skipped}.");
+        let text =
+            format!("{subject}’s offset was out of range, so it reset to offset {reset_offset} and skipped {skipped}.");
         let setting = self.client_setting("auto.offset.reset", event.host);
         causes.push(Cause::new(event.id, event.at, CauseKind::Event, text).with(setting));
         causes

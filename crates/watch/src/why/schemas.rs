@@ -6,8 +6,15 @@ use terrarium_model::inspector::{Cause, CauseKind};
 
 impl Explainer<'_> {
     /// Explains a deserializer failure: who wrote the record, and that the broker didn't validate it.
-    pub(super) fn explain_deserialization_failure(&self, event: &PastEvent, tp: &TopicPartition, offset: i64, reason: &str) -> Vec<Cause> {
-        let mut causes = self.append_event(tp, offset).map_or_else(Vec::new, |(writer, fact)| self.explain_append(writer, fact));
+    pub(super) fn explain_deserialization_failure(
+        &self,
+        event: &PastEvent,
+        tp: &TopicPartition,
+        offset: i64,
+        reason: &str,
+    ) -> Vec<Cause> {
+        let mut causes =
+            self.append_event(tp, offset).map_or_else(Vec::new, |(writer, fact)| self.explain_append(writer, fact));
         if let Some(written) = causes.last_mut() {
             written.text += " Brokers don’t validate record values.";
         }

@@ -13,7 +13,10 @@ impl Explainer<'_> {
     /// Returns a node's setting from its dynamic config, the cluster-wide default, its config file, or Kafka's default,
     /// in that order.
     pub(super) fn node_setting(&self, name: &str, node: i32, id: EventId) -> Setting {
-        Setting { name: name.into(), value: setting_value_at(self.world, name, node, None, self.committed_metadata_offset(id)) }
+        Setting {
+            name: name.into(),
+            value: setting_value_at(self.world, name, node, None, self.committed_metadata_offset(id)),
+        }
     }
 
     /// Returns a topic's setting, falling back to the brokers' value.

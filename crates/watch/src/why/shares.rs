@@ -10,11 +10,19 @@ use terrarium_model::text::format_duration;
 
 impl Explainer<'_> {
     /// Lists the deliveries of a record up to an event, and how each one ended.
-    pub(super) fn explain_share_deliveries(&self, event: &PastEvent, group: &str, tp: &TopicPartition, offset: i64) -> Vec<Cause> {
+    pub(super) fn explain_share_deliveries(
+        &self,
+        event: &PastEvent,
+        group: &str,
+        tp: &TopicPartition,
+        offset: i64,
+    ) -> Vec<Cause> {
         let mut causes = Vec::new();
         for (event, fact) in self.facts_before(EventId(event.id.0 + 1)) {
             let Fact::SharePartition { group: other_group, partition, event: partition_event } = fact else { continue };
-            let SharePartitionEvent::Records { first_offset, last_offset, delivery_count, event: record_event, .. } = partition_event else {
+            let SharePartitionEvent::Records { first_offset, last_offset, delivery_count, event: record_event, .. } =
+                partition_event
+            else {
                 continue;
             };
             if **other_group != *group || partition != tp || !(*first_offset..=*last_offset).contains(&offset) {

@@ -163,7 +163,8 @@ impl Explainer<'_> {
             PastEventKind::Fact(fact) if let Fact::FatalFault { reason } = &**fact => &**reason,
             _ => "",
         };
-        let text = format!("{} halted with a fatal error: {}.", self.subject(event.host), reasons::display_text(reason));
+        let text =
+            format!("{} halted with a fatal error: {}.", self.subject(event.host), reasons::display_text(reason));
         let before = match Halt::of(reason) {
             Some(Halt::OldSession) => self.explain_early_restart(event),
             Some(Halt::LogDir) => Vec::from_iter(self.disk_fault_command(event)),

@@ -29,7 +29,9 @@ impl Explainer<'_> {
             match &earlier.kind {
                 PastEventKind::Started => started = Some(earlier),
                 PastEventKind::Fact(fact) => match (&**fact, &task_assignment) {
-                    (Fact::Streams(tasks @ StreamsFact::Tasks { .. }), None) => task_assignment = to_cause(earlier, tasks),
+                    (Fact::Streams(tasks @ StreamsFact::Tasks { .. }), None) => {
+                        task_assignment = to_cause(earlier, tasks)
+                    }
                     (Fact::Streams(StreamsFact::Restored { .. }), Some(_)) => break,
                     _ => {}
                 },
@@ -39,20 +41,23 @@ impl Explainer<'_> {
                 break;
             }
         }
-        let mut causes = started.map_or_else(|| self.explain_task_migration(event), |started| self.restart_commands(started));
+        let mut causes =
+            started.map_or_else(|| self.explain_task_migration(event), |started| self.restart_commands(started));
         causes.extend(task_assignment.into_iter().chain(to_cause(event, fact)));
         causes
     }
 
     /// Returns the commands between a process's exit and its next start.
     fn restart_commands(&self, started: &PastEvent) -> Vec<Cause> {
-        let exit =
-            self.before(started.id).find(|event| event.host == started.host && matches!(event.kind, PastEventKind::Exited));
+        let exit = self
+            .before(started.id)
+            .find(|event| event.host == started.host && matches!(event.kind, PastEventKind::Exited));
         let is_its_disk = |statement: &Statement| matches!(statement, Statement::Fault(Fault::Disk(node, ..)) if self.host_of(node, started.id) == started.host);
         let replaced = self.command_before(started.id, is_its_disk);
         let replaced = replaced.filter(|cause| exit.is_some_and(|exit| exit.id < cause.id));
         let stop_command = exit.and_then(|exit| self.causing_command(exit));
-        let mut causes: Vec<Cause> = stop_command.into_iter().chain(replaced).chain(self.causing_command(started)).collect();
+        let mut causes: Vec<Cause> =
+            stop_command.into_iter().chain(replaced).chain(self.causing_command(started)).collect();
         causes.dedup_by_key(|cause| cause.id);
         causes
     }

@@ -135,7 +135,12 @@ fn scenarios() -> Vec<(&'static str, &'static str, &'static str, Vec<About>)> {
             vec![leader()],
         ),
         ("Another controller takes over", ORDERS_SETUP, "crash controller()\nrun 10s", vec![About::Controller]),
-        ("The leader and the controller crash", ORDERS_SETUP, "crash controller()\ncrash broker 2\nrun 20s", vec![leader()]),
+        (
+            "The leader and the controller crash",
+            ORDERS_SETUP,
+            "crash controller()\ncrash broker 2\nrun 20s",
+            vec![leader()],
+        ),
         (
             "A record with acks=1 is lost",
             ORDERS_SETUP,
@@ -340,7 +345,9 @@ fn run_script(script: &str) -> (Session, Causes) {
     }
     assert!(session.stopped().is_none(), "{:?}", session.stopped());
     let mut causes = Causes::default();
-    session.take_trace().iter().for_each(|event| causes.on_event(event));
+    for event in session.take_trace().iter() {
+        causes.on_event(event);
+    }
     (session, causes)
 }
 
@@ -351,7 +358,9 @@ fn explain_subjects(script: &str, subjects: &[About]) -> String {
     for about in subjects {
         let why = causes.explain(about, session.world());
         writeln!(out, "why {about}").expect("writing to a `String` cannot fail");
-        why.iter().for_each(|why| out += &format_causes(why));
+        for why in why.iter() {
+            out += &format_causes(why);
+        }
     }
     out
 }

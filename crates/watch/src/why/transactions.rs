@@ -43,7 +43,8 @@ impl Explainer<'_> {
 
     /// Explains which producer took over a transactional ID, and the command that made it do so.
     fn explain_takeover(&self, event: &PastEvent, id: &str) -> Vec<Cause> {
-        let Some((begin, epoch)) = self.last_transaction_begin(id, event).filter(|(begin, _)| begin.host != event.host) else {
+        let Some((begin, epoch)) = self.last_transaction_begin(id, event).filter(|(begin, _)| begin.host != event.host)
+        else {
             return Vec::new();
         };
         let other = self.host_name(begin.host);
@@ -70,12 +71,16 @@ impl Explainer<'_> {
                 _ => false,
             })
         };
-        let mut causes = transactional_id.as_deref().map_or_else(Vec::new, |id| match self.explain_takeover(event, id) {
-            takeover if takeover.is_empty() => timed_out(id).map_or_else(Vec::new, |(other, _)| self.explain_event(other.id)),
-            takeover => takeover,
-        });
+        let mut causes =
+            transactional_id.as_deref().map_or_else(Vec::new, |id| match self.explain_takeover(event, id) {
+                takeover if takeover.is_empty() => {
+                    timed_out(id).map_or_else(Vec::new, |(other, _)| self.explain_event(other.id))
+                }
+                takeover => takeover,
+            });
         let (subject, records_text) = (self.subject(event.host), count(i64::from(records), "record"));
-        let text = format!("{subject} failed to send {records_text} to {topic} because the leader rejected its stale epoch.");
+        let text =
+            format!("{subject} failed to send {records_text} to {topic} because the leader rejected its stale epoch.");
         causes.push(Cause::new(event.id, event.at, CauseKind::Event, text));
         causes
     }

@@ -3,7 +3,7 @@
 
 use super::cluster::SortCauses;
 use super::cluster::format_brokers;
-use super::explainer::{Explainer, PastEvent, PastEventKind, PartitionState};
+use super::explainer::{Explainer, PartitionState, PastEvent, PastEventKind};
 use crate::base::{EventId, HostId, SimTime, Sort};
 use crate::machine::{Fact, ZooKeeperFact};
 use crate::narrate::registration;
@@ -39,9 +39,9 @@ impl<'a> Explainer<'a> {
     /// one so soon.
     pub(super) fn explain_early_restart(&self, event: &PastEvent) -> Vec<Cause> {
         let start = self.before(event.id).find(|it| it.host == event.host && matches!(it.kind, PastEventKind::Started));
-        start
-            .zip(event.host)
-            .map_or_else(Vec::new, |(start, host)| [self.explain_not_running(host, start.id), self.explain_start(start)].concat())
+        start.zip(event.host).map_or_else(Vec::new, |(start, host)| {
+            [self.explain_not_running(host, start.id), self.explain_start(start)].concat()
+        })
     }
 
     /// Explains something that ZooKeeper did.
@@ -51,7 +51,8 @@ impl<'a> Explainer<'a> {
         match (fact, registration(fact)) {
             (ZooKeeperFact::Elected { .. }, _) => self.explain_zookeeper_election(event),
             (ZooKeeperFact::SessionExpired { silent, .. }, Some((broker, _))) => {
-                let mut causes = self.explain_zookeeper_session_expiry(event, broker, SimTime(event.at.0.saturating_sub(silent.0)));
+                let mut causes =
+                    self.explain_zookeeper_session_expiry(event, broker, SimTime(event.at.0.saturating_sub(silent.0)));
                 causes.push(cause(format!("ZooKeeper expired the broker’s session and deleted {}.", paths())));
                 causes
             }
@@ -60,7 +61,8 @@ impl<'a> Explainer<'a> {
                 self.stop_command(broker, event.id).into_iter().chain([closed]).collect()
             }
             (_, Some((broker, true))) => {
-                let mut causes = self.broker_host(broker).map_or_else(Vec::new, |host| self.explain_recovery(host, event.id));
+                let mut causes =
+                    self.broker_host(broker).map_or_else(Vec::new, |host| self.explain_recovery(host, event.id));
                 causes.push(cause(format!("Broker {broker} created {BROKERS_ZNODE}/{broker} in a new session.")));
                 causes
             }
@@ -79,8 +81,10 @@ impl<'a> Explainer<'a> {
     fn explain_zookeeper_session_expiry(&self, event: &PastEvent, broker: i32, since: SimTime) -> Vec<Cause> {
         let Some(host) = self.broker_host(broker) else { return Vec::new() };
         let servers: Vec<_> = self.world.zookeeper_servers().map(|(server, _)| server).collect();
-        let mut causes: Vec<Cause> = servers.iter().flat_map(|server| self.explain_silence(host, *server, event.id)).collect();
-        let last_contacts = servers.iter().filter_map(|to| self.messages.last_received((host, *to), None, (EventId(0), event.id)));
+        let mut causes: Vec<Cause> =
+            servers.iter().flat_map(|server| self.explain_silence(host, *server, event.id)).collect();
+        let last_contacts =
+            servers.iter().filter_map(|to| self.messages.last_received((host, *to), None, (EventId(0), event.id)));
         let mut last = last_contacts.max().map_or(event.id, |(id, _)| id);
         if let Some(elected) = self.last_zookeeper_election(event.id).filter(|elected| elected.id > last) {
             causes.extend(self.explain_zookeeper_election(elected));
@@ -88,12 +92,15 @@ impl<'a> Explainer<'a> {
         }
         causes.sort_and_dedup();
         let timeout = self.zookeeper_facts(event.id).find_map(|(_, fact)| match fact {
-            ZooKeeperFact::SessionOpened { session, timeout, .. } if session.client == Some(self.host_name(Some(host))) => {
+            ZooKeeperFact::SessionOpened { session, timeout, .. }
+                if session.client == Some(self.host_name(Some(host))) =>
+            {
                 Some(Setting::known("zookeeper.session.timeout.ms", timeout.as_millis()))
             }
             _ => None,
         });
-        let text = format!("ZooKeeper got no ping from broker {broker} for {}.", format_duration(event.at.since(since)));
+        let text =
+            format!("ZooKeeper got no ping from broker {broker} for {}.", format_duration(event.at.since(since)));
         causes.push(Cause { setting: timeout, ..self.missing_cause((last, since), event, &causes, text) });
         causes
     }
@@ -104,7 +111,8 @@ impl<'a> Explainer<'a> {
         let mut causes = Vec::new();
         if let Some(before) = before {
             for (server, _) in self.world.zookeeper_servers() {
-                causes.extend(event.host.map_or_else(Vec::new, |leader| self.explain_silence(server, leader, event.id)));
+                causes
+                    .extend(event.host.map_or_else(Vec::new, |leader| self.explain_silence(server, leader, event.id)));
                 causes.extend(self.explain_recovery(server, event.id).into_iter().filter(|cause| cause.id > before.id));
             }
         }
@@ -150,7 +158,12 @@ impl<'a> Explainer<'a> {
 
     /// Explains the broker event that made the controller change a partition: its znode was deleted or created, or it
     /// requested a shutdown.
-    pub(super) fn explain_zookeeper_broker_trigger(&self, event: &PastEvent, before: &PartitionState<'_>, now: &PartitionState<'_>) -> Vec<Cause> {
+    pub(super) fn explain_zookeeper_broker_trigger(
+        &self,
+        event: &PastEvent,
+        before: &PartitionState<'_>,
+        now: &PartitionState<'_>,
+    ) -> Vec<Cause> {
         let is_out = |id: &&i32| !now.isr.contains(id) || now.leader != before.leader && before.leader == Some(**id);
         let returned_broker = now.leader.filter(|_| before.leader.is_none());
         let mut causes = Vec::new();
@@ -160,12 +173,24 @@ impl<'a> Explainer<'a> {
                 other => service_change(other).is_some_and(|(other, _)| other == broker),
             });
             match change {
-                Some((request, Fact::ControlledShutdown { .. })) => causes.extend(self.explain_controlled_shutdown(request, broker)),
-                Some((change, fact)) if service_change(fact) == Some((broker, false)) && returned_broker != Some(broker) => {
-                    causes.extend(self.explain_controller_discovery(change, event, format!("that broker {broker} was gone")));
+                Some((request, Fact::ControlledShutdown { .. })) => {
+                    causes.extend(self.explain_controlled_shutdown(request, broker))
+                }
+                Some((change, fact))
+                    if service_change(fact) == Some((broker, false)) && returned_broker != Some(broker) =>
+                {
+                    causes.extend(self.explain_controller_discovery(
+                        change,
+                        event,
+                        format!("that broker {broker} was gone"),
+                    ));
                 }
                 Some((change, _)) if returned_broker == Some(broker) && change.id > before.id => {
-                    causes.extend(self.explain_controller_discovery(change, event, format!("that broker {broker} was back")));
+                    causes.extend(self.explain_controller_discovery(
+                        change,
+                        event,
+                        format!("that broker {broker} was back"),
+                    ));
                 }
                 _ => {}
             }

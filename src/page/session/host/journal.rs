@@ -69,7 +69,8 @@ impl Journal {
     /// Records a request that's about to be sent.
     pub(super) fn record_request(&mut self, message: &ToWorker) {
         if let ToWorker::Seek { goal: Goal::Unseen(at) } = message {
-            (self.at, self.steps) = (*at, None);
+            self.at = *at;
+            self.steps = None;
         }
         self.is_opening |= matches!(message, ToWorker::Open { .. });
         let Some(act) = message.journal_action() else { return };
@@ -96,12 +97,15 @@ impl Journal {
     pub(super) fn on_message(&mut self, message: &ToPage) {
         match message {
             ToPage::Opened(opened) => {
-                (self.session, self.is_opening) = (None, false);
+                self.session = None;
+                self.is_opening = false;
                 self.early_entries.clear();
                 self.set_position(opened.position, false);
             }
             ToPage::Batch { computed, tip, .. } => self.set_position(*computed, tip.is_some()),
-            ToPage::Sought { sought: Some(seek_result), .. } => self.set_position(seek_result.frame.position, seek_result.tip.is_some()),
+            ToPage::Sought { sought: Some(seek_result), .. } => {
+                self.set_position(seek_result.frame.position, seek_result.tip.is_some())
+            }
             ToPage::Commanded { id, result } => {
                 let Some(index) = self.pending_commands.iter().position(|(command, _)| command == id) else { return };
                 let (_, number) = self.pending_commands.remove(index);
@@ -116,7 +120,9 @@ impl Journal {
     }
 
     fn set_position(&mut self, position: Position, is_in_past: bool) {
-        (self.at, self.steps, self.is_in_past) = (position.at, Some(position.steps), is_in_past);
+        self.at = position.at;
+        self.steps = Some(position.steps);
+        self.is_in_past = is_in_past;
     }
 
     fn on_saved(&mut self, mark: Mark) {

@@ -25,8 +25,12 @@ impl Experiments {
     /// Returns the session whose worker parses scripts, and creates it if necessary.
     pub(super) fn parser(&mut self) -> &Session {
         self.parser.get_or_insert_with(|| {
-            let options =
-                SessionOptions { scenario: Scenario::named("empty"), is_ephemeral: true, is_illustration: true, seed: None };
+            let options = SessionOptions {
+                scenario: Scenario::named("empty"),
+                is_ephemeral: true,
+                is_illustration: true,
+                seed: None,
+            };
             let (session, send) = (Session::new(false, options), self.send.clone());
             session.listen(move |_| send.emit(Action::ParserChanged));
             session
@@ -48,7 +52,9 @@ impl Experiments {
                     Err((line, message)) => self.location.link = Some(Link::Failed(format!("Line {line}: {message}."))),
                 }
             }
-            (Request::Editor(text), parsed) if workspace.form.editor.as_ref().is_some_and(|(_, current)| *current == text) => {
+            (Request::Editor(text), parsed)
+                if workspace.form.editor.as_ref().is_some_and(|(_, current)| *current == text) =>
+            {
                 match parsed {
                     Parsed::Experiment(Ok(experiment)) => self.use_script(question, *experiment, shell),
                     Parsed::Experiment(Err((line, message))) => {
@@ -123,7 +129,9 @@ impl Experiments {
             }
         };
         // One pool already uses every core.
-        (0..=LINKED_INDEX).for_each(|other| self.stop(other));
+        for other in 0..=LINKED_INDEX {
+            self.stop(other);
+        }
         let on_message = self.send.reform(move |(worker, message)| Action::Worker(question, worker, Box::new(message)));
         let workspace = &mut self.workspaces[question];
         workspace.pool = Pool::start(&results, &on_message);

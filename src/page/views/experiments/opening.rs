@@ -67,7 +67,8 @@ impl Experiments {
             self.location.link.take_if(|link| matches!(link, Link::Failed(_)));
         }
         let has_link = self.location.link.is_some() || self.workspaces[LINKED_INDEX].draft().is_some();
-        let question = Some(named.unwrap_or(self.location.unnamed)).filter(|it| *it != LINKED_INDEX || has_link).unwrap_or(0);
+        let question =
+            Some(named.unwrap_or(self.location.unnamed)).filter(|it| *it != LINKED_INDEX || has_link).unwrap_or(0);
         self.location.question = question;
         self.parser().start_once();
         if let Some(Link::Pending(script)) = self.opening_link() {

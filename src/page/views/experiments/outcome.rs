@@ -28,11 +28,15 @@ impl<'a> Outcome<'a> {
     pub(super) fn of(workspace: &'a Workspace) -> Option<Self> {
         let (script, history, is_running) = (workspace.script()?, &workspace.history, workspace.pool.is_some());
         let defaults = if let Defaults::Loaded(results) = &workspace.defaults { Some(results) } else { None };
-        let candidates = || history.latest.iter().chain(&history.previous).chain(defaults).filter(|it| it.finished_runs() > 0);
+        let candidates =
+            || history.latest.iter().chain(&history.previous).chain(defaults).filter(|it| it.finished_runs() > 0);
         let matches = |results: &Results| results.experiment.to_script() == script;
         let results = match is_running {
             true => history.latest.as_ref()?,
-            false => candidates().filter(|it| matches(it)).max_by_key(|it| it.finished_runs()).or_else(|| candidates().next())?,
+            false => candidates()
+                .filter(|it| matches(it))
+                .max_by_key(|it| it.finished_runs())
+                .or_else(|| candidates().next())?,
         };
         let is_stale = !matches(results);
         let previous = history.previous.as_deref().filter(|_| !is_stale);

@@ -187,7 +187,10 @@ fn not_run(view: &Experiments, outcome: Option<&Outcome>) -> Html {
     let workspace = view.current();
     let is_missing = matches!(workspace.defaults, Defaults::Missing) && workspace.form.draft.is_none();
     let title = if is_missing { "Cannot load the default results" } else { "No results for these settings yet" };
-    let advice = match workspace.described_experiment().map(|experiment| format_estimate(pool::estimated_seconds(experiment))) {
+    let advice = match workspace
+        .described_experiment()
+        .map(|experiment| format_estimate(pool::estimated_seconds(experiment)))
+    {
         None => "You can run them here once the simulator has started.".into(),
         Some(_) if !workspace.errors().is_empty() => "Correct the marked fields, and then run the simulations.".into(),
         Some(time) if is_missing => format!("You can run them here. It takes about {time}."),

@@ -15,7 +15,9 @@ fn history_key(question: usize) -> String {
 
 impl Experiments {
     pub(super) fn load(&mut self) {
-        let Some((location, forms)) = tab_storage::get::<(Location, [Form; LINKED_INDEX + 1])>(FORMS_KEY) else { return };
+        let Some((location, forms)) = tab_storage::get::<(Location, [Form; LINKED_INDEX + 1])>(FORMS_KEY) else {
+            return;
+        };
         self.location = location;
         for (question, (workspace, form)) in self.workspaces.iter_mut().zip(forms).enumerate() {
             let stored: [Option<String>; 2] = tab_storage::get(&history_key(question)).unwrap_or_default();

@@ -97,9 +97,13 @@ pub(super) fn heat_map(outcome: &Outcome, metric: usize, send: &Callback<Action>
     };
     let cell = |variant: usize| {
         let source = outcome.source(variant);
-        let level = source.results.spread(source.variant, measure).map(|it| (it.median.min(max_total + 1) * 3).div_ceil(max_total));
+        let level = source
+            .results
+            .spread(source.variant, measure)
+            .map(|it| (it.median.min(max_total + 1) * 3).div_ceil(max_total));
         let class = level.map_or("", |level| ["heat-0", "heat-1", "heat-2", "heat-3", "heat-4"][level.min(4) as usize]);
-        let content = html! { <>{ median_and_range(outcome, source, measure) }{ badge(source, winners.contains(&variant)) }</> };
+        let content =
+            html! { <>{ median_and_range(outcome, source, measure) }{ badge(source, winners.contains(&variant)) }</> };
         let button = toggle(send, class, charted.contains(&variant), content, Action::Select(variant));
         html! { <td class={source.is_previous.then_some("stale")}>{ button }</td> }
     };

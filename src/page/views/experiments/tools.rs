@@ -18,7 +18,8 @@ pub(super) fn rail(view: &Experiments, shell: &Shell) -> Html {
     let workspace = view.current();
     let has_draft = view.opening_link().is_none() && workspace.draft().is_some();
     // A file can't show that its results are faded.
-    let can_export = has_draft && Outcome::of(workspace).is_some_and(|it| !it.is_stale && it.results.finished_runs() > 0);
+    let can_export =
+        has_draft && Outcome::of(workspace).is_some_and(|it| !it.is_stale && it.results.finished_runs() > 0);
     let tool = |icon, label, description, action: Action| {
         Tool::new(icon, label, description, view.send.reform(move |()| action.clone())).enabled(has_draft)
     };

@@ -33,8 +33,9 @@ pub(super) fn chart(view: &IncidentView, ctx: &Ctx, chart: &Chart, markers: &[Ma
         Msg::Logs(LogsAction::Jump(event.offset_x().max(0) as u32 * end / width))
     });
     let mut labels = vec![positioned("level", "top", 1_000, "0".into())];
-    labels
-        .extend(chart.ticks.iter().zip([0, 500]).map(|(text, top)| positioned("level", "top", top, text.as_str().into())));
+    labels.extend(
+        chart.ticks.iter().zip([0, 500]).map(|(text, top)| positioned("level", "top", top, text.as_str().into())),
+    );
     labels.extend(chart.threshold.map(|top| positioned("threshold", "top", top, "Alert".into())));
     let first_minute = (60 - view.briefing.start_of_day % 60) % 60;
     for at in (first_minute..end * 19 / 20).step_by(end.div_ceil(240) as usize * 60) {

@@ -2,7 +2,9 @@
 
 use super::chart::{badge, chart};
 use super::replay::Replay;
-use super::{CAUSE_STEP, Ctx, IncidentView, Msg, Pane, REPLAY_STEP, button, console, logs, presenting, send, toggle, tools};
+use super::{
+    CAUSE_STEP, Ctx, IncidentView, Msg, Pane, REPLAY_STEP, button, console, logs, presenting, send, toggle, tools,
+};
 use crate::store::incidents;
 use crate::widgets::links::{error_link, next_in_playlist, playlist_breadcrumb};
 use crate::widgets::rail::tools_button;

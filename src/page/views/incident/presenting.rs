@@ -121,8 +121,12 @@ fn go_to_neighbor(ctx: &Ctx, is_next: bool) {
 pub(super) fn speaker_notes(view: &IncidentView, ctx: &Ctx) -> Presented {
     let hints = view.briefing.hints.iter().zip(1..).map(|(hint, n)| format!("Hint {n}: {hint} "));
     let text = match &view.postmortem {
-        Some(postmortem) if view.progress.step == REVIEW_STEP => (postmortem.headline.replace('*', ""), postmortem.explanation.clone()),
-        Some(postmortem) => ("What caused it?".into(), format!("The answer: {}. {}", postmortem.cause, postmortem.explanation)),
+        Some(postmortem) if view.progress.step == REVIEW_STEP => {
+            (postmortem.headline.replace('*', ""), postmortem.explanation.clone())
+        }
+        Some(postmortem) => {
+            ("What caused it?".into(), format!("The answer: {}. {}", postmortem.cause, postmortem.explanation))
+        }
         None => (view.briefing.goal.clone(), hints.collect()),
     };
     presented_content(&ctx.props().route, text)
@@ -169,7 +173,8 @@ fn vote(view: &IncidentView, ctx: &Ctx) -> Html {
     let max_hands = suggestions.iter().map(|(_, hands)| *hands).max().unwrap_or(0);
     let row = |(n, (text, hands)): (usize, &(String, u32))| {
         let field = |label: &str, list: Option<&'static str>, text: String, action: fn(usize, String) -> VoteAction| {
-            let oninput = ctx.link().callback(move |event: InputEvent| Msg::Vote(action(n, input_value(event.target()))));
+            let oninput =
+                ctx.link().callback(move |event: InputEvent| Msg::Vote(action(n, input_value(event.target()))));
             html! { <input aria-label={format!("{label} {}", letter(n))} placeholder={if list.is_some() { "Pick from the list" } else { "Hands" }} {list} value={text} {oninput} /> }
         };
         html! {

@@ -97,8 +97,7 @@ impl Component for Replay {
 
     fn view(&self, ctx: &Context<Self>) -> Html {
         let (cluster, props) = (&self.cluster, ctx.props());
-        let review =
-            |class, label: &str| html! { <button {class} onclick={props.go_to.reform(|_| REVIEW_STEP)}>{ label }</button> };
+        let review = |class, label: &str| html! { <button {class} onclick={props.go_to.reform(|_| REVIEW_STEP)}>{ label }</button> };
         if cluster.route.present {
             let heading = || html! { <><div class={classes!("root-cause", (!self.has_rewound).then_some("rewinding"))}>{ props.verdict.clone() }</div>{ presentation::headline(cluster) }</> };
             return cluster.view(|| presentation::slide(cluster, heading, || review("btn line", "Review")));

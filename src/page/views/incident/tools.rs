@@ -71,6 +71,7 @@ fn share(view: &IncidentView, ctx: &Ctx) -> (&'static str, Html, Html) {
     let (name, file) = (format!("{}.incident", super::id(ctx)), view.file.clone().unwrap_or_default());
     let save = Callback::from(move |()| download::save_bytes(&name, file.as_bytes()));
     let opens = "It opens this incident at the alert, with the same names and numbers. The file contains the answer.";
-    let link = html! { <Link url={playlist::shared_link(&route)} description={opens} save={save.clone()} noun="incident" /> };
+    let link =
+        html! { <Link url={playlist::shared_link(&route)} description={opens} save={save.clone()} noun="incident" /> };
     ("Share", link, html! { <button class="btn line" onclick={save.reform(drop)}>{ "Download the file" }</button> })
 }

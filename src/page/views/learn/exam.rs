@@ -11,7 +11,8 @@ use yew::prelude::*;
 /// The page.
 pub(crate) fn exam(view: &LearnView, ctx: &Context<LearnView>, kind: ExamKind) -> Html {
     let exam = view.exams.get(kind);
-    let content = if exam.next_question().is_some() { introduction(view, ctx, &exam) } else { results(view, ctx, &exam) };
+    let content =
+        if exam.next_question().is_some() { introduction(view, ctx, &exam) } else { results(view, ctx, &exam) };
     html! { <div class="course exam"><main><h1>{ kind.title() }</h1>{ content }</main></div> }
 }
 

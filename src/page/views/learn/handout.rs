@@ -82,7 +82,8 @@ impl Component for Handout {
             items: module.lessons.iter().map(|lesson| lesson.id.clone()).collect(),
         });
         let list = module.or_else(|| playlist::for_route(route)).unwrap_or_default();
-        let included_parts = PARTS.map(|(part, _)| !route.extra_param("omit").is_some_and(|omitted| omitted.contains(part)));
+        let included_parts =
+            PARTS.map(|(part, _)| !route.extra_param("omit").is_some_and(|omitted| omitted.contains(part)));
         let mut handout = Self { list, included_parts, session: new_session(ctx), ready: Vec::new(), before: None };
         handout.start_next_lesson();
         handout
@@ -111,8 +112,11 @@ impl Component for Handout {
                     && let Some(after) = self.session.with_player(end).flatten()
                     && let Some(before) = self.before.take()
                 {
-                    let steps =
-                        self.session.with_player(|player| Some(player.tour()?.steps.clone())).flatten().unwrap_or_default();
+                    let steps = self
+                        .session
+                        .with_player(|player| Some(player.tour()?.steps.clone()))
+                        .flatten()
+                        .unwrap_or_default();
                     let run = steps.iter().map(|step| step.caption.replace('*', "") + " ").collect();
                     self.ready.push(Some(PrintedLesson { lesson, before, after, run_captions: run }));
                     self.start_next_lesson();
@@ -123,7 +127,8 @@ impl Component for Handout {
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
-        let (done, total, [has_name, has_codes, has_answers]) = (self.ready.len(), self.list.items.len(), self.included_parts);
+        let (done, total, [has_name, has_codes, has_answers]) =
+            (self.ready.len(), self.list.items.len(), self.included_parts);
         let print = Callback::from(|_| {
             // This fails only where printing is unavailable.
             let _ = window().print();
@@ -192,7 +197,8 @@ impl Handout {
     /// Renders a lesson's question, with space for the learner's reasoning.
     fn front(&self, ctx: &Context<Self>, id: &str, printed: Option<&PrintedLesson>) -> Html {
         let route = Route { view: View::Lesson(id.to_owned()), seed: printed.map(|_| SEED), ..Route::default() };
-        let link = Some(playlist::shared_link(&route)).filter(|link| self.included_parts[1] && link.len() <= MAX_LINK_LEN);
+        let link =
+            Some(playlist::shared_link(&route)).filter(|link| self.included_parts[1] && link.len() <= MAX_LINK_LEN);
         let code = link.map(|link| qr::render(&link, &with_titles(&format!("QR code for lesson {id}"))));
         let Some(PrintedLesson { lesson, before, .. }) = printed else {
             let (title, _) = custom_lessons::heading(id).unwrap_or_default();
@@ -227,7 +233,12 @@ impl Handout {
 
 /// The stage at the player's current moment.
 pub(super) fn picture(player: &Player, lesson: &ResolvedLesson, from_outside: bool) -> Html {
-    let look = StageOptions { cast_source: CastSource::Lesson(lesson.stage.clone()), hides_causes: from_outside, reduced_motion: true, ..StageOptions::default() };
+    let look = StageOptions {
+        cast_source: CastSource::Lesson(lesson.stage.clone()),
+        hides_causes: from_outside,
+        reduced_motion: true,
+        ..StageOptions::default()
+    };
     let picture = look.draw(player, PICTURE_SIZE.0, PICTURE_SIZE.1, false);
     let labels: Vec<&str> = picture.labels.iter().map(|label| label.text.as_str()).collect();
     html! {

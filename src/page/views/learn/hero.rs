@@ -7,7 +7,7 @@ use crate::widgets::cluster::frame::FrameLoop;
 use crate::widgets::notices::reload_button;
 use crate::widgets::stage::canvas::Canvas;
 use crate::widgets::stage::caption::render_caption;
-use crate::widgets::stage::screen::{CastSource, StageOptions, Screen, text_size};
+use crate::widgets::stage::screen::{CastSource, Screen, StageOptions, text_size};
 use std::cell::RefCell;
 use std::rc::Rc;
 use terrarium_model::presentation::Subject;
@@ -113,7 +113,8 @@ impl Component for Hero {
                 scene.losses.is_empty(),
             ))
         };
-        let Some((leader, in_sync, acked, has_no_losses)) = self.session.with_player(|player| state(player.scene())).flatten()
+        let Some((leader, in_sync, acked, has_no_losses)) =
+            self.session.with_player(|player| state(player.scene())).flatten()
         else {
             return matches!(msg, Msg::Crash | Msg::Opened);
         };

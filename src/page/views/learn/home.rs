@@ -22,7 +22,10 @@ pub(crate) fn home(view: &LearnView, ctx: &Context<LearnView>) -> Html {
     let current = up_next(view, Path::Full).and_then(Outline::module);
     let take_final =
         || ctx.props().shell.link(exam_route(ExamKind::Final), "link", html! { "Take the final assessment" });
-    let on_find_out_why = ctx.props().shell.link_callback(Route { rest: vec![WATCH_PARAMETER.into()], ..lesson_route("6.1", Path::Full) });
+    let on_find_out_why = ctx
+        .props()
+        .shell
+        .link_callback(Route { rest: vec![WATCH_PARAMETER.into()], ..lesson_route("6.1", Path::Full) });
     html! {
         <div class="course">
             <main>
@@ -109,7 +112,11 @@ fn exam_result_link(view: &LearnView, ctx: &Context<LearnView>, path: Path) -> O
     let (points, (pass_points, max_points)) = (exam.points(), exam.kind.points());
     let (class, label) =
         if points >= pass_points { ("exam-result passed", "Passed") } else { ("exam-result", "Not passed yet") };
-    Some(ctx.props().shell.link(exam_route(exam.kind), class, format!("{label}: {points} of {max_points} points").into()))
+    Some(ctx.props().shell.link(
+        exam_route(exam.kind),
+        class,
+        format!("{label}: {points} of {max_points} points").into(),
+    ))
 }
 
 /// "Kafka in an hour": one tube for each part, which fills up as the learner finishes its lessons.
@@ -153,7 +160,13 @@ fn core_path(view: &LearnView, ctx: &Context<LearnView>) -> Html {
     }
 }
 
-fn track(view: &LearnView, ctx: &Context<LearnView>, path: Path, symbol: &'static str, description: &'static str) -> Html {
+fn track(
+    view: &LearnView,
+    ctx: &Context<LearnView>,
+    path: Path,
+    symbol: &'static str,
+    description: &'static str,
+) -> Html {
     html! {
         <article>
             <i>{ icon(symbol, 40) }</i>
@@ -200,7 +213,11 @@ fn your_lessons(ctx: &Context<LearnView>) -> Html {
 /// The predictions that are due for a review today.
 fn due_reviews(view: &LearnView, ctx: &Context<LearnView>) -> Html {
     let review_link = |id: &str| {
-        Some(ctx.props().shell.link(lesson_route(id, Path::Full), "btn line", plain_prose(&custom_lessons::heading(id)?.0)))
+        Some(ctx.props().shell.link(
+            lesson_route(id, Path::Full),
+            "btn line",
+            plain_prose(&custom_lessons::heading(id)?.0),
+        ))
     };
     let due: Vec<Html> = view.progress.due(today()).into_iter().filter_map(review_link).take(3).collect();
     html! {

@@ -4,8 +4,10 @@ use super::{LearnView, Msg};
 use crate::browser::clipboard;
 use crate::browser::icons::icon;
 use crate::browser::url;
-use crate::store::playlist::{MISSING_LESSON_MESSAGE, describe_size, homework, is_lesson, read, route_of, shared_name, skips};
-use crate::store::{classes, incidents, custom_lessons, progress};
+use crate::store::playlist::{
+    MISSING_LESSON_MESSAGE, describe_size, homework, is_lesson, read, route_of, shared_name, skips,
+};
+use crate::store::{classes, custom_lessons, incidents, progress};
 use crate::widgets::text::plain_prose;
 use terrarium_course::gradebook::LessonKey;
 use terrarium_course::{Answer, Playlist, Submission, incident_id};
@@ -85,8 +87,9 @@ pub(crate) fn overview(view: &LearnView, ctx: &Context<LearnView>) -> Option<Htm
 fn items(view: &LearnView, ctx: &Context<LearnView>, list: &Playlist) -> Html {
     let (route, shell) = (&ctx.props().route, &ctx.props().shell);
     let homework = homework(route);
-    let is_done =
-        |item: &String| Answer::from_progress(&view.progress, item).is_some_and(|it| homework.is_none() || it.check.is_some());
+    let is_done = |item: &String| {
+        Answer::from_progress(&view.progress, item).is_some_and(|it| homework.is_none() || it.check.is_some())
+    };
     let is_remaining = |item: &String| !is_done(item) && is_lesson(item);
     let (mut rows, mut answers, mut minutes) = (Vec::new(), Vec::new(), 0);
     let (mut earned, mut possible) = (0, 0);
@@ -133,7 +136,9 @@ fn items(view: &LearnView, ctx: &Context<LearnView>, list: &Playlist) -> Html {
         (true, None) => ("Playlist complete", list.title.clone()),
         (true, Some(_)) => ("Ready to hand in", format!("{} · {earned} of {possible} points", list.title)),
         (false, None) => (&*list.title, format!("{} · {minutes} min · No account needed", describe_size(list))),
-        (false, Some(_)) => (&*list.title, format!("Homework · {} · {minutes} min. {HOMEWORK_RULES}", describe_size(list))),
+        (false, Some(_)) => {
+            (&*list.title, format!("Homework · {} · {minutes} min. {HOMEWORK_RULES}", describe_size(list)))
+        }
     };
     let start = match classes::for_route(route) {
         Some(_) => Some((Route { present: true, ..route.clone() }, "Resume presenting")),

@@ -5,7 +5,7 @@ use crate::browser::files::fetch_course_file;
 use crate::browser::icons::icon;
 use crate::session::{Phase, Session};
 use crate::store::progress::lesson_route;
-use crate::widgets::links::{module_title, link_to_next};
+use crate::widgets::links::{link_to_next, module_title};
 use crate::widgets::notices::reload_button;
 use crate::widgets::terms::term_link;
 use crate::widgets::text::plain_prose;
@@ -146,7 +146,9 @@ impl Sheet {
     }
 
     fn run_next(&self) {
-        self.pending().into_iter().for_each(|takeaway| self.session.start_lesson(&takeaway.lesson, 1, true));
+        if let Some(takeaway) = self.pending() {
+            self.session.start_lesson(&takeaway.lesson, 1, true);
+        }
     }
 
     /// Goes to the pending takeaway's step, and draws it once it's there.

@@ -36,7 +36,11 @@ impl Learner {
                 self.moves.queue(["run 1m".into()]);
                 self.moves.advance(lesson, session);
             }
-            _ => self.record(lesson, self.prediction.into_iter().collect(), is_right + 2 * u32::from(self.moves.is_solved())),
+            _ => self.record(
+                lesson,
+                self.prediction.into_iter().collect(),
+                is_right + 2 * u32::from(self.moves.is_solved()),
+            ),
         }
     }
 

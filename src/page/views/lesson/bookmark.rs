@@ -48,7 +48,8 @@ pub(super) struct Bookmark {
 }
 
 fn load_all(is_presented: bool, homework: Option<u32>) -> Vec<Bookmark> {
-    if is_presented { tab_storage::get(SLIDES_KEY) } else { local_storage::get(&storage_key(homework, BOOKMARKS_KEY)) }.unwrap_or_default()
+    if is_presented { tab_storage::get(SLIDES_KEY) } else { local_storage::get(&storage_key(homework, BOOKMARKS_KEY)) }
+        .unwrap_or_default()
 }
 
 impl Bookmark {

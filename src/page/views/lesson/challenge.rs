@@ -140,7 +140,8 @@ pub(super) fn has_console(view: &LessonView, lesson: &ResolvedLesson) -> bool {
 
 /// The terminal, with commands that work in this lesson. In a challenge, it shows only its prompt until there's output.
 pub(super) fn console(view: &LessonView, ctx: &Context<LessonView>) -> Html {
-    let tool = view.cluster.session.with_player(|player| player.scene().groups.values().next().map(GroupView::tool)).flatten();
+    let tool =
+        view.cluster.session.with_player(|player| player.scene().groups.values().next().map(GroupView::tool)).flatten();
     let mut commands = vec!["kafka-topics.sh --describe".to_owned()];
     commands.extend(tool.map(|tool| format!("{tool} --describe --all-groups")));
     for line in view.cluster.session.lesson_details().commands {

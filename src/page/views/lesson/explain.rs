@@ -79,7 +79,11 @@ fn prediction(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLes
 /// Which requirements a design met.
 fn requirements(lesson: &ResolvedLesson) -> Html {
     let design_goals = || {
-        lesson.tasks.iter().flat_map(|task| &task.goals).filter(|_| ItemKind::from_id(&lesson.id) == Some(ItemKind::Design))
+        lesson
+            .tasks
+            .iter()
+            .flat_map(|task| &task.goals)
+            .filter(|_| ItemKind::from_id(&lesson.id) == Some(ItemKind::Design))
     };
     let state = |goal: &Goal| if goal.holds { ("done", "Met") } else { ("missed", "Not met") };
     html! {
@@ -136,7 +140,8 @@ pub(super) struct Props {
 /// "In real Kafka": the terms, settings, and log lines, next to commands and code.
 #[function_component(RealKafka)]
 pub(super) fn real_kafka(Props { lesson }: &Props) -> Html {
-    let (language, copied) = (use_state(|| local_storage::get::<String>(LANGUAGE_KEY).unwrap_or_default()), use_state(String::new));
+    let (language, copied) =
+        (use_state(|| local_storage::get::<String>(LANGUAGE_KEY).unwrap_or_default()), use_state(String::new));
     let matcher = Matcher::new(&use_error_fragments(true));
     let (code, facts): (Vec<&Real>, Vec<&Real>) = lesson.real.iter().partition(|real| real.kind.is_runnable());
     let paragraphs =

@@ -2,9 +2,9 @@
 //!
 //! The lesson's run determines what the cluster does. This module only chooses which moment of it to show.
 
+use super::bookmark::{self, Bookmark};
 use super::hands::Hands;
 use super::moves::Moves;
-use super::bookmark::{self, Bookmark};
 use super::preview::{self, Preview};
 use crate::base::{SimDuration, SimTime};
 use crate::browser::dom;
@@ -124,7 +124,8 @@ impl Learner {
     /// Starts a lesson, or resumes it where the learner left it.
     pub(crate) fn start(&mut self, id: &str, route: &Route, session: &Session) {
         let named = |word: &String| bookmark::STEPS.into_iter().find(|step| step.css_class() == word);
-        let (requested, seed) = (route.step.as_ref().and_then(named), route.seed.filter(|seed| (1..=SEEDS).contains(seed)));
+        let (requested, seed) =
+            (route.step.as_ref().and_then(named), route.seed.filter(|seed| (1..=SEEDS).contains(seed)));
         // A whole class sees the same names, and the same letter for each answer.
         let seed = seed.or(route.extra_param("playlist").map(|_| 1));
         self.homework = playlist::homework(route);
@@ -134,7 +135,8 @@ impl Learner {
         let seed = if ItemKind::from_id(id).is_some() {
             self.start_question(id, ExamKind::from_keyword(route.path.as_deref().unwrap_or_default()), requested)
         } else if route.extra_param(WATCH_PARAMETER).is_some() && self.homework.is_none() {
-            (self.pending_step, self.reached) = (Some(Step::Run), Step::Run);
+            self.pending_step = Some(Step::Run);
+            self.reached = Step::Run;
             1
         } else if let Some(bookmark) =
             Bookmark::load(id, seed, route.present, self.homework).filter(|it| self.should_resume(it, requested))
@@ -149,7 +151,8 @@ impl Learner {
                 ..
             } = bookmark;
             self.pending_step = Some(requested.unwrap_or(bookmark.step));
-            self.bookmark_to_restore = Some(bookmark.clone()).filter(|bookmark| self.pending_step == Some(bookmark.step));
+            self.bookmark_to_restore =
+                Some(bookmark.clone()).filter(|bookmark| self.pending_step == Some(bookmark.step));
             let end = bookmark.at.or(bookmark.running_at).filter(|_| bookmark.step == Step::Task);
             self.moves = Moves::resume(bookmark.log, bookmark.moves, end, bookmark.running_at.is_some());
             bookmark.seed
@@ -161,7 +164,8 @@ impl Learner {
         } else {
             // Everything between the prediction and the challenge depends on a prediction.
             let can_skip = self.homework.is_none() || self.can_visit(Step::Task, id);
-            self.pending_step = requested.map(|step| if step == Step::Task && can_skip { step } else { step.min(Step::Bet) });
+            self.pending_step =
+                requested.map(|step| if step == Step::Task && can_skip { step } else { step.min(Step::Bet) });
             seed.unwrap_or_else(|| self.progress.seed(id, today()))
         };
         let is_before_run = self.reached <= Step::Bet && self.pending_step <= Some(Step::Bet);
@@ -180,7 +184,9 @@ impl Learner {
     fn start_question(&mut self, id: &str, kind: ExamKind, requested: Option<Step>) -> u64 {
         let exam = self.exams.get(kind);
         match exam.answer(id) {
-            Some(AnsweredQuestion { picks, .. }) if ItemKind::from_id(id) == Some(ItemKind::Design) => self.picks.clone_from(picks),
+            Some(AnsweredQuestion { picks, .. }) if ItemKind::from_id(id) == Some(ItemKind::Design) => {
+                self.picks.clone_from(picks)
+            }
             Some(AnsweredQuestion { picks, .. }) => self.prediction = picks.first().copied(),
             None => self.exam = Some(kind),
         }
@@ -197,7 +203,8 @@ impl Learner {
         let has_open_challenge = bookmark.step == Step::Task && !self.progress.has_solved(&bookmark.id) && !is_due;
         // An author who previews a draft wants to see all of it.
         let is_draft = bookmark.id.starts_with(terrarium_course::LOCAL_PREFIX);
-        let is_unfinished = (bookmark.reached < Step::Why || has_open_challenge) && bookmark.slide.is_none() && !is_draft;
+        let is_unfinished =
+            (bookmark.reached < Step::Why || has_open_challenge) && bookmark.slide.is_none() && !is_draft;
         requested.map_or(is_unfinished, |step| step <= bookmark.reached)
     }
 
@@ -228,7 +235,9 @@ impl Learner {
 
     /// Stores the learner's place if it has changed, and returns the step for the page's URL.
     pub(crate) fn save_bookmark(&mut self, session: &Session, is_presented: bool) -> Option<String> {
-        let Self { step, reached, prediction, check_answer, confidence, furthest_tour_step, hints, shows_answer, .. } = *self;
+        let Self {
+            step, reached, prediction, check_answer, confidence, furthest_tour_step, hints, shows_answer, ..
+        } = *self;
         if let Some(lesson) = session.lesson().filter(|_| self.pending_step.is_none()) {
             self.moves.record(session);
             let is_running = step == Step::Task && session.is_playing() && !self.moves.is_busy();
@@ -330,13 +339,15 @@ impl Learner {
     /// Handles a learner's action.
     pub(crate) fn update(&mut self, action: LearnerAction, session: &Rc<Session>) {
         let Some(lesson) = session.lesson().filter(|_| session.is_lesson_open()) else { return };
-        use LearnerAction::{MarkOption, Count, Hands, Space, TurnSlide};
+        use LearnerAction::{Count, Hands, MarkOption, Space, TurnSlide};
         if !matches!(action, TurnSlide(_) | MarkOption(_) | Space(_) | Hands(_) | Count(..)) {
             self.reading = Reading::default();
         }
         match action {
             LearnerAction::Next => self.next(&lesson, session),
-            LearnerAction::Space(_) if self.step == Step::Run && !self.reduced_motion && !is_run_finished(&lesson, session) => {
+            LearnerAction::Space(_)
+                if self.step == Step::Run && !self.reduced_motion && !is_run_finished(&lesson, session) =>
+            {
                 PlaybackAction::Toggle.perform(session, false)
             }
             LearnerAction::Space(otherwise) => self.update(*otherwise, session),
@@ -422,7 +433,8 @@ impl Learner {
                 _ => Moves::resume(self.moves.log(), self.moves.queued(), end, false),
             };
         }
-        (self.flipped, self.reached) = (None, self.reached.max(step));
+        self.flipped = None;
+        self.reached = self.reached.max(step);
         self.hides_moves = false;
         if self.reached >= Step::Run {
             session.lock_prediction();
@@ -485,7 +497,8 @@ impl Learner {
 
     /// Whether this is homework whose Check question hasn't been submitted, and so gets no feedback yet.
     pub(super) fn has_ungraded_check(&self, id: &str) -> bool {
-        self.homework.is_some() && Answer::from_progress(&self.progress, id).is_some_and(|answer| answer.check.is_none())
+        self.homework.is_some()
+            && Answer::from_progress(&self.progress, id).is_some_and(|answer| answer.check.is_none())
     }
 
     /// Whether a lesson has a challenge. A design's task only lists its requirements.
@@ -581,7 +594,10 @@ impl Learner {
 
     /// Starts the run. A first viewing pauses at the first step, and a replay runs `straight` through.
     pub(super) fn start_run(&mut self, lesson: &ResolvedLesson, session: &Rc<Session>, straight: bool) {
-        (self.step, self.check_answer, self.flipped, self.shows_answer) = (Step::Run, None, None, false);
+        self.step = Step::Run;
+        self.check_answer = None;
+        self.flipped = None;
+        self.shows_answer = false;
         session.lock_prediction();
         session.set_in_task(false);
         match session.tour().map(|tour| tour.steps[0].key) {
@@ -601,7 +617,8 @@ impl Learner {
     /// Names the move that the learner made last, or says why it was rejected.
     pub(crate) fn latest_move(&self, lesson: &ResolvedLesson, session: &Session) -> Option<String> {
         let line = self.moves.latest.lines().next()?;
-        let result = session.terminal_entries().last().filter(|entry| entry.line == line).and_then(|entry| entry.result.clone());
+        let result =
+            session.terminal_entries().last().filter(|entry| entry.line == line).and_then(|entry| entry.result.clone());
         let mut offers = lesson.tasks.iter().flat_map(|task| &task.offers);
         Some(match (result, offers.find(|(_, commands)| *commands == self.moves.latest)) {
             (Some(Err(error)), _) => {

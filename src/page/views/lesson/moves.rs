@@ -83,7 +83,12 @@ impl Moves {
     /// Returns an attempt that repeats a log up to `end` without slowing down, and then runs the `queued` commands.
     pub(super) fn resume(log: Vec<LogEntry>, queued: Vec<String>, end: Option<SimTime>, resumes_playing: bool) -> Self {
         let end = end.filter(|_| !log.is_empty() && queued.is_empty()).map(|at| LogEntry { at, command: None });
-        Self { to_repeat: log.into_iter().chain(end).collect(), lines: queued.into(), resumes_playing, ..Self::default() }
+        Self {
+            to_repeat: log.into_iter().chain(end).collect(),
+            lines: queued.into(),
+            resumes_playing,
+            ..Self::default()
+        }
     }
 
     /// The log that repeats this attempt.
@@ -157,7 +162,9 @@ impl Moves {
         while let Some((at, results)) = session.take_sample() {
             let was_finished = self.is_broken() || self.is_solved();
             let holds = |predicate: &str| results.iter().any(|(text, holds)| text == predicate && *holds);
-            self.attempts.iter_mut().zip(&lesson.tasks).for_each(|(attempt, task)| attempt.observe(task, at, holds));
+            for (attempt, task) in self.attempts.iter_mut().zip(&lesson.tasks) {
+                attempt.observe(task, at, holds);
+            }
             // A move plays to its end, so that the learner sees what it costs.
             if (self.is_broken() || self.is_solved()) && !was_finished && !self.is_busy() {
                 session.set_playing(false);
@@ -217,15 +224,17 @@ impl Moves {
         }
         let Some(line) = self.lines.pop_front() else {
             // A move that doesn't end with a wait leaves the cluster running, unless it only ran a tool.
-            let is_tool =
-                lesson.format > 1 && session.terminal_entries().last().is_some_and(|entry| entry.line.starts_with("kafka-"));
+            let is_tool = lesson.format > 1
+                && session.terminal_entries().last().is_some_and(|entry| entry.line.starts_with("kafka-"));
             if last == Waiting::Result && is_tool == session.is_playing() {
                 session.set_playing(!is_tool);
             }
             return;
         };
         match TimeCommand::parse(&line) {
-            Some(TimeCommand::Run(span)) => self.wait(SimTime(session.playhead() as u64) + span, RUSH_AFTER_MS, session),
+            Some(TimeCommand::Run(span)) => {
+                self.wait(SimTime(session.playhead() as u64) + span, RUSH_AFTER_MS, session)
+            }
             Some(TimeCommand::Until(_)) => {
                 session.set_playing(false);
                 session.request_until_time(&line);
@@ -235,7 +244,8 @@ impl Moves {
             }
             _ => {
                 session.run_command(&line);
-                (self.waiting, self.checked) = (Waiting::Result, None);
+                self.waiting = Waiting::Result;
+                self.checked = None;
             }
         }
     }

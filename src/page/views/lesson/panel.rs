@@ -2,7 +2,7 @@
 
 use super::explain::{RealKafka, explain, verdict};
 use super::watch;
-use super::{Learner, LearnerAction, assessment, challenge, is_run_finished, bookmark, preview};
+use super::{Learner, LearnerAction, assessment, bookmark, challenge, is_run_finished, preview};
 use super::{LessonView, Msg};
 use crate::browser::icons::icon;
 use crate::session::Phase;
@@ -18,7 +18,9 @@ use crate::widgets::stage::lesson::stage;
 use crate::widgets::terms::term_link;
 use crate::widgets::text::{plain_prose, prose};
 use terrarium_course::{ExamKind, ItemKind, Outline, Path};
-use terrarium_model::lesson::{Confidence, ResolvedLesson, ResolvedToolOutput, NAME_SET_COUNT, Step, case_seed, letter};
+use terrarium_model::lesson::{
+    Confidence, NAME_SET_COUNT, ResolvedLesson, ResolvedToolOutput, Step, case_seed, letter,
+};
 use terrarium_model::playback::Player;
 use terrarium_model::route::View;
 use wasm_bindgen::JsCast;
@@ -35,7 +37,9 @@ pub(crate) fn is_single_pane(view: &LessonView) -> bool {
 
 /// Whether a narrow window shows the picture inside the text that describes it.
 fn has_inline_picture(view: &LessonView) -> bool {
-    is_single_pane(view) && !view.cluster.route.embed && matches!(view.learner.step, Step::SetUp | Step::Bet | Step::Look)
+    is_single_pane(view)
+        && !view.cluster.route.embed
+        && matches!(view.learner.step, Step::SetUp | Step::Bet | Step::Look)
 }
 
 pub(super) fn action_callback(ctx: &Context<LessonView>, action: LearnerAction) -> Callback<MouseEvent> {
@@ -104,7 +108,9 @@ fn breadcrumb(view: &LessonView) -> Html {
             html! { <span class="crumb">{ format!("Question {} of {}", n + 1, items.len()) }</span> }
         }
         () if let Some(seed) = case_seed(id) => html! { <span class="crumb">{ "Incident " }<b>{ seed }</b></span> },
-        () => html! { <LessonMenu shell={shell.clone()} id={id.clone()} path={Path::from_keyword(route.path.as_deref())} /> },
+        () => {
+            html! { <LessonMenu shell={shell.clone()} id={id.clone()} path={Path::from_keyword(route.path.as_deref())} /> }
+        }
     };
     html! { <div class="place">{ name }</div> }
 }
@@ -180,7 +186,8 @@ fn steps(view: &LessonView, ctx: &Context<LessonView>, lesson: Option<&ResolvedL
 }
 
 fn has_other_names(lesson: &ResolvedLesson) -> bool {
-    lesson.seed % NAME_SET_COUNT as u64 != 1 && terrarium_course::lesson(&lesson.id).is_some_and(|it| it.module().is_some())
+    lesson.seed % NAME_SET_COUNT as u64 != 1
+        && terrarium_course::lesson(&lesson.id).is_some_and(|it| it.module().is_some())
 }
 
 fn body(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
@@ -188,8 +195,7 @@ fn body(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -
     let setup = |class: &'static str| -> Html {
         lesson.text.iter().map(|text| html! { <p {class}>{ prose(text, lesson) }</p> }).collect()
     };
-    let mark =
-        |(term, text): &(String, String)| html! { <li><b>{ term_link(term, term) }</b><p>{ prose(text, lesson) }</p></li> };
+    let mark = |(term, text): &(String, String)| html! { <li><b>{ term_link(term, term) }</b><p>{ prose(text, lesson) }</p></li> };
     match learner.step {
         Step::SetUp => html! {
             <>
@@ -277,7 +283,11 @@ fn check_feedback(ctx: &Context<LessonView>, lesson: &ResolvedLesson, learner: &
         Some(step) => (LearnerAction::ReplayStep(step), format!("Replay step {}", step + 1)),
         None => (LearnerAction::ReplayRun, "Replay the run".to_owned()),
     };
-    match learner.check_answer.and_then(|n| lesson.check.answers.get(n)).filter(|_| !learner.has_ungraded_check(&lesson.id)) {
+    match learner
+        .check_answer
+        .and_then(|n| lesson.check.answers.get(n))
+        .filter(|_| !learner.has_ungraded_check(&lesson.id))
+    {
         None => Html::default(),
         Some((_, true)) => verdict(true, "That’s right", Html::default()),
         Some((_, false)) => verdict(
@@ -406,8 +416,10 @@ fn footer(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson)
 
 /// The link to whatever comes after this lesson: the main button, or a link that skips the challenge.
 fn next_link(view: &LessonView, ctx: &Context<LessonView>, id: &str, is_main: bool) -> Html {
-    let (class, path) =
-        (if is_main { "btn big primary next" } else { "link skip" }, Path::from_keyword(view.cluster.route.path.as_deref()));
+    let (class, path) = (
+        if is_main { "btn big primary next" } else { "link skip" },
+        Path::from_keyword(view.cluster.route.path.as_deref()),
+    );
     match path.after(id) {
         _ if let Some(next) = links::next_in_playlist(&view.cluster.shell, &view.cluster.route, class) => next,
         // The page around an embedded lesson decides what comes next.

@@ -69,7 +69,14 @@ pub(super) fn panel(view: &LessonView, ctx: &Context<LessonView>) -> Html {
         }
     };
     let option = |(position, option): (usize, &PreviewOption)| {
-        choice(ctx, position, &option.answer, Some(&option.reason), view.learner.prediction == Some(option.index), false)
+        choice(
+            ctx,
+            position,
+            &option.answer,
+            Some(&option.reason),
+            view.learner.prediction == Some(option.index),
+            false,
+        )
     };
     let (body, foot) = match &view.preview {
         None => (setup(&view.cluster.session.early_setup_text()), None),

@@ -17,8 +17,9 @@ impl Live {
     pub(super) fn connection_steps(&self, ctx: &Context<Self>) -> Html {
         let addresses = &self.player.addresses;
         let server = addresses.bootstrap.split(',').find(|it| !it.is_empty()).unwrap_or("127.0.0.1:9092");
-        let language =
-            |(n, (name, _)): (usize, &(&str, &str))| toggle(name, n == self.language, click_callback(ctx, LiveMsg::Language(n)));
+        let language = |(n, (name, _)): (usize, &(&str, &str))| {
+            toggle(name, n == self.language, click_callback(ctx, LiveMsg::Language(n)))
+        };
         let link = |anchor: &str, label: &'static str| {
             let href = manual().map(|index| index.replace("index.html", "guides/live-view.html") + anchor);
             html! { if let Some(href) = href { <a class="link" {href} target="_blank">{ label }</a> } }

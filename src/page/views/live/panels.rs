@@ -42,7 +42,9 @@ impl Live {
             let content = match tab {
                 Tab::Clients => self.clients(ctx),
                 Tab::Metrics => by_source(&self.player.metrics, shown.now),
-                Tab::Guarantees => html! { <ul class="laws-list">{ for shown.scene.laws.iter().map(guarantee_item) }</ul> },
+                Tab::Guarantees => {
+                    html! { <ul class="laws-list">{ for shown.scene.laws.iter().map(guarantee_item) }</ul> }
+                }
                 Tab::Terminal => self.terminal(ctx),
                 Tab::Log => lines(&shown.log, true),
             };
@@ -112,7 +114,12 @@ impl Live {
                     .map(|_| format!("Broker{} {}", if brokers.len() > 1 { "s" } else { "" }, brokers.join(", "))),
                 has_rate.then(|| client.rate()),
                 scene.real_lag(*host).map(|lag| lag.to_string()),
-                Some(client.error.as_ref().map_or("None".into(), |(error, at)| format!("`{error}` {}", format_ago(now, *at)))),
+                Some(
+                    client
+                        .error
+                        .as_ref()
+                        .map_or("None".into(), |(error, at)| format!("`{error}` {}", format_ago(now, *at))),
+                ),
             ];
             let cell = |text: Option<String>| html! { <td title={text.clone().map(|it| it.replace('`', ""))}>{ plain_prose(text.as_deref().unwrap_or("–")) }</td> };
             let is_expanded = self.expanded == Some(*host);

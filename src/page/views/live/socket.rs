@@ -21,7 +21,8 @@ impl Socket {
         let listeners = ["message", "close"].map(|name| {
             let on_update = on_update.clone();
             EventListener::new(&socket, name, move |event| {
-                on_update.emit(event.dyn_ref::<MessageEvent>().map(|event| js_sys::Uint8Array::new(&event.data()).to_vec()));
+                on_update
+                    .emit(event.dyn_ref::<MessageEvent>().map(|event| js_sys::Uint8Array::new(&event.data()).to_vec()));
             })
         });
         Some(Self { socket, _listeners: listeners })

@@ -21,12 +21,25 @@ impl Live {
     pub(super) fn draw(&self, props: &ViewProps) {
         let (shown, size) = (self.player.shown(), &props.size);
         let Preferences { detail, reduced_motion: still, .. } = &props.preferences;
-        let look = StageOptions { text_size: text_size(*size, false, false), zoom: 1.0, detail: *detail, ..StageOptions::default() };
+        let look = StageOptions {
+            text_size: text_size(*size, false, false),
+            zoom: 1.0,
+            detail: *detail,
+            ..StageOptions::default()
+        };
         let is_moving = self.player.is_replaying() || self.player.is_live() && self.connection == Connection::Open;
         let picture = |width, height| {
             let (cast, selected) = (Cast::everyone(), self.selected.clone());
-            let setup =
-                Setup { width, height, detail: *detail, cast, selected, has_reduced_motion: *still, is_blurred: true, is_moving: true };
+            let setup = Setup {
+                width,
+                height,
+                detail: *detail,
+                cast,
+                selected,
+                has_reduced_motion: *still,
+                is_blurred: true,
+                is_moving: true,
+            };
             draw(Moment { scene: &shown.scene, in_flight: &[], now: shown.now, hop: HOP }, &setup)
         };
         self.canvas.screen.with(|screen| screen.show_picture(&look, is_moving, &picture));
@@ -44,7 +57,9 @@ impl Live {
             Connection::Closed if self.player.is_live() => {
                 ("The gateway has *stopped or disconnected*.", "You can still look through the recording.")
             }
-            _ if let Some((headline, detail)) = self.player.shown().problem_caption(at) => return (headline, detail, true),
+            _ if let Some((headline, detail)) = self.player.shown().problem_caption(at) => {
+                return (headline, detail, true);
+            }
             Connection::Closed => ("You’re looking at *a recording*.", ""),
             Connection::Open if !self.player.is_live() => {
                 ("You’re looking at *the past*.", "Your clients are still running.")
@@ -91,7 +106,10 @@ impl Live {
             // The entries that add simulated consumers belong to the sandbox.
             let is_offered = |line: &str| !line.starts_with("consumer ");
             entries.extend(
-                menu::ranked_actions(&open.subject, scene).iter().filter(|it| is_offered(&it.line)).map(|it| menu::entry(&run, it)),
+                menu::ranked_actions(&open.subject, scene)
+                    .iter()
+                    .filter(|it| is_offered(&it.line))
+                    .map(|it| menu::entry(&run, it)),
             );
         } else {
             notes.push("The recording is read-only.".into());

@@ -143,10 +143,20 @@ impl Maker {
         session.run_draft(draft.text(), tab > MakerTab::Run, true);
         let history = tab_storage::get::<[Vec<String>; 2]>(&history_key(name));
         // The history ends with the source that it belongs to, which another tab may have changed since.
-        let [mut undo_stack, redo_stack] = history.filter(|[sources, _]| sources.last() == Some(&draft.text())).unwrap_or_default();
+        let [mut undo_stack, redo_stack] =
+            history.filter(|[sources, _]| sources.last() == Some(&draft.text())).unwrap_or_default();
         undo_stack.pop();
         let expected = tab_storage::get(&expected_key(name));
-        Self { name: name.to_owned(), draft, selected_command, tab, expected, undo_stack, redo_stack, ..Self::default() }
+        Self {
+            name: name.to_owned(),
+            draft,
+            selected_command,
+            tab,
+            expected,
+            undo_stack,
+            redo_stack,
+            ..Self::default()
+        }
     }
 
     /// Handles an action. Calls `run` once the user has paused typing.
@@ -184,12 +194,18 @@ impl Maker {
                 self.typed = Some((None, text));
             }
             MakerAction::SelectCommand(index) => self.selected_command = Some(index),
-            MakerAction::StartPhase(phase) => self.selected_command.into_iter().for_each(|index| self.draft.begin(phase, index)),
-            MakerAction::RemoveCommand => self.selected_command.into_iter().for_each(|index| self.draft.remove_command(index)),
+            MakerAction::StartPhase(phase) => {
+                self.selected_command.into_iter().for_each(|index| self.draft.begin(phase, index))
+            }
+            MakerAction::RemoveCommand => {
+                self.selected_command.into_iter().for_each(|index| self.draft.remove_command(index))
+            }
             MakerAction::AddCommand(line) => self.add_command(line),
             MakerAction::EditCommand(line) => {
                 let mut commands = self.draft.commands();
-                if let Some(command) = self.selected_command.and_then(|index| commands.get_mut(index)).filter(|_| !line.trim().is_empty()) {
+                if let Some(command) =
+                    self.selected_command.and_then(|index| commands.get_mut(index)).filter(|_| !line.trim().is_empty())
+                {
                     command.1 = line;
                 }
                 self.draft.set_commands(commands);
@@ -260,10 +276,12 @@ impl Maker {
 
     /// Shows a tab, along with the matching moment of the run.
     fn show_tab(&mut self, tab: MakerTab, session: &Rc<Session>) {
-        (self.tab, self.typed) = (tab, None);
+        self.tab = tab;
+        self.typed = None;
         tab_storage::set(&tab_key(&self.name), tab);
         let chains = &session.draft_report().offers.chains;
-        if let (MakerTab::Outcome, Some((_, chain))) = (tab, chains.first().filter(|_| self.draft.has_default_chain())) {
+        if let (MakerTab::Outcome, Some((_, chain))) = (tab, chains.first().filter(|_| self.draft.has_default_chain()))
+        {
             self.draft.set(Field::Chain, chain);
         }
         let Some(lesson) = session.lesson() else { return };
@@ -292,7 +310,9 @@ impl Maker {
         let Some(field) = self.pending_focus.take() else { return };
         let element = document().get_element_by_id(&field_id(field)).and_then(|it| it.dyn_into::<HtmlElement>().ok());
         // A removed element doesn't need focus.
-        element.into_iter().for_each(|element| drop(element.focus()));
+        if let Some(element) = element {
+            let _ = element.focus();
+        }
     }
 }
 

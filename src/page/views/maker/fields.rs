@@ -32,11 +32,18 @@ pub(super) fn field(
     html! { <label class="made">{ label.to_owned() }{ unlabeled_field(view, ctx, target, kind, hint) }</label> }
 }
 
-pub(super) fn unlabeled_field(view: &MakerView, ctx: &Context<MakerView>, target: Field, kind: Kind, hint: &str) -> Html {
+pub(super) fn unlabeled_field(
+    view: &MakerView,
+    ctx: &Context<MakerView>,
+    target: Field,
+    kind: Kind,
+    hint: &str,
+) -> Html {
     let (value, placeholder) = (view.maker.display_text(Some(target)), hint.to_owned());
     let onblur = ctx.link().callback(|_: FocusEvent| Msg::Make(MakerAction::Blur));
-    let write =
-        ctx.link().batch_callback(move |event: InputEvent| Some(Msg::Make(MakerAction::TypeInField(target, input_value(&event)?))));
+    let write = ctx.link().batch_callback(move |event: InputEvent| {
+        Some(Msg::Make(MakerAction::TypeInField(target, input_value(&event)?)))
+    });
     match kind {
         Kind::Paragraphs => {
             let rows = (value.chars().count() / 52 + value.lines().count()).clamp(2, 8).to_string();

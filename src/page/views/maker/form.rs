@@ -1,6 +1,6 @@
 //! The lesson maker's layout: its tabs, and below them the list of what's still missing.
 
-use super::fields::{Kind, unlabeled_field, button, dropdown, field, predicate, input_value};
+use super::fields::{Kind, button, dropdown, field, input_value, predicate, unlabeled_field};
 use super::{MakerAction, MakerTab, guided};
 use super::{MakerView, Msg};
 use crate::browser::icons::icon;
@@ -50,7 +50,8 @@ fn tab_bar(view: &MakerView, ctx: &Context<MakerView>) -> Html {
     let tab_item = |(maker_tab, name): &(MakerTab, &'static str)| {
         let (target, is_current) = (*maker_tab, *maker_tab == view.maker.tab);
         let show_tab = ctx.link().callback(move |_| Msg::Make(MakerAction::ShowTab(target)));
-        let is_incomplete = report.wrong.iter().any(|problem| problem.field.is_some_and(|field| MakerTab::of(field) == target));
+        let is_incomplete =
+            report.wrong.iter().any(|problem| problem.field.is_some_and(|field| MakerTab::of(field) == target));
         let label = is_incomplete.then(|| format!("{name}, incomplete"));
         html! {
             <li class={is_current.then_some("now")}>
@@ -101,8 +102,9 @@ fn tab_content(view: &MakerView, ctx: &Context<MakerView>) -> Html {
         },
         MakerTab::Task => task(view, ctx),
         MakerTab::Text => {
-            let write =
-                ctx.link().batch_callback(|event: InputEvent| Some(Msg::Make(MakerAction::ReplaceSource(input_value(&event)?))));
+            let write = ctx
+                .link()
+                .batch_callback(|event: InputEvent| Some(Msg::Make(MakerAction::ReplaceSource(input_value(&event)?))));
             let on_blur = ctx.link().callback(|_: FocusEvent| Msg::Make(MakerAction::Blur));
             html! { <textarea class="mono whole" spellcheck="false" wrap="off" aria-label="Lesson source" value={view.maker.display_text(None)} oninput={write} onblur={on_blur} /> }
         }
@@ -206,7 +208,9 @@ fn variant_fields(view: &MakerView, ctx: &Context<MakerView>, n: usize) -> Html 
         let action = MakerAction::AcceptVariant((*variant).clone());
         let text = match variant.new.strip_prefix(variant.old.as_str()) {
             _ if variant.new == LEFT_OUT => format!("without `{}`", variant.old),
-            Some(added) => format!("with `{}` for `{}`", added.trim(), variant.old.split(" --").next().unwrap_or_default()),
+            Some(added) => {
+                format!("with `{}` for `{}`", added.trim(), variant.old.split(" --").next().unwrap_or_default())
+            }
             None => format!("with `{}` instead of `{}`", variant.new, variant.old),
         };
         button(ctx, &text, action)
@@ -311,7 +315,8 @@ fn footer(view: &MakerView, ctx: &Context<MakerView>) -> Html {
 
 /// Opens the Teach page, which adds the lesson to its playlist.
 fn add_to_playlist(view: &MakerView) -> Callback<MouseEvent> {
-    view.cluster
-        .shell
-        .link_callback(Route { rest: vec![format!("{}={}", playlist::ADD_PARAMETER, view.maker.name)], ..View::Teach.into() })
+    view.cluster.shell.link_callback(Route {
+        rest: vec![format!("{}={}", playlist::ADD_PARAMETER, view.maker.name)],
+        ..View::Teach.into()
+    })
 }

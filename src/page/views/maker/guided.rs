@@ -4,7 +4,7 @@ use super::MakerView;
 use super::fields::{Kind, button, dropdown, field, menu};
 use super::{Maker, MakerAction};
 use crate::widgets::text::plain_prose;
-use terrarium_course::{contradicting_fact, best_matching_facts};
+use terrarium_course::{best_matching_facts, contradicting_fact};
 use terrarium_model::lesson::{Draft, Fact, Field, Phase};
 use terrarium_model::tour::MAX_STEPS;
 use yew::prelude::*;
@@ -159,7 +159,8 @@ impl Maker {
     pub(super) fn add_command(&mut self, line: String) {
         let mut commands = self.draft.commands();
         let end = commands.iter().position(|(phase, _)| *phase == Phase::Task).unwrap_or(commands.len());
-        let has_wait = commands[..end].last().is_some_and(|(phase, line)| *phase == Phase::Act && line.starts_with("run "));
+        let has_wait =
+            commands[..end].last().is_some_and(|(phase, line)| *phase == Phase::Act && line.starts_with("run "));
         let index = end - usize::from(has_wait);
         if !has_wait && !line.starts_with("run ") {
             commands.insert(index, (Phase::Act, "run 20s".into()));

@@ -47,7 +47,13 @@ fn slide_position(slide: Slide, lesson: &ResolvedLesson) -> Html {
 }
 
 /// Renders an option: the answer, the reasoning behind it, and the feedback.
-fn choice_item(notes: &Notes, ctx: &Context<Notes>, lesson: &ResolvedLesson, n: usize, choice: &ResolvedChoice) -> Html {
+fn choice_item(
+    notes: &Notes,
+    ctx: &Context<Notes>,
+    lesson: &ResolvedLesson,
+    n: usize,
+    choice: &ResolvedChoice,
+) -> Html {
     let mark = ctx.link().callback(move |_| Msg::Press((n + 1).to_string()));
     let is_marked = notes.slide.step == Step::Bet && notes.marked == lesson.order(Step::Bet).get(n).copied();
     html! {

@@ -70,7 +70,9 @@ impl Component for PasteView {
                 };
             }
             Msg::Worker(message) => match (*message, &mut self.state) {
-                (ToPage::Ready, State::Reading(host, log)) => host.send_immediately(&Request::Explain(std::mem::take(log))),
+                (ToPage::Ready, State::Reading(host, log)) => {
+                    host.send_immediately(&Request::Explain(std::mem::take(log)))
+                }
                 (ToPage::Parsed(Parsed::Explanation(Ok(explanation))), state) => *state = State::Explained(explanation),
                 (ToPage::Parsed(Parsed::Explanation(Err(reason))), state) => *state = failed(&reason),
                 (ToPage::Failed { message }, state) => *state = State::Failed(message),

@@ -3,7 +3,7 @@
 use super::{Msg, Presenter};
 use crate::browser::icons::icon;
 use crate::browser::qr;
-use crate::store::{classes, incidents, custom_lessons, playlist};
+use crate::store::{classes, custom_lessons, incidents, playlist};
 use crate::widgets::presentation::channel::PresentedContent;
 use crate::widgets::presentation::{Presented, current_item, keep_focus, local_warning};
 use crate::widgets::text::plain_prose;
@@ -27,7 +27,9 @@ fn cover_text(route: &Route) -> (String, String, bool) {
         return (scenario.title().into(), scenario.text(), false);
     }
     let (heading, instruction) = match route.extra_param("end") {
-        None if let Some((title, _)) = custom_lessons::heading(&item) => (title, "Scan this code to follow along on your phone."),
+        None if let Some((title, _)) = custom_lessons::heading(&item) => {
+            (title, "Scan this code to follow along on your phone.")
+        }
         None if terrarium_course::is_local_url(&playlist::join_link(route)) => (title, ""),
         None if !playlist::can_be_typed(&playlist::join_link(route)) => {
             (title, "Scan the code, or open your teacher’s link.")
@@ -65,7 +67,10 @@ pub(super) fn cover(ctx: &Context<Presenter>, buttons: Html) -> Html {
             &item_link(route, Some(item), None),
         ),
         None => {
-            let detail = format!("{} · No account needed", playlist::describe_size(&playlist::for_route(route).unwrap_or_default()));
+            let detail = format!(
+                "{} · No account needed",
+                playlist::describe_size(&playlist::for_route(route).unwrap_or_default())
+            );
             slide(ctx, &heading, &text, &detail, &playlist::join_link(route))
         }
     };

@@ -87,5 +87,9 @@ impl Speaker {
 
 /// Opens the notes window, and returns whether that worked.
 pub(super) fn open(url: &str) -> bool {
-    window().open_with_url_and_target_and_features(url, "terrarium-notes", NOTES_WINDOW_FEATURES).ok().flatten().is_some()
+    window()
+        .open_with_url_and_target_and_features(url, "terrarium-notes", NOTES_WINDOW_FEATURES)
+        .ok()
+        .flatten()
+        .is_some()
 }

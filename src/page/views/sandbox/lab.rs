@@ -116,8 +116,9 @@ fn load_script() -> Result<(), JsValue> {
 fn page_interface(session: &Rc<Session>) -> Object {
     let promise_function = |request: fn(&Session, &str) -> u32| {
         let session = session.clone();
-        let call =
-            move |text: String| Promise::new(&mut |resolve, reject| session.register_promise(request(&session, &text), resolve, reject));
+        let call = move |text: String| {
+            Promise::new(&mut |resolve, reject| session.register_promise(request(&session, &text), resolve, reject))
+        };
         Closure::<dyn Fn(String) -> Promise>::new(call).into_js_value()
     };
     let page = Object::new();
@@ -125,7 +126,8 @@ fn page_interface(session: &Rc<Session>) -> Object {
     set(&page, "command", &promise_function(|session, line| session.run_awaited(line, true)));
     let (play_session, registry_session) = (session.clone(), session.clone());
     set(&page, "play", &Closure::<dyn Fn()>::new(move || play_session.set_playing(true)).into_js_value());
-    let has_registry = move || registry_session.with_player(|player| player.scene().registry.is_some()).unwrap_or(false);
+    let has_registry =
+        move || registry_session.with_player(|player| player.scene().registry.is_some()).unwrap_or(false);
     set(&page, "hasRegistry", &Closure::<dyn Fn() -> bool>::new(has_registry).into_js_value());
     page
 }

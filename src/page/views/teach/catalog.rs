@@ -5,7 +5,7 @@ use super::managing::{ClassAction, READY_MADE};
 use super::{Field, Msg, Teach};
 use crate::browser::files;
 use crate::browser::icons::icon;
-use crate::store::{incidents, custom_lessons};
+use crate::store::{custom_lessons, incidents};
 use terrarium_course::{INCIDENTS, lessons, modules};
 use terrarium_model::route::{INCIDENT_PREFIX, Route, View};
 use terrarium_model::scenarios::{SCENARIOS, Scenario};
@@ -25,7 +25,11 @@ fn entries() -> Vec<Entry> {
         catalog.push(Entry { section: section.into(), item: item.into(), description: description.replace('`', "") });
     };
     for (name, text) in custom_lessons::all() {
-        add(CUSTOM_SECTION, &name, first_sentence(text.lines().find_map(|line| line.strip_prefix("> ")).unwrap_or_default()));
+        add(
+            CUSTOM_SECTION,
+            &name,
+            first_sentence(text.lines().find_map(|line| line.strip_prefix("> ")).unwrap_or_default()),
+        );
     }
     for module in modules() {
         for lesson in module.lessons {
@@ -79,7 +83,10 @@ impl Teach {
     pub(super) fn download_sources(&mut self) {
         for lesson in lessons() {
             let is_graded = || {
-                self.gradebook.students.iter().any(|it| it.submission.homework.is_some() && it.answer(&lesson.id).is_some())
+                self.gradebook
+                    .students
+                    .iter()
+                    .any(|it| it.submission.homework.is_some() && it.answer(&lesson.id).is_some())
             };
             if self.sources.iter().all(|(id, _)| *id != lesson.id) && (!self.search.is_empty() || is_graded()) {
                 self.sources.push((lesson.id.clone(), "".into()));

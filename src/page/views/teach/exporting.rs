@@ -59,8 +59,8 @@ impl Teach {
         let page = url::single_file();
         let (mut lessons, mut links) = (Vec::new(), String::new());
         for item in self.class.items.iter().filter(|item| self.class.slide(item).is_none()) {
-            let has_challenge =
-                self.class.is_enabled("challenges") && custom_lessons::text(item).is_none_or(|text| text.contains("\ntask "));
+            let has_challenge = self.class.is_enabled("challenges")
+                && custom_lessons::text(item).is_none_or(|text| text.contains("\ntask "));
             let rest = Vec::from_iter((playlist::is_lesson(item) && !has_challenge).then(|| "skip=challenges".into()));
             let (query, fragment) =
                 playlist::portable(&Route { embed: true, rest, ..View::Lesson(item.clone()).into() });
@@ -74,8 +74,9 @@ impl Teach {
         wasm_bindgen_futures::spawn_local(async move {
             match package(&manifest, links.trim_end_matches(','), page).await {
                 Some(zip) => download::save_bytes(&name, &zip),
-                None => shell
-                    .show_error("Cannot download the files for the package. Check your connection and try again.".into()),
+                None => shell.show_error(
+                    "Cannot download the files for the package. Check your connection and try again.".into(),
+                ),
             }
         });
     }
@@ -83,7 +84,8 @@ impl Teach {
 
 /// Downloads a package's other files, and zips them. `page` is the URL of the single-file page.
 async fn package(manifest: &str, links: &str, page: Option<String>) -> Option<Vec<u8>> {
-    let wrapper = files::fetch_static_text("teach/scorm.html").await?.replace("LINKS = {}", &format!("LINKS = {{{links}}}"));
+    let wrapper =
+        files::fetch_static_text("teach/scorm.html").await?.replace("LINKS = {}", &format!("LINKS = {{{links}}}"));
     let page = match page {
         Some(url) => Some(files::fetch_text(&url).await?),
         None => None,

@@ -61,8 +61,11 @@ pub(super) fn read_files(list: Option<FileList>, send: &Callback<Msg>) {
     wasm_bindgen_futures::spawn_local(async move {
         let mut sources = Vec::new();
         for file in files.as_deref().unwrap_or_default() {
-            let bytes =
-                if file.size() <= MAX_BYTES as u64 { gloo::file::futures::read_as_bytes(file).await.ok() } else { None };
+            let bytes = if file.size() <= MAX_BYTES as u64 {
+                gloo::file::futures::read_as_bytes(file).await.ok()
+            } else {
+                None
+            };
             sources.push((file.name(), bytes.map(terrarium_errors::decode)));
         }
         send.emit(Msg::Receive(sources));

@@ -49,9 +49,9 @@ impl Teach {
             // The key keeps the browser's selection from staying on another option.
             html! { <option key={format!("{}{selected}", class.id)} value={class.id.to_string()} {selected}>{ class.name() }</option> }
         };
-        let onchange = self
-            .send
-            .reform(|event: Event| Msg::Class(ClassAction::Open(input_value(event.target()).parse().unwrap_or_default())));
+        let onchange = self.send.reform(|event: Event| {
+            Msg::Class(ClassAction::Open(input_value(event.target()).parse().unwrap_or_default()))
+        });
         let button = |label, action| self.button(BUTTON, label, Msg::Class(action));
         let mut parts = vec![
             html! { <label>{ "Class" }<select aria-label="Open class" {onchange}>{ for classes::all().iter().map(option) }</select></label> },
@@ -188,10 +188,12 @@ impl Teach {
                 self.add(class);
                 self.offer_action(format!("Imported “{}”.", self.class.name()), "Delete it", ClassAction::Delete);
             }
-            Ok(_) => self.shell.show_error(format!("Cannot import {name}: it’s from a newer version of Kafka Terrarium.")),
-            Err(_) => {
-                self.shell.show_error(format!("Cannot import {name}: expected a class that was exported from this page."))
+            Ok(_) => {
+                self.shell.show_error(format!("Cannot import {name}: it’s from a newer version of Kafka Terrarium."))
             }
+            Err(_) => self
+                .shell
+                .show_error(format!("Cannot import {name}: expected a class that was exported from this page.")),
         }
     }
 
@@ -202,7 +204,10 @@ impl Teach {
         let mut route = Route::parse(query);
         playlist::rename_items(
             &mut route,
-            &custom_lessons::receive_all(decode_lessons_link(lessons).unwrap_or_default(), custom_lessons::Origin::Link),
+            &custom_lessons::receive_all(
+                decode_lessons_link(lessons).unwrap_or_default(),
+                custom_lessons::Origin::Link,
+            ),
         );
         match playlist::read(&route)? {
             Ok(list) => {

@@ -60,7 +60,9 @@ impl Teach {
             "Select a lesson to add it here, start from a ready-made class, or paste a link to an earlier playlist.",
         );
         if !items.is_empty() {
-            let pause = schedule.break_at.map(|at| format!(", a {}-minute break at {},", Schedule::BREAK_MINUTES, format_minutes(at)));
+            let pause = schedule
+                .break_at
+                .map(|at| format!(", a {}-minute break at {},", Schedule::BREAK_MINUTES, format_minutes(at)));
             plan = format!(
                 "Includes {0} minutes to join{1} and {0} minutes to wrap up.",
                 Schedule::MARGIN_MINUTES,
@@ -104,7 +106,8 @@ impl Teach {
     fn row(&self, index: usize, start: u32) -> Html {
         let item = &self.class.items[index];
         let (title, minutes) = self.heading(item);
-        let (slide, is_custom) = (self.class.slides.iter().find(|it| it.0 == *item), custom_lessons::text(item).is_some());
+        let (slide, is_custom) =
+            (self.class.slides.iter().find(|it| it.0 == *item), custom_lessons::text(item).is_some());
         let kind = match () {
             () if slide.is_some() => "Text slide",
             () if is_custom => "Your lesson",

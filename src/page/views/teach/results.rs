@@ -1,9 +1,9 @@
 //! The class's results: homework points, predictions made in class, and shows of hands.
 
 use super::catalog::heading;
-use super::importing::text_message;
 use super::controls::{BUTTON, button, card, group, note, paragraph};
 use super::exporting::File;
+use super::importing::text_message;
 use super::managing::ClassAction;
 use super::{Field, Msg, Teach};
 use crate::store::{custom_lessons, playlist};
@@ -161,7 +161,8 @@ fn table(label: &'static str, headings: &[&str], rows: Vec<Vec<Html>>) -> Html {
 fn lesson_table(report: &Report) -> Html {
     let (mut rows, mut hardest) = (Vec::new(), ("", 1, 1));
     for lesson in &report.lessons {
-        let Tally { taken, correct: right, solved, certain_but_wrong, top_mistake: (mistake, mistaken) } = report.tally(lesson);
+        let Tally { taken, correct: right, solved, certain_but_wrong, top_mistake: (mistake, mistaken) } =
+            report.tally(lesson);
         if taken == 0 {
             rows.push(vec![lesson.title.clone().into(), "No results yet".into()]);
             continue;

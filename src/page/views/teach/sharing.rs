@@ -8,7 +8,7 @@ use super::{Field, Msg, Teach};
 use crate::browser::{qr, url};
 use crate::store::{classes, custom_lessons, playlist};
 use terrarium_course::scorm::escaped;
-use terrarium_course::{is_local_url, has_ipv4_host, short_link};
+use terrarium_course::{has_ipv4_host, is_local_url, short_link};
 use terrarium_model::route::{Route, View};
 use yew::prelude::*;
 
@@ -77,8 +77,11 @@ impl Teach {
     }
 
     fn unchecked_lessons(&self) -> Html {
-        let unchecked =
-            self.class.items.iter().filter(|item| custom_lessons::text(item).is_some_and(|text| !custom_lessons::has_passed(&text)));
+        let unchecked = self
+            .class
+            .items
+            .iter()
+            .filter(|item| custom_lessons::text(item).is_some_and(|text| !custom_lessons::has_passed(&text)));
         let warn = |item: &String| {
             let text = format!("“{}” hasn’t passed its check, so it may not work for students.", heading(item).0);
             warning(&text, self.button("link", "Check it", Msg::Edit(item.clone())))

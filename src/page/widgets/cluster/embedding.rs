@@ -77,7 +77,11 @@ impl EmbeddingPage {
             self.post_event("step", lesson, &[("step", step.css_class().into())]);
         }
         if let Some((answer, is_correct)) = now.prediction.filter(|_| now.prediction != before.prediction) {
-            self.post_event("bet", lesson, &[("answer", letter(answer).to_string().into()), ("held", is_correct.into())]);
+            self.post_event(
+                "bet",
+                lesson,
+                &[("answer", letter(answer).to_string().into()), ("held", is_correct.into())],
+            );
         }
         if now.is_solved && !before.is_solved {
             self.post_event("solved", lesson, &[]);

@@ -6,7 +6,7 @@
 use super::parts::PART_COUNT;
 use crate::session::{Event, Session};
 use crate::widgets::stage::canvas::SharedScreen;
-use crate::widgets::stage::screen::{StageOptions, Screen};
+use crate::widgets::stage::screen::{Screen, StageOptions};
 use gloo::render::{AnimationFrame, request_animation_frame};
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;

@@ -95,7 +95,11 @@ impl Shortcuts {
         match keys.scope {
             Scope::Off | Scope::Dialog => None,
             Scope::Lesson => keys.lesson_action(key, ""),
-            _ => keys.tour_step_action(key).or_else(|| playback_action(key, false, "")).map(Action::Playback).or_else(|| keys.page_action(key)),
+            _ => keys
+                .tour_step_action(key)
+                .or_else(|| playback_action(key, false, ""))
+                .map(Action::Playback)
+                .or_else(|| keys.page_action(key)),
         }
     }
 }
@@ -123,7 +127,9 @@ impl KeyState {
             return (key == "Escape").then_some(Action::Dismiss);
         }
         // Panels need these keys for scrolling.
-        if let Some(step) = self.tour_step_action(&key).filter(|_| !event.shift_key() && !is_in(".panel, .insp, .tm, .code, pre")) {
+        if let Some(step) =
+            self.tour_step_action(&key).filter(|_| !event.shift_key() && !is_in(".panel, .insp, .tm, .code, pre"))
+        {
             return Some(step.into());
         }
         let tag = target.as_ref().map(|it| it.tag_name().to_lowercase()).unwrap_or_default();
@@ -139,7 +145,9 @@ impl KeyState {
         let action = match scope {
             Scope::Lesson => self.lesson_action(&key, &tag),
             Scope::Task if is_letter && !is_harmless && !self.is_presenting && !key.eq_ignore_ascii_case("f") => None,
-            _ => playback_action(&key, event.shift_key(), &tag).map(Action::Playback).or_else(|| self.page_action(&key)),
+            _ => {
+                playback_action(&key, event.shift_key(), &tag).map(Action::Playback).or_else(|| self.page_action(&key))
+            }
         };
         if action.is_none() && is_letter && !is_harmless && scope != Scope::Cluster {
             terminal::focus_prompt();

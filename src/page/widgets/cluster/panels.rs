@@ -68,7 +68,8 @@ impl Cluster {
             Panel::Inspector if open && !self.has_room_for_inspector() => self.open_tab(Tab::Inspector),
             // The terminal can take the inspector's place.
             Panel::Inspector if open && self.route.tab == Tab::Terminal => {
-                (self.panels.inspector, self.route.tab) = (true, Tab::default());
+                self.panels.inspector = true;
+                self.route.tab = Tab::default();
             }
             Panel::Inspector => self.panels.inspector = open,
             Panel::Drawer => (self.panels.drawer, self.route.tab) = (open, Tab::default()),

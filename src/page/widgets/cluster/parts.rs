@@ -37,7 +37,9 @@ impl PartCache {
 
     /// Invalidates every part, as after a user action.
     pub(crate) fn invalidate_all(&mut self) {
-        self.versions.iter_mut().for_each(|version| *version += 1);
+        for version in self.versions.iter_mut() {
+            *version += 1;
+        }
     }
 
     /// Invalidates one part, after an action that affects nothing else.

@@ -7,9 +7,9 @@ use crate::session::Phase;
 use crate::store::custom_lessons;
 use crate::widgets::panels::{bottom, groups};
 use crate::widgets::shell::ShellAction;
-use crate::widgets::stage::selection::{SelectionState, SelectAction};
-use crate::widgets::stage::export::ExportAction;
 use crate::widgets::stage::announcer::Announcer;
+use crate::widgets::stage::export::ExportAction;
+use crate::widgets::stage::selection::{SelectAction, SelectionState};
 use crate::widgets::terminal::{self, TerminalAction};
 use crate::widgets::{dialog, notices, stage};
 use terrarium_model::compare::Sides;
@@ -36,12 +36,16 @@ impl Cluster {
             Action::Export(ExportAction::Frame) => return self.export(ExportAction::Frame),
             // During playback, the parts re-render in turns. When paused, they all have to be up to date.
             Action::Refresh if self.session.is_playing() => self.parts.invalidate_next(),
-            Action::Terminal(terminal_action) if terminal_action.affects_only_terminal() => self.parts.invalidate(Part::Terminal),
+            Action::Terminal(terminal_action) if terminal_action.affects_only_terminal() => {
+                self.parts.invalidate(Part::Terminal)
+            }
             _ => self.parts.invalidate_all(),
         }
         if self.needs_detour(&action) {
             let selection = self.selected().filter(|selected| self.selection.is_user_selection(selected));
-            self.start_detour(selection.map(|it| SelectAction::Select(it).into()).into_iter().chain([action]).collect());
+            self.start_detour(
+                selection.map(|it| SelectAction::Select(it).into()).into_iter().chain([action]).collect(),
+            );
         } else {
             self.apply(action);
         }
@@ -70,7 +74,8 @@ impl Cluster {
                 self.selection = SelectionState::default();
                 self.announcer = Announcer::default();
                 self.queries = Queries::default();
-                if self.session.with_player(|player| terrarium_model::scene::is_recording(player.scene())) == Some(true) {
+                if self.session.with_player(|player| terrarium_model::scene::is_recording(player.scene())) == Some(true)
+                {
                     self.selection.messages_filter = terrarium_model::filter::REAL_CLIENTS.into();
                     if self.route.tab == Tab::default() {
                         self.open_tab(Tab::Log);

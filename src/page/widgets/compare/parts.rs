@@ -5,7 +5,7 @@ use crate::base::SimTime;
 use crate::browser::icons::icon;
 use crate::widgets::cluster::parts::memoized;
 use crate::widgets::dialog::add_form::input_value;
-use crate::widgets::panels::timeline::{position_style, icon_and_shape, span_style};
+use crate::widgets::panels::timeline::{icon_and_shape, position_style, span_style};
 use crate::widgets::text::plain_prose;
 use gloo::utils::document;
 use std::cell::RefCell;
@@ -32,8 +32,11 @@ impl CachedMarkup {
     /// Builds the next version.
     pub(super) fn next_version(&self, ctx: &Context<Compare>, pair: &PairPlayer) -> Self {
         let width = (ctx.props().settings.size.0 - TIMELINE_MARGIN).max(240.0);
-        let ruler =
-            pair.comparison.ruler(width).into_iter().map(|(x, label)| html! { <span style={position_style(x)}>{ label }</span> });
+        let ruler = pair
+            .comparison
+            .ruler(width)
+            .into_iter()
+            .map(|(x, label)| html! { <span style={position_style(x)}>{ label }</span> });
         let lanes = html! { <>{ lane(ctx, pair, 0, width) }{ lane(ctx, pair, 1, width) }<div class="ruler" aria-hidden="true">{ for ruler }</div></> };
         Self { version: self.version + 1, lanes, subject_menu: subject_menu(ctx, pair), rows: RefCell::default() }
     }
@@ -59,7 +62,8 @@ impl CachedMarkup {
         };
         let mut rows = self.rows.borrow_mut();
         rows.take_if(|(rendered_for, _)| *rendered_for != current);
-        let (_, rows) = rows.get_or_insert_with(|| (current, comparison.contrasts.iter().enumerate().map(row).collect()));
+        let (_, rows) =
+            rows.get_or_insert_with(|| (current, comparison.contrasts.iter().enumerate().map(row).collect()));
         let version = self.version << 32 | current.map_or(0, |n| n as u64 + 1);
         html! { <ol class="contrasts" aria-label="Differences">{ memoized(version, rows) }</ol> }
     }
@@ -113,7 +117,10 @@ fn lane(ctx: &Context<Compare>, pair: &PairPlayer, n: usize, width: f64) -> Html
     let outage = |(from, to): &(f64, f64)| {
         html! { <span style={span_style(*from, *to)}>if (to - from) * width > 110.0 { <b>{ "no writes" }</b> }</span> }
     };
-    let (from, to) = (if n == 0 { 0.0 } else { comparison.place(comparison.fork.0 as f64) }, comparison.place(comparison.sides[n].end.0 as f64));
+    let (from, to) = (
+        if n == 0 { 0.0 } else { comparison.place(comparison.fork.0 as f64) },
+        comparison.place(comparison.sides[n].end.0 as f64),
+    );
     html! {
         <div class={classes!("one-lane", (n == 1).then_some("forked"))}>
             <b title={comparison.sides[n].name.clone()}>{ &comparison.sides[n].name }</b>

@@ -1,7 +1,7 @@
 //! One side of a comparison: its name, its outcome, and its stage.
 
 use crate::browser::icons::icon;
-use crate::widgets::stage::screen::{StageOptions, Screen};
+use crate::widgets::stage::screen::{Screen, StageOptions};
 use crate::widgets::text::plain_prose;
 use terrarium_model::compare::PairPlayer;
 use terrarium_model::playback::Player;

@@ -45,8 +45,11 @@ pub(crate) fn compose(props: &Props) -> Html {
         _ => None,
     };
     let field_error = drafts.get(*chosen).and_then(Draft::mistake).or(bad_config);
-    let is_valid =
-        if field_error.is_some() { Some(false) } else { current_verdict.filter(|_| is_current).map(|verdict| verdict.wrong.is_none()) };
+    let is_valid = if field_error.is_some() {
+        Some(false)
+    } else {
+        current_verdict.filter(|_| is_current).map(|verdict| verdict.wrong.is_none())
+    };
     let (run, close) = (props.run.clone(), props.close.clone());
     use_effect_with(((*submitted).clone(), line.clone(), is_valid), move |(submitted, line, is_valid)| {
         if *is_valid == Some(true) && submitted.as_ref() == Some(line) {

@@ -45,9 +45,12 @@ pub(crate) fn configs(props: &Props) -> Html {
     {
         let valid_text =
             props.verdict.as_ref().filter(|verdict| verdict.wrong.is_none()).map(|verdict| verdict.text.clone());
-        let (run, owner, edited, submitted) = (run_and_refresh(props), props.owner.clone(), edited.clone(), submitted.clone());
+        let (run, owner, edited, submitted) =
+            (run_and_refresh(props), props.owner.clone(), edited.clone(), submitted.clone());
         use_effect_with(((*submitted).clone(), valid_text), move |(submitted_pair, valid_text)| {
-            if let Some((name, value)) = submitted_pair.as_ref().filter(|(n, v)| valid_text.as_ref() == Some(&format!("{n}={v}"))) {
+            if let Some((name, value)) =
+                submitted_pair.as_ref().filter(|(n, v)| valid_text.as_ref() == Some(&format!("{n}={v}")))
+            {
                 run.emit(owner.set_line(name, value));
                 edited.set(None);
                 submitted.set(None);
@@ -133,13 +136,14 @@ fn row(props: &Props, current: &Settings, config: &KnownConfig, edited: &Edited,
             edited.set(Some((name.clone(), class.cloned().unwrap_or(typed))));
         })
     };
-    let reset = props.owner.reset_line(config).filter(|_| override_value.is_some() && edited_text.is_none()).map(|line| {
-        let (run, edited) = (run_and_refresh(props), edited.clone());
-        Callback::from(move |_: MouseEvent| {
-            run.emit(line.clone());
-            edited.set(None);
-        })
-    });
+    let reset =
+        props.owner.reset_line(config).filter(|_| override_value.is_some() && edited_text.is_none()).map(|line| {
+            let (run, edited) = (run_and_refresh(props), edited.clone());
+            Callback::from(move |_: MouseEvent| {
+                run.emit(line.clone());
+                edited.set(None);
+            })
+        });
     let submit = {
         let (submitted, pair) = (submitted.clone(), (name.to_owned(), text.clone()));
         Callback::from(move |event: SubmitEvent| {

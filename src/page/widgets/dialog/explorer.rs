@@ -38,9 +38,14 @@ pub(crate) fn explorer(props: &Props) -> Html {
     let back = callback(Box::new(Session::discard_search));
     let (body, label, main_action) = match props.progress.clone() {
         None => {
-            let body = html! { <>{ goal_picker(goals, &failure_condition, &typed.setter()) }{ fault_picker(&faults) }</> };
+            let body =
+                html! { <>{ goal_picker(goals, &failure_condition, &typed.setter()) }{ fault_picker(&faults) }</> };
             let options = Options { faults: (*faults).clone(), ..Options::default() };
-            (body, "Search", callback(Box::new(move |session| session.explore(failure_condition.clone(), options.clone()))))
+            (
+                body,
+                "Search",
+                callback(Box::new(move |session| session.explore(failure_condition.clone(), options.clone()))),
+            )
         }
         Some(Progress { outcome: None, tries, of: max_tries, sentence }) => {
             let body = html! { <><progress max={max_tries.to_string()} value={tries.to_string()} aria-label="Tries" /><p class="trying">{ sentence }</p></> };

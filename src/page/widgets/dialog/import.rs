@@ -53,7 +53,15 @@ impl ConfigInput {
     fn load() -> Self {
         let (name, text, racks, opened_script, is_edited): (String, String, _, _, _) =
             tab_storage::get(STORAGE_KEY).unwrap_or_default();
-        Self { name, is_describe_output: is_describe_output(&text), text, racks, opened_script, is_edited, ..Self::default() }
+        Self {
+            name,
+            is_describe_output: is_describe_output(&text),
+            text,
+            racks,
+            opened_script,
+            is_edited,
+            ..Self::default()
+        }
     }
 }
 
@@ -68,7 +76,10 @@ fn edit(change: impl FnOnce(&mut ConfigInput)) {
         if input.text.len() > MAX_STORED_BYTES {
             return tab_storage::remove(STORAGE_KEY);
         }
-        tab_storage::replace(STORAGE_KEY, (&input.name, &input.text, &input.racks, &input.opened_script, input.is_edited));
+        tab_storage::replace(
+            STORAGE_KEY,
+            (&input.name, &input.text, &input.racks, &input.opened_script, input.is_edited),
+        );
     });
 }
 
@@ -95,7 +106,8 @@ pub(crate) fn read(file: gloo::file::File, shell: &Shell) {
 
 /// Opens the cluster in a file that was already read.
 pub(crate) fn open_text(name: String, text: String, shell: &Shell) {
-    let replaced = BROUGHT.with_borrow(|input| (input.is_edited && !input.text.trim().is_empty()).then(|| input.clone()));
+    let replaced =
+        BROUGHT.with_borrow(|input| (input.is_edited && !input.text.trim().is_empty()).then(|| input.clone()));
     set_input(name, text, true);
     shell.open(OpenRequest::Import);
     if let Some(replaced) = replaced {
@@ -241,10 +253,14 @@ fn import(props: &Props) -> Html {
     });
     let file = props.file.clone();
     let onchange = Callback::from(move |event: Event| {
-        files::take_chosen_file(&event).into_iter().for_each(|picked| file.emit(picked.into()));
+        if let Some(picked) = files::take_chosen_file(&event) {
+            file.emit(picked.into());
+        }
     });
     let invalid_lines: SortedSet<u32> = match &check_result {
-        Some(Ok(report)) => report.warnings.iter().flat_map(|warning| warning.also.iter().copied().chain([warning.line])).collect(),
+        Some(Ok(report)) => {
+            report.warnings.iter().flat_map(|warning| warning.also.iter().copied().chain([warning.line])).collect()
+        }
         Some(Err((line, _))) => [*line].into_iter().collect(),
         None => SortedSet::new(),
     };
@@ -254,7 +270,9 @@ fn import(props: &Props) -> Html {
         let gutter = gutter.clone();
         Callback::from(move |event: Event| {
             let top = event.target_unchecked_into::<Element>().scroll_top();
-            gutter.cast::<Element>().into_iter().for_each(|gutter| gutter.set_scroll_top(top));
+            if let Some(gutter) = gutter.cast::<Element>() {
+                gutter.set_scroll_top(top);
+            }
         })
     };
     let body = html! {
@@ -290,7 +308,9 @@ fn import(props: &Props) -> Html {
     let can_cancel = to_open.is_some();
     let main_action = Callback::from(move |_: MouseEvent| {
         close.emit(());
-        to_open.iter().for_each(|script| open(&session, script));
+        for script in to_open.iter() {
+            open(&session, script);
+        }
     });
     let buttons = html! {
         <>

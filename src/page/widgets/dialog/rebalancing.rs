@@ -60,8 +60,9 @@ pub(crate) fn dialog(change: MemberChange, cluster: &Cluster) -> Html {
         let result = results.iter().find(|(other, _)| *other == protocol).map(|(_, result)| result);
         lane(protocol, result, span)
     };
-    let group_description = user_group(cluster)
-        .map_or("an example group".into(), |group| format!("a copy of {group}, with its topics, traffic, and timeouts"));
+    let group_description = user_group(cluster).map_or("an example group".into(), |group| {
+        format!("a copy of {group}, with its topics, traffic, and timeouts")
+    });
     let body = html! {
         <div class="rebalancing">
             <p>{ link_terms(&format!("Each run uses {group_description}. Only the rebalance protocol is different.")) }</p>
@@ -113,7 +114,9 @@ fn summary(result: &TrialResult) -> String {
     if result.partitions.is_empty() {
         return "The group didn’t read any partitions in this run.".into();
     }
-    let count = |predicate: fn(&PartitionOutcome) -> bool| result.partitions.iter().filter(|outcome| predicate(outcome)).count();
+    let count = |predicate: fn(&PartitionOutcome) -> bool| {
+        result.partitions.iter().filter(|outcome| predicate(outcome)).count()
+    };
     let (stopped, moved) = (count(|outcome| outcome.unread.0 > 0), count(PartitionOutcome::has_moved));
     let duplicates: u64 = result.partitions.iter().map(|outcome| outcome.again).sum();
     let total = terrarium_model::text::count(result.partitions.len() as i64, "partition");

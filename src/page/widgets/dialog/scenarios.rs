@@ -48,7 +48,8 @@ fn gallery(Props { sender }: &Props) -> Html {
     let query = use_state(String::new);
     let setter = query.setter();
     let change = Callback::from(move |text| setter.set(text));
-    let field = FilterField { label: "Search scenarios", placeholder: "Search scenarios", text: &query, on_change: change };
+    let field =
+        FilterField { label: "Search scenarios", placeholder: "Search scenarios", text: &query, on_change: change };
     let found = search(&query);
     let card = |scenario: &'static Scenario| {
         let open = sender.callback(move |_| OpenRequest::Scenario(scenario));

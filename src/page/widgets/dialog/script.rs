@@ -81,7 +81,9 @@ pub(crate) fn read(file: gloo::file::File, shell: &Shell) {
 pub(super) fn dialog(cluster: &Cluster) -> Html {
     let shell = cluster.shell.clone();
     let file = Callback::from(move |event: Event| {
-        files::take_chosen_file(&event).into_iter().for_each(|file| read(file.into(), &shell));
+        if let Some(file) = files::take_chosen_file(&event) {
+            read(file.into(), &shell);
+        }
     });
     let (open, close) = (cluster.sender.callback(OpenRequest::Script), cluster.sender.callback(|()| Action::Close));
     html! { <Editor session={cluster.session.clone()} source={cluster.dialog.script.clone()} {file} {open} {close} /> }
@@ -110,12 +112,17 @@ fn editor(props: &Props) -> Html {
     {
         let text = text.clone();
         use_effect_with(props.source.clone(), move |source| {
-            text.set(tab_storage::get(DRAFT_KEY).filter(|_| source.text.is_empty()).unwrap_or_else(|| source.text.clone()));
+            text.set(
+                tab_storage::get(DRAFT_KEY).filter(|_| source.text.is_empty()).unwrap_or_else(|| source.text.clone()),
+            );
         });
     }
     let entered = seed.as_ref().map(|seed| seed.trim().parse::<u64>());
-    let source =
-        ScriptSource { name: props.source.name.clone(), text: (*text).clone(), seed: entered.clone().and_then(Result::ok) };
+    let source = ScriptSource {
+        name: props.source.name.clone(),
+        text: (*text).clone(),
+        seed: entered.clone().and_then(Result::ok),
+    };
     let error = match use_parsed(&props.session, Some(Parse::Script((*text).clone()))) {
         (Some(Parsed::Script(result)), _) => result.err(),
         _ => None,

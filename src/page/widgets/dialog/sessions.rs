@@ -13,11 +13,13 @@ pub(crate) fn sessions(cluster: &Cluster) -> Html {
     let close = cluster.sender.callback(|()| Action::Close);
     let close_click = cluster.sender.callback(|_: MouseEvent| Action::Close);
     let action = |make: fn() -> ToWorker| cluster.sender.callback(move |_: MouseEvent| Action::Saves(make()));
-    let save_copy = prompt_for_title(&cluster.sender, "Save a copy of this session as", &cluster.session.title(), |title| {
-        ToWorker::Keep { title }
+    let save_copy =
+        prompt_for_title(&cluster.sender, "Save a copy of this session as", &cluster.session.title(), |title| {
+            ToWorker::Keep { title }
+        });
+    let rename = prompt_for_title(&cluster.sender, "Session title", &cluster.session.title(), |title| {
+        ToWorker::Rename { key: None, title }
     });
-    let rename =
-        prompt_for_title(&cluster.sender, "Session title", &cluster.session.title(), |title| ToWorker::Rename { key: None, title });
     let share = cluster.sender.callback(|_: MouseEvent| Action::Open(Dialog::Share));
     let export_code = cluster.sender.callback(|_: MouseEvent| Action::Step(dialog::Step::Export(Default::default())));
     let import = cluster.shell.file_chooser(OpenRequest::SaveFile);
@@ -43,7 +45,12 @@ pub(crate) fn sessions(cluster: &Cluster) -> Html {
             </p>
         </div>
     };
-    dialog::frame("Sessions", close, body, html! { <button class="btn line first" onclick={close_click}>{ "Close" }</button> })
+    dialog::frame(
+        "Sessions",
+        close,
+        body,
+        html! { <button class="btn line first" onclick={close_click}>{ "Close" }</button> },
+    )
 }
 
 fn save_status_text(cluster: &Cluster) -> &'static str {
@@ -86,8 +93,10 @@ fn save_row(sender: &Sender, save: &SavedSessionEntry) -> Html {
         sender.callback(move |_: MouseEvent| Action::Saves(make(key.clone())))
     };
     let renamed_key = key.clone();
-    let rename =
-        prompt_for_title(sender, "Session title", &title, move |title| ToWorker::Rename { key: Some(renamed_key.clone()), title });
+    let rename = prompt_for_title(sender, "Session title", &title, move |title| ToWorker::Rename {
+        key: Some(renamed_key.clone()),
+        title,
+    });
     let remove = {
         let (key, title) = (key.clone(), title.clone());
         sender.batch_callback(move |_: MouseEvent| {

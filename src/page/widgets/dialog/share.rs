@@ -62,7 +62,9 @@ fn warning(cluster: &Cluster, link: Html) -> Html {
     let checked = cluster.session.lesson_check_progress();
     let problems = checked.iter().flat_map(|checked| &checked.problems).take(4);
     let status = match &checked {
-        Some(checked) if checked.is_finished => "This lesson fails its check, so it may not work for students.".to_owned(),
+        Some(checked) if checked.is_finished => {
+            "This lesson fails its check, so it may not work for students.".to_owned()
+        }
         Some(checked) if checked.done > 0 => format!("Checking the lesson: run {} of {}…", checked.done, checked.total),
         _ => "Checking the lesson…".to_owned(),
     };

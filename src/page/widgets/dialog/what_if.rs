@@ -116,7 +116,8 @@ impl Component for Form {
 
     fn view(&self, ctx: &Context<Self>) -> Html {
         let Props { session, close, compare_modes } = ctx.props();
-        let other = if session.with_player(|p| p.scene().ensemble.is_some()) == Some(true) { "KRaft" } else { "ZooKeeper" };
+        let other =
+            if session.with_player(|p| p.scene().ensemble.is_some()) == Some(true) { "KRaft" } else { "ZooKeeper" };
         let kind = |(kind, label): (Kind, &'static str)| {
             let onclick = ctx.link().callback(move |_| Edit::Kind(kind));
             html! { <button type="button" aria-pressed={(kind == self.kind).to_string()} {onclick}>{ label }</button> }
@@ -171,8 +172,9 @@ impl Form {
     fn questions(&self, ctx: &Context<Self>) -> Html {
         let session = &ctx.props().session;
         let (activity, is_running) = (session.activity(), session.is_computing_what_if());
-        let questions =
-            session.with_player(|player| suggested_what_ifs(&activity.actions, player.scene(), player.timeline(), SimTime(player.now() as u64)));
+        let questions = session.with_player(|player| {
+            suggested_what_ifs(&activity.actions, player.scene(), player.timeline(), SimTime(player.now() as u64))
+        });
         let button = |(question, what_if): (String, WhatIf)| {
             let is_clicked = is_running && self.clicked_question.as_ref() == Some(&question);
             let note = match what_if.at {
@@ -181,8 +183,9 @@ impl Form {
                 at => format!("at {:.1} s", at.0 as f64 / 1e6),
             };
             let text = plain_prose(&question);
-            let onclick =
-                ctx.link().batch_callback(move |_| (!is_running).then(|| Edit::RunQuestion(question.clone(), what_if.clone())));
+            let onclick = ctx
+                .link()
+                .batch_callback(move |_| (!is_running).then(|| Edit::RunQuestion(question.clone(), what_if.clone())));
             // A button that became `disabled` would lose the focus.
             html! { <button type="button" aria-disabled={is_running.then_some("true")} {onclick}><span>{ text }</span>{ " " }<small>{ note }</small></button> }
         };

@@ -1,15 +1,15 @@
 //! The area below the stage: either the play bar, or the drawer with the playback controls, the timeline, and the tabs.
 
 use super::records::Browser;
-use super::{applications, branches, inspector, groups, metrics, timeline, transport};
+use super::{applications, branches, groups, inspector, metrics, timeline, transport};
 use crate::base::TopicPartition;
 use crate::browser::icons::icon;
 use crate::widgets::cluster::panels::Panel;
 use crate::widgets::cluster::{Action, Cluster, Sender};
 use crate::widgets::panels;
 use crate::widgets::rail::tools_button;
-use crate::widgets::stage::selection::SelectAction;
 use crate::widgets::stage::playbar::{playbar, scrubber};
+use crate::widgets::stage::selection::SelectAction;
 use crate::widgets::terminal;
 use terrarium_model::forms::free_client;
 use terrarium_model::route::{Dialog, Tab};
@@ -36,7 +36,8 @@ fn label(tab: Tab) -> &'static str {
 /// Returns the tabs that apply to this session and window.
 pub(crate) fn available_tabs(cluster: &Cluster) -> Vec<Tab> {
     let has_registry = cluster.session.with_player(|player| player.scene().registry.is_some()).unwrap_or_default();
-    let has_applications = cluster.session.with_player(|player| !player.scene().processes.is_empty()).unwrap_or_default();
+    let has_applications =
+        cluster.session.with_player(|player| !player.scene().processes.is_empty()).unwrap_or_default();
     Tab::ALL
         .into_iter()
         .filter(|tab| *tab != Tab::Applications || has_applications)

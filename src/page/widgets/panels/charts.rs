@@ -73,10 +73,14 @@ impl Component for Charts {
         let (cursor, cached) = (self.hovered.or(playback.as_ref().map(|(now, _)| *now)), self.cache.take());
         let figure = |plot: &Plot| {
             let (axes, run, key) = (plot.axes, plot.runs.get(plot.line_run), (plot.clone(), width));
-            let svg = cached.iter().find(|(cached_key, _)| *cached_key == key).map(|(_, svg)| svg.clone()).unwrap_or_else(|| {
-                let chart = Chart { axes, run, all_runs: &plot.runs.iter().collect::<Vec<_>>(), color: plot.color };
-                Html::from_html_unchecked(chart.svg(width, *height).into())
-            });
+            let svg = cached
+                .iter()
+                .find(|(cached_key, _)| *cached_key == key)
+                .map(|(_, svg)| svg.clone())
+                .unwrap_or_else(|| {
+                    let chart = Chart { axes, run, all_runs: &plot.runs.iter().collect::<Vec<_>>(), color: plot.color };
+                    Html::from_html_unchecked(chart.svg(width, *height).into())
+                });
             self.cache.borrow_mut().push((key, svg.clone()));
             let time = move |event: &MouseEvent| axes.time_at(event.offset_x().into(), width);
             let onmousemove = ctx.link().callback(move |event| Some(time(&event)));

@@ -1,7 +1,7 @@
 //! The Groups tab: members and their assignments, lag, and each rebalance request by request.
 
-use super::metrics::step_line_path;
 use super::format_seconds;
+use super::metrics::step_line_path;
 use crate::base::reports::{MemberChange, MemberInfo};
 use crate::base::{Sort, TopicPartition};
 use crate::session::actions::PlaybackAction;
@@ -99,7 +99,8 @@ fn header(cluster: &Cluster, scene: &Scene, group: &Arc<str>, view: &GroupView) 
     };
     let protocol = view.protocol.as_deref().map(|protocol| format!(", {protocol}")).unwrap_or_default();
     let now = cluster.session.with_player(Player::now).unwrap_or_default();
-    let catch_up = cluster.session.with_player(|p| catch_up_text(p.gauges().lags().drain(group, scene, now))).unwrap_or_default();
+    let catch_up =
+        cluster.session.with_player(|p| catch_up_text(p.gauges().lags().drain(group, scene, now))).unwrap_or_default();
     html! {
         <div class="bar">
             <div class="seg" role="group" aria-label="Group">{ for scene.groups.keys().map(choice) }</div>
@@ -240,7 +241,8 @@ fn members(sender: &Sender, scene: &Scene, view: &GroupView) -> Html {
 /// target assignment yet.
 fn member_state(member: &MemberInfo, view: &GroupView) -> Html {
     if let Some((epoch, target)) = &member.target {
-        let is_reconciled = target.iter().all(|tp| member.assigned.contains(tp)) && target.len() == member.assigned.len();
+        let is_reconciled =
+            target.iter().all(|tp| member.assigned.contains(tp)) && target.len() == member.assigned.len();
         let target = target.iter().map(|tp| (tp.clone(), AssignmentStatus::Owned)).collect::<Vec<_>>();
         return html! {
             <>
@@ -278,9 +280,9 @@ fn lag_table(player: &Player, group: &str, view: &GroupView) -> Html {
     let scene = player.scene();
     let row = |(tp, committed): &(TopicPartition, i64)| {
         let owner = view.owner(tp);
-        let position = owner
-            .and_then(|member| scene.consumer_of(member))
-            .and_then(|(_, consumer)| consumer.positions.iter().find(|(other, _)| other == tp).map(|(_, at)| at.to_string()));
+        let position = owner.and_then(|member| scene.consumer_of(member)).and_then(|(_, consumer)| {
+            consumer.positions.iter().find(|(other, _)| other == tp).map(|(_, at)| at.to_string())
+        });
         let end = scene.leader_replica(tp).map(|(_, replica)| replica.hw.to_string());
         let lag = scene.lag_of(view, tp, *committed);
         let none = || "–".to_owned();
@@ -324,7 +326,8 @@ fn actions(cluster: &Cluster, group: &Arc<str>) -> Html {
     let topic = cluster.partition().map(|tp| tp.topic.to_string());
     let member = cluster.session.with_player(|p| member_line(p.scene(), group, topic.as_deref())).flatten();
     let run_on_click = |line: String| cluster.sender.callback(move |_: MouseEvent| Action::RunCommand(line.clone()));
-    let tool = cluster.session.with_player(|p| p.scene().groups.get(group).map(GroupView::tool)).flatten().unwrap_or_default();
+    let tool =
+        cluster.session.with_player(|p| p.scene().groups.get(group).map(GroupView::tool)).flatten().unwrap_or_default();
     let is_share = cluster.session.with_player(|p| p.scene().is_share(group)).unwrap_or_default();
     let describe = run_on_click(format!("{tool} --describe --group {}", quoted(group)));
     let delete = run_on_click(format!("{tool} --delete --group {}", quoted(group)));
@@ -358,7 +361,8 @@ struct ResetProps {
 fn reset(props: &ResetProps) -> Html {
     let (option_select, value_input) = (use_node_ref(), use_node_ref());
     let submit = {
-        let (option_select, value_input, group, run) = (option_select.clone(), value_input.clone(), props.group.clone(), props.run.clone());
+        let (option_select, value_input, group, run) =
+            (option_select.clone(), value_input.clone(), props.group.clone(), props.run.clone());
         let tool = props.tool;
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();
@@ -426,7 +430,12 @@ fn round(sender: &Sender, n: usize, round: &Round, is_open: bool) -> Html {
     let generation = round.generation.map_or("Rebalance".into(), |generation| format!("{noun} {generation}"));
     let duration_text = match round.to {
         Some(to) => {
-            format!("{} s to {} s, {:.3} s", format_seconds(round.from.0), format_seconds(to.0), (to.0 - round.from.0) as f64 / 1e6)
+            format!(
+                "{} s to {} s, {:.3} s",
+                format_seconds(round.from.0),
+                format_seconds(to.0),
+                (to.0 - round.from.0) as f64 / 1e6
+            )
         }
         None => format!("since {} s", format_seconds(round.from.0)),
     };

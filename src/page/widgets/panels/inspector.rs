@@ -34,12 +34,17 @@ pub(crate) fn inspector(cluster: &Cluster) -> Html {
     if let Some(at) = &cluster.selection.record {
         return record(cluster, at);
     }
-    let Some((sheet, stage_actions, records, last_event)) = cluster.session.with_player(read) else { return Html::default() };
+    let Some((sheet, stage_actions, records, last_event)) = cluster.session.with_player(read) else {
+        return Html::default();
+    };
     let explained_event = match &selected {
         Selection::Packet(id) => Some(*id),
         _ => last_event.as_ref().map(|mark| mark.id),
     };
-    let (change, causes) = (last_event.map(|mark| last_change(&cluster.sender, &mark)), explained_event.map(|id| causes_section(cluster, id)));
+    let (change, causes) = (
+        last_event.map(|mark| last_change(&cluster.sender, &mark)),
+        explained_event.map(|id| causes_section(cluster, id)),
+    );
     html! {
         <>
             { title(&sheet) }
@@ -255,12 +260,14 @@ fn tone_class(tone: Tone) -> &'static str {
 pub(super) fn table(table: &Table) -> Html {
     let last_column = table.head.len() - 1;
     // Numbers are right-aligned. The first column and a final "state" column are text, so they're left-aligned.
-    let alignment = |n: usize| if n == 0 || (n == last_column && table.head[last_column] == "state") { "" } else { "r" };
+    let alignment =
+        |n: usize| if n == 0 || (n == last_column && table.head[last_column] == "state") { "" } else { "r" };
     let row = |(cells, tone): &(Vec<String>, Tone)| {
         let rest = cells.iter().enumerate().skip(1).map(|(n, cell)| html! { <td class={alignment(n)}>{ cell }</td> });
         html! { <tr key={cells[0].clone()} class={tone_class(*tone)}><th scope="row">{ &cells[0] }</th>{ for rest }</tr> }
     };
-    let header = |(n, name): (usize, &&'static str)| html! { <th scope="col" class={alignment(n)}>{ link_terms(name) }</th> };
+    let header =
+        |(n, name): (usize, &&'static str)| html! { <th scope="col" class={alignment(n)}>{ link_terms(name) }</th> };
     let first = html! { <th scope="col"><span class="vh">{ "Name" }</span></th> };
     html! {
         <section class="sec">

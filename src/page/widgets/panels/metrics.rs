@@ -50,11 +50,13 @@ fn whole_run(runs: &Rc<Vec<RunMetrics>>, cluster: &Cluster) -> Html {
     let all_series = [Lag, Produce, UnderReplicated, Acknowledged, EndToEnd, Processed, Errors, Unowned, Offline];
     let has_data = |series: Series| run.samples.iter().any(|sample| sample[series as usize] > 0);
     let has_consumers = has_data(Lag) || has_data(Processed) || has_data(Unowned);
-    let shown = all_series.into_iter().filter(|it| has_consumers || !matches!(it, Lag | EndToEnd | Processed | Unowned));
+    let shown =
+        all_series.into_iter().filter(|it| has_consumers || !matches!(it, Lag | EndToEnd | Processed | Unowned));
     // Real clients don't report their latency or their work, so a 0 would be wrong.
     let has_real_clients =
         cluster.session.with_player(|player| terrarium_model::scene::has_real_clients(player.scene())).unwrap_or(false);
-    let is_measured = |series: &Series| !has_real_clients || has_data(*series) || matches!(series, UnderReplicated | Offline);
+    let is_measured =
+        |series: &Series| !has_real_clients || has_data(*series) || matches!(series, UnderReplicated | Offline);
     let shown = shown.filter(is_measured);
     let is_unknown = |measure: Measure| {
         let is_complete = !has_real_clients
@@ -81,7 +83,8 @@ fn whole_run(runs: &Rc<Vec<RunMetrics>>, cluster: &Cluster) -> Html {
     let (name, exported) = (file_name(&cluster.session.title(), "csv"), runs.clone());
     let unknown_totals =
         Measure::ALL.into_iter().filter(|measure| is_unknown(*measure)).map(|measure| measure.quantity().name);
-    let unknown_series = all_series.into_iter().filter(|series| !is_measured(series)).map(|series| series.quantity().name);
+    let unknown_series =
+        all_series.into_iter().filter(|series| !is_measured(series)).map(|series| series.quantity().name);
     let unknown: Vec<&str> = unknown_totals.chain(unknown_series).collect();
     let operators = cluster.session.operator_metrics();
     let csv = move |_| {
@@ -108,7 +111,12 @@ fn whole_run(runs: &Rc<Vec<RunMetrics>>, cluster: &Cluster) -> Html {
 pub(crate) fn by_source(metrics: &OperatorMetrics, now: f64) -> Html {
     let finished_samples = (now as u64 / metrics.step.0.max(1)) as usize;
     let card = |metric: &OperatorMetric| {
-        let max_value = metric.sources.iter().flat_map(|(_, values)| values).flatten().fold(1, |max_value, value| max_value.max(*value));
+        let max_value = metric
+            .sources
+            .iter()
+            .flat_map(|(_, values)| values)
+            .flatten()
+            .fold(1, |max_value, value| max_value.max(*value));
         let row = |(source, values): &(String, Vec<Option<u64>>)| {
             let (past, width) = (&values[..finished_samples.min(values.len())], WIDTH / values.len() as f64);
             let line = |values: &[Option<u64>]| {
@@ -159,11 +167,13 @@ fn format_number(value: f64) -> String {
 
 /// Draws a step line for each sampled stretch. The part after the current moment is pale.
 fn chart(metric: &Metric<'_>, TimeAxis { start, now, end }: TimeAxis) -> Html {
-    let max_value = metric.history.iter().flat_map(|stretch| stretch.samples).map(|(_, value)| *value).fold(1.0, f64::max);
+    let max_value =
+        metric.history.iter().flat_map(|stretch| stretch.samples).map(|(_, value)| *value).fold(1.0, f64::max);
     let x = |at: f64| (at - start) / (end - start).max(1.0) * WIDTH;
     let y = |value: f64| HEIGHT - 2.0 - value / max_value * (HEIGHT - 4.0);
-    let line =
-        |samples: &[(f64, f64)], until: f64| step_line_path(samples.iter().map(|(at, value)| (x(*at), y(*value))), x(until));
+    let line = |samples: &[(f64, f64)], until: f64| {
+        step_line_path(samples.iter().map(|(at, value)| (x(*at), y(*value))), x(until))
+    };
     let (mut past, mut future) = (String::new(), String::new());
     for stretch in &metric.history {
         let (before, after) = stretch.samples.split_at(stretch.samples.partition_point(|(at, _)| *at <= now));

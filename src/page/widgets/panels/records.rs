@@ -4,7 +4,7 @@ use crate::base::TopicPartition;
 use crate::widgets::terms::link_terms;
 use std::rc::Rc;
 use std::sync::Arc;
-use terrarium_model::inspector::{BrowsedRecord, Format, From, Query, Records, SegmentView, send_line, format_bytes};
+use terrarium_model::inspector::{BrowsedRecord, Format, From, Query, Records, SegmentView, format_bytes, send_line};
 use terrarium_model::text::quoted;
 use wasm_bindgen::JsCast;
 use web_sys::{EventTarget, HtmlInputElement, HtmlSelectElement};
@@ -166,8 +166,11 @@ fn table(records: &Records, format: Format, tp: &TopicPartition, on_inspect: &Ca
 fn segment_list(records: &Records) -> Html {
     let middle = records.segments.len() / 2;
     let item = |(n, segment): (usize, &SegmentView)| {
-        let offsets =
-            if segment.end > segment.base { format!("{} to {}", segment.base, segment.end - 1) } else { format!("from {}", segment.base) };
+        let offsets = if segment.end > segment.base {
+            format!("{} to {}", segment.base, segment.end - 1)
+        } else {
+            format!("from {}", segment.base)
+        };
         let class = classes!(segment.goes.is_some().then_some("goes"), segment.is_active.then_some("active"));
         html! {
             <>

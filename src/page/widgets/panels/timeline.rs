@@ -76,7 +76,8 @@ fn marks(sender: &Sender, marks: &MarkGroup, now: f64) -> Html {
     let (name, class) = icon_and_shape(marks.kind);
     let moment = marks.at;
     let seek = sender.callback(move |_| PlaybackAction::Seek(moment));
-    let count_prefix = if marks.count > 1 { format!("{} events, the most serious at ", marks.count) } else { String::new() };
+    let count_prefix =
+        if marks.count > 1 { format!("{} events, the most serious at ", marks.count) } else { String::new() };
     let label = format!("{count_prefix}{:.3} s: {}", moment.0 as f64 / 1e6, marks.text);
     let ahead = (marks.x > now).then_some("ahead");
     html! {

@@ -97,7 +97,8 @@ fn tempo_text(seconds_per_second: f64) -> String {
 }
 
 fn auto_tempo(cluster: &Cluster) -> Html {
-    let (auto, seconds) = cluster.session.with_player(|p| (p.auto_tempo(), p.seconds_per_second())).unwrap_or((true, 0.0));
+    let (auto, seconds) =
+        cluster.session.with_player(|p| (p.auto_tempo(), p.seconds_per_second())).unwrap_or((true, 0.0));
     let toggle = cluster.sender.callback(|_| PlaybackAction::AutoTempo);
     html! {
         <button class="auto" role="switch" aria-checked={auto.to_string()} onclick={toggle} aria-keyshortcuts="A" aria-label="Auto-tempo"

@@ -48,7 +48,8 @@ fn sessions(scene: &Scene, now: f64) -> Html {
             None => "frozen".into(),
             Some((remaining, _)) => format!("{:.1} s left", remaining / 1e6),
         };
-        let width = format!("width: {:.0}%", remaining.map_or(0.0, |(remaining, all)| 100.0 * remaining / all.max(1.0)));
+        let width =
+            format!("width: {:.0}%", remaining.map_or(0.0, |(remaining, all)| 100.0 * remaining / all.max(1.0)));
         let is_late = scene.broker_process(*id) != Process::Running
             || view.session.is_some_and(|it| now > (it.since + view.heartbeat).0 as f64);
         html! {

@@ -48,8 +48,11 @@ impl Announcer {
             self.polite_text.clear();
             self.assertive_text.clear();
         } else if caption != self.announced {
-            let region =
-                if caption.is_live && caption.class == "tone-bad" { &mut self.assertive_text } else { &mut self.polite_text };
+            let region = if caption.is_live && caption.class == "tone-bad" {
+                &mut self.assertive_text
+            } else {
+                &mut self.polite_text
+            };
             *region = format!("{} {}", caption.headline, caption.detail).replace(['`', '*'], "").trim_end().to_owned();
         }
         self.announced = caption;

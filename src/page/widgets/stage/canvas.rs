@@ -1,7 +1,7 @@
 //! The main stage's canvas, and hit testing on it. All positions are in CSS pixels from its top left corner.
 
 use super::Listing;
-use super::screen::{CastSource, StageOptions, Screen};
+use super::screen::{CastSource, Screen, StageOptions};
 use crate::base::TopicPartition;
 use std::cell::RefCell;
 use std::rc::Rc;

@@ -69,11 +69,16 @@ fn narration(cluster: &Cluster) -> Narration {
                 // A wait explains why nothing is happening, and a loss matters more than anything that is.
                 let is_broker_event = live.weight > CaptionWeight::Calm && matches!(subject, Subject::Partition(_));
                 let is_live = is_broker_event || matches!(live.weight, CaptionWeight::Wait | CaptionWeight::Loss);
-                event.flatten().or_else(|| cluster.session.with_player(|it| summary(subject, it.scene()))).filter(|_| !is_live)
+                event
+                    .flatten()
+                    .or_else(|| cluster.session.with_player(|it| summary(subject, it.scene())))
+                    .filter(|_| !is_live)
             }
             // The live caption talks about brokers, which a lesson about a topic hasn't introduced.
             Subject::Topic(_) => cluster.session.with_player(|player| summary(subject, player.scene())),
-            _ if live.weight == CaptionWeight::Calm => cluster.session.with_player(|player| summary(subject, player.scene())),
+            _ if live.weight == CaptionWeight::Calm => {
+                cluster.session.with_player(|player| summary(subject, player.scene()))
+            }
             _ => None,
         };
         if let Some(headline) = headline {

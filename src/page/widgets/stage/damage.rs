@@ -20,10 +20,12 @@ impl Damage {
     /// Marks every op that is in only one of the frames. The ops that are left are the same, in the same order.
     pub(super) fn between(mut old: &[Op], mut new: &[Op], (width, height): (u32, u32), scale: f64) -> Self {
         let cell_size = width.div_ceil(64).max(16);
-        let mut damage = Self { rows: vec![0; height.div_ceil(cell_size) as usize], cell_size: cell_size.into(), scale };
+        let mut damage =
+            Self { rows: vec![0; height.div_ceil(cell_size) as usize], cell_size: cell_size.into(), scale };
         while let (Some(old_op), Some(new_op)) = (old.first(), new.first()) {
             if old_op == new_op {
-                (old, new) = (&old[1..], &new[1..]);
+                old = &old[1..];
+                new = &new[1..];
                 continue;
             }
             let find = |op: &Op, ops: &[Op]| ops.iter().take(LOOKAHEAD).position(|other| other == op);
@@ -33,10 +35,15 @@ impl Damage {
                 (None, Some(added)) => (0, added),
                 (None, None) => (1, 1),
             };
-            old[..removed].iter().chain(&new[..added]).for_each(|op| damage.mark(op));
-            (old, new) = (&old[removed..], &new[added..]);
+            for op in old[..removed].iter().chain(&new[..added]) {
+                damage.mark(op);
+            }
+            old = &old[removed..];
+            new = &new[added..];
         }
-        old.iter().chain(new).for_each(|op| damage.mark(op));
+        for op in old.iter().chain(new) {
+            damage.mark(op);
+        }
         damage
     }
 
@@ -73,7 +80,9 @@ impl Damage {
     fn mark(&mut self, op: &Op) {
         let mut mark = |area: Rect| {
             let (rows, columns) = self.cells(area);
-            self.rows[rows].iter_mut().for_each(|row| *row |= columns);
+            for row in self.rows[rows].iter_mut() {
+                *row |= columns;
+            }
         };
         match segment_bounds(op) {
             Some(pieces) => pieces.for_each(mark),

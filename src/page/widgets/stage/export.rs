@@ -177,9 +177,14 @@ impl Cluster {
 
     fn paint_frame(&self, surface: &mut Surface, pixels: (u32, u32), is_moving: bool) {
         // A video moves even for someone who prefers reduced motion, because it's made for others.
-        let options = StageOptions { selected: None, reduced_motion: self.preferences.reduced_motion && !is_moving, ..self.stage_options() };
-        let Some(mut picture) =
-            self.session.with_player(|player| options.draw(player, WIDTH, HEIGHT - CAPTION_HEIGHT, self.session.is_playing()))
+        let options = StageOptions {
+            selected: None,
+            reduced_motion: self.preferences.reduced_motion && !is_moving,
+            ..self.stage_options()
+        };
+        let Some(mut picture) = self
+            .session
+            .with_player(|player| options.draw(player, WIDTH, HEIGHT - CAPTION_HEIGHT, self.session.is_playing()))
         else {
             return;
         };
@@ -216,7 +221,9 @@ pub(crate) fn save_picture(picture: Picture, title: &str) -> Option<()> {
 
 fn save_png(surface: &Surface, name: String) -> Option<()> {
     let save = Closure::once_into_js(move |blob: Option<Blob>| {
-        blob.into_iter().for_each(|blob| download::save_blob(&name, blob))
+        if let Some(blob) = blob {
+            download::save_blob(&name, blob);
+        }
     });
     surface.canvas().to_blob(save.unchecked_ref()).ok()
 }

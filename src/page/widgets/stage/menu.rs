@@ -40,7 +40,8 @@ pub(crate) fn menu(cluster: &Cluster) -> Html {
         }
         (menu.subject.name(scene), actions, dialogs(&menu.subject, scene), what_if(cluster, &menu.subject, scene))
     };
-    let (name, actions, dialogs, what_if) = cluster.session.with_player(|player| read(player.scene())).unwrap_or_default();
+    let (name, actions, dialogs, what_if) =
+        cluster.session.with_player(|player| read(player.scene())).unwrap_or_default();
     let run = cluster.sender.callback(Action::RunCommand);
     let mut entries: Vec<Html> = actions.iter().map(|action| entry(&run, action)).collect();
     let inspect = cluster
@@ -57,8 +58,12 @@ pub(crate) fn menu(cluster: &Cluster) -> Html {
     entries.splice(insert_at..insert_at, dialogs.into_iter().map(open));
     let scale = if cluster.route.present { 1.4 } else { 1.0 };
     let at = cluster.canvas.to_window_area(Rect::new(menu.x, menu.y, 0.0, 0.0));
-    let placement =
-        Placement { at, window: (cluster.canvas.width, cluster.canvas.height), scale, canvas: cluster.canvas.node.clone() };
+    let placement = Placement {
+        at,
+        window: (cluster.canvas.width, cluster.canvas.height),
+        scale,
+        canvas: cluster.canvas.node.clone(),
+    };
     popup(name, &[], entries, placement, cluster.sender.callback(|()| SelectAction::CloseMenu))
 }
 
@@ -74,7 +79,13 @@ pub(crate) struct Placement {
 }
 
 /// Renders a menu, with some notes below its name.
-pub(crate) fn popup(name: String, notes: &[String], entries: Vec<Html>, placement: Placement, close: Callback<()>) -> Html {
+pub(crate) fn popup(
+    name: String,
+    notes: &[String],
+    entries: Vec<Html>,
+    placement: Placement,
+    close: Callback<()>,
+) -> Html {
     let Placement { at, window, scale, canvas } = placement;
     let (width, height) = (WIDTH * scale, ((entries.len() + notes.len()) as f64 * 34.0 + 48.0) * scale);
     let (x, y) = (at.x.min(window.0 - width - 8.0).max(8.0), at.y.min(window.1 - height - 8.0).max(8.0));
@@ -107,7 +118,10 @@ pub(crate) fn ranked_actions(subject: &Selection, scene: &Scene) -> Vec<StageAct
     // Some pictures have no coordinator to click.
     let group_actions = group.iter().flat_map(|id| available_actions(&Selection::Group(id.clone()), scene));
     let reset = group_actions.filter(|action| action.line.contains("--reset-offsets"));
-    actions.splice(0..0, reset.map(|action| StageAction { label: "Reset its group’s offsets to earliest".into(), ..action }));
+    actions.splice(
+        0..0,
+        reset.map(|action| StageAction { label: "Reset its group’s offsets to earliest".into(), ..action }),
+    );
     if let Some((group, line)) = group.and_then(|group| Some((group.clone(), consumer_line(scene, Some(&group))?))) {
         actions.push(StageAction {
             label: format!("Add a consumer to {group}"),
@@ -160,10 +174,13 @@ fn dialogs(subject: &Selection, scene: &Scene) -> Vec<(&'static str, String, Dia
     };
     match (client, subject.partition()) {
         (Some(host), _) if host.role == Role::Producer => {
-            let send = host.process.is_up().then(|| ("plus", "Send a record…".into(), Dialog::Send(host.name.to_string())));
+            let send =
+                host.process.is_up().then(|| ("plus", "Send a record…".into(), Dialog::Send(host.name.to_string())));
             [settings("Settings…", Owner::Producer(host.name.clone()))].into_iter().chain(send).collect()
         }
-        (Some(host), _) if host.role == Role::Consumer => vec![settings("Settings…", Owner::Consumer(host.name.clone()))],
+        (Some(host), _) if host.role == Role::Consumer => {
+            vec![settings("Settings…", Owner::Consumer(host.name.clone()))]
+        }
         (_, Some(tp)) => vec![settings("Topic settings…", Owner::Topic(tp.topic.clone()))],
         _ => Vec::new(),
     }
@@ -171,7 +188,8 @@ fn dialogs(subject: &Selection, scene: &Scene) -> Vec<(&'static str, String, Dia
 
 /// For a producer, the entry that compares its `acks` setting with another one.
 fn what_if(cluster: &Cluster, subject: &Selection, scene: &Scene) -> Option<Html> {
-    let is_subject = |host| *subject == Selection::Client(host) && !is_real_client(host) && !cluster.session.is_for_lessons();
+    let is_subject =
+        |host| *subject == Selection::Client(host) && !is_real_client(host) && !cluster.session.is_for_lessons();
     let (name, _) = scene.producers.iter().find(|(_, producer)| is_subject(producer.host))?;
     let (question, label) = acks_question(scene, name)?;
     Some(plain_entry(cluster.sender.callback(move |_| Action::Suggest(question.clone())), "branch", &label))

@@ -25,7 +25,8 @@ const CONTROLS_WIDTH: f64 = 760.0;
 pub(crate) fn playbar(cluster: &Cluster, extra: Html) -> Html {
     let is_playing = cluster.session.is_playing();
     let (name, label) = if is_playing { ("pause", "Pause") } else { ("play", "Play") };
-    let (now, rate) = cluster.session.with_player(|player| (player.now(), player.seconds_per_second())).unwrap_or_default();
+    let (now, rate) =
+        cluster.session.with_player(|player| (player.now(), player.seconds_per_second())).unwrap_or_default();
     let time =
         cluster.start_of_day.map_or(format!("{:.2} s", now / 1e6), |start| time_of_day(start + (now / 1e6) as u32));
     // Before the prediction, scrubbing would give the answer away.
@@ -146,7 +147,9 @@ fn step_buttons(cluster: &Cluster, tour: &Tour, now: f64) -> Html {
     // After a lesson's last step comes its question.
     let has_next = tour.next_key(now).is_some() || cluster.session.is_for_lessons() && cluster.lesson.step == Step::Run;
     let has_next = has_next
-        || cluster.route.present && !cluster.session.is_for_lessons() && cluster.route.extra_param("playlist").is_some();
+        || cluster.route.present
+            && !cluster.session.is_for_lessons()
+            && cluster.route.extra_param("playlist").is_some();
     // A button that became `disabled` would lose the focus.
     let disabled_attribute = |is_disabled: bool| is_disabled.then_some("true");
     html! {

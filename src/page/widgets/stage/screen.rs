@@ -4,7 +4,7 @@ use super::legend::RecentMarks;
 use super::surface::Surface;
 use crate::session::is_within_tour;
 use gloo::utils::window;
-use terrarium_model::picture::{Detail, Moment, Picture, Setup, MIN_FONT_SIZE, draw};
+use terrarium_model::picture::{Detail, MIN_FONT_SIZE, Moment, Picture, Setup, draw};
 use terrarium_model::playback::Player;
 use terrarium_model::presentation::Subject;
 use terrarium_model::stage::{Rect, Selection};
@@ -141,12 +141,22 @@ impl Screen {
 
     /// Like [`Self::show`], without a player. `draw` takes a size in the picture's units.
     pub(crate) fn show_picture(&mut self, options: &StageOptions, is_moving: bool, draw: &dyn Fn(f64, f64) -> Picture) {
-        let (container_size, ratio) = ((self.container.client_width(), self.container.client_height()), window().device_pixel_ratio());
-        let is_current = self.last_frame.as_ref().is_some_and(|frame| (&frame.0, frame.1, frame.2) == (options, container_size, ratio));
-        if container_size.0 == 0 || container_size.1 == 0 || options.text_size == 0.0 || is_current && !is_moving && !self.was_moving {
+        let (container_size, ratio) =
+            ((self.container.client_width(), self.container.client_height()), window().device_pixel_ratio());
+        let is_current = self
+            .last_frame
+            .as_ref()
+            .is_some_and(|frame| (&frame.0, frame.1, frame.2) == (options, container_size, ratio));
+        if container_size.0 == 0
+            || container_size.1 == 0
+            || options.text_size == 0.0
+            || is_current && !is_moving && !self.was_moving
+        {
             return;
         }
-        (self.last_frame, self.was_moving, self.pixels_per_unit) = (Some((options.clone(), container_size, ratio)), is_moving, options.text_size / MIN_FONT_SIZE);
+        self.last_frame = Some((options.clone(), container_size, ratio));
+        self.was_moving = is_moving;
+        self.pixels_per_unit = options.text_size / MIN_FONT_SIZE;
         let (width, height) = (f64::from(container_size.0) * options.zoom, f64::from(container_size.1) * options.zoom);
         let mut picture = draw(width / self.pixels_per_unit, height / self.pixels_per_unit);
         // An audience can't scroll, so a picture that is too tall gets smaller text first.
@@ -167,15 +177,18 @@ impl Screen {
 
     /// Sets the canvas's CSS size, and the size of its smallest text. If that zooms it, the middle of the visible part stays in place.
     fn resize(&mut self, size: (f64, f64), container_size: (i32, i32)) {
-        let (container_size, before) = ((f64::from(container_size.0), f64::from(container_size.1)), std::mem::replace(&mut self.size, size));
-        let middle =
-            (f64::from(self.container.scroll_left()) + container_size.0 / 2.0, f64::from(self.container.scroll_top()) + container_size.1 / 2.0);
+        let (container_size, before) =
+            ((f64::from(container_size.0), f64::from(container_size.1)), std::mem::replace(&mut self.size, size));
+        let middle = (
+            f64::from(self.container.scroll_left()) + container_size.0 / 2.0,
+            f64::from(self.container.scroll_top()) + container_size.1 / 2.0,
+        );
         let overflow = |size: f64, available: f64| if size > available { "auto" } else { "hidden" };
         // Only a computed style rejects changes.
-        let _ = self
-            .container
-            .style()
-            .set_property("overflow", &format!("{} {}", overflow(size.0, container_size.0), overflow(size.1, container_size.1)));
+        let _ = self.container.style().set_property(
+            "overflow",
+            &format!("{} {}", overflow(size.0, container_size.0), overflow(size.1, container_size.1)),
+        );
         self.surface.canvas().style().set_css_text(&format!(
             "width: {}px; height: {}px; font-size: {}px",
             size.0,
@@ -201,14 +214,30 @@ impl Screen {
 
     /// Converts an area of the picture to CSS pixels on the canvas.
     pub(crate) fn to_pixels(&self, Rect { x, y, w, h }: Rect) -> Rect {
-        Rect::new(x * self.pixels_per_unit, y * self.pixels_per_unit, w * self.pixels_per_unit, h * self.pixels_per_unit)
+        Rect::new(
+            x * self.pixels_per_unit,
+            y * self.pixels_per_unit,
+            w * self.pixels_per_unit,
+            h * self.pixels_per_unit,
+        )
     }
 
     /// Scrolls until an area, in CSS pixels, is visible.
     pub(crate) fn scroll_into_view(&self, area: Rect) {
         let area = area.grown(12.0);
-        let nearest = |scroll: i32, from: f64, to: f64, available: i32| scroll.max(to as i32 - available).min(from as i32);
-        self.container.set_scroll_left(nearest(self.container.scroll_left(), area.x, area.right(), self.container.client_width()));
-        self.container.set_scroll_top(nearest(self.container.scroll_top(), area.y, area.bottom(), self.container.client_height()));
+        let nearest =
+            |scroll: i32, from: f64, to: f64, available: i32| scroll.max(to as i32 - available).min(from as i32);
+        self.container.set_scroll_left(nearest(
+            self.container.scroll_left(),
+            area.x,
+            area.right(),
+            self.container.client_width(),
+        ));
+        self.container.set_scroll_top(nearest(
+            self.container.scroll_top(),
+            area.y,
+            area.bottom(),
+            self.container.client_height(),
+        ));
     }
 }

@@ -116,7 +116,8 @@ impl SelectionState {
             }
             SelectAction::Hover(record) => self.hover(record, session),
             SelectAction::GoToMessage(id, at) => {
-                (self.user_selection, self.record) = (Some(Selection::Packet(id)), None);
+                self.user_selection = Some(Selection::Packet(id));
+                self.record = None;
                 session.seek_to_message(id, at);
             }
             SelectAction::Record(record) => {
@@ -190,7 +191,8 @@ impl SelectionState {
 
     /// Selects something. If a tool is waiting for the other end of a link, this applies the tool.
     fn select(&mut self, selection: Selection, session: &Session) {
-        (self.hint, self.record) = (None, None);
+        self.hint = None;
+        self.record = None;
         self.shows_causes_first = false;
         if let Selection::Packet(id) = selection {
             session.dissect(id);
@@ -208,7 +210,8 @@ impl SelectionState {
 
     /// Applies a tool to the selection. If a link tool is applied to a host, it waits for the other end.
     fn use_tool(&mut self, tool: Tool, session: &Session) {
-        (self.hint, self.menu) = (None, None);
+        self.hint = None;
+        self.menu = None;
         if self.armed_tool.take().is_some_and(|(armed, _)| armed == tool) {
             return;
         }

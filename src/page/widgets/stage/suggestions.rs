@@ -65,8 +65,9 @@ impl Cluster {
                 "No partition has a running leader. Add a topic or start a broker first.",
             ),
             Suggestion::AddConsumer => (
-                self.session
-                    .with_player(|player| consumer_line(player.scene(), player.scene().groups.keys().next().map(|id| &**id))),
+                self.session.with_player(|player| {
+                    consumer_line(player.scene(), player.scene().groups.keys().next().map(|id| &**id))
+                }),
                 "There's no topic to read yet. Add one first.",
             ),
         };
@@ -80,7 +81,10 @@ impl Cluster {
     fn show_loss(&self) {
         let scenario = loss_scenario();
         let asked = SimTime(self.session.playhead() as u64);
-        tab_storage::set(LOSS_QUESTION_KEY, &LossQuestion { seed: self.session.seed().to_string(), asked, answer: None });
+        tab_storage::set(
+            LOSS_QUESTION_KEY,
+            &LossQuestion { seed: self.session.seed().to_string(), asked, answer: None },
+        );
         let start = Start::Run { script: scenario.script.into(), seed: scenario.seed(), at: None };
         let description = format!("The scenario “{}”, in a separate cluster.", scenario.title());
         let detour = Detour::new(&self.route, scenario.title().into(), description, self.back_label(), start);
@@ -119,14 +123,16 @@ fn loss_scenario() -> &'static Scenario {
 
 fn crash_line(scene: &Scene, selected: Option<&TopicPartition>) -> Option<String> {
     let partitions = selected.into_iter().chain(scene.partitions.keys()).filter(|tp| !is_system_topic(&tp.topic));
-    let leader = partitions.filter_map(|tp| scene.partitions.get(tp)?.leader).find(|id| scene.broker_process(*id).is_up())?;
+    let leader =
+        partitions.filter_map(|tp| scene.partitions.get(tp)?.leader).find(|id| scene.broker_process(*id).is_up())?;
     Some(format!("crash broker {leader}"))
 }
 
 /// The command that adds a consumer to a group, reading the group's topic. Without a group, it starts a new one.
 pub(crate) fn consumer_line(scene: &Scene, group: Option<&str>) -> Option<String> {
     let Some(group) = group else { return Some(Draft::new(Addition::Group, scene, None)?.line()) };
-    let assigned = scene.groups.get(group).and_then(|view| view.members.iter().flat_map(|member| &member.assigned).next());
+    let assigned =
+        scene.groups.get(group).and_then(|view| view.members.iter().flat_map(|member| &member.assigned).next());
     member_line(scene, group, assigned.map(|tp| &*tp.topic))
 }
 
@@ -146,8 +152,8 @@ fn has_open_panel(cluster: &Cluster) -> bool {
 }
 
 fn has_suggestions(cluster: &Cluster) -> bool {
-    let has_topic =
-        cluster.session.with_player(|player| player.tour().is_none() && !player.scene().topics.is_empty()) == Some(true);
+    let has_topic = cluster.session.with_player(|player| player.tour().is_none() && !player.scene().topics.is_empty())
+        == Some(true);
     let is_beginner = cluster.preferences.suggestions && cluster.preferences.detail != Detail::Expert;
     is_beginner && has_topic && !cluster.route.embed
 }
@@ -158,7 +164,8 @@ pub(crate) fn answers(cluster: &Cluster) -> Html {
     let is_question_from_class = cluster.route.present && cluster.route.detour && cluster.loss_answer().is_none();
     if is_question_from_class || cluster.is_sandbox && cluster.route.view == View::Sandbox && has_suggestions(cluster) {
         let activity = cluster.session.activity();
-        let loss = tab_storage::get::<LossQuestion>(LOSS_QUESTION_KEY).filter(|it| it.seed == cluster.session.seed().to_string());
+        let loss = tab_storage::get::<LossQuestion>(LOSS_QUESTION_KEY)
+            .filter(|it| it.seed == cluster.session.seed().to_string());
 
         answers.extend(activity.rebalance.clone().map(|answer| (REBALANCE_QUESTION, answer)));
         answers.extend(activity.takeover.clone().map(|answer| (TAKEOVER_QUESTION, answer)));

@@ -41,7 +41,8 @@ impl Surface {
 
     /// Reads the design tokens again before the next frame. Call this when the theme changes.
     pub(crate) fn restyle(&mut self) {
-        (self.pen.tokens, self.frame) = (SortedMap::new(), None);
+        self.pen.tokens = SortedMap::new();
+        self.frame = None;
     }
 
     /// Paints a picture at `scale` device pixels per unit. While it's `is_moving`, only the parts that changed are repainted.
@@ -64,7 +65,9 @@ impl Surface {
         ctx.save();
         if let Some(damage) = &damage {
             ctx.begin_path();
-            damage.areas().iter().for_each(|area| ctx.rect(area.x, area.y, area.w, area.h));
+            for area in damage.areas().iter() {
+                ctx.rect(area.x, area.y, area.w, area.h);
+            }
             ctx.clip();
         }
         ctx.set_fill_style_str(self.pen.token("stage"));

@@ -14,7 +14,8 @@ const SHOWN_ROWS: [&str; 4] = ["Key", "Value", "Timestamp", "Header"];
 
 /// The tooltip of the record that the user is pointing at or has tapped.
 pub(crate) fn tooltip(cluster: &Cluster) -> Html {
-    let Some((record, area)) = cluster.selection.hovered_record.as_ref().filter(|_| cluster.selection.menu.is_none()) else {
+    let Some((record, area)) = cluster.selection.hovered_record.as_ref().filter(|_| cluster.selection.menu.is_none())
+    else {
         return Html::default();
     };
     let area = cluster.canvas.to_window_area(*area);

@@ -35,7 +35,8 @@ impl CommandHistory {
         if self.steps_back == 0 {
             self.draft = input.to_owned();
         }
-        self.steps_back = if is_backward { (self.steps_back + 1).min(self.lines.len()) } else { self.steps_back.saturating_sub(1) };
+        self.steps_back =
+            if is_backward { (self.steps_back + 1).min(self.lines.len()) } else { self.steps_back.saturating_sub(1) };
         match self.steps_back {
             0 => self.draft.clone(),
             steps => self.lines[self.lines.len() - steps].clone(),

@@ -70,7 +70,9 @@ impl Prompt {
         self.wants_focus |= !matches!(action, TerminalAction::Leave | TerminalAction::DismissError);
         match action {
             TerminalAction::Open => {}
-            TerminalAction::DismissError => self.dismissed_error = session.terminal_entries().last().map(|entry| entry.id),
+            TerminalAction::DismissError => {
+                self.dismissed_error = session.terminal_entries().last().map(|entry| entry.id)
+            }
             TerminalAction::StopFastForward => session.stop_fast_forward(),
             TerminalAction::Move(placement) => {
                 self.placement = Some(placement);
@@ -90,7 +92,8 @@ impl Prompt {
         match action {
             TerminalAction::Changed => self.update_completions(&line, session),
             TerminalAction::Submit if self.is_searching => {
-                let found = self.completions.items.get(self.selected_completion.unwrap_or(0)).map(|item| item.text.clone());
+                let found =
+                    self.completions.items.get(self.selected_completion.unwrap_or(0)).map(|item| item.text.clone());
                 self.set_input(input, &found.unwrap_or(line), session);
                 self.submit(input, session);
             }
@@ -104,7 +107,8 @@ impl Prompt {
             TerminalAction::AcceptCompletion(index) => self.accept_completion(index, input, &line, session),
             TerminalAction::Search => {
                 if self.is_searching && !self.completions.items.is_empty() {
-                    self.selected_completion = Some((self.selected_completion.unwrap_or(0) + 1) % self.completions.items.len());
+                    self.selected_completion =
+                        Some((self.selected_completion.unwrap_or(0) + 1) % self.completions.items.len());
                 } else {
                     self.is_searching = true;
                     self.update_completions(&line, session);
@@ -112,7 +116,8 @@ impl Prompt {
             }
             TerminalAction::Escape => {
                 self.is_searching = false;
-                (self.completions, self.selected_completion) = (Completions::default(), None);
+                self.completions = Completions::default();
+                self.selected_completion = None;
             }
             TerminalAction::Interrupt if !self.unfinished.is_empty() => {
                 self.unfinished.clear();
@@ -120,7 +125,9 @@ impl Prompt {
             }
             TerminalAction::Interrupt if session.running_tool().is_some() => session.run_command("interrupt"),
             TerminalAction::Interrupt => self.set_input(input, "", session),
-            TerminalAction::EndInput if session.input_tool().is_some() && line.is_empty() => session.run_command("input --end"),
+            TerminalAction::EndInput if session.input_tool().is_some() && line.is_empty() => {
+                session.run_command("input --end")
+            }
             TerminalAction::Paste(text) => self.paste(&text, input, &line, session),
             _ => {}
         }
@@ -180,7 +187,8 @@ impl Prompt {
     fn submit(&mut self, input: &HtmlInputElement, session: &Session) {
         let line = input.value().trim_end().to_owned();
         input.set_value("");
-        (self.completions, self.selected_completion) = (Completions::default(), None);
+        self.completions = Completions::default();
+        self.selected_completion = None;
         self.scroll_to_end();
         let is_record = self.unfinished.is_empty() && session.input_tool().is_some();
         let full_text = std::mem::take(&mut self.unfinished) + &line;
@@ -215,7 +223,9 @@ impl Prompt {
         let mut commands = super::split_commands(&full_text);
         let last = if full_text.ends_with('\n') { String::new() } else { commands.pop().unwrap_or_default() };
         self.scroll_to_end();
-        commands.iter().for_each(|command| self.history.add(command));
+        for command in commands.iter() {
+            self.history.add(command);
+        }
         session.paste(commands);
         // The input has only one line.
         let (earlier, last) = last.split_at(last.rfind('\n').map_or(0, |at| at + 1));
@@ -225,7 +235,9 @@ impl Prompt {
 
     /// Scrolls to the newest output. It then stays in view, because the CSS makes the list grow upward.
     fn scroll_to_end(&self) {
-        self.scroll.cast::<Element>().into_iter().for_each(|scroll| scroll.set_scroll_top(0));
+        if let Some(scroll) = self.scroll.cast::<Element>() {
+            scroll.set_scroll_top(0);
+        }
     }
 
     /// Focuses the prompt if that was requested. Call this after rendering.
@@ -243,7 +255,9 @@ impl Prompt {
         if is_open && !std::mem::replace(&mut self.is_open, is_open) {
             // The Terminal tab is last in a list that may overflow.
             let tabs = document().get_element_by_id("tab-terminal").and_then(|tab| tab.parent_element());
-            tabs.into_iter().for_each(|tabs| tabs.set_scroll_left(tabs.scroll_width()));
+            if let Some(tabs) = tabs {
+                tabs.set_scroll_left(tabs.scroll_width());
+            }
         }
         self.is_open = is_open;
     }

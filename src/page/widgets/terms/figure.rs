@@ -21,7 +21,9 @@ pub(super) fn figure(figure: &Figure, keys: &[Arc<str>]) -> Html {
     let (height, drawn) = match figure {
         Figure::Tapes(figure_logs) => logs(figure_logs, keys),
         Figure::InSync(replicas) => (50.0, replicas.iter().enumerate().map(replica).collect()),
-        Figure::Group(members) => (members.len() as f64 * 28.0 + 2.0, members.iter().enumerate().map(member_row).collect()),
+        Figure::Group(members) => {
+            (members.len() as f64 * 28.0 + 2.0, members.iter().enumerate().map(member_row).collect())
+        }
         Figure::Heartbeats(heartbeats) => (62.0, heartbeats.iter().enumerate().map(heartbeat).collect()),
     };
     html! { <svg class="picture" viewBox={format!("0 0 {WIDTH} {height}")} aria-hidden="true">{ drawn }</svg> }
@@ -52,7 +54,9 @@ fn logs(figure: &Tapes, keys: &[Arc<str>]) -> (f64, Html) {
         let y = 6.0 + n as f64 * LOG_SPACING;
         out.push(text(0.0, y + 14.5, "label", &log.label));
         out.extend(
-            log.cells.iter().map(|record| self::cell(log, record, keys, (x(log, record.offset), y, cell_width, log_height))),
+            log.cells
+                .iter()
+                .map(|record| self::cell(log, record, keys, (x(log, record.offset), y, cell_width, log_height))),
         );
         let (from, to) = (x(log, log.first), x(log, log.end));
         let class = if log.leads { "edge leads" } else { "edge" };

@@ -32,7 +32,8 @@ fn terms_list(props: &Props) -> Html {
         }
     };
     let section = |title: &'static str, is_guarantee: bool| {
-        let rows: Vec<Html> = terms().iter().filter(|term| term.law.is_some() == is_guarantee).filter(matches_query).map(row).collect();
+        let rows: Vec<Html> =
+            terms().iter().filter(|term| term.law.is_some() == is_guarantee).filter(matches_query).map(row).collect();
         html! { if !rows.is_empty() { <h3>{ title }</h3><dl>{ rows }</dl> } }
     };
     let body = html! {

@@ -97,7 +97,8 @@ impl PointerState {
         if let Some(term) = closest("[data-term]") {
             return PointerTarget::Element(term);
         }
-        let (Some(canvas), Some(mouse)) = (element.dyn_ref::<HtmlCanvasElement>(), event.dyn_ref::<MouseEvent>()) else {
+        let (Some(canvas), Some(mouse)) = (element.dyn_ref::<HtmlCanvasElement>(), event.dyn_ref::<MouseEvent>())
+        else {
             return PointerTarget::Nothing;
         };
         let (x, y) = (mouse.offset_x().into(), mouse.offset_y().into());
@@ -114,8 +115,9 @@ impl PointerState {
         let _ = canvas.style().set_property("cursor", cursor);
         // A tap on an actor or a record belongs to its menu or its tooltip.
         let is_taken = event.type_() == "click" && has_actions || self.screen.record_at(x, y).is_some();
-        label.filter(|_| !is_taken)
-            .map_or(PointerTarget::Nothing, |(_, area)| PointerTarget::Label(area.center() as i32, area.middle() as i32))
+        label.filter(|_| !is_taken).map_or(PointerTarget::Nothing, |(_, area)| {
+            PointerTarget::Label(area.center() as i32, area.middle() as i32)
+        })
     }
 
     fn on_pointer_move(self: &Rc<Self>, event: &Event) {
@@ -135,7 +137,9 @@ impl PointerState {
                 later(ms, CardAction::Element(element, OpenedBy::Hover))
             }
             PointerTarget::Label(x, y) => later(HOVER_DELAY_MS, CardAction::Stage(x.into(), y.into(), OpenedBy::Hover)),
-            PointerTarget::Nothing if self.opened_by.get() == Some(OpenedBy::Hover) => later(CLOSE_DELAY_MS, CardAction::Close),
+            PointerTarget::Nothing if self.opened_by.get() == Some(OpenedBy::Hover) => {
+                later(CLOSE_DELAY_MS, CardAction::Close)
+            }
             PointerTarget::Nothing | PointerTarget::Card => None,
         };
         self.timer.replace(timer);

@@ -118,7 +118,9 @@ impl Call {
     }
 
     #[deprecated(note = "renamed to `set_request_timeout`")]
-    pub fn timed(self, timed: fn(RequestKind, i32) -> RequestKind) -> Self { self.set_request_timeout(timed) }
+    pub fn timed(self, timed: fn(RequestKind, i32) -> RequestKind) -> Self {
+        self.set_request_timeout(timed)
+    }
 }
 
 #[derive(Clone, Debug)]

@@ -45,9 +45,12 @@ impl Admin<'_, '_> {
             .with_endpoint_type(BROKER_ENDPOINTS)
             .with_include_fenced_brokers(with_fenced);
         let min_version = if with_fenced { 2 } else { 0 };
-        let response = match caught(self.call(Call::new("listNodes", Route::LeastLoaded, request).since(min_version)))? {
+        let response = match caught(self.call(Call::new("listNodes", Route::LeastLoaded, request).since(min_version)))?
+        {
             Ok(response) => response,
-            Err(exception) if exception.is(ErrorCode::UNSUPPORTED_VERSION) && !with_fenced => return self.describe_cluster_by_metadata(),
+            Err(exception) if exception.is(ErrorCode::UNSUPPORTED_VERSION) && !with_fenced => {
+                return self.describe_cluster_by_metadata();
+            }
             Err(exception) => return Err(exception.into()),
         };
         let response = body!(DescribeCluster, &response.body);

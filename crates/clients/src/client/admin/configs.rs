@@ -1,6 +1,6 @@
 //! Config operations: `describeConfigs`, `incrementalAlterConfigs`, and `listConfigResources`.
 
-use super::{Admin, Call, Route, Step, Throwable, body, check_error, str_bytes, exception_for};
+use super::{Admin, Call, Route, Step, Throwable, body, check_error, exception_for, str_bytes};
 use crate::base::SimDuration;
 use crate::wire::ErrorCode;
 use crate::wire::messages::describe_configs_request::DescribeConfigsResource;
@@ -162,7 +162,8 @@ impl Admin<'_, '_> {
         }
         let call = |route: &Route| {
             let routed = resources.iter().filter(|(resource, _)| resource.route() == *route);
-            let request = IncrementalAlterConfigsRequest::default().with_resources(routed.map(to_alter_configs_resource).collect());
+            let request = IncrementalAlterConfigsRequest::default()
+                .with_resources(routed.map(to_alter_configs_resource).collect());
             Call::new("incrementalAlterConfigs", *route, request).within(timeout).checked(|response| {
                 let mut codes = body!(IncrementalAlterConfigs, response).responses.iter().map(|r| r.error_code);
                 codes.find(|code| *code == ErrorCode::NOT_CONTROLLER.0).map_or(Ok(()), |code| check_error(code, None))
@@ -199,7 +200,10 @@ fn to_alter_configs_resource((resource, changes): &(ConfigResource, Vec<ConfigCh
             ConfigChange::Set(name, value) => (name, 0, value.as_str()),
             ConfigChange::Delete(name) => (name, 1, ""),
         };
-        AlterableConfig::default().with_name(str_bytes(name)).with_config_operation(operation).with_value(Some(str_bytes(value)))
+        AlterableConfig::default()
+            .with_name(str_bytes(name))
+            .with_config_operation(operation)
+            .with_value(Some(str_bytes(value)))
     };
     AlterConfigsResource::default()
         .with_resource_type(resource.kind)
@@ -227,11 +231,12 @@ fn to_config_entries(result: &DescribeConfigsResult) -> Result<Vec<ConfigEntry>,
         return Err(exception);
     }
     let entry = |config: &crate::wire::messages::describe_configs_response::DescribeConfigsResourceResult| {
-        let synonym = |synonym: &crate::wire::messages::describe_configs_response::DescribeConfigsSynonym| ConfigSynonym {
-            name: synonym.name.to_string(),
-            value: synonym.value.as_ref().map(|value| value.to_string()),
-            source: synonym.source,
-        };
+        let synonym =
+            |synonym: &crate::wire::messages::describe_configs_response::DescribeConfigsSynonym| ConfigSynonym {
+                name: synonym.name.to_string(),
+                value: synonym.value.as_ref().map(|value| value.to_string()),
+                source: synonym.source,
+            };
         ConfigEntry {
             name: config.name.to_string(),
             value: config.value.as_ref().map(|value| value.to_string()),

@@ -36,7 +36,12 @@ impl Admin<'_, '_> {
     }
 
     /// Deletes and sets a user's credentials (`alterUserScramCredentials(…).all()`).
-    pub fn alter_scram_credentials(&mut self, user: &str, deletions: &[Scram], upsertions: &[NewCredential<'_>]) -> Step<()> {
+    pub fn alter_scram_credentials(
+        &mut self,
+        user: &str,
+        deletions: &[Scram],
+        upsertions: &[NewCredential<'_>],
+    ) -> Step<()> {
         if upsertions.iter().any(|credential| credential.password.is_empty()) {
             return Err(Throwable::of(ErrorCode::UNACCEPTABLE_CREDENTIAL, Some("Password must not be empty")).into());
         }
@@ -48,7 +53,9 @@ impl Admin<'_, '_> {
                 .with_name(str_bytes(user))
                 .with_mechanism(credential.scram as i8)
                 .with_iterations(credential.iterations)
-                .with_salted_password(credential.scram.salted(credential.password, salt.as_bytes(), credential.iterations).into())
+                .with_salted_password(
+                    credential.scram.salted(credential.password, salt.as_bytes(), credential.iterations).into(),
+                )
                 .with_salt(salt.into())
         };
         let request = AlterUserScramCredentialsRequest::default()

@@ -48,8 +48,9 @@ impl Handler for DeleteRecords<'_> {
     fn build_call(&self, broker: NodeId, keys: &SortedSet<TopicPartition>) -> (Call, SortedSet<TopicPartition>) {
         let mut topics: Vec<DeleteRecordsTopic> = Vec::new();
         for tp in keys {
-            let partition =
-                DeleteRecordsPartition::default().with_partition_index(tp.partition).with_offset(self.before_offsets[tp]);
+            let partition = DeleteRecordsPartition::default()
+                .with_partition_index(tp.partition)
+                .with_offset(self.before_offsets[tp]);
             match topics.last_mut().filter(|topic| **topic.name == *tp.topic) {
                 Some(topic) => topic.partitions.push(partition),
                 None => topics.push(

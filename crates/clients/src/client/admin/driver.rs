@@ -30,11 +30,20 @@ pub(super) trait Handler {
     /// Builds the call that finds the brokers for `keys`.
     fn build_lookup_call(&self, keys: &SortedSet<Self::Key>) -> Call;
     /// Extracts each key's broker or error from a lookup response. A key with neither is looked up again.
-    fn handle_lookup_response(&mut self, keys: &SortedSet<Self::Key>, response: &ResponseKind) -> KeyLookupResult<Self::Key>;
+    fn handle_lookup_response(
+        &mut self,
+        keys: &SortedSet<Self::Key>,
+        response: &ResponseKind,
+    ) -> KeyLookupResult<Self::Key>;
     /// Builds the call for one broker, and returns it with the subset of `keys` that it covers.
     fn build_call(&self, broker: NodeId, keys: &SortedSet<Self::Key>) -> (Call, SortedSet<Self::Key>);
     /// Handles a broker's response. A key that is neither done nor unmapped is retried.
-    fn handle_response(&mut self, broker: NodeId, keys: &SortedSet<Self::Key>, response: &ResponseKind) -> BrokerResult<Self>;
+    fn handle_response(
+        &mut self,
+        broker: NodeId,
+        keys: &SortedSet<Self::Key>,
+        response: &ResponseKind,
+    ) -> BrokerResult<Self>;
     /// Handles an unsupported request version. Returns the keys that fail permanently.
     fn handle_unsupported_version(&mut self, keys: &SortedSet<Self::Key>) -> SortedSet<Self::Key> {
         keys.clone()

@@ -51,13 +51,12 @@ impl Admin<'_, '_> {
             ElectionType::Unclean => (1, 1),
         };
         let request = ElectLeadersRequest::default().with_election_type(election_type).with_topic_partitions(topics);
-        let call =
-            Call::new("electLeaders", Route::Controller, request).since(min_version).set_request_timeout(
-                |request, timeout_ms| match request {
-                    RequestKind::ElectLeaders(request) => request.with_timeout_ms(timeout_ms).into(),
-                    other => other,
-                },
-            );
+        let call = Call::new("electLeaders", Route::Controller, request).since(min_version).set_request_timeout(
+            |request, timeout_ms| match request {
+                RequestKind::ElectLeaders(request) => request.with_timeout_ms(timeout_ms).into(),
+                other => other,
+            },
+        );
         let response = self.call(call)?;
         let response = body!(ElectLeaders, &response.body);
         check_error(response.error_code, None)?;

@@ -3,7 +3,7 @@
 //!
 //! Each call that a program makes is a numbered step. The client's own metadata calls run in between and aren't steps.
 
-use super::call::{Call, CallPhase, CallState, StartDelay, Route};
+use super::call::{Call, CallPhase, CallState, Route, StartDelay};
 use super::nodes::Nodes;
 use super::throwable::{DISCONNECT, Throwable};
 use super::{Admin, AdminConfig};
@@ -138,8 +138,12 @@ impl AdminClient {
                 deadline = earlier(deadline, Some(time));
             }
         };
-        self.unfinished_calls().for_each(|(_, state)| self.visit_wakeup_times(state, &mut wake_at));
-        self.ready_deadlines.values().for_each(|time| wake_at(*time));
+        for (_, state) in self.unfinished_calls() {
+            self.visit_wakeup_times(state, &mut wake_at);
+        }
+        for time in self.ready_deadlines.values() {
+            wake_at(*time);
+        }
         if self.metadata_call.is_none() && (self.unfinished_calls().next().is_some()) {
             self.nodes.next_refresh_at().into_iter().for_each(wake_at);
         }
@@ -210,7 +214,9 @@ impl AdminClient {
     /// Fails calls that weren't sent before their deadline.
     fn expire_calls(&mut self, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
-        for id in self.call_ids_where(|state| expires_at(state) <= now && !matches!(state.phase, CallPhase::InFlight(..))) {
+        for id in
+            self.call_ids_where(|state| expires_at(state) <= now && !matches!(state.phase, CallPhase::InFlight(..)))
+        {
             let state = self.call_state_mut(id);
             let reason = match state.phase {
                 CallPhase::ToSend(_) => "Timed out waiting to send the call.",
@@ -268,7 +274,8 @@ impl AdminClient {
         let connecting = || nodes.iter().find(|node| self.net.is_waiting(**node) && !self.net.is_full(**node));
         let disconnected = || {
             let retry_at = |node: &&NodeId| self.net.retry_at(**node).unwrap_or(SimTime::ZERO);
-            let candidates = nodes.iter().filter(|node| retry_at(node) <= ctx.now() && self.net.in_flight(**node).is_none());
+            let candidates =
+                nodes.iter().filter(|node| retry_at(node) <= ctx.now() && self.net.in_flight(**node).is_none());
             candidates.min_by_key(retry_at)
         };
         idle.or_else(connecting).or_else(disconnected).copied()
@@ -393,7 +400,8 @@ impl AdminClient {
         let tries = self.call_state_mut(id).tries + 1;
         let not_before = now + self.backoff(tries, ctx);
         let state = self.call_state_mut(id);
-        (state.tries, state.not_before) = (tries, not_before);
+        state.tries = tries;
+        state.not_before = not_before;
         if state.deadline <= now {
             let timeout = timeout_exception(state, exception, ctx);
             return self.complete_call(id, Err(timeout), ctx);
@@ -415,10 +423,14 @@ impl AdminClient {
     }
 
     #[deprecated(note = "renamed to `has_completed_step`")]
-    pub fn has_news(&self) -> bool { self.has_completed_step() }
+    pub fn has_news(&self) -> bool {
+        self.has_completed_step()
+    }
 
     #[deprecated(note = "renamed to `run_program`")]
-    pub fn pass<T>(&mut self, ctx: &mut Ctx<'_>, run: impl FnOnce(&mut Admin<'_, '_>) -> T) -> T { self.run_program(ctx, run) }
+    pub fn pass<T>(&mut self, ctx: &mut Ctx<'_>, run: impl FnOnce(&mut Admin<'_, '_>) -> T) -> T {
+        self.run_program(ctx, run)
+    }
 }
 
 /// Returns when a call expires. Kafka counts whole milliseconds, and the deadline's millisecond is still in time.
@@ -433,7 +445,8 @@ fn timeout_exception(state: &CallState, cause: Throwable, ctx: &Ctx<'_>) -> Thro
     }
     let (now, now_ms) = (ctx.now(), ctx.wall_clock_ms());
     let to_epoch_ms = |time: SimTime| now_ms + (time.0 as i64 - now.0 as i64) / 1_000;
-    let (name, deadline, tries, next) = (&state.call.name, to_epoch_ms(state.deadline), state.tries, to_epoch_ms(state.not_before));
+    let (name, deadline, tries, next) =
+        (&state.call.name, to_epoch_ms(state.deadline), state.tries, to_epoch_ms(state.not_before));
     let call = format!("Call(callName={name}, deadlineMs={deadline}, tries={tries}, nextAllowedTryMs={next})");
     let message = format!("{call} timed out at {now_ms} after {tries} attempt(s)");
     Throwable::of(ErrorCode::REQUEST_TIMED_OUT, Some(&message)).caused_by(cause)

@@ -1,7 +1,7 @@
 //! Feature level operations (KIP-584): `describeFeatures` and `updateFeatures`.
 
 use super::cluster::api_versions_request;
-use super::{Admin, Call, Route, Step, Throwable, body, check_error, str_bytes, exception_for};
+use super::{Admin, Call, Route, Step, Throwable, body, check_error, exception_for, str_bytes};
 use crate::base::SortedMap;
 use crate::wire::messages::UpdateFeaturesRequest;
 use crate::wire::messages::update_features_request::FeatureUpdateKey;

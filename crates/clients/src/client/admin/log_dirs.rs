@@ -1,6 +1,6 @@
 //! Log directory operations: `describeLogDirs`, `describeReplicaLogDirs`, and `alterReplicaLogDirs`.
 
-use super::{Admin, Call, Route, Step, Throwable, body, str_bytes, exception_for, topic_name};
+use super::{Admin, Call, Route, Step, Throwable, body, exception_for, str_bytes, topic_name};
 use crate::base::{SimDuration, SortedMap, TopicPartition, by_topic};
 use crate::wire::ErrorCode;
 use crate::wire::messages::alter_replica_log_dirs_request::{AlterReplicaLogDir, AlterReplicaLogDirTopic};
@@ -149,7 +149,9 @@ impl Admin<'_, '_> {
 
 fn by_broker<'a>(replicas: impl Iterator<Item = &'a PartitionReplica>) -> SortedMap<i32, Vec<TopicPartition>> {
     let mut brokers: SortedMap<i32, Vec<TopicPartition>> = SortedMap::new();
-    replicas.for_each(|replica| brokers.entry(replica.broker).or_default().push(replica.partition.clone()));
+    for replica in replicas {
+        brokers.entry(replica.broker).or_default().push(replica.partition.clone());
+    }
     brokers
 }
 

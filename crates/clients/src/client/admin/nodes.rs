@@ -49,7 +49,9 @@ impl Nodes {
 
     /// Replaces the known brokers with the bootstrap servers.
     pub(super) fn rebootstrap(&mut self, bootstrap: &[Endpoint]) {
-        (self.endpoints, self.controller, self.is_bootstrap) = (bootstrap_nodes(bootstrap), None, true);
+        self.endpoints = bootstrap_nodes(bootstrap);
+        self.controller = None;
+        self.is_bootstrap = true;
     }
 
     /// Returns whether any brokers have been discovered since bootstrapping.

@@ -124,7 +124,10 @@ impl Handler for ListOffsets<'_> {
                 match ErrorCode(partition.error_code) {
                     ErrorCode::NONE => {
                         let leader_epoch = Some(partition.leader_epoch).filter(|epoch| *epoch >= 0);
-                        done.insert(tp, Ok(ListedOffset { offset: partition.offset, timestamp: partition.timestamp, leader_epoch }));
+                        done.insert(
+                            tp,
+                            Ok(ListedOffset { offset: partition.offset, timestamp: partition.timestamp, leader_epoch }),
+                        );
                     }
                     ErrorCode::NOT_LEADER_OR_FOLLOWER | ErrorCode::LEADER_NOT_AVAILABLE => {
                         unmapped.insert(tp);
@@ -167,7 +170,10 @@ pub(super) fn build_leader_lookup_call(operation: &str, keys: &SortedSet<TopicPa
 }
 
 /// Extracts the leaders from the response to `build_leader_lookup_call`.
-pub(super) fn handle_leader_lookup_response(keys: &SortedSet<TopicPartition>, response: &ResponseKind) -> KeyLookupResult<TopicPartition> {
+pub(super) fn handle_leader_lookup_response(
+    keys: &SortedSet<TopicPartition>,
+    response: &ResponseKind,
+) -> KeyLookupResult<TopicPartition> {
     let mut lookup = KeyLookupResult { brokers: SortedMap::new(), failed: SortedMap::new() };
     for topic in &body!(Metadata, response).topics {
         let name = topic.name.as_ref().map(|name| name.to_string()).unwrap_or_default();
@@ -179,7 +185,10 @@ pub(super) fn handle_leader_lookup_response(keys: &SortedSet<TopicPartition>, re
             continue;
         }
         for tp in topic_partitions {
-            let Some(partition) = topic.partitions.iter().find(|partition| partition.partition_index == tp.partition) else { continue };
+            let Some(partition) = topic.partitions.iter().find(|partition| partition.partition_index == tp.partition)
+            else {
+                continue;
+            };
             match (ErrorCode(partition.error_code), partition.leader_id.0) {
                 (ErrorCode::NONE, leader @ 0..) => {
                     lookup.brokers.insert(tp.clone(), leader);

@@ -91,7 +91,12 @@ impl Handler for DescribeProducers {
         (named_call(Self::NAME, Route::Broker(broker), request), keys.clone())
     }
 
-    fn handle_response(&mut self, _: NodeId, _: &SortedSet<TopicPartition>, response: &ResponseKind) -> BrokerResult<Self> {
+    fn handle_response(
+        &mut self,
+        _: NodeId,
+        _: &SortedSet<TopicPartition>,
+        response: &ResponseKind,
+    ) -> BrokerResult<Self> {
         let mut broker_result = BrokerResult { done: SortedMap::new(), unmapped: SortedSet::new() };
         for topic in &body!(DescribeProducers, response).topics {
             for partition in &topic.partitions {
@@ -179,10 +184,16 @@ impl Handler for AbortTransaction<'_> {
         (named_call(Self::NAME, Route::Broker(broker), request), keys.clone())
     }
 
-    fn handle_response(&mut self, _: NodeId, keys: &SortedSet<TopicPartition>, response: &ResponseKind) -> BrokerResult<Self> {
+    fn handle_response(
+        &mut self,
+        _: NodeId,
+        keys: &SortedSet<TopicPartition>,
+        response: &ResponseKind,
+    ) -> BrokerResult<Self> {
         let markers = body!(WriteTxnMarkers, response).markers.iter();
         let mut partitions = markers.flat_map(|marker| &marker.topics).flat_map(|topic| &topic.partitions);
-        let error = partitions.next().map_or(ErrorCode::UNKNOWN_SERVER_ERROR, |partition| ErrorCode(partition.error_code));
+        let error =
+            partitions.next().map_or(ErrorCode::UNKNOWN_SERVER_ERROR, |partition| ErrorCode(partition.error_code));
         let result = match error {
             ErrorCode::NONE => Ok(()),
             ErrorCode::NOT_LEADER_OR_FOLLOWER

@@ -45,12 +45,14 @@ impl Admin<'_, '_> {
             .with_topic_name(topic_name(METADATA_TOPIC))
             .with_partitions(vec![PartitionData::default().with_partition_index(0)]);
         let request = DescribeQuorumRequest::default().with_topics(vec![topic]);
-        let call = Call::new("describeMetadataQuorum", Route::LeastLoaded, request).checked(check_describe_quorum_response);
+        let call =
+            Call::new("describeMetadataQuorum", Route::LeastLoaded, request).checked(check_describe_quorum_response);
         let response = self.call(call)?;
         let response = body!(DescribeQuorum, &response.body);
         let partition = &response.topics[0].partitions[0];
         let listener = |listener: &crate::wire::messages::describe_quorum_response::Listener| {
-            let host = if listener.host.contains(':') { format!("[{}]", &*listener.host) } else { listener.host.to_string() };
+            let host =
+                if listener.host.contains(':') { format!("[{}]", &*listener.host) } else { listener.host.to_string() };
             format!("{}://{host}:{}", &*listener.name, listener.port)
         };
         let nodes = response.nodes.iter();
@@ -87,9 +89,11 @@ impl Admin<'_, '_> {
             .with_voter_id(id)
             .with_voter_directory_id(directory)
             .with_listeners(endpoints.iter().map(listener).collect());
-        let call = Call::new("addRaftVoter", Route::LeastLoaded, request).set_request_timeout(|request, timeout_ms| match request {
-            RequestKind::AddRaftVoter(request) => request.with_timeout_ms(timeout_ms).into(),
-            other => other,
+        let call = Call::new("addRaftVoter", Route::LeastLoaded, request).set_request_timeout(|request, timeout_ms| {
+            match request {
+                RequestKind::AddRaftVoter(request) => request.with_timeout_ms(timeout_ms).into(),
+                other => other,
+            }
         });
         let response = self.call(call)?;
         let response = body!(AddRaftVoter, &response.body);
@@ -119,7 +123,9 @@ fn check_describe_quorum_response(response: &ResponseKind) -> Result<(), Throwab
     };
     let name = &**topic.topic_name;
     if name != METADATA_TOPIC {
-        return unknown_error(format!("DescribeMetadataQuorum received a topic with name {name} when {METADATA_TOPIC} was expected"));
+        return unknown_error(format!(
+            "DescribeMetadataQuorum received a topic with name {name} when {METADATA_TOPIC} was expected"
+        ));
     }
     let [partition] = &topic.partitions[..] else {
         let count = topic.partitions.len();

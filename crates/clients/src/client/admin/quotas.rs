@@ -35,7 +35,10 @@ impl Admin<'_, '_> {
     pub fn alter_client_quotas(&mut self, entity: &QuotaEntity, changes: &[(&str, Option<f64>)]) -> Step<()> {
         let part = |(kind, name)| EntityData::default().with_entity_type(kind).with_entity_name(name);
         let op = |(key, value): &(&str, Option<f64>)| {
-            OpData::default().with_key(str_bytes(key)).with_value(value.unwrap_or_default()).with_remove(value.is_none())
+            OpData::default()
+                .with_key(str_bytes(key))
+                .with_value(value.unwrap_or_default())
+                .with_remove(value.is_none())
         };
         let entry = EntryData::default()
             .with_entity(entity.parts().iter().cloned().map(part).collect())

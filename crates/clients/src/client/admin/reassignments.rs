@@ -1,6 +1,8 @@
 //! Partition reassignment operations (KIP-455): `alterPartitionReassignments` and `listPartitionReassignments`.
 
-use super::{Admin, Call, Route, Step, Throwable, body, check_error, exception_for, topic_name, unrepresentable_topic_error};
+use super::{
+    Admin, Call, Route, Step, Throwable, body, check_error, exception_for, topic_name, unrepresentable_topic_error,
+};
 use crate::base::{SortedMap, TopicPartition, by_topic};
 use crate::wire::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
 use crate::wire::messages::list_partition_reassignments_request::ListPartitionReassignmentsTopics;
@@ -124,7 +126,9 @@ fn partition_errors(response: &AlterPartitionReassignmentsResponse) -> Vec<(Topi
     let top_level_error = exception_for(response.error_code, response.error_message.as_ref());
     let partitions = response.responses.iter().flat_map(|topic| topic.partitions.iter().map(move |p| (&topic.name, p)));
     let errors = partitions.filter_map(|(topic, partition)| {
-        let exception = top_level_error.clone().or_else(|| exception_for(partition.error_code, partition.error_message.as_ref()))?;
+        let exception = top_level_error
+            .clone()
+            .or_else(|| exception_for(partition.error_code, partition.error_message.as_ref()))?;
         Some((TopicPartition::new(&***topic, partition.partition_index), exception))
     });
     errors.collect()

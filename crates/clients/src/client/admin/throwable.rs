@@ -182,7 +182,9 @@ mod tests {
         ] {
             assert_eq!(exception(error).class(), format!("org.apache.kafka.common.errors.{class}"));
         }
-        assert!(exception(ErrorCode::NOT_CONTROLLER).is_retriable() && !exception(ErrorCode::INVALID_CONFIG).is_retriable());
+        assert!(
+            exception(ErrorCode::NOT_CONTROLLER).is_retriable() && !exception(ErrorCode::INVALID_CONFIG).is_retriable()
+        );
     }
 
     #[test]

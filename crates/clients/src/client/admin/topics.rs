@@ -1,6 +1,9 @@
 //! Topic operations: `listTopics`, `describeTopics`, `createTopics`, `createPartitions`, and `deleteTopics`.
 
-use super::{Admin, Call, Route, Step, Stop, Throwable, body, caught, check_error, exception_for, topic_name, unrepresentable_topic_error};
+use super::{
+    Admin, Call, Route, Step, Stop, Throwable, body, caught, check_error, exception_for, topic_name,
+    unrepresentable_topic_error,
+};
 use crate::base::{Sort, SortedSet};
 use crate::wire::messages::create_partitions_request::{CreatePartitionsAssignment, CreatePartitionsTopic};
 use crate::wire::messages::create_topics_request::{CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig};
@@ -116,8 +119,11 @@ impl Admin<'_, '_> {
         partition_limit: i32,
     ) -> Step<Vec<(String, Result<TopicDescription, Throwable>)>> {
         let nodes: SortedSet<i32> = self.describe_cluster(false)?.nodes.iter().map(|node| node.id).collect();
-        let mut pager =
-            DescribeTopicsPager { nodes, remaining: topics.iter().map(|topic| (*topic).clone()).collect(), ..DescribeTopicsPager::default() };
+        let mut pager = DescribeTopicsPager {
+            nodes,
+            remaining: topics.iter().map(|topic| (*topic).clone()).collect(),
+            ..DescribeTopicsPager::default()
+        };
         while !pager.remaining.is_empty() {
             let call = Call::new("describeTopicPartitions", Route::LeastLoaded, pager.request(partition_limit));
             match caught(self.call(call))? {
@@ -125,7 +131,9 @@ impl Admin<'_, '_> {
                     let response = body!(DescribeTopicPartitions, &response.body);
                     pager.add_page(&response.topics, response.next_cursor.as_ref());
                 }
-                Err(exception) if exception.is(ErrorCode::UNSUPPORTED_VERSION) => return self.describe_by_metadata(topics),
+                Err(exception) if exception.is(ErrorCode::UNSUPPORTED_VERSION) => {
+                    return self.describe_by_metadata(topics);
+                }
                 Err(exception) => return Err(exception.into()),
             }
         }
@@ -177,17 +185,21 @@ impl Admin<'_, '_> {
                 RequestKind::CreateTopics(request) => request.with_timeout_ms(timeout_ms).into(),
                 other => other,
             })
-            .checked(|response| check_not_controller_error(body!(CreateTopics, response).topics.iter().map(|t| t.error_code)));
+            .checked(|response| {
+                check_not_controller_error(body!(CreateTopics, response).topics.iter().map(|t| t.error_code))
+            });
         let response = self.call(call)?;
         let mut results = body!(CreateTopics, &response.body).topics.iter();
-        let result = results.find(|result| **result.name == *topic.name).ok_or_else(|| missing_result_error(&topic.name))?;
+        let result =
+            results.find(|result| **result.name == *topic.name).ok_or_else(|| missing_result_error(&topic.name))?;
         Ok(check_error(result.error_code, result.error_message.as_ref())?)
     }
 
     /// Increases the partition counts of topics (`createPartitions`). Fails with the first topic's error.
     pub fn create_partitions(&mut self, topics: &[NewPartitions]) -> Step<()> {
         let topic = |(name, count, assignments): &NewPartitions| {
-            let assignment = |brokers: &Vec<i32>| CreatePartitionsAssignment::default().with_broker_ids(to_broker_ids(brokers));
+            let assignment =
+                |brokers: &Vec<i32>| CreatePartitionsAssignment::default().with_broker_ids(to_broker_ids(brokers));
             CreatePartitionsTopic::default()
                 .with_name(topic_name(name))
                 .with_count(*count)
@@ -199,11 +211,14 @@ impl Admin<'_, '_> {
                 RequestKind::CreatePartitions(request) => request.with_timeout_ms(timeout_ms).into(),
                 other => other,
             })
-            .checked(|response| check_not_controller_error(body!(CreatePartitions, response).results.iter().map(|r| r.error_code)));
+            .checked(|response| {
+                check_not_controller_error(body!(CreatePartitions, response).results.iter().map(|r| r.error_code))
+            });
         let response = self.call(call)?;
         let results = &body!(CreatePartitions, &response.body).results;
         for (name, ..) in topics {
-            let result = results.iter().find(|result| **result.name == **name).ok_or_else(|| missing_result_error(name))?;
+            let result =
+                results.iter().find(|result| **result.name == **name).ok_or_else(|| missing_result_error(name))?;
             check_error(result.error_code, result.error_message.as_ref())?;
         }
         Ok(())
@@ -221,7 +236,9 @@ impl Admin<'_, '_> {
                 RequestKind::DeleteTopics(request) => request.with_timeout_ms(timeout_ms).into(),
                 other => other,
             })
-            .checked(|response| check_not_controller_error(body!(DeleteTopics, response).responses.iter().map(|r| r.error_code)));
+            .checked(|response| {
+                check_not_controller_error(body!(DeleteTopics, response).responses.iter().map(|r| r.error_code))
+            });
         let response = self.call(call)?;
         let results = &body!(DeleteTopics, &response.body).responses;
         for name in topics {
@@ -312,14 +329,15 @@ impl DescribeTopicsPager {
 fn from_metadata(response: &MetadataResponse, topic: &MetadataResponseTopic) -> Result<TopicDescription, Throwable> {
     check_error(topic.error_code, None)?;
     let is_broker = |id: &i32| response.brokers.iter().any(|broker| broker.node_id.0 == *id);
-    let partition = |partition: &crate::wire::messages::metadata_response::MetadataResponsePartition| TopicPartitionInfo {
-        partition: partition.partition_index,
-        leader: Some(partition.leader_id.0).filter(is_broker),
-        replicas: to_node_ids(&partition.replica_nodes),
-        isr: to_node_ids(&partition.isr_nodes),
-        elr: None,
-        last_known_elr: None,
-    };
+    let partition =
+        |partition: &crate::wire::messages::metadata_response::MetadataResponsePartition| TopicPartitionInfo {
+            partition: partition.partition_index,
+            leader: Some(partition.leader_id.0).filter(is_broker),
+            replicas: to_node_ids(&partition.replica_nodes),
+            isr: to_node_ids(&partition.isr_nodes),
+            elr: None,
+            last_known_elr: None,
+        };
     let mut partitions: Vec<TopicPartitionInfo> = topic.partitions.iter().map(partition).collect();
     partitions.order_by_key(|p| p.partition);
     let name = topic.name.as_ref().map(|name| name.to_string()).unwrap_or_default();

@@ -59,7 +59,8 @@ impl Admin<'_, '_> {
         filter: &TransactionFilter,
     ) -> Step<SortedMap<NodeId, Vec<TransactionListing>>> {
         let deadline = self.deadline(None);
-        let call = named_call(ListTransactions::NAME, Route::LeastLoaded, all_brokers_request()).with_deadline(deadline);
+        let call =
+            named_call(ListTransactions::NAME, Route::LeastLoaded, all_brokers_request()).with_deadline(deadline);
         let response = self.call(call)?;
         let brokers = body!(Metadata, &response.body).brokers.iter().map(|broker| broker.node_id.0);
         let known: SortedMap<NodeId, NodeId> = brokers.map(|broker| (broker, broker)).collect();
@@ -134,7 +135,12 @@ impl Handler for ListTransactions<'_> {
         (named_call(Self::NAME, Route::Broker(broker), request).since(min_version), keys.clone())
     }
 
-    fn handle_response(&mut self, broker: NodeId, _: &SortedSet<NodeId>, response: &ResponseKind) -> BrokerResult<Self> {
+    fn handle_response(
+        &mut self,
+        broker: NodeId,
+        _: &SortedSet<NodeId>,
+        response: &ResponseKind,
+    ) -> BrokerResult<Self> {
         let response = body!(ListTransactions, response);
         let result = match ErrorCode(response.error_code) {
             ErrorCode::NONE => {
@@ -185,7 +191,12 @@ impl Handler for DescribeTransactions {
         (named_call(Self::NAME, Route::Broker(broker), request), keys.clone())
     }
 
-    fn handle_response(&mut self, broker: NodeId, _: &SortedSet<String>, response: &ResponseKind) -> BrokerResult<Self> {
+    fn handle_response(
+        &mut self,
+        broker: NodeId,
+        _: &SortedSet<String>,
+        response: &ResponseKind,
+    ) -> BrokerResult<Self> {
         let mut broker_result = BrokerResult { done: SortedMap::new(), unmapped: SortedSet::new() };
         for described in &body!(DescribeTransactions, response).transaction_states {
             let id = described.transactional_id.to_string();
@@ -284,7 +295,9 @@ fn classify_coordinator_error(api: &str, id: &str, error: ErrorCode) -> Coordina
         ErrorCode::COORDINATOR_LOAD_IN_PROGRESS | ErrorCode::CONCURRENT_TRANSACTIONS => {
             return CoordinatorOutcome::Retry;
         }
-        ErrorCode::NOT_COORDINATOR | ErrorCode::COORDINATOR_NOT_AVAILABLE => return CoordinatorOutcome::FindCoordinator,
+        ErrorCode::NOT_COORDINATOR | ErrorCode::COORDINATOR_NOT_AVAILABLE => {
+            return CoordinatorOutcome::FindCoordinator;
+        }
         ErrorCode::TRANSACTIONAL_ID_NOT_FOUND => "because the ID could not be found",
         ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED => "due to authorization failure",
         _ => "due to unexpected error",

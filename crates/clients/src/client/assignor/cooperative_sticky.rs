@@ -24,7 +24,8 @@ pub(super) fn user_data(generation: i32) -> Bytes {
 /// Reads a member's claims. The generation is a subscription field since version 2, and is also in the user data for
 /// older leaders.
 pub(super) fn member_data(subscription: &Subscription) -> MemberData<'_> {
-    let from_user_data = || subscription.user_data.clone().map(|mut data| data.try_get_i32().unwrap_or(DEFAULT_GENERATION));
+    let from_user_data =
+        || subscription.user_data.clone().map(|mut data| data.try_get_i32().unwrap_or(DEFAULT_GENERATION));
     MemberData {
         partitions: Cow::Borrowed(&subscription.owned_partitions),
         generation: subscription.generation_id.or_else(from_user_data),

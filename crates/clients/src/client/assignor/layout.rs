@@ -54,7 +54,9 @@ impl<'a> Layout<'a> {
         let mut by_id: Vec<usize> = (0..members.len()).collect();
         by_id.order_by_key(|m| &members[*m].id);
         let mut rank = vec![0; members.len()];
-        by_id.iter().enumerate().for_each(|(position, member)| rank[*member] = position);
+        for (position, member) in by_id.iter().enumerate() {
+            rank[*member] = position;
+        }
         let mut layout = Self {
             members,
             rank,
@@ -155,7 +157,9 @@ impl<'a> Layout<'a> {
     pub(super) fn members_by_topic(&self, order: &[usize]) -> Vec<Vec<usize>> {
         let mut subscribers = vec![Vec::new(); self.topics.len()];
         for member in order {
-            self.subscribed(*member).iter().for_each(|topic| subscribers[*topic].push(*member));
+            for topic in self.subscribed(*member).iter() {
+                subscribers[*topic].push(*member);
+            }
         }
         subscribers
     }
@@ -182,7 +186,12 @@ impl<'a> Layout<'a> {
 
 /// Returns whether to use rack-aware assignment (KIP-881). Some consumer must share a rack with some partition, and
 /// unless `prefer` is set, some partition must be missing from a rack that another partition is in.
-pub(super) fn use_rack_aware_assignment(consumer_racks: &SortedSet<usize>, partition_racks: &[Vec<usize>], prefer: bool) -> bool {
+pub(super) fn use_rack_aware_assignment(
+    consumer_racks: &SortedSet<usize>,
+    partition_racks: &[Vec<usize>],
+    prefer: bool,
+) -> bool {
     let all_racks: SortedSet<usize> = partition_racks.iter().flatten().copied().collect();
-    !consumer_racks.is_disjoint(&all_racks) && (prefer || partition_racks.iter().any(|racks| racks.len() != all_racks.len()))
+    !consumer_racks.is_disjoint(&all_racks)
+        && (prefer || partition_racks.iter().any(|racks| racks.len() != all_racks.len()))
 }

@@ -40,10 +40,14 @@ pub(super) fn assign(layout: &Layout<'_>, prefer_racks: bool) -> Vec<Vec<usize>>
     if is_rack_aware {
         match_racks(layout, &mut states, &mut assignment);
     }
-    states.iter_mut().for_each(|state| state.assign_ranges(|_, _| true, &mut assignment));
+    for state in states.iter_mut() {
+        state.assign_ranges(|_, _| true, &mut assignment);
+    }
     if is_rack_aware {
         // Sorting slots orders them by topic, then partition.
-        assignment.iter_mut().for_each(|slots| slots.order());
+        for slots in assignment.iter_mut() {
+            slots.order();
+        }
     }
     assignment
 }
@@ -83,7 +87,9 @@ fn match_racks_together(
         let position = members.iter().position(|member| group.iter().all(|topic| may_assign(&states[*topic], *member)));
         let Some(position) = position else { continue };
         let member = members[position];
-        group.iter().for_each(|topic| states[*topic].assign_partitions(member, &[index], assignment));
+        for topic in group.iter() {
+            states[*topic].assign_partitions(member, &[index], assignment);
+        }
         if group.iter().all(|topic| states[*topic].max_assignable(member) == 0) {
             members.remove(position);
         }
@@ -129,7 +135,8 @@ impl<'a> TopicState<'a> {
                 break;
             }
             let member = self.members[position];
-            let free = (self.first_unassigned..self.is_assigned.len()).filter(|index| !self.is_assigned[*index] && may_assign(member, *index));
+            let free = (self.first_unassigned..self.is_assigned.len())
+                .filter(|index| !self.is_assigned[*index] && may_assign(member, *index));
             let indexes: Vec<usize> = free.take(self.max_assignable(member)).collect();
             if !indexes.is_empty() {
                 self.assign_partitions(member, &indexes, assignment);

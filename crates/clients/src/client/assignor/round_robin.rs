@@ -27,7 +27,9 @@ fn subscription_table(layout: &Layout<'_>) -> Vec<Vec<bool>> {
         let list = layout.topic_list_index(member);
         if list == table.len() {
             let mut row = vec![false; layout.topics.len()];
-            layout.subscribed(member).iter().for_each(|topic| row[*topic] = true);
+            for topic in layout.subscribed(member).iter() {
+                row[*topic] = true;
+            }
             table.push(row);
         }
     }

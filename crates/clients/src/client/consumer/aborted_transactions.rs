@@ -61,8 +61,9 @@ mod tests {
         };
         // Producer 1 has two aborted transactions, and a committed one between them.
         let transactions = vec![transaction(1, 7), transaction(2, 2), transaction(1, 1)];
-        let mut aborted =
-            AbortedTransactionFilter::from_response(&PartitionData::default().with_aborted_transactions(Some(transactions)));
+        let mut aborted = AbortedTransactionFilter::from_response(
+            &PartitionData::default().with_aborted_transactions(Some(transactions)),
+        );
         let data = |producer_id| {
             let stamp = ProducerStamp { producer_id, epoch: 0, base_sequence: 0 };
             records::in_transaction(&records::restamp(&records::build(&[Record::default()]), stamp))

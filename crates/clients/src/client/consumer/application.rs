@@ -3,8 +3,8 @@
 //! Kafka's consumer knows nothing about processing. It only sees calls to `poll`. Duplicates and lost records come from
 //! the order in which an application processes, commits, and crashes, so that order is configurable.
 
-use super::worker_thread::WorkerThread;
 use super::share::Lock;
+use super::worker_thread::WorkerThread;
 use super::{Consumer, ConsumerConfig, OffsetReset, OnFailure};
 use crate::base::{SimDuration, SimTime, SortedMap, TopicPartition};
 use crate::client::admin::Throwable;
@@ -294,7 +294,8 @@ impl Application {
     /// Drops the unprocessed records and waits for the next command.
     pub(super) fn stop_working(&mut self) {
         self.pending_records.clear();
-        (self.activity, self.needs_commit) = (ApplicationActivity::Idle, false);
+        self.activity = ApplicationActivity::Idle;
+        self.needs_commit = false;
     }
 
     /// Returns when it will finish its records if each takes `work`, or `None` if it isn't working.
@@ -368,7 +369,10 @@ impl Consumer {
     /// Makes the application read the contents of its records, and close the consumer after `max_records` of them. With
     /// `takes_whole_polls`, it also takes the rest of the last poll.
     pub fn reading(self, max_records: usize, takes_whole_polls: bool) -> Self {
-        Self { collector: Some(RecordCollector { records: Vec::new(), remaining: max_records, takes_whole_polls }), ..self }
+        Self {
+            collector: Some(RecordCollector { records: Vec::new(), remaining: max_records, takes_whole_polls }),
+            ..self
+        }
     }
 
     /// Makes the application seek in its manually assigned partitions before the first poll.
@@ -426,7 +430,8 @@ impl Consumer {
         for unread in rest.iter().rev().filter(|it| it.lock.is_none()) {
             let position =
                 self.subscription.get_mut(&unread.partition).expect("a polled record's partition is assigned");
-            (position.offset, position.offset_epoch) = (Some(unread.offset), None);
+            position.offset = Some(unread.offset);
+            position.offset_epoch = None;
         }
     }
 
@@ -488,7 +493,9 @@ impl Consumer {
                         }
                         continue;
                     }
-                    until.into_iter().for_each(|until| self.wake(until));
+                    if let Some(until) = until {
+                        self.wake(until);
+                    }
                     return true;
                 }
                 ApplicationActivity::Working { until, on_record } => {
@@ -558,7 +565,8 @@ impl Consumer {
             }
         }
         let is_manual = self.config.application.by_hand;
-        self.application.activity = if is_manual { ApplicationActivity::Idle } else { ApplicationActivity::Polling(None) };
+        self.application.activity =
+            if is_manual { ApplicationActivity::Idle } else { ApplicationActivity::Polling(None) };
     }
 
     fn execute_call(&mut self, call: Call, ctx: &mut Ctx<'_>) {
@@ -570,7 +578,8 @@ impl Consumer {
             Call::Commit { is_async: false } => return self.commit_and_wait(self.positions_to_commit(), ctx),
             Call::Commit { is_async: true } => self.commit_async(self.positions_to_commit(), ctx),
             Call::Busy(duration) => {
-                self.application.activity = ApplicationActivity::Working { until: ctx.now() + duration, on_record: false };
+                self.application.activity =
+                    ApplicationActivity::Working { until: ctx.now() + duration, on_record: false };
                 return;
             }
             Call::Seek(tp, to) => self.seek(&tp, to, ctx),
@@ -594,7 +603,9 @@ impl Consumer {
         }
         self.application.needs_commit = true;
         match self.config.application.commits {
-            _ if self.is_share() && self.collector.is_some() => self.application.activity = ApplicationActivity::Committing,
+            _ if self.is_share() && self.collector.is_some() => {
+                self.application.activity = ApplicationActivity::Committing
+            }
             Commits::First => self.commit_and_wait(self.positions_to_commit(), ctx),
             _ => self.advance_application(ctx),
         }
@@ -624,7 +635,8 @@ impl Consumer {
             while let Some(next) = self.application.pending_records.pop_front_if(|next| is_next(next, last_offset)) {
                 next.measure_latency(ctx);
                 self.acknowledge(&next, AcknowledgeType::Accept);
-                (records, last_offset) = (records + 1, last_offset + 1);
+                records = records + 1;
+                last_offset = last_offset + 1;
             }
         }
         self.report_processed(&record, records, ctx);
@@ -693,5 +705,7 @@ impl Consumer {
     }
 
     #[deprecated(note = "renamed to `is_committing`")]
-    pub fn commits(&self) -> bool { self.is_committing() }
+    pub fn commits(&self) -> bool {
+        self.is_committing()
+    }
 }

@@ -77,7 +77,8 @@ impl ConsumerChanges {
         config.group_id = self.group.clone().or(config.group_id);
         let application = &mut config.application;
         if let Some(work) = self.work {
-            (application.work, application.work_spread) = (work, self.work_spread);
+            application.work = work;
+            application.work_spread = self.work_spread;
         }
         application.assign_cost = self.assign_cost.unwrap_or(application.assign_cost);
         application.revoke_cost = self.revoke_cost.unwrap_or(application.revoke_cost);
@@ -142,5 +143,7 @@ impl Consumer {
     }
 
     #[deprecated(note = "renamed to `with_changes`")]
-    pub fn again(&self, changes: &ConsumerChanges, bootstrap: Vec<Endpoint>) -> Result<Self, ConfigError> { self.with_changes(changes, bootstrap) }
+    pub fn again(&self, changes: &ConsumerChanges, bootstrap: Vec<Endpoint>) -> Result<Self, ConfigError> {
+        self.with_changes(changes, bootstrap)
+    }
 }

@@ -184,7 +184,8 @@ impl Consumer {
                         0..3 => request.with_member_id(member_id),
                         _ => {
                             let identity = MemberIdentity::default().with_member_id(member_id);
-                            let identity = if version >= 5 { identity.with_reason(Some(leave_reason)) } else { identity };
+                            let identity =
+                                if version >= 5 { identity.with_reason(Some(leave_reason)) } else { identity };
                             request.with_members(vec![identity])
                         }
                     })

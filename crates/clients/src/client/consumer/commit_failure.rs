@@ -100,7 +100,9 @@ impl Consumer {
         let is_before_rebalance = kind == CommitKind::BeforeRebalance;
         Some(match error {
             // The topic is gone, so retrying won't help.
-            ErrorCode::UNKNOWN_TOPIC_OR_PARTITION if is_before_rebalance => CommitFailure::fatal(Throwable::of(error, None)),
+            ErrorCode::UNKNOWN_TOPIC_OR_PARTITION if is_before_rebalance => {
+                CommitFailure::fatal(Throwable::of(error, None))
+            }
             // The member has moved to another epoch in the meantime, so retry with that one.
             ErrorCode::STALE_MEMBER_EPOCH if is_before_rebalance && !self.member().generation().is_none() => {
                 CommitFailure { is_retriable: true, exception: Throwable::of(error, None) }
@@ -109,9 +111,10 @@ impl Consumer {
                 let message = format!("OffsetCommit failed with stale member epoch. {}", error.message());
                 CommitFailure::commit_failed(&message)
             }
-            ErrorCode::UNKNOWN_MEMBER_ID => {
-                CommitFailure::commit_failed(&format!("OffsetCommit failed with unknown member ID. {}", error.message()))
-            }
+            ErrorCode::UNKNOWN_MEMBER_ID => CommitFailure::commit_failed(&format!(
+                "OffsetCommit failed with unknown member ID. {}",
+                error.message()
+            )),
             _ => return None,
         })
     }
@@ -140,11 +143,13 @@ impl Consumer {
                      moment. You can try completing the rebalance by calling poll() and then retry commit again",
                 )
             }
-            ErrorCode::UNKNOWN_MEMBER_ID | ErrorCode::ILLEGAL_GENERATION if is_stale => CommitFailure::rebalance_in_progress(
-                "Offset commit cannot be completed since the consumer member's generation is already stale, meaning \
+            ErrorCode::UNKNOWN_MEMBER_ID | ErrorCode::ILLEGAL_GENERATION if is_stale => {
+                CommitFailure::rebalance_in_progress(
+                    "Offset commit cannot be completed since the consumer member's generation is already stale, meaning \
                  it has already participated another rebalance and got a new generation. You can try completing the \
                  rebalance by calling poll() and then retry commit again",
-            ),
+                )
+            }
             ErrorCode::UNKNOWN_MEMBER_ID | ErrorCode::ILLEGAL_GENERATION => {
                 member.reset_on_error("OFFSET_COMMIT", error, ctx);
                 CommitFailure::already_rebalanced()

@@ -4,9 +4,9 @@
 //! positions left by earlier polls, so it only covers records that the application has already received.
 
 use super::classic_member::Generation;
+use super::commit_failure::CommitFailure;
 use super::logging::CoordinatorLoss;
 use super::logging::fetch_position;
-use super::commit_failure::CommitFailure;
 use super::subscription::FetchState;
 use super::{Consumer, ConsumerRequestContext, OffsetReset};
 use crate::base::{SimDuration, SimTime, SortedMap, SortedSet, TopicPartition, by_topic, exponential_backoff};
@@ -264,7 +264,13 @@ impl Consumer {
     }
 
     /// Fails a commit whose connection was lost.
-    pub(super) fn handle_commit_request_failure(&mut self, kind: CommitKind, offsets: &Offsets, error: ErrorCode, ctx: &mut Ctx<'_>) {
+    pub(super) fn handle_commit_request_failure(
+        &mut self,
+        kind: CommitKind,
+        offsets: &Offsets,
+        error: ErrorCode,
+        ctx: &mut Ctx<'_>,
+    ) {
         self.commits.in_flight -= 1;
         self.complete_commit(kind, offsets, Err(CommitFailure::from_error(error)), ctx);
     }
@@ -276,7 +282,13 @@ impl Consumer {
         }
     }
 
-    fn complete_commit(&mut self, kind: CommitKind, offsets: &Offsets, outcome: Result<(), CommitFailure>, ctx: &mut Ctx<'_>) {
+    fn complete_commit(
+        &mut self,
+        kind: CommitKind,
+        offsets: &Offsets,
+        outcome: Result<(), CommitFailure>,
+        ctx: &mut Ctx<'_>,
+    ) {
         if outcome.is_ok() && !offsets.is_empty() {
             let member = self.member();
             let (group, generation) = (member.group.clone(), member.generation().id);
@@ -306,7 +318,8 @@ impl Consumer {
                 {
                     self.report_commit_failure(kind, failure, offsets, ctx);
                 }
-                self.commits.before_rebalance_result = Some(outcome.map_err(|failure| (failure.is_retriable, retry_at)));
+                self.commits.before_rebalance_result =
+                    Some(outcome.map_err(|failure| (failure.is_retriable, retry_at)));
                 self.needs_another_round = true;
             }
             (CommitKind::Auto, Err(failure)) if failure.is_retriable => self.commits.next_auto_commit_at = retry_at,
@@ -331,7 +344,13 @@ impl Consumer {
         self.throw(Throwable::of(ErrorCode::FENCED_INSTANCE_ID, Some(&message)), ctx);
     }
 
-    fn report_commit_failure(&mut self, kind: CommitKind, failure: &CommitFailure, offsets: &Offsets, ctx: &mut Ctx<'_>) {
+    fn report_commit_failure(
+        &mut self,
+        kind: CommitKind,
+        failure: &CommitFailure,
+        offsets: &Offsets,
+        ctx: &mut Ctx<'_>,
+    ) {
         self.log_commit_failure(kind, failure, offsets, ctx);
         let group = self.member().group.clone();
         let offsets = offsets.iter().map(|(tp, (offset, _))| (tp.clone(), *offset)).collect();
@@ -341,7 +360,8 @@ impl Consumer {
     /// Fetches committed offsets for partitions without a position (`initWithCommittedOffsetsIfNeeded`). Returns `true`
     /// if none are missing.
     pub(super) fn fetch_committed_offsets(&mut self, ctx: &mut Ctx<'_>) -> bool {
-        let initializing = |position: &super::Position| position.state == FetchState::Initializing && !position.has_failed;
+        let initializing =
+            |position: &super::Position| position.state == FetchState::Initializing && !position.has_failed;
         let missing: SortedSet<TopicPartition> =
             self.subscription.iter().filter(|(_, position)| initializing(position)).map(|(tp, _)| tp.clone()).collect();
         if missing.is_empty() || self.membership.is_none() {
@@ -452,7 +472,8 @@ impl Consumer {
             }
             self.start_from_committed(&tp, offset, epoch, ctx);
         }
-        (self.commits.has_fetched_offsets, self.needs_another_round) = (true, true);
+        self.commits.has_fetched_offsets = true;
+        self.needs_another_round = true;
     }
 
     /// Sets a partition's position to its committed offset, or falls back on `auto.offset.reset`.
@@ -512,13 +533,20 @@ fn commit_topics(offsets: &Offsets) -> Vec<OffsetCommitRequestTopic> {
 }
 
 /// Returns an OffsetFetch response's top-level error, and each partition's offset, leader epoch, and error.
-fn parse_offset_fetch_response(response: &OffsetFetchResponse) -> (ErrorCode, Vec<(TopicPartition, i64, i32, ErrorCode)>) {
+fn parse_offset_fetch_response(
+    response: &OffsetFetchResponse,
+) -> (ErrorCode, Vec<(TopicPartition, i64, i32, ErrorCode)>) {
     let mut results = Vec::new();
     let Some(group) = response.groups.first() else {
         for topic in &response.topics {
             for partition in &topic.partitions {
                 let tp = TopicPartition::new(&**topic.name, partition.partition_index);
-                results.push((tp, partition.committed_offset, partition.committed_leader_epoch, ErrorCode(partition.error_code)));
+                results.push((
+                    tp,
+                    partition.committed_offset,
+                    partition.committed_leader_epoch,
+                    ErrorCode(partition.error_code),
+                ));
             }
         }
         return (ErrorCode(response.error_code), results);
@@ -526,7 +554,12 @@ fn parse_offset_fetch_response(response: &OffsetFetchResponse) -> (ErrorCode, Ve
     for topic in &group.topics {
         for partition in &topic.partitions {
             let tp = TopicPartition::new(&**topic.name, partition.partition_index);
-            results.push((tp, partition.committed_offset, partition.committed_leader_epoch, ErrorCode(partition.error_code)));
+            results.push((
+                tp,
+                partition.committed_offset,
+                partition.committed_leader_epoch,
+                ErrorCode(partition.error_code),
+            ));
         }
     }
     (ErrorCode(group.error_code), results)

@@ -5,7 +5,8 @@ use super::application::{ApplicationConfig, Commits};
 use crate::base::SimDuration;
 use crate::client::assignor::{Assignor, RebalanceProtocol};
 use crate::client::config::{
-    CommonClientConfigs, ConfigError, ClientSpecificConfigs, parse_boolean, check_length, parse_int, parse_int_millis, invalid, check_one_of,
+    ClientSpecificConfigs, CommonClientConfigs, ConfigError, check_length, check_one_of, invalid, parse_boolean,
+    parse_int, parse_int_millis,
 };
 use serde::{Deserialize, Serialize};
 
@@ -75,7 +76,8 @@ pub enum GroupProtocol {
 }
 
 /// The configs that the consumer protocol rejects, in the order of Kafka's error message.
-const CLASSIC_ONLY_CONFIGS: [&str; 3] = ["partition.assignment.strategy", "heartbeat.interval.ms", "session.timeout.ms"];
+const CLASSIC_ONLY_CONFIGS: [&str; 3] =
+    ["partition.assignment.strategy", "heartbeat.interval.ms", "session.timeout.ms"];
 
 /// An element of `partition.assignment.strategy`, stored as an index into [`Assignor::ALL`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -168,7 +170,10 @@ impl ConsumerConfig {
 
     /// Sets a group membership or commit config.
     fn set_group_config(&mut self, name: &str, value: &str) -> Result<(), ConfigError> {
-        if CLASSIC_ONLY_CONFIGS.contains(&name) && !value.is_empty() && !self.set_for_classic.iter().any(|set| set == name) {
+        if CLASSIC_ONLY_CONFIGS.contains(&name)
+            && !value.is_empty()
+            && !self.set_for_classic.iter().any(|set| set == name)
+        {
             self.set_for_classic.push(name.into());
         }
         match name {
@@ -278,14 +283,17 @@ impl ConsumerConfig {
             GroupProtocol::Classic => self.group_remote_assignor = None,
             GroupProtocol::Consumer => {
                 self.set_for_classic.clear();
-                (self.session_timeout, self.heartbeat_interval) = (defaults.session_timeout, defaults.heartbeat_interval);
+                self.session_timeout = defaults.session_timeout;
+                self.heartbeat_interval = defaults.heartbeat_interval;
                 self.assignors = defaults.assignors;
             }
         }
     }
 
     #[deprecated(note = "renamed to `is_auto_commit_enabled`")]
-    pub fn commits_by_itself(&self) -> bool { self.is_auto_commit_enabled() }
+    pub fn commits_by_itself(&self) -> bool {
+        self.is_auto_commit_enabled()
+    }
 }
 
 const CONSUMER_CONFIGS: ClientSpecificConfigs = ClientSpecificConfigs {

@@ -155,7 +155,9 @@ impl ConsumerMember {
     pub(super) fn reset_to(&mut self, state: MemberState, ctx: &mut Ctx<'_>) {
         self.transition_to(state, ctx);
         self.epoch = 0;
-        (self.target, self.current, self.reconciliation) = (None, None, None);
+        self.target = None;
+        self.current = None;
+        self.reconciliation = None;
         self.topic_names.clear();
     }
 
@@ -212,14 +214,21 @@ impl Consumer {
         }
         let owned = self.subscription.assigned().into_iter().collect();
         let member = self.member();
-        ctx.fact(Fact::MemberEpoch { group: member.group.clone(), member: member.owner_name(), epoch, joins: is_joining, owned });
+        ctx.fact(Fact::MemberEpoch {
+            group: member.group.clone(),
+            member: member.owner_name(),
+            epoch,
+            joins: is_joining,
+            owned,
+        });
     }
 
     /// Does the application thread's membership work inside `poll` (`maybeReconcile` and the listener callbacks).
     pub(super) fn reconcile(&mut self, ctx: &mut Ctx<'_>) {
         let state = self.consumer_member().state;
         match state {
-            MemberState::Unsubscribed if self.subscription.is_pattern() && !self.net.metadata().has_been_refreshed() => {}
+            MemberState::Unsubscribed
+                if self.subscription.is_pattern() && !self.net.metadata().has_been_refreshed() => {}
             MemberState::Unsubscribed => {
                 self.consumer_member().join(ctx);
                 self.needs_another_round = true;
@@ -271,7 +280,13 @@ impl Consumer {
         }
         let commit_deadline = ctx.now() + self.config.max_poll_interval;
         let member = self.consumer_member();
-        member.reconciliation = Some(Reconciliation { resolved_target, partitions, epoch: member.epoch, commit_deadline, is_applied: false });
+        member.reconciliation = Some(Reconciliation {
+            resolved_target,
+            partitions,
+            epoch: member.epoch,
+            commit_deadline,
+            is_applied: false,
+        });
         self.needs_another_round = true;
     }
 
@@ -310,7 +325,10 @@ impl Consumer {
         // Like Java's consumer, this finishes a reconciliation even if a newer target has replaced it. The coordinator
         // may have given the added partitions to another member in the new epoch.
         let member = self.consumer_member();
-        let is_replaced = member.target.as_ref().is_some_and(|target| target.local_epoch != reconciliation.resolved_target.local_epoch);
+        let is_replaced = member
+            .target
+            .as_ref()
+            .is_some_and(|target| target.local_epoch != reconciliation.resolved_target.local_epoch);
         let epoch = if is_replaced { reconciliation.epoch } else { member.generation().id };
         self.notify_partitions_assigned(added, epoch, ctx);
         self.commits.next_auto_commit_at = self.next_auto_commit(ctx.now());

@@ -96,7 +96,8 @@ impl Consumer {
             let (first, last) = (drained[0].offset, &drained[count - 1]);
             remaining -= count;
             // The last record may be followed by offsets that the application never sees, such as a transaction marker.
-            position.offset = Some(if position.buffered.is_empty() { position.next_fetch_offset } else { last.offset + 1 });
+            position.offset =
+                Some(if position.buffered.is_empty() { position.next_fetch_offset } else { last.offset + 1 });
             position.offset_epoch = Some(last.epoch);
             ctx.fact(Fact::Polled {
                 partition: tp.clone(),
@@ -112,7 +113,9 @@ impl Consumer {
         if let Some((exception, message, fact)) = failure.filter(|_| records.is_empty()) {
             log!(ctx, Error, APPLICATION, "Could not poll: {}", exception);
             ctx.fact(Fact::Registry(fact));
-            (self.last_error, self.has_failed, self.needs_another_round) = (Some(message), true, true);
+            self.last_error = Some(message);
+            self.has_failed = true;
+            self.needs_another_round = true;
         }
         self.delivered += records.len() as u64;
         records
@@ -152,7 +155,8 @@ impl Consumer {
 
     /// Schedules a wakeup for the earliest backoff to expire among the partitions that match `is_waiting`.
     pub(super) fn wake_for_backoffs(&mut self, is_waiting: impl Fn(&Position) -> bool, now: SimTime) {
-        let backoff_ends = self.subscription.iter().filter(|(_, p)| is_waiting(p) && p.not_before > now).map(|(_, p)| p.not_before);
+        let backoff_ends =
+            self.subscription.iter().filter(|(_, p)| is_waiting(p) && p.not_before > now).map(|(_, p)| p.not_before);
         if let Some(at) = backoff_ends.min() {
             self.wake(at);
         }
@@ -167,7 +171,9 @@ impl Consumer {
             let buffered = buffered.get(&node).copied().unwrap_or(0);
             match self.node_fetch_states.get(&node).copied() {
                 Some(NodeFetchState::InFlight(_)) => {}
-                Some(NodeFetchState::Delayed(until)) if until > ctx.now() && buffered < partitions.len() => self.wake(until),
+                Some(NodeFetchState::Delayed(until)) if until > ctx.now() && buffered < partitions.len() => {
+                    self.wake(until)
+                }
                 _ if buffered > 0 || self.is_unavailable(node, ctx) => {}
                 _ => {
                     self.node_fetch_states.insert(node, NodeFetchState::InFlight(ctx.now()));
@@ -191,9 +197,13 @@ impl Consumer {
             None => !by_node.values().any(|partitions| partitions.contains_key(tp)),
         };
         let latest = CachedLeaders(metadata).updates();
-        if *metadata_updates != latest || self.subscription.are_all_active() || !self.subscription.active().all(has_same_node) {
+        if *metadata_updates != latest
+            || self.subscription.are_all_active()
+            || !self.subscription.active().all(has_same_node)
+        {
             self.subscription.activate_all();
-            (*by_node, *metadata_updates) = (SortedMap::new(), latest);
+            *by_node = SortedMap::new();
+            *metadata_updates = latest;
         }
         let (mut buffered, mut is_leader_missing, mut topics) = (SortedMap::new(), false, metadata.finder());
         for (tp, position) in self.subscription.active() {
@@ -204,7 +214,8 @@ impl Consumer {
             if !position.buffered.is_empty() {
                 *buffered.entry(node).or_default() += 1;
             }
-            let from = (position.next_fetch_offset, epoch, topics.find(&tp.topic).map_or(Uuid::nil(), |topic| topic.id));
+            let from =
+                (position.next_fetch_offset, epoch, topics.find(&tp.topic).map_or(Uuid::nil(), |topic| topic.id));
             let partitions = by_node.entry(node).or_default();
             if partitions.get(tp) != Some(&from) {
                 partitions.insert(tp.clone(), from);
@@ -272,7 +283,9 @@ impl Consumer {
         self.node_fetch_states.remove(&node);
         self.fetch_sessions.entry(node).or_default().handle_error();
         for tp in requested.keys() {
-            self.subscription.get_mut(tp).into_iter().for_each(|position| position.read_replica = None);
+            if let Some(position) = self.subscription.get_mut(tp) {
+                position.read_replica = None;
+            }
         }
     }
 
@@ -309,7 +322,8 @@ impl Consumer {
     fn schedule_next_fetch(&mut self, node: i32, response: &FetchResponse, now: SimTime) {
         let Some(NodeFetchState::InFlight(since)) = self.node_fetch_states.remove(&node) else { return };
         let mut partitions = response.responses.iter().flat_map(|topic| &topic.partitions);
-        let has_records = partitions.any(|partition| partition.records.as_ref().is_some_and(|records| !records.is_empty()));
+        let has_records =
+            partitions.any(|partition| partition.records.as_ref().is_some_and(|records| !records.is_empty()));
         if !has_records && now < since + MIN_LOOP_TIME {
             self.node_fetch_states.insert(node, NodeFetchState::Delayed(since + MIN_LOOP_TIME));
         }
@@ -332,7 +346,11 @@ impl Consumer {
             ErrorCode::NONE if has_moved => {}
             ErrorCode::NONE => {
                 position.topic_id = topic_id;
-                let end = if self.config.read_committed { partition_data.last_stable_offset } else { partition_data.high_watermark };
+                let end = if self.config.read_committed {
+                    partition_data.last_stable_offset
+                } else {
+                    partition_data.high_watermark
+                };
                 position.end_offset = Some(end).filter(|end| *end >= 0);
                 self.buffer_records(tp, partition_data, fetch_offset, ctx);
             }
@@ -354,7 +372,9 @@ impl Consumer {
             | ErrorCode::UNKNOWN_TOPIC_OR_PARTITION
             | ErrorCode::UNKNOWN_TOPIC_ID
             | ErrorCode::INCONSISTENT_TOPIC_ID => {
-                self.subscription.get_mut(tp).into_iter().for_each(|position| position.read_replica = None);
+                if let Some(position) = self.subscription.get_mut(tp) {
+                    position.read_replica = None;
+                }
                 self.net.metadata_mut().request_refresh();
             }
             // The broker hasn't learned about this leader epoch yet.
@@ -364,17 +384,27 @@ impl Consumer {
     }
 
     /// Buffers a response's records, starting at the requested offset.
-    fn buffer_records(&mut self, tp: &TopicPartition, partition_data: &PartitionData, fetch_offset: i64, ctx: &mut Ctx<'_>) {
+    fn buffer_records(
+        &mut self,
+        tp: &TopicPartition,
+        partition_data: &PartitionData,
+        fetch_offset: i64,
+        ctx: &mut Ctx<'_>,
+    ) {
         let batches = match partition_data.records.clone().map_or(Ok(Vec::new()), records::split) {
             Ok(batches) => batches,
             Err(error) => return self.handle_corrupt_batch(tp, &error, ctx),
         };
         let (check_crcs, poison) = (self.config.check_crcs, self.config.application.poison.clone());
         let may_fail = self.config.application.fail_on.is_some();
-        let needs_contents = self.collector.is_some() || self.deserializer.is_some() || self.sequence.is_recording() || may_fail;
+        let needs_contents =
+            self.collector.is_some() || self.deserializer.is_some() || self.sequence.is_recording() || may_fail;
         let skips_aborted = self.config.read_committed && !ctx.is_mutant(Mutant::ConsumerTakesWhatWasAborted);
-        let mut aborted =
-            if skips_aborted { AbortedTransactionFilter::from_response(partition_data) } else { AbortedTransactionFilter::default() };
+        let mut aborted = if skips_aborted {
+            AbortedTransactionFilter::from_response(partition_data)
+        } else {
+            AbortedTransactionFilter::default()
+        };
         let mut skipped: Vec<SkippedOffsets> = Vec::new();
         let mut remaining_bytes = (MAX_UNPACKED_BYTES / self.subscription.iter().len() as u64).max(MIN_UNPACKED_BYTES);
         let fresh_until = ctx.now() + self.config.common.metadata_max_age;
@@ -396,8 +426,10 @@ impl Consumer {
             if is_aborted || header.is_control() {
                 add_skipped_offsets(&mut skipped, (header.base_offset, header.last_offset()), is_aborted);
             } else {
-                let decoded = if needs_contents { decode_batch(&header, &bytes, poison.as_deref(), fetch_offset) } else { None };
-                let decoded = decoded.unwrap_or_else(|| decode_batch_without_contents(&header, &bytes, poison.as_deref(), fetch_offset));
+                let decoded =
+                    if needs_contents { decode_batch(&header, &bytes, poison.as_deref(), fetch_offset) } else { None };
+                let decoded = decoded
+                    .unwrap_or_else(|| decode_batch_without_contents(&header, &bytes, poison.as_deref(), fetch_offset));
                 if header.record_count <= header.last_offset_delta {
                     let offsets = decoded.iter().map(|record| record.offset).chain([header.next_offset()]);
                     offsets.fold(header.base_offset.max(fetch_offset), |next, offset| {
@@ -421,7 +453,9 @@ impl Consumer {
     }
 
     fn handle_corrupt_batch(&mut self, tp: &TopicPartition, error: &records::BatchError, ctx: &mut Ctx<'_>) {
-        self.subscription.get_mut(tp).into_iter().for_each(|position| position.has_failed = true);
+        if let Some(position) = self.subscription.get_mut(tp) {
+            position.has_failed = true;
+        }
         ctx.fact(Fact::ClientError { message: format!("{tp}: {error}") });
     }
 
@@ -516,7 +550,12 @@ fn add_skipped_offsets(skipped: &mut Vec<SkippedOffsets>, (first_offset, last_of
 }
 
 /// Decodes a batch's records, including their contents, starting at offset `fetch_offset`.
-pub(super) fn decode_batch(header: &BatchHeader, bytes: &Bytes, poison: Option<&str>, fetch_offset: i64) -> Option<Vec<BufferedRecord>> {
+pub(super) fn decode_batch(
+    header: &BatchHeader,
+    bytes: &Bytes,
+    poison: Option<&str>,
+    fetch_offset: i64,
+) -> Option<Vec<BufferedRecord>> {
     let wanted = records::decode(bytes).ok()?.into_iter().filter(|(offset, _)| *offset >= fetch_offset);
     let buffered = |(offset, record): (i64, Record)| {
         let poison = poison.is_some_and(|poison| record.value.as_deref() == Some(poison.as_bytes()));
@@ -533,7 +572,12 @@ pub(super) fn decode_batch(header: &BatchHeader, bytes: &Bytes, poison: Option<&
 
 /// Lists a batch's records without their contents, starting at offset `fetch_offset`. If this build can't decode the batch, the
 /// offsets come from its header.
-fn decode_batch_without_contents(header: &BatchHeader, bytes: &Bytes, poison: Option<&str>, fetch_offset: i64) -> Vec<BufferedRecord> {
+fn decode_batch_without_contents(
+    header: &BatchHeader,
+    bytes: &Bytes,
+    poison: Option<&str>,
+    fetch_offset: i64,
+) -> Vec<BufferedRecord> {
     let epoch = header.leader_epoch;
     let is_poison = |value: Option<&[u8]>| poison.is_some_and(|poison| value == Some(poison.as_bytes()));
     let mut buffered = Vec::new();
@@ -564,7 +608,10 @@ fn decode_batch_without_contents(header: &BatchHeader, bytes: &Bytes, poison: Op
 }
 
 /// Returns the name of a topic in a response, which may identify it by name or by ID.
-pub(super) fn response_topic_name(topic: &FetchableTopicResponse, requested: &OrdMap<TopicPartition, FetchFrom>) -> Option<Arc<str>> {
+pub(super) fn response_topic_name(
+    topic: &FetchableTopicResponse,
+    requested: &OrdMap<TopicPartition, FetchFrom>,
+) -> Option<Arc<str>> {
     match topic.topic_id.is_nil() {
         true => Some((**topic.topic).into()),
         false => requested.iter().find(|(_, (.., id))| *id == topic.topic_id).map(|(tp, _)| tp.topic.clone()),
@@ -573,6 +620,8 @@ pub(super) fn response_topic_name(topic: &FetchableTopicResponse, requested: &Or
 
 pub(super) fn by_topic<K: Ord, T>(items: impl Iterator<Item = (K, T)>) -> SortedMap<K, Vec<T>> {
     let mut topics: SortedMap<K, Vec<T>> = SortedMap::new();
-    items.for_each(|(topic, item)| topics.entry(topic).or_default().push(item));
+    for (topic, item) in items {
+        topics.entry(topic).or_default().push(item);
+    }
     topics
 }

@@ -3,7 +3,7 @@
 //! A member uses heartbeats to join, stay in, and leave the group, and to receive its assignment. A heartbeat only
 //! includes the fields that have changed since the last successful one.
 
-use super::consumer_member::{PartitionsByTopicId, LocalAssignment, MemberState};
+use super::consumer_member::{LocalAssignment, MemberState, PartitionsByTopicId};
 use super::logging::CoordinatorLoss;
 use super::subscription::Reads;
 use super::{Consumer, ConsumerRequestContext};
@@ -142,7 +142,12 @@ impl Consumer {
     }
 
     /// Builds a heartbeat with the fields that have changed, or with `send_all_fields` of them when joining.
-    fn build_heartbeat_request(&mut self, send_all_fields: bool, topics: SortedSet<Arc<str>>, regex: Option<String>) -> ConsumerGroupHeartbeatRequest {
+    fn build_heartbeat_request(
+        &mut self,
+        send_all_fields: bool,
+        topics: SortedSet<Arc<str>>,
+        regex: Option<String>,
+    ) -> ConsumerGroupHeartbeatRequest {
         let (timeout, assignor) = (self.config.max_poll_interval, self.config.group_remote_assignor.clone());
         let rack = Some(self.config.client_rack.clone()).filter(|rack| send_all_fields && !rack.is_empty());
         let (group, instance) = (self.member().group_id(), self.member().instance_id());
@@ -183,11 +188,17 @@ impl Consumer {
         request
     }
 
-    pub(super) fn handle_share_heartbeat_response(&mut self, response: &ShareGroupHeartbeatResponse, ctx: &mut Ctx<'_>) {
+    pub(super) fn handle_share_heartbeat_response(
+        &mut self,
+        response: &ShareGroupHeartbeatResponse,
+        ctx: &mut Ctx<'_>,
+    ) {
         use crate::wire::messages::consumer_group_heartbeat_response::{Assignment, TopicPartitions};
         let mut converted = ConsumerGroupHeartbeatResponse::default();
-        (converted.error_code, converted.error_message) = (response.error_code, response.error_message.clone());
-        (converted.member_epoch, converted.heartbeat_interval_ms) = (response.member_epoch, response.heartbeat_interval_ms);
+        converted.error_code = response.error_code;
+        converted.error_message = response.error_message.clone();
+        converted.member_epoch = response.member_epoch;
+        converted.heartbeat_interval_ms = response.heartbeat_interval_ms;
         converted.assignment = response.assignment.as_ref().map(|assignment| {
             let topics = assignment.topic_partitions.iter();
             let topics = topics
@@ -197,7 +208,11 @@ impl Consumer {
         self.handle_group_heartbeat_response(&converted, ctx);
     }
 
-    pub(super) fn handle_group_heartbeat_response(&mut self, response: &ConsumerGroupHeartbeatResponse, ctx: &mut Ctx<'_>) {
+    pub(super) fn handle_group_heartbeat_response(
+        &mut self,
+        response: &ConsumerGroupHeartbeatResponse,
+        ctx: &mut Ctx<'_>,
+    ) {
         let error = ErrorCode(response.error_code);
         if !error.is_ok() {
             return self.handle_group_heartbeat_error(error, response.error_message.as_deref(), ctx);
@@ -206,9 +221,11 @@ impl Consumer {
         let now = ctx.now();
         let member = self.consumer_member();
         let heartbeat = &mut member.heartbeat;
-        (heartbeat.in_flight, heartbeat.not_before) = (false, SimTime::ZERO);
+        heartbeat.in_flight = false;
+        heartbeat.not_before = SimTime::ZERO;
         if heartbeat.interval != interval {
-            (heartbeat.interval, heartbeat.due) = (interval, now + interval);
+            heartbeat.interval = interval;
+            heartbeat.due = now + interval;
         }
         if !member.is_in_group() || response.member_epoch < 0 {
             return;
@@ -286,7 +303,9 @@ impl Consumer {
         };
         let now = ctx.now();
         let heartbeat = &mut self.consumer_member().heartbeat;
-        (heartbeat.in_flight, heartbeat.due, heartbeat.not_before) = (false, now, now + wait);
+        heartbeat.in_flight = false;
+        heartbeat.due = now;
+        heartbeat.not_before = now + wait;
         heartbeat.sent_fields = SentHeartbeatFields::default();
     }
 
@@ -312,7 +331,11 @@ impl Consumer {
         self.consumer_member().current = None;
         let is_static = self.member().instance.is_some();
         let request = self.build_heartbeat_request(false, topics, regex);
-        let request = request.with_member_epoch(if is_static { LEAVE_GROUP_STATIC_MEMBER_EPOCH } else { LEAVE_GROUP_MEMBER_EPOCH });
+        let request = request.with_member_epoch(if is_static {
+            LEAVE_GROUP_STATIC_MEMBER_EPOCH
+        } else {
+            LEAVE_GROUP_MEMBER_EPOCH
+        });
         self.send_heartbeat_request(node, request, ConsumerRequestContext::Leave, ctx);
         self.leaves_in_flight += 1;
         if !is_static {

@@ -85,7 +85,12 @@ impl Consumer {
         self.needs_another_round = true;
     }
 
-    pub(super) fn handle_heartbeat_response(&mut self, sent_generation: &Generation, response: &HeartbeatResponse, ctx: &mut Ctx<'_>) {
+    pub(super) fn handle_heartbeat_response(
+        &mut self,
+        sent_generation: &Generation,
+        response: &HeartbeatResponse,
+        ctx: &mut Ctx<'_>,
+    ) {
         let member = self.classic();
         let is_current = member.generation == *sent_generation;
         match ErrorCode(response.error_code) {

@@ -87,7 +87,11 @@ impl JoinFailure {
             _ => JoinRecovery::RetryAfterBackoff,
         };
         let is_disconnect = matches!(error, ErrorCode::NETWORK_EXCEPTION);
-        Self { exception_name: java_exception_name(error), message: (!is_disconnect).then(|| error.message()), recovery }
+        Self {
+            exception_name: java_exception_name(error),
+            message: (!is_disconnect).then(|| error.message()),
+            recovery,
+        }
     }
 
     fn fatal(class: &'static str, message: String) -> Self {
@@ -112,7 +116,8 @@ impl Consumer {
             if self.is_in_listener(ctx) {
                 return false;
             }
-            if self.has_rebalance_step() || self.subscription.is_pattern() && !self.net.metadata().has_been_refreshed() {
+            if self.has_rebalance_step() || self.subscription.is_pattern() && !self.net.metadata().has_been_refreshed()
+            {
                 return false;
             }
             if self.classic().join_not_before > ctx.now() {
@@ -130,7 +135,9 @@ impl Consumer {
                     self.classic().state = MemberState::PreparingRebalance;
                     self.classic().join = JoinState::ReadyToSend;
                 }
-                JoinState::ReadyToSend if self.custom_assignor.as_ref().is_some_and(|assignor| assignor.user_data.is_none()) => {
+                JoinState::ReadyToSend
+                    if self.custom_assignor.as_ref().is_some_and(|assignor| assignor.user_data.is_none()) =>
+                {
                     self.classic().join = JoinState::ReadyToSend;
                     self.queue_rebalance_step(RebalanceStep::Subscribe);
                 }
@@ -155,7 +162,8 @@ impl Consumer {
             return false;
         }
         let Some(member) = self.membership.as_mut().and_then(Membership::classic_mut) else { return false };
-        let subscription_changed = member.joined_topics.as_ref().is_some_and(|joined| *joined != self.subscription.topics);
+        let subscription_changed =
+            member.joined_topics.as_ref().is_some_and(|joined| *joined != self.subscription.topics);
         let reason = match (member.metadata_changed, subscription_changed) {
             (true, _) => METADATA_CHANGED,
             (false, true) => SUBSCRIPTION_CHANGED,
@@ -171,7 +179,8 @@ impl Consumer {
     /// if `client.rack` is set.
     fn metadata_snapshot(&self) -> PartitionsPerTopic {
         let with_racks = !self.config.client_rack.is_empty();
-        let group_topics = self.membership.iter().filter_map(Membership::classic).flat_map(|member| &member.group_topics);
+        let group_topics =
+            self.membership.iter().filter_map(Membership::classic).flat_map(|member| &member.group_topics);
         self.net.metadata().partitions_per_topic(group_topics.chain(&self.subscription.topics), with_racks)
     }
 
@@ -300,7 +309,12 @@ impl Consumer {
         assignors.into_iter().map(protocol).collect()
     }
 
-    pub(super) fn handle_join_response(&mut self, sent_generation: &Generation, response: &JoinGroupResponse, ctx: &mut Ctx<'_>) {
+    pub(super) fn handle_join_response(
+        &mut self,
+        sent_generation: &Generation,
+        response: &JoinGroupResponse,
+        ctx: &mut Ctx<'_>,
+    ) {
         let error = ErrorCode(response.error_code);
         if error.is_ok() {
             return self.handle_join_success(response, ctx);
@@ -460,12 +474,18 @@ impl Consumer {
         });
     }
 
-    pub(super) fn handle_sync_response(&mut self, sent_generation: &Generation, response: &SyncGroupResponse, ctx: &mut Ctx<'_>) {
+    pub(super) fn handle_sync_response(
+        &mut self,
+        sent_generation: &Generation,
+        response: &SyncGroupResponse,
+        ctx: &mut Ctx<'_>,
+    ) {
         let error = ErrorCode(response.error_code);
         self.log_join_error(ApiKey::SyncGroup, error, sent_generation, ctx);
         let member = self.classic();
         if error.is_ok() {
-            let is_same_type = response.protocol_type.as_ref().is_none_or(|is_same_type| &**is_same_type == PROTOCOL_TYPE);
+            let is_same_type =
+                response.protocol_type.as_ref().is_none_or(|is_same_type| &**is_same_type == PROTOCOL_TYPE);
             let is_same_name =
                 response.protocol_name.as_ref().is_none_or(|n| Some(&**n) == member.generation.protocol.as_deref());
             member.join = if member.generation.is_reset() || member.state != MemberState::CompletingRebalance {
@@ -493,7 +513,8 @@ impl Consumer {
             }
             ErrorCode::REBALANCE_IN_PROGRESS => {}
             error => {
-                failure.recovery = JoinRecovery::Throw(self.fatal_exception(error, "Unexpected error from SyncGroup: "));
+                failure.recovery =
+                    JoinRecovery::Throw(self.fatal_exception(error, "Unexpected error from SyncGroup: "));
             }
         }
         self.classic().join = JoinState::Failed(failure);
@@ -546,7 +567,8 @@ impl Consumer {
         }
         member.assignment_generation = member.generation.clone();
         if !member.is_leader {
-            (member.assignment_snapshot, member.metadata_changed) = (None, false);
+            member.assignment_snapshot = None;
+            member.metadata_changed = false;
             member.has_skipped_assignment = false;
         }
         let (assigned, user_data): (SortedSet<TopicPartition>, _) = match Assignment::decode(assignment) {

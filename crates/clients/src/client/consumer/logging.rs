@@ -1,9 +1,9 @@
 //! The consumer's log lines that depend on an error code or on the group protocol.
 
 use super::classic_member::Generation;
+use super::commit_failure::CommitFailure;
 use super::commits::{CommitKind, Offsets};
 use super::membership::Membership;
-use super::commit_failure::CommitFailure;
 use super::{Consumer, Position};
 use crate::base::{Endpoint, SimDuration, TopicPartition};
 use crate::client::exceptions;
@@ -136,7 +136,13 @@ impl Consumer {
     }
 
     /// Logs the error in a JoinGroup or SyncGroup response, if there is one.
-    pub(super) fn log_join_error(&self, api: ApiKey, error: ErrorCode, sent_generation: &Generation, ctx: &mut Ctx<'_>) {
+    pub(super) fn log_join_error(
+        &self,
+        api: ApiKey,
+        error: ErrorCode,
+        sent_generation: &Generation,
+        ctx: &mut Ctx<'_>,
+    ) {
         let (logger, message) = (CONSUMER_COORDINATOR, error.message());
         let is_sync = api == ApiKey::SyncGroup;
         let api = if is_sync { "SyncGroup" } else { "JoinGroup" };

@@ -66,7 +66,9 @@ impl Consumer {
 
     /// Sets the user data for the next JoinGroup.
     pub fn subscribe_with(&mut self, user_data: Bytes) {
-        self.custom_assignor.iter_mut().for_each(|assignor| assignor.user_data = Some(user_data.clone()));
+        for assignor in self.custom_assignor.iter_mut() {
+            assignor.user_data = Some(user_data.clone());
+        }
     }
 
     /// Sends the assignments that the application computed.
@@ -100,7 +102,9 @@ impl Consumer {
         self.leave("the consumer unsubscribed from all topics", ctx);
         // The application already knows that it owns nothing. Keep only the steps of a join that still has to finish.
         let is_unfinished = |step: &RebalanceStep| matches!(step, RebalanceStep::Subscribe | RebalanceStep::Assign(..));
-        self.custom_assignor.iter_mut().for_each(|assignor| assignor.steps.retain(is_unfinished));
+        for assignor in self.custom_assignor.iter_mut() {
+            assignor.steps.retain(is_unfinished);
+        }
         self.drive(ctx);
     }
 

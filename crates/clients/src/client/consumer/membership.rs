@@ -222,7 +222,12 @@ impl Consumer {
     }
 
     /// Notifies the application's rebalance listener of an assignment that the coordinator made in `generation`.
-    pub(super) fn notify_partitions_assigned(&mut self, added: Vec<TopicPartition>, generation: i32, ctx: &mut Ctx<'_>) {
+    pub(super) fn notify_partitions_assigned(
+        &mut self,
+        added: Vec<TopicPartition>,
+        generation: i32,
+        ctx: &mut Ctx<'_>,
+    ) {
         self.call_listener(self.config.application.assign_cost * added.len() as u64, ctx);
         let owned = self.subscription.assigned().into_iter().collect();
         if self.is_share() {

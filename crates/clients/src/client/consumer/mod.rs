@@ -16,34 +16,34 @@ mod application;
 mod changes;
 mod classic_member;
 mod closing;
+mod commit_failure;
 mod commits;
 mod config;
 mod consumer_member;
 mod coordinator;
-mod low_level;
 mod failures;
 mod fetcher;
 mod group_heartbeat;
-mod worker_thread;
 mod heartbeat;
 mod in_transaction;
 mod joining;
 mod logging;
+mod low_level;
 mod membership;
-mod commit_failure;
 mod resets;
 mod sequence;
 mod share;
 mod subscription;
 mod unsent;
 mod validation;
+mod worker_thread;
 
 pub use application::{ApplicationConfig, Call, Commits, ConsumerRecord, OnClose, PlannedCrash, SeekTo};
 pub use changes::ConsumerChanges;
 pub use config::{ConsumerConfig, GroupProtocol, OffsetReset};
-pub use low_level::RebalanceStep;
 pub use failures::OnFailure;
 pub use fetcher::{consumer_memory, has_paused_all};
+pub use low_level::RebalanceStep;
 pub use share::ShareConfig;
 pub use subscription::{Reads, compile_pattern};
 
@@ -367,7 +367,9 @@ impl Consumer {
                 NetEvent::LoginFailed(failure) => self.throw(Throwable::of(failure.error, Some(&failure.message)), ctx),
                 // Without a heartbeat thread, nothing reads responses while the application is busy.
                 NetEvent::Response(context @ ConsumerRequestContext::Join { .. }, response)
-                    if !self.application.is_polling() && !self.reads_responses_in_background() && !self.is_closing() =>
+                    if !self.application.is_polling()
+                        && !self.reads_responses_in_background()
+                        && !self.is_closing() =>
                 {
                     self.unread_responses.push_back((context, response));
                 }
@@ -451,21 +453,29 @@ impl Consumer {
     fn handle_request_failure(&mut self, context: ConsumerRequestContext, error: ErrorCode, ctx: &mut Ctx<'_>) {
         match context {
             ConsumerRequestContext::ListOffsets { partitions, .. } => {
-                partitions.keys().for_each(|tp| self.retry_position_request(tp, error, ctx))
+                for tp in partitions.keys() {
+                    self.retry_position_request(tp, error, ctx);
+                }
             }
             ConsumerRequestContext::Validation { positions } => {
-                positions.keys().for_each(|tp| self.retry_position_request(tp, error, ctx))
+                for tp in positions.keys() {
+                    self.retry_position_request(tp, error, ctx);
+                }
             }
             ConsumerRequestContext::Fetch { node, partitions } => self.handle_fetch_failure(node, &partitions),
             ConsumerRequestContext::CloseSession => self.on_fetch_session_closed(),
             ConsumerRequestContext::FindCoordinator => self.handle_find_coordinator_failure(error, ctx),
             // There's no need to mark the coordinator unknown here, because the failed connection already reveals that.
-            ConsumerRequestContext::Join { .. } | ConsumerRequestContext::Sync { .. } => self.handle_join_request_failure(error),
+            ConsumerRequestContext::Join { .. } | ConsumerRequestContext::Sync { .. } => {
+                self.handle_join_request_failure(error)
+            }
             ConsumerRequestContext::Heartbeat { .. } => self.on_heartbeat_failure(ctx),
             ConsumerRequestContext::GroupHeartbeat => self.handle_group_heartbeat_disconnect(ctx),
             ConsumerRequestContext::Share { session } => self.handle_share_request_failure(session, error, ctx),
             ConsumerRequestContext::Leave => self.leaves_in_flight = self.leaves_in_flight.saturating_sub(1),
-            ConsumerRequestContext::Commit { kind, offsets, .. } => self.handle_commit_request_failure(kind, &offsets, error, ctx),
+            ConsumerRequestContext::Commit { kind, offsets, .. } => {
+                self.handle_commit_request_failure(kind, &offsets, error, ctx)
+            }
             ConsumerRequestContext::OffsetFetch { .. } => self.handle_offset_fetch_failure(ctx),
         }
     }
@@ -483,7 +493,9 @@ impl Consumer {
 
     /// Stops fetching a partition after a non-retriable error.
     fn fail_partition(&mut self, tp: &TopicPartition, error: ErrorCode, ctx: &mut Ctx<'_>) {
-        self.subscription.get_mut(tp).into_iter().for_each(|position| position.has_failed = true);
+        if let Some(position) = self.subscription.get_mut(tp) {
+            position.has_failed = true;
+        }
         match error {
             ErrorCode::TOPIC_AUTHORIZATION_FAILED => {
                 self.throw(exceptions::topic_authorization_exception(&tp.topic), ctx);
@@ -524,7 +536,8 @@ impl Consumer {
             if self.has_exited {
                 return;
             }
-            (self.needs_another_round, self.wake_at) = (false, None);
+            self.needs_another_round = false;
+            self.wake_at = None;
             let delivered = self.delivered;
             self.run_round(ctx);
             // With a small `max.poll.records` and no processing time, an application can legitimately poll thousands of
@@ -661,13 +674,19 @@ impl Consumer {
     }
 
     #[deprecated(note = "renamed to `reads_without_group`")]
-    pub fn reads_alone(&self, topic: &str) -> bool { self.reads_without_group(topic) }
+    pub fn reads_alone(&self, topic: &str) -> bool {
+        self.reads_without_group(topic)
+    }
 
     #[deprecated(note = "renamed to `poll_timeout_countdown`")]
-    pub fn overworked(&self) -> Option<Countdown> { self.poll_timeout_countdown() }
+    pub fn overworked(&self) -> Option<Countdown> {
+        self.poll_timeout_countdown()
+    }
 
     #[deprecated(note = "renamed to `processed`")]
-    pub fn worked(&self) -> u64 { self.processed() }
+    pub fn worked(&self) -> u64 {
+        self.processed()
+    }
 }
 
 fn topic_name(topic: &str) -> TopicName {

@@ -42,7 +42,11 @@ impl Consumer {
     /// Looks up the starting offsets of the partitions that are waiting for a reset.
     pub(super) fn reset_positions_if_needed(&mut self, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
-        let awaits_reset = |position: &Position| matches!(position.state, FetchState::AwaitReset(_)) && !position.is_request_in_flight && !position.has_failed;
+        let awaits_reset = |position: &Position| {
+            matches!(position.state, FetchState::AwaitReset(_))
+                && !position.is_request_in_flight
+                && !position.has_failed
+        };
         let leader = |tp: &TopicPartition, _: &Position| self.net.metadata().leader(&tp.topic, tp.partition);
         let is_due = |position: &Position| awaits_reset(position) && position.not_before <= now;
         let due = self.group_by_node(is_due, leader);
@@ -68,7 +72,8 @@ impl Consumer {
                 for tp in partitions.keys() {
                     let position =
                         self.subscription.get_mut(tp).expect("a partition that is due for a lookup is assigned");
-                    (position.is_request_in_flight, position.not_before) = (true, request_deadline);
+                    position.is_request_in_flight = true;
+                    position.not_before = request_deadline;
                 }
                 self.send_or_queue(leader, UnsentRequest::Offsets { partitions, reset }, ctx);
             }

@@ -25,7 +25,9 @@ impl Consumer {
     /// for when that ends.
     pub(super) fn is_unavailable(&mut self, node: NodeId, ctx: &Ctx<'_>) -> bool {
         let retry_at = self.net.retry_at(node).filter(|at| *at > ctx.now());
-        retry_at.into_iter().for_each(|at| self.wake(at));
+        if let Some(at) = retry_at {
+            self.wake(at);
+        }
         retry_at.is_some()
     }
 
@@ -47,7 +49,9 @@ impl Consumer {
             } else {
                 let context = match request {
                     UnsentRequest::Fetch(wanted) => ConsumerRequestContext::Fetch { node, partitions: wanted },
-                    UnsentRequest::Offsets { partitions, reset } => ConsumerRequestContext::ListOffsets { partitions, reset },
+                    UnsentRequest::Offsets { partitions, reset } => {
+                        ConsumerRequestContext::ListOffsets { partitions, reset }
+                    }
                 };
                 self.handle_request_failure(context, ErrorCode::NETWORK_EXCEPTION, ctx);
             }

@@ -84,7 +84,9 @@ impl Consumer {
     /// Asks the leaders for the epoch end offsets of the positions that need validation.
     pub(super) fn validate_positions(&mut self, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
-        let needs_request = |position: &Position| position.pending_validation().is_some() && !position.is_request_in_flight && !position.has_failed;
+        let needs_request = |position: &Position| {
+            position.pending_validation().is_some() && !position.is_request_in_flight && !position.has_failed
+        };
         let due = self.group_by_node(|p| needs_request(p) && p.not_before <= now, |_, position| position.leader);
         self.wake_for_backoffs(needs_request, now);
         for (leader, partitions) in due {
@@ -115,7 +117,9 @@ impl Consumer {
                 RequestKind::OffsetForLeaderEpoch(request)
             });
             for tp in positions.keys() {
-                self.subscription.get_mut(tp).into_iter().for_each(|position| position.is_request_in_flight = true);
+                if let Some(position) = self.subscription.get_mut(tp) {
+                    position.is_request_in_flight = true;
+                }
             }
         }
     }

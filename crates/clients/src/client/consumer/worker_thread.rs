@@ -34,7 +34,8 @@ impl Consumer {
     pub(super) fn run_worker(&mut self, ctx: &mut Ctx<'_>) {
         while !self.is_closing() && !self.application.worker.queue.is_empty() {
             let worker = &mut self.application.worker;
-            let until = *worker.until.get_or_insert_with(|| ctx.now() + self.config.application.sample_processing_time(ctx));
+            let until =
+                *worker.until.get_or_insert_with(|| ctx.now() + self.config.application.sample_processing_time(ctx));
             if until > ctx.now() {
                 return self.wake(until);
             }
@@ -45,7 +46,10 @@ impl Consumer {
             }
             self.report_processed(&record, 1, ctx);
             if self.config.application.commits == Commits::Each {
-                self.application.worker.finished_offsets.insert(record.partition, (record.offset + 1, Some(record.epoch)));
+                self.application
+                    .worker
+                    .finished_offsets
+                    .insert(record.partition, (record.offset + 1, Some(record.epoch)));
             }
         }
     }

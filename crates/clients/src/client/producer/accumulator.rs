@@ -66,8 +66,14 @@ pub fn retry_queue(producer: &super::Producer) -> impl Iterator<Item = &bytes::B
 /// The result of an append.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum AppendResult {
-    ExistingBatch { partition: i32, full: bool },
-    NewBatch { partition: i32, full: bool },
+    ExistingBatch {
+        partition: i32,
+        full: bool,
+    },
+    NewBatch {
+        partition: i32,
+        full: bool,
+    },
     /// There is no memory for a new batch.
     NoMemory,
 }
@@ -147,11 +153,22 @@ impl Accumulator {
         let topic = self.topics.get_mut(topic_name).expect("the topic was added above");
         let (size_after, full) = (self.batches.get(batch).estimated_size(), self.batches.get(batch).is_full());
         if partition.is_none() {
-            topic.partitioner.count_appended_bytes(size_after - size_before, full, batch_size, topic_name, metadata, rng);
+            topic.partitioner.count_appended_bytes(
+                size_after - size_before,
+                full,
+                batch_size,
+                topic_name,
+                metadata,
+                rng,
+            );
         }
         let full = full || topic.queues[&index].len() > 1;
         let partition = index;
-        if joined.is_some() { AppendResult::ExistingBatch { partition, full } } else { AppendResult::NewBatch { partition, full } }
+        if joined.is_some() {
+            AppendResult::ExistingBatch { partition, full }
+        } else {
+            AppendResult::NewBatch { partition, full }
+        }
     }
 
     /// Starts a batch of `size` bytes with a record.
@@ -363,7 +380,9 @@ impl Accumulator {
         if self.flushing.is_some() {
             self.flushing = Some(self.batches.next_id());
         }
-        ids.iter().rev().for_each(|id| self.insert_in_sequence_order(*id));
+        for id in ids.iter().rev() {
+            self.insert_in_sequence_order(*id);
+        }
         ids
     }
 
@@ -403,7 +422,8 @@ impl Accumulator {
             }
         }
         for (tp, expired_count) in expired_counts {
-            expired.extend((0..expired_count).map(|_| self.dequeue(&tp).expect("the expired batches were counted above")));
+            expired
+                .extend((0..expired_count).map(|_| self.dequeue(&tp).expect("the expired batches were counted above")));
         }
         (expired, next)
     }

@@ -87,7 +87,8 @@ impl Batch {
     /// Appends a record. If there's no room, closes the batch to further appends and returns `false`.
     pub(super) fn try_append(&mut self, record: &Record, sent_at: SimTime) -> bool {
         let base_timestamp = self.records.front().unwrap_or(record).timestamp_ms;
-        let size = records::record_size(record, record.timestamp_ms.wrapping_sub(base_timestamp), self.records.len() as i64);
+        let size =
+            records::record_size(record, record.timestamp_ms.wrapping_sub(base_timestamp), self.records.len() as i64);
         let has_room = self.records.is_empty() || self.estimated_size() + size <= self.write_limit;
         if self.is_full() || !has_room {
             self.closed = true;
@@ -360,7 +361,9 @@ mod tests {
     #[test]
     fn split_preserves_order_and_sequence_numbers() {
         let mut original = batch(PLAIN, 10_000);
-        (0..20).for_each(|n| assert!(original.try_append(&record(n), SimTime::ZERO)));
+        for n in 0..20 {
+            assert!(original.try_append(&record(n), SimTime::ZERO));
+        }
         original.set_stamp(ProducerStamp { producer_id: 4, epoch: 1, base_sequence: 100 });
         let parts = original.split(160, 1.0);
         assert!(parts.len() > 2 && parts.iter().all(Batch::is_full));

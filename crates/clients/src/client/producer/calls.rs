@@ -146,7 +146,10 @@ impl Producer {
     ///
     /// # Errors
     /// Fails if the record would be outside a transaction.
-    pub(super) fn queue_if_blocked(&mut self, record: ProducerRecord) -> Result<Option<ProducerRecord>, TransactionError> {
+    pub(super) fn queue_if_blocked(
+        &mut self,
+        record: ProducerRecord,
+    ) -> Result<Option<ProducerRecord>, TransactionError> {
         if self.manager.as_ref().is_none_or(|manager| !manager.is_transactional()) {
             return Ok(Some(record));
         }
@@ -237,7 +240,9 @@ impl Producer {
         let manager = self.manager.as_mut().expect("only a transactional producer has pending calls");
         let outcome = match manager.take_outcome(number) {
             Some(outcome) => outcome,
-            None if since + self.config.max_block <= ctx.now() => Err(manager.timeout_error(number, self.config.max_block)),
+            None if since + self.config.max_block <= ctx.now() => {
+                Err(manager.timeout_error(number, self.config.max_block))
+            }
             None => return false,
         };
         self.calls.in_progress = None;

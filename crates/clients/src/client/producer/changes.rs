@@ -74,5 +74,7 @@ impl Producer {
     }
 
     #[deprecated(note = "renamed to `with_changes`")]
-    pub fn again(&self, changes: &ProducerChanges, bootstrap: Vec<Endpoint>) -> Result<Self, ConfigError> { self.with_changes(changes, bootstrap) }
+    pub fn again(&self, changes: &ProducerChanges, bootstrap: Vec<Endpoint>) -> Result<Self, ConfigError> {
+        self.with_changes(changes, bootstrap)
+    }
 }

@@ -2,7 +2,8 @@
 
 use crate::base::SimDuration;
 use crate::client::config::{
-    CommonClientConfigs, ConfigError, ClientSpecificConfigs, parse_boolean, check_length, parse_int, parse_int_millis, invalid, parse_long, parse_millis, check_one_of,
+    ClientSpecificConfigs, CommonClientConfigs, ConfigError, check_length, check_one_of, invalid, parse_boolean,
+    parse_int, parse_int_millis, parse_long, parse_millis,
 };
 use crate::wire::{CODECS, Compression};
 use serde::{Deserialize, Serialize};
@@ -111,7 +112,9 @@ impl ProducerConfig {
             "max.block.ms" => self.max_block = parse_millis(name, value)?,
             "max.request.size" => self.max_request_size = parse_int(name, value, 0, i32::MAX)? as usize,
             "delivery.timeout.ms" => self.given_delivery_timeout = Some(parse_int_millis(name, value)?),
-            "max.in.flight.requests.per.connection" => self.max_in_flight = parse_int(name, value, 1, i32::MAX)? as usize,
+            "max.in.flight.requests.per.connection" => {
+                self.max_in_flight = parse_int(name, value, 1, i32::MAX)? as usize
+            }
             "retries" => self.retries = parse_int(name, value, 0, i32::MAX)? as u32,
             _ => return self.set_advanced(name, value),
         }

@@ -10,7 +10,6 @@
 //! and `transaction_manager` have the state, and `asking` sends the requests.
 
 mod accumulator;
-mod txn_sender;
 mod batch;
 mod calls;
 mod changes;
@@ -22,6 +21,7 @@ mod sends;
 mod sequences;
 mod transaction_manager;
 mod transactions;
+mod txn_sender;
 mod usage;
 mod waiting;
 mod workload;
@@ -48,13 +48,13 @@ use crate::machine::{Ctx, Input};
 use crate::wire::records::Record;
 use crate::wire::{ErrorCode, ResponseKind};
 use accumulator::Accumulator;
-use txn_sender::TxnRequestState;
 use batch::BatchId;
 use bytes::Bytes;
 use calls::Calls;
 use partitioner::RoundRobin;
 use std::fmt;
 use std::sync::Arc;
+use txn_sender::TxnRequestState;
 use workload::RunningWorkload;
 
 /// How many acknowledged records [`Producer::recent_keys`] can return.
@@ -357,12 +357,20 @@ impl Producer {
             NetEvent::Metadata => {}
             NetEvent::LoginFailed(failure) => self.handle_login_failure(&failure, ctx),
             NetEvent::Response(context, response) => match (context, &response.body) {
-                (ProducerRequestContext::Produce(sent), ResponseKind::Produce(body)) => self.handle_produce_response(&sent, body, ctx),
-                (ProducerRequestContext::Transactional(request), body) => self.handle_transactional_response(request, body, ctx),
+                (ProducerRequestContext::Produce(sent), ResponseKind::Produce(body)) => {
+                    self.handle_produce_response(&sent, body, ctx)
+                }
+                (ProducerRequestContext::Transactional(request), body) => {
+                    self.handle_transactional_response(request, body, ctx)
+                }
                 (_, other) => panic!("expected a response that matches the request, found {other:?}"),
             },
-            NetEvent::Failed(ProducerRequestContext::Produce(sent), error) => self.handle_produce_failure(&sent, error, ctx),
-            NetEvent::Failed(ProducerRequestContext::Transactional(request), _) => self.handle_transactional_disconnect(request),
+            NetEvent::Failed(ProducerRequestContext::Produce(sent), error) => {
+                self.handle_produce_failure(&sent, error, ctx)
+            }
+            NetEvent::Failed(ProducerRequestContext::Transactional(request), _) => {
+                self.handle_transactional_disconnect(request)
+            }
         }
     }
 
@@ -382,7 +390,8 @@ impl Producer {
             }
             self.run_sender(ctx);
             // Failed batches may have freed memory for blocked sends.
-            wake = !self.blocked_sends.is_empty() && self.accumulator.available_memory() > available || self.has_call_result();
+            wake = !self.blocked_sends.is_empty() && self.accumulator.available_memory() > available
+                || self.has_call_result();
         }
         self.net.poll(ctx);
         if self.closing
@@ -415,7 +424,8 @@ impl Producer {
     /// Closes the connections immediately, abandoning any pending records (`close(Duration.ZERO)`).
     pub fn close_now(&mut self, ctx: &mut Ctx<'_>) {
         self.net.close(ctx);
-        (self.closing, self.ended) = (true, true);
+        self.closing = true;
+        self.ended = true;
     }
 
     /// Sends the pending records and then exits.

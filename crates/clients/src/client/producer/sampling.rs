@@ -29,7 +29,8 @@ impl KeySampler {
 
     pub(super) fn draw(&mut self, keys: &Keys, partitions: usize, rng: &mut Rng) -> Option<Bytes> {
         let partition_of = |index: u64| {
-            let partition = partitioner::partition_for_key(self.partitioner.as_deref(), Some(&key_name(index)), partitions as u32);
+            let partition =
+                partitioner::partition_for_key(self.partitioner.as_deref(), Some(&key_name(index)), partitions as u32);
             partition.expect("every partitioner hashes a key that isn't empty") as usize
         };
         if self.counts.len() != partitions {

@@ -105,10 +105,13 @@ impl Producer {
             self.in_flight.entry(partition).or_default().push_back(*id);
         }
         // A drained batch is sent even if it has just expired.
-        let prepared: Vec<_> = requests.iter().map(|(node, batches)| (*node, self.build_request_data(batches))).collect();
+        let prepared: Vec<_> =
+            requests.iter().map(|(node, batches)| (*node, self.build_request_data(batches))).collect();
         let (expired, next_expiry) = self.expire_batches(ctx);
         let sent = !prepared.is_empty();
-        prepared.into_iter().for_each(|(node, (sent, data))| self.send_request(node, sent, data, ctx));
+        for (node, (sent, data)) in prepared {
+            self.send_request(node, sent, data, ctx);
+        }
         self.sender_wakeup_at = earlier(next, next_expiry);
         // While any node is ready, Java's sender polls with a timeout of zero.
         if !has_ready_node && !expired {
@@ -173,13 +176,17 @@ impl Producer {
     }
 
     fn send_request(&mut self, node: i32, mut sent: Vec<SentBatch>, data: RequestData, ctx: &mut Ctx<'_>) {
-        sent.iter_mut().for_each(|sent| sent.request = (node, self.net.next_correlation_id()));
+        for sent in sent.iter_mut() {
+            sent.request = (node, self.net.next_correlation_id());
+        }
         let transactional = self.manager.as_ref().filter(|manager| manager.is_transactional());
         let id = transactional.and_then(|manager| manager.id_and_timeout().0);
         let body = request_body(data, id, self.config.acks, self.config.common.request_timeout);
         if self.config.acks == 0 {
             self.net.send(node, ApiKey::Produce, None, ctx, body);
-            sent.iter().for_each(|sent| self.complete_batch(sent, &BatchResponse::error(ErrorCode::NONE), ctx));
+            for sent in sent.iter() {
+                self.complete_batch(sent, &BatchResponse::error(ErrorCode::NONE), ctx);
+            }
         } else {
             self.requests_in_flight += 1;
             // In later versions, the leader adds the partition to the transaction.
@@ -189,7 +196,12 @@ impl Producer {
         }
     }
 
-    pub(super) fn handle_produce_response(&mut self, sent: &[SentBatch], response: &ProduceResponse, ctx: &mut Ctx<'_>) {
+    pub(super) fn handle_produce_response(
+        &mut self,
+        sent: &[SentBatch],
+        response: &ProduceResponse,
+        ctx: &mut Ctx<'_>,
+    ) {
         self.requests_in_flight -= 1;
         let mut hints = Vec::new();
         for topic in &response.responses {
@@ -202,7 +214,8 @@ impl Producer {
                 let sent = sent.iter().find(is_match).expect("a response only includes partitions from its request");
                 hints.extend(leader_hint(sent, partition));
                 // Records that were rejected individually have their own messages.
-                let record_message = partition.record_errors.iter().find_map(|it| it.batch_index_error_message.as_ref());
+                let record_message =
+                    partition.record_errors.iter().find_map(|it| it.batch_index_error_message.as_ref());
                 let batch_response = BatchResponse {
                     error: ErrorCode(partition.error_code),
                     message: record_message.or(partition.error_message.as_ref()).map(|message| message.to_string()),
@@ -224,7 +237,9 @@ impl Producer {
     /// Handles a Produce request that will never get a response.
     pub(super) fn handle_produce_failure(&mut self, sent: &[SentBatch], error: ErrorCode, ctx: &mut Ctx<'_>) {
         self.requests_in_flight -= 1;
-        sent.iter().for_each(|sent| self.complete_batch(sent, &BatchResponse::error(error), ctx));
+        for sent in sent.iter() {
+            self.complete_batch(sent, &BatchResponse::error(error), ctx);
+        }
     }
 
     /// Completes, fails, or retries a batch (`completeBatch`).
@@ -274,7 +289,10 @@ impl Producer {
             correlation_id,
             sent.partition,
             self.config.retries - self.accumulator.batches.get(sent.id).attempts - 1,
-            Value::list(". Error Message: ", [response.error.to_value()].into_iter().chain(response.logged_message(node)))
+            Value::list(
+                ". Error Message: ",
+                [response.error.to_value()].into_iter().chain(response.logged_message(node))
+            )
         );
     }
 
@@ -298,7 +316,9 @@ impl Producer {
         if let Some(manager) = &mut self.manager {
             manager.untrack(&partition, stamp);
             let stamp = |id: &BatchId| self.accumulator.batches.get(*id).stamp();
-            parts.iter().for_each(|id| manager.track(&partition, stamp(id), *id));
+            for id in parts.iter() {
+                manager.track(&partition, stamp(id), *id);
+            }
         }
     }
 
@@ -311,7 +331,11 @@ impl Producer {
         }
         let Some(batch) = batch else { return };
         let result = Ok((sent.partition.partition, response.base_offset));
-        self.report_outcome(|| Outcome { topic: sent.partition.topic.clone(), records: batch.records().clone(), result });
+        self.report_outcome(|| Outcome {
+            topic: sent.partition.topic.clone(),
+            records: batch.records().clone(),
+            result,
+        });
         self.forget_in_flight(&sent.partition, sent.id);
         self.acked += u64::from(sent.records);
         self.remember_acked(batch.records(), ctx.now());
@@ -370,7 +394,12 @@ impl Producer {
             ctx.measure(Measurement::Stalled(ctx.now().since(sent_at)));
         }
         self.report_outcome(|| failure_outcome(batch, error, &message));
-        log_failure(&batch.partition.topic, batch.record_count(), &|| exceptions::producer_exception(error, &message), ctx);
+        log_failure(
+            &batch.partition.topic,
+            batch.record_count(),
+            &|| exceptions::producer_exception(error, &message),
+            ctx,
+        );
         self.last_failure = (batch.records().back().and_then(|record| record.key.clone()), self.acked);
         self.record_send_failure(&batch.partition.topic, batch.record_count(), error, message, ctx);
     }

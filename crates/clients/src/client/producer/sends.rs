@@ -222,7 +222,11 @@ impl Producer {
         let SendCall { topic, record, since, .. } = send;
         ctx.measure(Measurement::Stalled(ctx.now().since(*since)));
         let result = Err((error, message.clone()));
-        self.report_outcome(|| Outcome { topic: topic.clone(), records: [record.clone()].into_iter().collect(), result });
+        self.report_outcome(|| Outcome {
+            topic: topic.clone(),
+            records: [record.clone()].into_iter().collect(),
+            result,
+        });
         let exception = || match error {
             ErrorCode::REQUEST_TIMED_OUT if send.memory_since.is_some() => {
                 Throwable::new(exceptions::BUFFER_EXHAUSTED, &*message)
@@ -332,11 +336,12 @@ impl Producer {
         }
         let (metadata, now) = (self.net.metadata(), ctx.now());
         let entry = (partition, &send.record, send.since);
-        let (partition, wake) = match self.accumulator.append(&send.topic, entry, may_allocate, metadata, now, ctx.rng()) {
-            AppendResult::ExistingBatch { partition, full } => (partition, full),
-            AppendResult::NewBatch { partition, full } => (partition, full || self.schedule_linger(ctx)),
-            AppendResult::NoMemory => return SendAttempt::NoMemory,
-        };
+        let (partition, wake) =
+            match self.accumulator.append(&send.topic, entry, may_allocate, metadata, now, ctx.rng()) {
+                AppendResult::ExistingBatch { partition, full } => (partition, full),
+                AppendResult::NewBatch { partition, full } => (partition, full || self.schedule_linger(ctx)),
+                AppendResult::NoMemory => return SendAttempt::NoMemory,
+            };
         if let Some(manager) = self.manager.as_mut().filter(|manager| manager.is_transactional()) {
             manager.add_partition(&TopicPartition::new(send.topic.clone(), partition));
         }

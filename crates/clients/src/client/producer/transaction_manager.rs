@@ -136,7 +136,8 @@ impl TransactionManager {
         if !to.may_follow(self.state) {
             return Err(self.invalid_transition(to));
         }
-        (self.state, self.last_error) = (to, None);
+        self.state = to;
+        self.last_error = None;
         Ok(())
     }
 
@@ -148,7 +149,8 @@ impl TransactionManager {
             self.last_error = Some(error);
             return;
         }
-        (self.state, self.last_error) = (to, None);
+        self.state = to;
+        self.last_error = None;
     }
 
     fn invalid_transition(&self, to: ProducerState) -> TransactionError {
@@ -173,7 +175,11 @@ impl TransactionManager {
     }
 
     /// Handles an error that is abortable if the epoch can be bumped, and fatal otherwise.
-    pub(super) fn transition_to_abortable_or_fatal_error(&mut self, abortable: TransactionError, fatal: TransactionError) {
+    pub(super) fn transition_to_abortable_or_fatal_error(
+        &mut self,
+        abortable: TransactionError,
+        fatal: TransactionError,
+    ) {
         if self.transaction.can_bump_epoch() {
             self.bump_required |= self.transaction.needs_client_epoch_bump();
             self.transition_to_abortable_error(abortable);
@@ -411,7 +417,12 @@ impl TransactionManager {
         records: u32,
         base_offset: i64,
     ) {
-        self.sequences.record_acknowledgment(partition, stamp, records, Some(base_offset).filter(|offset| *offset >= 0));
+        self.sequences.record_acknowledgment(
+            partition,
+            stamp,
+            records,
+            Some(base_offset).filter(|offset| *offset >= 0),
+        );
     }
 }
 

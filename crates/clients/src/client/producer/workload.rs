@@ -212,7 +212,9 @@ mod tests {
         for _ in 0..20_000 {
             let key = keys.draw(&mut rng).expect("there are keys");
             let at = (0..3).find(|n| key == format!("key-{n:02}"));
-            at.into_iter().for_each(|n| counts[n] += 1);
+            for n in at {
+                counts[n] += 1;
+            }
         }
         counts.map(|count| count / 200)
     }

@@ -36,10 +36,12 @@ impl RegistryConfig {
                 self.replication_factor = i16::try_from(number()?).unwrap_or(i16::MAX)
             }
             "schema.compatibility.level" => {
-                self.level = Level::named(value).ok_or_else(|| ConfigError(level::INVALID_LEVEL_MESSAGE.into()))?.name().into();
+                self.level =
+                    Level::named(value).ok_or_else(|| ConfigError(level::INVALID_LEVEL_MESSAGE.into()))?.name().into();
             }
             _ => {
-                let simulated = "kafkastore.timeout.ms, kafkastore.topic.replication.factor, or schema.compatibility.level";
+                let simulated =
+                    "kafkastore.timeout.ms, kafkastore.topic.replication.factor, or schema.compatibility.level";
                 return Err(ConfigError(format!("unsupported registry config {name}: expected {simulated}")));
             }
         }

@@ -82,7 +82,9 @@ impl Level {
     }
 
     #[deprecated(note = "renamed to `describe_guarantee`")]
-    pub fn promise(self) -> String { self.describe_guarantee() }
+    pub fn promise(self) -> String {
+        self.describe_guarantee()
+    }
 }
 
 impl Conflict {

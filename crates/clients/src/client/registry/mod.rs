@@ -157,7 +157,8 @@ impl Registry {
 
     /// Responds to a read immediately, unless an earlier request on its connection is pending. Queues everything else.
     fn accept_request(&mut self, conn: ConnId, request: &Arc<HttpRequest>, ctx: &mut Ctx<'_>) {
-        let mut pending_conns = self.queued_requests.iter().map(|(conn, _)| conn).chain(self.current_request.iter().map(|(conn, ..)| conn));
+        let mut pending_conns =
+            self.queued_requests.iter().map(|(conn, _)| conn).chain(self.current_request.iter().map(|(conn, ..)| conn));
         match self.is_ready() && !rest::is_write(request) && !pending_conns.any(|other| *other == conn) {
             true => ctx.send(conn, rest::handle_request(&self.store, request).response.into()),
             false => self.queued_requests.push_back((conn, request.clone())),
@@ -171,7 +172,9 @@ impl Registry {
             return Ok(());
         }
         for consumed in self.consumer.take_records() {
-            Change::from_record(&consumed.record).into_iter().for_each(|change| self.store.apply(change));
+            if let Some(change) = Change::from_record(&consumed.record) {
+                self.store.apply(change);
+            }
             self.read_offset = consumed.offset + 1;
         }
         if self.consumer.is_closing() {
@@ -227,7 +230,8 @@ impl Registry {
             return Err(format!("Failed to write Noop record to kafka store: {reason}"));
         } else if failure == Some(WriteFailure::Rejected) {
             // Retry when this placeholder write times out.
-            self.pending_write = Some(PendingWrite { offset: None, deadline: ctx.after(self.config.timeout.max(MIN_RETRY_BACKOFF)) });
+            self.pending_write =
+                Some(PendingWrite { offset: None, deadline: ctx.after(self.config.timeout.max(MIN_RETRY_BACKOFF)) });
         } else if self.pending_write.is_none() {
             self.start_write(&Change::Noop, until, ctx);
         }
@@ -236,7 +240,10 @@ impl Registry {
 
     /// Advances the current request by one step. Returns `false` if there are no requests.
     fn serve(&mut self, ctx: &mut Ctx<'_>) -> bool {
-        let next = self.current_request.take().or_else(|| self.queued_requests.pop_front().map(|(conn, request)| (conn, request, None)));
+        let next = self
+            .current_request
+            .take()
+            .or_else(|| self.queued_requests.pop_front().map(|(conn, request)| (conn, request, None)));
         let Some((conn, request, mut outcome)) = next else { return false };
         if self.is_caught_up || !rest::is_write(&request) {
             outcome.get_or_insert_with(|| rest::handle_request(&self.store, &request));
@@ -245,7 +252,9 @@ impl Registry {
             None => Change::Noop,
             Some(outcome) if !outcome.changes.is_empty() => outcome.changes.remove(0),
             Some(RestOutcome { response, fact, .. }) => {
-                fact.take().into_iter().for_each(|fact| ctx.fact(Fact::Registry(fact)));
+                if let Some(fact) = fact.take() {
+                    ctx.fact(Fact::Registry(fact));
+                }
                 ctx.send(conn, std::mem::take(response).into());
                 return true;
             }
@@ -256,7 +265,8 @@ impl Registry {
     }
 
     fn start_write(&mut self, change: &Change, deadline: SimTime, ctx: &mut Ctx<'_>) {
-        (self.pending_write, self.is_caught_up) = (Some(PendingWrite { offset: None, deadline }), false);
+        self.pending_write = Some(PendingWrite { offset: None, deadline });
+        self.is_caught_up = false;
         let record = ProducerRecord { partition: Some(0), record: change.to_record(), ..ProducerRecord::default() };
         // An immediate failure is also reported as an outcome.
         let _ = self.producer.send(record, ctx);

@@ -135,7 +135,9 @@ impl<'a> Api<'a> {
             }
             ("DELETE", ["subjects", subject, "versions", version]) => self.delete_version(subject, version),
             ("POST", ["compatibility", "subjects", subject, "versions"]) => self.test_compatibility(subject, None),
-            ("POST", ["compatibility", "subjects", subject, "versions", version]) => self.test_compatibility(subject, Some(version)),
+            ("POST", ["compatibility", "subjects", subject, "versions", version]) => {
+                self.test_compatibility(subject, Some(version))
+            }
             (method, ["config"]) => self.config(method, None),
             (method, ["config", subject]) => self.config(method, Some(subject)),
             ("GET", ["mode"]) => ok(Json::object([("mode", "READWRITE".into())])),
@@ -170,7 +172,8 @@ impl<'a> Api<'a> {
 
     fn body(&self) -> Result<Json, RestError> {
         let kind = self.request.header("Content-Type").and_then(|kind| kind.split(';').next());
-        if kind.is_some_and(|kind| !ACCEPTED_CONTENT_TYPES.iter().any(|known| known.eq_ignore_ascii_case(kind.trim()))) {
+        if kind.is_some_and(|kind| !ACCEPTED_CONTENT_TYPES.iter().any(|known| known.eq_ignore_ascii_case(kind.trim())))
+        {
             return Err(http_error(415));
         }
         if self.request.body.is_empty() {
@@ -242,7 +245,9 @@ impl<'a> Api<'a> {
         let versions_with_id = || -> Vec<&Version> {
             self.store.all().filter(|it| it.id == id && (self.flag("deleted") || !it.deleted)).collect()
         };
-        let pair = |version: &Version| Json::object([("subject", (*version.subject).into()), ("version", version.version.into())]);
+        let pair = |version: &Version| {
+            Json::object([("subject", (*version.subject).into()), ("version", version.version.into())])
+        };
         match rest {
             [] => ok(Json::object([("schema", schema.text().into())])),
             ["schema"] => ok(schema_json(schema)),
@@ -318,7 +323,9 @@ impl<'a> Api<'a> {
             }
         }
         let messages = match self.schema(subject) {
-            Ok(schema) => level.find_conflict(&schema, &earlier).map(|conflict| conflict.messages(level)).unwrap_or_default(),
+            Ok(schema) => {
+                level.find_conflict(&schema, &earlier).map(|conflict| conflict.messages(level)).unwrap_or_default()
+            }
             Err(RestError(42201, message)) if self.flag("verbose") => vec![message],
             Err(rejection) => return Err(rejection),
         };
@@ -334,7 +341,10 @@ impl<'a> Api<'a> {
             (false, None) => Err(RestError(40404, format!("Subject '{subject}' {SOFT_DELETED}"))),
             (false, Some(last)) => {
                 let change = Change::DeleteSubject(subject.into(), last.version);
-                ok_with_changes([change].into_iter().chain(self.level_removal(subject)).collect(), version_numbers_json(&live))
+                ok_with_changes(
+                    [change].into_iter().chain(self.level_removal(subject)).collect(),
+                    version_numbers_json(&live),
+                )
             }
         }
     }

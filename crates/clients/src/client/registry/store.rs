@@ -110,20 +110,30 @@ impl Change {
             Self::Noop => ("NOOP", Vec::new(), None),
             Self::Put(version) => {
                 let key_fields = vec![subject_field(&version.subject), ("version", version.version.into())];
-                let rest = [("id", version.id.into()), ("schema", version.schema.text().into()), ("deleted", version.deleted.into())];
+                let rest = [
+                    ("id", version.id.into()),
+                    ("schema", version.schema.text().into()),
+                    ("deleted", version.deleted.into()),
+                ];
                 ("SCHEMA", key_fields.clone(), Some([&key_fields[..], &rest].concat()))
             }
-            Self::Remove(subject, version) => ("SCHEMA", vec![subject_field(subject), ("version", (*version).into())], None),
-            Self::DeleteSubject(subject, last) => {
-                ("DELETE_SUBJECT", vec![subject_field(subject)], Some(vec![subject_field(subject), ("version", (*last).into())]))
+            Self::Remove(subject, version) => {
+                ("SCHEMA", vec![subject_field(subject), ("version", (*version).into())], None)
             }
+            Self::DeleteSubject(subject, last) => (
+                "DELETE_SUBJECT",
+                vec![subject_field(subject)],
+                Some(vec![subject_field(subject), ("version", (*last).into())]),
+            ),
             Self::Config(subject, level) => {
                 let key_fields: Vec<_> = subject.as_deref().map(subject_field).into_iter().collect();
-                let value = level.map(|level| [&key_fields[..], &[("compatibilityLevel", level.name().into())]].concat());
+                let value =
+                    level.map(|level| [&key_fields[..], &[("compatibilityLevel", level.name().into())]].concat());
                 ("CONFIG", key_fields, value)
             }
         };
-        let key = [&[("keytype", kind.into())], &key_fields[..], &[("magic", i32::from(kind == "SCHEMA").into())]].concat();
+        let key =
+            [&[("keytype", kind.into())], &key_fields[..], &[("magic", i32::from(kind == "SCHEMA").into())]].concat();
         let bytes = |fields: Vec<(&str, Json)>| Json::object(fields).to_string().into();
         Record { timestamp_ms: 0, key: Some(bytes(key)), value: value.map(bytes), headers: Vec::new() }
     }

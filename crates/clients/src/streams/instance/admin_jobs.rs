@@ -5,7 +5,7 @@ use crate::base::{SimDuration, SimTime, SortedMap, TopicPartition};
 use crate::client::admin::Stop;
 use crate::client::assignor::Member;
 use crate::machine::Ctx;
-use crate::streams::leader::{self, ChangelogEndOffsets, AssignmentFailure, Group};
+use crate::streams::leader::{self, AssignmentFailure, ChangelogEndOffsets, Group};
 use crate::streams::protocol::ASSIGNMENT_ERROR;
 use crate::streams::{TaskId, TaskState};
 use std::sync::Arc;
@@ -37,7 +37,12 @@ pub(super) struct AdminJobs {
 
 impl Instance {
     /// Starts assigning tasks to the group's members.
-    pub(super) fn start_assignment(&mut self, members: Vec<Member>, partitions: &SortedMap<Arc<str>, i32>, ctx: &mut Ctx<'_>) {
+    pub(super) fn start_assignment(
+        &mut self,
+        members: Vec<Member>,
+        partitions: &SortedMap<Arc<str>, i32>,
+        ctx: &mut Ctx<'_>,
+    ) {
         match leader::task_counts(&self.config.topology, partitions) {
             Ok(counts) => self.jobs.prepare = Some(AdminJob::Prepare(members, counts)),
             Err(failure) => self.fail_assignment(&members, failure, ctx),
@@ -104,8 +109,16 @@ impl Instance {
         true
     }
 
-    fn complete_assignment(&mut self, members: &[Member], counts: &[i32], ends: &ChangelogEndOffsets, ctx: &mut Ctx<'_>) {
-        match (Group { config: &self.config, members, task_counts: counts, end_offsets: ends }).assign(self.process_id(), ctx.wall_clock_ms()) {
+    fn complete_assignment(
+        &mut self,
+        members: &[Member],
+        counts: &[i32],
+        ends: &ChangelogEndOffsets,
+        ctx: &mut Ctx<'_>,
+    ) {
+        match (Group { config: &self.config, members, task_counts: counts, end_offsets: ends })
+            .assign(self.process_id(), ctx.wall_clock_ms())
+        {
             Ok(assignments) => {
                 self.stage = StreamThreadStage::Polling;
                 self.consumer.send_assignments(assignments, ctx);

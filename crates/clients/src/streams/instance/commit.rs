@@ -91,8 +91,10 @@ impl Instance {
     fn send_offsets(&mut self, ctx: &mut Ctx<'_>) {
         self.stage = StreamThreadStage::Committing;
         let dirty_tasks: Vec<&Task> = self.tasks().filter(|task| task.needs_commit()).collect();
-        let inputs = dirty_tasks.iter().flat_map(|task| &task.inputs).filter(|input| input.next_offset() != input.committed);
-        let offsets: Vec<(TopicPartition, i64)> = inputs.map(|input| (input.partition.clone(), input.next_offset())).collect();
+        let inputs =
+            dirty_tasks.iter().flat_map(|task| &task.inputs).filter(|input| input.next_offset() != input.committed);
+        let offsets: Vec<(TopicPartition, i64)> =
+            inputs.map(|input| (input.partition.clone(), input.next_offset())).collect();
         if !self.config.exactly_once {
             return self.consumer.commit_offsets(offsets, ctx);
         }
@@ -109,7 +111,9 @@ impl Instance {
     fn handle_transaction_status(&mut self, ctx: &mut Ctx<'_>) -> bool {
         match self.producer.transaction_status() {
             TransactionStatus::Unused | TransactionStatus::Waits(_) => return false,
-            TransactionStatus::Failed(_, error) => self.handle_producer_error(error.error, error.message.to_string(), ctx),
+            TransactionStatus::Failed(_, error) => {
+                self.handle_producer_error(error.error, error.message.to_string(), ctx)
+            }
             TransactionStatus::Done(TransactionCall::SendOffsets) => {
                 if let Err(error) = self.producer.commit_transaction(ctx) {
                     self.handle_producer_error(error.error, error.message.to_string(), ctx);

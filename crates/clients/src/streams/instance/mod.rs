@@ -5,8 +5,8 @@
 //! time (`admin_jobs`). Only the state directory survives a crash. It contains the process ID and each store's last
 //! checkpoint.
 
-mod commit;
 mod admin_jobs;
+mod commit;
 mod rebalance;
 mod report;
 mod restore;
@@ -134,8 +134,9 @@ impl Instance {
         let consumer = Consumer::new(name, reads, main_config, bootstrap.clone());
         let mut admin = AdminConfig::new(format!("{name}-admin"), bootstrap.clone());
         let common = &config.consumer.common;
-        (admin.common.uses_sasl, admin.common.sasl_mechanism, admin.common.sasl_jaas_config) =
-            (common.uses_sasl, common.sasl_mechanism.clone(), common.sasl_jaas_config.clone());
+        admin.common.uses_sasl = common.uses_sasl;
+        admin.common.sasl_mechanism = common.sasl_mechanism.clone();
+        admin.common.sasl_jaas_config = common.sasl_jaas_config.clone();
         Self {
             name: name.into(),
             directory: StateDirectory::default(),
@@ -321,7 +322,11 @@ impl Instance {
     }
 
     /// Calls `action` on each running task and sends the output. Returns `false` if the producer rejects a record.
-    fn for_running_tasks(&mut self, action: fn(&mut Task, &Consumer, &mut ProcessorContext<'_>), ctx: &mut Ctx<'_>) -> bool {
+    fn for_running_tasks(
+        &mut self,
+        action: fn(&mut Task, &Consumer, &mut ProcessorContext<'_>),
+        ctx: &mut Ctx<'_>,
+    ) -> bool {
         let stores: usize =
             self.tasks().filter(|task| task.state == TaskState::Running).map(|it| it.stores.len()).sum();
         let cache_bytes = self.config.cache_max_bytes / stores.max(1);
@@ -452,5 +457,6 @@ fn create_producer(name: &str, config: &StreamsConfig, process_id: Uuid, bootstr
     let mut producer_config = config.producer.clone();
     producer_config.common.client_id = Some(format!("{name}-StreamThread-1-producer"));
     producer_config.transactional_id = config.exactly_once.then(|| format!("{}-{process_id}-1", config.application));
-    Producer::new(name, config.topology.sink().unwrap_or_default(), producer_config, None, bootstrap.to_vec()).reporting()
+    Producer::new(name, config.topology.sink().unwrap_or_default(), producer_config, None, bootstrap.to_vec())
+        .reporting()
 }

@@ -45,7 +45,9 @@ impl Instance {
     /// Deletes the files of tasks that left this instance at least `state.cleanup.delay.ms` ago.
     fn clean_up_unused_state(&mut self, now: SimTime) {
         let delay = self.config.cleanup_delay;
-        self.directory.checkpoints.retain(|_, checkpoint| checkpoint.unused_since.is_none_or(|since| now < since + delay));
+        self.directory
+            .checkpoints
+            .retain(|_, checkpoint| checkpoint.unused_since.is_none_or(|since| now < since + delay));
     }
 
     fn handle_assignment(&mut self, user_data: Option<&Bytes>, ctx: &mut Ctx<'_>) {
@@ -117,7 +119,8 @@ impl Instance {
     fn open_task(&mut self, id: TaskId, state: TaskState, ctx: &mut Ctx<'_>) {
         let mut task = Task::new(id, &self.config.topology.subtopologies[id.subtopology], state);
         if let Some(checkpoint) = self.directory.checkpoints.get_mut(&id) {
-            (task.stores, checkpoint.unused_since) = (checkpoint.stores.clone(), None);
+            task.stores = checkpoint.stores.clone();
+            checkpoint.unused_since = None;
         }
         self.tasks.insert(id, task);
         if state == TaskState::Standby {
@@ -131,7 +134,9 @@ impl Instance {
         let ids: Vec<TaskId> = self.tasks().filter(|task| should_close(task)).map(|task| task.id).collect();
         for id in ids {
             let task = self.tasks.remove(&id).expect("the task was just listed");
-            task.stores.iter().for_each(|store| self.restore_consumer.unassign(&store.changelog));
+            for store in task.stores.iter() {
+                self.restore_consumer.unassign(&store.changelog);
+            }
             if task.needs_commit() && self.config.exactly_once {
                 self.directory.checkpoints.remove(&id);
             } else if !task.needs_commit() && !task.stores.is_empty() {

@@ -13,10 +13,9 @@ const MAX_TEXT_LEN: usize = 40;
 impl Instance {
     pub(super) fn describe(&self) -> ProcessReport {
         let guarantee = if self.config.exactly_once { "exactly_once_v2" } else { "at_least_once" };
-        let on_disk =
-            self.directory.checkpoints.iter().map(|(id, checkpoint)| {
-                format!("{id} up to {}", checkpoint.stores.iter().map(|store| store.offset).sum::<i64>())
-            });
+        let on_disk = self.directory.checkpoints.iter().map(|(id, checkpoint)| {
+            format!("{id} up to {}", checkpoint.stores.iter().map(|store| store.offset).sum::<i64>())
+        });
         let on_disk = Some(on_disk.collect::<Vec<_>>().join(", ")).filter(|text| !text.is_empty());
         let mut details: Vec<(String, String)> = self.error.iter().map(|it| ("Error".into(), it.clone())).collect();
         details.extend([

@@ -91,7 +91,9 @@ impl Instance {
                 let changelogs = task.stores.iter().zip(spans).map(span).collect();
                 let (name, records) = (task.id.to_string().into(), task.restored);
                 ctx.fact(Fact::Streams(StreamsFact::Restored { task: name, changelogs, records }));
-                task.stores.iter().for_each(|store| self.restore_consumer.unassign(&store.changelog));
+                for store in task.stores.iter() {
+                    self.restore_consumer.unassign(&store.changelog);
+                }
                 let checkpoint = Checkpoint { stores: task.stores.clone(), unused_since: None };
                 self.directory.checkpoints.insert(task.id, checkpoint);
             }
@@ -99,7 +101,8 @@ impl Instance {
                 input.position = self.consumer.position(&input.partition).unwrap_or(0);
             }
             task.mark_committed(&self.config.topology.subtopologies[task.id.subtopology]);
-            (task.state, started) = (TaskState::Running, true);
+            task.state = TaskState::Running;
+            started = true;
             self.restored += task.restored;
         }
         started

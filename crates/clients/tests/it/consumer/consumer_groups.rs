@@ -16,7 +16,9 @@ const TOPIC: Uuid = Uuid::from_u128(1);
 fn config(configs: &[(&str, &str)]) -> ConsumerConfig {
     let mut config = ConsumerConfig { group_id: Some("g".into()), ..ConsumerConfig::default() };
     let defaults = [("group.protocol", "consumer"), ("auto.offset.reset", "earliest")];
-    defaults.iter().chain(configs).for_each(|(name, value)| config.set(name, value).expect("the config is valid"));
+    for (name, value) in defaults.iter().chain(configs) {
+        config.set(name, value).expect("the config is valid");
+    }
     config
 }
 
@@ -83,14 +85,20 @@ fn member(configs: &[(&str, &str)], partitions: &[i32]) -> Lab {
 #[test]
 fn sends_all_fields_when_joining_and_then_only_changes() {
     let mut lab = lab(&[("enable.auto.commit", "false")]);
-    assert_eq!(respond_to_heartbeat(&mut lab, 1, Some(&[0, 1])), "epoch=0 rebalanceTimeout=300000 topics=[\"t\"] owned=[]");
+    assert_eq!(
+        respond_to_heartbeat(&mut lab, 1, Some(&[0, 1])),
+        "epoch=0 rebalanceTimeout=300000 topics=[\"t\"] owned=[]"
+    );
     let RequestKind::OffsetFetch(body) = &lab.held_requests[0].request.body else { panic!("expected an OffsetFetch") };
     assert_eq!((body.groups[0].member_epoch, body.groups[0].member_id.is_some()), (1, true));
     lab.respond_to_offset_fetch();
     assert_eq!(respond_to_heartbeat(&mut lab, 1, None), "epoch=1 owned=[0, 1]");
     lab.run(5_000);
     assert_eq!(respond_to_heartbeat(&mut lab, 2, None), "epoch=1");
-    assert_eq!((lab.listener_calls(), lab.client.membership().map(|(_, epoch)| epoch)), (vec!["+[0, 1]".into()], Some(2)));
+    assert_eq!(
+        (lab.listener_calls(), lab.client.membership().map(|(_, epoch)| epoch)),
+        (vec!["+[0, 1]".into()], Some(2))
+    );
 }
 
 /// As in the `group-848` recording, an empty assignment is also acknowledged.
@@ -98,7 +106,10 @@ fn sends_all_fields_when_joining_and_then_only_changes() {
 fn acknowledges_an_empty_assignment_immediately() {
     let mut lab = lab(&[]);
     respond_to_heartbeat(&mut lab, 2, Some(&[]));
-    assert_eq!((respond_to_heartbeat(&mut lab, 2, None), lab.listener_calls()), ("epoch=2 owned=[]".into(), vec!["+[]".to_owned()]));
+    assert_eq!(
+        (respond_to_heartbeat(&mut lab, 2, None), lab.listener_calls()),
+        ("epoch=2 owned=[]".into(), vec!["+[]".to_owned()])
+    );
 }
 
 #[test]
@@ -128,7 +139,10 @@ fn a_fenced_member_loses_its_partitions_and_rejoins_with_the_same_id() {
         assert_eq!(lab.listener_calls(), ["+[0]", "lost[0]"]);
         let is_fenced = |fact: &Fact| matches!(fact, Fact::MemberFenced { epoch: 1, .. });
         assert!(lab.facts.iter().any(is_fenced));
-        assert_eq!(respond_to_heartbeat(&mut lab, 3, Some(&[])), "epoch=0 rebalanceTimeout=300000 topics=[\"t\"] owned=[]");
+        assert_eq!(
+            respond_to_heartbeat(&mut lab, 3, Some(&[])),
+            "epoch=0 rebalanceTimeout=300000 topics=[\"t\"] owned=[]"
+        );
         assert_eq!(lab.client.membership().map(|(id, _)| id.to_owned()), id);
     }
 }
@@ -159,7 +173,10 @@ fn resends_all_fields_to_a_new_coordinator() {
     reject_heartbeat(&mut lab, ErrorCode::NOT_COORDINATOR, "");
     // The lookup is queued behind a fetch.
     lab.run(600);
-    assert_eq!(respond_to_heartbeat(&mut lab, 1, Some(&[0])), "epoch=1 rebalanceTimeout=300000 topics=[\"t\"] owned=[0]");
+    assert_eq!(
+        respond_to_heartbeat(&mut lab, 1, Some(&[0])),
+        "epoch=1 rebalanceTimeout=300000 topics=[\"t\"] owned=[0]"
+    );
     assert_eq!(lab.listener_calls(), ["+[0]"]);
 }
 
@@ -187,7 +204,10 @@ fn the_coordinator_resolves_a_regex_subscription() {
     let reads = Reads::BrokerPattern("t.*".into());
     let mut lab = Lab::reading(reads, config(&[("metadata.max.age.ms", "3000")]), &[("t", 1)]);
     lab.run(150);
-    assert_eq!(respond_to_heartbeat(&mut lab, 1, Some(&[0])), "epoch=0 rebalanceTimeout=300000 topics=[] regex=t.* owned=[]");
+    assert_eq!(
+        respond_to_heartbeat(&mut lab, 1, Some(&[0])),
+        "epoch=0 rebalanceTimeout=300000 topics=[] regex=t.* owned=[]"
+    );
     assert_eq!(lab.listener_calls(), ["+[0]"]);
     lab.run(4_000);
     let by_id = |request: &RequestKind| match request {

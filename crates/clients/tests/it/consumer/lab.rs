@@ -123,7 +123,9 @@ impl Lab {
     pub(crate) fn new(configs: &[(&str, &str)], partitions: i32) -> Self {
         let mut config = ConsumerConfig { group_id: Some("g".into()), ..ConsumerConfig::default() };
         config.set("auto.offset.reset", "earliest").expect("the config is valid");
-        configs.iter().for_each(|(name, value)| config.set(name, value).expect("the config is valid"));
+        for (name, value) in configs.iter() {
+            config.set(name, value).expect("the config is valid");
+        }
         Self::with_config(config, partitions)
     }
 
@@ -173,7 +175,9 @@ impl Lab {
         self.unreachable.push(broker);
         let is_broker = |at: &Endpoint| *at == endpoint(broker);
         let lost: Vec<ConnId> = self.conns.iter().filter(|(_, at)| is_broker(at)).map(|(conn, _)| *conn).collect();
-        lost.into_iter().for_each(|conn| self.disconnect(conn));
+        for conn in lost {
+            self.disconnect(conn);
+        }
     }
 
     fn has_waiting_fetch(&self, conn: ConnId) -> bool {
@@ -192,7 +196,9 @@ impl Lab {
             RequestKind::ListOffsets(body) => ResponseKind::ListOffsets(zero_offsets_response(body)),
             RequestKind::Fetch(body) if body.session_epoch == -1 => ResponseKind::Fetch(FetchResponse::default()),
             RequestKind::Fetch(_) => return self.handle_fetch(conn, request),
-            RequestKind::OffsetForLeaderEpoch(body) => ResponseKind::OffsetForLeaderEpoch(endless_epochs_response(body)),
+            RequestKind::OffsetForLeaderEpoch(body) => {
+                ResponseKind::OffsetForLeaderEpoch(endless_epochs_response(body))
+            }
             _ => {
                 let at = self.now;
                 self.held_requests.push(HeldCoordinatorRequest { at, conn, request: request.clone() });

@@ -8,7 +8,9 @@ use terrarium_protocol::wire::{ApiKey, ErrorCode, RequestKind};
 fn range_config(configs: &[(&str, &str)]) -> ConsumerConfig {
     let mut config = ConsumerConfig { group_id: Some("g".into()), ..ConsumerConfig::default() };
     config.set(RANGE.0, RANGE.1).expect("the config is valid");
-    configs.iter().for_each(|(name, value)| config.set(name, value).expect("the config is valid"));
+    for (name, value) in configs.iter() {
+        config.set(name, value).expect("the config is valid");
+    }
     config
 }
 

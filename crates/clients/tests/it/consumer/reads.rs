@@ -67,7 +67,9 @@ fn falls_back_to_the_leader_after_some_errors() {
         ErrorCode::INCONSISTENT_TOPIC_ID,
         ErrorCode::OFFSET_OUT_OF_RANGE,
     ];
-    for (error, next) in fallback_errors.map(|error| (error, 1)).into_iter().chain([(ErrorCode::UNKNOWN_LEADER_EPOCH, 3)]) {
+    for (error, next) in
+        fallback_errors.map(|error| (error, 1)).into_iter().chain([(ErrorCode::UNKNOWN_LEADER_EPOCH, 3)])
+    {
         let mut lab = redirected_consumer(&[]);
         lab.fetch_error = Some((3, error));
         let start = lab.now;

@@ -80,7 +80,10 @@ fn a_cooperative_member_revokes_only_the_partitions_that_move() {
     lab.respond_to_heartbeat(ErrorCode::REBALANCE_IN_PROGRESS);
     lab.take_commit();
     let (pending, join) = lab.take_join();
-    assert_eq!((subscription(&join).owned_partitions, lab.listener_calls()), (tps(&[0, 2]), vec!["+[0, 2]".to_owned()]));
+    assert_eq!(
+        (subscription(&join).owned_partitions, lab.listener_calls()),
+        (tps(&[0, 2]), vec!["+[0, 2]".to_owned()])
+    );
     // The consumer keeps reading during the rebalance.
     let before = lab.client.delivered();
     lab.produce(0, 4);

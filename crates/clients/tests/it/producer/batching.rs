@@ -36,11 +36,15 @@ fn a_ready_batch_drains_other_batches_for_the_same_broker() {
 fn limits_the_request_size_and_rotates_the_first_partition() {
     let configs = [("max.request.size", "1000"), ("batch.size", "600"), ("linger.ms", "20")];
     let mut lab = Lab::new(&configs, &[1, 1, 1]);
-    (0..3).for_each(|partition| lab.send(partition, 400));
+    for partition in 0..3 {
+        lab.send(partition, 400);
+    }
     lab.run(20);
     let first: Vec<Vec<i32>> = lab.produced.drain(..).map(|produced| produced.partitions()).collect();
     assert_eq!(first, [[0, 1].as_slice(), &[2]], "two batches of 480 bytes fit");
-    (0..3).for_each(|partition| lab.send(partition, 400));
+    for partition in 0..3 {
+        lab.send(partition, 400);
+    }
     lab.run(20);
     let second: Vec<Vec<i32>> = lab.produced.drain(..).map(|produced| produced.partitions()).collect();
     assert_eq!(second, [[1, 2].as_slice(), &[0]], "the next round begins where the last one ended");
@@ -72,7 +76,9 @@ fn a_slow_broker_gets_fewer_records() {
         ];
         let mut lab = Lab::new(&configs, &[1, 1, 2]);
         // Queue sizes only count once every partition has had a batch.
-        (0..3).for_each(|partition| lab.send(partition, 10));
+        for partition in 0..3 {
+            lab.send(partition, 10);
+        }
         let mut queued = 0;
         for _ in 0..3_000 {
             lab.send_keyless(None, 100);
@@ -95,7 +101,9 @@ fn a_slow_broker_gets_fewer_records() {
 fn an_unavailable_broker_gets_no_more_records() {
     let configs = [("batch.size", "200"), ("linger.ms", "0"), ("partitioner.availability.timeout.ms", "100")];
     let mut lab = Lab::new(&configs, &[1, 2]);
-    (0..2).for_each(|partition| lab.send(partition, 10));
+    for partition in 0..2 {
+        lab.send(partition, 10);
+    }
     lab.send(1, 10);
     let mut lengths = BTreeSet::new();
     for n in 0..1_000 {

@@ -170,9 +170,15 @@ impl Lab {
         Self::with_init_responses(configs, leaders, Vec::new())
     }
 
-    pub(crate) fn with_init_responses(configs: &[(&str, &str)], leaders: &[i32], init_responses: Vec<(ErrorCode, i64, i16)>) -> Self {
+    pub(crate) fn with_init_responses(
+        configs: &[(&str, &str)],
+        leaders: &[i32],
+        init_responses: Vec<(ErrorCode, i64, i16)>,
+    ) -> Self {
         let mut config = ProducerConfig::default();
-        configs.iter().for_each(|(name, value)| config.set(name, value).expect("the config is valid"));
+        for (name, value) in configs.iter() {
+            config.set(name, value).expect("the config is valid");
+        }
         config.validate().expect("the configs are valid");
         let mut lab = Self {
             isolated: IsolatedClient::new(Producer::new("p", "t", config, None, vec![endpoint(9)])),
@@ -378,7 +384,8 @@ fn transaction_response(request: &RequestKind, version: i16, error: ErrorCode) -
         RequestKind::AddOffsetsToTxn(_) => AddOffsetsToTxnResponse::default().with_error_code(code).into(),
         RequestKind::TxnOffsetCommit(body) => {
             let partition = |partition: &TxnOffsetCommitRequestPartition| {
-                let response = TxnOffsetCommitResponsePartition::default().with_partition_index(partition.partition_index);
+                let response =
+                    TxnOffsetCommitResponsePartition::default().with_partition_index(partition.partition_index);
                 response.with_error_code(code)
             };
             let topic = |topic: &TxnOffsetCommitRequestTopic| {

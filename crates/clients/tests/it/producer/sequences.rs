@@ -40,11 +40,16 @@ fn retries_pipelined_batches_in_order_after_out_of_order_responses() {
     let mut lab = Lab::new(&[], &[1]);
     (0..5).for_each(|_| lab.send_batch(0));
     let sent: Vec<_> = (0..5).map(|_| lab.take()).collect();
-    assert_eq!(sent.iter().map(|s| s.epoch_and_sequence()).collect::<Vec<_>>(), [(0, 0), (0, 1), (0, 2), (0, 3), (0, 4)]);
+    assert_eq!(
+        sent.iter().map(|s| s.epoch_and_sequence()).collect::<Vec<_>>(),
+        [(0, 0), (0, 1), (0, 2), (0, 3), (0, 4)]
+    );
     lab.send_batch(0);
     assert!(lab.produced.is_empty(), "five are in flight");
     lab.respond_to_produce(&sent[0], ErrorCode::NOT_LEADER_OR_FOLLOWER);
-    sent[1..].iter().for_each(|sent| lab.respond_to_produce(sent, ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER));
+    for sent in sent[1..].iter() {
+        lab.respond_to_produce(sent, ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER);
+    }
     let mut retries = Vec::new();
     for _ in 0..6 {
         lab.run(2_000);
@@ -71,7 +76,11 @@ fn follows_a_leader_hint_immediately() {
         .with_host(StrBytes::from_string(address.host.to_string()))
         .with_port(i32::from(address.port));
     let not_leader = ErrorCode::NOT_LEADER_OR_FOLLOWER.0;
-    lab.respond_to_produce_with(&produced, |a| a.with_error_code(not_leader).with_current_leader(leader.clone()), vec![node]);
+    lab.respond_to_produce_with(
+        &produced,
+        |a| a.with_error_code(not_leader).with_current_leader(leader.clone()),
+        vec![node],
+    );
     let retry = lab.take();
     assert_eq!((retry.broker, retry.at, retry.epoch_and_sequence()), (2, produced.at, (0, 0)), "without any backoff");
     assert_eq!(lab.metadata_requests.len(), before, "a request for metadata waits for its own backoff");

@@ -118,7 +118,10 @@ fn rejects_invalid_calls_with_a_clear_message() {
     assert_eq!(lab.call(Begin).as_deref(), Some(message));
     let mut lab = Lab::transactional(2, &[]);
     let not_open = Some("producer p has no transaction open: `begin p` begins one".to_owned());
-    assert_eq!((lab.call(Commit), lab.call(Abort), lab.try_send_keyless(None, 1)), (not_open.clone(), not_open.clone(), not_open));
+    assert_eq!(
+        (lab.call(Commit), lab.call(Abort), lab.try_send_keyless(None, 1)),
+        (not_open.clone(), not_open.clone(), not_open)
+    );
     lab.call(Begin);
     let already_open = "producer p has a transaction open: `commit p` or `abort p` ends it";
     assert_eq!(lab.call(Begin).as_deref(), Some(already_open), "even while the first call is in progress");
@@ -131,7 +134,8 @@ fn aborts_a_timed_out_transaction_and_continues() {
     lab.send_batch(0);
     let produced = lab.take();
     lab.respond_to_produce(&produced, ErrorCode::INVALID_PRODUCER_EPOCH);
-    let message = "Producer with transactionalId 'tx' and (producerId=7, epoch=0) attempted to produce with an old epoch";
+    let message =
+        "Producer with transactionalId 'tx' and (producerId=7, epoch=0) attempted to produce with an old epoch";
     assert_eq!(lab.call(Commit).as_deref(), Some(message));
     lab.call_all(&[Abort, Begin]);
     assert_eq!((lab.client.failed(), lab.client.epoch()), (1, Some(1)));

@@ -221,7 +221,9 @@ fn rebootstraps_when_no_broker_is_reachable() {
         lab.settle();
         assert_eq!(lab.connected_to[0], 9_009, "the bootstrap server first");
         lab.refused_ports.extend([9_001, 9_002, 9_003]);
-        (0..3).for_each(|conn| lab.disconnect(terrarium_base::ConnId(conn)));
+        for conn in 0..3 {
+            lab.disconnect(terrarium_base::ConnId(conn));
+        }
         lab.connected_to.clear();
         lab.send_batch(0);
         lab.run(3_000);
@@ -254,7 +256,9 @@ fn rebootstraps_after_too_long_without_metadata() {
 fn records_round_trip_with_every_codec() {
     for codec in ["none", "gzip", "snappy", "lz4", "zstd"] {
         let mut lab = Lab::new(&[("compression.type", codec)], &[1]);
-        (0..20).for_each(|n| lab.send(0, n * 10));
+        for n in 0..20 {
+            lab.send(0, n * 10);
+        }
         lab.run(5);
         let produced = lab.take();
         let (_, header, bytes) = &produced.batches[0];

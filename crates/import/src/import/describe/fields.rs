@@ -55,7 +55,11 @@ pub(super) fn is_shortened(text: &str) -> bool {
 ///
 /// # Errors
 /// Returns the reason that the first line can't be read.
-pub(super) fn read(line_number: u32, lines: &[String], previous_topic: Option<&str>) -> Result<(TopicLine, usize), String> {
+pub(super) fn read(
+    line_number: u32,
+    lines: &[String],
+    previous_topic: Option<&str>,
+) -> Result<(TopicLine, usize), String> {
     let (mut pieces, mut text) = (1, lines[0].clone());
     for line in lines[1..].iter().take(MAX_WRAPPED_LINES) {
         let starts_another = line.starts_with("Topic:") || starts_entry(line) && text.contains("Partition");
@@ -147,13 +151,18 @@ fn parse(line: u32, text: &str, previous_topic: Option<&str>) -> Result<TopicLin
         };
         // A replica can stay in the ELR after a reassignment removes it.
         state.elr.retain(|id| state.replicas.contains(id));
-        Some(Partition { line, index: parse_non_negative(get("Partition")?)? as usize, state, observers: optional("Observers")? })
+        Some(Partition {
+            line,
+            index: parse_non_negative(get("Partition")?)? as usize,
+            state,
+            observers: optional("Observers")?,
+        })
     };
     let content = if get("PartitionCount").is_some() {
         let size = |name: &str| get(name).and_then(parse_non_negative).filter(|n| *n > 0).map(|n| n as usize);
-        let (partitions, factor) = size("PartitionCount")
-            .zip(size("ReplicationFactor"))
-            .ok_or_else(|| format!("Expected a PartitionCount and a ReplicationFactor of at least 1. {DAMAGED_HINT}"))?;
+        let (partitions, factor) = size("PartitionCount").zip(size("ReplicationFactor")).ok_or_else(|| {
+            format!("Expected a PartitionCount and a ReplicationFactor of at least 1. {DAMAGED_HINT}")
+        })?;
         let configs = parse_configs(get("Configs").unwrap_or_default());
         if configs.len() > MAX_CONFIGS {
             return Err("It has more configs than Kafka defines.".into());
@@ -198,7 +207,8 @@ fn split_fields(text: &str) -> Vec<(&str, String)> {
 /// Parses a list of distinct broker IDs.
 fn parse_ids(text: &str) -> Option<Vec<i32>> {
     let ids: Vec<i32> = list_parts(text).map(parse_non_negative).collect::<Option<_>>()?;
-    (ids.len() <= super::BROKER_LIMIT.0 && (1..ids.len()).all(|index| !ids[..index].contains(&ids[index]))).then_some(ids)
+    (ids.len() <= super::BROKER_LIMIT.0 && (1..ids.len()).all(|index| !ids[..index].contains(&ids[index])))
+        .then_some(ids)
 }
 
 /// Splits `cleanup.policy=compact,delete,retention.ms=5` into configs. Commas also separate the items of a value.

@@ -6,7 +6,7 @@
 
 use super::GroupLag;
 use super::topics::Topics;
-use super::{Report, pluralize, flag, parse_non_negative};
+use super::{Report, flag, parse_non_negative, pluralize};
 use crate::base::names::{MAX_NAME_LENGTH, topic_name_error};
 use crate::base::{SortedMap, SortedSet};
 use crate::client::assignor::Assignor;
@@ -95,7 +95,13 @@ impl Table {
     }
 
     /// Reads a row into its group, or returns `None` if the line isn't a row. `command_group` is the group in the command.
-    pub(super) fn read_row(&mut self, line_number: u32, line: &str, command_group: &str, groups: &mut Groups) -> Option<()> {
+    pub(super) fn read_row(
+        &mut self,
+        line_number: u32,
+        line: &str,
+        command_group: &str,
+        groups: &mut Groups,
+    ) -> Option<()> {
         let (cell, cells) = self.split_group(line)?;
         let name = cell.or(Some(command_group).filter(|name| !name.is_empty()));
         let words: Vec<&str> = cells.split_whitespace().collect();
@@ -138,7 +144,9 @@ impl Table {
             // A classic member's ID starts with its `group.instance.id` if it has one, or else with its `client.id`.
             let instance_id = classic_prefix(&id).filter(|prefix| !prefix.starts_with(&client_id));
             let member = row.new_member(&id, client_id, instance_id.filter(|id| topic_name_error(id).is_none()))?;
-            row.assignment.extend(parse_non_negative(numbers[0]).map(|index| (((*topic).to_owned(), index as usize), id.clone())));
+            row.assignment.extend(
+                parse_non_negative(numbers[0]).map(|index| (((*topic).to_owned(), index as usize), id.clone())),
+            );
             row.owners.insert(id, member);
         }
         // Older versions list a member without partitions as a row of dashes.
@@ -218,7 +226,8 @@ impl Table {
     fn parse_state_row(&self, words: &[&str], row: &mut Group) -> Option<()> {
         let [_, coordinator, rest @ .., size] = words else { return None };
         let coordinator: i32 = coordinator.strip_prefix('(')?.strip_suffix(')')?.parse().ok()?;
-        let (rest, epochs) = rest.split_at(rest.len().checked_sub(if self.has_column("GROUP-EPOCH") { 2 } else { 0 })?);
+        let (rest, epochs) =
+            rest.split_at(rest.len().checked_sub(if self.has_column("GROUP-EPOCH") { 2 } else { 0 })?);
         let (state, assignor) = rest.split_last()?;
         row.coordinator = Some(coordinator).filter(|id| *id >= 0);
         row.is_share = !self.has_column("ASSIGNMENT-STRATEGY");
@@ -226,8 +235,9 @@ impl Table {
         row.assignor = Some(assignor.join(" ")).filter(|name| !matches!(name.as_str(), "" | "-"));
         let is_converging = matches!(*state, "Assigning" | "Reconciling");
         row.is_rebalancing = is_converging || state.ends_with("Rebalance");
-        row.has_consumer_protocol =
-            is_converging || assignor == ["uniform"] || epochs.first().is_some_and(|epoch| parse_non_negative(epoch).is_some());
+        row.has_consumer_protocol = is_converging
+            || assignor == ["uniform"]
+            || epochs.first().is_some_and(|epoch| parse_non_negative(epoch).is_some());
         Some(())
     }
 }
@@ -237,7 +247,8 @@ fn is_number(word: &str) -> bool {
 }
 
 fn is_host(word: &str) -> bool {
-    word.starts_with('/') || word.split('.').count() == 4 && word.split('.').all(|part| parse_non_negative(part).is_some())
+    word.starts_with('/')
+        || word.split('.').count() == 4 && word.split('.').all(|part| parse_non_negative(part).is_some())
 }
 
 /// Returns `true` if a script can use the text as a group's or a client's name.
@@ -365,7 +376,8 @@ impl Group {
         }
         // During an eager rebalance, no partition has an owner.
         let has_owners = self.topics.values().any(|is_owned| *is_owned);
-        let subscribed = self.topics.iter().filter(|(name, is_owned)| (**is_owned || !has_owners) && is_user_topic(name, topics));
+        let subscribed =
+            self.topics.iter().filter(|(name, is_owned)| (**is_owned || !has_owners) && is_user_topic(name, topics));
         subscribed.map(|(name, _)| name.as_str()).collect()
     }
 
@@ -429,7 +441,10 @@ impl Group {
         if self.is_rebalancing {
             report.warn(self.line, format!("Group {name} is rebalancing."), "In the model, it's stable.", None);
         }
-        let common = flag("topic", &subscription.join(",")) + &flag("group", name) + work_flag + &self.protocol_flags(name, report);
+        let common = flag("topic", &subscription.join(","))
+            + &flag("group", name)
+            + work_flag
+            + &self.protocol_flags(name, report);
         let stem: String = name.chars().filter(|c| c.is_ascii_alphanumeric() || "._-".contains(*c)).take(40).collect();
         let stem = Some(stem.trim_start_matches(['.', '-'])).filter(|stem| !stem.is_empty()).unwrap_or("consumer");
         let mut known = if self.members.is_empty() { &self.owners } else { &self.members }.values();
@@ -477,14 +492,16 @@ pub(super) fn commands(groups: &Groups, topics: &Topics, text: &mut String, repo
             report.warn(line, message, "Include every topic in the output of kafka-topics.sh --describe.", None);
         }
         if group.is_unnamed {
-            let reason = format!("The model calls it {FALLBACK_GROUP_NAME}. Include the command with its --group flag.");
+            let reason =
+                format!("The model calls it {FALLBACK_GROUP_NAME}. Include the command with its --group flag.");
             report.warn(line, "The output doesn't name this group.".into(), &reason, None);
         }
         if group.is_rebalancing && group.size() == 0 {
             let message = format!("Group {name} is rebalancing, so the output doesn't show its members.");
             report.warn(line, message, "Describe it again, or add the output of --members.", None);
         }
-        let idle: String = known.iter().filter(|topic| !subscription.contains(topic)).map(|it| flag("topic", it)).collect();
+        let idle: String =
+            known.iter().filter(|topic| !subscription.contains(topic)).map(|it| flag("topic", it)).collect();
         if idle.is_empty() && subscription.is_empty() {
             let reason = if !unknown.is_empty() {
                 "The model has none of its topics."
@@ -511,8 +528,13 @@ pub(super) fn commands(groups: &Groups, topics: &Topics, text: &mut String, repo
             *text += &format!("kafka-{kind}-groups.sh --reset-offsets{group}{idle} --to-latest --execute\n");
         }
         if !subscription.is_empty() {
-            consumers +=
-                &group.consumer_commands(name, &subscription, if has_lag { super::lag::WORK_FLAG } else { "" }, &mut taken, report);
+            consumers += &group.consumer_commands(
+                name,
+                &subscription,
+                if has_lag { super::lag::WORK_FLAG } else { "" },
+                &mut taken,
+                report,
+            );
         }
     }
     if !consumers.is_empty() {

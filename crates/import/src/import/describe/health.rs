@@ -65,7 +65,11 @@ fn min_isr(topic: &Topic) -> usize {
 pub(super) fn commands(topics: &Topics, brokers: &[i32], report: &mut Report) -> String {
     let imported = topics.iter().filter(|(name, topic)| topic.is_imported(name));
     let topics: Vec<DescribedTopic<'_>> = imported
-        .map(|(name, topic)| DescribedTopic { name, topic, rows: topic.rows_by_index().into_iter().flatten().collect() })
+        .map(|(name, topic)| DescribedTopic {
+            name,
+            topic,
+            rows: topic.rows_by_index().into_iter().flatten().collect(),
+        })
         .collect();
     for problem in [Problem::NoLeader, Problem::BelowMinIsr, Problem::UnderReplicated, Problem::Reassigning] {
         report_problem(problem, &topics, report);
@@ -79,7 +83,8 @@ pub(super) fn commands(topics: &Topics, brokers: &[i32], report: &mut Report) ->
     for DescribedTopic { name, topic, .. } in &topics {
         let (factor, created) = (topic.replication_factor(), topic.max_replicas());
         for (index, row) in topic.rows_by_index().into_iter().enumerate() {
-            let mut state = row.map_or_else(|| healthy_state(fill_replicas(&[], index, factor, brokers)), |row| row.state.clone());
+            let mut state =
+                row.map_or_else(|| healthy_state(fill_replicas(&[], index, factor, brokers)), |row| row.state.clone());
             let is_offline = |id: &i32| state.offline.contains(id) || suspects.contains(id) && !state.is_in_sync(*id);
             state.offline = state.replicas.iter().copied().filter(is_offline).collect();
             if let Some(row) = row.filter(|_| !state.elr.is_empty() && state.isr.len() >= min_isr(topic)) {
@@ -129,7 +134,10 @@ fn partition_flags(state: PartitionState, created: usize) -> Option<String> {
 }
 
 /// Returns the topics that have matching partitions, each with only those partitions.
-fn filter_partitions<'a>(topics: &[DescribedTopic<'a>], matches: impl Fn(&Partition, &Topic) -> bool) -> Vec<DescribedTopic<'a>> {
+fn filter_partitions<'a>(
+    topics: &[DescribedTopic<'a>],
+    matches: impl Fn(&Partition, &Topic) -> bool,
+) -> Vec<DescribedTopic<'a>> {
     let narrowed = topics.iter().map(|described| DescribedTopic {
         rows: described.rows.iter().copied().filter(|row| matches(row, described.topic)).collect(),
         ..*described
@@ -151,13 +159,18 @@ fn describe_partitions(topics: &[DescribedTopic<'_>], condition: &str) -> String
         return format!("{} topics have {partitions} {condition}: {names}.", topics.len());
     };
     let names = comma_separated(rows.iter().take(MAX_NAMED_PARTITIONS).map(|row| format!("{name}-{}", row.index)));
-    let more = if total > MAX_NAMED_PARTITIONS { format!(", and {} more", total - MAX_NAMED_PARTITIONS) } else { String::new() };
+    let more = if total > MAX_NAMED_PARTITIONS {
+        format!(", and {} more", total - MAX_NAMED_PARTITIONS)
+    } else {
+        String::new()
+    };
     format!("Topic {name} has {partitions} {condition}: {names}{more}.")
 }
 
 fn report_problem(problem: Problem, topics: &[DescribedTopic<'_>], report: &mut Report) {
     let (condition, effect) = problem.description();
-    for topics in group_for_warnings(&filter_partitions(topics, |row, topic| Problem::of(row, topic) == Some(problem))) {
+    for topics in group_for_warnings(&filter_partitions(topics, |row, topic| Problem::of(row, topic) == Some(problem)))
+    {
         let (name, row) = (topics[0].name, topics[0].rows[0]);
         let blocks_groups = matches!(problem, Problem::NoLeader | Problem::BelowMinIsr)
             && topics.iter().any(|topic| topic.name == OFFSETS_TOPIC);
@@ -203,7 +216,8 @@ fn report_fragile(topics: &[DescribedTopic<'_>], report: &mut Report) {
         min_isr(topic) >= fewest.unwrap_or_else(|| topic.replication_factor())
     };
     for topics in group_for_warnings(&topics.iter().filter(is_fragile).collect::<Vec<_>>()) {
-        let (plural, names) = (if topics.len() > 1 { "s" } else { "" }, comma_separated(topics.iter().map(|topic| topic.name)));
+        let (plural, names) =
+            (if topics.len() > 1 { "s" } else { "" }, comma_separated(topics.iter().map(|topic| topic.name)));
         let message = format!("Topic{plural} {names} can't accept acks=all writes while a replica is down.");
         let mut reason = "The replication factor isn't higher than min.insync.replicas.".to_owned();
         if topics.iter().any(|topic| topic.name == OFFSETS_TOPIC) {
@@ -228,6 +242,11 @@ fn report_roles(topics: &[DescribedTopic<'_>], report: &mut Report) {
     for topics in group_for_warnings(&filter_partitions(topics, has_moved)) {
         let reason = "The model starts with the same leaders. Every 5 minutes, its controller moves leadership back to \
             the preferred replicas that are in sync.";
-        report.note(topics[0].rows[0].line, describe_partitions(topics, "whose leader isn't the preferred replica"), reason, None);
+        report.note(
+            topics[0].rows[0].line,
+            describe_partitions(topics, "whose leader isn't the preferred replica"),
+            reason,
+            None,
+        );
     }
 }

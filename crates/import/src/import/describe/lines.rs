@@ -1,7 +1,10 @@
 //! Sorts the lines of pasted output into topics, groups, prompts, logs, and lines that can't be read.
 
 use super::groups::{self, Group, Table};
-use super::{CONSUMER_LIMIT, Description, GROUP_LIMIT, TOPIC_LIMIT, pluralize, error, fields, without_code_fences, too_large, topics};
+use super::{
+    CONSUMER_LIMIT, Description, GROUP_LIMIT, TOPIC_LIMIT, error, fields, pluralize, too_large, topics,
+    without_code_fences,
+};
 use crate::base::syntax::bare_line;
 use crate::script::Error;
 
@@ -97,7 +100,8 @@ fn read_within(text: &str, max_bytes: usize, max_topics: usize) -> Result<Descri
             if line.contains("kafka-") && (line.contains("-groups") || line.contains("-topics")) {
                 // Streams groups have similar tables.
                 is_other_tool = line.contains("kafka-streams-groups");
-                (table, group) = (None, String::new());
+                table = None;
+                group = String::new();
             }
             if let Some((_, rest)) = line.split_once("--group ").or_else(|| line.split_once("--group=")) {
                 group = rest.split_whitespace().next().unwrap_or_default().trim_matches(['"', '\'']).to_owned();
@@ -125,7 +129,10 @@ fn read_within(text: &str, max_bytes: usize, max_topics: usize) -> Result<Descri
             }
             unreadable += 1;
             if unreadable > MAX_UNREADABLE_LINES {
-                return Err(error(line_number, format!("cannot import more than {MAX_UNREADABLE_LINES} unreadable lines")));
+                return Err(error(
+                    line_number,
+                    format!("cannot import more than {MAX_UNREADABLE_LINES} unreadable lines"),
+                ));
             }
             report.warn_ignored(line_number, &format!("`{}`", excerpt(&words)), reason);
         }

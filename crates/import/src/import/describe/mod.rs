@@ -19,7 +19,7 @@ mod lines;
 pub mod risk;
 mod topics;
 
-use super::{Imported, Report, pluralize, error, without_code_fences};
+use super::{Imported, Report, error, pluralize, without_code_fences};
 use crate::base::{SortedMap, SortedSet};
 use crate::script::{Error, Script, quoted};
 use crate::sim::FIRST_CONTROLLER_ID;

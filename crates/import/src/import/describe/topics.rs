@@ -1,7 +1,7 @@
 //! Collects the topics in the output of `kafka-topics.sh --describe`, and writes the commands that create them.
 
 use super::fields::{Content, Partition, TopicLine, is_shortened};
-use super::{Report, pluralize, flag};
+use super::{Report, flag, pluralize};
 use crate::base::Sort;
 use crate::cluster::config_defs::{is_simulated_topic_config, topic_config};
 use std::collections::BTreeMap;
@@ -148,7 +148,9 @@ impl Topic {
     /// Returns each partition's last line, by index.
     pub(super) fn rows_by_index(&self) -> Vec<Option<&Partition>> {
         let mut rows = vec![None; self.partitions];
-        self.rows.iter().for_each(|row| rows[row.index] = Some(row));
+        for row in self.rows.iter() {
+            rows[row.index] = Some(row);
+        }
         rows
     }
 
@@ -156,7 +158,8 @@ impl Topic {
     fn assignment(&self, name: &str, brokers: &[i32], report: &mut Report) -> String {
         let rows = self.rows_by_index();
         if self.stated_factor.is_none() {
-            let reason = &format!("The model gives it default configs and {}.", pluralize(self.partitions, "partition"));
+            let reason =
+                &format!("The model gives it default configs and {}.", pluralize(self.partitions, "partition"));
             report.warn(self.line, format!("Topic {name} has no line with its PartitionCount."), reason, None);
         }
         let missing = rows.iter().filter(|row| row.is_none()).count();

@@ -14,7 +14,9 @@ pub(super) fn server_sheet(scene: &Scene, id: i32, now: f64) -> Sheet {
     let (server_count, majority) = (ensemble.servers.len(), ensemble.majority());
     out.lead = match view.role {
         _ if scene.lacks_majority() && server_count > 1 => {
-            format!("ZooKeeper can’t serve requests until {majority} of its {server_count} servers can reach each other.")
+            format!(
+                "ZooKeeper can’t serve requests until {majority} of its {server_count} servers can reach each other."
+            )
         }
         _ if out.state.is_some() && server_count == 1 => "Until it’s back, the cluster’s metadata can’t change.".into(),
         _ if out.state.is_some() => "The other servers are a majority, so they continue without it.".into(),
@@ -78,7 +80,11 @@ pub(super) fn add_broker_session(out: &mut Sheet, scene: &Scene, (id, view): (i3
     match view.session {
         Some(session) => {
             let seconds_left = (session.until.0 as f64 - now).max(0.0) / 1e6;
-            out.add_row_with_tone("ZooKeeper session", format!("{seconds_left:.1} s left"), if is_up { Tone::Plain } else { Tone::Warn });
+            out.add_row_with_tone(
+                "ZooKeeper session",
+                format!("{seconds_left:.1} s left"),
+                if is_up { Tone::Plain } else { Tone::Warn },
+            );
         }
         None => out.add_row_with_tone("ZooKeeper session", "timer stopped", Tone::Warn),
     }

@@ -53,7 +53,9 @@ impl Draft {
         while let Some(line) = lines.next() {
             let keyword = line.split_whitespace().next().unwrap_or_default();
             // A `cast` line can be anywhere in the setup, so it stays with the prose and commands around it.
-            let starts_part = keyword == "step" || FORMAT_2_KEYWORDS.contains(&keyword) || (keyword != ">" && LESSON_KEYWORDS.contains(&keyword));
+            let starts_part = keyword == "step"
+                || FORMAT_2_KEYWORDS.contains(&keyword)
+                || (keyword != ">" && LESSON_KEYWORDS.contains(&keyword));
             // Every line of a block belongs to this part, even if it starts with a keyword.
             let end = block_end(line);
             if starts_part {
@@ -156,8 +158,11 @@ impl Draft {
             Slot::Flag(name) => {
                 let mut words = self.parts[part_index].words();
                 let is_quoted = matches!(name, "--reason" | "--says" | "--figure");
-                let text =
-                    if is_quoted { sanitize_for_quotes(text) } else { text.split_whitespace().collect::<Vec<_>>().join(" ") };
+                let text = if is_quoted {
+                    sanitize_for_quotes(text)
+                } else {
+                    text.split_whitespace().collect::<Vec<_>>().join(" ")
+                };
                 let flag = words.iter().position(|word| !word.is_quoted && word.text == name);
                 if let Some(flag_index) = flag {
                     words.drain(flag_index..(flag_index + 2).min(words.len()));
@@ -187,8 +192,11 @@ impl Draft {
     pub fn set_commands(&mut self, commands: Vec<(Phase, String)>) {
         let keywords = [(Phase::SetUp, "lesson"), (Phase::Act, "act"), (Phase::Task, "solution")];
         for (phase, keyword) in keywords {
-            let mut phase_commands: Vec<String> =
-                commands.iter().filter(|(command_phase, _)| *command_phase == phase).map(|(_, line)| line.clone()).collect();
+            let mut phase_commands: Vec<String> = commands
+                .iter()
+                .filter(|(command_phase, _)| *command_phase == phase)
+                .map(|(_, line)| line.clone())
+                .collect();
             if phase == Phase::Task && !phase_commands.is_empty() {
                 self.find_or_create_part("task", 0);
             }
@@ -233,7 +241,8 @@ impl Draft {
         let commands = self.commands().into_iter().filter(|(phase, line)| {
             *phase == Phase::Task && !line.starts_with("run ") && !line.starts_with('#') && !line.contains('\n')
         });
-        let lines: Vec<String> = commands.map(|(_, line)| format!("offer \"{}\" {line}", button_label(&line))).collect();
+        let lines: Vec<String> =
+            commands.map(|(_, line)| format!("offer \"{}\" {line}", button_label(&line))).collect();
         let Some(task) = self.find_part("task", 0).filter(|_| !lines.is_empty()) else { return };
         let parts = lines.into_iter().map(|line| Part { line, body: Vec::new() });
         self.parts.splice(task + 1..task + 1, parts);
@@ -435,7 +444,9 @@ impl Draft {
     }
 
     #[deprecated(note = "renamed to `has_default_chain`")]
-    pub fn has_first_chain(&self) -> bool { self.has_default_chain() }
+    pub fn has_first_chain(&self) -> bool {
+        self.has_default_chain()
+    }
 }
 
 /// Returns an option's letter. It's clamped to Z, because a results file can contain any number.

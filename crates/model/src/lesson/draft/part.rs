@@ -81,8 +81,9 @@ impl Part {
     }
 
     pub(super) fn commands(&self) -> impl Iterator<Item = &str> {
-        let is_command =
-            |line: &&str| !is_prose_or_cast(line) && !line.trim().is_empty() && self.block_delimiter() != Some(line.trim());
+        let is_command = |line: &&str| {
+            !is_prose_or_cast(line) && !line.trim().is_empty() && self.block_delimiter() != Some(line.trim())
+        };
         self.body.iter().map(String::as_str).filter(is_command)
     }
 

@@ -95,7 +95,11 @@ impl Checker<'_> {
             return Vec::new();
         }
         if self.depth == MAX_DEPTH {
-            return incompatibility(Mismatch::Type, path, format!("types are nested more than {MAX_DEPTH} levels deep"));
+            return incompatibility(
+                Mismatch::Type,
+                path,
+                format!("types are nested more than {MAX_DEPTH} levels deep"),
+            );
         }
         self.cache.insert((reader, writer), Vec::new());
         self.depth += 1;
@@ -110,7 +114,9 @@ impl Checker<'_> {
     fn compare(&mut self, reader_index: usize, writer_index: usize, path: &str) -> Vec<Incompatibility> {
         let (reader, writer) = (&self.reader.types[reader_index], &self.writer.types[writer_index]);
         let mut problems = match (reader.name(), writer.name()) {
-            (Some(reader_name), Some(writer_name)) if reader.kind() == writer.kind() && !names_match(reader_name, writer_name) => {
+            (Some(reader_name), Some(writer_name))
+                if reader.kind() == writer.kind() && !names_match(reader_name, writer_name) =>
+            {
                 incompatibility(Mismatch::Name, &format!("{path}/name"), format!("expected: {}", writer_name.full))
             }
             _ => Vec::new(),
@@ -119,17 +125,33 @@ impl Checker<'_> {
             (Type::Array(reader), Type::Array(writer)) => self.check_pair(*reader, *writer, &format!("{path}/items")),
             (Type::Map(reader), Type::Map(writer)) => self.check_pair(*reader, *writer, &format!("{path}/values")),
             (Type::Fixed(_, reader_size), Type::Fixed(_, writer_size)) if reader_size != writer_size => {
-                incompatibility(Mismatch::FixedSize, &format!("{path}/size"), format!("expected: {writer_size}, found: {reader_size}"))
+                incompatibility(
+                    Mismatch::FixedSize,
+                    &format!("{path}/size"),
+                    format!("expected: {writer_size}, found: {reader_size}"),
+                )
             }
-            (Type::Enum(_, reader_symbols, None), Type::Enum(_, writer_symbols, _)) => missing_symbols(reader_symbols, writer_symbols, path),
-            (Type::Record(_, reader_fields), Type::Record(_, writer_fields)) => self.check_fields(reader_fields, writer_fields, writer_index, path),
+            (Type::Enum(_, reader_symbols, None), Type::Enum(_, writer_symbols, _)) => {
+                missing_symbols(reader_symbols, writer_symbols, path)
+            }
+            (Type::Record(_, reader_fields), Type::Record(_, writer_fields)) => {
+                self.check_fields(reader_fields, writer_fields, writer_index, path)
+            }
             (_, Type::Union(branches)) => self.check_branches(reader_index, branches, path),
-            (Type::Union(branches), _) if branches.iter().any(|branch| self.check_pair(*branch, writer_index, "").is_empty()) => Vec::new(),
+            (Type::Union(branches), _)
+                if branches.iter().any(|branch| self.check_pair(*branch, writer_index, "").is_empty()) =>
+            {
+                Vec::new()
+            }
             (Type::Union(_), _) => missing_union_branch(writer, path),
             _ if reader.kind() == writer.kind() || is_promotable(reader, writer) => Vec::new(),
             _ => {
                 let (reader_kind, writer_kind) = (reader.kind().to_uppercase(), writer.kind().to_uppercase());
-                incompatibility(Mismatch::Type, path, format!("reader type: {reader_kind} not compatible with writer type: {writer_kind}"))
+                incompatibility(
+                    Mismatch::Type,
+                    path,
+                    format!("reader type: {reader_kind} not compatible with writer type: {writer_kind}"),
+                )
             }
         });
         problems
@@ -149,9 +171,16 @@ impl Checker<'_> {
         problems
     }
 
-    fn check_fields(&mut self, reader_fields: &[Field], writer_fields: &[Field], writer_index: usize, path: &str) -> Vec<Incompatibility> {
+    fn check_fields(
+        &mut self,
+        reader_fields: &[Field],
+        writer_fields: &[Field],
+        writer_index: usize,
+        path: &str,
+    ) -> Vec<Incompatibility> {
         let mut problems = Vec::new();
-        let types: OrdMap<&str, usize> = writer_fields.iter().map(|written| (&*written.name, written.type_index)).collect();
+        let types: OrdMap<&str, usize> =
+            writer_fields.iter().map(|written| (&*written.name, written.type_index)).collect();
         for (n, field) in reader_fields.iter().enumerate() {
             let path = format!("{path}/fields/{n}");
             let mut names = std::iter::once(&field.name).chain(&field.aliases);
@@ -186,15 +215,22 @@ fn is_promotable(reader: &Type, writer: &Type) -> bool {
 }
 
 fn missing_union_branch(writer: &Type, path: &str) -> Vec<Incompatibility> {
-    incompatibility(Mismatch::UnionBranch, path, format!("reader union lacking writer type: {}", writer.kind().to_uppercase()))
+    incompatibility(
+        Mismatch::UnionBranch,
+        path,
+        format!("reader union lacking writer type: {}", writer.kind().to_uppercase()),
+    )
 }
 
 fn missing_symbols(reader_symbols: &[String], writer_symbols: &[String], path: &str) -> Vec<Incompatibility> {
     let reader_symbols: OrdSet<String> = reader_symbols.iter().cloned().collect();
-    let mut missing: Vec<&str> = writer_symbols.iter().filter(|symbol| !reader_symbols.contains(*symbol)).map(String::as_str).collect();
+    let mut missing: Vec<&str> =
+        writer_symbols.iter().filter(|symbol| !reader_symbols.contains(*symbol)).map(String::as_str).collect();
     missing.order();
     match missing.is_empty() {
         true => Vec::new(),
-        false => incompatibility(Mismatch::EnumSymbols, &format!("{path}/symbols"), format!("[{}]", missing.join(", "))),
+        false => {
+            incompatibility(Mismatch::EnumSymbols, &format!("{path}/symbols"), format!("[{}]", missing.join(", ")))
+        }
     }
 }

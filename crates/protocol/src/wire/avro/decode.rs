@@ -25,7 +25,8 @@ impl Schema {
     /// # Errors
     /// Fails if the bytes aren't a valid value for this schema.
     pub fn decode(&self, bytes: &[u8], unions: Unions) -> Result<(Json, usize), String> {
-        let mut decoder = Decoder { schema: self, rest: bytes, unions, value_budget: 4 * bytes.len() + EXTRA_VALUE_BUDGET };
+        let mut decoder =
+            Decoder { schema: self, rest: bytes, unions, value_budget: 4 * bytes.len() + EXTRA_VALUE_BUDGET };
         let value = decoder.value(self.root, 0)?;
         Ok((value, bytes.len() - decoder.rest.len()))
     }
@@ -41,8 +42,11 @@ struct Decoder<'a> {
 
 impl<'a> Decoder<'a> {
     fn value(&mut self, type_index: usize, depth: usize) -> Result<Json, String> {
-        self.value_budget =
-            self.value_budget.checked_sub(1).filter(|_| depth < MAX_DEPTH).ok_or("the value is too large or too deep")?;
+        self.value_budget = self
+            .value_budget
+            .checked_sub(1)
+            .filter(|_| depth < MAX_DEPTH)
+            .ok_or("the value is too large or too deep")?;
         let schema = self.schema;
         Ok(match &schema.types[type_index] {
             Type::Null => Json::Null,
@@ -61,7 +65,9 @@ impl<'a> Decoder<'a> {
             Type::Bytes => latin1(self.bytes()?),
             Type::Fixed(_, size) => latin1(self.take(*size)?),
             Type::Enum(_, symbols, _) => self.select_by_index(symbols)?.as_str().into(),
-            Type::Array(item_type) => Json::Array(self.blocks(*item_type, false, depth)?.into_iter().map(|(_, item)| item).collect()),
+            Type::Array(item_type) => {
+                Json::Array(self.blocks(*item_type, false, depth)?.into_iter().map(|(_, item)| item).collect())
+            }
             Type::Map(value_type) => Json::Object(self.blocks(*value_type, true, depth)?),
             Type::Union(branches) => {
                 let branch = *self.select_by_index(branches)?;

@@ -86,7 +86,11 @@ impl Schema {
         for field in fields {
             let mut names = std::iter::once(&field.name).chain(&field.aliases);
             let value = names.find_map(|name| positions.get(name.as_str())).map(|position| &given[*position].1);
-            self.put_value(field.type_index, value.ok_or_else(|| format!("Expected field name not found: {}", field.name))?, out)?;
+            self.put_value(
+                field.type_index,
+                value.ok_or_else(|| format!("Expected field name not found: {}", field.name))?,
+                out,
+            )?;
         }
         Ok(())
     }

@@ -115,8 +115,12 @@ impl Schema {
 
     fn describe_type(&self, type_index: usize) -> String {
         match &self.types[type_index] {
-            Type::Union(branches) => branches.iter().map(|branch| self.describe_type(*branch)).collect::<Vec<_>>().join(" | "),
-            container @ (Type::Array(inner) | Type::Map(inner)) => format!("{}<{}>", container.kind(), self.describe_type(*inner)),
+            Type::Union(branches) => {
+                branches.iter().map(|branch| self.describe_type(*branch)).collect::<Vec<_>>().join(" | ")
+            }
+            container @ (Type::Array(inner) | Type::Map(inner)) => {
+                format!("{}<{}>", container.kind(), self.describe_type(*inner))
+            }
             other => split_name(other.label()).1.to_owned(),
         }
     }

@@ -97,7 +97,9 @@ impl Parser {
     /// Parses a type in the namespace `namespace`.
     fn parse_type(&mut self, json: &Json, namespace: &str) -> Parsed {
         match json {
-            Json::Text(name) => self.resolve_reference(name, namespace).ok_or_else(|| format!("Undefined name: {json}")),
+            Json::Text(name) => {
+                self.resolve_reference(name, namespace).ok_or_else(|| format!("Undefined name: {json}"))
+            }
             Json::Array(branches) => self.parse_union(branches, namespace),
             Json::Object(_) => self.parse_object(json, namespace),
             _ => Err(format!("Schema not yet supported: {json}")),
@@ -143,7 +145,8 @@ impl Parser {
                 self.add(if kind == "array" { Type::Array(inner) } else { Type::Map(inner) })
             }
             _ => {
-                let (type_index, normalized) = self.resolve_reference(kind, namespace).ok_or_else(|| format!("Type not supported: {kind}"))?;
+                let (type_index, normalized) =
+                    self.resolve_reference(kind, namespace).ok_or_else(|| format!("Type not supported: {kind}"))?;
                 if self.types[type_index].name().is_some() || properties(json, &RESERVED_TYPE_ATTRIBUTES).is_empty() {
                     return Ok((type_index, normalized));
                 }
@@ -172,7 +175,8 @@ impl Parser {
         let aliases: Vec<String> = parse_aliases(json)?.iter().map(|alias| full_name(alias, namespace)).collect();
         aliases.iter().try_for_each(|alias| check_name(split_name(alias).1))?;
         let relative_aliases: Vec<&str> = aliases.iter().map(|alias| relative_name(alias, namespace)).collect();
-        let aliases_attribute = (!relative_aliases.is_empty()).then(|| ("aliases".into(), Json::array(relative_aliases)));
+        let aliases_attribute =
+            (!relative_aliases.is_empty()).then(|| ("aliases".into(), Json::array(relative_aliases)));
         let name = Name { full: full.clone(), aliases };
         let mut reserved = RESERVED_TYPE_ATTRIBUTES.to_vec();
         let type_index = match kind {
@@ -300,7 +304,11 @@ fn full_name(name: &str, namespace: &str) -> String {
 /// Shortens a full name for use in the namespace `namespace`.
 fn relative_name<'a>(full: &'a str, namespace: &str) -> &'a str {
     let (name_namespace, short) = split_name(full);
-    if name_namespace == namespace && PRIMITIVES.iter().all(|primitive| primitive.kind() != short) { short } else { full }
+    if name_namespace == namespace && PRIMITIVES.iter().all(|primitive| primitive.kind() != short) {
+        short
+    } else {
+        full
+    }
 }
 
 fn check_name(name: &str) -> Result<(), String> {

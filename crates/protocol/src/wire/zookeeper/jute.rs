@@ -115,7 +115,9 @@ impl Jute {
             Op::Exists { path, watch } | Op::GetData { path, watch } | Op::GetChildren { path, watch } => {
                 self.text(path).flag(*watch)
             }
-            Op::Multi(ops) => ops.iter().fold(self, |out, op| out.int(opcode(op)).flag(false).int(-1).op(op)).multi_end(),
+            Op::Multi(ops) => {
+                ops.iter().fold(self, |out, op| out.int(opcode(op)).flag(false).int(-1).op(op)).multi_end()
+            }
         }
     }
 
@@ -158,7 +160,9 @@ impl Jute {
     fn peer(&mut self, peer: &Peer) -> &mut Self {
         match peer {
             Peer::Request(session, xid, change) => self.change(*session, *xid, change),
-            Peer::Proposal(proposal) => self.long(proposal.zxid).long(proposal.time_ms).change(proposal.session, proposal.xid, &proposal.change),
+            Peer::Proposal(proposal) => {
+                self.long(proposal.zxid).long(proposal.time_ms).change(proposal.session, proposal.xid, &proposal.change)
+            }
             Peer::Sync(tree, _) => tree.znodes.iter().fold(self.long(tree.zxid), |out, (path, znode)| {
                 out.text(path).data(znode.data.as_deref()).stat(&znode.stat)
             }),

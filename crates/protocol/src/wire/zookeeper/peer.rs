@@ -119,7 +119,9 @@ impl Peer {
             Self::Sync(tree, _) => format!("{} znodes at zxid {:#x}", tree.znodes.len(), tree.zxid),
             Self::Ack(zxid) | Self::UpToDate(zxid) | Self::Commit(zxid) => format!("zxid {zxid:#x}"),
             Self::Request(session, _, change) => change.summary(*session),
-            Self::Proposal(proposal) => format!("zxid {:#x}: {}", proposal.zxid, proposal.change.summary(proposal.session)),
+            Self::Proposal(proposal) => {
+                format!("zxid {:#x}: {}", proposal.zxid, proposal.change.summary(proposal.session))
+            }
             Self::Revalidate(session) | Self::Moved(session) => format!("session {session:#x}"),
             Self::Revalidated(session, true) => format!("session {session:#x} -> ok"),
             Self::Revalidated(session, false) => format!("session {session:#x} -> expired"),

@@ -97,7 +97,12 @@ impl Shard for GroupShard {
         &mut broker.coordinators
     }
 
-    fn handle_response(broker: &mut Broker, request: RequestToken, response: GroupResponse, serving: &mut Serving<'_, '_>) {
+    fn handle_response(
+        broker: &mut Broker,
+        request: RequestToken,
+        response: GroupResponse,
+        serving: &mut Serving<'_, '_>,
+    ) {
         broker.handle_group_response(request, response, serving);
     }
 
@@ -137,7 +142,8 @@ impl Broker {
         // The coordinator's earlier writes must precede the marker, even if they're still queued.
         self.append_queued::<GroupShard>(partition, serving);
         self.flush_batch::<GroupShard>(partition, serving);
-        let end = self.append_from_coordinator(&TopicPartition::new(OFFSETS_TOPIC, partition), marker, false, serving)?;
+        let end =
+            self.append_from_coordinator(&TopicPartition::new(OFFSETS_TOPIC, partition), marker, false, serving)?;
         let mut ended = None;
         self.run_on_shard(partition, serving, |shard: &mut GroupShard, turn| {
             ended = Some(shard.transaction_ended(turn, producer_id, is_commit));

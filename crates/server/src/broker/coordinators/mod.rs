@@ -152,11 +152,18 @@ impl<S: Shard> Coordinators<S> {
     }
 
     /// Stores a request until its coordinators respond. Returns the request number.
-    pub(super) fn add_pending(&mut self, pending: &Pending, request: &Arc<Request>, partial_response: S::PartialResponse) -> u64 {
+    pub(super) fn add_pending(
+        &mut self,
+        pending: &Pending,
+        request: &Arc<Request>,
+        partial_response: S::PartialResponse,
+    ) -> u64 {
         let number = self.next_request;
         self.next_request += 1;
-        self.pending_requests
-            .insert(number, PendingCoordinatorRequest { pending: pending.clone(), request: request.clone(), partial_response });
+        self.pending_requests.insert(
+            number,
+            PendingCoordinatorRequest { pending: pending.clone(), request: request.clone(), partial_response },
+        );
         number
     }
 
@@ -274,7 +281,12 @@ impl Broker {
         self.commit_writes::<TransactionShard>(serving);
     }
 
-    fn schedule_coordinator_load<S: Shard>(&mut self, tp: &TopicPartition, leader_epoch: i32, serving: &mut Serving<'_, '_>) {
+    fn schedule_coordinator_load<S: Shard>(
+        &mut self,
+        tp: &TopicPartition,
+        leader_epoch: i32,
+        serving: &mut Serving<'_, '_>,
+    ) {
         if let Some(existing) = S::coordinators_mut(self).by_partition.get_mut(&tp.partition) {
             if existing.leader_epoch == leader_epoch || !S::RELOADS_ON_REELECTION {
                 Arc::make_mut(existing).leader_epoch = leader_epoch;
@@ -372,7 +384,9 @@ impl Broker {
 
     /// Executes a coordinator's queued appends ahead of its other effects.
     fn append_queued<S: Shard>(&mut self, partition: i32, serving: &mut Serving<'_, '_>) {
-        let is_append = |(effect_partition, effect): &(i32, EffectOf<S>)| *effect_partition == partition && matches!(effect, Effect::Append { .. });
+        let is_append = |(effect_partition, effect): &(i32, EffectOf<S>)| {
+            *effect_partition == partition && matches!(effect, Effect::Append { .. })
+        };
         let (appends, others) = std::mem::take(&mut S::coordinators_mut(self).effects).into_iter().partition(is_append);
         S::coordinators_mut(self).effects = others;
         let appends: VecDeque<(i32, EffectOf<S>)> = appends;
@@ -384,7 +398,8 @@ impl Broker {
 
     fn poll_shards<S: Shard>(&mut self, serving: &mut Serving<'_, '_>) {
         let now = serving.ctx.now();
-        while let Some((_, partition)) = S::coordinators(self).deadlines.get_min().filter(|(at, _)| *at <= now).copied() {
+        while let Some((_, partition)) = S::coordinators(self).deadlines.get_min().filter(|(at, _)| *at <= now).copied()
+        {
             let is_flush_due = match &S::coordinators(self).by_partition[&partition].state {
                 State::Loading(_) | State::Failed => None,
                 State::Active(active) => Some(active.batch.as_ref().is_some_and(|batch| batch.flush_at <= now)),
@@ -484,7 +499,9 @@ impl Broker {
                 S::coordinators_mut(self).record_append(partition, last, end);
                 self.complete_touched(serving);
             }
-            Err(error) => self.run_on_shard(partition, serving, |shard: &mut S, turn| shard.write_failed(turn, first, error)),
+            Err(error) => {
+                self.run_on_shard(partition, serving, |shard: &mut S, turn| shard.write_failed(turn, first, error))
+            }
         }
     }
 

@@ -32,7 +32,12 @@ pub(in crate::broker) trait Shard: Clone + Debug + Sized {
     ///
     /// # Errors
     /// Fails on a record that no coordinator would write.
-    fn decode_and_replay(&mut self, producer_id: Option<i64>, key: &Bytes, value: Option<&Bytes>) -> Result<(), RecordError> {
+    fn decode_and_replay(
+        &mut self,
+        producer_id: Option<i64>,
+        key: &Bytes,
+        value: Option<&Bytes>,
+    ) -> Result<(), RecordError> {
         match Self::decode(key, value) {
             Ok(record) => self.replay_record(producer_id, &record),
             Err(RecordError::ApiKey(_)) => {}
@@ -72,7 +77,12 @@ pub(in crate::broker) trait Shard: Clone + Debug + Sized {
     fn coordinators_mut(broker: &mut Broker) -> &mut Coordinators<Self>;
     /// Called after a partition's coordinator is unloaded.
     fn after_unload(_broker: &mut Broker, _partition: i32) {}
-    fn handle_response(broker: &mut Broker, request: RequestToken, response: Self::Answer, serving: &mut Serving<'_, '_>);
+    fn handle_response(
+        broker: &mut Broker,
+        request: RequestToken,
+        response: Self::Answer,
+        serving: &mut Serving<'_, '_>,
+    );
     fn handle_event(broker: &mut Broker, partition: i32, event: Self::Event, serving: &mut Serving<'_, '_>);
 }
 

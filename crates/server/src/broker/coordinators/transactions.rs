@@ -86,7 +86,12 @@ impl Shard for TransactionShard {
         broker.drop_queued_markers(partition);
     }
 
-    fn handle_response(broker: &mut Broker, request: RequestToken, response: TxnShardResponse, serving: &mut Serving<'_, '_>) {
+    fn handle_response(
+        broker: &mut Broker,
+        request: RequestToken,
+        response: TxnShardResponse,
+        serving: &mut Serving<'_, '_>,
+    ) {
         broker.handle_txn_shard_response(request, response, serving);
     }
 

@@ -120,7 +120,9 @@ impl ClassicGroup {
             group.state = ClassicState::Stable;
         }
         let protocol = value.protocol.clone().unwrap_or_default();
-        value.members.iter().for_each(|member| group.insert(ClassicMember::from_record(member, &protocol)));
+        for member in value.members.iter() {
+            group.insert(ClassicMember::from_record(member, &protocol));
+        }
         group.subscribed_topics = group.compute_subscribed_topics();
         group
     }
@@ -136,7 +138,9 @@ impl ClassicGroup {
         group.state = ClassicState::Stable;
         group.generation = generation;
         group.protocol_type = Some(StrBytes::from_static_str(CONSUMER));
-        members.for_each(|member| group.insert(member));
+        for member in members {
+            group.insert(member);
+        }
         group.protocol_name = Some(group.select_protocol());
         group.subscribed_topics = group.compute_subscribed_topics();
         group
@@ -327,7 +331,8 @@ impl ClassicGroup {
     /// random.
     fn first_member(&self, is_eligible: impl Fn(&ClassicMember) -> bool) -> Option<StrBytes> {
         let eligible = self.members().filter(|member| is_eligible(member));
-        let first = eligible.min_by_key(|member| (java_bucket(&member.member_id, self.peak_members), member.insertion_order));
+        let first =
+            eligible.min_by_key(|member| (java_bucket(&member.member_id, self.peak_members), member.insertion_order));
         first.map(|member| member.member_id.clone())
     }
 
@@ -432,10 +437,13 @@ impl ClassicGroup {
     /// If the group is empty.
     pub(super) fn select_protocol(&self) -> StrBytes {
         let member_count = self.members.len();
-        let candidates = self.supported_protocols.iter().filter(|(_, count)| **count == member_count).map(|(name, _)| name.clone());
+        let candidates =
+            self.supported_protocols.iter().filter(|(_, count)| **count == member_count).map(|(name, _)| name.clone());
         let candidates = candidates.collect();
         let mut votes = SortedMap::<&StrBytes, usize>::new();
-        self.members.values().for_each(|member| *votes.entry(member.vote(&candidates)).or_default() += 1);
+        for member in self.members.values() {
+            *votes.entry(member.vote(&candidates)).or_default() += 1;
+        }
         let max_votes = votes.values().max().copied();
         let winners = votes.iter().filter(|(_, count)| Some(**count) == max_votes).map(|(name, _)| *name);
         winners.min_by_key(|name| java_bucket(name, votes.len())).expect("the group has members").clone()
@@ -447,7 +455,8 @@ impl ClassicGroup {
             return !protocol_type.is_empty() && !protocols.is_empty();
         }
         let member_count = self.members.len();
-        let is_supported_by_all = |protocol: &Protocol| self.supported_protocols.get(&protocol.name).copied().unwrap_or(0) == member_count;
+        let is_supported_by_all =
+            |protocol: &Protocol| self.supported_protocols.get(&protocol.name).copied().unwrap_or(0) == member_count;
         self.protocol_type.as_ref() == Some(protocol_type) && protocols.iter().any(is_supported_by_all)
     }
 

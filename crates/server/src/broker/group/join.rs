@@ -96,7 +96,9 @@ impl GroupShard {
         let error = match request {
             _ if request.group_id.is_empty() => ErrorCode::INVALID_GROUP_ID,
             _ if !timeouts.contains(&request.session_timeout_ms) => ErrorCode::INVALID_SESSION_TIMEOUT,
-            _ if self.timeline.current().share_group(&request.group_id).is_some() => ErrorCode::INCONSISTENT_GROUP_PROTOCOL,
+            _ if self.timeline.current().share_group(&request.group_id).is_some() => {
+                ErrorCode::INCONSISTENT_GROUP_PROTOCOL
+            }
             _ => {
                 let attempt = JoinAttempt { parked, context, request, protocols: protocols(&request.protocols) };
                 return self.join_classic_group(turn, &attempt);
@@ -148,7 +150,12 @@ impl GroupShard {
     }
 
     /// Responds to a JoinGroup immediately. Always returns `None`, because there is nothing to write.
-    fn respond_now(&mut self, turn: &mut Turn<'_>, attempt: &JoinAttempt<'_>, response: JoinGroupResponse) -> Option<Write> {
+    fn respond_now(
+        &mut self,
+        turn: &mut Turn<'_>,
+        attempt: &JoinAttempt<'_>,
+        response: JoinGroupResponse,
+    ) -> Option<Write> {
         self.respond_to_join(turn, Some(attempt.parked), response);
         None
     }

@@ -32,8 +32,9 @@ impl GroupShard {
             })
         };
         if let Some(group) = self.timeline.current().consumer_group(&request.group_id).cloned() {
-            let to_response =
-                |results: Vec<_>| respond(members.iter().zip(results).map(|(member, result)| member_response(member, result)).collect());
+            let to_response = |results: Vec<_>| {
+                respond(members.iter().zip(results).map(|(member, result)| member_response(member, result)).collect())
+            };
             return self.leave_consumer_group_classic(turn, context, members, to_response, &group);
         }
         let Some(group) = self.timeline.current().group(&request.group_id) else {

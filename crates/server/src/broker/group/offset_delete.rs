@@ -35,7 +35,9 @@ impl GroupShard {
         let snapshot = self.timeline.current();
         let in_use = match snapshot.consumer_group(group_id) {
             Some(group) => group.is_subscribed_to(&topic.name),
-            None => snapshot.group(group_id).is_some_and(|group| self.timeline.group(group).is_subscribed_to(&topic.name)),
+            None => {
+                snapshot.group(group_id).is_some_and(|group| self.timeline.group(group).is_subscribed_to(&topic.name))
+            }
         };
         let error = if in_use { ErrorCode::GROUP_SUBSCRIBED_TO_TOPIC } else { ErrorCode::NONE };
         let mut partitions = Vec::new();
@@ -75,9 +77,12 @@ impl GroupShard {
         let partitions: Vec<(StrBytes, i32)> = partitions.iter().map(|tp| (name(tp), tp.partition)).collect();
         let mut records = Vec::new();
         for (group_id, topics) in self.timeline.current().offsets.all() {
-            let has_offset = |(topic, index): &&(StrBytes, i32)| topics.get(topic).is_some_and(|offsets| offsets.contains_key(index));
-            records
-                .extend(partitions.iter().filter(has_offset).map(|(topic, index)| offset_tombstone(group_id, topic, *index)));
+            let has_offset = |(topic, index): &&(StrBytes, i32)| {
+                topics.get(topic).is_some_and(|offsets| offsets.contains_key(index))
+            };
+            records.extend(
+                partitions.iter().filter(has_offset).map(|(topic, index)| offset_tombstone(group_id, topic, *index)),
+            );
         }
         self.append_records(turn, records, Replay::Now, false, Completion::Nothing);
     }

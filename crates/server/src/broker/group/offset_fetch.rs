@@ -32,7 +32,11 @@ impl GroupShard {
 }
 
 /// Builds the response for one group. An unknown group has no offsets, and a null topic list means all topics.
-fn group_response(snapshot: &GroupSnapshot, request: &OffsetFetchRequestGroup, require_stable: bool) -> OffsetFetchResponseGroup {
+fn group_response(
+    snapshot: &GroupSnapshot,
+    request: &OffsetFetchRequestGroup,
+    require_stable: bool,
+) -> OffsetFetchResponseGroup {
     if let Some(group) = snapshot.consumer_group(&request.group_id)
         && let Err(error) = group.validate_offset_fetch(request.member_id.as_ref(), request.member_epoch)
     {
@@ -45,28 +49,34 @@ fn group_response(snapshot: &GroupSnapshot, request: &OffsetFetchRequestGroup, r
     let group_exists = snapshot.has_group(&request.group_id);
     let offsets = snapshot.offsets.committed_for(&request.group_id).filter(|_| group_exists);
     let mut topics: Vec<OffsetFetchResponseTopics> = match &request.topics {
-        Some(topics) => topics.iter().map(|topic| requested_topic_response(topic, offsets.and_then(|by_topic| by_topic.get(&topic.name.0)))).collect(),
+        Some(topics) => topics
+            .iter()
+            .map(|topic| requested_topic_response(topic, offsets.and_then(|by_topic| by_topic.get(&topic.name.0))))
+            .collect(),
         None => offsets.into_iter().flatten().map(|(name, offsets)| whole_topic_response(name, offsets)).collect(),
     };
     if require_stable && snapshot.offsets.has_pending(&request.group_id) {
         for topic in &mut topics {
             let is_pending = |index: i32| snapshot.offsets.is_pending(&request.group_id, &topic.name, index);
             for entry in topic.partitions.iter_mut().filter(|entry| is_pending(entry.partition_index)) {
-                *entry = partition_response(entry.partition_index, None).with_error_code(ErrorCode::UNSTABLE_OFFSET_COMMIT.0);
+                *entry = partition_response(entry.partition_index, None)
+                    .with_error_code(ErrorCode::UNSTABLE_OFFSET_COMMIT.0);
             }
         }
     }
     OffsetFetchResponseGroup::default().with_group_id(request.group_id.clone()).with_topics(topics)
 }
 
-fn requested_topic_response(topic: &OffsetFetchRequestTopics, offsets: Option<&PartitionOffsets>) -> OffsetFetchResponseTopics {
+fn requested_topic_response(
+    topic: &OffsetFetchRequestTopics,
+    offsets: Option<&PartitionOffsets>,
+) -> OffsetFetchResponseTopics {
     // An offset committed under a different topic ID belongs to a deleted topic.
     let is_other_topic = |topic_id: Uuid| !topic_id.is_nil() && !topic.topic_id.is_nil() && topic_id != topic.topic_id;
     let offset = |index: &i32| offsets?.get(index).filter(|offset| !is_other_topic(offset.topic_id));
-    OffsetFetchResponseTopics::default()
-        .with_name(topic.name.clone())
-        .with_topic_id(topic.topic_id)
-        .with_partitions(topic.partition_indexes.iter().map(|index| partition_response(*index, offset(index))).collect())
+    OffsetFetchResponseTopics::default().with_name(topic.name.clone()).with_topic_id(topic.topic_id).with_partitions(
+        topic.partition_indexes.iter().map(|index| partition_response(*index, offset(index))).collect(),
+    )
 }
 
 fn whole_topic_response(name: &StrBytes, offsets: &PartitionOffsets) -> OffsetFetchResponseTopics {

@@ -105,7 +105,8 @@ impl Offsets {
 
     /// Returns `true` if an open transaction has an offset for this partition.
     pub(super) fn is_pending(&self, group: &StrBytes, topic: &StrBytes, partition: i32) -> bool {
-        self.pending_for(group).any(|topics| topics.get(topic).is_some_and(|partitions| partitions.contains_key(&partition)))
+        self.pending_for(group)
+            .any(|topics| topics.get(topic).is_some_and(|partitions| partitions.contains_key(&partition)))
     }
 
     /// Returns `true` if an open transaction has an offset for this group.

@@ -72,7 +72,8 @@ impl GroupShard {
     /// Completes the join phase if all members have joined. Never cuts the initial delay short.
     pub(super) fn complete_join_if_all_joined(&mut self, turn: &mut Turn<'_>, group: Incarnation) -> Option<Write> {
         let classic = self.timeline.group(group);
-        let is_waiting = classic.state() == ClassicState::PreparingRebalance && classic.previous_state != Some(ClassicState::Empty);
+        let is_waiting =
+            classic.state() == ClassicState::PreparingRebalance && classic.previous_state != Some(ClassicState::Empty);
         if is_waiting && classic.has_all_members_joined() { self.complete_join(turn, group) } else { None }
     }
 
@@ -105,7 +106,8 @@ impl GroupShard {
         let group_id = classic.group_id().clone();
         self.timers.cancel(&TimerKey::Join(group_id.clone()));
         let is_absent = |member: &&ClassicMember| !member.is_awaiting_join() && member.group_instance_id().is_none();
-        let absent: Vec<StrBytes> = classic.members().filter(is_absent).map(|member| member.member_id().clone()).collect();
+        let absent: Vec<StrBytes> =
+            classic.members().filter(is_absent).map(|member| member.member_id().clone()).collect();
         if !absent.is_empty() {
             log!(
                 turn,

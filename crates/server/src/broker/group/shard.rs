@@ -102,7 +102,9 @@ impl GroupShard {
             }
         }
         let groups: Vec<_> = self.timeline.current().consumer_groups().cloned().collect();
-        groups.iter().for_each(|group| self.start_member_timers(turn, group));
+        for group in groups.iter() {
+            self.start_member_timers(turn, group);
+        }
         self.start_share_member_timers(turn);
         self.schedule_expiration(turn);
         loaded
@@ -120,7 +122,11 @@ impl GroupShard {
                     ClassicState::Empty => {}
                     ClassicState::PreparingRebalance => {
                         let parked = classic.take_join(&member_id);
-                        self.respond_to_join(turn, parked, join::error_response(&member_id, ErrorCode::NOT_COORDINATOR));
+                        self.respond_to_join(
+                            turn,
+                            parked,
+                            join::error_response(&member_id, ErrorCode::NOT_COORDINATOR),
+                        );
                     }
                     ClassicState::CompletingRebalance | ClassicState::Stable => {
                         let parked = classic.take_sync(&member_id);
@@ -234,7 +240,9 @@ impl GroupShard {
     /// Returns a group's offsets as (topic, partition, offset), counting only writes below the high watermark.
     pub fn committed_offsets(&self, group_id: &StrBytes) -> impl Iterator<Item = (&StrBytes, i32, i64)> {
         let topics = self.timeline.committed().offsets.committed_for(group_id).into_iter().flatten();
-        topics.flat_map(|(topic, partitions)| partitions.iter().map(move |(index, committed)| (topic, *index, committed.offset)))
+        topics.flat_map(|(topic, partitions)| {
+            partitions.iter().map(move |(index, committed)| (topic, *index, committed.offset))
+        })
     }
 
     /// Returns the number of parked JoinGroup and SyncGroup requests.

@@ -111,7 +111,9 @@ impl GroupShard {
         let differs = |requested: &Option<StrBytes>, actual: Option<&StrBytes>| {
             requested.as_ref().zip(actual).is_some_and(|(requested, actual)| requested != actual)
         };
-        if differs(&request.protocol_type, classic.protocol_type()) || differs(&request.protocol_name, classic.protocol_name()) {
+        if differs(&request.protocol_type, classic.protocol_type())
+            || differs(&request.protocol_name, classic.protocol_name())
+        {
             return Err(ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
         }
         Ok(group)
@@ -162,7 +164,10 @@ impl GroupShard {
                     group: classic.group_id().clone(),
                     generation,
                     is_of_consumers: classic.uses_consumer_protocol(),
-                    assignment: classic.members().map(|member| (member.member_id().clone(), member.assignment().clone())).collect(),
+                    assignment: classic
+                        .members()
+                        .map(|member| (member.member_id().clone(), member.assignment().clone()))
+                        .collect(),
                 }));
                 self.propagate_assignment(turn, group);
                 self.timeline.group_mut(group).transition_to(ClassicState::Stable, turn.now_ms());

@@ -119,7 +119,9 @@ impl GroupShard {
             Replay::Now => records.iter().for_each(|record| self.timeline.replay(record, Some(write))),
             Replay::Done(group) => self.timeline.put_consumer_group(group, write),
             Replay::InTransaction((producer_id, _)) => {
-                records.iter().for_each(|record| self.timeline.replay_in_transaction(record, producer_id));
+                for record in records.iter() {
+                    self.timeline.replay_in_transaction(record, producer_id);
+                }
             }
             Replay::Skip => {}
         }
@@ -183,7 +185,10 @@ impl GroupShard {
         let ended = self.timeline.end_transaction(producer_id, is_commit);
         for (group, topics) in ended {
             let topic_offsets = |(topic, partitions): (&StrBytes, &PartitionOffsets)| {
-                partitions.iter().map(|(index, committed)| (topic.clone(), *index, committed.offset)).collect::<Vec<_>>()
+                partitions
+                    .iter()
+                    .map(|(index, committed)| (topic.clone(), *index, committed.offset))
+                    .collect::<Vec<_>>()
             };
             let offsets = topics.iter().flat_map(topic_offsets).collect();
             turn.push(Effect::Event(GroupEvent::TransactionEnded { group, producer_id, is_commit, offsets }));
@@ -266,7 +271,9 @@ fn to_error_response(response: GroupResponse, error: ErrorCode) -> GroupResponse
         GroupResponse::Leave(response) => GroupResponse::Leave(response.with_error_code(code).with_members(Vec::new())),
         GroupResponse::OffsetCommit(mut response) => {
             let partitions = response.topics.iter_mut().flat_map(|topic| &mut topic.partitions);
-            partitions.for_each(|partition| partition.error_code = code);
+            for partition in partitions {
+                partition.error_code = code;
+            }
             GroupResponse::OffsetCommit(response)
         }
         GroupResponse::OffsetFetch(response) => {
@@ -276,7 +283,9 @@ fn to_error_response(response: GroupResponse, error: ErrorCode) -> GroupResponse
             GroupResponse::OffsetDelete(response.with_error_code(code).with_topics(Vec::new()))
         }
         GroupResponse::DeleteGroups(mut results) => {
-            results.iter_mut().for_each(|result| result.error_code = code);
+            for result in results.iter_mut() {
+                result.error_code = code;
+            }
             GroupResponse::DeleteGroups(results)
         }
     }

@@ -72,7 +72,8 @@ impl SharePartition {
                 self.skip((batch.base_offset, batch.last_offset), ArchiveCause::Aborted, ctx);
             }
             self.extend_to(last);
-            let acquired_count = self.acquire_available(&batches, (max_records, last), limits, &mut data.acquired_records, ctx);
+            let acquired_count =
+                self.acquire_available(&batches, (max_records, last), limits, &mut data.acquired_records, ctx);
             while self.runs.pop_if(|run| run.batch.is_none() && run.is_available()).is_some() {}
             if let (Some(first), Some(last)) = (data.acquired_records.first(), data.acquired_records.last()) {
                 let sent =
@@ -94,14 +95,21 @@ impl SharePartition {
     }
 
     /// Returns the batches from offset `from` that could contain the next `max_records` available records.
-    fn read_batches<'a>(&self, log: &'a Log, from: i64, max_records: i64, limits: &AcquireLimits<'_>) -> Vec<&'a StoredBatch> {
+    fn read_batches<'a>(
+        &self,
+        log: &'a Log,
+        from: i64,
+        max_records: i64,
+        limits: &AcquireLimits<'_>,
+    ) -> Vec<&'a StoredBatch> {
         let (mut batches, mut bytes, end) = (Vec::new(), 0, readable_end(log, limits.rules));
         if max_records <= 0 || from >= end {
             return batches;
         }
         for batch in log.batches_from(from).take_while(|batch| batch.last_offset < end) {
             bytes += batch.bytes.len();
-            if !batches.is_empty() && (bytes > limits.max_bytes || batch.base_offset - self.end_offset() >= max_records) {
+            if !batches.is_empty() && (bytes > limits.max_bytes || batch.base_offset - self.end_offset() >= max_records)
+            {
                 break;
             }
             batches.push(batch);
@@ -122,11 +130,13 @@ impl SharePartition {
         let throttled_from = ((limit + 1) / 2).max(2);
         let ignores_locks = ctx.is_mutant(Mutant::ShareLeaderIgnoresLocks);
         let next_available = |this: &Self, from: i64, to: i64| {
-            let is_free =
-                |run: &super::records::Run| run.is_available() || ignores_locks && run.state == ShareRecordState::Acquired;
+            let is_free = |run: &super::records::Run| {
+                run.is_available() || ignores_locks && run.state == ShareRecordState::Acquired
+            };
             this.runs.iter().position(|run| run.first_offset >= from && run.first_offset <= to && is_free(run))
         };
-        let (mut acquired_count, mut from) = (0, if ignores_locks { batches[0].base_offset } else { self.start_offset });
+        let (mut acquired_count, mut from) =
+            (0, if ignores_locks { batches[0].base_offset } else { self.start_offset });
         while let Some(index) = next_available(self, from, last).filter(|_| acquired_count < max_records) {
             let (first, remaining) = (self.runs[index].first_offset, max_records - acquired_count);
             let (batch_first, batch_last) = self.runs[index].batch.unwrap_or_else(|| {
@@ -168,9 +178,11 @@ impl SharePartition {
                     Some(previous) => previous.last_offset = last_offset,
                     None => acquired.push(AcquiredRecords { first_offset: first, last_offset, delivery_count }),
                 }
-                (batch_count, from) = (batch_count + records, last_offset + 1);
+                batch_count = batch_count + records;
+                from = last_offset + 1;
             }
-            (acquired_count, from) = (acquired_count + batch_count, to + 1);
+            acquired_count = acquired_count + batch_count;
+            from = to + 1;
             if is_throttled {
                 break;
             }

@@ -6,8 +6,8 @@
 use super::calls::{Call, Purpose};
 use super::{Broker, Served, Serving, error_message};
 use crate::base::TopicPartition;
-use crate::broker::group::share::{StateChange, error_response};
 use crate::broker::disabled_features::GROUP_OPERATIONS;
+use crate::broker::group::share::{StateChange, error_response};
 use crate::cluster::Resource;
 use crate::network::Pending;
 use crate::wire::acl::AclOperation;
@@ -131,7 +131,8 @@ impl Broker {
             RequestKind::DescribeShareGroupOffsets(body) => match body.groups.get(admin_request.described.len()) {
                 Some(group) => self.offsets_to_describe(&pending, group),
                 None => {
-                    let response = DescribeShareGroupOffsetsResponse { throttle_time_ms: 0, groups: admin_request.described };
+                    let response =
+                        DescribeShareGroupOffsetsResponse { throttle_time_ms: 0, groups: admin_request.described };
                     return Served::Now(ResponseKind::DescribeShareGroupOffsets(response));
                 }
             },
@@ -175,22 +176,29 @@ impl Broker {
             _ => (ApiKey::DeleteShareGroupState, AclOperation::Delete),
         };
         let mut change = StateChange::new(api, &body.group_id, body.topics.clone());
-        change.topics.iter_mut().for_each(|topic| self.resolve_topic(pending, AclOperation::Read, topic));
-        change.error = self.share_group_coordinator(pending, operation, &body.group_id).err().unwrap_or(ErrorCode::NONE);
+        for topic in change.topics.iter_mut() {
+            self.resolve_topic(pending, AclOperation::Read, topic);
+        }
+        change.error =
+            self.share_group_coordinator(pending, operation, &body.group_id).err().unwrap_or(ErrorCode::NONE);
         change
     }
 
     fn offsets_to_describe(&self, pending: &Pending, requested: &DescribeOffsetsGroup) -> StateChange {
         let mut change = StateChange::new(ApiKey::ReadShareGroupStateSummary, &requested.group_id, Vec::new());
         match self.share_group_coordinator(pending, AclOperation::Describe, &requested.group_id) {
-            Ok(shard) if requested.topics.is_none() => change.topics = shard.share_state_topics(&requested.group_id, true),
+            Ok(shard) if requested.topics.is_none() => {
+                change.topics = shard.share_state_topics(&requested.group_id, true)
+            }
             Ok(_) => {}
             Err(error) => change.error = error,
         }
         for topic in requested.topics.iter().flatten() {
             change.topics.push(StateChange::topic_offsets(&topic.topic_name, uuid::Uuid::nil(), &topic.partitions, -1));
         }
-        change.topics.iter_mut().for_each(|topic| self.resolve_topic(pending, AclOperation::Describe, topic));
+        for topic in change.topics.iter_mut() {
+            self.resolve_topic(pending, AclOperation::Describe, topic);
+        }
         change.topics.retain(|topic| requested.topics.is_some() || topic.error_code == 0);
         change
     }
@@ -202,7 +210,8 @@ impl Broker {
             self.shares.operations.push(Operation { change: change.clone(), admin_request: None });
         }
         for (topic_index, topic) in change.topics.iter().enumerate().filter(|_| change.error.is_ok()) {
-            for (partition_index, partition) in topic.partitions.iter().enumerate().filter(|(_, it)| it.error_code == 0) {
+            for (partition_index, partition) in topic.partitions.iter().enumerate().filter(|(_, it)| it.error_code == 0)
+            {
                 let key = ShareStateKey {
                     group_id: change.group.clone(),
                     topic_id: topic.topic_id,
@@ -247,7 +256,8 @@ impl Broker {
                 partition.lag = result.start_offset - completed_offset;
             }
             (ApiKey::ReadShareGroupStateSummary, ErrorCode::NONE) => {
-                (partition.start_offset, partition.leader_epoch) = (result.start_offset, result.leader_epoch);
+                partition.start_offset = result.start_offset;
+                partition.leader_epoch = result.leader_epoch;
                 if result.start_offset >= 0 && result.delivery_complete_count >= 0 {
                     let owner = (call.owner, Purpose::Operation(topic_index, partition_index));
                     self.shares.calls.push(ApiKey::ListOffsets, (&call.key, &call.tp), result, owner);
@@ -275,15 +285,18 @@ impl Broker {
         }
         let Some(mut admin_request) = admin_request else { return };
         let StateChange { group, mut topics, error, message: change_message, .. } = change;
-        let (pending, error_code, error_message) = (admin_request.pending.clone(), error.0, change_message.or(error_message(error.message())));
+        let (pending, error_code, error_message) =
+            (admin_request.pending.clone(), error.0, change_message.or(error_message(error.message())));
         topics.retain(|_| error.is_ok());
         let served = match pending.api {
             ApiKey::DeleteGroups => self.next_share_operation(admin_request, serving),
             ApiKey::DescribeShareGroupOffsets => {
                 // A partition that doesn't exist has no start offset, which isn't an error.
-                let is_unknown = |partition: &&mut PartitionOffset| partition.error_code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.0;
+                let is_unknown =
+                    |partition: &&mut PartitionOffset| partition.error_code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.0;
                 for partition in topics.iter_mut().flat_map(|topic| &mut topic.partitions).filter(is_unknown) {
-                    (partition.error_code, partition.error_message) = (0, None);
+                    partition.error_code = 0;
+                    partition.error_message = None;
                 }
                 admin_request.described.push(GroupOffsets { group_id: group, topics, error_code, error_message });
                 self.next_share_operation(admin_request, serving)

@@ -112,7 +112,9 @@ impl CallQueue {
     }
 
     pub(in crate::broker) fn close(&mut self, ctx: &mut Ctx<'_>) {
-        self.clients.iter_mut().for_each(|client| client.close(ctx));
+        for client in self.clients.iter_mut() {
+            client.close(ctx);
+        }
     }
 
     pub(super) fn next_deadline(&self) -> Option<SimTime> {
@@ -257,7 +259,13 @@ impl Broker {
         serving: &mut Serving<'_, '_>,
     ) {
         let mut results = results.into_iter();
-        while let Some(index) = self.shares.calls.pending.iter().position(|call| (call.client_index(), call.progress) == client_and_progress) {
+        while let Some(index) = self
+            .shares
+            .calls
+            .pending
+            .iter()
+            .position(|call| (call.client_index(), call.progress) == client_and_progress)
+        {
             let result =
                 results.next().unwrap_or_else(|| PartitionState { error_code: otherwise.0, ..Default::default() });
             let (call, error) = (&mut self.shares.calls.pending[index], ErrorCode(result.error_code));

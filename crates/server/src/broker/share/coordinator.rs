@@ -137,7 +137,8 @@ impl Shard {
 impl Broker {
     /// Returns the partition of `__share_group_state` for a key of the form `group:topicId:partition`.
     pub(in crate::broker) fn partition_of_share_key(&self, key: &str) -> i32 {
-        let existing_count = self.metadata.topics().by_name(SHARE_STATE_TOPIC).map(|topic| topic.partitions.len() as i32);
+        let existing_count =
+            self.metadata.topics().by_name(SHARE_STATE_TOPIC).map(|topic| topic.partitions.len() as i32);
         let configured = || self.share_settings("").number("share.coordinator.state.topic.num.partitions");
         coordinator_partition(key, existing_count.unwrap_or_else(configured))
     }
@@ -209,8 +210,12 @@ impl Broker {
         let allowed = self.authorize(pending.conn, AclOperation::ClusterAction, Resource::Cluster);
         let timeout = self.share_settings("").number("share.coordinator.write.timeout.ms");
         let deadline = serving.ctx.after(SimDuration::from_millis(timeout as u64));
-        let mut commit =
-            PendingCommit { pending: pending.clone(), deadline, response: StateResponse::default(), awaited: Vec::new() };
+        let mut commit = PendingCommit {
+            pending: pending.clone(),
+            deadline,
+            response: StateResponse::default(),
+            awaited: Vec::new(),
+        };
         for topic in body.topics.iter().filter(|_| !body.group_id.is_empty()) {
             let mut partitions = Vec::new();
             for requested in &topic.partitions {
@@ -225,10 +230,12 @@ impl Broker {
                     Some(_) => Err(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS),
                     None => Err(ErrorCode::NOT_COORDINATOR),
                 });
-                let result = shard.and_then(|index| self.change_share_state(index, pending.api, &key, requested, serving));
+                let result =
+                    shard.and_then(|index| self.change_share_state(index, pending.api, &key, requested, serving));
                 let end = serving.disk.log(&tp).filter(|_| result.is_ok()).map(Log::log_end_offset);
                 commit.awaited.push(end.map(|end| (tp, end)));
-                partitions.push(result.unwrap_or_else(|error| error_result(requested.partition, (error, error.message()))));
+                partitions
+                    .push(result.unwrap_or_else(|error| error_result(requested.partition, (error, error.message()))));
             }
             commit.response.results.push(StateTopic { topic_id: topic.topic_id, partitions });
         }
@@ -270,7 +277,9 @@ impl Broker {
                 return Ok(error_result(key.partition, (ErrorCode::INVALID_REQUEST, reason)));
             }
             Read | Write if requested.leader_epoch < state.leader_epoch => return Err(ErrorCode::FENCED_LEADER_EPOCH),
-            Initialize | Write if requested.state_epoch < state.state_epoch => return Err(ErrorCode::FENCED_STATE_EPOCH),
+            Initialize | Write if requested.state_epoch < state.state_epoch => {
+                return Err(ErrorCode::FENCED_STATE_EPOCH);
+            }
             _ => {}
         }
         let topic =
@@ -283,7 +292,12 @@ impl Broker {
                 let empty =
                     ShareState { state_epoch, start_offset, delivery_complete_count, batches: Vec::new(), ..state };
                 self.append_share_snapshot(shard_index, key, Some(empty), serving)?;
-                emit_event(serving.ctx, &key.group_id, &tp, SharePartitionEvent::Initialized { state_epoch, start_offset });
+                emit_event(
+                    serving.ctx,
+                    &key.group_id,
+                    &tp,
+                    SharePartitionEvent::Initialized { state_epoch, start_offset },
+                );
                 return Ok(response);
             }
             ApiKey::DeleteShareGroupState if is_stored => {
@@ -321,7 +335,14 @@ impl Broker {
         }
         let ShareState { state_epoch, leader_epoch, start_offset, delivery_complete_count, batches, .. } = state;
         let state_batches = if api == Read { batches } else { Vec::new() };
-        Ok(PartitionState { state_epoch, leader_epoch, start_offset, delivery_complete_count, state_batches, ..response })
+        Ok(PartitionState {
+            state_epoch,
+            leader_epoch,
+            start_offset,
+            delivery_complete_count,
+            state_batches,
+            ..response
+        })
     }
 
     /// Appends a state's next snapshot, or its tombstone.
@@ -379,7 +400,8 @@ impl Broker {
             let exists = self.metadata.topics().by_id(key.topic_id).is_some();
             self.append_share_snapshot(shard_index, &key, exists.then_some(state), serving)?;
         }
-        self.shares.shards[shard_index].snapshots = serving.disk.log(&tp).map(|log| (snapshots_start, log.log_end_offset()));
+        self.shares.shards[shard_index].snapshots =
+            serving.disk.log(&tp).map(|log| (snapshots_start, log.log_end_offset()));
         Ok(())
     }
 
@@ -440,7 +462,9 @@ mod tests {
             for _ in 0..12 {
                 let first = rng.below(20) as usize;
                 let (last, rank) = (first + rng.below(5) as usize, (rng.below(3) as i16, rng.below(3) as i8 * 2));
-                model[first..=last].iter_mut().for_each(|known| *known = (*known).max(Some(rank)));
+                for known in model[first..=last].iter_mut() {
+                    *known = (*known).max(Some(rank));
+                }
                 let (first_offset, last_offset) = (first as i64, last as i64);
                 let batches =
                     vec![StateBatch { first_offset, last_offset, delivery_count: rank.0, delivery_state: rank.1 }];

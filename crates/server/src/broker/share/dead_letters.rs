@@ -57,7 +57,8 @@ impl Broker {
         let max_bytes = TopicConfig::new(&self.metadata, &topic).max_message_bytes;
         let (mut dead_letters, mut bytes) = (Vec::new(), records::HEADER_LEN);
         let mut send = |dead_letters: &mut Vec<Record>, end: i64| {
-            let sent_batch = StateBatch { first_offset: end - dead_letters.len() as i64, last_offset: end - 1, ..*batch };
+            let sent_batch =
+                StateBatch { first_offset: end - dead_letters.len() as i64, last_offset: end - 1, ..*batch };
             let state = PartitionState { state_batches: vec![sent_batch], ..PartitionState::default() };
             let purpose = Purpose::DeadLetter(topic.clone(), records::build(&std::mem::take(dead_letters)));
             self.shares.calls.push(ApiKey::Produce, (&key, &tp), state, (id, purpose));
@@ -75,7 +76,8 @@ impl Broker {
             ];
             let headers =
                 headers.iter().map(|(name, value)| (format!("__dlq.errors.{name}"), Some(value.to_string().into())));
-            let dead_letter = Record { timestamp_ms: serving.ctx.wall_clock_ms(), headers: headers.collect(), ..original };
+            let dead_letter =
+                Record { timestamp_ms: serving.ctx.wall_clock_ms(), headers: headers.collect(), ..original };
             let size = records::size_upper_bound(&dead_letter);
             if bytes + size > max_bytes && !dead_letters.is_empty() {
                 send(&mut dead_letters, offset);

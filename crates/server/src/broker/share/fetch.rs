@@ -116,16 +116,18 @@ impl Broker {
     ) -> Served {
         let (group, id) = (body.group_id.clone().unwrap_or_default(), body.member_id.clone().unwrap_or_default());
         let member = Member { name: member_name::of(&request.client_id, &id).into(), id };
-        let (keys, error) =
-            match self.check_share_fetch(pending, body).and_then(|()| self.update_share_session(pending, body, &member)) {
-                Ok(keys) => (keys, ErrorCode::NONE),
-                // This response waits for `max_wait_ms`, so that the client doesn't retry in a tight loop.
-                Err(error @ ErrorCode::SHARE_SESSION_LIMIT_REACHED) => (Vec::new(), error),
-                Err(error) => {
-                    let response = ShareFetchResponse { error_code: error.0, ..ShareFetchResponse::default() };
-                    return Served::Now(response_to(pending, response));
-                }
-            };
+        let (keys, error) = match self
+            .check_share_fetch(pending, body)
+            .and_then(|()| self.update_share_session(pending, body, &member))
+        {
+            Ok(keys) => (keys, ErrorCode::NONE),
+            // This response waits for `max_wait_ms`, so that the client doesn't retry in a tight loop.
+            Err(error @ ErrorCode::SHARE_SESSION_LIMIT_REACHED) => (Vec::new(), error),
+            Err(error) => {
+                let response = ShareFetchResponse { error_code: error.0, ..ShareFetchResponse::default() };
+                return Served::Now(response_to(pending, response));
+            }
+        };
         let mut fetch = ParkedFetch {
             id: self.shares.next_id(),
             pending: pending.clone(),
@@ -193,7 +195,11 @@ impl Broker {
             let (group, member) = (group.clone(), member.clone());
             sessions.push(Session { group, member, conn: pending.conn, epoch, partitions: Vec::new() });
         }
-        let session = self.shares.sessions.iter_mut().find(|session| is_member_session(session) && session.epoch != CLOSE_SESSION);
+        let session = self
+            .shares
+            .sessions
+            .iter_mut()
+            .find(|session| is_member_session(session) && session.epoch != CLOSE_SESSION);
         let session = session.ok_or(ErrorCode::SHARE_SESSION_NOT_FOUND)?;
         if epoch == CLOSE_SESSION {
             return Ok(Vec::new());
@@ -245,10 +251,11 @@ impl Broker {
         ctx: &mut Ctx<'_>,
     ) {
         let (new_partition, allowed) = self.new_fetch_partition(fetch.pending.conn, key);
-        let position = fetch.partitions.iter().position(|partition| partition.key == new_partition.key).unwrap_or_else(|| {
-            fetch.partitions.push(new_partition);
-            fetch.partitions.len() - 1
-        });
+        let position =
+            fetch.partitions.iter().position(|partition| partition.key == new_partition.key).unwrap_or_else(|| {
+                fetch.partitions.push(new_partition);
+                fetch.partitions.len() - 1
+            });
         let partition = &mut fetch.partitions[position];
         let is_repeated = std::mem::replace(&mut partition.is_acknowledged, true);
         let is_valid = !is_repeated && are_well_formed(batches, body_of(&fetch.request).is_renew_ack);
@@ -274,7 +281,8 @@ impl Broker {
     /// Records the result of saving a request's acknowledgments for one partition.
     pub(super) fn on_acknowledgment_saved(&mut self, request_id: u64, key: &ShareStateKey, error: ErrorCode) {
         let fetches = self.shares.fetches.iter_mut().filter(|fetch| fetch.id == request_id);
-        if let Some(partition) = fetches.flat_map(|fetch| &mut fetch.partitions).find(|partition| partition.key == *key) {
+        if let Some(partition) = fetches.flat_map(|fetch| &mut fetch.partitions).find(|partition| partition.key == *key)
+        {
             partition.is_saving = false;
             if !error.is_ok() {
                 partition.fail_acknowledgment(with_default_message(error));
@@ -285,7 +293,9 @@ impl Broker {
     /// Fails the fetches that are waiting for a share partition that couldn't be loaded.
     pub(super) fn fail_share_fetches(&mut self, key: &ShareStateKey, error: ErrorCode) {
         let partitions = self.shares.fetches.iter_mut().flat_map(|fetch| &mut fetch.partitions);
-        partitions.filter(|partition| partition.is_fetched && partition.key == *key).for_each(|partition| partition.fail(with_default_message(error)));
+        for partition in partitions.filter(|partition| partition.is_fetched && partition.key == *key) {
+            partition.fail(with_default_message(error));
+        }
     }
 
     /// Lets the waiting fetches acquire records, oldest first, and responds to the ones that are complete.
@@ -294,7 +304,9 @@ impl Broker {
         while let Some(fetch) = self.shares.fetches.get(index) {
             let is_expired = fetch.deadline.is_some_and(|deadline| deadline <= serving.ctx.now());
             let should_try = is_expired || fetch.is_woken && fetch.deadline.is_some();
-            let is_complete = |fetch: &ParkedFetch| fetch.deadline.is_none() && fetch.partitions.iter().all(|partition| !partition.is_saving);
+            let is_complete = |fetch: &ParkedFetch| {
+                fetch.deadline.is_none() && fetch.partitions.iter().all(|partition| !partition.is_saving)
+            };
             if !should_try && !is_complete(fetch) {
                 index += 1;
                 continue;
@@ -319,11 +331,14 @@ impl Broker {
         let max_bytes = (body.max_bytes.max(0) as usize).min(quota_limit);
         let min_bytes = (body.min_bytes.max(0) as usize).min(max_bytes);
         let (mut ready, mut bytes) = (Vec::new(), 0);
-        for (position, partition) in fetch.partitions.iter_mut().enumerate().filter(|(_, partition)| partition.is_fetched) {
+        for (position, partition) in
+            fetch.partitions.iter_mut().enumerate().filter(|(_, partition)| partition.is_fetched)
+        {
             if let Err(error) = self.leader_partition(&partition.tp) {
                 partition.fail(with_default_message(error));
-            } else if let Some(index) =
-                self.share_partition_index(&partition.key).filter(|index| self.shares.partitions[*index].state_epoch.is_some())
+            } else if let Some(index) = self
+                .share_partition_index(&partition.key)
+                .filter(|index| self.shares.partitions[*index].state_epoch.is_some())
             {
                 let log = serving.disk.log(&partition.tp).expect("a leader has a log");
                 let (from, end) = (self.shares.partitions[index].next_offset(), readable_end(log, &rules));
@@ -364,7 +379,8 @@ impl Broker {
             let topic = self.metadata.topics().by_id(key.topic_id);
             let partition = topic.and_then(|topic| topic.partitions.get(&key.partition));
             if let Some(partition) = partition.filter(|_| data.error_code == ErrorCode::NOT_LEADER_OR_FOLLOWER.0) {
-                data.current_leader = LeaderIdAndEpoch { leader_id: partition.leader, leader_epoch: partition.leader_epoch };
+                data.current_leader =
+                    LeaderIdAndEpoch { leader_id: partition.leader, leader_epoch: partition.leader_epoch };
                 leaders.push(partition.leader);
             }
             match responses.iter_mut().find(|topic| topic.topic_id == key.topic_id) {
@@ -381,7 +397,8 @@ impl Broker {
             ..ShareFetchResponse::default()
         };
         let is_member_session = |session: &Session| session.group == group && session.member.id == member.id;
-        if let Some(index) = self.shares.sessions.iter().position(is_member_session).filter(|_| epoch == CLOSE_SESSION) {
+        if let Some(index) = self.shares.sessions.iter().position(is_member_session).filter(|_| epoch == CLOSE_SESSION)
+        {
             self.close_share_session(index, ctx);
         }
         let mut body = response_to(&pending, body);
@@ -407,7 +424,8 @@ impl Broker {
         body.node_endpoints.clear();
         for topic in &mut body.responses {
             let requested = body_of(request).topics.iter().filter(|it| it.topic_id == topic.topic_id);
-            let acknowledged = requested.flat_map(|it| &it.partitions).filter(|it| !it.acknowledgement_batches.is_empty());
+            let acknowledged =
+                requested.flat_map(|it| &it.partitions).filter(|it| !it.acknowledgement_batches.is_empty());
             let acknowledged: Vec<i32> = acknowledged.map(|it| it.partition_index).collect();
             topic.partitions.retain(|data| acknowledged.contains(&data.partition_index));
             for data in &mut topic.partitions {
@@ -425,7 +443,9 @@ impl Broker {
     /// Ends the sessions whose connections have dropped.
     pub(super) fn close_share_sessions(&mut self, ctx: &mut Ctx<'_>) {
         while let Some(conn) = self.shares.closed_connections.pop() {
-            self.shares.fetches.iter_mut().filter(|it| it.pending.conn == conn).for_each(|it| it.deadline = None);
+            for it in self.shares.fetches.iter_mut().filter(|it| it.pending.conn == conn) {
+                it.deadline = None;
+            }
             while let Some(index) = self.shares.sessions.iter().position(|session| session.conn == conn) {
                 self.close_share_session(index, ctx);
                 self.shares.sessions.remove(index);

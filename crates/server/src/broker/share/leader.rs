@@ -1,7 +1,7 @@
 //! Loads, saves, and unloads the share partitions of a partition leader (Kafka's `SharePartitionManager`).
 
 use super::calls::{Call, Purpose};
-use super::records::{SharePartition, records_event, stored_state, emit_event};
+use super::records::{SharePartition, emit_event, records_event, stored_state};
 use super::{Broker, Serving};
 use crate::base::TopicPartition;
 use crate::base::reports::ShareRecordState;
@@ -69,9 +69,12 @@ impl Broker {
         partition.restore(start_offset, if forgets_acknowledgments { &[] } else { &state.state_batches }, limit);
         let (leader_epoch, state_epoch, is_reset) =
             (partition.leader_epoch, state.state_epoch, state.start_offset == -1);
-        partition.emit_event(serving.ctx, SharePartitionEvent::Loaded { leader_epoch, state_epoch, start_offset, is_reset });
+        partition
+            .emit_event(serving.ctx, SharePartitionEvent::Loaded { leader_epoch, state_epoch, start_offset, is_reset });
         partition.advance_start_offset(serving.ctx);
-        state.state_batches.iter().for_each(|batch| self.start_dead_letters(index, batch, serving));
+        for batch in state.state_batches.iter() {
+            self.start_dead_letters(index, batch, serving);
+        }
     }
 
     /// Applies `share.auto.offset.reset`. As in Kafka, the result isn't saved until the first record is acknowledged or
@@ -140,7 +143,9 @@ impl Broker {
         if partition.advance_start_offset(serving.ctx) {
             self.shares.wake_fetches(&call.tp);
         }
-        batches.iter().for_each(|batch| self.start_dead_letters(index, batch, serving));
+        for batch in batches.iter() {
+            self.start_dead_letters(index, batch, serving);
+        }
     }
 
     pub(super) fn expire_locks(&mut self, ctx: &mut Ctx<'_>) {
@@ -172,7 +177,11 @@ impl Broker {
         }
     }
 
-    pub(super) fn unload_share_partitions(&mut self, ctx: &mut Ctx<'_>, should_unload: &dyn Fn(&SharePartition) -> bool) {
+    pub(super) fn unload_share_partitions(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        should_unload: &dyn Fn(&SharePartition) -> bool,
+    ) {
         while let Some(index) = self.shares.partitions.iter().position(should_unload) {
             let partition = self.shares.partitions.remove(index);
             if partition.state_epoch.is_some() {

@@ -95,13 +95,17 @@ impl Shares {
     }
 
     pub(super) fn on_high_watermark_moved(&mut self, tp: &TopicPartition, high_watermark: i64) {
-        self.partitions.iter_mut().filter(|it| it.tp == *tp).for_each(|it| it.high_watermark = high_watermark);
+        for it in self.partitions.iter_mut().filter(|it| it.tp == *tp) {
+            it.high_watermark = high_watermark;
+        }
         self.wake_fetches(tp);
     }
 
     /// Makes the fetches that are waiting for a partition try again.
     fn wake_fetches(&mut self, tp: &TopicPartition) {
-        self.fetches.iter_mut().for_each(|fetch| fetch.wake(tp));
+        for fetch in self.fetches.iter_mut() {
+            fetch.wake(tp);
+        }
     }
 
     pub(super) fn next_deadline(&self) -> Option<SimTime> {
@@ -109,9 +113,15 @@ impl Shares {
             return None;
         }
         let mut deadline = self.calls.next_deadline();
-        self.fetches.iter().for_each(|fetch| deadline = earlier(deadline, fetch.deadline));
-        self.partitions.iter().for_each(|partition| deadline = earlier(deadline, partition.next_lock_expiry));
-        self.shards.iter().for_each(|shard| deadline = earlier(deadline, shard.loads_at));
+        for fetch in self.fetches.iter() {
+            deadline = earlier(deadline, fetch.deadline);
+        }
+        for partition in self.partitions.iter() {
+            deadline = earlier(deadline, partition.next_lock_expiry);
+        }
+        for shard in self.shards.iter() {
+            deadline = earlier(deadline, shard.loads_at);
+        }
         self.commits.iter().fold(deadline, |deadline, commit| earlier(deadline, Some(commit.deadline)))
     }
 }
@@ -130,12 +140,15 @@ impl<'a> Settings<'a> {
 
     /// Returns a group or broker config. A group overrides a broker config by using its name without `group.`.
     fn text(self, name: &str) -> &'a str {
-        let group_override = self.group_overrides.and_then(|group_override| group_override.get(name.strip_prefix("group.").unwrap_or(name)));
+        let group_override = self
+            .group_overrides
+            .and_then(|group_override| group_override.get(name.strip_prefix("group.").unwrap_or(name)));
         let default = || match broker_config(name) {
             Some(key) => key.default,
             None => find(group_configs(), name, |key| key.name)?.default,
         };
-        group_override.or_else(|| self.static_configs.get(name))
+        group_override
+            .or_else(|| self.static_configs.get(name))
             .map(|value| value.trim())
             .or_else(default)
             .expect("the config has a default")

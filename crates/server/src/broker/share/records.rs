@@ -124,7 +124,8 @@ impl SharePartition {
     pub(super) fn restore(&mut self, start_offset: i64, batches: &[StateBatch], delivery_limit: i16) {
         self.start_offset = start_offset;
         for batch in batches.iter().filter(|batch| batch.last_offset >= start_offset) {
-            let (first_offset, last_offset, delivery_count) = (batch.first_offset.max(start_offset), batch.last_offset, batch.delivery_count);
+            let (first_offset, last_offset, delivery_count) =
+                (batch.first_offset.max(start_offset), batch.last_offset, batch.delivery_count);
             self.extend_to(first_offset - 1);
             // The cause of archiving isn't stored, so Kafka infers it.
             let (state, is_rejected) = (stored_state(batch), delivery_count < delivery_limit);
@@ -206,7 +207,8 @@ impl SharePartition {
         ctx: &mut Ctx<'_>,
     ) -> StateBatch {
         let run = &mut self.runs[index];
-        let is_last_delivery = run.delivery_count >= config.delivery_limit && !ctx.is_mutant(Mutant::ShareLeaderIgnoresDeliveryLimit);
+        let is_last_delivery =
+            run.delivery_count >= config.delivery_limit && !ctx.is_mutant(Mutant::ShareLeaderIgnoresDeliveryLimit);
         let archived = if config.has_dead_letter_queue { Archiving } else { Archived };
         let (state, cause) = match kind {
             AcknowledgeType::Accept => (Acknowledged, None),
@@ -215,7 +217,9 @@ impl SharePartition {
             _ if is_last_delivery => (archived, Some(ArchiveCause::DeliveryLimit)),
             _ => (Available, None),
         };
-        (run.state, run.is_saving, run.is_rejected) = (state, true, kind == AcknowledgeType::Reject);
+        run.state = state;
+        run.is_saving = true;
+        run.is_rejected = kind == AcknowledgeType::Reject;
         self.emit_run_event(ctx, index, event);
         if let Some(cause) = cause {
             self.emit_run_event(ctx, index, ShareRecordEvent::Archived { cause });
@@ -243,7 +247,11 @@ impl SharePartition {
                     let name = member.name.clone();
                     if kind == AcknowledgeType::Renew {
                         self.lock(index, member, config, ctx.now());
-                        self.emit_run_event(ctx, index, ShareRecordEvent::Renewed { member: name, lock: config.lock_duration });
+                        self.emit_run_event(
+                            ctx,
+                            index,
+                            ShareRecordEvent::Renewed { member: name, lock: config.lock_duration },
+                        );
                     } else {
                         let event = ShareRecordEvent::Acknowledged { member: name, kind };
                         changes.push(self.end_delivery(index, (kind, event), config, ctx));
@@ -256,7 +264,12 @@ impl SharePartition {
     }
 
     /// Checks that the member holds every record in `batch`. Records before the start offset are ignored.
-    fn validate_acknowledgment(&self, member: &Member, batch: &AcknowledgementBatch, config: &ShareGroupConfig) -> Result<(), Failure> {
+    fn validate_acknowledgment(
+        &self,
+        member: &Member,
+        batch: &AcknowledgementBatch,
+        config: &ShareGroupConfig,
+    ) -> Result<(), Failure> {
         let invalid = |message| Err((ErrorCode::INVALID_RECORD_STATE, message));
         if batch.last_offset < self.start_offset {
             return Ok(());
@@ -271,7 +284,10 @@ impl SharePartition {
             };
             return Err((ErrorCode::INVALID_REQUEST, message));
         }
-        let mut overlapping = self.runs.iter().filter(|run| run.last_offset >= batch.first_offset && run.first_offset <= batch.last_offset);
+        let mut overlapping = self
+            .runs
+            .iter()
+            .filter(|run| run.last_offset >= batch.first_offset && run.first_offset <= batch.last_offset);
         if let Some(run) = overlapping.find(|run| !run.is_held_by(member)) {
             return invalid(match (run.batch == Some((run.first_offset, run.last_offset)), run.state) {
                 (true, Acquired) => "Member is not the owner of batch record",
@@ -314,7 +330,10 @@ impl SharePartition {
                     changes.push(self.end_delivery(index, (AcknowledgeType::Release, event), config, ctx));
                     self.runs[index].is_saving = false;
                 }
-                None => self.next_lock_expiry = earlier(self.next_lock_expiry, run.lock.as_ref().map(|(_, lock)| lock.until)),
+                None => {
+                    self.next_lock_expiry =
+                        earlier(self.next_lock_expiry, run.lock.as_ref().map(|(_, lock)| lock.until))
+                }
             }
         }
         changes

@@ -1,6 +1,6 @@
 //! Ends transactions by handling EndTxn, fencing producers, and tracking markers.
 
-use super::metadata::{NO_PRODUCER_ID, Transaction, TXN_VERSION_WITH_EPOCH_BUMP};
+use super::metadata::{NO_PRODUCER_ID, TXN_VERSION_WITH_EPOCH_BUMP, Transaction};
 use super::shard::{AfterCommit, Entry, Event, Markers, TransactionShard, Turn, TxnShardResponse};
 use super::state::TransactionState;
 use crate::base::TopicPartition;
@@ -38,7 +38,9 @@ impl TransactionShard {
         let respond = |respond| Effect::Respond { request: token, response: TxnShardResponse::Ended(respond) };
         let version = client_version(api_version);
         let id = &*request.transactional_id;
-        let decision = self.validate_end_txn(request, version).and_then(|action| new_id.transpose().map(|new_id| (action, new_id)));
+        let decision = self
+            .validate_end_txn(request, version)
+            .and_then(|action| new_id.transpose().map(|new_id| (action, new_id)));
         let (action, new_id) = match decision {
             Ok(decision) => decision,
             Err(error) => return turn.push(respond(Err(error))),
@@ -52,7 +54,8 @@ impl TransactionShard {
             EndTxnDecision::Repeated => turn.push(respond(Ok(next_id_and_epoch(txn)))),
             EndTxnDecision::Now => {
                 let now_ms = turn.now_ms();
-                let prepared = txn.prepare_abort_or_commit(request.committed, version, new_id.unwrap_or(NO_PRODUCER_ID), now_ms);
+                let prepared =
+                    txn.prepare_abort_or_commit(request.committed, version, new_id.unwrap_or(NO_PRODUCER_ID), now_ms);
                 let response = TxnShardResponse::Ended(Ok(next_id_and_epoch(&prepared.prepare_complete(now_ms))));
                 self.start_transition(turn, id, prepared, AfterCommit::WriteMarkers(Some((token, response))));
             }
@@ -86,9 +89,15 @@ impl TransactionShard {
         let Entry { metadata: txn, has_failed_fence, .. } = &self.entries[id];
         let prepared = match self.version >= TXN_VERSION_WITH_EPOCH_BUMP {
             true => txn.prepare_abort_or_commit(false, self.version, NO_PRODUCER_ID, turn.now_ms()),
-            false => txn.prepare_fence_producer_epoch(*has_failed_fence).prepare_abort_or_commit(false, 0, NO_PRODUCER_ID, turn.now_ms()),
+            false => txn.prepare_fence_producer_epoch(*has_failed_fence).prepare_abort_or_commit(
+                false,
+                0,
+                NO_PRODUCER_ID,
+                turn.now_ms(),
+            ),
         };
-        let response = requester.map(|token| (token, TxnShardResponse::Initialised(Err(ErrorCode::CONCURRENT_TRANSACTIONS))));
+        let response =
+            requester.map(|token| (token, TxnShardResponse::Initialised(Err(ErrorCode::CONCURRENT_TRANSACTIONS))));
         self.start_transition(turn, id, prepared, AfterCommit::WriteMarkers(response));
     }
 
@@ -117,7 +126,9 @@ impl TransactionShard {
         let Some(entry) = self.entries.get_mut(id).filter(|entry| entry.metadata.state.is_ending()) else { return };
         let txn = std::sync::Arc::make_mut(&mut entry.metadata);
         let previous_count = txn.partitions.len();
-        written.iter().for_each(|tp| drop(txn.partitions.remove(tp)));
+        for tp in written.iter() {
+            txn.partitions.remove(tp);
+        }
         if previous_count > 0 && txn.partitions.is_empty() {
             self.complete(turn, id);
         }

@@ -32,7 +32,9 @@ impl TransactionShard {
         }
         self.entries.get(&**id).is_none_or(|entry| {
             let is_exhausted = entry.metadata.is_epoch_exhausted() && entry.metadata.state.is_idle();
-            is_exhausted && entry.pending_state.is_none() && is_new_or_current_epoch(entry, expected_id_and_epoch(request))
+            is_exhausted
+                && entry.pending_state.is_none()
+                && is_new_or_current_epoch(entry, expected_id_and_epoch(request))
         })
     }
 
@@ -90,7 +92,12 @@ impl TransactionShard {
             state if !state.is_idle() => Err(ErrorCode::CONCURRENT_TRANSACTIONS),
             _ if txn.is_epoch_exhausted() && is_new_or_current_epoch(entry, expected) => {
                 let producer_id = new_id.unwrap_or(Err(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS))?;
-                Ok(InitDecision::TakeOver(txn.with_new_producer_id(producer_id, timeout_ms, expected.is_some(), now_ms)))
+                Ok(InitDecision::TakeOver(txn.with_new_producer_id(
+                    producer_id,
+                    timeout_ms,
+                    expected.is_some(),
+                    now_ms,
+                )))
             }
             _ => txn.with_next_epoch(timeout_ms, expected.map(|(_, epoch)| epoch), now_ms).map(InitDecision::TakeOver),
         }

@@ -113,7 +113,13 @@ impl Transaction {
     }
 
     /// Moves to PrepareCommit or PrepareAbort. `next_producer_id` is set if the producer's epochs are exhausted.
-    pub(super) fn prepare_abort_or_commit(&self, commit: bool, client_version: i16, next_producer_id: i64, now_ms: i64) -> Self {
+    pub(super) fn prepare_abort_or_commit(
+        &self,
+        commit: bool,
+        client_version: i16,
+        next_producer_id: i64,
+        now_ms: i64,
+    ) -> Self {
         let state = if commit { TransactionState::PrepareCommit } else { TransactionState::PrepareAbort };
         let (epoch, last_epoch) = match client_version >= TXN_VERSION_WITH_EPOCH_BUMP {
             true => (self.epoch.saturating_add(1), self.epoch),
@@ -137,7 +143,8 @@ impl Transaction {
             TransactionState::PrepareCommit => TransactionState::CompleteCommit,
             _ => TransactionState::CompleteAbort,
         };
-        let next = Self { partitions: OrdSet::new(), next_producer_id: NO_PRODUCER_ID, ..self.transition_to(state, now_ms) };
+        let next =
+            Self { partitions: OrdSet::new(), next_producer_id: NO_PRODUCER_ID, ..self.transition_to(state, now_ms) };
         match self.next_producer_id {
             NO_PRODUCER_ID => next,
             producer_id => Self { producer_id, epoch: 0, ..next },

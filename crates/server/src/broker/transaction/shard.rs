@@ -1,7 +1,7 @@
 //! Manages a transaction shard's lifecycle, pending writes, and timers.
 
 use super::config::TransactionConfig;
-use super::metadata::{Transaction, TXN_VERSION_WITH_EPOCH_BUMP};
+use super::metadata::{TXN_VERSION_WITH_EPOCH_BUMP, Transaction};
 use super::state::TransactionState;
 use crate::base::{OrdMap, OrdSet, SimDuration, SimTime, TopicPartition, Vector, earlier};
 use crate::broker::coordinators::{self, RequestToken, WriteId};
@@ -153,9 +153,11 @@ impl TransactionShard {
     /// Finishes loading, and resumes writing any markers that the previous coordinator didn't finish. Returns a write
     /// ID that represents the loaded records.
     pub fn loaded(&mut self, turn: &mut Turn<'_>) -> WriteId {
-        (self.last_timeout_check, self.last_expiration_check) = (turn.now, turn.now);
+        self.last_timeout_check = turn.now;
+        self.last_expiration_check = turn.now;
         let write_id = self.next_write_id();
-        let ending = self.entries.iter().filter(|(_, entry)| entry.metadata.state.is_ending()).map(|(id, _)| id.clone());
+        let ending =
+            self.entries.iter().filter(|(_, entry)| entry.metadata.state.is_ending()).map(|(id, _)| id.clone());
         for id in ending.collect::<Vec<_>>() {
             self.write_markers(turn, &id);
         }
@@ -209,7 +211,13 @@ impl TransactionShard {
     }
 
     /// Starts a transition by appending the transactional ID's new metadata.
-    pub(super) fn start_transition(&mut self, turn: &mut Turn<'_>, id: &StrBytes, new_metadata: Transaction, after_commit: AfterCommit) {
+    pub(super) fn start_transition(
+        &mut self,
+        turn: &mut Turn<'_>,
+        id: &StrBytes,
+        new_metadata: Transaction,
+        after_commit: AfterCommit,
+    ) {
         let write_id = self.next_write_id();
         let record = TransactionRecord {
             transactional_id: id.clone(),
@@ -222,13 +230,20 @@ impl TransactionShard {
         self.entries.get_mut(id).expect("the transactional ID exists").pending_state = Some(new_metadata.state);
         turn.push(Effect::Append { write: write_id, records: vec![record], atomic: true, producer: None });
         let deadline = turn.now + SimDuration::from_millis(new_metadata.timeout_ms.max(0) as u64);
-        self.pending_writes.push_back(PendingWrite { write_id, transactional_id: id.clone(), new_metadata: Arc::new(new_metadata), deadline, after_commit });
+        self.pending_writes.push_back(PendingWrite {
+            write_id,
+            transactional_id: id.clone(),
+            new_metadata: Arc::new(new_metadata),
+            deadline,
+            after_commit,
+        });
     }
 
     /// Applies this write and all earlier ones, now that the high watermark has passed them.
     pub fn committed(&mut self, turn: &mut Turn<'_>, write_id: WriteId) {
         while self.pending_writes.front().is_some_and(|first| first.write_id <= write_id) {
-            let PendingWrite { transactional_id: id, new_metadata, after_commit, .. } = self.pending_writes.pop_front().expect("the queue is not empty");
+            let PendingWrite { transactional_id: id, new_metadata, after_commit, .. } =
+                self.pending_writes.pop_front().expect("the queue is not empty");
             if matches!(after_commit, AfterCommit::Remove) {
                 self.remove_entry(&id);
                 turn.push(Effect::Event(Event::Expired(id)));
@@ -268,8 +283,12 @@ impl TransactionShard {
             entry.pending_state = None;
             // Keep the epoch that was meant to fence a version 1 producer. No producer received it, so the retry can
             // reuse it.
-            if new_metadata.client_version < TXN_VERSION_WITH_EPOCH_BUMP && new_metadata.epoch > entry.metadata.epoch && entry.metadata.epoch >= 0 {
-                entry.metadata = Arc::new(Transaction { epoch: new_metadata.epoch, last_epoch: -1, ..(*entry.metadata).clone() });
+            if new_metadata.client_version < TXN_VERSION_WITH_EPOCH_BUMP
+                && new_metadata.epoch > entry.metadata.epoch
+                && entry.metadata.epoch >= 0
+            {
+                entry.metadata =
+                    Arc::new(Transaction { epoch: new_metadata.epoch, last_epoch: -1, ..(*entry.metadata).clone() });
                 entry.has_failed_fence = true;
             }
         }
@@ -277,7 +296,9 @@ impl TransactionShard {
     }
 
     fn respond_with_error(&self, turn: &mut Turn<'_>, after_commit: AfterCommit, error: ErrorCode) {
-        if let AfterCommit::Respond(request, response) | AfterCommit::WriteMarkers(Some((request, response))) = after_commit {
+        if let AfterCommit::Respond(request, response) | AfterCommit::WriteMarkers(Some((request, response))) =
+            after_commit
+        {
             turn.push(Effect::Respond { request, response: response.with_error(error) });
         }
     }
@@ -312,7 +333,8 @@ impl TransactionShard {
     pub fn next_deadline(&self) -> Option<SimTime> {
         let timeouts = || self.next_check(self.last_timeout_check, self.config.timeout_check_interval);
         let expiry = || self.next_check(self.last_expiration_check, self.config.expiration_check_interval);
-        let checks = earlier((!self.open_transactions.is_empty()).then(timeouts), (!self.entries.is_empty()).then(expiry));
+        let checks =
+            earlier((!self.open_transactions.is_empty()).then(timeouts), (!self.entries.is_empty()).then(expiry));
         let next_retry = self.completion_retries.front().map(|(at, ..)| *at);
         earlier(earlier(self.pending_writes.front().map(|first| first.deadline), next_retry), checks)
     }
@@ -332,9 +354,11 @@ impl TransactionShard {
     /// Expires transactional IDs that have been unused for too long.
     fn expire_transactional_ids(&mut self, turn: &mut Turn<'_>) {
         let cutoff_ms = turn.now_ms() - self.config.id_expiration_ms;
-        let is_expired =
-            |entry: &Entry| entry.pending_state.is_none() && entry.metadata.state.is_idle() && entry.metadata.updated_ms <= cutoff_ms;
-        let expired: Vec<StrBytes> = self.entries.iter().filter(|(_, e)| is_expired(e)).map(|(id, _)| id.clone()).collect();
+        let is_expired = |entry: &Entry| {
+            entry.pending_state.is_none() && entry.metadata.state.is_idle() && entry.metadata.updated_ms <= cutoff_ms
+        };
+        let expired: Vec<StrBytes> =
+            self.entries.iter().filter(|(_, e)| is_expired(e)).map(|(id, _)| id.clone()).collect();
         if expired.is_empty() {
             return;
         }
@@ -347,7 +371,13 @@ impl TransactionShard {
             let entry = self.entries.get_mut(&id).expect("the ID was just read from `entries`");
             entry.pending_state = Some(TransactionState::Dead);
             let new_metadata = entry.metadata.clone();
-            self.pending_writes.push_back(PendingWrite { write_id, transactional_id: id, new_metadata, deadline, after_commit: AfterCommit::Remove });
+            self.pending_writes.push_back(PendingWrite {
+                write_id,
+                transactional_id: id,
+                new_metadata,
+                deadline,
+                after_commit: AfterCommit::Remove,
+            });
         }
     }
 }

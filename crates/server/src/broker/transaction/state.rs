@@ -74,7 +74,9 @@ impl TransactionState {
     }
 
     #[deprecated(note = "renamed to `is_idle`")]
-    pub fn is_at_rest(self) -> bool { self.is_idle() }
+    pub fn is_at_rest(self) -> bool {
+        self.is_idle()
+    }
 }
 
 #[cfg(test)]

@@ -33,7 +33,9 @@ impl Harness {
     fn from_log(log: &[TransactionRecord]) -> Self {
         let config = TransactionConfig::new(&ConfigLayers::file(&ConfigMap::new()));
         let mut shard = TransactionShard::new(config, 2, 7, SimTime(1_000_000));
-        log.iter().for_each(|record| shard.replay(record));
+        for record in log.iter() {
+            shard.replay(record);
+        }
         let mut harness = Self {
             shard,
             now: SimTime(1_000_000),
@@ -224,7 +226,11 @@ fn a_producer_with_exhausted_epochs_gets_a_new_id() {
     assert_eq!(harness.end_txn(last, true, 5), Some(TxnShardResponse::Ended(Ok((2_000, 0)))));
     assert_eq!(harness.acknowledge_markers(), Some((i16::MAX, true)));
     assert_eq!(harness.state(), (TransactionState::CompleteCommit, 0));
-    assert_eq!(harness.end_txn(last, true, 5), Some(TxnShardResponse::Ended(Ok((2_000, 0)))), "a retry gets the same response");
+    assert_eq!(
+        harness.end_txn(last, true, 5),
+        Some(TxnShardResponse::Ended(Ok((2_000, 0)))),
+        "a retry gets the same response"
+    );
 }
 
 #[test]
@@ -260,5 +266,8 @@ fn an_unused_transactional_id_expires() {
     assert!(harness.shard.transaction(&ID).is_some());
     harness.advance_secs(2 * 3_600);
     harness.commit();
-    assert_eq!((harness.shard.transaction(&ID), harness.log.last().map(|last| last.value.is_none())), (None, Some(true)));
+    assert_eq!(
+        (harness.shard.transaction(&ID), harness.log.last().map(|last| last.value.is_none())),
+        (None, Some(true))
+    );
 }

@@ -10,8 +10,8 @@ mod topic;
 mod unsimulated;
 
 pub use simulated::{
-    broker_config_description, is_simulated_config, is_simulated_broker_config, is_simulated_topic_config, is_simulated_in_mode, is_simulated_quota,
-    topic_config_description,
+    broker_config_description, is_simulated_broker_config, is_simulated_config, is_simulated_in_mode,
+    is_simulated_quota, is_simulated_topic_config, topic_config_description,
 };
 pub use unsimulated::{missing_feature, unsimulated_reason};
 
@@ -191,9 +191,13 @@ fn check_value(name: &str, kind: ConfigType, validator: Valid, value: &str) -> R
     match kind {
         ConfigType::Boolean if value.eq_ignore_ascii_case("true") || value.eq_ignore_ascii_case("false") => Ok(()),
         ConfigType::Boolean => Err(invalid(name, value, "Expected value to be either true or false")),
-        ConfigType::Int => check_integer(name, validator, value.parse::<i32>().map_err(|_| not_a_number("INT"))?.into()),
+        ConfigType::Int => {
+            check_integer(name, validator, value.parse::<i32>().map_err(|_| not_a_number("INT"))?.into())
+        }
         ConfigType::Long => check_integer(name, validator, value.parse::<i64>().map_err(|_| not_a_number("LONG"))?),
-        ConfigType::Short => check_integer(name, validator, value.parse::<i16>().map_err(|_| not_a_number("SHORT"))?.into()),
+        ConfigType::Short => {
+            check_integer(name, validator, value.parse::<i16>().map_err(|_| not_a_number("SHORT"))?.into())
+        }
         ConfigType::Double => check_double(name, validator, value.parse().map_err(|_| not_a_number("DOUBLE"))?),
         ConfigType::List => check_list(name, validator, value),
         ConfigType::Class | ConfigType::Password | ConfigType::String => check_string(name, validator, value),

@@ -12,8 +12,10 @@ struct UnsimulatedFamily {
     names: &'static [&'static str],
 }
 
-const TIERED_STORAGE: UnsimulatedFamily =
-    UnsimulatedFamily { reason: "There is no tiered storage yet.", names: &["remote.*", "log.local.*", "local.retention.*"] };
+const TIERED_STORAGE: UnsimulatedFamily = UnsimulatedFamily {
+    reason: "There is no tiered storage yet.",
+    names: &["remote.*", "log.local.*", "local.retention.*"],
+};
 const STREAMS_GROUPS: UnsimulatedFamily =
     UnsimulatedFamily { reason: "There are no Kafka Streams groups yet.", names: &["group.streams.*", "streams.*"] };
 
@@ -37,7 +39,10 @@ const UNSIMULATED: &[UnsimulatedFamily] = &[
     },
     TIERED_STORAGE,
     STREAMS_GROUPS,
-    UnsimulatedFamily { reason: "There are no connection limits yet.", names: &["max.connection*", "connection_creation_rate"] },
+    UnsimulatedFamily {
+        reason: "There are no connection limits yet.",
+        names: &["max.connection*", "connection_creation_rate"],
+    },
     UnsimulatedFamily {
         reason: "A simulated broker has no threads, buffers, or sockets to tune.",
         names: &[
@@ -113,7 +118,8 @@ fn matches_pattern(pattern: &str, name: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::super::{
-        BrokerConfigKey, ConfigKey, broker_configs, is_simulated_broker_config, is_simulated_topic_config, topic_configs,
+        BrokerConfigKey, ConfigKey, broker_configs, is_simulated_broker_config, is_simulated_topic_config,
+        topic_configs,
     };
     use super::*;
 
@@ -124,7 +130,8 @@ mod tests {
         let broker_names = broker_configs().iter().map(|BrokerConfigKey { name, .. }| *name);
         let topic_names = topic_configs().iter().map(|ConfigKey { name, .. }| *name);
         let unsimulated = broker_names.filter(|name| !is_simulated_broker_config(name));
-        let mut names: Vec<&str> = unsimulated.chain(topic_names.filter(|name| !is_simulated_topic_config(name))).collect();
+        let mut names: Vec<&str> =
+            unsimulated.chain(topic_names.filter(|name| !is_simulated_topic_config(name))).collect();
         names.retain(|name| unsimulated_reason(name).is_none());
         names.sort_unstable();
         names.dedup();

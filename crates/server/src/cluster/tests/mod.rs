@@ -112,7 +112,9 @@ impl Cluster {
         let mut summaries = Vec::new();
         for _ in 0..seconds {
             self.now += SECOND;
-            alive.iter().for_each(|id| drop(self.heartbeat(*id, false, false)));
+            for id in alive.iter() {
+                self.heartbeat(*id, false, false);
+            }
             loop {
                 let outcome = self.controller.maybe_fence_stale_broker(&mut self.heartbeats, self.now);
                 summaries.extend(self.append(outcome.records));
@@ -208,7 +210,9 @@ impl Cluster {
                 let mut out = self.controller.topics().by_id(r.topic_id).unwrap().name.to_string();
                 let lists = [("isr", &r.isr), ("elr", &r.eligible_leader_replicas), ("last", &r.last_known_elr)];
                 for (name, list) in lists {
-                    list.iter().for_each(|list| out += &format!(" {name}{list:?}"));
+                    for list in list.iter() {
+                        out += &format!(" {name}{list:?}");
+                    }
                 }
                 if r.leader != LEADER_NO_CHANGE {
                     out += &format!(" leader {}", r.leader);

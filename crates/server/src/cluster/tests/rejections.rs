@@ -13,7 +13,8 @@ use crate::wire::messages::{
 fn error_messages_match_kafka() {
     let mut cluster = Cluster::new();
     cluster.create_topic("a.b", &[1, 2, 3], &[]);
-    let mut alter_topic = |name: &str, value: &str| cluster.alter_config(ResourceType::Topic, "a.b", name, Some(value)).1;
+    let mut alter_topic =
+        |name: &str, value: &str| cluster.alter_config(ResourceType::Topic, "a.b", name, Some(value)).1;
     assert_eq!(alter_topic("nosuch", "1"), "Unknown topic config name: nosuch");
     assert_eq!(
         alter_topic("retention.ms", "-5"),
@@ -42,8 +43,7 @@ fn error_messages_match_kafka() {
     let rejection = check_dynamic_broker_configs(true, configs).unwrap_err();
     assert_eq!(rejection.message.as_deref(), Some("Cannot update these configs dynamically: Set(num.partitions)"));
     let rejection = check_dynamic_broker_configs(false, [("listeners", "PLAINTEXT://:1")]).unwrap_err();
-    let expected =
-        "Cannot update these configs at default cluster level, broker id must be specified: Set(listeners)";
+    let expected = "Cannot update these configs at default cluster level, broker id must be specified: Set(listeners)";
     assert_eq!(rejection.message.as_deref(), Some(expected));
 }
 
@@ -164,7 +164,10 @@ fn create_partitions_rejects_invalid_requests() {
     let decrease = "The topic a currently has 2 partition(s); -1 would not be an increase.";
     assert_eq!(try_create("a", -1, None), (ErrorCode::INVALID_PARTITIONS, decrease.into()));
     let count_mismatch = "Attempted to add 1 additional partition(s), but only 2 assignment(s) were specified.";
-    assert_eq!(try_create("a", 3, Some(&[&[1, 2], &[1, 2]])), (ErrorCode::INVALID_REPLICA_ASSIGNMENT, count_mismatch.into()));
+    assert_eq!(
+        try_create("a", 3, Some(&[&[1, 2], &[1, 2]])),
+        (ErrorCode::INVALID_REPLICA_ASSIGNMENT, count_mismatch.into())
+    );
     assert_eq!(try_create("zz", 3, None), (ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, String::new()));
     assert_eq!(try_create("a", 20_000, None), (ErrorCode::UNKNOWN_SERVER_ERROR, String::new()));
     assert_eq!(try_create("a", 3, None), (ErrorCode::NONE, String::new()));
@@ -188,7 +191,10 @@ fn delete_topics_rejects_invalid_requests() {
     };
     let single_result = |message: &str, deleted| (vec![message.to_string()], deleted);
     let nil = Uuid::nil();
-    assert_eq!(try_delete(&[(Some("a"), unknown)]), single_result("You may not specify both topic name and topic id.", 0));
+    assert_eq!(
+        try_delete(&[(Some("a"), unknown)]),
+        single_result("You may not specify both topic name and topic id.", 0)
+    );
     assert_eq!(try_delete(&[(None, nil)]), single_result("Neither topic name nor id were specified.", 0));
     assert_eq!(try_delete(&[(Some("q"), nil), (Some("q"), nil)]), single_result("Duplicate topic name.", 0));
     assert_eq!(try_delete(&[(None, unknown), (None, unknown)]), single_result("Duplicate topic id.", 0));
@@ -223,7 +229,8 @@ fn rejects_invalid_reassignments_and_elections() {
     assert_eq!(try_reassign("zz", 0, Some(&[1]), true), "Unable to find a topic named zz.");
     assert_eq!(try_reassign("a", 0, Some(&[1, 2, 3]), false), "The replication factor is changed from 2 to 3");
     assert_eq!(try_reassign("a", 0, Some(&[1, 3]), false), "NONE");
-    let rejection = cluster.controller.elect_leaders(&ElectLeadersRequest::default().with_election_type(5)).unwrap_err();
+    let rejection =
+        cluster.controller.elect_leaders(&ElectLeadersRequest::default().with_election_type(5)).unwrap_err();
     assert_eq!(rejection, ApiError::new(ErrorCode::INVALID_REQUEST, "Unknown election type 5"));
 }
 
@@ -279,14 +286,22 @@ fn rejects_invalid_broker_registrations() {
     assert_eq!(registration_error(base_request().with_cluster_id(text("nope"))), ErrorCode::INCONSISTENT_CLUSTER_ID);
     for (directories, case) in [(&[][..], "none"), (&[99], "reserved"), (&[107, 107], "twice"), (&[101], "another's")] {
         let directories = directories.iter().copied().map(Uuid::from_u128).collect();
-        assert_eq!(registration_error(base_request().with_log_dirs(directories)), ErrorCode::INVALID_REGISTRATION, "{case}");
+        assert_eq!(
+            registration_error(base_request().with_log_dirs(directories)),
+            ErrorCode::INVALID_REGISTRATION,
+            "{case}"
+        );
     }
     assert_eq!(registration_error(base_request()), ErrorCode::INVALID_REGISTRATION, "it names no metadata.version");
     let feature = crate::wire::messages::broker_registration_request::Feature::default()
         .with_name(text("metadata.version"))
         .with_min_supported_version(7)
         .with_max_supported_version(27);
-    assert_eq!(registration_error(base_request().with_features(vec![feature])), ErrorCode::UNSUPPORTED_VERSION, "no group.version");
+    assert_eq!(
+        registration_error(base_request().with_features(vec![feature])),
+        ErrorCode::UNSUPPORTED_VERSION,
+        "no group.version"
+    );
     let mut alter = |id| cluster.alter_config(ResourceType::Broker, id, "log.cleaner.threads", Some("2")).1;
     assert_eq!(alter("x"), "Unable to parse broker name as a base 10 number.");
     assert_eq!(alter("-2"), "Invalid negative broker ID.");

@@ -31,8 +31,9 @@ impl KafkaController {
             // A broker that is shutting down has been told to stop following, but it still needs to know when it loses
             // leadership.
             let is_active = self.image.brokers().is_active(broker);
-            let is_old_or_new_leader =
-                |change: &Change| change.to.leader == broker || change.from.as_ref().is_some_and(|from| from.leader == broker);
+            let is_old_or_new_leader = |change: &Change| {
+                change.to.leader == broker || change.from.as_ref().is_some_and(|from| from.leader == broker)
+            };
             let to_notify: Vec<TopicPartition> =
                 with_new_epoch().filter(|it| is_active || is_old_or_new_leader(it)).map(|it| it.tp.clone()).collect();
             let is_new = |change: &&Change| change.from.as_ref().is_none_or(|from| !from.replicas.contains(&broker));
@@ -42,8 +43,9 @@ impl KafkaController {
         self.send_update_metadata(&brokers, &changes.iter().map(|it| it.tp.clone()).collect::<Vec<_>>(), ctx);
         for broker in brokers {
             let removed = changes.iter().filter(|it| it.removed_replicas().any(|id| id == broker));
-            let with_epoch =
-                |epochs_back: i32| removed.clone().map(|it| (it.tp.clone(), it.to.leader_epoch - epochs_back)).collect::<Vec<_>>();
+            let with_epoch = |epochs_back: i32| {
+                removed.clone().map(|it| (it.tp.clone(), it.to.leader_epoch - epochs_back)).collect::<Vec<_>>()
+            };
             // Stop the replica in the last epoch in which it was assigned.
             self.send_stop_replica(broker, &with_epoch(1), false, ctx);
             self.send_stop_replica(broker, &with_epoch(0), true, ctx);
@@ -54,7 +56,9 @@ impl KafkaController {
     /// which is harmless.
     pub(super) fn broadcast_state(&mut self, partitions: &[TopicPartition], ctx: &mut Ctx<'_>) {
         let brokers = self.live_brokers();
-        brokers.iter().for_each(|broker| self.send_leader_and_isr(*broker, partitions, |_| false, ctx));
+        for broker in brokers.iter() {
+            self.send_leader_and_isr(*broker, partitions, |_| false, ctx);
+        }
         self.send_update_metadata(&brokers, partitions, ctx);
     }
 
@@ -66,7 +70,8 @@ impl KafkaController {
         &self,
         partitions: impl IntoIterator<Item = &'a TopicPartition>,
     ) -> impl Iterator<Item = (&TopicInfo, Vec<i32>)> {
-        let with_topic_info = |(name, indexes): (Arc<str>, Vec<i32>)| Some((self.image.topics().by_name(&name)?, indexes));
+        let with_topic_info =
+            |(name, indexes): (Arc<str>, Vec<i32>)| Some((self.image.topics().by_name(&name)?, indexes));
         by_topic(partitions).into_iter().filter_map(with_topic_info)
     }
 
@@ -124,7 +129,8 @@ impl KafkaController {
 
     pub(super) fn send_update_metadata(&mut self, brokers: &[i32], partitions: &[TopicPartition], ctx: &mut Ctx<'_>) {
         let topic = |(topic, indexes): (&TopicInfo, Vec<i32>)| {
-            let states = indexes.into_iter().map(|index| self.update_metadata_partition(index, &topic.partitions[&index]));
+            let states =
+                indexes.into_iter().map(|index| self.update_metadata_partition(index, &topic.partitions[&index]));
             UpdateMetadataTopic {
                 topic_name: to_str_bytes(&topic.name),
                 topic_id: topic.id,
@@ -135,7 +141,11 @@ impl KafkaController {
         self.send_update_metadata_topics(brokers, topics, ctx);
     }
 
-    pub(super) fn update_metadata_partition(&self, partition_index: i32, partition: &PartitionRegistration) -> UpdateMetadataPartition {
+    pub(super) fn update_metadata_partition(
+        &self,
+        partition_index: i32,
+        partition: &PartitionRegistration,
+    ) -> UpdateMetadataPartition {
         let offline = self.image.brokers().offline_replicas(partition);
         let is_offline = |id: &i32| offline.contains(id) || !self.image.brokers().is_active(*id);
         UpdateMetadataPartition {
@@ -150,7 +160,12 @@ impl KafkaController {
         }
     }
 
-    pub(super) fn send_update_metadata_topics(&mut self, brokers: &[i32], topic_states: Vec<UpdateMetadataTopic>, ctx: &mut Ctx<'_>) {
+    pub(super) fn send_update_metadata_topics(
+        &mut self,
+        brokers: &[i32],
+        topic_states: Vec<UpdateMetadataTopic>,
+        ctx: &mut Ctx<'_>,
+    ) {
         let endpoint = |listener: &BrokerEndpoint| LiveEndpoint {
             port: listener.port.into(),
             host: listener.host.clone(),
@@ -217,7 +232,9 @@ impl KafkaController {
     pub(super) fn handle_broker_response(&mut self, broker: i32, request: &ControlBody, response: &ControlBody) {
         match (request, response) {
             (_, ControlBody::LeaderAndIsrResponse(response)) => self.record_offline_replicas(broker, response),
-            (ControlBody::StopReplica(request), ControlBody::StopReplicaResponse(response)) if response.error_code == 0 => {
+            (ControlBody::StopReplica(request), ControlBody::StopReplicaResponse(response))
+                if response.error_code == 0 =>
+            {
                 self.handle_replicas_stopped(broker, request);
             }
             _ => {}
@@ -233,7 +250,11 @@ impl KafkaController {
             }
         }
         if self.offline_replicas.len() > old_count {
-            self.tasks.extend([Task::Repair(Repair::Leaders), Task::Repair(Repair::Isrs), Task::ResendState(vec![broker])]);
+            self.tasks.extend([
+                Task::Repair(Repair::Leaders),
+                Task::Repair(Repair::Isrs),
+                Task::ResendState(vec![broker]),
+            ]);
         }
     }
 }

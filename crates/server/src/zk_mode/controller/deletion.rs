@@ -77,8 +77,11 @@ impl KafkaController {
             ..self.update_metadata_partition(index, partition)
         };
         let partition_states = (0..).zip(&deletion.assignment.partitions).map(state).collect();
-        let deleted_topic =
-            UpdateMetadataTopic { topic_name: to_str_bytes(topic), topic_id: deletion.assignment.topic_id, partition_states };
+        let deleted_topic = UpdateMetadataTopic {
+            topic_name: to_str_bytes(topic),
+            topic_id: deletion.assignment.topic_id,
+            partition_states,
+        };
         self.send_update_metadata_topics(brokers, vec![deleted_topic], ctx);
         for broker in brokers.iter().filter(|broker| deletion.pending_brokers.contains(broker)) {
             let hosted = deletion.partitions(topic).filter(|(_, replicas)| replicas.contains(broker));
@@ -92,7 +95,9 @@ impl KafkaController {
         for topic in &request.topic_states {
             let is_deleted =
                 topic.partition_states.iter().all(|it| it.delete_partition && it.leader_epoch == DURING_DELETE);
-            let Some(deletion) = self.topics_being_deleted.get_mut(&*topic.topic_name).filter(|_| is_deleted) else { continue };
+            let Some(deletion) = self.topics_being_deleted.get_mut(&*topic.topic_name).filter(|_| is_deleted) else {
+                continue;
+            };
             if deletion.pending_brokers.remove(&broker) && deletion.pending_brokers.is_empty() {
                 self.tasks.push_back(Task::RemoveTopic((*topic.topic_name).into()));
             }

@@ -5,17 +5,17 @@
 //! before it's sent to the brokers (`broker_requests`). A new controller starts empty and reads everything, so this guarantees
 //! that it sees every change that any broker was told about.
 
+mod broker_requests;
 mod deletion;
 mod partitions;
 mod requests;
-mod broker_requests;
 mod watches;
 
-pub(super) use requests::{rejection_response, reject_shutdown};
+pub(super) use requests::{reject_shutdown, rejection_response};
 
-use super::zk_client::{self, Call, KafkaZkClient, create, watch_children, watch_exists};
 use super::channel::{Channel, Outcome};
 use super::election::ControllerEpoch;
+use super::zk_client::{self, Call, KafkaZkClient, create, watch_children, watch_exists};
 use super::znodes::{self, Assignment, Entity};
 use crate::base::{ConnId, SimDuration, SimTime, SortedMap, SortedSet, TopicPartition, earlier};
 use crate::broker::{ConfigLayers, Delegated};
@@ -112,7 +112,9 @@ impl KafkaController {
     /// Creates a controller that hasn't read anything yet. It copies the broker configs from its host broker's image.
     pub(super) fn new(epoch: ControllerEpoch, settings: ControllerSettings, broker_image: &Controller) -> Self {
         let mut image = Controller::on_zookeeper(settings);
-        for ((kind, name), configs) in broker_image.configs().iter().filter(|((kind, _), _)| *kind == ResourceType::Broker) {
+        for ((kind, name), configs) in
+            broker_image.configs().iter().filter(|((kind, _), _)| *kind == ResourceType::Broker)
+        {
             image.replace_configs_of(*kind, name, configs);
         }
         let reads = watches::INITIAL_READS.map(Task::Read);
@@ -187,7 +189,9 @@ impl KafkaController {
     pub(super) fn resign(self, ctx: &mut Ctx<'_>) -> Vec<(Delegated, ResponseKind)> {
         log!(ctx, Info, KAFKA_CONTROLLER, "Resigned");
         ctx.fact(Fact::ControllerInactive { epoch: self.epoch.number });
-        self.channels.values().for_each(|channel| channel.close(ctx));
+        for channel in self.channels.values() {
+            channel.close(ctx);
+        }
         let mut responses = Vec::from(self.responses);
         for task in self.tasks {
             let delegated = match task {
@@ -238,7 +242,13 @@ impl KafkaController {
     }
 
     /// Resumes the task that was waiting for ZooKeeper.
-    pub(super) fn resume_task(&mut self, Step(pending): Step, results: &[Call], zk_client: &mut KafkaZkClient, ctx: &mut Ctx<'_>) {
+    pub(super) fn resume_task(
+        &mut self,
+        Step(pending): Step,
+        results: &[Call],
+        zk_client: &mut KafkaZkClient,
+        ctx: &mut Ctx<'_>,
+    ) {
         self.is_busy = false;
         let io = &mut Io { zk_client, ctx };
         if results.iter().any(is_failed_write) {
@@ -247,7 +257,11 @@ impl KafkaController {
         }
         match pending {
             PendingZkCall::Watches if results[0].error().is_some() => {
-                self.send_zk_batch(PendingZkCall::Writes, vec![create(znodes::FEATURE, Some(znodes::NO_FEATURES.into()))], io);
+                self.send_zk_batch(
+                    PendingZkCall::Writes,
+                    vec![create(znodes::FEATURE, Some(znodes::NO_FEATURES.into()))],
+                    io,
+                );
             }
             PendingZkCall::Watches | PendingZkCall::Writes => {}
             PendingZkCall::Read(read) => self.handle_read_result(read, results, io),
@@ -267,8 +281,12 @@ impl KafkaController {
         for topic in self.image.topics().iter() {
             ctx.fact(Fact::TopicCreated { topic: topic.name.clone(), id: topic.id });
         }
-        partitions.iter().for_each(|tp| ctx.fact(self.partition(tp).changed_fact(tp.clone())));
-        self.topics_being_deleted.keys().for_each(|topic| ctx.fact(Fact::TopicDeleted { topic: topic.clone() }));
+        for tp in partitions.iter() {
+            ctx.fact(self.partition(tp).changed_fact(tp.clone()));
+        }
+        for topic in self.topics_being_deleted.keys() {
+            ctx.fact(Fact::TopicDeleted { topic: topic.clone() });
+        }
         let brokers = self.live_brokers();
         self.send_update_metadata(&brokers, &[], ctx);
         self.broadcast_state(&partitions, ctx);
@@ -280,12 +298,17 @@ impl KafkaController {
         let delete_election_znode = Task::DeleteZnodes(vec![znodes::PREFERRED_ELECTION.into()]);
         let reads = watches::READS_WHEN_READY.map(Task::Read).into_iter().chain([delete_election_znode]);
         self.run_next(repairs.into_iter().chain([Task::CreatePartitions, Task::ResumeReassignments]).chain(reads));
-        self.next_rebalance_at = self.config_layers().boolean("auto.leader.rebalance.enable").then(|| ctx.after(FIRST_LEADER_REBALANCE_DELAY));
+        self.next_rebalance_at = self
+            .config_layers()
+            .boolean("auto.leader.rebalance.enable")
+            .then(|| ctx.after(FIRST_LEADER_REBALANCE_DELAY));
     }
 
     /// Puts `tasks` at the front of the queue, in order.
     fn run_next(&mut self, tasks: impl IntoIterator<Item = Task, IntoIter: DoubleEndedIterator>) {
-        tasks.into_iter().rev().for_each(|task| self.tasks.push_front(task));
+        for task in tasks.into_iter().rev() {
+            self.tasks.push_front(task);
+        }
     }
 
     fn send_zk_batch(&mut self, pending: PendingZkCall, ops: Vec<Op>, io: &mut Io<'_, '_>) {

@@ -64,8 +64,9 @@ impl Change {
     }
 
     fn is_reassigned(&self) -> bool {
-        let replica_lists =
-            |partition: &PartitionRegistration| [&partition.replicas, &partition.adding_replicas, &partition.removing_replicas].map(Vec::clone);
+        let replica_lists = |partition: &PartitionRegistration| {
+            [&partition.replicas, &partition.adding_replicas, &partition.removing_replicas].map(Vec::clone)
+        };
         self.from.as_deref().is_some_and(|from| replica_lists(from) != replica_lists(&self.to))
     }
 }
@@ -107,7 +108,11 @@ impl KafkaController {
         let change = |record: &VersionedRecord| {
             let MetadataRecord::PartitionChange(change_record) = &record.record else { return None };
             let topic = self.image.topics().by_id(change_record.topic_id)?;
-            let change = make_change(topic, change_record.partition_id, topic.partitions[&change_record.partition_id].merge(change_record));
+            let change = make_change(
+                topic,
+                change_record.partition_id,
+                topic.partitions[&change_record.partition_id].merge(change_record),
+            );
             Some((change.tp.clone(), change))
         };
         records.iter().filter_map(change).collect::<SortedMap<_, _>>().into_values().collect()
@@ -125,7 +130,8 @@ impl KafkaController {
     /// Records whether a broker can serve its replica of a partition.
     pub(super) fn set_offline(&mut self, tp: &TopicPartition, broker: i32, is_offline: bool) {
         let replica = (tp.clone(), broker);
-        let has_changed = if is_offline { self.offline_replicas.insert(replica) } else { self.offline_replicas.remove(&replica) };
+        let has_changed =
+            if is_offline { self.offline_replicas.insert(replica) } else { self.offline_replicas.remove(&replica) };
         let topic = self.image.topics().by_name(&tp.topic).filter(|_| has_changed);
         if let Some((topic_id, partition)) =
             topic.and_then(|it| Some((it.id, it.partitions.get(&tp.partition)?.clone())))
@@ -153,7 +159,8 @@ impl KafkaController {
         ops.extend(new.iter().map(|change| create(znodes::partition_path(&change.tp), None)));
         // A state znode must never list a replica that isn't in the assignment, because the controller can die between
         // writes.
-        let adding: Vec<&Change> = reassigned.iter().copied().filter(|it| it.removed_replicas().next().is_none()).collect();
+        let adding: Vec<&Change> =
+            reassigned.iter().copied().filter(|it| it.removed_replicas().next().is_none()).collect();
         ops.extend(self.assignment_writes(&adding));
         ops.extend(changes.iter().map(|Change { tp, from, to, .. }| {
             let (path, state) = (znodes::state_path(tp), znodes::encode_state(to, self.epoch.number));
@@ -227,8 +234,12 @@ impl KafkaController {
             let has_live_leader = from.has_leader() && !offline.contains(&from.leader);
             let live_isr: Vec<i32> = from.isr.iter().copied().filter(|id| !offline.contains(id)).collect();
             let to = match repair {
-                Repair::Leaders if !has_live_leader => self.image.without_replicas(topic, from, |id| offline.contains(&id)),
-                Repair::Isrs | Repair::AfterFailover if has_live_leader => PartitionRegistration { isr: live_isr, ..from.clone() },
+                Repair::Leaders if !has_live_leader => {
+                    self.image.without_replicas(topic, from, |id| offline.contains(&id))
+                }
+                Repair::Isrs | Repair::AfterFailover if has_live_leader => {
+                    PartitionRegistration { isr: live_isr, ..from.clone() }
+                }
                 Repair::AfterFailover => {
                     let isr = if live_isr.is_empty() { from.isr.clone() } else { live_isr };
                     PartitionRegistration { leader: LEADER_NONE, isr, ..from.clone() }
@@ -250,11 +261,13 @@ impl KafkaController {
                 > preferred.len() * percentage.min(100)
         };
         let imbalanced: Vec<i32> = self.live_brokers().into_iter().filter(is_imbalanced).collect();
-        let mut changes = self.changes_from_records(&self.image.maybe_balance_partition_leaders().records, Change::by_controller);
+        let mut changes =
+            self.changes_from_records(&self.image.maybe_balance_partition_leaders().records, Change::by_controller);
         changes.retain(|Change { to, .. }| {
             to.has_preferred_leader() && imbalanced.contains(&to.leader) && !to.is_reassigning()
         });
-        self.next_rebalance_at = Some(io.ctx.after(self.config_layers().seconds("leader.imbalance.check.interval.seconds")));
+        self.next_rebalance_at =
+            Some(io.ctx.after(self.config_layers().seconds("leader.imbalance.check.interval.seconds")));
         self.write_changes(changes, io);
     }
 

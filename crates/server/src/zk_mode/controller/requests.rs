@@ -21,7 +21,9 @@ pub(in super::super) fn rejection_response(request: &Request, api_error: &ApiErr
     let mut response = error_response(&request.body, request.version, api_error.error, api_error.message.as_deref());
     // Kafka's error response for this API only has the error code's default message.
     if let (ResponseKind::AlterClientQuotas(body), Some(message)) = (&mut response, &api_error.message) {
-        body.entries.iter_mut().for_each(|entry| entry.error_message = Some(to_str_bytes(message)));
+        for entry in body.entries.iter_mut() {
+            entry.error_message = Some(to_str_bytes(message));
+        }
     }
     response
 }
@@ -40,8 +42,10 @@ fn send_shutdown_response(
 ) {
     let remaining =
         |tp: &TopicPartition| RemainingPartition { topic_name: to_str_bytes(&tp.topic), partition_index: tp.partition };
-    let response =
-        ControlledShutdownResponse { error_code: error.0, remaining_partitions: still_led.iter().map(remaining).collect() };
+    let response = ControlledShutdownResponse {
+        error_code: error.0,
+        remaining_partitions: still_led.iter().map(remaining).collect(),
+    };
     ctx.send(conn, Message::Control(Arc::new(request.answer(ControlBody::ControlledShutdownResponse(response)))));
 }
 
@@ -69,7 +73,11 @@ impl KafkaController {
                     Ok(_) => {
                         // The request stays at the front of the queue until it gets its block.
                         self.run_next([Task::Request(Box::new(delegated))]);
-                        return self.send_zk_batch(PendingZkCall::ReadProducerIdBlock, vec![get_data(znodes::PRODUCER_IDS)], io);
+                        return self.send_zk_batch(
+                            PendingZkCall::ReadProducerIdBlock,
+                            vec![get_data(znodes::PRODUCER_IDS)],
+                            io,
+                        );
                     }
                     Err(error) => Err(error),
                 }
@@ -108,7 +116,11 @@ impl KafkaController {
         };
         match block.znode().and_then(|(data, stat)| Some((znodes::decode_next_producer_id(data)?, stat.version))) {
             Some((first, version)) => {
-                let write = set_data(znodes::PRODUCER_IDS, znodes::encode_producer_id_block(request.broker_id.0, first), version);
+                let write = set_data(
+                    znodes::PRODUCER_IDS,
+                    znodes::encode_producer_id_block(request.broker_id.0, first),
+                    version,
+                );
                 self.send_zk_batch(PendingZkCall::WriteProducerIdBlock(first), vec![write], io);
             }
             None => self.respond_to_first_request(
@@ -133,7 +145,12 @@ impl KafkaController {
     }
 
     /// Moves a broker's leaderships to other in-sync replicas, and removes it from the ISRs where it's a follower.
-    pub(super) fn handle_controlled_shutdown(&mut self, conn: ConnId, request: Arc<ControlMessage>, io: &mut Io<'_, '_>) {
+    pub(super) fn handle_controlled_shutdown(
+        &mut self,
+        conn: ConnId,
+        request: Arc<ControlMessage>,
+        io: &mut Io<'_, '_>,
+    ) {
         let ControlBody::ControlledShutdown(body) = &request.body else { return };
         let (broker_id, broker_epoch) = (body.broker_id, body.broker_epoch);
         let error = match self.image.brokers().registration(broker_id) {
@@ -179,12 +196,14 @@ fn alter_partition(image: &Controller, request: &AlterPartitionRequest) -> Resul
     let (mut image, mut request) = (image.clone(), request.clone());
     for topic in &mut request.topics {
         for requested in &mut topic.partitions {
-            let current = image.topics().by_id(topic.topic_id).and_then(|it| it.partitions.get(&requested.partition_index));
+            let current =
+                image.topics().by_id(topic.topic_id).and_then(|it| it.partitions.get(&requested.partition_index));
             let Some(current) = current.cloned() else { continue };
             // Accept a retry from a leader that lost the response. No LeaderAndIsr would ever tell it that its change
             // succeeded.
             let isr = requested.new_isr.iter().chain(requested.new_isr_with_epochs.iter().map(|it| &it.broker_id));
-            if requested.partition_epoch < current.partition_epoch && isr.map(|id| id.0).eq(current.isr.iter().copied()) {
+            if requested.partition_epoch < current.partition_epoch && isr.map(|id| id.0).eq(current.isr.iter().copied())
+            {
                 requested.partition_epoch = current.partition_epoch;
             }
             // The controller completes reassignments in separate steps.
@@ -192,7 +211,8 @@ fn alter_partition(image: &Controller, request: &AlterPartitionRequest) -> Resul
                 let offline = image.brokers().offline_replicas(&current);
                 let without_reassignment = current.without_reassignment();
                 image.replay(
-                    &without_reassignment.replacing_record(topic.topic_id, requested.partition_index, |id| offline.contains(&id)),
+                    &without_reassignment
+                        .replacing_record(topic.topic_id, requested.partition_index, |id| offline.contains(&id)),
                     0,
                 );
             }

@@ -3,8 +3,8 @@
 //! A watch fires once and carries no data. The controller rereads the znode, which sets the next watch, and compares it
 //! with its own state. It discovers every topic this way, even one that its own broker created.
 
-use super::super::zk_client::{Call, get_data, watch_children, watch_data, watch_exists};
 use super::super::channel::Channel;
+use super::super::zk_client::{Call, get_data, watch_children, watch_data, watch_exists};
 use super::super::znodes::{self, Assignment};
 use super::{Io, KafkaController, PendingZkCall, Repair, Task};
 use crate::base::TopicPartition;
@@ -86,18 +86,26 @@ impl KafkaController {
             }
             PendingZkRead::Brokers => self.process_broker_change(calls, io.ctx),
             PendingZkRead::Target(WatchTarget::Topics) => self.read_new_topics(calls[0].children(), io),
-            PendingZkRead::Target(WatchTarget::Topic(_)) | PendingZkRead::Topics => self.process_topic_change(calls, io),
+            PendingZkRead::Target(WatchTarget::Topic(_)) | PendingZkRead::Topics => {
+                self.process_topic_change(calls, io)
+            }
             PendingZkRead::States(partitions) => self.load_partition_states(&partitions, calls),
             PendingZkRead::Target(WatchTarget::Deletions) => self.process_topic_deletions(calls[0].children(), io.ctx),
             PendingZkRead::Target(WatchTarget::Reassignments) => self.process_reassignment_znode(&calls[1], io),
-            PendingZkRead::Target(WatchTarget::PreferredElection) => self.process_preferred_election_znode(&calls[1], io),
+            PendingZkRead::Target(WatchTarget::PreferredElection) => {
+                self.process_preferred_election_znode(&calls[1], io)
+            }
             PendingZkRead::Target(WatchTarget::LogDirEvents) => {
                 self.send_zk_batch(PendingZkCall::Read(PendingZkRead::LogDirEvents), read_children(get_data), io)
             }
             // The notification doesn't say which replicas failed, but the broker's LeaderAndIsr response does.
             PendingZkRead::LogDirEvents if !calls.is_empty() => {
-                let brokers = calls.iter().filter_map(|notification| znodes::decode_log_dir_event(notification.data())).collect();
-                self.run_next([Task::ResendState(brokers), Task::DeleteZnodes(calls.iter().map(|notification| notification.path().into()).collect())]);
+                let brokers =
+                    calls.iter().filter_map(|notification| znodes::decode_log_dir_event(notification.data())).collect();
+                self.run_next([
+                    Task::ResendState(brokers),
+                    Task::DeleteZnodes(calls.iter().map(|notification| notification.path().into()).collect()),
+                ]);
             }
             PendingZkRead::LogDirEvents => {}
         }
@@ -145,7 +153,9 @@ impl KafkaController {
         if !new.is_empty() {
             log!(ctx, Info, KAFKA_CONTROLLER, "New broker startup callback for {}", new);
         }
-        new.iter().for_each(|broker| ctx.fact(Fact::ZkMode(ZkModeFact::BrokerJoined { broker: *broker })));
+        for broker in new.iter() {
+            ctx.fact(Fact::ZkMode(ZkModeFact::BrokerJoined { broker: *broker }));
+        }
         self.send_update_metadata(&existing, &[], ctx);
         self.send_update_metadata(&new, &self.partitions_where(|_| true), ctx);
         let hosted = self.partitions_where(|partition| partition.replicas.iter().any(|id| new.contains(id)));
@@ -170,10 +180,14 @@ impl KafkaController {
             self.image.replay(&RemoveTopicRecord { topic_id }.into(), 0);
             io.ctx.fact(Fact::TopicDeleted { topic });
         }
-        let is_known = |name: &str| self.image.topics().by_name(name).is_some() || self.topics_being_deleted.contains_key(name);
+        let is_known =
+            |name: &str| self.image.topics().by_name(name).is_some() || self.topics_being_deleted.contains_key(name);
         let new = names.iter().filter(|name| !is_known(name) && check_topic_name(name).is_ok());
         let ops = new.flat_map(|name| {
-            [watch_data(znodes::child_path(znodes::TOPICS, name)), get_data(znodes::child_path(znodes::TOPIC_CONFIGS, name))]
+            [
+                watch_data(znodes::child_path(znodes::TOPICS, name)),
+                get_data(znodes::child_path(znodes::TOPIC_CONFIGS, name)),
+            ]
         });
         self.send_zk_batch(PendingZkCall::Read(PendingZkRead::Topics), ops.collect(), io);
     }
@@ -189,8 +203,10 @@ impl KafkaController {
                 continue;
             };
             let (by_name, by_id) = (self.image.topics().by_name(name), self.image.topics().by_id(assignment.topic_id));
-            let is_id_taken =
-                self.topics_with_new_partitions.iter().any(|(other, it)| **other != *name && it.topic_id == assignment.topic_id);
+            let is_id_taken = self
+                .topics_with_new_partitions
+                .iter()
+                .any(|(other, it)| **other != *name && it.topic_id == assignment.topic_id);
             if by_name.map(|it| it.id) == by_id.map(|it| it.id) && !is_id_taken {
                 self.topics_with_new_partitions.insert(name.into(), assignment);
             }
@@ -199,7 +215,9 @@ impl KafkaController {
             return self.run_next([Task::CreatePartitions]);
         }
         let partitions_of = |(name, assignment): (&Arc<str>, &Assignment)| {
-            (0..assignment.partitions.len() as i32).map(|index| TopicPartition::new(name.clone(), index)).collect::<Vec<_>>()
+            (0..assignment.partitions.len() as i32)
+                .map(|index| TopicPartition::new(name.clone(), index))
+                .collect::<Vec<_>>()
         };
         let partitions: Vec<TopicPartition> = self.topics_with_new_partitions.iter().flat_map(partitions_of).collect();
         let ops = partitions.iter().map(|tp| get_data(znodes::state_path(tp))).collect();

@@ -90,7 +90,9 @@ impl Lab {
     /// Creates a quorum and starts its nodes.
     pub(crate) fn new(seed: u64, voters: i32, observers: i32) -> Self {
         let mut lab = Self::idle(seed, voters, observers);
-        lab.ids().into_iter().for_each(|id| lab.start(id));
+        for id in lab.ids() {
+            lab.start(id);
+        }
         lab
     }
 
@@ -107,7 +109,9 @@ impl Lab {
             lab.nodes.get_mut(&id).expect("the node should exist").disk =
                 DurableRaftState { log, ..DurableRaftState::default() };
         }
-        lab.ids().into_iter().for_each(|id| lab.start(id));
+        for id in lab.ids() {
+            lab.start(id);
+        }
         lab
     }
 
@@ -197,7 +201,9 @@ impl Lab {
     }
 
     pub(crate) fn isolate(&mut self, id: i32) {
-        self.ids().into_iter().filter(|other| *other != id).for_each(|other| self.cut(id, other));
+        for other in self.ids().into_iter().filter(|other| *other != id) {
+            self.cut(id, other);
+        }
     }
 
     pub(crate) fn heal(&mut self) {
@@ -323,7 +329,8 @@ impl Lab {
             let (_, (to, incarnation, message)) = self.queue.pop_first().expect("the queue was checked above");
             return self.deliver(to, incarnation, message);
         }
-        let is_due = |node: &Node| node.replica.as_ref().and_then(Replica::next_deadline).is_some_and(|at| at <= self.now);
+        let is_due =
+            |node: &Node| node.replica.as_ref().and_then(Replica::next_deadline).is_some_and(|at| at <= self.now);
         let id = *self.nodes.iter().find(|(_, node)| is_due(node)).expect("a node should be due").0;
         self.input(id, |_, _| ());
     }
@@ -354,7 +361,8 @@ impl Lab {
                 let token = RequestToken(node.next_token);
                 node.next_token += 1;
                 node.pending_requests.insert(token.0, (from, correlation_id, api, version));
-                let is_handled = self.input(to, |replica, turn| replica.handle_request(token, version, &request.body, turn));
+                let is_handled =
+                    self.input(to, |replica, turn| replica.handle_request(token, version, &request.body, turn));
                 assert!(is_handled, "{api:?} is not a Raft request");
             }
             InFlightMessage::Response { from, correlation_id, api, version, frame } => {

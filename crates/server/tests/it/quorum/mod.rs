@@ -1,8 +1,8 @@
 //! Tests Raft across replicas: elections, faults, and invariants.
 
-mod responses;
-mod lab;
 mod failover;
+mod lab;
+mod responses;
 mod voters;
 
 use lab::{Lab, ms};
@@ -191,7 +191,9 @@ fn observers_replicate_but_do_not_count_toward_a_majority() {
         assert_eq!(lab.replica(observer).high_watermark(), lab.replica(leader).high_watermark());
     }
     let before = lab.committed_end_offset();
-    lab.ids().into_iter().filter(|id| *id != leader && *id < 100).for_each(|voter| lab.crash(voter));
+    for voter in lab.ids().into_iter().filter(|id| *id != leader && *id < 100) {
+        lab.crash(voter);
+    }
     lab.append(leader, "b");
     lab.run(ms(2_000));
     assert_eq!(lab.committed_end_offset(), before, "observers don't count toward a majority");
@@ -207,7 +209,9 @@ fn diverging_logs_are_truncated() {
     let kept = lab.replica(old).log().end_offset();
     // Only the observer can reach the old leader, so it also gets the records that will be truncated.
     let voters: Vec<i32> = lab.ids().into_iter().filter(|id| *id != old && *id < 100).collect();
-    voters.iter().for_each(|voter| lab.cut(old, *voter));
+    for voter in voters.iter() {
+        lab.cut(old, *voter);
+    }
     for n in 0..5 {
         lab.append(old, &format!("lost {n}"));
         lab.run(ms(50));
@@ -281,7 +285,9 @@ fn chaos(seed: u64, voters: i32) -> Lab {
         lab.run(ms(span));
     }
     lab.heal();
-    ids.iter().filter(|id| !lab.is_up(**id)).copied().collect::<Vec<_>>().into_iter().for_each(|id| lab.start(id));
+    for id in ids.iter().filter(|id| !lab.is_up(**id)).copied().collect::<Vec<_>>() {
+        lab.start(id);
+    }
     let leader = lab.elect();
     lab.append(leader, "last");
     lab.converge();

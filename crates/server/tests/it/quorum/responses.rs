@@ -106,7 +106,13 @@ fn fetch_responses_match_kafka() {
         };
         let partition = response.responses.first().map(|topic| topic.partitions[0].clone()).unwrap_or_default();
         let diverging = (partition.diverging_epoch.epoch, partition.diverging_epoch.end_offset);
-        (response.error_code, partition.error_code, partition.high_watermark, diverging, partition.current_leader.leader_id.0)
+        (
+            response.error_code,
+            partition.error_code,
+            partition.high_watermark,
+            diverging,
+            partition.current_leader.leader_id.0,
+        )
     };
     assert_eq!(fetch(leader, 18, epoch, 0, 0), (0, 0, hw, (-1, -1), leader));
     assert_eq!(fetch(leader, 18, epoch, 1, 0), (0, 0, hw, (0, 0), leader), "no record is from an earlier epoch");
@@ -130,10 +136,13 @@ fn describe_quorum_responses_match_kafka() {
     let (lab, leader, follower) = stable_quorum();
     let describe = |id: i32, version: i16, topic: &str, partition: i32| {
         let partition = describe_quorum_request::PartitionData::default().with_partition_index(partition);
-        let topic =
-            describe_quorum_request::TopicData::default().with_topic_name(topic_name(topic)).with_partitions(vec![partition]);
+        let topic = describe_quorum_request::TopicData::default()
+            .with_topic_name(topic_name(topic))
+            .with_partitions(vec![partition]);
         let request = DescribeQuorumRequest::default().with_topics(vec![topic]);
-        let ResponseKind::DescribeQuorum(response) = send_request(&lab, id, version, RequestKind::DescribeQuorum(request)) else {
+        let ResponseKind::DescribeQuorum(response) =
+            send_request(&lab, id, version, RequestKind::DescribeQuorum(request))
+        else {
             panic!("expected a DescribeQuorum response")
         };
         assert_eq!((response.error_code, response.error_message.as_deref()), (0, Some("")));
@@ -175,10 +184,12 @@ fn fetch_snapshot_responses_match_kafka() {
             .with_current_leader_epoch(epoch)
             .with_snapshot_id(snapshot)
             .with_position(position);
-        let topic =
-            fetch_snapshot_request::TopicSnapshot::default().with_name(topic_name(topic)).with_partitions(vec![partition]);
+        let topic = fetch_snapshot_request::TopicSnapshot::default()
+            .with_name(topic_name(topic))
+            .with_partitions(vec![partition]);
         let request = FetchSnapshotRequest::default().with_max_bytes(5).with_topics(vec![topic]);
-        let ResponseKind::FetchSnapshot(response) = send_request(&lab, id, 1, RequestKind::FetchSnapshot(request)) else {
+        let ResponseKind::FetchSnapshot(response) = send_request(&lab, id, 1, RequestKind::FetchSnapshot(request))
+        else {
             panic!("expected a FetchSnapshot response")
         };
         let chunk = response.topics.first().map(|topic| topic.partitions[0].unaligned_records.clone());

@@ -23,7 +23,9 @@ fn an_observer_becomes_a_voter() {
     // A majority is now three of four, so two aren't enough.
     let leader = lab.leader().unwrap();
     let others: Vec<i32> = [1, 2, 3].into_iter().filter(|id| *id != leader).collect();
-    others.iter().for_each(|id| lab.crash(*id));
+    for id in others.iter() {
+        lab.crash(*id);
+    }
     let committed = lab.committed_end_offset();
     lab.append(leader, "lonely");
     lab.run(ms(1_000));
@@ -92,11 +94,11 @@ fn invariants_hold_while_the_voters_change() {
             lab.run(ms(span));
         }
         lab.heal();
-        lab.ids().into_iter().for_each(|id| {
+        for id in lab.ids() {
             if !lab.is_up(id) {
                 lab.start(id)
             }
-        });
+        }
         lab.elect();
         lab.converge();
         let leader = lab.leader().unwrap();

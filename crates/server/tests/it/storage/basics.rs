@@ -23,16 +23,16 @@ fn log_with(config: LogConfig) -> Log {
 #[test]
 fn a_segment_rolls_by_record_time_or_when_an_index_is_full() {
     let mut by_time = log_with(LogConfig { segment_ms: 1_000, ..LogConfig::default() });
-    [0, 900, 1_000, 1_001, 500, 2_002].iter().for_each(|at| {
+    for at in [0, 900, 1_000, 1_001, 500, 2_002].iter() {
         plain_batch(*at).append_to(&mut by_time, 0);
-    });
+    }
     assert_eq!(base_offsets(&by_time), [0, 3, 5], "more than segment.ms, counted from the segment's first batch");
     let batch_size = plain_batch(0).bytes().len();
     let mut by_index =
         log_with(LogConfig { index_interval_bytes: batch_size - 1, segment_index_bytes: 36, ..LogConfig::default() });
-    (0..8).for_each(|at| {
+    for at in 0..8 {
         plain_batch(at).append_to(&mut by_index, 0);
-    });
+    }
     // The offset index has room for 4 entries. The time index has room for 3 and reserves the last one.
     assert_eq!(base_offsets(&by_index), [0, 3, 6]);
     let mut without_time = log_with(LogConfig { segment_ms: 1_000, ..LogConfig::default() });
@@ -60,9 +60,9 @@ fn a_segment_rolls_when_offsets_are_too_far_apart() {
 fn a_follower_appends_the_leaders_bytes_unchanged() {
     let mut leader = log_with(LogConfig::default());
     let mut follower = leader.clone();
-    [(0, 0), (1, 0), (2, 5)].iter().for_each(|(at, epoch)| {
+    for (at, epoch) in [(0, 0), (1, 0), (2, 5)].iter() {
         plain_batch(*at).append_to(&mut leader, *epoch);
-    });
+    }
     let no_limit = ReadLimit { upto_offset: 3, max_bytes: 1 << 20, at_least_one: true };
     let bytes = leader.read(0, no_limit).unwrap();
     assert_eq!(follower.append_as_follower(&bytes.slice(..50), 5), Ok(None), "no complete batch");
@@ -131,9 +131,9 @@ fn sequence_numbers_wrap() {
 #[test]
 fn truncating_inside_a_batch_removes_the_whole_batch() {
     let mut log = log_with(LogConfig::default());
-    (0..3).for_each(|at| {
+    for at in 0..3 {
         Batch { timestamps: vec![at; 4], value_size: 5, ..Batch::default() }.append_to(&mut log, at as i32);
-    });
+    }
     log.advance_high_watermark(12);
     assert!(!log.truncate_to(12));
     assert!(log.truncate_to(6));
@@ -156,9 +156,9 @@ fn a_log_start_offset_past_the_surviving_data_empties_the_log() {
     let partition_log = log_mut(&mut disk);
     plain_batch(0).append_to(partition_log, 0);
     partition_log.flush();
-    (1..5).for_each(|at| {
+    for at in 1..5 {
         plain_batch(at).append_to(partition_log, 0);
-    });
+    }
     partition_log.advance_high_watermark(5);
     partition_log.advance_log_start(4);
     disk.write_checkpoint(terrarium_server::storage::Checkpoint::LogStart);
@@ -171,10 +171,12 @@ fn a_log_start_offset_past_the_surviving_data_empties_the_log() {
 #[test]
 fn a_snapshot_shares_what_did_not_change() {
     let mut disk = Disk::default();
-    (0..3).for_each(|n| disk.create(TopicPartition::new("t", n), 1 << 20));
-    (0..100).for_each(|at| {
+    for n in 0..3 {
+        disk.create(TopicPartition::new("t", n), 1 << 20);
+    }
+    for at in 0..100 {
         plain_batch(at).append_to(log_mut(&mut disk), 0);
-    });
+    }
     let snapshot = disk.clone();
     let address = |disk: &Disk, n| disk.log(&TopicPartition::new("t", n)).map(std::ptr::from_ref).unwrap();
     plain_batch(100).append_to(log_mut(&mut disk), 0);

@@ -1,6 +1,6 @@
 //! Compacts a log repeatedly and compares it with a plain map of each key's latest value.
 
-use crate::storage::{Batch, disk, describe_state, log, log_mut};
+use crate::storage::{Batch, describe_state, disk, log, log_mut};
 use terrarium_base::{Rng, SimTime, SortedMap};
 use terrarium_protocol::wire::control;
 use terrarium_protocol::wire::records::{self, ProducerStamp, Record};
@@ -42,7 +42,8 @@ fn read_all(log: &Log) -> Vec<(i64, Record)> {
         assert!(!batches.is_empty(), "a read at {offset} should make progress");
         for (header, batch) in batches {
             let is_aborted = aborted.iter().any(|transaction| {
-                transaction.producer_id == header.producer_id && (transaction.first_offset..=transaction.last_offset).contains(&header.base_offset)
+                transaction.producer_id == header.producer_id
+                    && (transaction.first_offset..=transaction.last_offset).contains(&header.base_offset)
             });
             if !(header.is_control() || header.is_transactional() && is_aborted) {
                 consumed.extend(

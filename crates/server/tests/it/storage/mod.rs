@@ -3,8 +3,8 @@
 
 mod basics;
 mod compaction;
-mod random_operations;
 mod power_loss;
+mod random_operations;
 mod real_broker;
 mod retention;
 mod transactions;

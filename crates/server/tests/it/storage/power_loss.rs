@@ -1,7 +1,7 @@
 //! Tests what survives a process crash, a power loss, and a clean shutdown, and that recovery keeps every complete
 //! batch.
 
-use crate::storage::{Batch, disk, describe_state, log, log_mut, at_second, tp};
+use crate::storage::{Batch, at_second, describe_state, disk, log, log_mut, tp};
 use terrarium_base::SimDuration;
 use terrarium_server::storage::{Checkpoint, Disk, LogConfig, StoredBatch, SurvivingBytes};
 
@@ -39,13 +39,22 @@ fn a_power_loss_at_any_byte_keeps_the_complete_batches() {
             let surviving_size = ends[flushed - 1] + bytes;
             let by_length = ends.iter().filter(|end| **end <= surviving_size).count();
             let is_torn = !log(&disk).segments().next().unwrap().torn().is_empty();
-            assert_eq!(is_torn, surviving_size > ends[by_length - 1] || (zeros && surviving_size < segment.size()), "{bytes} {zeros}");
+            assert_eq!(
+                is_torn,
+                surviving_size > ends[by_length - 1] || (zeros && surviving_size < segment.size()),
+                "{bytes} {zeros}"
+            );
             // If a batch is only missing zeros, the zero padding completes it.
-            let only_zeros = |batch: &StoredBatch| batch.bytes[surviving_size - batch.position as usize..].iter().all(|b| *b == 0);
+            let only_zeros =
+                |batch: &StoredBatch| batch.bytes[surviving_size - batch.position as usize..].iter().all(|b| *b == 0);
             let is_completed_by_zeros = zeros && segment.batches().get(by_length).is_some_and(only_zeros);
             let kept = by_length + usize::from(is_completed_by_zeros);
             let recovery = disk.recover().logs[0].1;
-            assert_eq!(recovery.truncated_bytes > 0, is_torn && !(is_completed_by_zeros && kept == ends.len()), "{bytes} {zeros}");
+            assert_eq!(
+                recovery.truncated_bytes > 0,
+                is_torn && !(is_completed_by_zeros && kept == ends.len()),
+                "{bytes} {zeros}"
+            );
             assert_eq!(log(&disk).batches_from(0).count(), kept, "{bytes} {zeros}");
             // The result must match a log in which only those batches were written and then recovered.
             let mut reference = half_flushed(flushed, unflushed);

@@ -4,7 +4,7 @@
 //! After each step, the log must match the list and be internally consistent.
 
 use crate::storage::transactions::data_batch;
-use crate::storage::{Batch, disk, describe_state, log, log_mut};
+use crate::storage::{Batch, describe_state, disk, log, log_mut};
 use std::collections::BTreeMap;
 use terrarium_base::{Rng, SimTime};
 use terrarium_protocol::wire::{control, records};
@@ -72,7 +72,8 @@ impl RandomLogRun {
             }
             80..=85 => {
                 let end = self.end;
-                let (high_watermark, offset) = (log(&self.disk).high_watermark(), self.rng.below(end as u64 + 1) as i64);
+                let (high_watermark, offset) =
+                    (log(&self.disk).high_watermark(), self.rng.below(end as u64 + 1) as i64);
                 log_mut(&mut self.disk).advance_high_watermark(high_watermark.max(offset));
                 "high watermark"
             }
@@ -190,7 +191,10 @@ impl RandomLogRun {
         let end = log(&self.disk).log_end_offset();
         if shutdown_kind == 1 {
             let flushed = self.batches.iter().rfind(|batch| batch.last_offset < recovery_point);
-            assert!(flushed.is_none_or(|batch| batch.last_offset < end), "flushed batches survive: {end} {recovery_point}");
+            assert!(
+                flushed.is_none_or(|batch| batch.last_offset < end),
+                "flushed batches survive: {end} {recovery_point}"
+            );
             // Data before the log start offset may not have been flushed, and some of it can become readable again.
             let log = log(&self.disk);
             let is_stored =
@@ -299,10 +303,14 @@ fn check_producers(log: &Log, sequences: &BTreeMap<i64, i32>) {
             records::header(&batch.bytes).is_ok_and(|header| header.producer_id == *id)
         };
         let last = log.batches_newest_first().find(is_from_producer).map(|batch| batch.last_offset);
-        let remembered = log.producers().get(*id).and_then(|remembered| remembered.batches.last()).map(|batch| batch.last_offset);
+        let remembered =
+            log.producers().get(*id).and_then(|remembered| remembered.batches.last()).map(|batch| batch.last_offset);
         // A batch before the log start offset may have been forgotten, or may be remembered after it was deleted.
         let is_old = |offset: Option<i64>| offset.is_none_or(|offset| offset < log.log_start_offset());
-        assert!(remembered == last || is_old(remembered) && is_old(last), "producer {id}: {remembered:?}, in the log {last:?}");
+        assert!(
+            remembered == last || is_old(remembered) && is_old(last),
+            "producer {id}: {remembered:?}, in the log {last:?}"
+        );
     }
 }
 
@@ -334,7 +342,8 @@ fn check_transactions(log: &Log) {
     // As in Kafka, a log restored from a snapshot doesn't know about transactions that ended before the snapshot.
     let cap_at_high_watermark = |first: Option<i64>| first.map_or(high_watermark, |first| first.min(high_watermark));
     let undecided = open.values().min().copied();
-    let valid_range = cap_at_high_watermark(unstable.into_iter().chain(undecided).min())..=cap_at_high_watermark(undecided);
+    let valid_range =
+        cap_at_high_watermark(unstable.into_iter().chain(undecided).min())..=cap_at_high_watermark(undecided);
     assert!(valid_range.contains(&stable), "{stable} is not in {valid_range:?}");
     assert_eq!(crate::storage::transactions::txn_index_entries(log), aborted);
 }
@@ -350,7 +359,9 @@ fn a_log_matches_a_plain_list_under_random_operations() {
             let checked = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| run.check()));
             assert!(checked.is_ok(), "seed {seed}: {:?}", &history[history.len().saturating_sub(8)..]);
         }
-        history.into_iter().for_each(|step| *steps.entry(step).or_insert(0) += 1);
+        for step in history {
+            *steps.entry(step).or_insert(0) += 1;
+        }
     }
     assert_eq!(steps.len(), 15, "every kind of step happened: {steps:?}");
     assert!(steps.values().all(|count| *count > 100), "{steps:?}");

@@ -6,7 +6,7 @@
 //!    cleanly.
 //! 2. A log loses the last 50 bytes of its file. It's then written to and closed cleanly twice.
 
-use crate::storage::{Batch, disk, log, log_mut, at_second};
+use crate::storage::{Batch, at_second, disk, log, log_mut};
 use terrarium_server::storage::{Checkpoint, Disk, LogConfig, SurvivingBytes};
 
 const START_MS: i64 = 1_795_254_531_947;
@@ -129,7 +129,10 @@ fn a_clean_shutdown_flushes_everything() {
     assert_eq!(disk.checkpoint(Checkpoint::HighWatermark), "0\n1\nt 0 53\n");
     assert_eq!(disk.checkpoint(Checkpoint::LogStart), "0\n0\n");
     let recovery = disk.recover();
-    assert_eq!((recovery.clean_shutdown, recovery.logs[0].1.segments_read, disk.clean_shutdown()), (Some(149), 0, None));
+    assert_eq!(
+        (recovery.clean_shutdown, recovery.logs[0].1.segments_read, disk.clean_shutdown()),
+        (Some(149), 0, None)
+    );
     assert_eq!((log(&disk).recovery_point(), log(&disk).high_watermark()), (53, 53));
     assert_eq!(log(&disk).producers().iter().count(), 2);
 }

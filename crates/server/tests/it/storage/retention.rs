@@ -1,6 +1,6 @@
 //! Tests which old segments are deleted, when, and which files remain.
 
-use crate::storage::{Batch, disk, log, log_mut, at_second, tp};
+use crate::storage::{Batch, at_second, disk, log, log_mut, tp};
 use terrarium_base::SimDuration;
 use terrarium_protocol::machine::SegmentDeletion;
 use terrarium_server::storage::{Disk, Log, LogConfig, Segment, SegmentsDeleted};
@@ -80,7 +80,8 @@ fn retention_bytes_deletes_the_oldest_segments_while_enough_data_remains() {
 
 #[test]
 fn a_compacted_log_only_deletes_segments_before_its_start_offset() {
-    let mut disk = filled_disk(LogConfig { deletes: false, retention_ms: 0, retention_bytes: 0, ..LogConfig::default() }, 6);
+    let mut disk =
+        filled_disk(LogConfig { deletes: false, retention_ms: 0, retention_bytes: 0, ..LogConfig::default() }, 6);
     assert_eq!(apply_retention(&mut disk, 60), []);
     assert!(log_mut(&mut disk).advance_log_start(3));
     let deleted = apply_retention(&mut disk, 61);

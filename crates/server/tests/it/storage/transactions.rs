@@ -139,7 +139,13 @@ fn a_read_reports_the_aborted_transactions_it_overlaps() {
         log.aborted_transactions(from, read.len()).iter().map(|it| it.producer_id).collect::<Vec<_>>()
     };
     // A read stops at the end of a segment.
-    assert_eq!((aborted_producers(0, usize::MAX), aborted_producers(2, usize::MAX), aborted_producers(3, usize::MAX)), (vec![1], vec![], vec![3]));
-    assert_eq!((aborted_producers(0, 1), aborted_producers(1, 1), aborted_producers(2, 1), aborted_producers(4, 1)), (vec![1], vec![1], vec![], vec![3]));
+    assert_eq!(
+        (aborted_producers(0, usize::MAX), aborted_producers(2, usize::MAX), aborted_producers(3, usize::MAX)),
+        (vec![1], vec![], vec![3])
+    );
+    assert_eq!(
+        (aborted_producers(0, 1), aborted_producers(1, 1), aborted_producers(2, 1), aborted_producers(4, 1)),
+        (vec![1], vec![1], vec![], vec![3])
+    );
     assert_eq!(aborted_producers(4, 200), [3]);
 }

@@ -13,7 +13,8 @@ const MAX_EDGES: usize = 6;
 fn describe_lag(lag: &Lag, history: &[Op], name: impl Fn(i64) -> String) -> AnomalyExample {
     let Lag { process, key, time_us, lag_us } = lag;
     let (client, ms, at_ms) = (name(*process), lag_us / 1_000, time_us / 1_000);
-    let text = format!("{client} polled at {at_ms} ms and still hadn't read records that had been in {key} for {ms} ms");
+    let text =
+        format!("{client} polled at {at_ms} ms and still hadn't read records that had been in {key} for {ms} ms");
     let op =
         history.iter().find(|op| op.process == *process && op.began.is_some_and(|began| began.time_us == *time_us));
     AnomalyExample { text, times_us: op.map(|op| op.time_us).into_iter().collect() }
@@ -131,7 +132,9 @@ impl Anomaly {
             history.iter().filter(sends).map(|op| op.index).collect()
         };
         match self {
-            Self::InconsistentOffsets { key, values, .. } => values.iter().flat_map(|value| senders_of(key, value)).collect(),
+            Self::InconsistentOffsets { key, values, .. } => {
+                values.iter().flat_map(|value| senders_of(key, value)).collect()
+            }
             Self::Duplicate { key, value, .. } | Self::Unseen { key, value } => senders_of(key, value),
             Self::LostWrite { writer, max_read, .. } => vec![*writer, *max_read],
             Self::AbortedRead { writer, reader, .. } => vec![*writer, *reader],
@@ -167,12 +170,14 @@ pub fn analyze_history(
             Anomaly::LostWrite { key, .. } | Anomaly::Unseen { key, .. } if out_of_reach.contains(key) => continue,
             _ => {}
         }
-        let example = AnomalyExample { text: anomaly.describe(), times_us: end_times(&anomaly.involved_ops(history), history) };
+        let example =
+            AnomalyExample { text: anomaly.describe(), times_us: end_times(&anomaly.involved_ops(history), history) };
         let (title, meaning) = anomaly.kind();
         let is_from_allowed_loss = !anomaly.is_allowed() && anomaly.is_explained_by_loss(&lossy_keys);
         let is_allowed = anomaly.is_allowed() || is_from_allowed_loss;
-        let is_same_group =
-            |group: &&mut AnomalyGroup| (&*group.name, group.is_allowed, group.is_meant) == (title, is_allowed, is_from_allowed_loss);
+        let is_same_group = |group: &&mut AnomalyGroup| {
+            (&*group.name, group.is_allowed, group.is_meant) == (title, is_allowed, is_from_allowed_loss)
+        };
         match analysis.kinds.iter_mut().find(is_same_group) {
             Some(group) => {
                 group.count += 1;

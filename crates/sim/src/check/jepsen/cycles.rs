@@ -47,12 +47,19 @@ pub(super) fn find_cycles(history: &[&Op], order: &VersionOrder) -> Vec<Cycle> {
 }
 
 /// Finds the cycles in `edges` alone, then with process order added, then with real time.
-fn find_cycles_of_kind(names: [&'static str; 3], edges: &[&Edges], orderings: &[Edges; 3], stricter: &[Cycle]) -> Vec<Cycle> {
+fn find_cycles_of_kind(
+    names: [&'static str; 3],
+    edges: &[&Edges],
+    orderings: &[Edges; 3],
+    stricter: &[Cycle],
+) -> Vec<Cycle> {
     let mut in_cycles: SortedSet<usize> = stricter.iter().flat_map(|cycle| cycle.ops.iter().copied()).collect();
     let mut found = Vec::new();
     for (name, ordering) in names.into_iter().zip(orderings) {
         let graph = union(edges.iter().copied().chain([ordering]));
-        for component in strongly_connected_components(&graph).iter().filter(|component| component.is_disjoint(&in_cycles)) {
+        for component in
+            strongly_connected_components(&graph).iter().filter(|component| component.is_disjoint(&in_cycles))
+        {
             found.extend(shortest_cycles(name, component, &graph));
         }
         in_cycles.extend(found.iter().flat_map(|cycle: &Cycle| cycle.ops.iter().copied()));
@@ -128,7 +135,9 @@ fn realtime_edges(history: &[&Op]) -> Edges {
     let mut predecessors: SortedMap<usize, Vec<usize>> = SortedMap::new();
     for ((_, is_end), op) in moments {
         if !is_end {
-            frontier.iter().for_each(|done| add_edge(&mut edges, *done, op.index, "realtime".into()));
+            for done in frontier.iter() {
+                add_edge(&mut edges, *done, op.index, "realtime".into());
+            }
             predecessors.insert(op.index, frontier.iter().copied().collect());
         } else if op.outcome == Outcome::Ok {
             let implied: SortedSet<usize> = predecessors.remove(&op.index).into_iter().flatten().collect();
@@ -171,7 +180,9 @@ impl TarjanSearch {
                     self.enter(next);
                     path.push((next, successors(next)));
                 }
-                Some(next) if self.on_stack.contains(&next) => self.update_low_link(current, self.index_and_low_link[&next].0),
+                Some(next) if self.on_stack.contains(&next) => {
+                    self.update_low_link(current, self.index_and_low_link[&next].0)
+                }
                 Some(_) => {}
                 None => {
                     path.pop();

@@ -11,18 +11,18 @@
 //! Two operations are ordered if they belong to the same process, or if one ended before the other started (real time).
 //! Some cycles need these edges to close.
 
+mod analysis;
 mod cycles;
 mod lag;
-mod version_order;
-mod analysis;
 #[cfg(test)]
 mod tests;
 mod unseen;
+mod version_order;
 
 pub use crate::base::reports::{AnomalyExample, AnomalyGroup, HistoryAnalysis};
+pub use analysis::analyze_history;
 pub use cycles::Cycle;
 pub use lag::{Lag, realtime_lags, worst_realtime_lag};
-pub use analysis::analyze_history;
 pub use unseen::{Unseen, unseen_series};
 
 use crate::base::{SortedMap, SortedSet};
@@ -238,7 +238,9 @@ impl Op {
 /// Groups values by key, preserving their order.
 fn by_key<'a>(values: impl Iterator<Item = (&'a str, &'a str)>) -> SortedMap<&'a str, Vec<&'a str>> {
     let mut keys: SortedMap<&str, Vec<&str>> = SortedMap::new();
-    values.for_each(|(key, value)| keys.entry(key).or_default().push(value));
+    for (key, value) in values {
+        keys.entry(key).or_default().push(value);
+    }
     keys
 }
 

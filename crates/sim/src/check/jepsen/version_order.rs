@@ -30,12 +30,16 @@ impl VersionOrder {
                     }
                 }
             }
-            op.reads().for_each(|(key, offset, value)| insert(key, offset, value));
+            for (key, offset, value) in op.reads() {
+                insert(key, offset, value);
+            }
         }
         let key = |(key, offsets): (String, SortedMap<i64, SortedSet<String>>)| {
             let mut order = KeyOrder::default();
             for (index, (offset, values)) in offsets.into_iter().enumerate() {
-                values.iter().for_each(|value| order.indexes_by_value.entry(value.clone()).or_default().push(index));
+                for value in values.iter() {
+                    order.indexes_by_value.entry(value.clone()).or_default().push(index);
+                }
                 order.values_by_offset.push((offset, values.into_iter().collect()));
             }
             (key, order)
@@ -62,14 +66,19 @@ impl VersionOrder {
     /// Returns each pair of consecutive values, with their key.
     pub(super) fn consecutive_pairs(&self) -> impl Iterator<Item = (&str, &str, &str)> {
         self.keys.iter().flat_map(|(key, order)| {
-            order.values_by_offset.windows(2).map(move |pair| (key.as_str(), pair[0].1[0].as_str(), pair[1].1[0].as_str()))
+            order
+                .values_by_offset
+                .windows(2)
+                .map(move |pair| (key.as_str(), pair[0].1[0].as_str(), pair[1].1[0].as_str()))
         })
     }
 
     pub(super) fn inconsistent_offsets(&self) -> Vec<Anomaly> {
         let mut found = Vec::new();
         for (key, order) in &self.keys {
-            for (index, (offset, values)) in order.values_by_offset.iter().enumerate().filter(|(_, (_, values))| values.len() > 1) {
+            for (index, (offset, values)) in
+                order.values_by_offset.iter().enumerate().filter(|(_, (_, values))| values.len() > 1)
+            {
                 let (key, offset, values) = (key.clone(), *offset, values.clone());
                 found.push(Anomaly::InconsistentOffsets { key, offset, index, values });
             }

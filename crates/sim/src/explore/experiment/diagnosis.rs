@@ -152,7 +152,8 @@ impl Observer {
         let had_capacity = !is_saturated(
             traffic(&subscribed),
             first_members.iter().map(|member| member.capacity).fold(0, u64::saturating_add),
-        ) && (is_share || first_members.iter().all(|member| traffic(&member.assigned) <= member.capacity));
+        ) && (is_share
+            || first_members.iter().all(|member| traffic(&member.assigned) <= member.capacity));
         let has_lost_consumer = had_capacity && consumers.len() < first_members.len();
         let group_load = Overload {
             limit: if active < consumers.len() { Bottleneck::Partitions } else { Bottleneck::Consumers },

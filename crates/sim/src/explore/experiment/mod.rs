@@ -6,7 +6,7 @@ mod diagnosis;
 use crate::base::SimTime;
 use crate::base::reports::{Diagnosis, Experiment, Measure, QUESTIONS, RunResult, Series, Unit};
 use crate::script::size::{MAX_MEGABYTES, MAX_RECORDS, SizeEstimate};
-use crate::script::{MAX_ACCURATE_WORK, CommandResult, Error, Position, Runner, Script, Statement};
+use crate::script::{CommandResult, Error, MAX_ACCURATE_WORK, Position, Runner, Script, Statement};
 use crate::sim::usage::MEGABYTE;
 
 /// The scripts of the built-in questions, in the order of [`QUESTIONS`].
@@ -73,7 +73,8 @@ fn scaling_assumption(sizes: &[SizeEstimate]) -> Option<String> {
          scaled back up, so counts are approximate, and a count below {factor} can show as 0. Latency percentiles, median lag, \
          and retries are distorted by scaling. Catch-up time agrees with an unscaled run only on average."
     );
-    if let Some(work) = sizes.iter().filter(|it| it.scale > 1).map(|it| it.max_work).max().filter(|it| *it > MAX_ACCURATE_WORK)
+    if let Some(work) =
+        sizes.iter().filter(|it| it.scale > 1).map(|it| it.max_work).max().filter(|it| *it > MAX_ACCURATE_WORK)
     {
         text +=
             &format!(" A scaled record takes {}, which can make rebalances look slower.", Unit::Time.format(work.0));
@@ -88,7 +89,8 @@ fn scaling_assumption(sizes: &[SizeEstimate]) -> Option<String> {
 pub fn read(text: &str) -> Result<Experiment, Error> {
     let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n");
     let (script, mut experiment) = Script::with_experiment(&text)?;
-    (experiment.script, experiment.title) = (text, script.title.unwrap_or_else(|| "Experiment".into()));
+    experiment.script = text;
+    experiment.title = script.title.unwrap_or_else(|| "Experiment".into());
     if experiment.seeds == 0 {
         experiment.seeds = 3;
     }

@@ -225,7 +225,8 @@ fn consumer_lag_incident(
     clues: Vec<Clue>,
     repair: String,
 ) -> IncidentDetails {
-    let (symptom, fixed_predicate) = (format!("lag({group}) > 30 and failed({producer}) = 0"), format!("lag({group}) <= 20"));
+    let (symptom, fixed_predicate) =
+        (format!("lag({group}) > 30 and failed({producer}) = 0"), format!("lag({group}) <= 20"));
     IncidentDetails { explanation, clues, repair: vec![repair], symptom, fixed_predicate }
 }
 
@@ -239,7 +240,8 @@ fn too_few_in_sync(shop: &mut Shop) -> IncidentDetails {
          With `min.insync.replicas=2`, the topic can tolerate one broker being down."
     );
     let evidence = describe_topic_clue(shop.topic, r"(?s)min.insync.replicas=3.*Isr: \d,\d\s");
-    let mut details = failed_writes_incident(shop, explanation, evidence, alter_config_command(shop.topic, "min.insync.replicas=2"));
+    let mut details =
+        failed_writes_incident(shop, explanation, evidence, alter_config_command(shop.topic, "min.insync.replicas=2"));
     details.repair.push(format!("start broker {victim}"));
     details
 }
@@ -264,7 +266,12 @@ fn records_too_large(shop: &mut Shop) -> IncidentDetails {
     let explanation = "An admin set `max.message.bytes=1024` on the topic, perhaps thinking it was in kilobytes. The records \
      are about 18 kB each, so the leaders reject them, and the producer doesn't retry.";
     let evidence = describe_topic_clue(shop.topic, r"max.message.bytes=1024\b");
-    failed_writes_incident(shop, explanation.into(), evidence, alter_config_command(shop.topic, "max.message.bytes=1048588"))
+    failed_writes_incident(
+        shop,
+        explanation.into(),
+        evidence,
+        alter_config_command(shop.topic, "max.message.bytes=1048588"),
+    )
 }
 
 fn write_denied(shop: &mut Shop) -> IncidentDetails {
@@ -272,7 +279,8 @@ fn write_denied(shop: &mut Shop) -> IncidentDetails {
     let acl = format!("--deny-principal User:ANONYMOUS --operation Write --topic {topic}");
     shop.broker_configs.push("authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer");
     shop.broker_configs.push("allow.everyone.if.no.acl.found=true");
-    shop.lines_before_clients.push(format!("kafka-acls.sh --add --allow-principal 'User:*' --operation All --topic {topic}"));
+    shop.lines_before_clients
+        .push(format!("kafka-acls.sh --add --allow-principal 'User:*' --operation All --topic {topic}"));
     shop.fault_lines.push(format!("kafka-acls.sh --add {acl}"));
     let explanation = "An ACL denies `User:ANONYMOUS` write access to the topic. That covers every client that doesn't \
      authenticate, including the producer. A DENY overrides any ALLOW.";
@@ -283,7 +291,8 @@ fn write_denied(shop: &mut Shop) -> IncidentDetails {
 fn no_coordinator(shop: &mut Shop) -> IncidentDetails {
     let (victim, Shop { consumer, group, .. }) = (shop.brokers[0], &*shop);
     let symptom = format!("coordinator({group}) = none and delivered({consumer}1) = 0");
-    shop.lines_before_clients.push(format!("kafka-topics.sh --create --topic __consumer_offsets --replica-assignment {victim}"));
+    shop.lines_before_clients
+        .push(format!("kafka-topics.sh --create --topic __consumer_offsets --replica-assignment {victim}"));
     shop.fault_lines.push(format!("stop broker {victim}\nrun 5s"));
     shop.fault_lines.extend(shop.members().iter().map(|name| format!("restart consumer {name}")));
     let explanation = format!(
@@ -292,7 +301,10 @@ fn no_coordinator(shop: &mut Shop) -> IncidentDetails {
          without a coordinator."
     );
     let evidence = clue("kafka-topics.sh --describe --unavailable-partitions", r"__consumer_offsets.*Leader: none");
-    IncidentDetails { symptom, ..consumer_lag_incident(shop, explanation, vec![evidence], format!("start broker {victim}")) }
+    IncidentDetails {
+        symptom,
+        ..consumer_lag_incident(shop, explanation, vec![evidence], format!("start broker {victim}"))
+    }
 }
 
 fn open_transaction(shop: &mut Shop) -> IncidentDetails {
@@ -326,7 +338,10 @@ fn shared_group(shop: &mut Shop) -> IncidentDetails {
              offsets, so there's no lag, but the other members never see those records. Each application \
              needs its own group."
         ),
-        clues: vec![clue(format!("kafka-consumer-groups.sh --describe --group {group}"), format!("{topic} .* {other}"))],
+        clues: vec![clue(
+            format!("kafka-consumer-groups.sh --describe --group {group}"),
+            format!("{topic} .* {other}"),
+        )],
         repair: vec![format!("restart consumer {other} --group {other}")],
         symptom: format!("worked({other}) > 10"),
         fixed_predicate: format!("members({group}) = {{{}}}", shop.members().join(",")),
@@ -360,12 +375,18 @@ fn hot_key(shop: &mut Shop) -> IncidentDetails {
 
 fn too_few_partitions(shop: &mut Shop) -> IncidentDetails {
     let Shop { topic, group, .. } = *shop;
-    (shop.partitions, shop.consumers) = (1, 3);
+    shop.partitions = 1;
+    shop.consumers = 3;
     shop.consumer_flags += "--work 330ms";
     let explanation = "The topic has one partition, and only one member of a group can read a partition. Two members are idle, \
      and the third can't keep up. Adding partitions helps, but it changes which partition each key goes to.";
     let evidence = clue(format!("kafka-consumer-groups.sh --describe --group {group} --members"), r"(?m) 0 *$");
-    consumer_lag_incident(shop, explanation.into(), vec![evidence], format!("kafka-topics.sh --alter --topic {topic} --partitions 3"))
+    consumer_lag_incident(
+        shop,
+        explanation.into(),
+        vec![evidence],
+        format!("kafka-topics.sh --alter --topic {topic} --partitions 3"),
+    )
 }
 
 fn cut_link(shop: &mut Shop) -> IncidentDetails {
@@ -394,7 +415,10 @@ fn leaders_not_back(shop: &mut Shop) -> IncidentDetails {
              partitions. It was restarted, and with `auto.leader.rebalance.enable=false`, leadership doesn't \
              move back automatically."
         ),
-        clues: vec![describe_topic_clue(topic, format!(r"Leader: [^{victim}]\s+Replicas: {victim},\S+\s+Isr: \d,\d,\d"))],
+        clues: vec![describe_topic_clue(
+            topic,
+            format!(r"Leader: [^{victim}]\s+Replicas: {victim},\S+\s+Isr: \d,\d,\d"),
+        )],
         repair: vec!["kafka-leader-election.sh --election-type preferred --all-topic-partitions".into()],
         symptom: (0..shop.partitions)
             .map(|n| format!("leader({topic}-{n}) != {victim}"))
@@ -437,7 +461,10 @@ fn empty_broker(shop: &mut Shop) -> IncidentDetails {
              Kafka doesn't move replicas to a new broker automatically. You have to run \
              `kafka-reassign-partitions.sh`."
         ),
-        clues: vec![describe_topic_clue(topic, format!(r"(.*Replicas: [^{new_broker}\s]+\s.*\n){{{}}}", shop.partitions))],
+        clues: vec![describe_topic_clue(
+            topic,
+            format!(r"(.*Replicas: [^{new_broker}\s]+\s.*\n){{{}}}", shop.partitions),
+        )],
         repair: vec![
             format!("echo '{plan}' > move.json"),
             "kafka-reassign-partitions.sh --execute --reassignment-json-file move.json".into(),

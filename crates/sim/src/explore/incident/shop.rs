@@ -83,7 +83,8 @@ impl Shop {
 
     pub(super) fn script(&self) -> String {
         let Self { topic, producer, group, producer_flags, consumer_flags, .. } = self;
-        let flags = |flag: &str, values: &[&str]| values.iter().map(|value| format!(" {flag} {value}")).collect::<String>();
+        let flags =
+            |flag: &str, values: &[&str]| values.iter().map(|value| format!(" {flag} {value}")).collect::<String>();
         let assignment: Vec<String> = (0..self.partitions).map(|partition| self.replicas_of(partition)).collect();
         let (assignment, configs) = (assignment.join(","), flags("--config", &self.topic_configs));
         let mut lines = vec![

@@ -48,7 +48,8 @@ pub(super) struct Attempts {
 
 impl Attempts {
     pub(super) fn new(plan: Plan, end: SimTime, options: Options) -> Self {
-        let (rng, attempts_by_fault_count) = (Rng::stream(plan.seed, "search"), vec![0; options.max_faults as usize + 1]);
+        let (rng, attempts_by_fault_count) =
+            (Rng::stream(plan.seed, "search"), vec![0; options.max_faults as usize + 1]);
         let (baselines, caveats, simulated_time) = (Vec::new(), Vec::new(), SimDuration::ZERO);
         Self {
             plan,
@@ -80,13 +81,19 @@ impl Attempts {
     /// Returns the reason this setup can't be searched.
     pub(super) fn step(&mut self, never: &Expression) -> Result<Option<FailingRun>, String> {
         // Try all single faults on the user's seed first, because that run is closest to what they have seen.
-        let is_round_over = self.baselines.first().is_none_or(|baseline| self.attempts_by_fault_count[1] >= self.single_fault_attempts(baseline, never).0);
+        let is_round_over = self
+            .baselines
+            .first()
+            .is_none_or(|baseline| self.attempts_by_fault_count[1] >= self.single_fault_attempts(baseline, never).0);
         if is_round_over && self.seeds_tried < SEEDS {
             let seed = self.plan.seed.wrapping_add(self.seeds_tried as u64);
-            (self.seeds_tried, self.attempts_by_fault_count[0]) = (self.seeds_tried + 1, self.attempts_by_fault_count[0] + 1);
+            self.seeds_tried = self.seeds_tried + 1;
+            self.attempts_by_fault_count[0] = self.attempts_by_fault_count[0] + 1;
             // A script may only work with its own seed, for example if it starts the broker that happened to be the
             // leader.
-            return self.run_baseline(seed, never).or_else(|reason| if self.baselines.is_empty() { Err(reason) } else { Ok(None) });
+            return self
+                .run_baseline(seed, never)
+                .or_else(|reason| if self.baselines.is_empty() { Err(reason) } else { Ok(None) });
         }
         let baseline = if is_round_over { self.rng.below(self.baselines.len() as u64) as usize } else { 0 };
         let snapshot = self.rng.below(self.baselines[baseline].snapshots.len() as u64) as usize;
@@ -119,21 +126,27 @@ impl Attempts {
         let (round, singles) = self.single_fault_attempts(&self.baselines[0], never);
         let possible_faults = &self.baselines[baseline].faults;
         if self.attempts_by_fault_count[1] < singles {
-            let single_faults: Vec<_> = possible_faults.iter().flat_map(|fault| fault.durations(never).iter().map(move |seconds| (fault, *seconds))).collect();
+            let single_faults: Vec<_> = possible_faults
+                .iter()
+                .flat_map(|fault| fault.durations(never).iter().map(move |seconds| (fault, *seconds)))
+                .collect();
             // On a small budget, skip some faults so that the most severe kinds still get tried.
-            let (fault, seconds) = single_faults[(self.attempts_by_fault_count[1] % round) as usize * single_faults.len() / round as usize];
+            let (fault, seconds) = single_faults
+                [(self.attempts_by_fault_count[1] % round) as usize * single_faults.len() / round as usize];
             self.attempts_by_fault_count[1] += 1;
             self.kinds_tried.insert(fault.kind);
             return fault.lines(at, seconds);
         }
         let max_faults = self.options.max_faults;
         let budget = (self.options.tries - singles - self.attempts_by_fault_count[0]).div_ceil(max_faults - 1);
-        let count = (2..max_faults).find(|count| self.attempts_by_fault_count[*count as usize] < budget).unwrap_or(max_faults);
+        let count =
+            (2..max_faults).find(|count| self.attempts_by_fault_count[*count as usize] < budget).unwrap_or(max_faults);
         let mut kinds: Vec<FaultKind> = possible_faults.iter().map(|fault| fault.kind).collect();
         kinds.dedup();
         // More severe kinds get more attempts, because each is combined with all the milder ones.
         let attempts = u64::from(self.attempts_by_fault_count[count as usize]);
-        let most_severe = kinds[(attempts * (kinds.len() as u64).pow(2) / u64::from(budget)).isqrt() as usize % kinds.len()];
+        let most_severe =
+            kinds[(attempts * (kinds.len() as u64).pow(2) / u64::from(budget)).isqrt() as usize % kinds.len()];
         self.attempts_by_fault_count[count as usize] += 1;
         self.kinds_tried.insert(most_severe);
         faults::random_schedule(&mut self.rng, possible_faults, (count, most_severe), at, never)
@@ -188,20 +201,33 @@ impl Attempts {
             0 => format!("{attempts} with no added faults"),
             _ => format!("{attempts} with {}", format_count(faults, "fault", "faults")),
         };
-        let levels: Vec<String> = self.attempts_by_fault_count.iter().enumerate().filter(|(_, attempts)| **attempts > 0).map(describe_level).collect();
+        let levels: Vec<String> = self
+            .attempts_by_fault_count
+            .iter()
+            .enumerate()
+            .filter(|(_, attempts)| **attempts > 0)
+            .map(describe_level)
+            .collect();
         let (tries, seeds) =
             (format_count(self.count() as usize, "try", "tries"), format_count(self.baselines.len(), "seed", "seeds"));
-        let mut sentences = vec![format!("Nothing made {} true in {tries} on {seeds}: {}.", never.text, levels.join(", "))];
+        let mut sentences =
+            vec![format!("Nothing made {} true in {tries} on {seeds}: {}.", never.text, levels.join(", "))];
         if self.current_fault_count() > 0 {
             let kinds: Vec<&str> = self.kinds_tried.iter().map(|kind| kind.name()).collect();
-            let longest =
-                self.baselines[0].faults.iter().flat_map(|fault| fault.durations(never)).max().copied().unwrap_or_default();
+            let longest = self.baselines[0]
+                .faults
+                .iter()
+                .flat_map(|fault| fault.durations(never))
+                .max()
+                .copied()
+                .unwrap_or_default();
             let mean = self.simulated_time.0 / SECOND / u64::from(self.count() - self.attempts_by_fault_count[0]);
             sentences.push(format!("The kinds of faults were {}, each lasting up to {longest} s.", kinds.join(", ")));
             sentences.push(format!("Each try simulated {mean} s on average."));
         }
         if self.aborted > 0 {
-            sentences.push(format!("{} ended early because a fault made one of your commands impossible.", self.aborted));
+            sentences
+                .push(format!("{} ended early because a fault made one of your commands impossible.", self.aborted));
         }
         sentences.extend(self.caveats.iter().cloned());
         sentences.join(" ") + " This isn't proof: different faults or timing could still break it."
@@ -221,7 +247,8 @@ fn warm_up_time(mut runner: Runner, never: &Expression) -> SimDuration {
 /// Returns the times at which faults can start. None is before the last config change, because the final configuration
 /// is the one under test.
 fn fault_start_times(plan: &Plan, runner: &Runner, end: SimTime) -> Vec<SimTime> {
-    let configured = plan.timed.iter().rfind(|command| is_configuration(&command.line)).map(|command| command.at.0 + SECOND);
+    let configured =
+        plan.timed.iter().rfind(|command| is_configuration(&command.line)).map(|command| command.at.0 + SECOND);
     let from = runner.world().now().0.max(configured.unwrap_or(0));
     let mut command_times: Vec<u64> = plan.timed.iter().map(|command| command.at.0).filter(|at| *at >= from).collect();
     if plan.setup.iter().any(|line| line.starts_with("send ")) {
@@ -229,7 +256,8 @@ fn fault_start_times(plan: &Plan, runner: &Runner, end: SimTime) -> Vec<SimTime>
     }
     // Once the clients have settled, a steady load looks the same at any time.
     let first = (from + 5 * SECOND).next_multiple_of(5 * SECOND);
-    let stride = (end.max(plan.last_command_time()).0.saturating_sub(first) / SNAPSHOTS).max(1).next_multiple_of(SECOND);
+    let stride =
+        (end.max(plan.last_command_time()).0.saturating_sub(first) / SNAPSHOTS).max(1).next_multiple_of(SECOND);
     let sampled = command_times.iter().step_by(command_times.len().div_ceil(SNAPSHOTS as usize).max(1));
     let around = sampled.flat_map(|at| [at.saturating_sub(SECOND).max(from), *at]);
     let times: SortedSet<u64> = (0..SNAPSHOTS).map(|n| first + n * stride).chain(around).collect();

@@ -108,13 +108,18 @@ impl Fault {
         }
         // A dead broker leaves the ISR when its session expires. One that is running but can't fetch takes longer.
         let is_slow_to_detect = self.kind == FaultKind::Cut && self.affects_broker;
-        if is_slow_to_detect || never.refers_to_guarantees() || !queries.into_iter().all(is_loss_query) { &[15, 2, 50] } else { &[15, 2] }
+        if is_slow_to_detect || never.refers_to_guarantees() || !queries.into_iter().all(is_loss_query) {
+            &[15, 2, 50]
+        } else {
+            &[15, 2]
+        }
     }
 
     /// Returns the lines that start the fault at `at` and end it `seconds` later.
     pub(super) fn lines(&self, at: SimTime, seconds: u64) -> Vec<TimedCommand> {
         let end = at + SimDuration::from_secs(seconds);
-        let timed_lines = self.start_lines.iter().map(|line| (at, line)).chain(self.end_lines.iter().map(|line| (end, line)));
+        let timed_lines =
+            self.start_lines.iter().map(|line| (at, line)).chain(self.end_lines.iter().map(|line| (end, line)));
         timed_lines.map(|(at, line)| TimedCommand { at, line: line.clone(), is_added: true }).collect()
     }
 }

@@ -84,7 +84,9 @@ impl FirstRun {
         let mut fails = false;
         for output in self.runner.outputs().iter().filter(|output| output.at.line == line.at.line) {
             match &output.said {
-                CommandResult::Failed(reason) => return Err(format!("The script fails at line {}: {reason}", line.at.line)),
+                CommandResult::Failed(reason) => {
+                    return Err(format!("The script fails at line {}: {reason}", line.at.line));
+                }
                 CommandResult::Refused(_) => fails = true,
                 CommandResult::Tool(tool) => fails |= tool.exit != 0,
                 _ => {}

@@ -87,7 +87,9 @@ pub(super) fn check_names(never: &Expression, world: &World) -> Result<(), Strin
     let group_exists =
         |group: &str| world.group(group).is_some() || world.consumers().any(|(_, c)| c.group() == Some(group));
     let missing = never.evaluate(world).missing.into_iter().map(|(_, message)| message).next();
-    match missing.or_else(|| referenced_groups(never).find(|group| !group_exists(group)).map(|group| format!("no group {group}"))) {
+    match missing.or_else(|| {
+        referenced_groups(never).find(|group| !group_exists(group)).map(|group| format!("no group {group}"))
+    }) {
         Some(missing) => Err(format!("{} refers to something that isn't in this setup ({missing}).", never.text)),
         None => Ok(()),
     }
@@ -104,8 +106,9 @@ pub(super) fn check_load(never: &Expression, world: &World) -> Result<(), String
         [Lost(Some(topic)) | LostIn(topic)] => user_partitions.retain(|tp| *tp.topic == **topic),
         _ => {}
     }
-    let has_records =
-        |tp| world.brokers().any(|(_, broker)| world.replica(broker.id(), tp).is_some_and(|log| log.log_end_offset() > 0));
+    let has_records = |tp| {
+        world.brokers().any(|(_, broker)| world.replica(broker.id(), tp).is_some_and(|log| log.log_end_offset() > 0))
+    };
     let needs_records = |query: &&Query| {
         matches!(
             query,

@@ -5,12 +5,12 @@
 //! run (`attempts`) until the expression (`goal`) is true, and then the run is minimized (`shrink`). A search is
 //! deterministic. It advances one attempt at a time, so the caller can show progress and cancel.
 
+mod attempts;
 mod faults;
 mod first_run;
 mod goal;
 mod plan;
 mod shrink;
-mod attempts;
 
 pub use crate::base::reports::{Counterexample, Options, Outcome, Progress};
 pub use faults::FaultKind;
@@ -19,9 +19,9 @@ pub use goal::{SearchGoal, suggested_goals};
 use super::format_count;
 use crate::base::SimTime;
 use crate::script::Expression;
+use attempts::Attempts;
 use first_run::FirstRun;
 use shrink::Shrinker;
-use attempts::Attempts;
 
 /// A search for the faults that make an expression true.
 #[derive(Clone, Debug)]
@@ -72,7 +72,9 @@ impl Search {
                 (format!("Trying {} at a time.", format_count(tries.current_fault_count(), "fault", "faults")), None)
             }
             Phase::FirstRun(_) | Phase::Trying(_) => ("Running without added faults.".into(), None),
-            Phase::Shrinking(shrinker) => (format!("Found a failure. Shortening the script: {} lines.", shrinker.line_count()), None),
+            Phase::Shrinking(shrinker) => {
+                (format!("Found a failure. Shortening the script: {} lines.", shrinker.line_count()), None)
+            }
             Phase::Done(outcome) => ("Done.".into(), Some(outcome.clone())),
         };
         Progress { tries: self.tries, of: self.options.tries, sentence, outcome }
@@ -88,7 +90,11 @@ impl Search {
             Phase::Trying(tries) => {
                 self.tries += 1;
                 if let Some(failing_run) = tries.step(never)? {
-                    return Ok(Some(Phase::Shrinking(Box::new(Shrinker::new(failing_run, options.faults.clone(), never)))));
+                    return Ok(Some(Phase::Shrinking(Box::new(Shrinker::new(
+                        failing_run,
+                        options.faults.clone(),
+                        never,
+                    )))));
                 }
                 self.tries == options.tries
             }

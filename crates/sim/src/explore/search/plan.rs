@@ -40,7 +40,11 @@ impl Plan {
 
     /// Returns a script that ends when `never` becomes true, which happens at `at`.
     pub(super) fn script(&self, never: &Expression, at: SimTime) -> String {
-        let within = if at.0 < DEFAULT_RUN_UNTIL_TIMEOUT { String::new() } else { format!(" within {}m", at.0 / (60 * SECOND) + 1) };
+        let within = if at.0 < DEFAULT_RUN_UNTIL_TIMEOUT {
+            String::new()
+        } else {
+            format!(" within {}m", at.0 / (60 * SECOND) + 1)
+        };
         format!("{}run until {}{within}\n", self.text(), never.text)
     }
 
@@ -80,7 +84,9 @@ impl Plan {
         let Some(first) = self.timed.first() else { return Ok(()) };
         let setup_only = Self { seed: self.seed, setup: self.setup.clone(), ..Self::default() };
         let delay = SimDuration(setup_only.start()?.world().now().since(first.at).0.next_multiple_of(SECOND));
-        self.timed.iter_mut().for_each(|command| command.at += delay);
+        for command in self.timed.iter_mut() {
+            command.at += delay;
+        }
         Ok(())
     }
 }

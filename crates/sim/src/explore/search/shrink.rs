@@ -4,10 +4,10 @@
 //! stay. For example, without its `--create`, a topic would be auto-created with one replica and lose records for an
 //! unrelated reason.
 
+use super::attempts::FailingRun;
 use super::faults::FaultKind;
 use super::first_run::is_configuration;
 use super::plan::{Plan, SECOND, skip_to};
-use super::attempts::FailingRun;
 use super::{Counterexample, goal};
 use crate::base::{SimDuration, SimTime, Sort, SortedSet};
 use crate::script::{Expression, Line, Query, Runner, Statement};
@@ -35,7 +35,8 @@ pub(super) struct Shrinker {
 impl Shrinker {
     pub(super) fn new((best, failed_runner): FailingRun, kinds: Vec<FaultKind>, never: &Expression) -> Self {
         let needs_faults = best.timed.iter().any(|command| command.is_added);
-        let mut shrinker = Self { best, failed_runner, kinds, needs_faults, tried: SortedSet::new(), candidates: Vec::new() };
+        let mut shrinker =
+            Self { best, failed_runner, kinds, needs_faults, tried: SortedSet::new(), candidates: Vec::new() };
         shrinker.reset_candidates(never);
         shrinker
     }
@@ -51,7 +52,8 @@ impl Shrinker {
             && let Some(failed_runner) = self.run_to_failure(&plan, never)
             && self.is_same_failure(&plan, failed_runner.world(), never)
         {
-            (self.best, self.failed_runner) = (plan, failed_runner);
+            self.best = plan;
+            self.failed_runner = failed_runner;
             self.reset_candidates(never);
         }
         true
@@ -72,14 +74,17 @@ impl Shrinker {
             ..plan.clone()
         };
         missing(world) <= missing(self.failed_runner.world())
-            && (!self.needs_faults || without_added_faults(plan) == without_added_faults(&self.best) || self.run_to_failure(&without_added_faults(plan), never).is_none())
+            && (!self.needs_faults
+                || without_added_faults(plan) == without_added_faults(&self.best)
+                || self.run_to_failure(&without_added_faults(plan), never).is_none())
     }
 
     fn reset_candidates(&mut self, never: &Expression) {
         let now = self.failed_runner.world().now();
         self.best.timed.retain(|command| command.at <= now);
         let best = &self.best;
-        let mut candidates = [shorter_plans(best, never), milder_plans(best, &self.kinds), earlier_plans(best)].concat();
+        let mut candidates =
+            [shorter_plans(best, never), milder_plans(best, &self.kinds), earlier_plans(best)].concat();
         candidates.retain(|plan| plan.timed.is_sorted_by_key(|command| command.at) && cost(plan) < cost(best));
         candidates.retain(|plan| !self.tried.contains(plan));
         candidates.reverse();
@@ -90,7 +95,8 @@ impl Shrinker {
     pub(super) fn counterexample(&self, never: &Expression) -> Counterexample {
         let (at, explanation) = (self.failed_runner.world().now(), goal::explain(never, self.failed_runner.world()));
         let named = with_roles(&self.best, &format!("{} {explanation}", never.text));
-        let named = named.filter(|plan| self.run_to_failure(plan, never).is_some_and(|runner| runner.world().now() == at));
+        let named =
+            named.filter(|plan| self.run_to_failure(plan, never).is_some_and(|runner| runner.world().now() == at));
         let plan = named.as_ref().unwrap_or(&self.best);
         let first_fault = plan.timed.iter().find(|command| is_fault(&command.line)).map(|command| command.at);
         let prefix = match (self.needs_faults, first_fault) {
@@ -116,8 +122,14 @@ fn is_fault(line: &str) -> bool {
 
 /// Returns the measures that shrinking minimizes, most important first.
 fn cost(plan: &Plan) -> (usize, usize, usize, u64) {
-    let severity = plan.timed.iter().filter_map(|command| NODE_DOWN_KINDS.iter().position(|kind| command.line.starts_with(kind.name())));
-    let unroundness = plan.timed.iter().map(|command| ROUNDING_UNITS.iter().filter(|unit| !command.at.0.is_multiple_of(**unit)).count());
+    let severity = plan
+        .timed
+        .iter()
+        .filter_map(|command| NODE_DOWN_KINDS.iter().position(|kind| command.line.starts_with(kind.name())));
+    let unroundness = plan
+        .timed
+        .iter()
+        .map(|command| ROUNDING_UNITS.iter().filter(|unit| !command.at.0.is_multiple_of(**unit)).count());
     (plan.line_count(), severity.sum(), unroundness.sum(), plan.timed.iter().map(|one| one.at.0).sum())
 }
 
@@ -139,7 +151,8 @@ fn is_removable(line: &str, plan: &Plan, never: &Expression) -> bool {
             let topic = tool.args.iter().skip_while(|word| *word != "--topic").nth(1);
             let lines = plan.setup.iter().chain(plan.timed.iter().map(|command| &command.line)).chain([&never.text]);
             let mut others = lines.filter(|other| *other != line).flat_map(|other| words(other));
-            let refers_to = |word: &str, topic: &str| word == topic || word.rsplit_once('-').is_some_and(|w| w.0 == topic);
+            let refers_to =
+                |word: &str, topic: &str| word == topic || word.rsplit_once('-').is_some_and(|w| w.0 == topic);
             topic.is_some_and(|topic| !topic.starts_with("__") && !others.any(|word| refers_to(word, topic)))
         }
         _ => !is_configuration(line),
@@ -149,7 +162,8 @@ fn is_removable(line: &str, plan: &Plan, never: &Expression) -> bool {
 /// Returns candidates with lines removed, largest removals first.
 fn shorter_plans(plan: &Plan, never: &Expression) -> Vec<Plan> {
     let lines = plan.setup.iter().chain(plan.timed.iter().map(|command| &command.line));
-    let removable: Vec<usize> = lines.enumerate().filter(|(_, line)| is_removable(line, plan, never)).map(|(n, _)| n).collect();
+    let removable: Vec<usize> =
+        lines.enumerate().filter(|(_, line)| is_removable(line, plan, never)).map(|(n, _)| n).collect();
     let without = |removed: &[usize]| {
         let (mut plan, mut indexes) = (plan.clone(), 0..);
         let mut keep_next = || indexes.next().is_some_and(|index| !removed.contains(&index));
@@ -171,7 +185,9 @@ fn shorter_plans(plan: &Plan, never: &Expression) -> Vec<Plan> {
         for kept in plan.timed.iter().filter(|command| command.line.starts_with(verb)) {
             let mut merged = plan.clone();
             merged.timed.retain(|command| command == kept || !command.line.starts_with(verb));
-            merged.timed.iter_mut().filter(|command| *command == kept).for_each(|command| command.line = for_all.into());
+            for command in merged.timed.iter_mut().filter(|command| *command == kept) {
+                command.line = for_all.into();
+            }
             candidates.push(merged);
         }
     }
@@ -182,7 +198,9 @@ fn shorter_plans(plan: &Plan, never: &Expression) -> Vec<Plan> {
 fn milder_plans(plan: &Plan, kinds: &[FaultKind]) -> Vec<Plan> {
     let mut candidates = Vec::new();
     for (index, command) in plan.timed.iter().enumerate().filter(|(_, command)| command.is_added) {
-        let Some(node) = NODE_DOWN_KINDS.iter().find_map(|kind| command.line.strip_prefix(kind.name())) else { continue };
+        let Some(node) = NODE_DOWN_KINDS.iter().find_map(|kind| command.line.strip_prefix(kind.name())) else {
+            continue;
+        };
         for kind in NODE_DOWN_KINDS.iter().filter(|kind| kinds.contains(kind)) {
             let mut plan = plan.clone();
             plan.timed[index].line = format!("{}{node}", kind.name());
@@ -200,16 +218,20 @@ fn earlier_plans(plan: &Plan) -> Vec<Plan> {
             break;
         }
         // A config change takes a moment to reach the brokers.
-        let earliest_after =
-            |previous: &super::plan::TimedCommand| previous.at.0 + if is_configuration(&previous.line) { SECOND } else { 0 };
+        let earliest_after = |previous: &super::plan::TimedCommand| {
+            previous.at.0 + if is_configuration(&previous.line) { SECOND } else { 0 }
+        };
         let earliest = plan.timed[..index].last().map_or(0, earliest_after);
         let from = if index == 0 { 10 * SECOND } else { earliest.next_multiple_of(SECOND) };
         let early_times = [0, 5, 10, 15, 30, 45, 1, 2].map(|gap| from + gap * SECOND);
-        let rounded_times = ROUNDING_UNITS.iter().flat_map(|unit| [command.at.0 / unit * unit, command.at.0.next_multiple_of(*unit)]);
+        let rounded_times =
+            ROUNDING_UNITS.iter().flat_map(|unit| [command.at.0 / unit * unit, command.at.0.next_multiple_of(*unit)]);
         for at in early_times.into_iter().chain(rounded_times).filter(|at| *at >= earliest.max(1)) {
             for end in [plan.timed.len(), index + 1] {
                 let mut moved = plan.clone();
-                moved.timed[index..end].iter_mut().for_each(|later| later.at = SimTime(at) + later.at.since(command.at));
+                for later in moved.timed[index..end].iter_mut() {
+                    later.at = SimTime(at) + later.at.since(command.at);
+                }
                 candidates.push(moved);
             }
         }
@@ -222,7 +244,9 @@ fn earlier_plans(plan: &Plan) -> Vec<Plan> {
 fn with_roles(plan: &Plan, context: &str) -> Option<Plan> {
     let mut runner = plan.start().ok()?;
     let mut named = plan.clone();
-    for command in named.timed.iter_mut().filter(|command| is_fault(&command.line) && !command.line.contains(['(', '#'])) {
+    for command in
+        named.timed.iter_mut().filter(|command| is_fault(&command.line) && !command.line.contains(['(', '#']))
+    {
         if ["start", "resume", "heal", "repair", "replace"].iter().any(|end| command.line.starts_with(end)) {
             continue;
         }
@@ -248,7 +272,8 @@ fn roles(world: &World, context: &str) -> Vec<(String, String)> {
         false => partitions.retain(|tp| !tp.topic.starts_with("__")),
     }
     let groups = world.groups().into_iter().filter(|group| is_named(&group.id));
-    let coordinators = groups.filter_map(|group| Some((world.coordinator(&group.id)?, format!("coordinator({})", group.id))));
+    let coordinators =
+        groups.filter_map(|group| Some((world.coordinator(&group.id)?, format!("coordinator({})", group.id))));
     let leaders = partitions.iter().filter_map(|tp| Some((world.partition(tp)?.leader?, format!("leader({tp})"))));
     let brokers = coordinators.chain(leaders).map(|(id, role)| (format!("broker {id}"), role));
     brokers.chain(world.active_controller().map(|id| (format!("controller {id}"), "controller()".into()))).collect()

@@ -1,7 +1,7 @@
 //! Parses `break when …`, `break list`, and `break remove`.
 
-use super::expression::{known_guarantee, predicate};
 use super::expect_expression_end;
+use super::expression::{known_guarantee, predicate};
 use crate::script::breakpoints::{BREAKPOINTS, BreakCommand, BreakTrigger, Breakpoint};
 use crate::script::cursor::Cursor;
 use crate::script::error::Error;
@@ -40,7 +40,9 @@ pub(super) fn breakpoint(cursor: &mut Cursor<'_>) -> Result<Breakpoint, Error> {
         ("leader", "changes") => BreakTrigger::LeaderChanges(name(cursor)),
         ("group", "rebalances") => BreakTrigger::GroupRebalances(name(cursor)),
         ("group", _) if cursor.take_word("rebalances").is_some() => BreakTrigger::GroupRebalances(Some(second)),
-        ("law", "breaks") => BreakTrigger::GuaranteeBreaks(cursor.word().map(|word| known_guarantee(word.text, word.at)).transpose()?),
+        ("law", "breaks") => {
+            BreakTrigger::GuaranteeBreaks(cursor.word().map(|word| known_guarantee(word.text, word.at)).transpose()?)
+        }
         ("key", _) if cursor.take_word("is").and(cursor.take_word("read")).is_some() => BreakTrigger::KeyIsRead(second),
         _ => {
             *cursor = start;

@@ -136,7 +136,9 @@ fn consumers(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Option<Statement>, 
     // Check the flags even if there are no consumers to start.
     for n in 1..=count.max(1) {
         let mut text = format!("consumer {}", quoted(&format!("{name}-{n}")));
-        rest.iter().for_each(|word| text += &format!(" {}", quoted(&word.replace("{n}", &n.to_string()))));
+        for word in rest.iter() {
+            text += &format!(" {}", quoted(&word.replace("{n}", &n.to_string())));
+        }
         let line = Line { at: verb.at, ..Line::parse(&text).map_err(|error| verb.error(error.message))? };
         expansion.add_generated(&line)?;
         lines.push(line);

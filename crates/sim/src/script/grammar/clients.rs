@@ -153,7 +153,9 @@ pub(super) fn send(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
         match name.text.as_str() {
             "key" => flags::set_once(&mut key, argument.text, &name)?,
             "value" => flags::set_once(&mut value, argument.text, &name)?,
-            "partition" => flags::set_once(&mut partition, flags::number(&argument, 0, i64::from(i32::MAX))? as i32, &name)?,
+            "partition" => {
+                flags::set_once(&mut partition, flags::number(&argument, 0, i64::from(i32::MAX))? as i32, &name)?
+            }
             "topic" => flags::set_once(&mut topic, argument.text, &name)?,
             "timestamp" => flags::set_once(&mut timestamp_ms, timestamp(&argument)?, &name)?,
             other => return Err(name.error(format!("unknown `send` argument `{other}=`: expected {SEND_ARGUMENTS}"))),

@@ -22,8 +22,11 @@ pub(super) fn mirror(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, 
             "--sync-groups" => {
                 overrides.push(flag.expect_no_value().map(|()| ("sync.group.offsets.enabled".into(), "true".into()))?)
             }
-            "--set" => overrides.push(flags::key_value(&flag.value(cursor, "KEY=VALUE")?).map(|(key, value)| (key, value.text))?),
-            filter => overrides.push((filter[2..].to_owned(), flag.value(cursor, "comma-separated names or patterns")?.text)),
+            "--set" => overrides
+                .push(flags::key_value(&flag.value(cursor, "KEY=VALUE")?).map(|(key, value)| (key, value.text))?),
+            filter => {
+                overrides.push((filter[2..].to_owned(), flag.value(cursor, "comma-separated names or patterns")?.text))
+            }
         }
     }
     let (Some(from), Some(to)) = (from, to) else {

@@ -59,7 +59,9 @@ pub(super) fn feed(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
             )?,
             "--stop" => interval = Some(flag.expect_no_value().map(|()| None)?),
             _ => match workload::rate(&flag.value(cursor, "a rate such as `5/s`")?)? {
-                rate if rate < MIN_FEED_INTERVAL => return Err(flag_name.error("invalid rate: a feed can write at most 1000/s")),
+                rate if rate < MIN_FEED_INTERVAL => {
+                    return Err(flag_name.error("invalid rate: a feed can write at most 1000/s"));
+                }
                 rate => interval = Some(Some(rate)),
             },
         }

@@ -117,18 +117,24 @@ impl ConsumerFlags {
                     if name.text == "--assign-cost" { &mut changes.assign_cost } else { &mut changes.revoke_cost };
                 flags::set_once(cost, parse_duration(&flag.value(cursor, "a duration")?)?, &name)
             }
-            "--commit" => flags::set_once(&mut changes.commits, commit_mode(&flag.value(cursor, COMMIT_MODES)?)?, &name),
+            "--commit" => {
+                flags::set_once(&mut changes.commits, commit_mode(&flag.value(cursor, COMMIT_MODES)?)?, &name)
+            }
             "--manual" => flag.expect_no_value().and_then(|()| flags::set_once(&mut self.manual, (), &name)),
             "--poison" => flags::set_once(&mut changes.poison, flag.value(cursor, "a record value")?.text, &name),
             "--dies" => flags::set_once(&mut changes.dies, planned_crash(&flag.value(cursor, CRASH_POINTS)?)?, &name),
-            "--on-close" => flags::set_once(&mut changes.on_close, on_close(&flag.value(cursor, ON_CLOSE_MODES)?)?, &name),
-            "--hand-off" | "--no-hand-off" => {
-                flag.expect_no_value().and_then(|()| flags::set_once(&mut changes.hands_off, name.text == "--hand-off", &name))
+            "--on-close" => {
+                flags::set_once(&mut changes.on_close, on_close(&flag.value(cursor, ON_CLOSE_MODES)?)?, &name)
             }
+            "--hand-off" | "--no-hand-off" => flag
+                .expect_no_value()
+                .and_then(|()| flags::set_once(&mut changes.hands_off, name.text == "--hand-off", &name)),
             "--share" | "--no-share" => {
                 flag.expect_no_value().and_then(|()| flags::set_once(&mut changes.share, name.text == "--share", &name))
             }
-            "--renew" => flags::set_once(&mut changes.renew, parse_duration(&flag.value(cursor, "a duration")?)?, &name),
+            "--renew" => {
+                flags::set_once(&mut changes.renew, parse_duration(&flag.value(cursor, "a duration")?)?, &name)
+            }
             "--fail-on" => flags::set_once(&mut changes.fail_on, flag.value(cursor, "a record value")?.text, &name),
             "--fail-times" => {
                 let times = flags::number(&flag.value(cursor, "a number of attempts")?, 0, i64::MAX)?;
@@ -198,9 +204,8 @@ fn planned_crash(word: &Word) -> Result<PlannedCrash, Error> {
     match parts {
         Some(("before-commit", record)) if record > 0 => Ok(PlannedCrash { before: true, record }),
         Some(("after-commit", record)) if record > 0 => Ok(PlannedCrash { before: false, record }),
-        _ => {
-            Err(word.error(format!("invalid `--dies` value `{}`: expected {CRASH_POINTS}, where N is at least 1", word.text)))
-        }
+        _ => Err(word
+            .error(format!("invalid `--dies` value `{}`: expected {CRASH_POINTS}, where N is at least 1", word.text))),
     }
 }
 

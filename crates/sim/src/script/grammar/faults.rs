@@ -83,7 +83,11 @@ pub(super) fn link_limits(cursor: &mut Cursor<'_>) -> Result<LinkLimits, Error> 
                 let bandwidth = super::setup::parse_bandwidth(&flag.value(cursor, "a bandwidth such as `10Mbit`")?)?;
                 flags::set_once(&mut limits.bandwidth_bytes_per_s, bandwidth, &name)?;
             }
-            _ => flags::set_once(&mut limits.loss_per_million, packet_loss(&flag.value(cursor, "a percentage")?)?, &name)?,
+            _ => flags::set_once(
+                &mut limits.loss_per_million,
+                packet_loss(&flag.value(cursor, "a percentage")?)?,
+                &name,
+            )?,
         }
     }
     if limits == LinkLimits::default() {
@@ -108,9 +112,8 @@ fn packet_loss(word: &Word) -> Result<u32, Error> {
 fn disk(verb: &str, fault: DiskFault, cursor: &mut Cursor<'_>) -> Result<Fault, Error> {
     let keyword = cursor.expect_word("`disk`")?;
     if keyword.text != "disk" {
-        return Err(
-            keyword.error(format!("expected `disk` after `{verb}`, found `{}`: try `{verb} disk broker 1`", keyword.text))
-        );
+        return Err(keyword
+            .error(format!("expected `disk` after `{verb}`, found `{}`: try `{verb} disk broker 1`", keyword.text)));
     }
     let node = node(cursor)?;
     let known: &[&str] = if verb == "fill" { &["--dir", "--free"] } else { &["--dir"] };

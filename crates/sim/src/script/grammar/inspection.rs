@@ -1,7 +1,7 @@
 //! Parses the read-only commands: `show`, `expect`, and `allow`, which exempts intentional losses from the guarantees.
 
-use super::expression::{expression, predicate};
 use super::expect_expression_end;
+use super::expression::{expression, predicate};
 use crate::script::ast::{Pattern, Statement};
 use crate::script::cursor::{Cursor, Word};
 use crate::script::error::Error;

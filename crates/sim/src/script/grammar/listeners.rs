@@ -27,12 +27,27 @@ pub(super) struct ListenerFlags {
 }
 
 impl ListenerFlags {
-    pub(super) fn apply_flag(&mut self, broker: &mut BrokerSpec, flag: Flag, cursor: &mut Cursor<'_>) -> Result<(), Error> {
+    pub(super) fn apply_flag(
+        &mut self,
+        broker: &mut BrokerSpec,
+        flag: Flag,
+        cursor: &mut Cursor<'_>,
+    ) -> Result<(), Error> {
         let name = flag.name.clone();
         match name.text.as_str() {
-            "--listeners" => return flags::set_once(&mut self.sockets, parse_listeners(flag.value(cursor, EXPECTED_LISTENERS)?)?, &name),
+            "--listeners" => {
+                return flags::set_once(
+                    &mut self.sockets,
+                    parse_listeners(flag.value(cursor, EXPECTED_LISTENERS)?)?,
+                    &name,
+                );
+            }
             "--advertised-listeners" => {
-                return flags::set_once(&mut self.advertised, parse_listeners(flag.value(cursor, EXPECTED_LISTENERS)?)?, &name);
+                return flags::set_once(
+                    &mut self.advertised,
+                    parse_listeners(flag.value(cursor, EXPECTED_LISTENERS)?)?,
+                    &name,
+                );
             }
             "--container" => {
                 let names = flag.value(cursor, "comma-separated container names")?;
@@ -88,7 +103,8 @@ impl ListenerFlags {
                 );
             }
             let is_wildcard = matches!(&*address.host, "" | "0.0.0.0");
-            let advertised = Endpoint { host: if is_wildcard { &machine_name } else { &address.host }.clone(), ..*address };
+            let advertised =
+                Endpoint { host: if is_wildcard { &machine_name } else { &address.host }.clone(), ..*address };
             broker.listeners.push(Listener { name: name.clone(), socket, advertised });
         }
         let sockets = self.sockets.iter().flat_map(|(_, sockets)| sockets);

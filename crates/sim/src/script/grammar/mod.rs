@@ -10,8 +10,8 @@ mod copiers;
 mod expression;
 mod faults;
 mod flags;
-mod listeners;
 mod inspection;
+mod listeners;
 mod parameters;
 mod partitions;
 mod programs;
@@ -134,7 +134,10 @@ pub(super) fn predicate(text: &str) -> Result<Expression, Error> {
 
 fn parse_standalone<T>(text: &str, expected: &str, parse: fn(&mut Cursor<'_>) -> Result<T, Error>) -> Result<T, Error> {
     let [Item::Command(source)] = &source::read(text)?[..] else {
-        return Err(Error::new(super::Position { line: 1, column: 1 }, format!("expected a single line with {expected}")));
+        return Err(Error::new(
+            super::Position { line: 1, column: 1 },
+            format!("expected a single line with {expected}"),
+        ));
     };
     let mut cursor = Cursor::new(source);
     let parsed = parse(&mut cursor)?;
@@ -153,7 +156,9 @@ fn command(source: &Source, setup: Option<&mut setup::Setup>) -> Result<Line, Er
         kind => has_input(kind) || matches!(kind, Statement::ExpectOutput(_)),
     };
     match &source.stdin {
-        Some((at, _)) if !reads_stdin => Err(Error::new(*at, "unexpected `<<`: this command doesn't read standard input")),
+        Some((at, _)) if !reads_stdin => {
+            Err(Error::new(*at, "unexpected `<<`: this command doesn't read standard input"))
+        }
         _ => Ok(line),
     }
 }
@@ -262,7 +267,9 @@ fn runtime_command(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Er
         "cancel" => cancel(cursor),
         "scale" => scaling::command(cursor),
         "backlog" => workload::backlog(cursor),
-        "metrics" => cursor.expect_end("the `metrics` command").map(|()| shell::ScriptCommand::Metrics.into_statement()),
+        "metrics" => {
+            cursor.expect_end("the `metrics` command").map(|()| shell::ScriptCommand::Metrics.into_statement())
+        }
         "limit" if cursor.take_word("bandwidth").is_some() => limit_bandwidth(cursor),
         "limit" => limit_memory(cursor),
         "allow" => inspection::allow(cursor),

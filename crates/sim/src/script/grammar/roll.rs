@@ -41,7 +41,9 @@ pub(super) fn command(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let (group, extra_flags): (_, &[&str]) = match target.text.as_str() {
         "brokers" => (None, &["--wait-for-isr"]),
         "group" => (Some(cursor.expect_word("a group name")?.text), &KUBERNETES_FLAGS),
-        other => return Err(target.error(format!("cannot roll `{other}`: expected `roll brokers` or `roll group NAME`"))),
+        other => {
+            return Err(target.error(format!("cannot roll `{other}`: expected `roll brokers` or `roll group NAME`")));
+        }
     };
     let (known, mut parsed) = ([&["--down", "--gap", "--kill"], extra_flags].concat(), RollFlags(Vec::new()));
     while let Some(flag) = flags::next(cursor, "roll", &known)? {

@@ -153,7 +153,8 @@ fn auto_factor(script: &Script, cap: u64, setting: &str) -> Result<u64, String> 
         ));
     }
     let for_rate = if size.rate > SMALL_RATE { size.rate / TARGET_RATE } else { 1 };
-    let preferred = for_rate.max(size.backlog.div_ceil(SMALL_BACKLOG)).min(MAX_ACCURATE_WORK.0 / size.max_work.0.max(1));
+    let preferred =
+        for_rate.max(size.backlog.div_ceil(SMALL_BACKLOG)).min(MAX_ACCURATE_WORK.0 / size.max_work.0.max(1));
     // Rounding `max.poll.records` would change the time between polls.
     let divides_poll_records = |factor: &u64| {
         commands(script).all(|command| match command {
@@ -163,7 +164,10 @@ fn auto_factor(script: &Script, cap: u64, setting: &str) -> Result<u64, String> 
             _ => true,
         })
     };
-    Ok((needed..=preferred.min(cap)).rfind(divides_poll_records).or_else(|| (needed..=cap).find(divides_poll_records)).unwrap_or(cap))
+    Ok((needed..=preferred.min(cap))
+        .rfind(divides_poll_records)
+        .or_else(|| (needed..=cap).find(divides_poll_records))
+        .unwrap_or(cap))
 }
 
 fn broker_config(spec: &ClusterSpec, name: &str, default: u64) -> u64 {
@@ -179,8 +183,9 @@ fn scale_cluster(spec: &mut ClusterSpec, factor: u64) {
 }
 
 fn scale_line(line: &mut Line, factor: u64) -> Result<(), Error> {
-    let unsupported =
-        |feature: &str| Err(Error::new(line.at, format!("cannot scale a script with {feature}: use `scale traffic 1`")));
+    let unsupported = |feature: &str| {
+        Err(Error::new(line.at, format!("cannot scale a script with {feature}: use `scale traffic 1`")))
+    };
     let mut words = line.text.split(|c: char| c.is_whitespace() || "=,\"'".contains(c));
     let is_unscalable = |word: &&str| match word.strip_prefix("--") {
         Some(flag) => ["throttle", "bandwidth"].contains(&flag),

@@ -94,7 +94,10 @@ impl Setup {
     pub(super) fn finish(self) -> (ClusterSpec, ExplicitSettings) {
         let mut spec = self.spec.unwrap_or_else(|| ClusterSpec::new(DEFAULT_BROKERS));
         for broker in &mut spec.brokers {
-            listeners::finalize_address(broker, self.explicit.hosts.contains(&broker.id) || self.explicit.ports.contains(&broker.id));
+            listeners::finalize_address(
+                broker,
+                self.explicit.hosts.contains(&broker.id) || self.explicit.ports.contains(&broker.id),
+            );
         }
         spec.spread_quorum(&self.racks);
         if let Some(second) = &mut spec.second {
@@ -108,7 +111,8 @@ impl Setup {
         while let Some(flag) = flags::next(cursor, "cluster", &CLUSTER_FLAGS)? {
             parsed.apply_flag(flag, cursor)?;
         }
-        (self.explicit.network, self.explicit.date) = (parsed.network.is_some(), parsed.start_ms.is_some());
+        self.explicit.network = parsed.network.is_some();
+        self.explicit.date = parsed.start_ms.is_some();
         self.racks = parsed.rack_names();
         self.spec = Some(parsed.into_spec()?);
         Ok(())
@@ -140,8 +144,11 @@ impl Setup {
             return Err(verb.error("expected at least one broker in the second cluster"));
         }
         let port_offset = (first.brokers.len() as u16 / 100 + 1) * 100;
-        second.brokers.iter_mut().for_each(|broker| broker.listener.port += port_offset);
-        (second.first_controller_id, second.start_ms) = (FIRST_CONTROLLER_ID + 10, first.start_ms);
+        for broker in second.brokers.iter_mut() {
+            broker.listener.port += port_offset;
+        }
+        second.first_controller_id = FIRST_CONTROLLER_ID + 10;
+        second.start_ms = first.start_ms;
         first.second = Some(Box::new(second));
         Ok(())
     }
@@ -258,8 +265,8 @@ fn apply_broker_flag(broker: &mut BrokerSpec, flag: Flag, cursor: &mut Cursor<'_
 /// Parses and validates a broker config given as `KEY=VALUE`.
 fn broker_config(word: &Word) -> Result<(String, String), Error> {
     let (key, value) = flags::key_value(word)?;
-    let checked =
-        zookeeper_config(&key).map_or_else(|| check_broker_config(&key, &value.text), |definition| definition.check(&value.text));
+    let checked = zookeeper_config(&key)
+        .map_or_else(|| check_broker_config(&key, &value.text), |definition| definition.check(&value.text));
     checked.map_err(|message| word.error(message))?;
     Ok((key, value.text))
 }
@@ -287,9 +294,11 @@ impl ClusterFlags {
                 let names = racks.text.split(',').map(Arc::from).collect();
                 flags::set_once(&mut self.racks, (racks, names), &name)
             }
-            "--name" => {
-                flags::set_once(&mut self.name, clusters::cluster_name(flag.value(cursor, "a name such as `B`")?)?, &name)
-            }
+            "--name" => flags::set_once(
+                &mut self.name,
+                clusters::cluster_name(flag.value(cursor, "a name such as `B`")?)?,
+                &name,
+            ),
             "--network" | "--link" => {
                 flags::set_once(&mut self.network, network(&flag.value(cursor, "a network profile")?)?, &name)
             }
@@ -434,7 +443,8 @@ fn check_no_overlap(verb: &Word, first: &ClusterSpec) -> Result<(), Error> {
     };
     let others = nodes(first);
     for (id, address) in nodes(second) {
-        if let Some((other, _)) = others.iter().find(|(other, other_address)| *other == id || *other_address == address) {
+        if let Some((other, _)) = others.iter().find(|(other, other_address)| *other == id || *other_address == address)
+        {
             let shared = if *other == id { format!("node ID {id}") } else { format!("address {address}") };
             return Err(verb.error(format!(
                 "cannot use {shared} in both clusters: change it with `--first-id` or `broker N --port`"
@@ -476,7 +486,8 @@ fn network(word: &Word) -> Result<NetworkProfile, Error> {
             other => return Err(key_word.error(format!("unknown network setting `{other}`: expected {expected}"))),
         }
     }
-    let latency = latency.ok_or_else(|| word.error(format!("missing `latency` for the network: expected {expected}")))?;
+    let latency =
+        latency.ok_or_else(|| word.error(format!("missing `latency` for the network: expected {expected}")))?;
     Ok(NetworkProfile { latency, jitter: jitter.unwrap_or(SimDuration::ZERO), bandwidth_bytes_per_s: bandwidth })
 }
 

@@ -75,7 +75,10 @@ pub(super) fn parse(text: &str) -> Result<Vec<Step>, Error> {
     }
     let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
     let lines: Vec<&str> = text.split(['\n', '\r']).collect();
-    let mut classifier = LineClassifier { is_script: lines.iter().any(|line| is_script_command(line.trim())), ..LineClassifier::default() };
+    let mut classifier = LineClassifier {
+        is_script: lines.iter().any(|line| is_script_command(line.trim())),
+        ..LineClassifier::default()
+    };
     let mut roles = classifier.classify_lines(&lines);
     if lines.iter().zip(&roles).any(|(line, role)| *role == Role::Dropped && fence_language(line).is_some()) {
         classifier = LineClassifier { region: Region::Prose, ..LineClassifier::default() };

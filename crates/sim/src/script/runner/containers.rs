@@ -85,7 +85,9 @@ impl Runner {
                 Action::Unpause if is_paused => (&[RESUME], "resumed"),
                 Action::Unpause => (&[], "is not paused"),
             };
-            steps.iter().for_each(|step| self.apply_fault(*step, host));
+            for step in steps.iter() {
+                self.apply_fault(*step, host);
+            }
             // Docker accepts a redundant `stop` or `start`. Compose also skips the services that it can't kill.
             let may_skip = match action {
                 Action::Kill => is_compose,
@@ -173,12 +175,22 @@ pub(super) fn node_named(world: &World, name: &str) -> Option<HostId> {
     let specs = || world.clusters().flat_map(|cluster| &world.spec_of(cluster).brokers);
     let host = |broker: &BrokerSpec| world.host_named(&format!("broker {}", broker.id));
     let find_by_container = |is_match: &dyn Fn(&str) -> bool| {
-        specs().find(|broker| broker.container.iter().flat_map(|container| &container.names).any(|container_name| is_match(container_name)))
+        specs().find(|broker| {
+            broker
+                .container
+                .iter()
+                .flat_map(|container| &container.names)
+                .any(|container_name| is_match(container_name))
+        })
     };
     // Compose names a container PROJECT-SERVICE-1.
     let service = name.strip_suffix("-1").or_else(|| name.strip_suffix("_1")).unwrap_or_default();
-    let is_service = |container_name: &str| service.strip_suffix(container_name).is_some_and(|project| project.ends_with(['-', '_']));
-    if let Some(broker) = find_by_container(&|container_name| container_name == name).or_else(|| find_by_container(&is_service)) {
+    let is_service = |container_name: &str| {
+        service.strip_suffix(container_name).is_some_and(|project| project.ends_with(['-', '_']))
+    };
+    if let Some(broker) =
+        find_by_container(&|container_name| container_name == name).or_else(|| find_by_container(&is_service))
+    {
         return host(broker);
     }
     let roles = ["kafka", "broker", "controller", "zookeeper", "zoo", "zk"];

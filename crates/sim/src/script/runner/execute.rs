@@ -1,13 +1,13 @@
 //! Executes statements.
 
-use super::{CommandSource, Next, Runner, RunningTool, Scheduled, CommandSequence, Wait};
+use super::{CommandSequence, CommandSource, Next, Runner, RunningTool, Scheduled, Wait};
 use crate::base::{HostId, SimTime};
 use crate::cluster::config_defs::is_simulated_broker_config;
 use crate::script::ast::{Fault, Line, Statement};
-use crate::script::unsimulated::no_effect_notice;
 use crate::script::error::{Error, Position};
 use crate::script::output::{CommandResult, Origin, Output};
 use crate::script::shell::{Pipeline, ScriptCommand};
+use crate::script::unsimulated::no_effect_notice;
 use crate::sim::deployments::cloned_config;
 use crate::sim::{Applied, ClusterCommand, Command, ConnectCommand};
 use crate::tools::ToolInput;
@@ -87,8 +87,10 @@ impl Runner {
             {
                 let properties = numbered_properties(self.world.files().read(path).unwrap_or_default());
                 let properties = properties.into_iter().map(|(_, name, value)| (name, value)).collect();
-                return self
-                    .execute(&Statement::Change(Command::Clusters(ClusterCommand::Mirror("mm2".into(), properties))), source);
+                return self.execute(
+                    &Statement::Change(Command::Clusters(ClusterCommand::Mirror("mm2".into(), properties))),
+                    source,
+                );
             }
             Statement::Change(command @ Command::Connect(ConnectCommand::Sql(sql))) => {
                 let sql_result = self.world.systems().execute(sql).unwrap_or_default();
@@ -117,7 +119,8 @@ impl Runner {
                     }
                     _ => Vec::new(),
                 };
-                let ignored: Vec<String> = ignored.into_iter().filter(|name| !is_simulated_broker_config(name)).collect();
+                let ignored: Vec<String> =
+                    ignored.into_iter().filter(|name| !is_simulated_broker_config(name)).collect();
                 if self.apply_command(command, source.clone())?.is_some() {
                     if let Command::Clusters(command) = command {
                         if let Some(text) = self.world.mirror_addresses(command) {
@@ -131,7 +134,10 @@ impl Runner {
                     self.report_ignored_configs(&ignored, &source);
                     if let Command::Program(deployment) = command {
                         let notice = "Its code only runs in the browser, after you click Run in the code lab.";
-                        self.push_output(&source, CommandResult::Status(format!("Deployed {}. {notice}\n", deployment.name)));
+                        self.push_output(
+                            &source,
+                            CommandResult::Status(format!("Deployed {}. {notice}\n", deployment.name)),
+                        );
                     }
                 }
             }
@@ -170,7 +176,9 @@ impl Runner {
                 // Start all of the consumers or none of them.
                 let mut trial = self.clone();
                 for line in lines {
-                    if let Err(error) = trial.execute(&line.kind, CommandSource { text: line.text.clone(), ..source.clone() }) {
+                    if let Err(error) =
+                        trial.execute(&line.kind, CommandSource { text: line.text.clone(), ..source.clone() })
+                    {
                         return self.reject(error.message, &source);
                     }
                 }
@@ -249,9 +257,8 @@ impl Runner {
                 }
                 Ok(())
             }
-            ScriptCommand::ScaleTraffic(_) => {
-                self.reject("cannot use `scale traffic` here: it must directly follow the cluster's setup".into(), &source)
-            }
+            ScriptCommand::ScaleTraffic(_) => self
+                .reject("cannot use `scale traffic` here: it must directly follow the cluster's setup".into(), &source),
             ScriptCommand::LimitBandwidth { broker, bytes_per_second } => self
                 .world
                 .limit_bandwidth(&source.text, *broker, *bytes_per_second)
@@ -324,7 +331,9 @@ impl Runner {
     /// Returns the foreground tool: the one chosen with `fg`, or else the latest typed tool that is still running, or
     /// else the latest running tool.
     pub fn tool_in_front(&self) -> Option<HostId> {
-        if let Some(foreground) = self.foreground.filter(|foreground| self.tools.iter().any(|tool| tool.host == *foreground)) {
+        if let Some(foreground) =
+            self.foreground.filter(|foreground| self.tools.iter().any(|tool| tool.host == *foreground))
+        {
             return Some(foreground);
         }
         let tools = || self.tools.iter().filter(|tool| tool.job.shutdown.is_none());
@@ -428,7 +437,13 @@ impl Runner {
             CommandResult::Value(_) | CommandResult::Met => 0,
         });
         let time = self.world.now();
-        self.outputs.push_back(Output { time, origin: source.origin, at: source.at, text: source.text.clone(), said: result });
+        self.outputs.push_back(Output {
+            time,
+            origin: source.origin,
+            at: source.at,
+            text: source.text.clone(),
+            said: result,
+        });
     }
 
     /// Returns the results of the previous commands from this origin.
@@ -442,5 +457,7 @@ impl Runner {
     }
 
     #[deprecated(note = "renamed to `background_tool_name`")]
-    pub fn behind_others(&self, origin: Origin) -> Option<&str> { self.background_tool_name(origin) }
+    pub fn behind_others(&self, origin: Origin) -> Option<&str> {
+        self.background_tool_name(origin)
+    }
 }

@@ -21,7 +21,10 @@ impl Runner {
         let Some(reason) = reason else { return };
         let is_typed = matches!(source.origin, Origin::Typed(_));
         if !is_typed && !self.failure_is_expected(source) {
-            self.record_failure(source, format!("the tool failed unexpectedly (no `expect error` follows it): {reason}"));
+            self.record_failure(
+                source,
+                format!("the tool failed unexpectedly (no `expect error` follows it): {reason}"),
+            );
         }
     }
 

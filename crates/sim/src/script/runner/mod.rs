@@ -9,19 +9,19 @@
 //! When several are due at the same time, simulation events go first. The next turn must depend only on the simulation
 //! and the script, never on how far the caller advances in one call, so that a run is identical however it's split up.
 
-mod execute;
-mod replay;
 mod breakpoints;
 mod containers;
-mod memory_limit;
+mod execute;
+mod expectations;
 mod logs;
+mod memory_limit;
 mod partitions;
+mod replay;
 mod roll;
 mod rollout;
 mod settle;
 mod shell;
 mod status;
-mod expectations;
 
 pub use execute::Reply;
 pub use replay::NodeChoice;
@@ -232,14 +232,16 @@ impl Runner {
     /// Skips the remaining script lines. Commands scheduled with `at` still run.
     pub fn end_lines(&mut self) {
         self.rolling.take_if(|_| matches!(self.wait, Wait::Roll));
-        (self.next_line, self.wait) = (self.script.lines.len(), Wait::Nothing);
+        self.next_line = self.script.lines.len();
+        self.wait = Wait::Nothing;
     }
 
     /// Skips the script's remaining lines, and the commands that it scheduled with `at`.
     fn cancel_script(&mut self) {
         self.end_lines();
         let is_scripted = |command: &Scheduled| !matches!(command.origin, Origin::Typed(_));
-        let keys: Vec<_> = self.scheduled.iter().filter(|(_, command)| is_scripted(command)).map(|(key, _)| *key).collect();
+        let keys: Vec<_> =
+            self.scheduled.iter().filter(|(_, command)| is_scripted(command)).map(|(key, _)| *key).collect();
         for key in keys {
             self.scheduled.remove(&key);
         }
@@ -253,7 +255,13 @@ impl Runner {
             messages: self.world.message_count(),
             met: self.met,
             failed: self.failed,
-            laws_broken: self.world.guarantees().into_iter().filter(|guarantee| guarantee.breach.is_some()).map(|guarantee| guarantee.name).collect(),
+            laws_broken: self
+                .world
+                .guarantees()
+                .into_iter()
+                .filter(|guarantee| guarantee.breach.is_some())
+                .map(|guarantee| guarantee.name)
+                .collect(),
             trace_hash: self.world.trace_hash(),
         }
     }

@@ -107,7 +107,8 @@ impl Runner {
     /// Stops the script, including the commands that it scheduled with `at`.
     pub(super) fn stop(&mut self, error: Error, source: CommandSource) {
         let scheduled = std::mem::take(&mut self.scheduled);
-        let (suspended, typed) = scheduled.into_iter().partition::<Vec<_>, _>(|(_, command)| command.origin == Origin::At);
+        let (suspended, typed) =
+            scheduled.into_iter().partition::<Vec<_>, _>(|(_, command)| command.origin == Origin::At);
         self.scheduled = typed.into_iter().collect();
         let wait = std::mem::replace(&mut self.wait, Wait::Nothing);
         // The script's roll stops with it.
@@ -151,10 +152,14 @@ impl Runner {
     }
 
     #[deprecated(note = "renamed to `resume`")]
-    pub fn go_on(&mut self) -> bool { self.resume() }
+    pub fn go_on(&mut self) -> bool {
+        self.resume()
+    }
 
     #[deprecated(note = "renamed to `reject_typed`")]
-    pub fn refuse_typed(&mut self, message: &str) { self.reject_typed(message) }
+    pub fn refuse_typed(&mut self, message: &str) {
+        self.reject_typed(message)
+    }
 }
 
 /// Returns the hosts that a fault refers to.

@@ -17,7 +17,8 @@ use crate::sim::deployments::{group_instances, instances};
 /// The longest that a roll waits for a process to exit or for the replicas to catch up.
 const ROLL_STEP_TIMEOUT: SimDuration = SimDuration::from_secs(1_800);
 
-const ROLL_IN_PROGRESS: &str = "cannot start a roll while another one is in progress, or while the script waits in `settle`";
+const ROLL_IN_PROGRESS: &str =
+    "cannot start a roll while another one is in progress, or while the script waits in `settle`";
 
 #[derive(Clone, Debug)]
 pub(super) struct ActiveRoll {
@@ -159,7 +160,10 @@ impl Runner {
             return self.reject("cannot settle while a roll is in progress".into(), &source);
         }
         let settling = Step::Settle(Settling::until(self.world.now() + within));
-        self.start_steps([settling, Step::Sleep(settle::jitter(jitter, self.world.seed()))].into_iter().collect(), source);
+        self.start_steps(
+            [settling, Step::Sleep(settle::jitter(jitter, self.world.seed()))].into_iter().collect(),
+            source,
+        );
         Ok(())
     }
 
@@ -200,7 +204,9 @@ impl Runner {
                     }
                     rolling.until = rollout.deadline();
                     if rolling.until.is_none() {
-                        rollout.old_hosts().for_each(|host| self.world.mark_replaced(host));
+                        for host in rollout.old_hosts() {
+                            self.world.mark_replaced(host);
+                        }
                     }
                     rolling.until.is_none() || result.is_err()
                 }
@@ -251,7 +257,9 @@ impl crate::sim::World {
         let mut lines = Vec::new();
         for (_, name) in self.group_members(group)? {
             let text = format!("restart consumer {name} {flags}");
-            if let Change(crate::sim::Command::Restart(restart)) = Line::parse(&text).map_err(|error| error.message)?.kind {
+            if let Change(crate::sim::Command::Restart(restart)) =
+                Line::parse(&text).map_err(|error| error.message)?.kind
+            {
                 self.check_restart(&restart).map_err(|error| error.0)?;
             }
             lines.push(text);

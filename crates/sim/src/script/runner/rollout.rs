@@ -140,7 +140,8 @@ impl Rollout {
                 (OldPod::Running, _) if may_delete => {
                     *old = OldPod::Terminating { kill_at: now + plan.grace };
                     let is_open = world.consumer_on(*host).is_some_and(|consumer| !consumer.is_closing());
-                    let handles_sigterm = !plan.ignores_sigterm && is_open && world.is_running(*host) && !world.is_paused(*host);
+                    let handles_sigterm =
+                        !plan.ignores_sigterm && is_open && world.is_running(*host) && !world.is_paused(*host);
                     command = handles_sigterm.then(|| format!("close {name}"));
                 }
                 _ => continue,

@@ -3,12 +3,12 @@
 use super::containers::Shutdown;
 use super::{CommandSource, Runner, RunningTool, Wait};
 use crate::base::{Files, HostId};
-use crate::script::unsimulated::{no_effect_notice, missing_features_notice, not_simulated_error};
 use crate::script::error::Error;
 use crate::script::logs::LogsCommand;
 use crate::script::output::{CommandResult, Origin};
-use crate::script::shell_utilities::MAX_TEXT_BYTES;
 use crate::script::shell::{Part, Pipeline, Source, Target};
+use crate::script::shell_utilities::MAX_TEXT_BYTES;
+use crate::script::unsimulated::{missing_features_notice, no_effect_notice, not_simulated_error};
 use crate::sim::{Applied, Command};
 use crate::tools::{Invocation, Reading, ToolOutput};
 use std::sync::Arc;
@@ -53,7 +53,8 @@ impl Job {
                 }
                 return Some(part.clone());
             }
-            (self.pipeline, self.part) = (self.pipeline + 1, 0);
+            self.pipeline = self.pipeline + 1;
+            self.part = 0;
         }
         None
     }
@@ -197,7 +198,11 @@ impl Runner {
             self.wait = Wait::Nothing;
         }
         let ignored = std::mem::take(&mut job.ignored);
-        output.stderr.extend(if output.exit == 0 { no_effect_notice(&ignored) } else { missing_features_notice(&ignored) });
+        output.stderr.extend(if output.exit == 0 {
+            no_effect_notice(&ignored)
+        } else {
+            missing_features_notice(&ignored)
+        });
         job.route_output(output, self.world.files());
         if let Err(error) = self.run_job(job, source.clone()) {
             self.handle_deferred_failure(error, source);
@@ -215,8 +220,10 @@ impl Runner {
                 continue;
             };
             if job.printed_bytes() > MAX_TEXT_BYTES {
-                return self
-                    .reject(format!("cannot continue a line that has printed more than {} MiB", MAX_TEXT_BYTES >> 20), &source);
+                return self.reject(
+                    format!("cannot continue a line that has printed more than {} MiB", MAX_TEXT_BYTES >> 20),
+                    &source,
+                );
             }
             let output = match (job.input(&part, self.world.files()), part) {
                 (Err(stderr), _) => ToolOutput { stderr, exit: 1, ..ToolOutput::default() },
@@ -258,8 +265,10 @@ impl Runner {
                 },
                 (Ok(input), Part::Tool(invocation, text)) => {
                     let Some(files) = named_files(self.world.files(), &invocation.args) else {
-                        return self
-                            .reject(format!("cannot pass more than {} MiB of files to a tool", MAX_TEXT_BYTES >> 20), &source);
+                        return self.reject(
+                            format!("cannot pass more than {} MiB of files to a tool", MAX_TEXT_BYTES >> 20),
+                            &source,
+                        );
                     };
                     let typed = matches!(source.origin, Origin::Typed(_)) && input.is_none();
                     let invocation = Invocation { stdin: input, files, typed, ..invocation };
@@ -295,10 +304,14 @@ impl Runner {
         match invocation.read() {
             Ok(Reading::Ends(output)) => return Ok(ToolStart::Exited(output)),
             Ok(Reading::Runs) => {}
-            Err(missing) => return self.reject(not_simulated_error(&missing.what), &source).map(|()| ToolStart::Rejected),
+            Err(missing) => {
+                return self.reject(not_simulated_error(&missing.what), &source).map(|()| ToolStart::Rejected);
+            }
         }
         let (origin, ignored) = (source.origin, invocation.ignored_configs());
-        let Some(applied) = self.apply_command(&Command::Tool(invocation), source)? else { return Ok(ToolStart::Rejected) };
+        let Some(applied) = self.apply_command(&Command::Tool(invocation), source)? else {
+            return Ok(ToolStart::Rejected);
+        };
         let Applied::Tool(host) = applied else { panic!("expected the tool to start as a host") };
         match origin {
             Origin::Script => self.wait = Wait::Tool(host),

@@ -60,14 +60,19 @@ impl Runner {
                 push_line(&mut text, format_args!("group {group} · real consumers{refetched} · processing unknown"));
             } else {
                 let (duplicates, unprocessed) = (world.duplicates(group), world.unprocessed(group));
-                push_line(&mut text, format_args!("group {group} · {duplicates} reprocessed · {unprocessed} never processed"));
+                push_line(
+                    &mut text,
+                    format_args!("group {group} · {duplicates} reprocessed · {unprocessed} never processed"),
+                );
             }
             for member in world.group(group).into_iter().flat_map(|info| info.members) {
                 if let Some((epoch, target)) = &member.target {
                     let (client, assigned_list, target_list) = (&member.client, join(&member.assigned), join(target));
                     push_line(
                         &mut text,
-                        format_args!("group {group} · {client} · epoch {epoch} · assigned {assigned_list} · target {target_list}"),
+                        format_args!(
+                            "group {group} · {client} · epoch {epoch} · assigned {assigned_list} · target {target_list}"
+                        ),
                     );
                 }
             }
@@ -118,7 +123,10 @@ impl Runner {
             let error = world.process_error(host).filter(|_| tasks.iter().all(|it| it.health != TaskHealth::Failed));
             let has_failed = health == TaskHealth::Failed || error.is_some() && !world.is_running(host);
             let state = if has_failed { "failed" } else { world.host_state(host) };
-            push_line(text, format_args!("{name} · {state}{}", error.map(|why| format!(" · {why}")).unwrap_or_default()));
+            push_line(
+                text,
+                format_args!("{name} · {state}{}", error.map(|why| format!(" · {why}")).unwrap_or_default()),
+            );
             for task in tasks {
                 push_line(text, format_args!("{name} · {} · {} · {}", task.label, task.state, task.detail));
             }
@@ -137,7 +145,10 @@ impl Runner {
             let (id, address, role) = (server.id(), server.address(), server.role());
             let paused = if world.is_paused(host) { " · paused" } else { "" };
             let (epoch, zxid) = (server.epoch(), server.last_zxid());
-            push_line(text, format_args!("zookeeper {id} · {address} · {role} · epoch {epoch} · zxid {zxid:#x}{paused}"));
+            push_line(
+                text,
+                format_args!("zookeeper {id} · {address} · {role} · epoch {epoch} · zxid {zxid:#x}{paused}"),
+            );
         }
         if world.spec().has_zookeeper() {
             let controller = world.active_controller().map_or("none".into(), |id| format!("broker {id}"));
@@ -177,7 +188,10 @@ impl Runner {
         }
         let stalled = self.world.stalled_replicas(partition);
         if !stalled.is_empty() {
-            push_line(text, format_args!("{partition} · stalled {} · run `heal partition {partition}`", join(&stalled)));
+            push_line(
+                text,
+                format_args!("{partition} · stalled {} · run `heal partition {partition}`", join(&stalled)),
+            );
         }
     }
 }
@@ -204,7 +218,8 @@ pub(super) fn metrics(world: &World) -> String {
     for metric in report.metrics {
         push_line(&mut text, format_args!("{} · {}", metric.label, metric.kafka_name));
         for (source, values) in &metric.sources {
-            let recent = || values.iter().rev().take(SAMPLE_WINDOW_MICROS.div_ceil(report.step.0) as usize).flatten().copied();
+            let recent =
+                || values.iter().rev().take(SAMPLE_WINDOW_MICROS.div_ceil(report.step.0) as usize).flatten().copied();
             let current = match values.last().copied().flatten() {
                 _ if metric.is_time => recent().max(),
                 Some(_) if metric.kafka_name.ends_with("PerSec") => {

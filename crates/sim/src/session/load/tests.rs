@@ -258,8 +258,16 @@ producer q --topic u --rate 2/s
 
 #[test]
 fn a_session_from_another_engine_can_be_saved_followed_and_continued() {
-    let random_saves = (1..5).map(session_with_random_inputs).flat_map(|session| [saved(&session), as_format_2(&saved(&session))]);
-    for save in [saved(&session_with_leader_crashes()), as_format_2(&saved(&session_with_leader_crashes())), saved(&session_with_early_commands())].into_iter().chain(random_saves) {
+    let random_saves =
+        (1..5).map(session_with_random_inputs).flat_map(|session| [saved(&session), as_format_2(&saved(&session))]);
+    for save in [
+        saved(&session_with_leader_crashes()),
+        as_format_2(&saved(&session_with_leader_crashes())),
+        saved(&session_with_early_commands()),
+    ]
+    .into_iter()
+    .chain(random_saves)
+    {
         let saved_at = save.position.at;
         let session = load_on_modified_engine(save);
         let reloaded = load_on_modified_engine(saved(&session));
@@ -277,7 +285,8 @@ fn a_session_from_another_engine_can_be_saved_followed_and_continued() {
 
 /// Builds a session with commands typed right after the script ends. The script takes longer on the modified engine.
 fn session_with_early_commands() -> Session {
-    let script = format!("{CLUSTER_SCRIPT}run until acked(p) > 3 within 5s\nkafka-topics.sh --create --topic u\nrun 300ms\n");
+    let script =
+        format!("{CLUSTER_SCRIPT}run until acked(p) > 3 within 5s\nkafka-topics.sh --create --topic u\nrun 300ms\n");
     let mut session = Session::start(&script, 4).expect("a script");
     while !session.lines_are_over() {
         session.step();
@@ -304,8 +313,9 @@ fn commands_typed_after_the_script_replay_after_it() {
 fn a_script_that_did_not_stop_continues_past_a_rejected_line() {
     // The two engines elect different leaders, so one of them rejects the line after the crash.
     let leader = show(&running_cluster(), "leader(t-0)");
-    let script =
-        format!("{CLUSTER_SCRIPT}run 2s\ncrash leader(t-0)\nrun 15s\nstart broker {leader}\nrun 3s\nsend p value=last\n");
+    let script = format!(
+        "{CLUSTER_SCRIPT}run 2s\ncrash leader(t-0)\nrun 15s\nstart broker {leader}\nrun 3s\nsend p value=last\n"
+    );
     let mut session = Session::start(&script, 4).expect("a script");
     session.advance_to(at(40.0));
     assert_eq!((session.stopped(), session.summary().failed), (None, 0));
@@ -359,7 +369,8 @@ fn external_frames_keep_their_connections() {
     for save in [saved(&session), as_format_2(&saved(&session))] {
         let replayed = load_on_modified_engine(save);
         // Skip the first input, which is the gateway opening after the script ends.
-        let input = |session: &Session| session.outside().skip(1).map(|input| (input.at, input.typed)).collect::<Vec<_>>();
+        let input =
+            |session: &Session| session.outside().skip(1).map(|input| (input.at, input.typed)).collect::<Vec<_>>();
         assert_eq!(input(&replayed), input(&session));
         assert_eq!(replayed.difference().and_then(|difference| difference.outside), None);
     }

@@ -24,7 +24,8 @@ impl Histogram {
 
     pub(super) fn clear(&mut self) {
         self.counts.clear();
-        (self.total, self.max) = (0, 0);
+        self.total = 0;
+        self.max = 0;
     }
 
     /// Returns a percentile, or 0 if there are no values. The 100th is exact.
@@ -58,7 +59,9 @@ mod tests {
         for seed in 0..50 {
             let (mut rng, mut histogram) = (Rng::stream(seed, "values"), Histogram::default());
             let mut values: Vec<u64> = (0..=rng.below(500)).map(|_| rng.below(1 << 40) >> rng.below(40)).collect();
-            values.iter().for_each(|value| histogram.add(*value, 1));
+            for value in values.iter() {
+                histogram.add(*value, 1);
+            }
             values.sort_unstable();
             for percent in [50, 99] {
                 let exact = values[(values.len() * percent).div_ceil(100) - 1];

@@ -70,7 +70,9 @@ impl Markers {
     }
 
     pub(super) fn on_started(&mut self, now: SimTime, host: HostId) {
-        self.end_conditions(now, |condition| condition == Condition::Down(host) || condition == Condition::Paused(host));
+        self.end_conditions(now, |condition| {
+            condition == Condition::Down(host) || condition == Condition::Paused(host)
+        });
     }
 
     fn end_conditions(&mut self, now: SimTime, is_over: impl Fn(Condition) -> bool) {

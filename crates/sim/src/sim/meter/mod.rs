@@ -230,7 +230,8 @@ impl World {
 
     fn sample(&mut self, to: SimTime) {
         let at = self.meter.next_tick;
-        let gauges = self.meter.gauges.unwrap_or_else(|| (self.total_lag(), self.guarantee_state().unowned(at).partitions));
+        let gauges =
+            self.meter.gauges.unwrap_or_else(|| (self.total_lag(), self.guarantee_state().unowned(at).partitions));
         let normal_lag = if gauges.0 > 0 { self.normal_lag() } else { 0 };
         // Nothing changes before `to`, so the ticks up to the end of the interval are usually identical.
         let interval_end = at.0.checked_next_multiple_of(self.meter.interval_us()).unwrap_or(u64::MAX);
@@ -334,7 +335,9 @@ impl World {
             }
             Fact::TopicDeleted { topic } => {
                 let deleted: Vec<_> = meter.unhealthy.keys().filter(|tp| tp.topic == *topic).cloned().collect();
-                deleted.iter().for_each(|tp| meter.set_health(now, tp, [false; 2]));
+                for tp in deleted.iter() {
+                    meter.set_health(now, tp, [false; 2]);
+                }
             }
             Fact::SendFailed { records, error, .. } => {
                 meter.record_write_error(Measure::Failed, format!("Failed: {error}"), *records)
@@ -353,7 +356,8 @@ impl World {
                         ..
                     },
                 ..
-            } => meter.record_error(EXPIRED_LOCKS.into(), (last_offset - first_offset + 1) as u64 * meter.scale.unwrap_or(1)),
+            } => meter
+                .record_error(EXPIRED_LOCKS.into(), (last_offset - first_offset + 1) as u64 * meter.scale.unwrap_or(1)),
             Fact::GroupAssigned { .. } | Fact::GroupTargeted { .. } => meter.totals.count(Measure::Rebalances, 1),
             _ if is_evicted => meter.totals.count(Measure::Evictions, 1),
             _ => {}
@@ -391,7 +395,9 @@ impl World {
     pub fn measure(&self, measure: Measure) -> u64 {
         let (now, guarantees, totals) = (self.now(), self.guarantee_state(), &self.meter.totals);
         let (counter, scale) = (totals.counters[measure as usize], self.traffic_scale());
-        let longest = |latency_kind: usize| totals.latencies[latency_kind].percentile(100).max(self.longest_wait(latency_kind, now).0);
+        let longest = |latency_kind: usize| {
+            totals.latencies[latency_kind].percentile(100).max(self.longest_wait(latency_kind, now).0)
+        };
         match measure {
             Measure::PeakLag => totals.lag.percentile(100),
             Measure::LagP50 => totals.lag.percentile(50),

@@ -274,7 +274,8 @@ impl World {
         let consumer_lags = guarantees
             .commits()
             .filter_map(|(group, tp, offset)| Some((group, (guarantees.committed_end(tp)? - offset).max(0) as u64)));
-        let share_lags = self.share_positions().filter_map(|(group, tp, _, progress)| Some((group, self.share_lag(tp, progress)?)));
+        let share_lags =
+            self.share_positions().filter_map(|(group, tp, _, progress)| Some((group, self.share_lag(tp, progress)?)));
         let mut lags = SortedMap::new();
         for (group, lag) in consumer_lags.chain(share_lags) {
             *lags.entry(group.clone()).or_default() += lag;

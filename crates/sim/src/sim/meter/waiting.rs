@@ -20,7 +20,8 @@ impl World {
     /// Returns the producers' unfinished records that count toward the produce or the end-to-end latency.
     fn waiting_writes(&self, latency_kind: usize) -> impl Iterator<Item = WaitingWrites<'_>> {
         let busy = self.producers().filter(|(_, producer)| producer.pending() > 0);
-        busy.filter(move |(host, _)| latency_kind == PRODUCE || self.has_consuming_group(*host)).map(|(_, it)| WaitingWrites(it))
+        busy.filter(move |(host, _)| latency_kind == PRODUCE || self.has_consuming_group(*host))
+            .map(|(_, it)| WaitingWrites(it))
     }
 
     /// Returns the offset and age of each record in a partition, starting at `from`. Records past the high watermark
@@ -33,8 +34,13 @@ impl World {
     ) -> impl Iterator<Item = (i64, SimDuration)> {
         let now_ms = self.spec().start_ms + (now.0 / 1_000) as i64;
         let log = self.partition_registration(tp).and_then(|registration| {
-            let longest =
-                || registration.replicas.iter().filter_map(|id| self.replica(*id, tp)).max_by_key(|log| log.log_end_offset());
+            let longest = || {
+                registration
+                    .replicas
+                    .iter()
+                    .filter_map(|id| self.replica(*id, tp))
+                    .max_by_key(|log| log.log_end_offset())
+            };
             self.replica(registration.leader, tp).or_else(longest)
         });
         let from = log.map_or(from, |log| from.max(log.log_start_offset()));
@@ -66,7 +72,8 @@ impl World {
 
     /// Returns how long the oldest unfinished record has waited, or zero if there is none.
     pub(super) fn longest_wait(&self, latency_kind: usize, now: SimTime) -> SimDuration {
-        let writes = self.waiting_writes(latency_kind).filter_map(WaitingWrites::oldest).map(|(since, _)| now.since(since));
+        let writes =
+            self.waiting_writes(latency_kind).filter_map(WaitingWrites::oldest).map(|(since, _)| now.since(since));
         let reads = if latency_kind == END_TO_END { self.unprocessed_ages(now, 1).max() } else { None };
         writes.chain(reads).max().unwrap_or(SimDuration::ZERO)
     }

@@ -94,7 +94,10 @@ impl ProgramProducer {
         for topic in &request.topic_data {
             self.topic = topic.name.0.as_str().into();
             for data in &topic.partition_data {
-                sent.push((TopicPartition::new(self.topic.clone(), data.index), count_records(data.records.as_ref(), 0)));
+                sent.push((
+                    TopicPartition::new(self.topic.clone(), data.index),
+                    count_records(data.records.as_ref(), 0),
+                ));
             }
         }
         if request.acks == 0 {
@@ -124,7 +127,8 @@ impl ProgramConsumer {
             RequestKind::SyncGroup(body) if body.group_id.0.as_str() == &*self.group => {}
             RequestKind::LeaveGroup(body) if body.group_id.0.as_str() == &*self.group => {
                 self.revoke_partitions();
-                (self.member, self.is_joining) = (None, false);
+                self.member = None;
+                self.is_joining = false;
             }
             RequestKind::Fetch(body) => self.on_fetch_request(body),
             _ => return false,

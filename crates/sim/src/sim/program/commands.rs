@@ -75,7 +75,8 @@ impl World {
             if let Act::Connect { host, port, http: false, .. } = act
                 && let Some(broker) = self.resolve_broker_alias(host, *port)
             {
-                (*host, *port) = (broker.host.to_string(), broker.port);
+                *host = broker.host.to_string();
+                *port = broker.port;
             }
         }
         self.with_host(id, None, |host, ctx| {

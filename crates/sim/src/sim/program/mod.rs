@@ -109,7 +109,14 @@ impl Process {
 impl Program {
     fn new(name: &str, program_name: &str, source: Arc<str>) -> Self {
         let process = Process::new(source.clone());
-        Self { name: name.into(), program_name: program_name.into(), source, process, console: Vector::new(), lines_printed: 0 }
+        Self {
+            name: name.into(),
+            program_name: program_name.into(),
+            source,
+            process,
+            console: Vector::new(),
+            lines_printed: 0,
+        }
     }
 
     pub fn name(&self) -> &str {
@@ -206,7 +213,8 @@ impl Program {
         let process = &mut self.process;
         process.transcript = process.next_turn(ctx.now(), ctx.start_ms());
         process.events.clear();
-        (process.timer, process.is_timer_due) = (reply.wake, false);
+        process.timer = reply.wake;
+        process.is_timer_due = false;
         process.actions.extend(reply.acts);
         self.perform_actions(ctx);
     }
@@ -256,5 +264,7 @@ impl Program {
     }
 
     #[deprecated(note = "renamed to `program_name`")]
-    pub fn of(&self) -> &str { self.program_name() }
+    pub fn of(&self) -> &str {
+        self.program_name()
+    }
 }

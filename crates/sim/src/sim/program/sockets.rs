@@ -92,7 +92,9 @@ impl Sockets {
 impl Socket {
     fn next_message(&mut self) -> Result<Option<Message>, InvalidMessage> {
         let found = match self.is_http {
-            true => HttpRequest::parse(&self.write_buffer).map_err(|_| InvalidMessage)?.map(|(it, used)| (it.into(), used)),
+            true => {
+                HttpRequest::parse(&self.write_buffer).map_err(|_| InvalidMessage)?.map(|(it, used)| (it.into(), used))
+            }
             false => parse_kafka_frame(&self.write_buffer)?,
         };
         Ok(found.map(|(message, used)| {

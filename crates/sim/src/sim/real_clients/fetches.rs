@@ -82,7 +82,9 @@ impl World {
                 _ => matches!(request, RequestKind::TxnOffsetCommit(_)),
             };
             if is_join || commits_own_work {
-                real.groups.entry(group).or_insert_with(|| RealGroup { is_incomplete: !is_join, ..RealGroup::default() });
+                real.groups
+                    .entry(group)
+                    .or_insert_with(|| RealGroup { is_incomplete: !is_join, ..RealGroup::default() });
             }
         }
     }
@@ -95,7 +97,9 @@ impl World {
         response: &FetchResponse,
     ) {
         for requested in &request.topics {
-            let Some((topic, _)) = self.resolve_topic(peers.broker, &requested.topic, requested.topic_id) else { continue };
+            let Some((topic, _)) = self.resolve_topic(peers.broker, &requested.topic, requested.topic_id) else {
+                continue;
+            };
             for partition in &requested.partitions {
                 let tp = TopicPartition::new(topic.clone(), partition.partition);
                 if let Some(fetch) = state.fetches.get_mut(&tp) {
@@ -107,7 +111,10 @@ impl World {
             }
         }
         for topic_response in &response.responses {
-            let Some((topic, id)) = self.resolve_topic(peers.broker, &topic_response.topic, topic_response.topic_id) else { continue };
+            let Some((topic, id)) = self.resolve_topic(peers.broker, &topic_response.topic, topic_response.topic_id)
+            else {
+                continue;
+            };
             for data in &topic_response.partitions {
                 let Some(batches) = data.records.as_deref().filter(|bytes| !bytes.is_empty()) else { continue };
                 let tp = TopicPartition::new(topic.clone(), data.partition_index);

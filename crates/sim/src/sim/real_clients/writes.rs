@@ -44,7 +44,8 @@ impl World {
                 let batch = data.records.as_deref().filter(|_| result.error_code == ErrorCode::NONE.0);
                 let Some(Ok(header)) = batch.map(records::header) else { continue };
                 let partition = TopicPartition::new(topic.clone(), data.index);
-                let Some(crc) = self.guarantee_state().acknowledged_crc(&partition, result.base_offset, &header, self) else {
+                let Some(crc) = self.guarantee_state().acknowledged_crc(&partition, result.base_offset, &header, self)
+                else {
                     continue;
                 };
                 let fact = Fact::Acknowledged {

@@ -53,7 +53,8 @@ pub(super) fn describe(entities: &Entities, admin: &mut Admin<'_, '_>, out: &mut
         return Ok(());
     }
     for (user, credentials) in hash_order(future_get(admin.describe_scram_credentials(&entities.names))?) {
-        let descriptions = credentials.iter().map(|(scram, iterations)| format!("{}=iterations={iterations}", scram.name()));
+        let descriptions =
+            credentials.iter().map(|(scram, iterations)| format!("{}=iterations={iterations}", scram.name()));
         let descriptions = descriptions.collect::<Vec<_>>().join(", ");
         out.line(format_args!("SCRAM credential configs for user-principal '{user}' are {descriptions}"));
     }
@@ -95,8 +96,10 @@ fn alter_quotas(
     admin: &mut Admin<'_, '_>,
 ) -> Step<()> {
     let filter = quota_filter(entities);
-    let current = future_get(admin.describe_client_quotas(&filter))?.pop().map(|(_, current)| current).unwrap_or_default();
-    let unknown: Vec<&str> = deleted.iter().copied().filter(|name| !current.iter().any(|(key, _)| key == name)).collect();
+    let current =
+        future_get(admin.describe_client_quotas(&filter))?.pop().map(|(_, current)| current).unwrap_or_default();
+    let unknown: Vec<&str> =
+        deleted.iter().copied().filter(|name| !current.iter().any(|(key, _)| key == name)).collect();
     if !unknown.is_empty() {
         return Err(invalid_config(format!("Invalid config(s): {}", unknown.join(","))).into());
     }
@@ -147,7 +150,9 @@ fn parse_credential(scram: Scram, text: &str) -> Result<NewCredential<'_>, Throw
     match parse_int(iterations).map_err(|_| invalid())? {
         -1 => Ok(NewCredential { scram, iterations: MIN_ITERATIONS, password }),
         iterations @ MIN_ITERATIONS.. => Ok(NewCredential { scram, iterations, password }),
-        too_few => Err(illegal_argument(format!("Iterations {too_few} is less than the minimum {MIN_ITERATIONS} required for {name}"))),
+        too_few => Err(illegal_argument(format!(
+            "Iterations {too_few} is less than the minimum {MIN_ITERATIONS} required for {name}"
+        ))),
     }
 }
 

@@ -33,7 +33,8 @@ const DEFAULT_ENTITY_FLAGS: [(&str, &str); 4] = [
 ];
 
 /// The entity types, in the order that the tool lists them.
-const ENTITY_TYPES: [&str; 8] = ["topics", "clients", "users", "brokers", "ips", "client-metrics", "groups", "broker-loggers"];
+const ENTITY_TYPES: [&str; 8] =
+    ["topics", "clients", "users", "brokers", "ips", "client-metrics", "groups", "broker-loggers"];
 
 impl Entities {
     /// Returns the first entity type, such as `topics` or `brokers`. Only users and clients can be combined.
@@ -75,7 +76,9 @@ fn parse_entities(options: &Options) -> Entities {
         flags.iter().filter(|(flag, _)| options.has(flag)).copied().collect::<Vec<_>>()
     };
     let mut kinds: Vec<String> = options.values_of("entity-type").map(str::to_owned).collect();
-    kinds.extend(present(&ENTITY_FLAGS).into_iter().chain(present(&DEFAULT_ENTITY_FLAGS)).map(|(_, kind)| kind.to_owned()));
+    kinds.extend(
+        present(&ENTITY_FLAGS).into_iter().chain(present(&DEFAULT_ENTITY_FLAGS)).map(|(_, kind)| kind.to_owned()),
+    );
     let mut all_names = options.values_of("entity-name");
     let mut names: Vec<String> = options
         .names()
@@ -85,7 +88,9 @@ fn parse_entities(options: &Options) -> Entities {
             _ => None,
         })
         .collect();
-    names.extend(present(&ENTITY_FLAGS).into_iter().filter_map(|(flag, _)| options.values_of(flag).next().map(str::to_owned)));
+    names.extend(
+        present(&ENTITY_FLAGS).into_iter().filter_map(|(flag, _)| options.values_of(flag).next().map(str::to_owned)),
+    );
     names.extend(present(&DEFAULT_ENTITY_FLAGS).into_iter().map(|_| String::new()));
     Entities { kinds, names }
 }
@@ -97,8 +102,10 @@ fn parse_entities(options: &Options) -> Entities {
 pub(super) fn parse_and_validate(options: &Options) -> Result<Entities, String> {
     let entities = parse_entities(options);
     let kinds = &entities.kinds;
-    let repeated: Vec<&str> =
-        (1..kinds.len()).filter(|index| kinds[..*index].contains(&kinds[*index])).map(|index| kinds[index].as_str()).collect();
+    let repeated: Vec<&str> = (1..kinds.len())
+        .filter(|index| kinds[..*index].contains(&kinds[*index]))
+        .map(|index| kinds[index].as_str())
+        .collect();
     if !repeated.is_empty() {
         return Err(format!("Duplicate entity type(s) specified: {}", repeated.join(",")));
     }
@@ -150,7 +157,8 @@ fn check_names(options: &Options, entities: &Entities) -> Result<(), String> {
         return Ok(());
     }
     if has_defaults && !has_name && !has_default {
-        let message = "An entity-name or default entity must be specified with --alter of users, clients, brokers or ips";
+        let message =
+            "An entity-name or default entity must be specified with --alter of users, clients, brokers or ips";
         return Err(message.into());
     }
     if !has_defaults && !has_name {

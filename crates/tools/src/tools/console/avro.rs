@@ -20,17 +20,25 @@ fn is_set(settings: &Properties, name: &str) -> bool {
 }
 
 fn copy_setting(settings: &Properties, name: &str, configs: &mut Properties) {
-    get_property(settings, name).into_iter().for_each(|value| set_property(configs, name, value));
+    if let Some(value) = get_property(settings, name) {
+        set_property(configs, name, value);
+    }
 }
 
 /// Translates the line reader's settings into producer configs.
 ///
 /// # Errors
 /// Fails if a schema or its file is missing.
-pub(super) fn configure_serializers(settings: &Properties, files: &Files, configs: &mut Properties) -> Result<(), Throwable> {
+pub(super) fn configure_serializers(
+    settings: &Properties,
+    files: &Files,
+    configs: &mut Properties,
+) -> Result<(), Throwable> {
     copy_setting(settings, "schema.registry.url", configs);
     for name in ["auto.register", "auto.register.schemas"] {
-        get_property(settings, name).into_iter().for_each(|value| set_property(configs, "auto.register.schemas", value));
+        if let Some(value) = get_property(settings, name) {
+            set_property(configs, "auto.register.schemas", value);
+        }
     }
     let has_key = is_set(settings, "parse.key") && get_property(settings, "key.serializer").is_none();
     for part in ["value", "key"].into_iter().take(1 + usize::from(has_key)) {

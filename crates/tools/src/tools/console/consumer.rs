@@ -3,7 +3,7 @@
 
 use super::avro;
 use super::formatter::Formatter;
-use super::{Properties, uncaught_exception, get_property, load_properties, set_property, parse_options};
+use super::{Properties, get_property, load_properties, parse_options, set_property, uncaught_exception};
 use crate::base::{Endpoint, SimDuration, TopicPartition};
 use crate::client::admin::Throwable;
 use crate::client::{Consumer, ConsumerRecord, Reads, SeekTo, compile_pattern};
@@ -13,7 +13,7 @@ use crate::tools::dump_log::offsets::format_share_state;
 use crate::tools::files::Files;
 use crate::tools::options::{BOOTSTRAP_SERVER, HELP, Options, Spec, VERSION, switch, valued};
 use crate::tools::out::Out;
-use crate::tools::{UnsimulatedFeature, Rejection, ToolOutput, bootstrap_servers};
+use crate::tools::{Rejection, ToolOutput, UnsimulatedFeature, bootstrap_servers};
 use crate::wire::mirror_records;
 use crate::wire::share::AcknowledgeType;
 
@@ -139,16 +139,27 @@ pub(in crate::tools) fn parse(args: &[String], files: &Files, _: bool) -> Result
 }
 
 /// Parses the arguments of `kafka-avro-console-consumer`.
-pub(in crate::tools) fn parse_avro(args: &[String], files: &Files, _: bool) -> Result<Box<dyn ConsumerTool>, Rejection> {
+pub(in crate::tools) fn parse_avro(
+    args: &[String],
+    files: &Files,
+    _: bool,
+) -> Result<Box<dyn ConsumerTool>, Rejection> {
     let is_unsimulated = |arg: &String| arg == "--skip-message-on-error" || arg.contains("print.schema.ids=true");
     match args.iter().position(is_unsimulated) {
-        Some(index) => Err(Rejection::Unsimulated(UnsimulatedFeature { argument: Some(index), what: format!("`{}` with Avro", args[index]) })),
+        Some(index) => Err(Rejection::Unsimulated(UnsimulatedFeature {
+            argument: Some(index),
+            what: format!("`{}` with Avro", args[index]),
+        })),
         None => parse_console_consumer(args, files, true),
     }
 }
 
 /// Parses the arguments of `kafka-console-share-consumer.sh`.
-pub(in crate::tools) fn parse_share(args: &[String], files: &Files, _: bool) -> Result<Box<dyn ConsumerTool>, Rejection> {
+pub(in crate::tools) fn parse_share(
+    args: &[String],
+    files: &Files,
+    _: bool,
+) -> Result<Box<dyn ConsumerTool>, Rejection> {
     let options = parse_options(SHARE_OPTIONS, args)?;
     options.help_or_version(ABOUT_SHARE).map_or(Ok(()), Err)?;
     if !options.has("topic") {
@@ -238,7 +249,10 @@ fn check_formatter(options: &Options, args: &[String]) -> Result<(), Rejection> 
 
 fn print_share_state(consumed: &ConsumerRecord, out: &mut Out) -> Result<(), Throwable> {
     let text = format_share_state(&consumed.record).map_err(|error| {
-        Throwable::new(Throwable::RUNTIME, format!("Could not read record at offset {} due to: {error}", consumed.offset))
+        Throwable::new(
+            Throwable::RUNTIME,
+            format!("Could not read record at offset {} due to: {error}", consumed.offset),
+        )
     })?;
     out.print(text);
     Ok(())
@@ -246,7 +260,8 @@ fn print_share_state(consumed: &ConsumerRecord, out: &mut Out) -> Result<(), Thr
 
 /// Sets `group.id`. It can be given in several places, and they must all agree.
 fn set_group(options: &Options, file: &str, properties: &mut Properties) -> Result<(), ToolOutput> {
-    let (from_option, from_config) = (options.values_of("group").next(), get_property(properties, "group.id").map(str::to_owned));
+    let (from_option, from_config) =
+        (options.values_of("group").next(), get_property(properties, "group.id").map(str::to_owned));
     if let (Some(from_option), Some(from_config)) = (from_option, &from_config)
         && from_option != from_config
     {
@@ -283,11 +298,14 @@ fn set_offset_reset(options: &Options, properties: &mut Properties) -> Result<()
 impl ConsoleConsumer {
     /// Collects the consumer's and the formatter's properties. `old_config_option` is the tool's old name for `--command-config`.
     fn new(options: Options, files: &Files, old_config_option: &'static str) -> Result<Self, ToolOutput> {
-        let (file, property_options) = (options.used_name("command-config", old_config_option), ["consumer-property", "command-property"]);
-        let mut properties = load_properties(&options, files, file, &property_options).map_err(|thrown| uncaught_exception(&thrown))?;
+        let (file, property_options) =
+            (options.used_name("command-config", old_config_option), ["consumer-property", "command-property"]);
+        let mut properties =
+            load_properties(&options, files, file, &property_options).map_err(|thrown| uncaught_exception(&thrown))?;
         set_group(&options, old_config_option, &mut properties)?;
-        let mut formatter_properties = load_properties(&options, files, "formatter-config", &["property", "formatter-property"])
-            .map_err(|thrown| uncaught_exception(&thrown))?;
+        let mut formatter_properties =
+            load_properties(&options, files, "formatter-config", &["property", "formatter-property"])
+                .map_err(|thrown| uncaught_exception(&thrown))?;
         for (option, setting) in
             [("key-deserializer", "key.deserializer"), ("value-deserializer", "value.deserializer")]
         {
@@ -372,7 +390,14 @@ impl ConsumerTool for ConsoleConsumer {
         let (reads, seek) = self.subscription()?;
         let timeout = self.options.long("timeout-ms")?.and_then(|ms| u64::try_from(ms).ok());
         let max_records = self.options.int("max-messages")?.and_then(|max| usize::try_from(max).ok());
-        Ok(ConsumerSetup { reads, config, seek, max_records, finishes_last_poll: false, timeout: timeout.map(SimDuration::from_millis) })
+        Ok(ConsumerSetup {
+            reads,
+            config,
+            seek,
+            max_records,
+            finishes_last_poll: false,
+            timeout: timeout.map(SimDuration::from_millis),
+        })
     }
 
     fn after_input(&mut self, consumer: &Consumer, _: &Ctx<'_>, out: &mut Out) {
@@ -386,11 +411,14 @@ impl ConsumerTool for ConsoleConsumer {
 
     fn on_records(&mut self, records: Vec<ConsumerRecord>, ctx: &Ctx<'_>, out: &mut Out) -> Result<(), i32> {
         let is_silent = self.options.values_of("formatter").any(|class| class.ends_with(".NoOpMessageFormatter"));
-        let formatter =
-            self.formatter.take().unwrap_or_else(|| Formatter::new(&self.formatter_properties, ctx.wall_clock_ms(), out));
+        let formatter = self
+            .formatter
+            .take()
+            .unwrap_or_else(|| Formatter::new(&self.formatter_properties, ctx.wall_clock_ms(), out));
         let is_share_state = self.options.values_of("formatter").any(|class| class.ends_with(SHARE_STATE_FORMATTER));
         let mirror_formatter = self.options.values_of("formatter").find_map(mirror_records::formatter);
-        let print = |record: &ConsumerRecord, delivery, out: &mut Out| match mirror_formatter.map(|text| text(&record.record))
+        let print = |record: &ConsumerRecord, delivery, out: &mut Out| match mirror_formatter
+            .map(|text| text(&record.record))
         {
             Some(Some(text)) => {
                 out.print(format_args!("{text}\n"));

@@ -51,11 +51,15 @@ impl Deserializer {
                 [byte] => (*byte != 0).to_string(),
                 _ => return Err(size_error("BooleanDeserializer", 1)),
             },
-            Self::Short => i16::from_be_bytes(bytes.try_into().map_err(|_| size_error("ShortDeserializer", 2))?).to_string(),
+            Self::Short => {
+                i16::from_be_bytes(bytes.try_into().map_err(|_| size_error("ShortDeserializer", 2))?).to_string()
+            }
             Self::Integer => {
                 i32::from_be_bytes(bytes.try_into().map_err(|_| size_error("IntegerDeserializer", 4))?).to_string()
             }
-            Self::Long => i64::from_be_bytes(bytes.try_into().map_err(|_| size_error("LongDeserializer", 8))?).to_string(),
+            Self::Long => {
+                i64::from_be_bytes(bytes.try_into().map_err(|_| size_error("LongDeserializer", 8))?).to_string()
+            }
             Self::Float => {
                 let number = f32::from_be_bytes(bytes.try_into().map_err(|_| size_error("Deserializer", 4))?);
                 to_java_float(format!("{number:?}"))

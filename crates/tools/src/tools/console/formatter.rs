@@ -54,7 +54,9 @@ impl Formatter {
         };
         let text = |name: &str, default: &str| get_property(settings, name).unwrap_or(default).to_owned();
         let mut deserializer = |name: &str| {
-            let Some(class) = get_property(settings, name).filter(|class| !class.is_empty()) else { return Deserializer::Text };
+            let Some(class) = get_property(settings, name).filter(|class| !class.is_empty()) else {
+                return Deserializer::Text;
+            };
             Deserializer::for_class(class).unwrap_or_else(|| {
                 out.log(
                     wall_clock_ms,

@@ -26,7 +26,8 @@ impl LineReader {
     /// # Errors
     /// Fails if two separators are equal.
     pub(super) fn new(settings: &Properties) -> Result<Self, Throwable> {
-        let is_enabled = |name: &str| get_property(settings, name).is_some_and(|value| value.trim().eq_ignore_ascii_case("true"));
+        let is_enabled =
+            |name: &str| get_property(settings, name).is_some_and(|value| value.trim().eq_ignore_ascii_case("true"));
         let text = |name: &str, default: &str| get_property(settings, name).unwrap_or(default).to_owned();
         let reader = Self {
             parse_key: is_enabled("parse.key"),
@@ -71,14 +72,19 @@ impl LineReader {
         let headers = self.split_off_part(self.parse_headers, line, &self.headers_delimiter);
         let headers = headers.map_err(|()| missing("headers delimiter"))?;
         let rest = headers.map_or(line, |headers| &line[headers.len() + self.headers_delimiter.len()..]);
-        let key = self.split_off_part(self.parse_key, rest, &self.key_separator).map_err(|()| missing("key separator"))?;
+        let key =
+            self.split_off_part(self.parse_key, rest, &self.key_separator).map_err(|()| missing("key separator"))?;
         let value = key.map_or(rest, |key| &rest[key.len() + self.key_separator.len()..]);
         let headers = match headers.filter(|headers| !self.is_null(headers)) {
             Some(headers) => self.parse_headers(headers)?,
             None => Vec::new(),
         };
-        let record =
-            Record { timestamp_ms: 0, key: key.and_then(|key| self.to_bytes(key)), value: self.to_bytes(value), headers };
+        let record = Record {
+            timestamp_ms: 0,
+            key: key.and_then(|key| self.to_bytes(key)),
+            value: self.to_bytes(value),
+            headers,
+        };
         Ok(ProducerRecord { record, ..ProducerRecord::default() })
     }
 

@@ -48,7 +48,12 @@ fn get_property<'a>(properties: &'a Properties, key: &str) -> Option<&'a str> {
 }
 
 /// Loads properties from the file in the `file` option, then overrides them with the repeatable options in `override_options`.
-pub(super) fn load_properties(options: &Options, files: &Files, file: &str, override_options: &[&str]) -> Result<Properties, Throwable> {
+pub(super) fn load_properties(
+    options: &Options,
+    files: &Files,
+    file: &str,
+    override_options: &[&str],
+) -> Result<Properties, Throwable> {
     let mut properties = command_config(options, file, files)?;
     for pair in override_options.iter().flat_map(|name| options.values_of(name)) {
         let (key, value) = pair.split_once('=').unwrap_or((pair, ""));

@@ -2,7 +2,7 @@
 
 use super::avro;
 use super::line_reader::LineReader;
-use super::{Properties, startup_failure, get_property, load_properties, set_property, parse_options};
+use super::{Properties, get_property, load_properties, parse_options, set_property, startup_failure};
 use crate::base::{Endpoint, SimDuration, SimTime};
 use crate::client::admin::Throwable;
 use crate::client::{Outcome, ProducerConfig};
@@ -113,16 +113,29 @@ struct ConsoleProducer {
     fatal_error: Option<Throwable>,
 }
 
-pub(in crate::tools) fn parse(args: &[String], files: &Files, is_interactive: bool) -> Result<Box<dyn ProducerTool>, Rejection> {
+pub(in crate::tools) fn parse(
+    args: &[String],
+    files: &Files,
+    is_interactive: bool,
+) -> Result<Box<dyn ProducerTool>, Rejection> {
     parse_console_producer(args, files, is_interactive, false)
 }
 
 /// Parses the arguments of `kafka-avro-console-producer`.
-pub(in crate::tools) fn parse_avro(args: &[String], files: &Files, is_interactive: bool) -> Result<Box<dyn ProducerTool>, Rejection> {
+pub(in crate::tools) fn parse_avro(
+    args: &[String],
+    files: &Files,
+    is_interactive: bool,
+) -> Result<Box<dyn ProducerTool>, Rejection> {
     parse_console_producer(args, files, is_interactive, true)
 }
 
-fn parse_console_producer(args: &[String], files: &Files, is_interactive: bool, is_avro: bool) -> Result<Box<dyn ProducerTool>, Rejection> {
+fn parse_console_producer(
+    args: &[String],
+    files: &Files,
+    is_interactive: bool,
+    is_avro: bool,
+) -> Result<Box<dyn ProducerTool>, Rejection> {
     let options = parse_options(OPTIONS, args)?;
     options.help_or_version(if is_avro { avro::ABOUT_PRODUCER } else { ABOUT }).map_or(Ok(()), Err)?;
     options.check_required(&["topic"])?;
@@ -166,7 +179,8 @@ impl ConsoleProducer {
 /// Returns the producer's configs (`ConsoleProducerOptions.producerProps`).
 fn producer_properties(options: &Options, files: &Files) -> Result<Properties, Throwable> {
     let property_options = ["producer-property", "command-property"];
-    let mut properties = load_properties(options, files, options.used_name("command-config", "producer.config"), &property_options)?;
+    let mut properties =
+        load_properties(options, files, options.used_name("command-config", "producer.config"), &property_options)?;
     if let Some(servers) = options.value_of("bootstrap-server")? {
         set_property(&mut properties, "bootstrap.servers", servers);
     }

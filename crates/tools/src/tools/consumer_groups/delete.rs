@@ -3,7 +3,7 @@
 use super::super::java::hash_order;
 use super::super::out::Out;
 use super::reset::parse_topic_argument;
-use super::table::{MISSING, print_row, titles, column_width};
+use super::table::{MISSING, column_width, print_row, titles};
 use super::{ConsumerGroups, print_error};
 use crate::base::{Sort, SortedMap, SortedSet, TopicPartition};
 use crate::client::admin::{Admin, Step, Throwable, caught};

@@ -2,7 +2,7 @@
 
 use super::super::java::{hash_order, padded};
 use super::super::out::Out;
-use super::table::{MISSING, or_missing, print_row, titles, column_width};
+use super::table::{MISSING, column_width, or_missing, print_row, titles};
 use super::{ConsumerGroups, future_get, print_error, unchecked};
 use crate::base::{Sort, SortedMap, SortedSet, TopicPartition};
 use crate::client::admin::{Admin, CommittedOffset, GroupDescription, GroupMember, Step, Throwable};
@@ -169,7 +169,9 @@ fn print_offsets(
         .map(|(_, w)| w)
         .collect();
     print_row(&widths, &shown(&titles(&OFFSET_TITLES)), out);
-    cells.iter().for_each(|cells| print_row(&widths, &shown(cells), out));
+    for cells in cells.iter() {
+        print_row(&widths, &shown(cells), out);
+    }
     out.line("");
     Ok(())
 }
@@ -246,7 +248,9 @@ fn print_members(group: &GroupDescription, verbose: bool, out: &mut Out) -> Resu
     let mut header = title.clone();
     header[0] = format!("\n{}", padded(&title[0], widths[0]));
     print(&header);
-    rows.iter().for_each(|cells| print(cells));
+    for cells in rows.iter() {
+        print(cells);
+    }
     Ok(())
 }
 

@@ -37,7 +37,9 @@ pub(super) fn group_ids(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>) -> Ste
 pub(super) fn list(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<()> {
     let (with_type, with_state) = (tool.options.has("type"), tool.options.has("state"));
     if !with_type && !with_state {
-        group_ids(tool, admin)?.iter().for_each(|id| out.line(id));
+        for id in group_ids(tool, admin)?.iter() {
+            out.line(id);
+        }
         return Ok(());
     }
     let kinds = parse_filter_list(tool.options.value_of("type")?, &TYPES, "types")?;

@@ -8,7 +8,7 @@ mod reset;
 pub(super) mod share;
 mod table;
 
-use super::files::{Files, command_config, apply_configs};
+use super::files::{Files, apply_configs, command_config};
 use super::options::{
     BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, OptionParseError, Options, Spec, VERSION, optional, switch, valued,
 };

@@ -172,7 +172,11 @@ pub(super) fn plan_offsets(
     }
 }
 
-fn committed_offsets(tool: &ConsumerGroups, group: &str, admin: &mut Admin<'_, '_>) -> Step<SortedMap<TopicPartition, i64>> {
+fn committed_offsets(
+    tool: &ConsumerGroups,
+    group: &str,
+    admin: &mut Admin<'_, '_>,
+) -> Step<SortedMap<TopicPartition, i64>> {
     if tool.is_share {
         let offsets = admin.list_share_group_offsets(group, tool.timeout()?)?;
         return Ok(offsets.into_iter().filter_map(|it| Some((it.partition, it.start_offset?))).collect());
@@ -304,7 +308,8 @@ fn clamp_to_log_range(tool: &ConsumerGroups, requested: Plan, admin: &mut Admin<
             offset => (offset, ""),
         };
         if clamped != offset {
-            let text = format!("New offset ({offset}) is {reason} for topic partition {tp}. Value will be set to {clamped}");
+            let text =
+                format!("New offset ({offset}) is {reason} for topic partition {tp}. Value will be set to {clamped}");
             match tool.is_share {
                 true => out.log(now_ms, "WARN", text + ".", "org.apache.kafka.tools.GroupOffsetsResetter"),
                 false => out.log(now_ms, "WARN", text, LOGGER),

@@ -9,9 +9,9 @@ use super::super::topics::PARTITION_LIMIT;
 use super::super::{AdminTool, Rejection, future_get};
 use super::delete::print_deleted;
 use super::describe::format_assignment;
-use super::table::{or_missing, print_row, titles, column_width};
+use super::table::{column_width, or_missing, print_row, titles};
 use super::{ConsumerGroups, DRY_RUN, EXECUTE, EXPORT, FROM_FILE, TIMEOUT, TO_DATETIME, TO_EARLIEST, TO_LATEST};
-use super::{TO_OFFSET, TOPIC, list, print_error, parse_options, reset, unchecked};
+use super::{TO_OFFSET, TOPIC, list, parse_options, print_error, reset, unchecked};
 use crate::base::{Sort, SortedSet, TopicPartition};
 use crate::client::admin::{Admin, GroupDescription, GroupFilter, GroupListing, Step, Stop, Throwable, caught};
 use crate::wire::ErrorCode;
@@ -165,10 +165,13 @@ fn print_table(tool: &ConsumerGroups, columns: Columns, mut rows: Vec<Vec<String
         match min_width {
             ..0 if !tool.options.has("verbose") => rows.iter_mut().for_each(|cells| drop(cells.remove(column))),
             0 => widths.push(0),
-            _ => widths.insert(0, column_width(min_width.unsigned_abs().into(), rows.iter().map(|cells| &*cells[column]))),
+            _ => widths
+                .insert(0, column_width(min_width.unsigned_abs().into(), rows.iter().map(|cells| &*cells[column]))),
         }
     }
-    rows.iter().for_each(|cells| print_row(&widths, cells, out));
+    for cells in rows.iter() {
+        print_row(&widths, cells, out);
+    }
     out.line("");
 }
 
@@ -193,8 +196,17 @@ fn describe(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, out: &mut Out) -> 
             members.order_by(|a, b| a.member_id.cmp(&b.member_id));
             for member in members {
                 let count = member.assignment.len().to_string();
-                let assigned = if member.assignment.is_empty() { String::new() } else { format_assignment(&member.assignment) };
-                rows.push(vec![id.clone(), member.member_id, member.host, member.client_id, count, or_missing(member.epoch), assigned]);
+                let assigned =
+                    if member.assignment.is_empty() { String::new() } else { format_assignment(&member.assignment) };
+                rows.push(vec![
+                    id.clone(),
+                    member.member_id,
+                    member.host,
+                    member.client_id,
+                    count,
+                    or_missing(member.epoch),
+                    assigned,
+                ]);
             }
             if !rows.is_empty() {
                 print_table(tool, MEMBERS, rows, out);

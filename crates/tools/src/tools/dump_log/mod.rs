@@ -9,7 +9,7 @@ use super::console::uncaught_exception;
 use super::options::{HELP, OptionParseError, Options, Spec, VERSION, optional, switch, valued};
 use super::out::Out;
 use super::topics::parse_failure;
-use super::{UnsimulatedFeature, Rejection};
+use super::{Rejection, UnsimulatedFeature};
 use crate::base::uuid_text;
 use crate::client::admin::Throwable;
 use crate::wire::control::{self, Control};
@@ -68,7 +68,10 @@ pub(super) fn parse(args: &[String]) -> Result<DumpLog, Rejection> {
     if let Some(file) = files.iter().find(|file| !is_supported(file)) {
         let argument = args.iter().position(|arg| arg.contains(file.as_str()));
         let extension = file.rsplit_once('.').map_or("", |(_, extension)| extension);
-        return Err(Rejection::Unsimulated(UnsimulatedFeature { argument, what: format!("a dump of `.{extension}` files") }));
+        return Err(Rejection::Unsimulated(UnsimulatedFeature {
+            argument,
+            what: format!("a dump of `.{extension}` files"),
+        }));
     }
     Ok(DumpLog { options, files })
 }
@@ -80,7 +83,9 @@ impl DumpLog {
             out.line(format_args!("Dumping {path}"));
             let batches = files.iter().find(|(file, _)| file == path).map(|(_, batches)| batches.as_slice());
             if path.ends_with(TXN_INDEX_SUFFIX) {
-                batches.into_iter().flatten().for_each(|entry| out.line(format_aborted_txn(entry.clone())));
+                for entry in batches.into_iter().flatten() {
+                    out.line(format_aborted_txn(entry.clone()));
+                }
                 continue;
             }
             if let Err(thrown) = self.dump(path, batches, out) {
@@ -96,10 +101,13 @@ impl DumpLog {
         let start = crate::tools::java::parse_long(name)?;
         let batches = batches.ok_or_else(|| Throwable::new("java.nio.file.NoSuchFileException", path))?;
         out.line(format_args!("Log starting offset: {start}"));
-        let max_bytes = self.options.int("max-bytes")?.map_or(usize::MAX, |max_bytes| usize::try_from(max_bytes).unwrap_or(0));
+        let max_bytes =
+            self.options.int("max-bytes")?.map_or(usize::MAX, |max_bytes| usize::try_from(max_bytes).unwrap_or(0));
         let mut position = 0;
         for batch in batches {
-            let Some(header) = records::header(batch).ok().filter(|_| position + batch.len() <= max_bytes) else { break };
+            let Some(header) = records::header(batch).ok().filter(|_| position + batch.len() <= max_bytes) else {
+                break;
+            };
             let is_valid = records::check_crc(batch).is_ok();
             out.line(batch_line(&header, position, is_valid));
             if ["print-data-log", "deep-iteration", "offsets-decoder", "share-group-state-decoder"]

@@ -92,7 +92,9 @@ fn value_to_json(value: &Value, bytes: &[u8]) -> Json {
         Value::Text(text) => Json::Text(text.clone()),
         Value::Uuid(id) => Json::Text(uuid_text(*id)),
         Value::Bytes(range) | Value::Records(range) => Json::Text(STANDARD.encode(&bytes[range.clone()])),
-        Value::Array(elements) => Json::Array(elements.iter().map(|element| value_to_json(&element.value, bytes)).collect()),
+        Value::Array(elements) => {
+            Json::Array(elements.iter().map(|element| value_to_json(&element.value, bytes)).collect())
+        }
         Value::Struct(fields) => fields_to_json(fields, bytes),
     }
 }
@@ -104,11 +106,15 @@ fn decode_members(group: &mut Json) {
     }
     let Some(Json::Array(members)) = group.field_mut("members") else { return };
     for member in members {
-        for (name, decode) in [("subscription", subscription_json as fn(&Bytes) -> Option<Json>), ("assignment", assignment_json)] {
+        for (name, decode) in
+            [("subscription", subscription_json as fn(&Bytes) -> Option<Json>), ("assignment", assignment_json)]
+        {
             let Some(value) = member.field_mut(name) else { continue };
             let Json::Text(text) = &*value else { continue };
             let decoded = decode(&STANDARD.decode(text).unwrap_or_default().into());
-            decoded.into_iter().for_each(|json| *value = json);
+            if let Some(json) = decoded {
+                *value = json;
+            }
         }
     }
 }

@@ -59,7 +59,9 @@ pub(in crate::tools) fn parse_date_time(text: &str) -> Result<i64, Throwable> {
     let parse_exception = |message: String| Throwable::new("java.text.ParseException", message);
     let parts = super::split(text, 'T');
     if parts.len() < 2 {
-        return Err(parse_exception("Error parsing timestamp. It does not contain a 'T' according to ISO8601 format".into()));
+        return Err(parse_exception(
+            "Error parsing timestamp. It does not contain a 'T' according to ISO8601 format".into(),
+        ));
     }
     let text = match parts[1].contains(['+', '-', 'Z']) {
         true => text.to_owned(),

@@ -28,7 +28,8 @@ const OPTIONS: &[Spec] = &[
     valued("group", "<String: gid>", "Consumer group to join (default: a new group)."),
     HELP,
     switch("hide-header", "Don't print the column headers."),
-    valued("include", "<String: Java regex (String)>", "Read all topics that match this regular expression.").unsimulated(),
+    valued("include", "<String: Java regex (String)>", "Read all topics that match this regular expression.")
+        .unsimulated(),
     valued("messages", "<Long: count>", "Old name of --num-records."),
     valued("num-records", "<Long: count>", "Number of records to read."),
     switch("print-metrics", "Print the consumer's metrics.").unsimulated(),
@@ -150,7 +151,10 @@ impl ConsumerTool for ConsumerPerformance {
         if let Some(servers) = self.options.value_of("bootstrap-server")? {
             set("bootstrap.servers", servers);
         }
-        set("group.id", &self.options.value_of("group")?.map_or_else(|| format!("perf-consumer-{group_suffix}"), str::to_owned));
+        set(
+            "group.id",
+            &self.options.value_of("group")?.map_or_else(|| format!("perf-consumer-{group_suffix}"), str::to_owned),
+        );
         set("client.id", "perf-consumer-client");
         set("max.partition.fetch.bytes", self.options.value_of("fetch-size")?.unwrap_or("1048576"));
         set("auto.offset.reset", if self.options.has("from-latest") { "latest" } else { "earliest" });
@@ -170,7 +174,8 @@ impl ConsumerTool for ConsumerPerformance {
         let now_ms = ctx.wall_clock_ms();
         if self.start_ms == 0 {
             out.print(header(&self.options));
-            (self.start_ms, self.last_report.1) = (now_ms, now_ms);
+            self.start_ms = now_ms;
+            self.last_report.1 = now_ms;
         }
         if self.join_time_ms.is_none() && !consumer.assigned().is_empty() {
             self.join_time_ms = Some(now_ms - self.start_ms);
@@ -220,7 +225,8 @@ impl ConsumerTool for ConsumerPerformance {
     fn on_closing(&mut self, ctx: &Ctx<'_>, out: &mut Out) {
         if !self.options.has("show-detailed-stats") {
             let now_ms = ctx.wall_clock_ms();
-            let columns = self.format_columns(Count::default(), now_ms - self.start_ms, self.join_time_ms.unwrap_or_default());
+            let columns =
+                self.format_columns(Count::default(), now_ms - self.start_ms, self.join_time_ms.unwrap_or_default());
             out.line(format_args!("{}, {}, {columns}", format_time(self.start_ms), format_time(now_ms)));
         }
     }

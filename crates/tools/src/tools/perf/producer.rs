@@ -9,8 +9,8 @@ use crate::tools::arguments::{Arguments, Grammar, Parser, double, flag, long, te
 use crate::tools::console::uncaught_exception;
 use crate::tools::files::Files;
 use crate::tools::out::Out;
-use crate::tools::throttler::ThroughputThrottler;
 use crate::tools::producer_process::{NextAction, ProducerTool};
+use crate::tools::throttler::ThroughputThrottler;
 use crate::tools::{Rejection, bootstrap_servers};
 use crate::wire::records::Record;
 use bytes::Bytes;
@@ -113,8 +113,11 @@ impl ProducerPerformance {
     fn new(arguments: &Arguments, files: &Files) -> Result<Self, Throwable> {
         let number = |name: &str| arguments.value_of(name).and_then(|text| text.parse::<i64>().ok());
         let mut properties = files.load_configs(arguments.command_config("--producer.config"))?;
-        properties
-            .extend(arguments.value_of("--bootstrap-server").map(|servers| ("bootstrap.servers".to_owned(), servers.to_owned())));
+        properties.extend(
+            arguments
+                .value_of("--bootstrap-server")
+                .map(|servers| ("bootstrap.servers".to_owned(), servers.to_owned())),
+        );
         for word in arguments.values_of("--command-property").chain(arguments.values_of("--producer-props")) {
             let invalid = || Throwable::new(Throwable::ILLEGAL_ARGUMENT, format!("Invalid property: {word}"));
             let (name, value) = word.split_once('=').ok_or_else(invalid)?;
@@ -130,7 +133,9 @@ impl ProducerPerformance {
             records,
             sent: 0,
             payload: Payload::new(arguments, files)?,
-            throttler: ThroughputThrottler::new(arguments.value_of("--throughput").and_then(|rate| rate.parse().ok()).unwrap_or(-1.0)),
+            throttler: ThroughputThrottler::new(
+                arguments.value_of("--throughput").and_then(|rate| rate.parse().ok()).unwrap_or(-1.0),
+            ),
             rng: Rng::stream(0, "payload"),
             stats: Stats::new(records, number("--reporting-interval").unwrap_or(WINDOW_MS)),
         })
@@ -272,7 +277,8 @@ impl Stats {
 
     fn start(&mut self, now_ms: i64) {
         if self.total.start_ms == 0 {
-            (self.total.start_ms, self.window.start_ms) = (now_ms, now_ms);
+            self.total.start_ms = now_ms;
+            self.window.start_ms = now_ms;
         }
     }
 
@@ -294,7 +300,8 @@ impl Stats {
     }
 
     fn print_total(&mut self, now_ms: i64, out: &mut Out) {
-        let (Window { count, max_latency_ms, .. }, (records, megabytes, latency)) = (self.total, self.total.rates(now_ms));
+        let (Window { count, max_latency_ms, .. }, (records, megabytes, latency)) =
+            (self.total, self.total.rates(now_ms));
         self.latencies_ms.order();
         let percentile = |thousandths: usize| {
             self.latencies_ms.get(self.latencies_ms.len() * thousandths / 1_000).copied().unwrap_or_default()

@@ -3,7 +3,10 @@
 use super::super::{TERSE_EXCEPTION, future_get, out::Out};
 use super::plan::{Plan, parse_plan, plan_json};
 use super::verify::{LogDirMoveState, log_dir_move_states};
-use super::{COMMAND_FAILED_EXCEPTION, ReassignPartitions, describe_topics, copied_hash_set_order, hash_set_order, join_commas, replicas_by_partition, throttles};
+use super::{
+    COMMAND_FAILED_EXCEPTION, ReassignPartitions, copied_hash_set_order, describe_topics, hash_set_order, join_commas,
+    replicas_by_partition, throttles,
+};
 use crate::base::{SimDuration, SortedMap, SortedSet, TopicPartition};
 use crate::client::admin::{Admin, NewReassignments, PartitionReplica, Step, Throwable};
 use crate::wire::ErrorCode;
@@ -44,7 +47,8 @@ pub(super) fn execute(tool: &ReassignPartitions, admin: &mut Admin<'_, '_>, out:
         let brokers: SortedSet<i32> = plan.dirs.keys().map(|replica| replica.broker).collect();
         throttles::set_log_dir(&brokers, dirs_rate, admin, out)?;
     }
-    let reassignments: NewReassignments = plan.partitions.iter().map(|(tp, to)| (tp.clone(), Some(to.clone()))).collect();
+    let reassignments: NewReassignments =
+        plan.partitions.iter().map(|(tp, to)| (tp.clone(), Some(to.clone()))).collect();
     let may_change_factor = !tool.options.has("disallow-replication-factor-change");
     let errors = admin.alter_partition_reassignments(&reassignments, may_change_factor)?;
     if !errors.is_empty() {
@@ -72,7 +76,10 @@ pub(super) fn cancel(tool: &ReassignPartitions, admin: &mut Admin<'_, '_>, out: 
             return Err(reassignment_error(&format!("Error cancelling partition reassignment{s} for:"), &errors));
         }
         let s = if cancellations.len() == 1 { "" } else { "s" };
-        out.line(format_args!("Successfully cancelled partition reassignment{s} for: {}", join_commas(cancellations.keys())));
+        out.line(format_args!(
+            "Successfully cancelled partition reassignment{s} for: {}",
+            join_commas(cancellations.keys())
+        ));
     }
     // Cancel active moves by moving each replica to its current directory.
     let reverts = log_dir_move_states(&plan, admin)?.into_iter().filter_map(|(replica, state)| match state {

@@ -3,7 +3,10 @@
 use super::super::java::{hash_order, parse_int, split};
 use super::super::{future_get, out::Out};
 use super::plan::{parse_topics, plan_json};
-use super::{COMMAND_FAILED_EXCEPTION, OPERATION_EXCEPTION, ReassignPartitions, describe_topics, duplicates, hash_set_order, replicas_by_partition};
+use super::{
+    COMMAND_FAILED_EXCEPTION, OPERATION_EXCEPTION, ReassignPartitions, describe_topics, duplicates, hash_set_order,
+    replicas_by_partition,
+};
 use crate::base::{SortedMap, TopicPartition};
 use crate::client::admin::{Admin, Step, Throwable};
 use crate::cluster::{UsableBroker, place_replicas};

@@ -6,7 +6,7 @@ mod plan;
 mod throttles;
 mod verify;
 
-use super::files::{Files, command_config, apply_configs};
+use super::files::{Files, apply_configs, command_config};
 use super::java::{JavaHash, hash_order, hash_order_sized};
 use super::options::{BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, Options, Spec, VERSION, switch, valued};
 use super::out::Out;
@@ -96,7 +96,8 @@ pub(super) fn parse(args: &[String], files: &Files) -> Result<Arc<dyn AdminTool>
         return Err(options.usage(&message).into());
     };
     options.check_required(required)?;
-    let is_allowed = |name: &&str| name == action || [*required, *allowed, &COMMON_OPTIONS].iter().any(|names| names.contains(name));
+    let is_allowed =
+        |name: &&str| name == action || [*required, *allowed, &COMMON_OPTIONS].iter().any(|names| names.contains(name));
     if let Some(other) = options.names().find(|name| !is_allowed(name)) {
         let message = format!("Option \"[{other}]\" can't be used with action \"[{action}]\"");
         return Err(options.usage(&message).into());

@@ -24,7 +24,10 @@ pub(super) fn parse_plan(text: &str) -> Result<Plan, Throwable> {
     let json = Json::parse(text).map_err(|message| Throwable::new(OPERATION_EXCEPTION, message))?;
     let mut plan = Plan::default();
     for entry in versioned_entries(&json, "partitions")? {
-        let partition = TopicPartition::new(expect_string(required_field(entry, "topic")?)?, expect_int(required_field(entry, "partition")?)?);
+        let partition = TopicPartition::new(
+            expect_string(required_field(entry, "topic")?)?,
+            expect_int(required_field(entry, "partition")?)?,
+        );
         let replicas = expect_list(required_field(entry, "replicas")?, expect_int)?;
         if let Some(dirs) = entry.field("log_dirs") {
             let dirs = expect_list(dirs, expect_string)?;
@@ -61,7 +64,10 @@ impl Plan {
         let names: Vec<TopicPartition> = self.partitions.iter().map(|(tp, _)| tp.clone()).collect();
         let duplicated = duplicates(&names);
         if !duplicated.is_empty() {
-            return failed(format!("Partition reassignment contains duplicate topic partitions: {}", join_commas(duplicated)));
+            return failed(format!(
+                "Partition reassignment contains duplicate topic partitions: {}",
+                join_commas(duplicated)
+            ));
         }
         let repeated = self.partitions.iter().map(|(tp, replicas)| (tp, duplicates(replicas)));
         let repeated = repeated.filter(|(_, repeated)| !repeated.is_empty());
@@ -80,8 +86,12 @@ impl Plan {
 /// # Errors
 /// Fails if `text` isn't a valid topics file.
 pub(super) fn parse_topics(text: &str) -> Result<Vec<String>, Throwable> {
-    let json = Json::parse(text).map_err(|_| Throwable::new(OPERATION_EXCEPTION, "The input string is not a valid JSON"))?;
-    versioned_entries(&json, "topics")?.iter().map(|entry| expect_string(required_field(entry, "topic")?).map(str::to_owned)).collect()
+    let json =
+        Json::parse(text).map_err(|_| Throwable::new(OPERATION_EXCEPTION, "The input string is not a valid JSON"))?;
+    versioned_entries(&json, "topics")?
+        .iter()
+        .map(|entry| expect_string(required_field(entry, "topic")?).map(str::to_owned))
+        .collect()
 }
 
 /// Returns the entries of the optional list `name`. The file's version must be 1 or absent.
@@ -100,7 +110,9 @@ fn mapping_exception(message: String) -> Throwable {
 }
 
 fn required_field<'a>(entry: &'a Json, name: &str) -> Result<&'a Json, Throwable> {
-    let Json::Object(_) = entry else { return Err(mapping_exception(format!("Expected JSON object, received {entry}"))) };
+    let Json::Object(_) = entry else {
+        return Err(mapping_exception(format!("Expected JSON object, received {entry}")));
+    };
     entry.field(name).ok_or_else(|| mapping_exception(format!("No such field exists: `{name}`")))
 }
 

@@ -39,7 +39,8 @@ pub(super) fn proposed_moves(
             let sources = current.get(tp).into_iter().flatten().copied().collect();
             Move { sources, ..Move::default() }
         });
-        partition_move.destinations = replicas.iter().filter(|id| !partition_move.sources.contains(id)).copied().collect();
+        partition_move.destinations =
+            replicas.iter().filter(|id| !partition_move.sources.contains(id)).copied().collect();
     }
     moves
 }

@@ -84,7 +84,10 @@ pub(super) enum LogDirMoveState {
 }
 
 /// Returns the state of each log directory move in the plan (`findLogDirMoveStates`).
-pub(super) fn log_dir_move_states(plan: &Plan, admin: &mut Admin<'_, '_>) -> Step<SortedMap<PartitionReplica, LogDirMoveState>> {
+pub(super) fn log_dir_move_states(
+    plan: &Plan,
+    admin: &mut Admin<'_, '_>,
+) -> Step<SortedMap<PartitionReplica, LogDirMoveState>> {
     let replicas: Vec<PartitionReplica> = plan.dirs.keys().cloned().collect();
     let found = future_get(admin.describe_replica_log_dirs(&replicas))?;
     let state = |(replica, target): (&PartitionReplica, &String)| {

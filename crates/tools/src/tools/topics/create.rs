@@ -84,7 +84,8 @@ pub(super) fn alter(options: &Options, admin: &mut Admin<'_, '_>) -> Step<()> {
         }
         new_partitions.push((name, (count, added_assignments)));
     }
-    let new_partitions: Vec<_> = hash_order(new_partitions).into_iter().map(|(name, (count, added))| (name, count, added)).collect();
+    let new_partitions: Vec<_> =
+        hash_order(new_partitions).into_iter().map(|(name, (count, added))| (name, count, added)).collect();
     admin.create_partitions(&new_partitions)
 }
 

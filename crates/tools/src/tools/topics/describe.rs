@@ -46,7 +46,9 @@ fn in_hash_order(configs: Vec<ConfigEntry>) -> Vec<ConfigEntry> {
 fn topics_to_describe(tool: &Topics, admin: &mut Admin<'_, '_>) -> Step<Vec<TopicDescription>> {
     let options = &tool.options;
     let by_id = match options.value_of("topic-id")? {
-        Some(text) => Some(uuid_from_text(text).map_err(|message| Throwable::new(Throwable::ILLEGAL_ARGUMENT, message))?),
+        Some(text) => {
+            Some(uuid_from_text(text).map_err(|message| Throwable::new(Throwable::ILLEGAL_ARGUMENT, message))?)
+        }
         None => None,
     };
     if let Some(id) = by_id.filter(|id| !id.is_nil()) {
@@ -143,7 +145,8 @@ impl TopicReport<'_> {
             return Ok(false);
         }
         let min_isr = self.min_isr()?;
-        Ok((report_under_min_isr && partition.isr.len() < min_isr) || (has("at-min-isr-partitions") && partition.isr.len() == min_isr))
+        Ok((report_under_min_isr && partition.isr.len() < min_isr)
+            || (has("at-min-isr-partitions") && partition.isr.len() == min_isr))
     }
 
     fn min_isr(&self) -> Result<usize, Throwable> {
@@ -185,6 +188,11 @@ fn partition_line(topic: &str, partition: &TopicPartitionInfo, reassignment: Opt
         let _ = write!(line, "\tAdding Replicas: {}\tRemoving Replicas: {}", ids(&r.adding), ids(&r.removing));
     }
     let ids_if_known = |list: &Option<Vec<i32>>| list.as_deref().map_or("N/A".to_owned(), ids);
-    let _ = write!(line, "\tElr: {}\tLastKnownElr: {}", ids_if_known(&partition.elr), ids_if_known(&partition.last_known_elr));
+    let _ = write!(
+        line,
+        "\tElr: {}\tLastKnownElr: {}",
+        ids_if_known(&partition.elr),
+        ids_if_known(&partition.last_known_elr)
+    );
     line
 }

@@ -3,12 +3,12 @@
 mod create;
 mod describe;
 
-use super::files::{Files, command_config, apply_configs};
+use super::files::{Files, apply_configs, command_config};
 use super::options::{
     BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, OptionParseError, Options, Spec, VERSION, switch, valued,
 };
 use super::out::{Out, ToolOutput};
-use super::{CLIENT_CREATION_FAILED, UnsimulatedFeature, AdminTool, Rejection};
+use super::{AdminTool, CLIENT_CREATION_FAILED, Rejection, UnsimulatedFeature};
 use crate::base::Sort;
 use crate::client::admin::{Admin, AdminConfig, Step, Stop, Throwable};
 use crate::cluster::config_defs::is_simulated_topic_config;
@@ -84,7 +84,9 @@ pub(super) fn parse(args: &[String], files: &Files) -> Result<Arc<dyn AdminTool>
 /// Converts a parse error for a tool that doesn't handle it specially: prints the message and the stack trace.
 pub(super) fn parse_failure(error: OptionParseError) -> Rejection {
     match error {
-        OptionParseError::Unsimulated(argument, what) => Rejection::Unsimulated(UnsimulatedFeature { argument: Some(argument), what }),
+        OptionParseError::Unsimulated(argument, what) => {
+            Rejection::Unsimulated(UnsimulatedFeature { argument: Some(argument), what })
+        }
         OptionParseError::Rejected(thrown) => {
             let stderr = format!("{}\n{}\n", thrown.message(), thrown.stack_trace());
             Rejection::Exit(ToolOutput { stdout: String::new(), stderr, exit: 1 })
@@ -110,7 +112,8 @@ fn check_args(options: &Options) -> Result<(), ToolOutput> {
     }
     if options.has("alter") {
         if options.has("config") {
-            let conflict = "Option combination \"[[bootstrap-server], [config]]\" can't be used with option \"[alter]\"";
+            let conflict =
+                "Option combination \"[[bootstrap-server], [config]]\" can't be used with option \"[alter]\"";
             return Err(options.usage(&format!("{conflict}{KAFKA_CONFIGS_HINT}")));
         }
         options.check_required(&["partitions"])?;

@@ -3,7 +3,7 @@
 
 use super::super::arguments::Arguments;
 use super::super::out::Out;
-use super::{exit_with_error, exit_with_cause};
+use super::{exit_with_cause, exit_with_error};
 use crate::base::{SortedMap, SortedSet, TopicPartition};
 use crate::client::admin::{ActiveProducer, Admin, Step, TransactionDescription, TransactionFilter, caught};
 use crate::wire::ErrorCode;
@@ -55,7 +55,8 @@ fn partitions_to_search(
     let topics: SortedSet<String> = match topic {
         Some(topic) => SortedSet::from([topic.to_owned()]),
         None => {
-            let listed = caught(admin.list_topics(true))?.map_err(|error| exit_with_cause("Failed to list topics", &error, out))?;
+            let listed = caught(admin.list_topics(true))?
+                .map_err(|error| exit_with_cause("Failed to list topics", &error, out))?;
             listed.into_iter().map(|topic| topic.name).collect()
         }
     };
@@ -118,7 +119,9 @@ fn find_hanging_transactions(
         match description {
             Ok(description) => drop(descriptions.insert(id, description)),
             Err(error) if error.is(ErrorCode::TRANSACTIONAL_ID_NOT_FOUND) => {}
-            Err(error) => return Err(exit_with_cause(&format!("Failed to describe {} transactions", ids.len()), &error, out)),
+            Err(error) => {
+                return Err(exit_with_cause(&format!("Failed to describe {} transactions", ids.len()), &error, out));
+            }
         }
     }
     let will_complete = |(tp, producer): &OpenProducerTransaction| {

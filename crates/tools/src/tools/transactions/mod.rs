@@ -202,7 +202,9 @@ impl Transactions {
         let id = self.arguments.value_of("--transactionalId").unwrap_or_default();
         match caught(admin.force_terminate_transaction(id))? {
             Ok(()) => Ok(0),
-            Err(error) => Err(exit_with_cause(&format!("Failed to force terminate transactionalId `{id}`"), &error, out)),
+            Err(error) => {
+                Err(exit_with_cause(&format!("Failed to force terminate transactionalId `{id}`"), &error, out))
+            }
         }
     }
 
@@ -212,7 +214,8 @@ impl Transactions {
             let target = broker.map_or_else(|| "leader".into(), |id| format!("broker {id}"));
             exit_with_cause(&format!("Failed to describe producers for partition {tp} on {target}"), &error, out)
         })?;
-        let text_or = |value: Option<i64>, fallback: &str| value.map_or_else(|| fallback.to_owned(), |value| value.to_string());
+        let text_or =
+            |value: Option<i64>, fallback: &str| value.map_or_else(|| fallback.to_owned(), |value| value.to_string());
         let row = |producer: &ActiveProducer| {
             [
                 producer.producer_id.to_string(),
@@ -266,9 +269,15 @@ impl Transactions {
 }
 
 /// Finds the open transaction that starts at offset `start`.
-fn abort_spec_from_start_offset(tp: &TopicPartition, start: i64, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<AbortedProducer> {
-    let producers = active_producers(tp, None, admin)?
-        .map_err(|error| exit_with_cause(&format!("Failed to validate producer state for partition {tp}"), &error, out))?;
+fn abort_spec_from_start_offset(
+    tp: &TopicPartition,
+    start: i64,
+    admin: &mut Admin<'_, '_>,
+    out: &mut Out,
+) -> Step<AbortedProducer> {
+    let producers = active_producers(tp, None, admin)?.map_err(|error| {
+        exit_with_cause(&format!("Failed to validate producer state for partition {tp}"), &error, out)
+    })?;
     let Some(open) = producers.into_iter().find(|producer| producer.transaction_start == Some(start)) else {
         let message = format!("Could not find any open transactions starting at offset {start} on partition {tp}");
         return Err(exit_with_error(&message, out));

@@ -106,14 +106,23 @@ impl ConsumerTool for VerifiableConsumer {
         for (argument, config) in
             [("--group-instance-id", "group.instance.id"), ("--bootstrap-server", "bootstrap.servers")]
         {
-            self.arguments.value_of(argument).into_iter().for_each(|value| set(config, value.to_owned()));
+            if let Some(value) = self.arguments.value_of(argument) {
+                set(config, value.to_owned());
+            }
         }
         let mut config = bootstrap_servers::consumer_config(&properties, brokers)?;
         config.application.commits = if auto_commit { Commits::Never } else { Commits::Sync };
         config.application.long_polls = true;
         let max_messages = self.arguments.number("--max-messages").and_then(|max| usize::try_from(max).ok());
         let reads = Reads::Topics(vec![value_or("--topic", "")]);
-        Ok(ConsumerSetup { reads, config, seek: None, max_records: max_messages, finishes_last_poll: false, timeout: None })
+        Ok(ConsumerSetup {
+            reads,
+            config,
+            seek: None,
+            max_records: max_messages,
+            finishes_last_poll: false,
+            timeout: None,
+        })
     }
 
     fn after_input(&mut self, consumer: &Consumer, ctx: &Ctx<'_>, out: &mut Out) {
@@ -134,7 +143,9 @@ impl ConsumerTool for VerifiableConsumer {
             [("partitions_revoked", &previous, &self.assigned), ("partitions_assigned", &self.assigned, &previous)]
         {
             let changed =
-                partitions_json(included.iter().filter(|tp| !excluded.contains(tp)).map(|tp| (tp, ())), |()| String::new());
+                partitions_json(included.iter().filter(|tp| !excluded.contains(tp)).map(|tp| (tp, ())), |()| {
+                    String::new()
+                });
             if !changed.is_empty() {
                 print_event(name, format_args!(",\"partitions\":[{changed}]"), ctx, out);
             }
@@ -145,11 +156,13 @@ impl ConsumerTool for VerifiableConsumer {
         let mut ranges: SortedMap<TopicPartition, (u64, i64, i64)> = SortedMap::new();
         for consumed in &records {
             let range = ranges.entry(consumed.partition.clone()).or_insert((0, consumed.offset, consumed.offset));
-            (range.0, range.2) = (range.0 + 1, consumed.offset);
+            range.0 = range.0 + 1;
+            range.2 = consumed.offset;
             self.uncommitted.insert(consumed.partition.clone(), consumed.offset + 1);
             if self.arguments.has("--verbose") {
                 let (key, value) = (json(consumed.record.key.as_deref()), json(consumed.record.value.as_deref()));
-                let position = partitions_json([(&consumed.partition, consumed.offset)], |offset| format!(",\"offset\":{offset}"));
+                let position =
+                    partitions_json([(&consumed.partition, consumed.offset)], |offset| format!(",\"offset\":{offset}"));
                 let position = position.trim_matches(['{', '}']);
                 print_event("record_data", format_args!(",\"key\":{key},\"value\":{value},{position}"), ctx, out);
             }
@@ -157,7 +170,12 @@ impl ConsumerTool for VerifiableConsumer {
         let parts = partitions_json(&ranges, |(count, min, max)| {
             format!(",\"count\":{count},\"minOffset\":{min},\"maxOffset\":{max}")
         });
-        print_event("records_consumed", format_args!(",\"count\":{},\"partitions\":[{parts}]", records.len()), ctx, out);
+        print_event(
+            "records_consumed",
+            format_args!(",\"count\":{},\"partitions\":[{parts}]", records.len()),
+            ctx,
+            out,
+        );
         Ok(())
     }
 

@@ -9,8 +9,8 @@ use crate::tools::arguments::{Arguments, Grammar, Parser, int, long, text};
 use crate::tools::console::uncaught_exception;
 use crate::tools::files::Files;
 use crate::tools::out::Out;
-use crate::tools::throttler::ThroughputThrottler;
 use crate::tools::producer_process::{NextAction, ProducerTool};
+use crate::tools::throttler::ThroughputThrottler;
 use crate::tools::{Rejection, bootstrap_servers};
 use crate::wire::records::Record;
 use std::fmt::Display;
@@ -59,7 +59,11 @@ struct VerifiableProducer {
     acked: u64,
 }
 
-pub(in crate::tools) fn parse(args: &[String], files: &Files, is_interactive: bool) -> Result<Box<dyn ProducerTool>, Rejection> {
+pub(in crate::tools) fn parse(
+    args: &[String],
+    files: &Files,
+    is_interactive: bool,
+) -> Result<Box<dyn ProducerTool>, Rejection> {
     if args.is_empty() {
         return Err(GRAMMAR.no_args_help().into());
     }
@@ -70,7 +74,15 @@ pub(in crate::tools) fn parse(args: &[String], files: &Files, is_interactive: bo
     }
     let pace = ThroughputThrottler::new(arguments.number("--throughput").unwrap_or(-1) as f64);
     let files = files.clone();
-    Ok(Box::new(VerifiableProducer { arguments, files, is_interactive: is_interactive, pace, start_ms: 0, sent: 0, acked: 0 }))
+    Ok(Box::new(VerifiableProducer {
+        arguments,
+        files,
+        is_interactive: is_interactive,
+        pace,
+        start_ms: 0,
+        sent: 0,
+        acked: 0,
+    }))
 }
 
 impl ProducerTool for VerifiableProducer {
@@ -81,8 +93,13 @@ impl ProducerTool for VerifiableProducer {
     fn producer_setup(&self, brokers: &[Endpoint]) -> Result<(String, ProducerConfig), Throwable> {
         let value_or = |name: &str, default: &str| self.arguments.value_of(name).unwrap_or(default).to_owned();
         // The tool reports every failure instead of retrying.
-        let mut properties = vec![("acks".to_owned(), value_or("--acks", "-1")), ("retries".to_owned(), "0".to_owned())];
-        properties.extend(self.arguments.value_of("--bootstrap-server").map(|address| ("bootstrap.servers".to_owned(), address.to_owned())));
+        let mut properties =
+            vec![("acks".to_owned(), value_or("--acks", "-1")), ("retries".to_owned(), "0".to_owned())];
+        properties.extend(
+            self.arguments
+                .value_of("--bootstrap-server")
+                .map(|address| ("bootstrap.servers".to_owned(), address.to_owned())),
+        );
         properties.extend(self.files.load_configs(self.arguments.command_config("--producer.config"))?);
         Ok((value_or("--topic", ""), bootstrap_servers::producer_config(&properties, brokers)?))
     }
@@ -92,11 +109,15 @@ impl ProducerTool for VerifiableProducer {
             self.start_ms = ctx.wall_clock_ms();
             print_event("startup_complete", "", ctx, out);
         }
-        let max_messages = self.arguments.number("--max-messages").and_then(|max_messages| u64::try_from(max_messages).ok());
+        let max_messages =
+            self.arguments.number("--max-messages").and_then(|max_messages| u64::try_from(max_messages).ok());
         if max_messages.is_some_and(|max| self.sent >= max) {
             return NextAction::Close(0);
         }
-        if max_messages.is_none() && !self.is_interactive && ctx.now() >= self.pace.start(ctx.now()) + UNATTENDED_TIMEOUT {
+        if max_messages.is_none()
+            && !self.is_interactive
+            && ctx.now() >= self.pace.start(ctx.now()) + UNATTENDED_TIMEOUT
+        {
             out.error_line(format_args!(
                 "No message limit is set, so the tool was stopped with Ctrl+C after {UNATTENDED_TIMEOUT}."
             ));
@@ -110,7 +131,8 @@ impl ProducerTool for VerifiableProducer {
                 let value = prefix.map_or_else(|| number.to_string(), |prefix| format!("{prefix}.{number}"));
                 let keys = self.arguments.number("--repeating-keys").and_then(|keys| u64::try_from(keys).ok());
                 let key = keys.map(|keys| (number % keys.max(1)).to_string().into());
-                let create_time = self.arguments.number("--message-create-time").filter(|create_time| *create_time >= 0);
+                let create_time =
+                    self.arguments.number("--message-create-time").filter(|create_time| *create_time >= 0);
                 let record = Record { key, value: Some(value.into()), ..Record::default() };
                 let timestamp_ms = create_time.map(|create_time| create_time + ctx.wall_clock_ms() - self.start_ms);
                 NextAction::Send(ProducerRecord { record, timestamp_ms, ..ProducerRecord::default() })

@@ -58,13 +58,17 @@ fn unknown_command(name: &str) -> Failure {
         return (format!("`{name}` isn't simulated yet"), 1);
     }
     let usages: String = COMMANDS.iter().map(|(name, usage, _)| format!("\t{name} {usage}\n")).collect();
-    (format!("ZooKeeper -server host:port cmd args\n{usages}Command not found: Command not found {name}"), EXIT_NOT_FOUND)
+    (
+        format!("ZooKeeper -server host:port cmd args\n{usages}Command not found: Command not found {name}"),
+        EXIT_NOT_FOUND,
+    )
 }
 
 impl Command {
     /// Parses a command from its name and arguments.
     pub(super) fn parse(name: &str, words: &[String]) -> Result<Self, Failure> {
-        let (name, usage, _) = COMMANDS.into_iter().find(|(known, ..)| *known == name).ok_or_else(|| unknown_command(name))?;
+        let (name, usage, _) =
+            COMMANDS.into_iter().find(|(known, ..)| *known == name).ok_or_else(|| unknown_command(name))?;
         let usage_error = || (format!("{name} {usage}"), 1);
         let (mut options, mut version, mut positional) = (String::new(), ANY_VERSION, Vec::new());
         let mut words = words.iter();
@@ -169,7 +173,9 @@ impl Command {
             self.found.extend(paths);
             return false;
         }
-        (parent == self.path).then_some(&self.path).into_iter().chain(&paths).for_each(|path| out.line(path));
+        for path in (parent == self.path).then_some(&self.path).into_iter().chain(&paths) {
+            out.line(path);
+        }
         self.unvisited.is_empty()
     }
 

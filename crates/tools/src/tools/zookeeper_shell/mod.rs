@@ -7,7 +7,7 @@
 mod command;
 
 use super::out::Out;
-use super::{UnsimulatedFeature, ParseResult, Rejection, ToolOutput, bootstrap_servers};
+use super::{ParseResult, Rejection, ToolOutput, UnsimulatedFeature, bootstrap_servers};
 use crate::base::{Endpoint, SimDuration, SimTime};
 use crate::machine::{Ctx, Input};
 use crate::wire::zookeeper::ZkError;
@@ -38,7 +38,9 @@ pub(super) fn parse(args: &[String]) -> ParseResult<Arguments> {
         let about = "Inspects and changes the znodes of a cluster in ZooKeeper mode.";
         return Err(exit_with(format!("{about}\n{USAGE}\npositional arguments:\n{commands}"), 0));
     }
-    let unsimulated = |argument, feature: &str| Rejection::Unsimulated(UnsimulatedFeature { argument: Some(argument), what: feature.into() });
+    let unsimulated = |argument, feature: &str| {
+        Rejection::Unsimulated(UnsimulatedFeature { argument: Some(argument), what: feature.into() })
+    };
     let (connect, command) = args.split_first().ok_or_else(|| exit_with(USAGE.into(), 1))?;
     if command.first().is_some_and(|word| word == "-zk-tls-config-file") {
         return Err(unsimulated(1, "`-zk-tls-config-file`"));
@@ -99,7 +101,8 @@ impl Shell {
         } else {
             VecDeque::from([arguments.command])
         };
-        let (client, is_stdin_open) = (ZooKeeperClient::new(servers, SESSION_TIMEOUT, ctx), reads_stdin && is_interactive);
+        let (client, is_stdin_open) =
+            (ZooKeeperClient::new(servers, SESSION_TIMEOUT, ctx), reads_stdin && is_interactive);
         Ok(Self {
             client,
             lines,
@@ -162,7 +165,8 @@ impl Shell {
 
     fn fail(&mut self, (text, exit): Failure, out: &mut Out) {
         out.error_line(text);
-        (self.running, self.exit_status) = (None, exit);
+        self.running = None;
+        self.exit_status = exit;
     }
 
     /// Runs commands until one has to wait. Returns the exit status if there's nothing left to do.

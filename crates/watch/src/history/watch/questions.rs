@@ -1,10 +1,10 @@
 //! Answers questions about the session's current moment, or about the earlier moment that playback is showing.
 
-use super::{Snapshot, PendingSeek, Watch};
+use super::{PendingSeek, Snapshot, Watch};
 use crate::base::{HostId, SimTime};
 use crate::observe::TraceDigest;
 use crate::queries::{
-    browse, catalog, check_line, check_value, dissect, instances, record_view, effective_setting, settings,
+    browse, catalog, check_line, check_value, dissect, effective_setting, instances, record_view, settings,
 };
 use crate::script::{Line, Statement};
 use crate::sim::World;
@@ -41,7 +41,9 @@ impl Watch {
     /// Returns the current world and its earlier snapshots, newest first.
     pub(crate) fn past_worlds(&self) -> impl Iterator<Item = &World> {
         std::iter::successors(Some(self.session.world()), |later| {
-            self.ladder.last(|snapshot| snapshot.session.world().now() < later.now()).map(|snapshot| snapshot.session.world())
+            self.ladder
+                .last(|snapshot| snapshot.session.world().now() < later.now())
+                .map(|snapshot| snapshot.session.world())
         })
     }
 
@@ -101,7 +103,8 @@ impl Watch {
         let cached = self.question_snapshot.take();
         let recent = self.recent_snapshots.iter().chain(&cached).filter(is_early_enough);
         let ladder_snapshot = self.ladder.last(|snapshot| is_early_enough(&snapshot));
-        let mut snapshot = recent.chain(ladder_snapshot).max_by_key(|snapshot| snapshot.session.world().steps())?.clone();
+        let mut snapshot =
+            recent.chain(ladder_snapshot).max_by_key(|snapshot| snapshot.session.world().steps())?.clone();
         snapshot.session.follow(self.full_session());
         let mut seek = PendingSeek { goal: Goal::Time(at), steps: None, at: Some(at), snapshot };
         while !seek.advance() {}

@@ -215,9 +215,12 @@ fn strides_produce_the_same_history_in_fewer_frames() {
     assert_eq!(marks(&fine), marks(&coarse));
     let sent = |frames: &[Frame]| frames.iter().flat_map(|f| &f.sent).map(|packet| packet.id).collect::<Vec<_>>();
     assert_eq!(sent(&fine), sent(&coarse));
-    let notable_events = |frames: &[Frame]| frames.iter().filter_map(|f| Some((f.position.at, f.news?))).collect::<Vec<_>>();
+    let notable_events =
+        |frames: &[Frame]| frames.iter().filter_map(|f| Some((f.position.at, f.news?))).collect::<Vec<_>>();
     let notable_marks = |frames: &[Frame]| {
-        notable_events(frames).into_iter().filter(|(_, event)| matches!(event, terrarium_model::playback::NotableEvent::Mark(_)))
+        notable_events(frames)
+            .into_iter()
+            .filter(|(_, event)| matches!(event, terrarium_model::playback::NotableEvent::Mark(_)))
     };
     assert!(notable_marks(&fine).eq(notable_marks(&coarse)), "a notable event ends a frame");
 }

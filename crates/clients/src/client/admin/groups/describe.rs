@@ -3,7 +3,7 @@
 
 use super::super::driver::{BrokerResult, Handler, KeyLookupResult, Results, named_call};
 use super::super::{Admin, Call, Route, Step, Throwable, body};
-use super::{GroupDescription, GroupError, GroupMember, STATES, classify_group_error, group_id, canonical_name};
+use super::{GroupDescription, GroupError, GroupMember, STATES, canonical_name, classify_group_error, group_id};
 use crate::base::{SimDuration, SortedMap, SortedSet, TopicPartition};
 use crate::client::find_coordinator::CoordinatorType;
 use crate::network::NodeId;
@@ -53,14 +53,21 @@ impl Handler for DescribeGroups {
             keys.iter().cloned().partition(|group| self.classic.contains(group));
         // A broker gets one request at a time, so classic groups wait until the others are done.
         if consumer_groups.is_empty() {
-            let request = DescribeGroupsRequest::default().with_groups(classic_groups.iter().map(|g| group_id(g)).collect());
+            let request =
+                DescribeGroupsRequest::default().with_groups(classic_groups.iter().map(|g| group_id(g)).collect());
             return (named_call(Self::NAME, Route::Broker(broker), request), classic_groups);
         }
-        let request = ConsumerGroupDescribeRequest::default().with_group_ids(consumer_groups.iter().map(|g| group_id(g)).collect());
+        let request = ConsumerGroupDescribeRequest::default()
+            .with_group_ids(consumer_groups.iter().map(|g| group_id(g)).collect());
         (named_call(Self::NAME, Route::Broker(broker), request), consumer_groups)
     }
 
-    fn handle_response(&mut self, broker: NodeId, _: &SortedSet<String>, response: &ResponseKind) -> BrokerResult<Self> {
+    fn handle_response(
+        &mut self,
+        broker: NodeId,
+        _: &SortedSet<String>,
+        response: &ResponseKind,
+    ) -> BrokerResult<Self> {
         let mut broker_result = BrokerResult { done: SortedMap::new(), unmapped: SortedSet::new() };
         match response {
             ResponseKind::ConsumerGroupDescribe(response) => {
@@ -84,7 +91,12 @@ impl Handler for DescribeGroups {
 }
 
 impl DescribeGroups {
-    fn handle_consumer_group(&mut self, coordinator: NodeId, group: &ConsumerGroup, broker_result: &mut BrokerResult<Self>) {
+    fn handle_consumer_group(
+        &mut self,
+        coordinator: NodeId,
+        group: &ConsumerGroup,
+        broker_result: &mut BrokerResult<Self>,
+    ) {
         let name = group.group_id.to_string();
         match ErrorCode(group.error_code) {
             ErrorCode::NONE => {
@@ -111,7 +123,12 @@ impl DescribeGroups {
         }
     }
 
-    fn handle_classic_group(&mut self, coordinator: NodeId, group: &ClassicGroup, broker_result: &mut BrokerResult<Self>) {
+    fn handle_classic_group(
+        &mut self,
+        coordinator: NodeId,
+        group: &ClassicGroup,
+        broker_result: &mut BrokerResult<Self>,
+    ) {
         let name = group.group_id.to_string();
         let error = ErrorCode(group.error_code);
         if error == ErrorCode::GROUP_ID_NOT_FOUND {
@@ -143,7 +160,12 @@ impl DescribeGroups {
     }
 }
 
-fn handle_group_error(name: String, error: ErrorCode, message: Option<&StrBytes>, broker_result: &mut BrokerResult<DescribeGroups>) {
+fn handle_group_error(
+    name: String,
+    error: ErrorCode,
+    message: Option<&StrBytes>,
+    broker_result: &mut BrokerResult<DescribeGroups>,
+) {
     match classify_group_error(error) {
         GroupError::Retry => {}
         GroupError::FindCoordinator => {

@@ -73,7 +73,8 @@ impl Admin<'_, '_> {
     pub fn list_groups(&mut self, filter: &GroupFilter, timeout: Option<SimDuration>) -> Step<Vec<GroupListing>> {
         let request = MetadataRequest::default().with_topics(Some(Vec::new())).with_allow_auto_topic_creation(true);
         let deadline = self.deadline(timeout);
-        let call = Call::new("findAllBrokers", Route::LeastLoaded, request).with_deadline(deadline).checked(check_has_brokers);
+        let call =
+            Call::new("findAllBrokers", Route::LeastLoaded, request).with_deadline(deadline).checked(check_has_brokers);
         let response = match caught(self.call(call))? {
             Ok(response) => response,
             Err(exception) => {
@@ -99,7 +100,8 @@ impl Admin<'_, '_> {
         for (broker, response) in brokers.iter().zip(responses) {
             let listed = response.and_then(|response| to_listings(&response.body));
             for listing in listed.map_err(|exception| listing_error(broker, &exception))? {
-                let is_match = filter.protocol_types.is_empty() || filter.protocol_types.contains(&listing.protocol_type);
+                let is_match =
+                    filter.protocol_types.is_empty() || filter.protocol_types.contains(&listing.protocol_type);
                 match listings.iter_mut().find(|known| known.group_id == listing.group_id) {
                     Some(known) if is_match => *known = listing,
                     None if is_match => listings.push(listing),

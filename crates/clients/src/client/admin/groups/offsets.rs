@@ -247,7 +247,10 @@ impl Handler for DeleteOffsets<'_> {
         let mut errors = SortedMap::new();
         for topic in &response.topics {
             for partition in &topic.partitions {
-                errors.insert(TopicPartition::new(&**topic.name, partition.partition_index), ErrorCode(partition.error_code));
+                errors.insert(
+                    TopicPartition::new(&**topic.name, partition.partition_index),
+                    ErrorCode(partition.error_code),
+                );
             }
         }
         broker_result.done.insert(group, Ok(errors));

@@ -3,7 +3,7 @@
 use super::super::driver::{BrokerResult, Handler, KeyLookupResult, single_result};
 use super::super::engine::java_api_name;
 use super::super::{Admin, Call, Route, Step, Throwable, body, check_error, str_bytes};
-use super::{GroupDescription, GroupError, GroupMember, STATES, classify_group_error, canonical_name};
+use super::{GroupDescription, GroupError, GroupMember, STATES, canonical_name, classify_group_error};
 use crate::base::{SimDuration, SortedMap, SortedSet, TopicPartition};
 use crate::client::find_coordinator::CoordinatorType;
 use crate::network::NodeId;
@@ -25,7 +25,8 @@ pub struct SharePartitionOffsets {
 impl Admin<'_, '_> {
     /// Describes a share group (`describeShareGroups`).
     pub fn describe_share_group(&mut self, group: &str, timeout: Option<SimDuration>) -> Step<GroupDescription> {
-        let request = ShareGroupDescribeRequest { group_ids: vec![str_bytes(group)], include_authorized_operations: false };
+        let request =
+            ShareGroupDescribeRequest { group_ids: vec![str_bytes(group)], include_authorized_operations: false };
         let request = (ApiKey::ShareGroupDescribe, RequestKind::ShareGroupDescribe(request));
         let (coordinator, response) = self.send_to_coordinator("describeShareGroups", group, request, timeout)?;
         let described = &body!(ShareGroupDescribe, &response).groups[0];
@@ -176,7 +177,12 @@ impl Handler for ShareOperation {
         (Call::with_api(name, Route::Broker(broker), self.api, self.request.clone()), keys.clone())
     }
 
-    fn handle_response(&mut self, broker: NodeId, keys: &SortedSet<String>, response: &ResponseKind) -> BrokerResult<Self> {
+    fn handle_response(
+        &mut self,
+        broker: NodeId,
+        keys: &SortedSet<String>,
+        response: &ResponseKind,
+    ) -> BrokerResult<Self> {
         let code = match response {
             ResponseKind::ShareGroupDescribe(body) => body.groups[0].error_code,
             ResponseKind::DescribeShareGroupOffsets(body) => body.groups[0].error_code,
@@ -189,7 +195,9 @@ impl Handler for ShareOperation {
             GroupError::FindCoordinator => broker_result.unmapped = keys.clone(),
             // The caller reads the result, which has the broker's error message.
             GroupError::Failed(_) => {
-                keys.iter().for_each(|group| drop(broker_result.done.insert(group.clone(), Ok((broker, response.clone())))));
+                for group in keys.iter() {
+                    broker_result.done.insert(group.clone(), Ok((broker, response.clone())));
+                }
             }
         }
         broker_result

@@ -44,7 +44,9 @@ impl Cohorts {
             if cohort == next {
                 let topics = layout.subscribed(member);
                 cohorts.capacity.push(topics.iter().map(|topic| layout.topics[*topic].partition_count).sum());
-                topics.iter().for_each(|topic| cohorts.cohorts_by_topic[*topic].push(cohort));
+                for topic in topics.iter() {
+                    cohorts.cohorts_by_topic[*topic].push(cohort);
+                }
                 cohorts.rack.push(rack);
                 cohorts.queues.push(SortedSet::new());
             }

@@ -49,7 +49,9 @@ pub(super) fn assign(
         revoked: SortedMap::new(),
         transferring: Transfers::new(),
     };
-    (0..members).for_each(|member| builder.keep_owned(member));
+    for member in 0..members {
+        builder.keep_owned(member);
+    }
     let mut unassigned = builder.unassigned();
     builder.under_min_quota.order_by_key(|member| layout.rank[*member]);
     builder.at_min_quota.make_contiguous().order_by_key(|member| layout.rank[*member]);
@@ -162,7 +164,8 @@ impl ConstrainedAssignmentBuilder<'_> {
                 next = 0;
             }
             let is_under_min_quota = !self.under_min_quota.is_empty();
-            let member = if is_under_min_quota { Some(self.under_min_quota[next]) } else { self.at_min_quota.pop_front() };
+            let member =
+                if is_under_min_quota { Some(self.under_min_quota[next]) } else { self.at_min_quota.pop_front() };
             let member =
                 member.ok_or(AssignError::IllegalState("No more unfilled consumers to be assigned.".into()))?;
             let count = self.assign_slot(*slot, member);

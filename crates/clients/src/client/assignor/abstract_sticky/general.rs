@@ -42,7 +42,9 @@ struct GeneralAssignmentBuilder<'a> {
 /// Returns each member's slots.
 pub(super) fn assign(layout: &Layout<'_>, racks: &Racks<'_>, claims: &Claims) -> Result<Vec<Vec<usize>>, AssignError> {
     let mut subscriber_counts = vec![0; layout.topics.len()];
-    (0..layout.members.len()).flat_map(|m| layout.subscribed(m)).for_each(|topic| subscriber_counts[*topic] += 1);
+    for topic in (0..layout.members.len()).flat_map(|m| layout.subscribed(m)) {
+        subscriber_counts[*topic] += 1;
+    }
     let mut builder = GeneralAssignmentBuilder {
         layout,
         racks,
@@ -86,9 +88,13 @@ impl GeneralAssignmentBuilder<'_> {
             let (subscribed, rack) = (self.layout.subscribed(member), self.racks.member_rack(member));
             let slots = &mut self.assignment[member];
             let claimed_count = slots.len();
-            slots.retain(|slot| subscribed.contains(&self.layout.topic_of(*slot)) && !self.racks.is_mismatch(rack, *slot));
+            slots.retain(|slot| {
+                subscribed.contains(&self.layout.topic_of(*slot)) && !self.racks.is_mismatch(rack, *slot)
+            });
             self.revocation_required |= slots.len() < claimed_count;
-            slots.iter().for_each(|slot| self.owner[*slot] = Some(member));
+            for slot in slots.iter() {
+                self.owner[*slot] = Some(member);
+            }
             self.cohorts.insert(member, slots.len());
         }
     }
@@ -118,9 +124,9 @@ impl GeneralAssignmentBuilder<'_> {
         if self.racks.is_rack_aware {
             free.retain(|slot| !self.assign_to_least_loaded(*slot, true));
         }
-        free.into_iter().for_each(|slot| {
+        for slot in free {
             self.assign_to_least_loaded(slot, false);
-        });
+        }
         let may_move = |slot: &usize| self.subscriber_counts[self.layout.topic_of(*slot)] >= 2;
         all.retain(may_move);
         unassigned.retain(may_move);

@@ -15,7 +15,9 @@ impl<'a> Racks<'a> {
         let used: SortedSet<usize> = layout.member_racks.iter().flatten().copied().collect();
         let highest = layout.partition_racks.iter().flatten().chain(&used).max();
         let mut members_per_rack = vec![0; highest.map_or(0, |rack| rack + 1)];
-        layout.member_racks.iter().flatten().for_each(|rack| members_per_rack[*rack] += 1);
+        for rack in layout.member_racks.iter().flatten() {
+            members_per_rack[*rack] += 1;
+        }
         Self {
             is_rack_aware: use_rack_aware_assignment(&used, &layout.partition_racks, prefer_racks),
             member_racks: &layout.member_racks,
@@ -42,7 +44,9 @@ impl<'a> Racks<'a> {
     /// Sorts slots by the number of members in their racks. Those with the fewest come first, because they're hardest
     /// to place.
     pub(super) fn sort_by_members(&self, slots: &mut [usize]) {
-        slots.order_by_key(|slot| self.replica_racks(*slot).iter().map(|rack| self.members_per_rack[*rack]).sum::<usize>());
+        slots.order_by_key(|slot| {
+            self.replica_racks(*slot).iter().map(|rack| self.members_per_rack[*rack]).sum::<usize>()
+        });
     }
 
     /// Returns the index of the first member in `list` that shares a rack with the partition, starting at `from` and

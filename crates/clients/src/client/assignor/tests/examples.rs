@@ -62,7 +62,8 @@ fn range_splits_each_topic_and_round_robin_alternates_across_topics() {
 #[test]
 fn static_members_keep_their_partitions_with_a_new_member_id() {
     let topics = topics(&[("t", 4)]);
-    let static_member = |id: &str, instance: &str| Member { group_instance_id: Some(instance.into()), ..member(id, &["t"]) };
+    let static_member =
+        |id: &str, instance: &str| Member { group_instance_id: Some(instance.into()), ..member(id, &["t"]) };
     for assignor in [Assignor::Range, Assignor::RoundRobin] {
         let before = [static_member("m1", "i1"), static_member("m2", "i2"), member("a", &["t"])];
         let after = [member("a", &["t"]), static_member("m8", "i2"), static_member("m9", "i1")];
@@ -108,7 +109,8 @@ fn cooperative_sticky_moves_a_partition_in_two_rebalances() {
 #[test]
 fn resolves_conflicting_claims_by_generation() {
     let (topics, assignor) = (topics(&[("t", 4)]), Assignor::CooperativeSticky);
-    let claim = |id: &str, owned: &str, generation| rejoining(assignor, &member(id, &["t"]), &partitions(owned), generation);
+    let claim =
+        |id: &str, owned: &str, generation| rejoining(assignor, &member(id, &["t"]), &partitions(owned), generation);
     let stale = [claim("a", "t-0 t-1", 1), claim("b", "t-1 t-3", 2)];
     assert_eq!(assigned(assignor, &stale, &topics), ["t-0 t-2", "t-1 t-3"]);
     // Whichever member really has partition 1 must revoke it first, so it isn't assigned yet.
@@ -133,7 +135,10 @@ fn reproduces_kafkas_bug_with_claims_to_deleted_partitions() {
 fn members_without_topics_get_partitions_if_they_come_first() {
     let topics = topics(&[("t", 4)]);
     let (without_topics, with_topic) = (member("a", &[]), member("b", &["t"]));
-    assert_eq!(assigned(Assignor::Sticky, &[without_topics.clone(), with_topic.clone()], &topics), ["t-0 t-2", "t-1 t-3"]);
+    assert_eq!(
+        assigned(Assignor::Sticky, &[without_topics.clone(), with_topic.clone()], &topics),
+        ["t-0 t-2", "t-1 t-3"]
+    );
     assert_eq!(assigned(Assignor::Sticky, &[with_topic, without_topics], &topics), ["t-0 t-1 t-2 t-3", ""]);
 }
 

@@ -181,7 +181,9 @@ fn range_co_partitions() {
 fn sticky_assignors_avoid_unnecessary_moves() {
     for seed in 0..SEEDS {
         let (mut rng, mut group) = drawn(seed);
-        group.members.iter_mut().for_each(|member| member.subscription.rack_id = None);
+        for member in group.members.iter_mut() {
+            member.subscription.rack_id = None;
+        }
         let mut assigned = assign(Assignor::Sticky, &group);
         for generation in 1..6 {
             let had = all_owned(&group, &assigned);
@@ -211,7 +213,9 @@ fn sticky_assignors_avoid_unnecessary_moves() {
 fn with_equal_subscriptions_only_the_surplus_moves() {
     for seed in 0..SEEDS {
         let (mut rng, mut group) = drawn(seed);
-        group.members.iter_mut().for_each(|member| member.subscription.rack_id = None);
+        for member in group.members.iter_mut() {
+            member.subscription.rack_id = None;
+        }
         if !group.equal {
             continue;
         }

@@ -81,7 +81,9 @@ impl Share {
 
     /// Moves the local acknowledgments to `stage`.
     fn submit(&mut self, stage: Stage) {
-        self.acknowledgments.iter_mut().filter(|it| it.stage == Stage::Local).for_each(|it| it.stage = stage);
+        for it in self.acknowledgments.iter_mut().filter(|it| it.stage == Stage::Local) {
+            it.stage = stage;
+        }
     }
 
     /// Returns whether a commit has yet to complete.
@@ -117,15 +119,19 @@ impl Consumer {
         share.renewed_at = ctx.now();
         let records: Vec<PolledRecord> = share.buffered.drain(..count).collect();
         self.commit_acknowledgments(ctx);
-        let count_and_offset = |record: &PolledRecord| (record.lock.map_or(0, |lock| lock.delivery_count), record.offset);
-        let follows =
-            |a: &PolledRecord, b: &PolledRecord| a.partition == b.partition && count_and_offset(b) == (count_and_offset(a).0, a.offset + 1);
+        let count_and_offset =
+            |record: &PolledRecord| (record.lock.map_or(0, |lock| lock.delivery_count), record.offset);
+        let follows = |a: &PolledRecord, b: &PolledRecord| {
+            a.partition == b.partition && count_and_offset(b) == (count_and_offset(a).0, a.offset + 1)
+        };
         for run in records.chunk_by(follows) {
             let event = ShareRecordEvent::Delivered { member: self.member().owner_name() };
             self.report_share_records(&run[0].partition, count_and_offset(&run[0]), run.len(), event, ctx);
         }
         if !self.config.acknowledges_explicitly() {
-            records.iter().for_each(|record| self.share.acknowledge(record, AcknowledgeType::Accept));
+            for record in records.iter() {
+                self.share.acknowledge(record, AcknowledgeType::Accept);
+            }
         }
         self.delivered += count as u64;
         self.deliver_records(records, ctx);
@@ -158,7 +164,9 @@ impl Consumer {
     pub(super) fn renew_locks(&mut self, ctx: &Ctx<'_>) {
         let Some(interval) = self.config.share.renew else { return };
         if self.share.renewed_at + interval <= ctx.now() {
-            self.application.unfinished().for_each(|record| self.share.acknowledge(record, AcknowledgeType::Renew));
+            for record in self.application.unfinished() {
+                self.share.acknowledge(record, AcknowledgeType::Renew);
+            }
             self.commit_acknowledgments(ctx);
             self.share.renewed_at = ctx.now();
             self.member().polled_at = ctx.now();
@@ -180,8 +188,9 @@ impl Consumer {
         let mut completed = Vec::new();
         self.share.acknowledgments.retain(|it| result(it).map(|error| completed.push((it.clone(), error))).is_none());
         let run_key = |(ack, error): &(Acknowledgment, ErrorCode)| (ack.kind, ack.lock.delivery_count, *error);
-        let runs =
-            completed.chunk_by(|a, b| run_key(a) == run_key(b) && a.0.partition == b.0.partition && a.0.offset + 1 == b.0.offset);
+        let runs = completed.chunk_by(|a, b| {
+            run_key(a) == run_key(b) && a.0.partition == b.0.partition && a.0.offset + 1 == b.0.offset
+        });
         for run in runs {
             let (Acknowledgment { partition, offset, lock, kind, .. }, error) = &run[0];
             // Kafka reports the error to a callback or in the result of `commitSync`, and the application continues.

@@ -63,7 +63,9 @@ impl Consumer {
                 let is_idle = self.share.sessions.iter().any(|it| it.node == node && it.in_flight.is_none());
                 is_idle && self.net.can_send(node)
             };
-            chosen = (self.share.next_partition..self.share.next_partition + leaders.len()).find(is_free).map(|turn| turn % leaders.len());
+            chosen = (self.share.next_partition..self.share.next_partition + leaders.len())
+                .find(is_free)
+                .map(|turn| turn % leaders.len());
         }
         for index in 0..self.share.sessions.len() {
             let Session { node, in_flight: None, .. } = self.share.sessions[index] else { continue };
@@ -74,7 +76,8 @@ impl Consumer {
                 () if is_limited && turn.is_none() => Purpose::Update,
                 () => Purpose::Fetch,
             };
-            let led_partitions = leaders.iter().filter(|(leader, _)| *leader == node).map(|(_, it)| it.clone()).collect();
+            let led_partitions =
+                leaders.iter().filter(|(leader, _)| *leader == node).map(|(_, it)| it.clone()).collect();
             self.drive_session(index, purpose, led_partitions, ctx);
             if let Some(turn) = turn.filter(|_| self.share.sessions[index].in_flight.is_some()) {
                 self.share.next_partition = turn + 1;
@@ -125,7 +128,9 @@ impl Consumer {
             Purpose::Commit => has_due_acknowledgments,
             Purpose::Close => epoch != OPEN_SESSION,
             Purpose::Update | Purpose::Fetch => {
-                has_due_acknowledgments || led_partitions != self.share.sessions[index].partitions || purpose == Purpose::Fetch && !led_partitions.is_empty()
+                has_due_acknowledgments
+                    || led_partitions != self.share.sessions[index].partitions
+                    || purpose == Purpose::Fetch && !led_partitions.is_empty()
             }
         };
         if !is_needed && (purpose != Purpose::Update || led_partitions.is_empty() || self.net.can_send(node)) {
@@ -162,9 +167,10 @@ impl Consumer {
         request.share_session_epoch = if purpose == Purpose::Close { CLOSE_SESSION } else { session.epoch };
         if purpose == Purpose::Fetch {
             request.max_wait_ms = config.fetch_max_wait.as_millis() as i32;
-            (request.min_bytes, request.max_bytes) = (config.fetch_min_bytes, config.fetch_max_bytes);
-            (request.max_records, request.batch_size) =
-                (config.max_poll_records as i32, config.max_poll_records as i32);
+            request.min_bytes = config.fetch_min_bytes;
+            request.max_bytes = config.fetch_max_bytes;
+            request.max_records = config.max_poll_records as i32;
+            request.batch_size = config.max_poll_records as i32;
         }
         // The latest acknowledgment of an offset comes last, and replaces the others.
         self.share.acknowledgments.order_by(|a, b| (&a.partition, a.offset).cmp(&(&b.partition, b.offset)));
@@ -193,7 +199,8 @@ impl Consumer {
         }
         let to_forgotten = |(tp, topic_id): Partition| TopicPartitions { topic_id, partitions: vec![tp.partition] };
         request.forgotten_topics_data = forgotten.into_iter().map(to_forgotten).collect();
-        (session.in_flight, session.not_before) = (Some(purpose), ctx.now());
+        session.in_flight = Some(purpose);
+        session.not_before = ctx.now();
         let (api, request) = match is_fetch {
             true => (ApiKey::ShareFetch, RequestKind::ShareFetch(request)),
             false => (ApiKey::ShareAcknowledge, RequestKind::ShareAcknowledge(request)),
@@ -223,7 +230,12 @@ impl Consumer {
     }
 
     /// Handles a ShareFetch or ShareAcknowledge response.
-    pub(in super::super) fn handle_share_response(&mut self, index: usize, response: &ShareFetchResponse, ctx: &mut Ctx<'_>) {
+    pub(in super::super) fn handle_share_response(
+        &mut self,
+        index: usize,
+        response: &ShareFetchResponse,
+        ctx: &mut Ctx<'_>,
+    ) {
         let error = ErrorCode(response.error_code);
         if !error.is_ok() {
             return self.handle_share_request_failure(index, error, ctx);
@@ -231,12 +243,14 @@ impl Consumer {
         let session = &mut self.share.sessions[index];
         let (node, purpose) = (session.node, session.in_flight.take());
         session.epoch = if purpose == Some(Purpose::Close) { OPEN_SESSION } else { session.epoch % i32::MAX + 1 };
-        let partition_results = || response.responses.iter().flat_map(|it| it.partitions.iter().map(|p| (it.topic_id, p)));
+        let partition_results =
+            || response.responses.iter().flat_map(|it| it.partitions.iter().map(|p| (it.topic_id, p)));
         if purpose == Some(Purpose::Fetch) && partition_results().all(|(_, it)| it.acquired_records.is_empty()) {
             session.not_before += MIN_LOOP_TIME;
         }
         let result = |ack: &Acknowledgment| {
-            let found = partition_results().find(|(id, p)| (*id, p.partition_index) == (ack.topic_id, ack.partition.partition));
+            let found =
+                partition_results().find(|(id, p)| (*id, p.partition_index) == (ack.topic_id, ack.partition.partition));
             let code =
                 |p: &PartitionData| if ack.stage == Stage::InFetch { p.acknowledge_error_code } else { p.error_code };
             found.map_or(ErrorCode::INVALID_RECORD_STATE, |(_, p)| ErrorCode(code(p)))
@@ -244,7 +258,8 @@ impl Consumer {
         if purpose == Some(Purpose::Commit) && ctx.now() < self.share.retry_until {
             for ack in self.share.acknowledgments.iter_mut().filter(|ack| is_in_flight(ack, node)) {
                 if result(ack).treatment() != ErrorHandling::Fatal && !has_moved(result(ack)) && !result(ack).is_ok() {
-                    (ack.stage, session.not_before) = (Stage::Committed, ctx.now() + self.config.common.retry_backoff);
+                    ack.stage = Stage::Committed;
+                    session.not_before = ctx.now() + self.config.common.retry_backoff;
                 }
             }
         }
@@ -270,7 +285,9 @@ impl Consumer {
             }
         }
         if !hints.is_empty() {
-            let node = |endpoint: &NodeEndpoint| (endpoint.node_id, Endpoint { host: (*endpoint.host).into(), port: endpoint.port as u16 });
+            let node = |endpoint: &NodeEndpoint| {
+                (endpoint.node_id, Endpoint { host: (*endpoint.host).into(), port: endpoint.port as u16 })
+            };
             self.net.apply_leader_hints(hints, response.node_endpoints.iter().map(node).collect());
         }
     }
@@ -280,7 +297,9 @@ impl Consumer {
         let poison = self.config.application.poison.as_deref();
         let mut decoded: Vec<(BufferedRecord, usize)> = Vec::new();
         let from = partition_data.acquired_records.first().map_or(0, |it| it.first_offset);
-        for (batch, (header, bytes)) in records::split(partition_data.records.clone()).unwrap_or_default().iter().enumerate() {
+        for (batch, (header, bytes)) in
+            records::split(partition_data.records.clone()).unwrap_or_default().iter().enumerate()
+        {
             let records = decode_batch(header, bytes, poison, from).filter(|_| !header.is_control());
             decoded.extend(records.into_iter().flatten().map(|record| (record, batch)));
         }
@@ -296,9 +315,13 @@ impl Consumer {
                     continue;
                 };
                 let previous = self.share.buffered.back_mut().filter(|_| last_batch == Some(batch));
-                previous.and_then(|it| it.lock.as_mut()).into_iter().for_each(|lock| lock.ends_batch = false);
+                if let Some(lock) = previous.and_then(|it| it.lock.as_mut()) {
+                    lock.ends_batch = false;
+                }
                 last_batch = Some(batch);
-                self.share.buffered.push_back(PolledRecord { lock: Some(lock), ..record.into_polled(partition, topic_id) });
+                self.share
+                    .buffered
+                    .push_back(PolledRecord { lock: Some(lock), ..record.into_polled(partition, topic_id) });
                 self.share.wants_records = false;
             }
         }
@@ -322,7 +345,11 @@ fn has_moved(error: ErrorCode) -> bool {
 }
 
 /// Adds a partition to a request unless it's there, and returns its acknowledgments.
-fn partition_entry(topics: &mut Vec<FetchTopic>, topic_id: Uuid, partition_index: i32) -> &mut Vec<AcknowledgementBatch> {
+fn partition_entry(
+    topics: &mut Vec<FetchTopic>,
+    topic_id: Uuid,
+    partition_index: i32,
+) -> &mut Vec<AcknowledgementBatch> {
     let topic = topics.iter().position(|it| it.topic_id == topic_id).unwrap_or_else(|| {
         topics.push(FetchTopic { topic_id, partitions: Vec::new() });
         topics.len() - 1

@@ -5,8 +5,8 @@
 //! written, and the epoch is bumped at the end of every transaction. With version 1, the producer adds each partition
 //! before writing to it, and keeps its epoch. Brokers report the version in ApiVersions.
 
-mod responses;
 mod requests;
+mod responses;
 
 pub(super) use requests::Destination;
 pub use requests::TransactionalRequest;
@@ -72,7 +72,9 @@ impl GroupMetadata {
     }
 
     #[deprecated(note = "renamed to `non_member`")]
-    pub fn of_nobody(group: &str) -> Self { Self::non_member(group) }
+    pub fn of_nobody(group: &str) -> Self {
+        Self::non_member(group)
+    }
 }
 
 /// An offset to commit with a transaction (`OffsetAndMetadata`).
@@ -266,7 +268,12 @@ impl TransactionManager {
         self.transaction.last_call_number
     }
 
-    fn set_pending_call(&mut self, number: CallNumber, call: TransactionCall, request_name: &'static str) -> CallNumber {
+    fn set_pending_call(
+        &mut self,
+        number: CallNumber,
+        call: TransactionCall,
+        request_name: &'static str,
+    ) -> CallNumber {
         self.transaction.pending_call = Some(PendingCall { number, call, request_name });
         number
     }
@@ -463,5 +470,7 @@ impl TransactionManager {
     }
 
     #[deprecated(note = "renamed to `set_reported_version`")]
-    pub fn brokers_say(&mut self, version: Option<(i64, i16)>) { self.set_reported_version(version) }
+    pub fn brokers_say(&mut self, version: Option<(i64, i16)>) {
+        self.set_reported_version(version)
+    }
 }

@@ -27,11 +27,30 @@ const MAX_CLIENT_ADD_PARTITIONS_VERSION: i16 = 3;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum TxnRequestKind {
     FindCoordinator(CoordinatorType, Arc<str>),
-    InitProducerId { identity: ProducerIdAndEpoch, is_bump: bool },
-    AddPartitions { identity: ProducerIdAndEpoch, partitions: Arc<[TopicPartition]> },
-    AddOffsets { identity: ProducerIdAndEpoch, offsets: Arc<[TransactionOffset]>, group: Arc<GroupMetadata> },
-    CommitOffsets { identity: ProducerIdAndEpoch, offsets: Arc<[TransactionOffset]>, group: Arc<GroupMetadata>, is_v2: bool },
-    EndTxn { identity: ProducerIdAndEpoch, is_commit: bool, is_v2: bool },
+    InitProducerId {
+        identity: ProducerIdAndEpoch,
+        is_bump: bool,
+    },
+    AddPartitions {
+        identity: ProducerIdAndEpoch,
+        partitions: Arc<[TopicPartition]>,
+    },
+    AddOffsets {
+        identity: ProducerIdAndEpoch,
+        offsets: Arc<[TransactionOffset]>,
+        group: Arc<GroupMetadata>,
+    },
+    CommitOffsets {
+        identity: ProducerIdAndEpoch,
+        offsets: Arc<[TransactionOffset]>,
+        group: Arc<GroupMetadata>,
+        is_v2: bool,
+    },
+    EndTxn {
+        identity: ProducerIdAndEpoch,
+        is_commit: bool,
+        is_v2: bool,
+    },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -124,9 +143,9 @@ impl TransactionalRequest {
                     .with_producer_epoch(*epoch)
                     .with_group_id(GroupId(str_bytes(&group.group))),
             ),
-            TxnRequestKind::CommitOffsets { identity, offsets, group, .. } => {
-                RequestKind::TxnOffsetCommit(txn_offset_commit_request(required_id(), *identity, offsets, group, version))
-            }
+            TxnRequestKind::CommitOffsets { identity, offsets, group, .. } => RequestKind::TxnOffsetCommit(
+                txn_offset_commit_request(required_id(), *identity, offsets, group, version),
+            ),
             TxnRequestKind::EndTxn { identity: (producer_id, epoch), is_commit, .. } => RequestKind::EndTxn(
                 EndTxnRequest::default()
                     .with_transactional_id(required_id())

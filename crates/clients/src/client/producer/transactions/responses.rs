@@ -20,7 +20,11 @@ const CONCURRENT_BACKOFF: SimDuration = SimDuration::from_millis(20);
 
 impl TransactionManager {
     /// Handles a response. Returns the coordinator's node and address if the response names one.
-    pub fn handle_response(&mut self, request: TransactionalRequest, body: &ResponseKind) -> Option<(NodeId, Endpoint)> {
+    pub fn handle_response(
+        &mut self,
+        request: TransactionalRequest,
+        body: &ResponseKind,
+    ) -> Option<(NodeId, Endpoint)> {
         match (&request.kind, body) {
             (TxnRequestKind::FindCoordinator(..), ResponseKind::FindCoordinator(body)) => {
                 return self.handle_find_coordinator_response(request, body);
@@ -94,18 +98,25 @@ impl TransactionManager {
             }
             ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED
             | ErrorCode::INVALID_TXN_STATE
-            | ErrorCode::INVALID_PRODUCER_ID_MAPPING => self.fail_fatal(request.call, TransactionError::from_code(error)),
+            | ErrorCode::INVALID_PRODUCER_ID_MAPPING => {
+                self.fail_fatal(request.call, TransactionError::from_code(error))
+            }
             ErrorCode::UNKNOWN_PRODUCER_ID => {
                 let error = TransactionError::from_code(error);
                 self.transaction.finish_call(request.call, Err(error.clone()));
                 self.transition_to_abortable_or_fatal_error(error.clone(), error);
             }
             ErrorCode::TRANSACTION_ABORTABLE => self.fail_abortable(request.call, TransactionError::from_code(error)),
-            _ => self.fail_fatal(request.call, unexpected(format!("Unexpected error in {response}: {}", error.message()))),
+            _ => self
+                .fail_fatal(request.call, unexpected(format!("Unexpected error in {response}: {}", error.message()))),
         }
     }
 
-    fn handle_find_coordinator_response(&mut self, request: TransactionalRequest, body: &FindCoordinatorResponse) -> Option<(NodeId, Endpoint)> {
+    fn handle_find_coordinator_response(
+        &mut self,
+        request: TransactionalRequest,
+        body: &FindCoordinatorResponse,
+    ) -> Option<(NodeId, Endpoint)> {
         let TxnRequestKind::FindCoordinator(coordinator_type, key) = &request.kind else {
             unreachable!("the caller matched on FindCoordinator")
         };
@@ -139,7 +150,12 @@ impl TransactionManager {
         None
     }
 
-    fn handle_init_producer_id_response(&mut self, request: TransactionalRequest, is_bump: bool, body: &InitProducerIdResponse) {
+    fn handle_init_producer_id_response(
+        &mut self,
+        request: TransactionalRequest,
+        is_bump: bool,
+        body: &InitProducerIdResponse,
+    ) {
         match ErrorCode(body.error_code) {
             ErrorCode::NONE => {
                 self.identity = (body.producer_id.0, body.producer_epoch);
@@ -244,7 +260,8 @@ impl TransactionManager {
             }
             ErrorCode::UNKNOWN_MEMBER_ID | ErrorCode::ILLEGAL_GENERATION => {
                 let reason = error.message();
-                let text = format!("Transaction offset Commit failed due to consumer group metadata mismatch: {reason}");
+                let text =
+                    format!("Transaction offset Commit failed due to consumer group metadata mismatch: {reason}");
                 self.fail_abortable(call, TransactionError::new(error, text));
             }
             ErrorCode::INVALID_PRODUCER_EPOCH | ErrorCode::PRODUCER_FENCED => {
@@ -280,7 +297,9 @@ impl TransactionManager {
     }
 
     #[deprecated(note = "renamed to `handle_response`")]
-    pub fn answered(&mut self, request: TransactionalRequest, body: &ResponseKind) -> Option<(NodeId, Endpoint)> { self.handle_response(request, body) }
+    pub fn answered(&mut self, request: TransactionalRequest, body: &ResponseKind) -> Option<(NodeId, Endpoint)> {
+        self.handle_response(request, body)
+    }
 }
 
 /// Returns whether a partition's error applies to the whole transaction.

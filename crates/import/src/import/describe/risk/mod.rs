@@ -10,7 +10,7 @@ pub use racks::Racks;
 
 use super::health::Problem;
 use super::topics::{self, OFFSETS_TOPIC};
-use super::{Description, PARTITION_LIMIT, REPLICA_LIMIT, TOPIC_LIMIT, pluralize, error, lines};
+use super::{Description, PARTITION_LIMIT, REPLICA_LIMIT, TOPIC_LIMIT, error, lines, pluralize};
 use crate::base::reports::Outage;
 use crate::base::{Sort, SortedMap, SortedSet, TopicPartition};
 use crate::broker::group::coordinator_partition;
@@ -181,7 +181,8 @@ fn caveats(description: &Description, brokers: &[i32], racks: &Racks) -> Vec<Str
         caveats.push(format!("Not all of the text was understood. Line {}: {}", first.line, first.message));
     }
     if !description.topics.contains_key(OFFSETS_TOPIC) {
-        caveats.push(format!("The output doesn’t include {OFFSETS_TOPIC}, so this covers only the topics that it lists."));
+        caveats
+            .push(format!("The output doesn’t include {OFFSETS_TOPIC}, so this covers only the topics that it lists."));
     }
     if description.topics.values().all(|topic| topic.min_insync_replicas().is_none()) {
         caveats.push("No topic shows min.insync.replicas, so this assumes the default of 1.".into());
@@ -205,7 +206,8 @@ fn caveats(description: &Description, brokers: &[i32], racks: &Racks) -> Vec<Str
             "To see the affected groups, add the output of kafka-consumer-groups.sh --describe --all-groups.".into(),
         );
     }
-    caveats.push("This doesn’t check the controller quorum, or whether the other brokers can take the extra load.".into());
+    caveats
+        .push("This doesn’t check the controller quorum, or whether the other brokers can take the extra load.".into());
     caveats
 }
 

@@ -3,7 +3,7 @@
 use super::{Impact, Risk};
 use crate::base::TopicPartition;
 use crate::base::reports::{Outage, RiskRow, RiskSummary};
-use crate::import::{pluralize, comma_separated};
+use crate::import::{comma_separated, pluralize};
 
 /// The most reasons to give for an incomplete output.
 const MAX_GAPS: usize = 5;
@@ -41,7 +41,8 @@ impl Risk {
         let has_topic = |impact: &Impact, tp: &TopicPartition| {
             impact.badly_placed.binary_search_by(|it| it.topic.cmp(&tp.topic)).is_ok()
         };
-        let tp = self.brokers.first()?.badly_placed.iter().find(|tp| self.brokers.iter().all(|it| has_topic(it, tp)))?;
+        let tp =
+            self.brokers.first()?.badly_placed.iter().find(|tp| self.brokers.iter().all(|it| has_topic(it, tp)))?;
         Some(format!(" Topic {} needs all of its replicas to accept acks=all writes.", tp.topic))
     }
 

@@ -3,7 +3,7 @@
 use super::{Description, Impact, Racks, Risk};
 use crate::base::reports::Outage;
 use crate::base::{SortedSet, TopicPartition};
-use crate::import::{pluralize, comma_separated};
+use crate::import::{comma_separated, pluralize};
 
 const HEADING: &str = "\n# The page plays these steps from the start of the outage.\n";
 
@@ -45,7 +45,9 @@ pub(super) fn steps(description: &Description, racks: &Racks, full_impact: &Impa
         (0, 0) => ("plain", "**no partition** offline or below min ISR".into()),
         (0, below) => ("bad", format!("**{} below min ISR**", pluralize(below, "partition"))),
         (offline, 0) => ("bad", format!("**{} offline**", pluralize(offline, "partition"))),
-        (offline, below) => ("bad", format!("**{} offline and {below} below min ISR**", pluralize(offline, "partition"))),
+        (offline, below) => {
+            ("bad", format!("**{} offline and {below} below min ISR**", pluralize(offline, "partition")))
+        }
     };
     Some(format!(
         "{HEADING}#: cast {topics} followers racks health

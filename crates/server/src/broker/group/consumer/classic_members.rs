@@ -6,7 +6,8 @@
 use super::draft::Draft;
 use super::group::ConsumerGroup;
 use super::heartbeat::{
-    join_event, check_instance, dynamic_member, require_member, require_identified_member, static_member, unknown_instance,
+    check_instance, dynamic_member, join_event, require_identified_member, require_member, static_member,
+    unknown_instance,
 };
 use super::member::{ConsumerMember, MemberState};
 use super::rejection::GroupRejection;
@@ -93,8 +94,9 @@ impl GroupShard {
             Some(instance) => static_member(&mut draft, &member_id, instance, is_new, true)?,
         };
         let replaced = instance.and_then(|instance| group.static_member(instance));
-        let downgrades = replaced
-            .is_some_and(|old| !old.is_classic() && self.should_downgrade(group, std::slice::from_ref(&old.member_id), 1));
+        let downgrades = replaced.is_some_and(|old| {
+            !old.is_classic() && self.should_downgrade(group, std::slice::from_ref(&old.member_id), 1)
+        });
         let (updated, subscription) = updated_member(&member, context, request)?;
         let bump_epoch = self.update_subscription(turn, &mut draft, &member, &updated)?;
         self.update_epoch(turn, &mut draft, bump_epoch);
@@ -109,7 +111,9 @@ impl GroupShard {
             target_event = self.update_target(&mut draft)?;
             self.reconcile(turn, &mut draft, &updated, Some(&owned))?
         };
-        join_event.into_iter().chain(target_event).for_each(|event| turn.push(Effect::Event(event)));
+        for event in join_event.into_iter().chain(target_event) {
+            turn.push(Effect::Event(event));
+        }
         let response = JoinGroupResponse::default()
             .with_member_id(updated.member_id.clone())
             .with_generation_id(updated.epoch)
@@ -142,7 +146,8 @@ impl GroupShard {
         };
         let classic = member.classic.as_ref().expect("the member uses the classic protocol");
         // Encode the assignment with the same version as the member's subscription.
-        let version = classic.supported_protocols.first().map_or(0, |protocol| subscription_version(&protocol.metadata));
+        let version =
+            classic.supported_protocols.first().map_or(0, |protocol| subscription_version(&protocol.metadata));
         let response = SyncGroupResponse::default()
             .with_protocol_type(request.protocol_type.clone())
             .with_protocol_name(request.protocol_name.clone())
@@ -176,8 +181,10 @@ impl GroupShard {
         }
         let protocol = member.classic.iter().flat_map(|classic| &classic.supported_protocols).next();
         let is_other_type = request.protocol_type.as_ref().is_some_and(|requested| *requested != CONSUMER);
-        let is_other_name =
-            request.protocol_name.as_ref().is_some_and(|requested| protocol.is_none_or(|protocol| protocol.name != *requested));
+        let is_other_name = request
+            .protocol_name
+            .as_ref()
+            .is_some_and(|requested| protocol.is_none_or(|protocol| protocol.name != *requested));
         if is_other_type || is_other_name {
             return reject(ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
         }

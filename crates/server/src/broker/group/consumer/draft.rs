@@ -38,7 +38,9 @@ impl Draft {
     /// Stages the tombstones that remove a member.
     pub(super) fn remove(&mut self, member_id: &StrBytes) {
         let group_id = self.group.group_id.clone();
-        member_tombstones(&group_id, member_id).into_iter().for_each(|record| self.write(record));
+        for record in member_tombstones(&group_id, member_id) {
+            self.write(record);
+        }
     }
 
     /// Replaces a static member that rejoined with a new ID. The new member inherits the old one's state and starts at

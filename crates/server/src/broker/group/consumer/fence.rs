@@ -35,20 +35,28 @@ impl GroupShard {
             return self.append_records(turn, records, Replay::Skip, true, completion);
         }
         let mut draft = Draft::new(ConsumerGroup::clone(group));
-        members.iter().for_each(|member_id| draft.remove(member_id));
+        for member_id in members.iter() {
+            draft.remove(member_id);
+        }
         let is_unused = |regex: &&StrBytes| draft.group.regex_subscriber_count(regex) == 0;
         let unused: Vec<StrBytes> = group.regexes().filter(is_unused).cloned().collect();
-        unused.iter().for_each(|regex| draft.remove_regex(regex));
+        for regex in unused.iter() {
+            draft.remove_regex(regex);
+        }
         let hash = self.image.cached_metadata_hash(draft.group.subscribed_topics(), &mut self.topic_hashes);
         draft.bump_epoch(hash);
-        members.iter().for_each(|member_id| self.cancel_timers(&group.group_id, member_id));
+        for member_id in members.iter() {
+            self.cancel_timers(&group.group_id, member_id);
+        }
         let (records, replay) = draft.finish();
         self.append_records(turn, records, replay, true, completion);
     }
 
     fn cancel_timers(&mut self, group_id: &StrBytes, member_id: &StrBytes) {
         let kinds = [TimerKey::Session, TimerKey::Revocation, TimerKey::ClassicJoin, TimerKey::ClassicSync];
-        kinds.into_iter().for_each(|key| self.timers.cancel(&key(group_id.clone(), member_id.clone())));
+        for key in kinds {
+            self.timers.cancel(&key(group_id.clone(), member_id.clone()));
+        }
     }
 
     /// Fences a member whose timer expired.

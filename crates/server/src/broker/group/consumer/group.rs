@@ -198,7 +198,8 @@ impl ConsumerGroup {
     /// Returns `true` if a classic member can join, which requires a protocol that all existing classic members
     /// support.
     pub(super) fn supports<'a>(&self, protocol_type: &str, mut names: impl Iterator<Item = &'a StrBytes>) -> bool {
-        let is_supported_by_all = |name: &StrBytes| self.classic_protocols.get(name).copied().unwrap_or(0) == self.classic_members;
+        let is_supported_by_all =
+            |name: &StrBytes| self.classic_protocols.get(name).copied().unwrap_or(0) == self.classic_members;
         protocol_type == "consumer" && names.any(is_supported_by_all)
     }
 
@@ -282,11 +283,13 @@ impl ConsumerGroup {
             return;
         }
         if let Some(before) = before {
-            let partitions = before.assigned.each().chain(before.revoking.each()).filter(|partition| !owns(after, *partition));
+            let partitions =
+                before.assigned.each().chain(before.revoking.each()).filter(|partition| !owns(after, *partition));
             partitions.for_each(|partition| _ = self.owned_partitions.remove(&partition));
         }
         if let Some(after) = after {
-            let partitions = after.assigned.each().chain(after.revoking.each()).filter(|partition| !owns(before, *partition));
+            let partitions =
+                after.assigned.each().chain(after.revoking.each()).filter(|partition| !owns(before, *partition));
             partitions.for_each(|partition| _ = self.owned_partitions.insert(partition));
         }
     }
@@ -302,11 +305,15 @@ impl ConsumerGroup {
             adjust_count(&mut self.regexes, &member.regex, delta);
         }
         if member.assignor != other.assignor {
-            member.assignor.iter().for_each(|assignor| adjust_count(&mut self.assignors, assignor, delta));
+            for assignor in member.assignor.iter() {
+                adjust_count(&mut self.assignors, assignor, delta);
+            }
         }
         if member.classic != other.classic {
             let protocols = member.classic.iter().flat_map(|classic| &classic.supported_protocols);
-            protocols.for_each(|protocol| adjust_count(&mut self.classic_protocols, &protocol.name, delta));
+            for protocol in protocols {
+                adjust_count(&mut self.classic_protocols, &protocol.name, delta);
+            }
             if member.is_classic() {
                 self.classic_members = self.classic_members.saturating_add_signed(delta);
             }
@@ -328,7 +335,9 @@ impl ConsumerGroup {
         }
         let Some(value) = value else { return };
         let topics: SortedSet<StrBytes> = value.topics.iter().cloned().collect();
-        topics.iter().for_each(|topic| self.update_subscribers(topic, |topic| topic.by_regex += 1));
+        for topic in topics.iter() {
+            self.update_subscribers(topic, |topic| topic.by_regex += 1);
+        }
         let resolved =
             ResolvedRegex { topics: Arc::new(topics), version: value.version, timestamp_ms: value.timestamp };
         self.resolved_regexes.insert(regex.clone(), resolved);

@@ -142,7 +142,9 @@ impl GroupShard {
                 self.assignor_of(&draft.group).name
             );
         }
-        joined_event.into_iter().chain(target_event).for_each(|event| turn.push(Effect::Event(event)));
+        for event in joined_event.into_iter().chain(target_event) {
+            turn.push(Effect::Event(event));
+        }
         let group_id = draft.group.group_id.clone();
         self.schedule_session(turn, &group_id, &updated);
         let is_full_request = request.rebalance_timeout_ms != -1
@@ -174,7 +176,8 @@ impl GroupShard {
         let response = GroupResponse::ConsumerHeartbeat(response);
         if request.instance_id.is_some() && request.member_epoch == STATIC_LEAVE_EPOCH {
             // Keep the session running, so a member with the same instance ID can take over before it expires.
-            let departed = ConsumerMember { epoch: STATIC_LEAVE_EPOCH, revoking: Partitions::default(), ..member.clone() };
+            let departed =
+                ConsumerMember { epoch: STATIC_LEAVE_EPOCH, revoking: Partitions::default(), ..member.clone() };
             let records = vec![departed.assignment_record(&group.group_id)];
             self.append_and_respond(turn, records, context.token, response);
             return Ok(());
@@ -200,7 +203,12 @@ impl GroupShard {
 
     /// Starts a draft of the group that a heartbeat applies to. A joining member creates the group if it's missing, or
     /// upgrades it if it's a classic group.
-    fn start_draft(&mut self, turn: &mut Turn<'_>, group_id: &StrBytes, is_joining: bool) -> Result<Draft, GroupRejection> {
+    fn start_draft(
+        &mut self,
+        turn: &mut Turn<'_>,
+        group_id: &StrBytes,
+        is_joining: bool,
+    ) -> Result<Draft, GroupRejection> {
         let snapshot = self.timeline.current();
         if let Some(group) = snapshot.consumer_group(group_id) {
             return Ok(Draft::new(ConsumerGroup::clone(group)));
@@ -232,7 +240,8 @@ impl GroupShard {
     /// Restarts a member's session timer.
     pub(super) fn schedule_session(&mut self, turn: &Turn<'_>, group_id: &StrBytes, member: &ConsumerMember) {
         let group_override = self.image.group_config(group_id, "consumer.session.timeout.ms");
-        let timeout_ms = member.classic_session_timeout_ms().or(group_override).unwrap_or(self.config.consumer.session_timeout_ms);
+        let timeout_ms =
+            member.classic_session_timeout_ms().or(group_override).unwrap_or(self.config.consumer.session_timeout_ms);
         let key = TimerKey::Session(group_id.clone(), member.member_id.clone());
         self.timers.schedule(key, turn.now, timeout_ms.into(), TimerTask::Plain);
     }
@@ -361,7 +370,11 @@ fn check_epoch(member: &ConsumerMember, epoch: i32, owned: Option<&[Owned]>) -> 
 }
 
 /// Returns the member as updated by a heartbeat. Fields that the heartbeat omits keep their values.
-fn updated_member(member: &ConsumerMember, context: &RequestContext, request: &ConsumerGroupHeartbeatRequest) -> ConsumerMember {
+fn updated_member(
+    member: &ConsumerMember,
+    context: &RequestContext,
+    request: &ConsumerGroupHeartbeatRequest,
+) -> ConsumerMember {
     let timeout_ms = request.rebalance_timeout_ms;
     ConsumerMember {
         instance: request.instance_id.clone().or_else(|| member.instance.clone()),

@@ -119,7 +119,9 @@ fn utf16_length(text: &str) -> i32 {
 
 /// Hashes a string the way Kafka's hashing library does: its UTF-16 code units, followed by their count.
 fn hash_string(hasher: &mut Xxh3, text: &str) {
-    text.encode_utf16().for_each(|unit| hasher.update(&unit.to_le_bytes()));
+    for unit in text.encode_utf16() {
+        hasher.update(&unit.to_le_bytes());
+    }
     hasher.update(&utf16_length(text).to_le_bytes());
 }
 

@@ -43,10 +43,14 @@ impl GroupShard {
         let members: Result<Vec<ConsumerMember>, GroupRejection> =
             classic_group.members().map(|member| self.to_consumer_member(&classic_group, member)).collect();
         let members = members?;
-        members.iter().for_each(|member| draft.write(member.metadata_record(group_id)));
+        for member in members.iter() {
+            draft.write(member.metadata_record(group_id));
+        }
         let hash = self.image.cached_metadata_hash(draft.group.subscribed_topics(), &mut self.topic_hashes);
         draft.write(epoch_record(group_id, classic_group.generation(), hash));
-        members.iter().for_each(|member| draft.write(target_record(group_id, &member.member_id, &member.assigned)));
+        for member in members.iter() {
+            draft.write(target_record(group_id, &member.member_id, &member.assigned));
+        }
         draft.write(target_epoch_record(group_id, Some(classic_group.generation())));
         for member in &members {
             draft.write(member.assignment_record(group_id));
@@ -68,7 +72,11 @@ impl GroupShard {
     }
 
     /// Converts a classic group member to a consumer group member.
-    fn to_consumer_member(&self, group: &ClassicGroup, member: &ClassicMember) -> Result<ConsumerMember, GroupRejection> {
+    fn to_consumer_member(
+        &self,
+        group: &ClassicGroup,
+        member: &ClassicMember,
+    ) -> Result<ConsumerMember, GroupRejection> {
         let malformed = |_| cannot_upgrade(group, "the embedded consumer protocol is malformed");
         // A group has no protocol until its first rebalance completes. Kafka also fails in this case.
         let protocol = group.protocol_name().ok_or_else(|| GroupRejection::new(ErrorCode::UNKNOWN_SERVER_ERROR, ""))?;
@@ -89,7 +97,8 @@ impl GroupShard {
         }
         let text = |text: &Arc<str>| StrBytes::from_string(text.to_string());
         let protocols = member.protocols().iter();
-        let protocols = protocols.map(|protocol| ClassicProtocol { name: protocol.name.clone(), metadata: protocol.metadata.clone() });
+        let protocols = protocols
+            .map(|protocol| ClassicProtocol { name: protocol.name.clone(), metadata: protocol.metadata.clone() });
         Ok(ConsumerMember {
             epoch: group.generation(),
             previous_epoch: group.generation(),
@@ -151,8 +160,12 @@ impl GroupShard {
     ) -> GroupRecord {
         let remaining = group.members().filter(|member| !leaving.contains(&member.member_id));
         let members = remaining.map(|member| (to_classic_member(member), group.target(&member.member_id)));
-        let mut classic =
-            ClassicGroup::new_stable(group.group_id.clone(), group.epoch, turn.now_ms(), members.clone().map(|it| it.0));
+        let mut classic = ClassicGroup::new_stable(
+            group.group_id.clone(),
+            group.epoch,
+            turn.now_ms(),
+            members.clone().map(|it| it.0),
+        );
         let protocol = classic.protocol_name().cloned().unwrap_or_default();
         for (member, target) in members {
             let version = subscription_version(&member.metadata(&protocol));
@@ -163,7 +176,9 @@ impl GroupShard {
         let member_ids = classic.member_ids();
         self.timeline.remove_consumer_group(&group.group_id);
         let incarnation = self.timeline.create(classic);
-        member_ids.iter().for_each(|member_id| self.schedule_heartbeat(turn, incarnation, member_id));
+        for member_id in member_ids.iter() {
+            self.schedule_heartbeat(turn, incarnation, member_id);
+        }
         if let Some(rebalance_cause) = rebalance_cause {
             let reason = format!("Downgrade group {} from consumer to classic for {rebalance_cause}.", group.group_id);
             let write = self.prepare_rebalance(turn, incarnation, reason);
@@ -182,7 +197,8 @@ fn cannot_upgrade(group: &ClassicGroup, reason: &str) -> GroupRejection {
 fn to_classic_member(member: &ConsumerMember) -> ClassicMember {
     let classic = member.classic.as_ref().expect("only classic members remain");
     let protocols = classic.supported_protocols.iter();
-    let protocols = protocols.map(|protocol| Protocol { name: protocol.name.clone(), metadata: protocol.metadata.clone() });
+    let protocols =
+        protocols.map(|protocol| Protocol { name: protocol.name.clone(), metadata: protocol.metadata.clone() });
     ClassicMember {
         member_id: member.member_id.clone(),
         group_instance_id: member.instance.clone(),

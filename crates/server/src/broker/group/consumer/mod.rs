@@ -32,8 +32,8 @@ mod migrate;
 mod offsets;
 mod partitions;
 mod reconcile;
-mod rejection;
 mod regex;
+mod rejection;
 mod subscribe;
 
 pub use config::{ConsumerGroupConfig, MigrationPolicy};

@@ -75,7 +75,8 @@ impl GroupShard {
             let Ok(pattern) = compile(&regex) else { continue };
             let topics = self.image.topic_names().filter(|name| pattern.is_match(name));
             let topics: Vec<StrBytes> = topics.map(|name| StrBytes::from_string(name.to_string())).collect();
-            let before = draft.group.resolved_regexes.get(&regex).map(|resolved| resolved.topics.clone()).unwrap_or_default();
+            let before =
+                draft.group.resolved_regexes.get(&regex).map(|resolved| resolved.topics.clone()).unwrap_or_default();
             bump_epoch |= !before.iter().eq(&topics);
             let key =
                 ConsumerGroupRegularExpressionKey { group_id: group_id.clone(), regular_expression: regex.clone() };

@@ -91,7 +91,8 @@ impl GroupShard {
     /// Returns the members' preferred assignor, or else the first one configured on the broker.
     pub fn assignor_of(&self, group: &ConsumerGroup) -> ServerAssignor {
         let assignors = &self.config.consumer.assignors;
-        let preferred = group.preferred_assignor().and_then(|name| assignors.iter().find(|assignor| *assignor.name == **name));
+        let preferred =
+            group.preferred_assignor().and_then(|name| assignors.iter().find(|assignor| *assignor.name == **name));
         preferred.or_else(|| assignors.first()).copied().unwrap_or(ServerAssignor::UNIFORM)
     }
 

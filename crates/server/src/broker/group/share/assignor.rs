@@ -19,7 +19,9 @@ pub(super) fn assign(group: &ShareGroup, topics: &[NamedPartitions]) -> Vec<Vec<
             let (id, index) = partitions[partition];
             group.members[members[member]].target().iter().any(|it| it.topic_id == id && it.partitions.contains(&index))
         };
-        for (holders, (topic_id, index)) in distribute(members.len(), partitions.len(), &was_assigned).iter().zip(&partitions) {
+        for (holders, (topic_id, index)) in
+            distribute(members.len(), partitions.len(), &was_assigned).iter().zip(&partitions)
+        {
             for member in holders {
                 let member_topics: &mut Vec<TopicPartitions> = &mut assigned[members[*member]];
                 match member_topics.last_mut().filter(|topic| topic.topic_id == *topic_id) {
@@ -33,7 +35,11 @@ pub(super) fn assign(group: &ShareGroup, topics: &[NamedPartitions]) -> Vec<Vec<
 }
 
 /// Returns each partition's members, by index. `was_assigned` says whether a member had a partition before.
-fn distribute(member_count: usize, partition_count: usize, was_assigned: &dyn Fn(usize, usize) -> bool) -> Vec<Vec<usize>> {
+fn distribute(
+    member_count: usize,
+    partition_count: usize,
+    was_assigned: &dyn Fn(usize, usize) -> bool,
+) -> Vec<Vec<usize>> {
     let members_per_partition = member_count.div_ceil(partition_count.max(1));
     let cumulative_quota = |member: usize| (members_per_partition * partition_count * member).div_ceil(member_count);
     let (mut holders, mut counts) = (vec![Vec::new(); partition_count], vec![0; member_count]);
@@ -45,7 +51,9 @@ fn distribute(member_count: usize, partition_count: usize, was_assigned: &dyn Fn
                         && !holders.contains(member)
                         && (!is_sticky_pass || was_assigned(*member, partition))
                 };
-                let Some(member) = (0..member_count).filter(is_eligible).min_by_key(|member| counts[*member]) else { break };
+                let Some(member) = (0..member_count).filter(is_eligible).min_by_key(|member| counts[*member]) else {
+                    break;
+                };
                 counts[member] += 1;
                 holders.push(member);
             }

@@ -15,7 +15,11 @@ use crate::wire::{ErrorCode, GroupRecord, StrBytes};
 const LEAVE_GROUP_EPOCH: i32 = -1;
 
 pub(in crate::broker) fn error_response(error: ErrorCode, message: Option<String>) -> ShareGroupHeartbeatResponse {
-    ShareGroupHeartbeatResponse { error_code: error.0, error_message: message.map(StrBytes::from), ..Default::default() }
+    ShareGroupHeartbeatResponse {
+        error_code: error.0,
+        error_message: message.map(StrBytes::from),
+        ..Default::default()
+    }
 }
 
 /// Validates the parts of a heartbeat that don't depend on the group.
@@ -50,7 +54,8 @@ impl GroupShard {
         match group {
             Ok(group) if request.member_epoch == LEAVE_GROUP_EPOCH => {
                 let member_id = Some(request.member_id.clone());
-                let response = ShareGroupHeartbeatResponse { member_id, member_epoch: LEAVE_GROUP_EPOCH, ..Default::default() };
+                let response =
+                    ShareGroupHeartbeatResponse { member_id, member_epoch: LEAVE_GROUP_EPOCH, ..Default::default() };
                 let completion = Completion::Respond(context.token, GroupResponse::ShareHeartbeat(response));
                 self.remove_share_member(turn, group, &request.member_id, Removal::Left, completion);
             }
@@ -233,7 +238,9 @@ impl GroupShard {
     /// Starts the session timers of the share groups that were just loaded from the log.
     pub(in crate::broker::group) fn start_share_member_timers(&mut self, turn: &Turn<'_>) {
         for group in self.timeline.current().clone().share_groups() {
-            group.members.iter().for_each(|member| self.schedule_share_session(turn, &group.id, &member.id));
+            for member in group.members.iter() {
+                self.schedule_share_session(turn, &group.id, &member.id);
+            }
         }
     }
 

@@ -139,7 +139,11 @@ impl GroupShard {
         let group = match find_share_group(self.timeline.committed(), id, false) {
             Ok(group) => group,
             Err((error, message)) => {
-                return DescribedGroup { error_code: error.0, error_message: Some(message.into()), ..Default::default() };
+                return DescribedGroup {
+                    error_code: error.0,
+                    error_message: Some(message.into()),
+                    ..Default::default()
+                };
             }
         };
         let with_topic_name = |TopicPartitions { topic_id, partitions }| {

@@ -112,7 +112,8 @@ impl GroupShard {
         group: &ShareGroup,
         records: &mut Vec<GroupRecord>,
     ) -> Option<StateChange> {
-        let (mut state, timer) = (self.without_deleted_topics(&group.partitions), TimerKey::ShareInitialization(group.id.clone()));
+        let (mut state, timer) =
+            (self.without_deleted_topics(&group.partitions), TimerKey::ShareInitialization(group.id.clone()));
         let is_waiting = self.timers.countdown(&timer).is_some();
         let mut topics = Vec::new();
         for name in group.topics().iter() {
@@ -148,8 +149,9 @@ impl GroupShard {
         let group = match find_share_group(self.timeline.current(), &change.group, !is_delete) {
             Ok(group) if group.members.is_empty() => group,
             other => {
-                (change.error, change.message) =
-                    other.err().map_or((ErrorCode::NON_EMPTY_GROUP, None), |(error, message)| (error, Some(message.into())));
+                (change.error, change.message) = other
+                    .err()
+                    .map_or((ErrorCode::NON_EMPTY_GROUP, None), |(error, message)| (error, Some(message.into())));
                 return turn.push(Effect::Event(GroupEvent::Share(Box::new(change))));
             }
         };
@@ -159,7 +161,9 @@ impl GroupShard {
             if !is_delete {
                 add_topic(&mut state.initializing, topic);
                 remove_topic(&mut state.deleting, id);
-            } else if [&state.initializing, &state.initialized, &state.deleting].iter().any(|list| contains(list, id, None))
+            } else if [&state.initializing, &state.initialized, &state.deleting]
+                .iter()
+                .any(|list| contains(list, id, None))
             {
                 remove_topic(&mut state.initializing, id);
                 remove_topic(&mut state.initialized, id);
@@ -172,7 +176,13 @@ impl GroupShard {
             }
         }
         change.epoch = group.epoch.epoch;
-        self.append_records(turn, vec![partitions_record(&group, state)], Replay::Now, true, Completion::Share(Box::new(change)));
+        self.append_records(
+            turn,
+            vec![partitions_record(&group, state)],
+            Replay::Now,
+            true,
+            Completion::Share(Box::new(change)),
+        );
     }
 
     /// Logs the share coordinators' results. The next heartbeat retries a topic that couldn't be initialized.
@@ -186,7 +196,9 @@ impl GroupShard {
                 (_, 0) if contains(&state.initializing, topic.topic_id, None) => {
                     add_topic(&mut state.initialized, topic);
                     state.initializing.retain_mut(|initializing| {
-                        initializing.partitions.retain(|index| !contains(&state.initialized, initializing.topic_id, Some(*index)));
+                        initializing
+                            .partitions
+                            .retain(|index| !contains(&state.initialized, initializing.topic_id, Some(*index)));
                         !initializing.partitions.is_empty()
                     });
                 }

@@ -111,7 +111,8 @@ impl Lab {
         let response = self.heartbeat_response(request).clone();
         let error = ErrorCode(response.error_code);
         if !error.is_ok() {
-            (consumer.epoch, consumer.owned) = (0, SortedSet::new());
+            consumer.epoch = 0;
+            consumer.owned = SortedSet::new();
             return error;
         }
         consumer.epoch = response.member_epoch;
@@ -126,11 +127,13 @@ impl Lab {
     /// Sends heartbeats from all consumers until nothing changes.
     pub(super) fn heartbeat_until_stable(&mut self, consumers: &mut [Consumer]) {
         for _ in 0..20 {
-            consumers.iter_mut().for_each(|consumer| {
+            for consumer in consumers.iter_mut() {
                 self.consumer_heartbeat(consumer);
-            });
+            }
             self.wait(5_000);
-            if self.consumer_group().state() == ConsumerGroupState::Stable && consumers.iter().all(|it| !it.must_acknowledge) {
+            if self.consumer_group().state() == ConsumerGroupState::Stable
+                && consumers.iter().all(|it| !it.must_acknowledge)
+            {
                 return;
             }
         }
@@ -158,7 +161,11 @@ fn a_partition_is_revoked_before_it_is_reassigned() {
     lab.consumer_heartbeat(&mut b);
     assert_eq!((b.epoch, b.owned_partitions("t")), (2, vec![]));
     lab.consumer_heartbeat(&mut a);
-    assert_eq!((a.epoch, a.owned_partitions("t")), (1, vec![0, 1]), "the member learns what to keep while in its old epoch");
+    assert_eq!(
+        (a.epoch, a.owned_partitions("t")),
+        (1, vec![0, 1]),
+        "the member learns what to keep while in its old epoch"
+    );
     assert_eq!(lab.consumer_group().member(&a.id).unwrap().state, MemberState::UnrevokedPartitions);
     lab.consumer_heartbeat(&mut b);
     assert!(b.owned.is_empty(), "the partition has not been revoked yet");
@@ -213,11 +220,19 @@ fn a_static_member_keeps_its_assignment_while_temporarily_gone() {
     let mut consumers = [static_consumer("a"), Consumer::new("b")];
     lab.heartbeat_until_stable(&mut consumers);
     let mut restarted = static_consumer("a2");
-    assert_eq!(lab.consumer_heartbeat(&mut restarted), ErrorCode::UNRELEASED_INSTANCE_ID, "the old member has not left");
+    assert_eq!(
+        lab.consumer_heartbeat(&mut restarted),
+        ErrorCode::UNRELEASED_INSTANCE_ID,
+        "the old member has not left"
+    );
     assert_eq!(lab.leave_with(&consumers[0], -2), ErrorCode::NONE);
     let epoch = lab.consumer_group().epoch();
     assert_eq!(lab.consumer_heartbeat(&mut restarted), ErrorCode::NONE);
-    assert_eq!((restarted.owned.clone(), lab.consumer_group().epoch()), (consumers[0].owned.clone(), epoch), "no rebalance occurs");
+    assert_eq!(
+        (restarted.owned.clone(), lab.consumer_group().epoch()),
+        (consumers[0].owned.clone(), epoch),
+        "no rebalance occurs"
+    );
     assert_eq!(lab.consumer_heartbeat(&mut consumers[0]), ErrorCode::FENCED_INSTANCE_ID);
     assert_eq!(lab.leave_with(&restarted, -1), ErrorCode::NONE);
     assert_eq!(lab.consumer_group().members().len(), 1);
@@ -237,7 +252,10 @@ fn creating_expanding_or_deleting_a_topic_triggers_a_new_assignment() {
     assert_eq!((consumers[0].epoch, consumers[0].owned_partitions("u")), (3, vec![0]));
     lab.change_topics(&[("u", 1)], &["t"]);
     lab.heartbeat_until_stable(&mut consumers);
-    assert_eq!((consumers[0].epoch, consumers[0].owned_partitions("t"), consumers[0].owned_partitions("u")), (4, vec![], vec![0]));
+    assert_eq!(
+        (consumers[0].epoch, consumers[0].owned_partitions("t"), consumers[0].owned_partitions("u")),
+        (4, vec![], vec![0])
+    );
 }
 
 #[test]
@@ -247,7 +265,10 @@ fn a_regular_expression_is_resolved_in_the_background() {
     lab.consumer_heartbeat(&mut consumers[0]);
     assert_eq!(consumers[0].owned.len(), 0, "the expression is not resolved yet");
     lab.heartbeat_until_stable(&mut consumers);
-    assert_eq!((consumers[0].owned_partitions("orders"), consumers[0].owned_partitions("others")), (vec![0, 1], vec![]));
+    assert_eq!(
+        (consumers[0].owned_partitions("orders"), consumers[0].owned_partitions("others")),
+        (vec![0, 1], vec![])
+    );
     lab.wait(10_001);
     lab.change_topics(&[("orders", 2), ("others", 1), ("ordinary", 1)], &["ordinary"]);
     lab.heartbeat_until_stable(&mut consumers);
@@ -367,14 +388,15 @@ fn a_group_converges_after_random_events() {
             let distinct: SortedSet<(Uuid, i32)> = owned.iter().copied().collect();
             // A fenced consumer doesn't know yet that its partitions were reassigned.
             let is_fenced = |consumer: &Consumer| {
-                consumer.epoch > 0 && lab.shard.consumer_group(&text("g")).is_none_or(|group| group.member(&consumer.id).is_none())
+                consumer.epoch > 0
+                    && lab.shard.consumer_group(&text("g")).is_none_or(|group| group.member(&consumer.id).is_none())
             };
             assert!(owned.len() == distinct.len() || consumers.iter().any(is_fenced), "seed {seed}: {consumers:?}");
         }
         (0..10).for_each(|_| {
-            consumers.iter_mut().for_each(|consumer| {
+            for consumer in consumers.iter_mut() {
                 lab.consumer_heartbeat(consumer);
-            });
+            }
             lab.wait(5_000);
         });
         lab.heartbeat_until_stable(&mut consumers);

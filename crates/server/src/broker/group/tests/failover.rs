@@ -96,7 +96,9 @@ fn unloading_fails_all_waiting_requests() {
     let mut clients = [Client::new("c1").with_group("a"), Client::new("c2").with_group("a")];
     let joins = clients.each_mut().map(|client| lab.join_with_id(client));
     lab.wait(6_000);
-    clients.iter_mut().zip(joins).for_each(|(client, join)| lab.apply_join_response(client, join));
+    for (client, join) in clients.iter_mut().zip(joins) {
+        lab.apply_join_response(client, join);
+    }
     lab.auto_commit = false;
     let follower = lab.sync(&clients[1], &[]);
     let mut joining = Client::new("c3").with_group("b");
@@ -159,7 +161,9 @@ fn a_group_scales_to_a_thousand_members() {
     let mut clients: Vec<Client> = (0..1_000).map(|_| Client::new("c")).collect();
     let joins: Vec<u64> = clients.iter_mut().map(|client| lab.join_with_id(client)).collect();
     lab.wait(6_000);
-    clients.iter_mut().zip(&joins).for_each(|(client, join)| lab.apply_join_response(client, *join));
+    for (client, join) in clients.iter_mut().zip(&joins) {
+        lab.apply_join_response(client, *join);
+    }
     let leader = lab.group("g").leader().unwrap().clone();
     assert_eq!(lab.join_response(joins[0]).members.len(), 1_000);
     let syncs: Vec<u64> = clients.iter().rev().map(|client| lab.sync(client, &[])).collect();

@@ -2,9 +2,9 @@
 
 mod admin;
 mod consumer_groups;
+mod failover;
 mod fuzz;
 mod joining;
-mod failover;
 mod offsets;
 mod static_members;
 mod syncing;
@@ -125,7 +125,9 @@ impl Lab {
             auto_commit: true,
             events: Vec::new(),
         };
-        log.iter().for_each(|record| lab.shard.replay(record));
+        for record in log.iter() {
+            lab.shard.replay(record);
+        }
         lab.shard.replayed_to_high_watermark();
         let loaded = lab.turn(|shard, turn| shard.loaded(turn));
         lab.turn(|shard, turn| shard.committed(turn, loaded));
@@ -261,7 +263,9 @@ impl Lab {
             LeaveGroupRequest::default().with_group_id(GroupId(client.group.clone())).with_members(vec![member]);
         let context = self.context(client, 5);
         self.turn(|shard, turn| shard.leave_group(turn, &context, &request));
-        let GroupResponse::Leave(response) = self.response(context.token.0) else { panic!("expected a leave response") };
+        let GroupResponse::Leave(response) = self.response(context.token.0) else {
+            panic!("expected a leave response")
+        };
         ErrorCode(response.members[0].error_code)
     }
 
@@ -312,7 +316,9 @@ impl Lab {
         while self.is_waiting(joins[0]) {
             self.wait(1_000);
         }
-        clients.iter_mut().zip(&joins).for_each(|(client, join)| self.apply_join_response(client, *join));
+        for (client, join) in clients.iter_mut().zip(&joins) {
+            self.apply_join_response(client, *join);
+        }
         assert_eq!(self.join_response(joins[0]).leader, clients[0].member_id);
         self.sync_all(clients);
     }
@@ -320,10 +326,13 @@ impl Lab {
     /// Sends a SyncGroup from every client, with the first as the leader.
     fn sync_all(&mut self, clients: &[Client]) {
         const ASSIGNMENTS: [&[u8]; 4] = [&[0], &[1], &[2], &[3]];
-        let assigned: Vec<_> = clients.iter().zip(ASSIGNMENTS).map(|(client, assignment)| (&client.member_id, assignment)).collect();
+        let assigned: Vec<_> =
+            clients.iter().zip(ASSIGNMENTS).map(|(client, assignment)| (&client.member_id, assignment)).collect();
         let mut syncs: Vec<u64> = clients[1..].iter().map(|client| self.sync(client, &[])).collect();
         syncs.push(self.sync(&clients[0], &assigned));
-        syncs.iter().for_each(|sync| assert_eq!(self.sync_error(*sync), ErrorCode::NONE));
+        for sync in syncs.iter() {
+            assert_eq!(self.sync_error(*sync), ErrorCode::NONE);
+        }
         assert_eq!(self.state(&clients[0].group), ClassicState::Stable);
     }
 }

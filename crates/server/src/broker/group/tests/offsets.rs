@@ -100,7 +100,9 @@ fn a_member_can_commit_during_a_rebalance_until_it_rejoins() {
     lab.join_with_id(&mut Client::new("c3"));
     assert_eq!(lab.commit_offset(&clients[0], "t", 5), ErrorCode::NONE);
     let joins = clients.each_ref().map(|client| lab.join(client));
-    clients.iter_mut().zip(joins).for_each(|(client, join)| lab.apply_join_response(client, join));
+    for (client, join) in clients.iter_mut().zip(joins) {
+        lab.apply_join_response(client, join);
+    }
     // In the new generation, no member knows its assignment yet.
     assert_eq!(lab.commit_offset(&clients[0], "t", 6), ErrorCode::REBALANCE_IN_PROGRESS);
     let old = Client { generation: 1, ..clients[0].clone() };

@@ -103,7 +103,9 @@ fn a_restart_while_the_leader_is_assigning_triggers_a_rebalance() {
     let mut clients = [Client::new("c1").with_instance("i1"), Client::new("c2").with_instance("i2")];
     let joins = clients.each_mut().map(|client| lab.join_with_id(client));
     lab.wait(6_000);
-    clients.iter_mut().zip(joins).for_each(|(client, join)| lab.apply_join_response(client, join));
+    for (client, join) in clients.iter_mut().zip(joins) {
+        lab.apply_join_response(client, join);
+    }
     let sync = lab.sync(&clients[1], &[]);
     let request = lab.join(&restarted(&clients[1]));
     assert_eq!(lab.sync_error(sync), ErrorCode::FENCED_INSTANCE_ID);
@@ -134,7 +136,11 @@ fn a_rebalance_keeps_waiting_if_no_static_member_rejoins() {
         rebalance_timeout_ms: 10_000,
         ..Client::new(name).with_instance(instance)
     };
-    let mut clients = [with_long_session("c1", "i1"), with_long_session("c2", "i2"), Client { instance: None, ..with_long_session("c3", "") }];
+    let mut clients = [
+        with_long_session("c1", "i1"),
+        with_long_session("c2", "i2"),
+        Client { instance: None, ..with_long_session("c3", "") },
+    ];
     lab.form_stable_group(&mut clients);
     assert_eq!(lab.leave(&clients[2]), ErrorCode::NONE);
     lab.wait(35_000);

@@ -7,7 +7,9 @@ fn joined_pair(lab: &mut Lab) -> [Client; 2] {
     let mut clients = [Client::new("c1"), Client::new("c2")];
     let joins = clients.each_mut().map(|client| lab.join_with_id(client));
     lab.wait(6_000);
-    clients.iter_mut().zip(joins).for_each(|(client, join)| lab.apply_join_response(client, join));
+    for (client, join) in clients.iter_mut().zip(joins) {
+        lab.apply_join_response(client, join);
+    }
     clients
 }
 
@@ -101,7 +103,10 @@ fn a_member_that_does_not_sync_in_time_is_removed() {
     assert_eq!(lab.sync_error(waiting), ErrorCode::REBALANCE_IN_PROGRESS);
     assert_eq!(lab.heartbeat(&leader), ErrorCode::UNKNOWN_MEMBER_ID);
     let request = lab.join(&follower);
-    assert_eq!((lab.join_response(request).generation_id, &lab.join_response(request).leader), (2, &follower.member_id));
+    assert_eq!(
+        (lab.join_response(request).generation_id, &lab.join_response(request).leader),
+        (2, &follower.member_id)
+    );
 }
 
 /// This also applies in a stable group, where the leader has sent the assignment but a follower never requests it.

@@ -93,7 +93,9 @@ fn a_transactional_commit_also_requires_the_current_generation() {
     // A transactional commit is allowed even before the member knows its new assignment.
     lab.join_with_id(&mut Client::new("c3"));
     let joins = clients.each_ref().map(|client| lab.join(client));
-    clients.iter_mut().zip(joins).for_each(|(client, join)| lab.apply_join_response(client, join));
+    for (client, join) in clients.iter_mut().zip(joins) {
+        lab.apply_join_response(client, join);
+    }
     assert_eq!(lab.commit_in_transaction(&clients[0], ("t", 6), PRODUCER), ErrorCode::NONE);
 }
 
@@ -125,7 +127,9 @@ fn offsets_rejected_by_the_log_are_not_left_pending() {
     let request = commit_request(&Client::new("tool"), "t", 5, "");
     lab.turn(|shard, turn| shard.commit_offsets_in_transaction(turn, &context, &request, (PRODUCER, 0)));
     lab.reject_writes(ErrorCode::INVALID_PRODUCER_EPOCH);
-    let GroupResponse::OffsetCommit(response) = lab.response(context.token.0) else { panic!("expected a commit response") };
+    let GroupResponse::OffsetCommit(response) = lab.response(context.token.0) else {
+        panic!("expected a commit response")
+    };
     assert_eq!(response.topics[0].partitions[0].error_code, ErrorCode::INVALID_PRODUCER_EPOCH.0);
     lab.auto_commit = true;
     assert_eq!(lab.stable_offset("t"), Ok(1));

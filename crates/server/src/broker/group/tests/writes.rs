@@ -113,7 +113,9 @@ fn a_failed_assignment_write_makes_all_members_rejoin() {
         let mut clients = [Client::new("c1"), Client::new("c2")];
         let joins = clients.each_mut().map(|client| lab.join_with_id(client));
         lab.wait(6_000);
-        clients.iter_mut().zip(joins).for_each(|(client, join)| lab.apply_join_response(client, join));
+        for (client, join) in clients.iter_mut().zip(joins) {
+            lab.apply_join_response(client, join);
+        }
         lab.auto_commit = false;
         let syncs = [lab.sync(&clients[1], &[]), lab.sync(&clients[0], &[])];
         lab.reject_writes(log_error);

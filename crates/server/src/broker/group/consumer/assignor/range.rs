@@ -28,7 +28,9 @@ pub(super) fn assign(members: &[MemberSpec<'_>], counts: PartitionCounts<'_>) ->
             topics.get_mut(topic).expect("the topic was just inserted").subscribers += 1;
         }
     }
-    topics.values_mut().for_each(|topic| topic.extra = topic.partitions % topic.subscribers);
+    for topic in topics.values_mut() {
+        topic.extra = topic.partitions % topic.subscribers;
+    }
     let mut order: Vec<usize> = (0..members.len()).collect();
     order.order_by_key(|index| {
         let member = &members[*index];

@@ -59,7 +59,9 @@ fn find_unassigned(
     for (topic, partitions) in members.iter().flat_map(|member| member.assigned.iter()) {
         let Some(is_assigned) = is_assigned.get_mut(&topic) else { continue };
         for index in partitions {
-            is_assigned.get_mut(*index as usize).into_iter().for_each(|it| *it = true);
+            if let Some(it) = is_assigned.get_mut(*index as usize) {
+                *it = true;
+            }
         }
     }
     let total = is_assigned.values().map(Vec::len).sum();
@@ -81,7 +83,12 @@ fn java_bucket(id: Uuid, topic_count: usize) -> u32 {
 }
 
 /// Returns the partitions that a member keeps, up to `remaining`, and adds the excess to `free`.
-fn retain_within_quota(owned: &Partitions, topics: &SortedSet<Uuid>, remaining: &mut usize, free: &mut Vec<(Uuid, i32)>) -> Partitions {
+fn retain_within_quota(
+    owned: &Partitions,
+    topics: &SortedSet<Uuid>,
+    remaining: &mut usize,
+    free: &mut Vec<(Uuid, i32)>,
+) -> Partitions {
     let fits = owned.iter().all(|(topic, _)| topics.contains(&topic)) && owned.each().count() <= *remaining;
     if fits {
         *remaining -= owned.each().count();

@@ -33,7 +33,9 @@ pub(super) fn assign(members: &[MemberSpec<'_>], counts: PartitionCounts<'_>) ->
     for (member_index, member) in members.iter().enumerate() {
         for (id, index) in member.assigned.each().filter(|(id, _)| member.topics.contains(id)) {
             let owner = topics.get_mut(&id).and_then(|topic| topic.owners.get_mut(index as usize));
-            owner.into_iter().for_each(|owner| *owner = Some(member_index));
+            if let Some(owner) = owner {
+                *owner = Some(member_index);
+            }
             loads[member_index] += 1;
         }
     }
@@ -72,7 +74,9 @@ impl Topic {
         let mut balancer = Balancer::new(&self.subscribers, loads);
         let mut owned = SortedMap::<usize, Vec<usize>>::new();
         for (partition, owner) in self.owners.iter().enumerate() {
-            owner.iter().for_each(|owner| owned.entry(*owner).or_default().push(partition));
+            for owner in owner.iter() {
+                owned.entry(*owner).or_default().push(partition);
+            }
         }
         let mut has_moved = false;
         while !balancer.is_balanced() {
