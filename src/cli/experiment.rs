@@ -24,10 +24,7 @@ pub(super) fn built_in_names() -> String {
 }
 
 pub(super) fn run(arguments: &ExperimentArguments, console: &mut Console<'_>) -> Status {
-    run_and_report(arguments, console).unwrap_or_else(|message| {
-        console.err(&format!("{message}\n"));
-        Status::Wrong
-    })
+    run_and_report(arguments, console).unwrap_or_else(|message| console.reject(&message))
 }
 
 #[expect(clippy::disallowed_methods, reason = "the command line writes the CSV file")]
@@ -101,7 +98,7 @@ fn load_experiment(arguments: &ExperimentArguments, console: &mut Console<'_>) -
     }
     experiment.seeds = arguments.seeds.map_or(experiment.seeds, |seeds| u32::try_from(seeds).unwrap_or(u32::MAX));
     text = experiment.to_script();
-    for condition in arguments.expect.iter() {
+    for condition in &arguments.expect {
         text += &format!("expect {condition}\n");
     }
     plan(&text).map_err(|error| format!("terrarium: {}", error.message))
@@ -206,7 +203,7 @@ fn results_text(results: &Results) -> String {
     for assumption in assumptions(experiment) {
         text += &format!("- {assumption}\n");
     }
-    for failure in results.failures().iter() {
+    for failure in results.failures() {
         text += &format!("\nFAILED: {failure}");
     }
     text.trim_end().to_owned() + "\n"

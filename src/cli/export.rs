@@ -11,10 +11,7 @@ use terrarium_watch::export::export;
 pub(super) fn run(arguments: &ExportArguments, console: &mut Console<'_>) -> Status {
     match try_run(arguments, console) {
         Ok(()) => Status::Good,
-        Err(message) => {
-            console.err(&format!("{message}\n"));
-            Status::Wrong
-        }
+        Err(message) => console.reject(&message),
     }
 }
 

@@ -20,13 +20,7 @@ use stdin::Stdin;
 use terrarium_gateway::{DEFAULT_LIVE_SCRIPT, Narrator, summary_json, unfired_warning};
 
 pub(super) fn run(arguments: &GatewayArguments, console: &mut Console<'_>) -> Status {
-    match try_run(arguments, console) {
-        Ok(status) => status,
-        Err(message) => {
-            console.err(&format!("{message}\n"));
-            Status::Wrong
-        }
-    }
+    try_run(arguments, console).unwrap_or_else(|message| console.reject(&message))
 }
 
 fn try_run(arguments: &GatewayArguments, console: &mut Console<'_>) -> Result<Status, String> {

@@ -18,11 +18,15 @@ impl ImportReports {
     /// Returns a file's script: its own text, or a script generated from the cluster it describes. With `uses_host_ports`,
     /// brokers get the ports that the Compose file publishes.
     pub(super) fn to_script(&mut self, file: &Path, text: String, uses_host_ports: bool) -> Result<String, String> {
-        let name = display_name(file);
-        let is_described = || !name.ends_with(".terra") && is_cluster_description(&text);
-        if !FileKind::has_config_extension(&name) && !is_described() {
-            return Ok(text);
+        if is_import(file, || is_cluster_description(&text)) {
+            self.import(file, &text, uses_host_ports)
+        } else {
+            Ok(text)
         }
+    }
+
+    fn import(&mut self, file: &Path, text: &str, uses_host_ports: bool) -> Result<String, String> {
+        let name = display_name(file);
         // As in Docker Compose, the environment overrides the `.env` file in the same directory.
         let dotenv = read_text(&file.with_file_name(".env")).unwrap_or_default();
         if let Some(error) = variables_error(&dotenv).filter(|_| name.ends_with(".yml") || name.ends_with(".yaml")) {
@@ -32,7 +36,7 @@ impl ImportReports {
         let variables = |name: &str| {
             env_var(name).or_else(|| dotenv.iter().rfind(|(known, _)| known == name).map(|(_, value)| value.clone()))
         };
-        let imported = Imported::read(&name, &text, &variables).map_err(|error| error.in_file(&name))?;
+        let imported = Imported::read(&name, text, &variables).map_err(|error| error.in_file(&name))?;
         let script = if uses_host_ports { imported.script_on_host() } else { imported.script() };
         self.0.push((name, imported.report));
         Ok(script)
@@ -77,6 +81,13 @@ impl ImportReports {
     }
 }
 
+/// Returns `true` if a file describes a cluster instead of being a script. `is_description` is called only if the file's
+/// name doesn't decide that.
+pub(super) fn is_import(file: &Path, is_description: impl FnOnce() -> bool) -> bool {
+    let name = display_name(file);
+    FileKind::has_config_extension(&name) || (!name.ends_with(".terra") && is_description())
+}
+
 /// Returns `true` for the output of `--describe`, but not for a script or a tutorial that contains such output. Parsing
 /// can't decide that alone, because quoted output parses as notes, and a terminal's transcript parses as a tutorial.
 pub(super) fn is_cluster_description(text: &str) -> bool {
@@ -90,8 +101,13 @@ pub(super) fn is_cluster_description(text: &str) -> bool {
 
 /// Returns a file's script, and prints any import warnings and notes.
 pub(super) fn import_script(file: &Path, text: String, console: &mut Console<'_>) -> Result<String, String> {
+    if is_import(file, || is_cluster_description(&text)) { import_and_report(file, &text, console) } else { Ok(text) }
+}
+
+/// Like [`import_script`], but for a file that is known to describe a cluster.
+pub(super) fn import_and_report(file: &Path, text: &str, console: &mut Console<'_>) -> Result<String, String> {
     let mut reports = ImportReports::default();
-    let script = reports.to_script(file, text, false)?;
+    let script = reports.import(file, text, false)?;
     reports.print(console, false);
     Ok(script)
 }

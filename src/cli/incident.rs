@@ -2,7 +2,7 @@
 
 mod play;
 
-use super::{Console, Status, help_text};
+use super::{Console, Status, help_text, host_memory};
 use lexopt::{Arg, Parser, ValueExt};
 use terrarium_base::syntax::{plain_text, text_of_file};
 use terrarium_course::{INCIDENTS, incident_file};
@@ -12,13 +12,11 @@ use terrarium_watch::incident::{Incident, check, check_replay};
 const DEFAULT_SEEDS: u64 = 20;
 
 pub(super) fn run(parser: Parser, console: &mut Console<'_>) -> Status {
-    dispatch(parser, console).unwrap_or_else(|error| {
-        console.err(&format!("terrarium: {error}\n"));
-        Status::Wrong
-    })
+    dispatch(parser, console).unwrap_or_else(|error| console.reject(&format!("terrarium: {error}")))
 }
 
 fn dispatch(mut parser: Parser, console: &mut Console<'_>) -> Result<Status, lexopt::Error> {
+    host_memory::apply_default_limit()?;
     let (mut words, mut is_json, mut seed, mut seeds) = (Vec::new(), false, None, None);
     while let Some(argument) = parser.next()? {
         match argument {
@@ -39,7 +37,7 @@ fn dispatch(mut parser: Parser, console: &mut Console<'_>) -> Result<Status, lex
         (["list"], _, None, None) => Ok(list(is_json, console)),
         (["play", name], false, _, None) => {
             let (name, file) = read_incident(name)?;
-            play::play(&file, seed.unwrap_or_else(super::sick::random_seed), console)
+            play::play(&file, seed.unwrap_or_else(super::diagnose::random_seed), console)
                 .map_err(|error| error.in_file(&name))?;
             Ok(Status::Good)
         }

@@ -47,7 +47,11 @@ pub(super) fn on_interrupt(include_sigterm: bool, mut handler: impl FnMut() + Se
     let wanted = if include_sigterm { &[SIGINT, SIGTERM][..] } else { &[SIGINT] };
     let signals = signal_hook::iterator::Signals::new(wanted);
     let mut signals = signals.map_err(|error| format!("terrarium: cannot install the signal handler: {error}"))?;
-    std::thread::spawn(move || signals.forever().for_each(|_| handler()));
+    std::thread::spawn(move || {
+        for _ in signals.forever() {
+            handler();
+        }
+    });
     Ok(())
 }
 

@@ -3,6 +3,7 @@
 use super::arguments::LessonArguments;
 use super::{Console, Status};
 use crate::lesson::{Heading, Lesson, LessonCheck, LessonFinding, ResolvedLesson, lessons, text_of};
+use terrarium_base::format::count;
 use terrarium_base::syntax::{plain_text, text_of_file};
 use terrarium_model::lesson::substitute_for_seed;
 use terrarium_model::tour::Tour;
@@ -11,7 +12,8 @@ pub(super) fn run(arguments: &LessonArguments, console: &mut Console<'_>) -> Sta
     match arguments {
         LessonArguments::List { json } => list(*json, console),
         LessonArguments::Show { what: id_or_file, seed } => {
-            let result = lesson_sources(Some(id_or_file)).and_then(|sources| {
+            let sources = lesson_sources(Some(id_or_file)).map_err(|message| format!("terrarium: {message}"));
+            let result = sources.and_then(|sources| {
                 let (name, text) = sources.into_iter().next().expect("exactly one lesson was requested");
                 let lesson = Lesson::parse(&substitute_for_seed(&text, *seed)).and_then(|lesson| lesson.start(*seed));
                 lesson.map_err(|error| error.in_file(&name))
@@ -21,18 +23,12 @@ pub(super) fn run(arguments: &LessonArguments, console: &mut Console<'_>) -> Sta
                     console.out(&lesson_text(&started.told, started.watched.0.tour()));
                     Status::Good
                 }
-                Err(message) => {
-                    console.err(&format!("{message}\n"));
-                    Status::Wrong
-                }
+                Err(message) => console.reject(&message),
             }
         }
         LessonArguments::Check { what: id_or_file, seeds, json } => match lesson_sources(id_or_file.as_deref()) {
             Ok(texts) => check_all(&texts, *seeds, *json, console),
-            Err(message) => {
-                console.err(&format!("terrarium: {message}\n"));
-                Status::Wrong
-            }
+            Err(message) => console.reject(&format!("terrarium: {message}")),
         },
     }
 }
@@ -126,7 +122,7 @@ fn check_all(texts: &[(String, String)], seeds: u64, json: bool, console: &mut C
             }
             console.out(&format!("{line}\n"));
         } else if errors.is_empty() {
-            console.out(&format!("{name}: passed on {seeds} {}\n", if seeds == 1 { "seed" } else { "seeds" }));
+            console.out(&format!("{name}: passed on {}\n", count(seeds as i64, "seed")));
         }
         for LessonFinding { error, seed } in errors.iter().filter(|_| !json) {
             let seed = seed.map_or(String::new(), |seed| format!(" (seed {seed})"));
@@ -161,4 +157,18 @@ fn findings(text: &str, seeds: u64) -> (Vec<LessonFinding>, Vec<LessonFinding>) 
 fn finding_json(finding: &LessonFinding) -> serde_json::Value {
     let LessonFinding { error, seed } = finding;
     serde_json::json!({ "line": error.line, "column": error.column, "message": error.message, "seed": seed })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn showing_an_unknown_lesson_names_the_program() {
+        let (mut out, mut err) = (Vec::<u8>::new(), Vec::<u8>::new());
+        let arguments = LessonArguments::Show { what: "no-such-lesson".into(), seed: 1 };
+        assert_eq!(run(&arguments, &mut Console::new(&mut out, &mut err)), Status::Wrong);
+        let err = String::from_utf8_lossy(&err);
+        assert!(err.starts_with("terrarium: `no-such-lesson` isn't a lesson"), "{err}");
+    }
 }

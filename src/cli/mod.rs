@@ -5,6 +5,7 @@
 
 mod arguments;
 mod compare;
+mod diagnose;
 mod experiment;
 mod explain;
 mod explore;
@@ -26,7 +27,6 @@ mod run_queue;
 mod search;
 mod serve;
 mod sh;
-mod sick;
 mod tool;
 mod trace;
 mod wire;
@@ -87,16 +87,13 @@ pub fn main(
         Ok(Call::Explore(arguments)) => explore::run(&arguments, &mut console),
         Ok(Call::Search(arguments)) => search::run(&arguments, &mut console),
         Ok(Call::Export(arguments)) => export::run(&arguments, &mut console),
-        Ok(Call::Sick(seed)) => sick::run(seed, &mut console),
+        Ok(Call::Sick(seed)) => diagnose::run(seed, &mut console),
         Ok(Call::Gateway(arguments)) => gateway::run(&arguments, &mut console),
         Ok(Call::Sh(arguments)) => sh::run(&arguments, &mut console),
         Ok(Call::Tool(arguments)) => tool::run(&arguments, &mut console),
         Ok(Call::Lesson(arguments)) => lesson::run(&arguments, &mut console),
         Ok(Call::Serve(arguments)) => serve::run(&arguments, lan.as_deref(), &mut console),
-        Err(message) => {
-            console.err(&format!("terrarium: {message}\n"));
-            Status::Wrong
-        }
+        Err(message) => console.reject(&format!("terrarium: {message}")),
     };
     console.finish(status)
 }
@@ -123,6 +120,12 @@ impl<'a> Console<'a> {
     fn err(&mut self, text: &str) {
         // If even stderr fails, the exit status is all that's left.
         let _ = self.err.write_all(text.as_bytes()).and_then(|()| self.err.flush());
+    }
+
+    /// Prints why the script or the command line is invalid, and returns the status for that.
+    fn reject(&mut self, message: &str) -> Status {
+        self.err(&format!("{message}\n"));
+        Status::Wrong
     }
 
     /// Returns the final exit status. A write error is a failure, unless the reader just closed the pipe, as `head`

@@ -51,10 +51,7 @@ fn parse(mut parser: Parser) -> Result<Arguments, lexopt::Error> {
 
 pub(super) fn run(parser: Parser, console: &mut Console<'_>) -> Status {
     let arguments = parse(parser).map_err(|error| format!("terrarium: {error}"));
-    arguments.and_then(|arguments| try_run(&arguments, console)).unwrap_or_else(|message| {
-        console.err(&format!("{message}\n"));
-        Status::Wrong
-    })
+    arguments.and_then(|arguments| try_run(&arguments, console)).unwrap_or_else(|message| console.reject(&message))
 }
 
 fn try_run(arguments: &Arguments, console: &mut Console<'_>) -> Result<Status, String> {
@@ -95,10 +92,9 @@ fn try_run(arguments: &Arguments, console: &mut Console<'_>) -> Result<Status, S
     }
 }
 
-/// Says which brokers are safe to restart, if the text describes a cluster's partitions.
+/// Says which brokers are safe to restart, if this output of `--describe` lists any partitions.
 pub(super) fn headline(text: &str) -> Option<String> {
-    let risk = super::import::is_cluster_description(text).then(|| Risk::assess(text, &Racks::default()))?;
-    Some(risk.ok()?.summary().headline)
+    Some(Risk::assess(text, &Racks::default()).ok()?.summary().headline)
 }
 
 fn risk_text(risk: &Risk, has_headline: bool) -> String {

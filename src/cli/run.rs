@@ -25,13 +25,7 @@ use terrarium_watch::tour::{Plan, Recorder};
 const TURNS_PER_SLICE: u32 = 128;
 
 pub(super) fn run(arguments: &RunArguments, console: &mut Console<'_>) -> Status {
-    match try_run(arguments, console) {
-        Ok(status) => status,
-        Err(message) => {
-            console.err(&format!("{message}\n"));
-            Status::Wrong
-        }
-    }
+    try_run(arguments, console).unwrap_or_else(|message| console.reject(&message))
 }
 
 /// A run, with its output files and console.

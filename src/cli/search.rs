@@ -19,10 +19,7 @@ pub(super) fn run(arguments: &SearchArguments, console: &mut Console<'_>) -> Sta
             console.out(&format!("{}\n", tried.replace(". ", ".\n")));
             Status::Good
         }
-        Ok((Outcome::Unfit(message), _)) | Err(message) => {
-            console.err(&format!("{message}\n"));
-            Status::Wrong
-        }
+        Ok((Outcome::Unfit(message), _)) | Err(message) => console.reject(&message),
     }
 }
 

@@ -6,6 +6,7 @@
 #![expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "an interactive shell needs the wall clock")]
 
 use super::arguments::{DEFAULT_SEED, ShArguments};
+use super::import::{import_and_report, is_cluster_description, is_import};
 use super::keyboard::{self, InputEvent};
 use super::run::{display_name, read_setup};
 use super::{Console, Status};
@@ -51,10 +52,7 @@ pub(super) struct Shell<'a, 'b> {
 pub(super) fn run(arguments: &ShArguments, console: &mut Console<'_>) -> Status {
     match open_shell(arguments, console).map(Shell::run) {
         Ok(()) => Status::Good,
-        Err(message) => {
-            console.err(&format!("{message}\n"));
-            Status::Wrong
-        }
+        Err(message) => console.reject(&message),
     }
 }
 
@@ -63,10 +61,11 @@ fn open_shell<'a, 'b>(arguments: &ShArguments, console: &'a mut Console<'b>) -> 
     let name = arguments.file.as_deref().map_or("script".into(), display_name);
     let script = arguments.file.as_deref().map(|file| {
         let text = read_setup(file, console)?;
-        if let Some(headline) = super::risk::headline(&text) {
+        let is_description = is_cluster_description(&text);
+        if is_description && let Some(headline) = super::risk::headline(&text) {
             console.err(&format!("{headline} For details, run `terrarium risk {}`.\n", file.display()));
         }
-        super::import::import_script(file, text, console)
+        if is_import(file, || is_description) { import_and_report(file, &text, console) } else { Ok(text) }
     });
     let script = script.transpose()?.unwrap_or_default();
     let session = Session::start(&script, arguments.seed.unwrap_or(DEFAULT_SEED)).map_err(|e| e.in_file(&name))?;
@@ -101,7 +100,7 @@ impl<'a, 'b> Shell<'a, 'b> {
             session,
             breakpoints,
             console,
-            inputs: inputs,
+            inputs,
             type_ahead: Vec::new(),
             printed_outputs,
             is_interactive,

@@ -26,13 +26,7 @@ const WRAPPER_MARKER: &str = " tool --control ";
 const MAX_FILE_BYTES: u64 = 512 << 10;
 
 pub(super) fn run(arguments: &ToolArguments, console: &mut Console<'_>) -> Status {
-    match try_run(arguments, console) {
-        Ok(status) => status,
-        Err(message) => {
-            console.err(&format!("{message}\n"));
-            Status::Wrong
-        }
-    }
+    try_run(arguments, console).unwrap_or_else(|message| console.reject(&message))
 }
 
 fn try_run(arguments: &ToolArguments, console: &mut Console<'_>) -> Result<Status, String> {

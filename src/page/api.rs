@@ -6,7 +6,7 @@
 //! | Call | Description |
 //! |---|---|
 //! | `state()` | Returns a snapshot of the current moment (see below), or `null` until the session is open. |
-//! | `set_playing()`, `pause()` | Same as the buttons. |
+//! | `play()`, `pause()` | Same as the buttons. |
 //! | `step()` | Steps forward one event. Returns a promise that resolves once it's shown. |
 //! | `advance(seconds)` | Fast-forwards by that much simulated time. Returns a promise that resolves once it's shown. |
 //! | `stepBack()` | Steps back one event. Returns a promise that resolves once it's shown. |

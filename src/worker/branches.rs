@@ -29,7 +29,7 @@ impl Worker {
 
     pub(super) fn start_what_if(self: Rc<Self>, what_if: &WhatIf) {
         self.finish_seeking();
-        for run in self.run.borrow_mut().iter_mut() {
+        if let Some(run) = self.run.borrow_mut().as_mut() {
             run.branches.what_if(what_if);
         }
         self.seek(Goal::WhatIf);

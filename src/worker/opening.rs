@@ -190,7 +190,7 @@ impl Worker {
         // On a full disk the migration fails, but the old session can still be read.
         let old =
             if saver.can_write() && migrate_shared_saves(saver).await.is_err() { shared_session().await } else { None };
-        let stored = match saver.shelf.load().await {
+        let stored = match saver.sessions.load().await {
             Ok(stored) => stored,
             Err(error) => {
                 // There may still be a saved session once the store works again.
@@ -245,8 +245,8 @@ pub(super) fn seek_to_saved_time(run: &mut Run, save: &[u8]) {
 
 /// Migrates, once, the saves that earlier versions shared among all pages on this host.
 async fn migrate_shared_saves(saver: &Saver) -> Result<(), StoreError> {
-    if matches!(saver.shelf.store(), Storage::Browser(_)) && saver.shelf.may_adopt().await? {
-        saver.shelf.adopt(Storage::read_shared_saves().await?).await?;
+    if matches!(saver.sessions.store(), Storage::Browser(_)) && saver.sessions.may_adopt().await? {
+        saver.sessions.adopt(Storage::read_shared_saves().await?).await?;
     }
     Ok(())
 }

@@ -25,7 +25,7 @@ pub(super) struct Run {
     pub(super) breakpoints: Breakpoints,
     seen_outputs: usize,
     pending_commands: SortedMap<Origin, u32>,
-    /// Like `waiting`, but for the other branches, where the same origin is a different command.
+    /// Like `pending_commands`, but for the other branches, where the same origin is a different command.
     other_branch_commands: SortedMap<u32, SortedMap<Origin, u32>>,
     /// How many bytes of each running tool's stdout and stderr have been sent to the page.
     sent_bytes: SortedMap<Origin, [usize; 2]>,
@@ -217,7 +217,7 @@ impl Run {
         self.record_frame(frame, frames);
     }
 
-    /// Adds a frame to the chronicle, and attaches any tool output to it, so that the output doesn't appear before the
+    /// Adds a frame to the timeline log, and attaches any tool output to it, so that the output doesn't appear before the
     /// playhead gets there.
     fn record_frame(&mut self, frame: Option<Frame>, frames: &mut Vec<Frame>) {
         if let Some(mut frame) = frame {

@@ -17,7 +17,7 @@ impl Worker {
     /// Sends the list of saves to the page. `failure` is why the last request failed, if it did.
     pub(super) async fn send_saves(self: Rc<Self>, failure: Option<String>) {
         let Some(saver) = self.saver.borrow().clone() else { return };
-        let (saves, failure) = match saver.shelf.kept().await {
+        let (saves, failure) = match saver.sessions.kept().await {
             Ok(saves) => (saves, failure),
             Err(error) => (Vec::new(), Some(error.to_string())),
         };
@@ -46,7 +46,7 @@ impl Worker {
         let Some(saver) = self.saver.borrow().clone() else { return };
         let copy = self.current_save().and_then(|bytes| retitled(&bytes, &title).ok());
         let failure = match copy {
-            Some(bytes) => saver.shelf.keep(bytes).await.err().map(|error| error.to_string()),
+            Some(bytes) => saver.sessions.keep(bytes).await.err().map(|error| error.to_string()),
             None => Some("there is no session yet".into()),
         };
         self.send_saves(failure).await;
@@ -56,7 +56,7 @@ impl Worker {
     /// is.
     pub(super) async fn open_save(self: Rc<Self>, key: String) {
         let Some(saver) = self.saver.borrow().clone() else { return };
-        let stored = match saver.shelf.store().get(&key).await {
+        let stored = match saver.sessions.store().get(&key).await {
             _ if !saver.can_write() => Err(NOT_SAVING_TAB.to_owned()),
             Ok(stored) => stored.ok_or_else(|| SAVE_NOT_FOUND.to_owned()),
             Err(error) => Err(error.to_string()),
@@ -128,9 +128,9 @@ impl Worker {
             self.send(&ToPage::Renamed { title });
             return self.clone().save(Some(0)).await;
         };
-        let failure = match saver.shelf.store().get(&key).await {
+        let failure = match saver.sessions.store().get(&key).await {
             Ok(Some(bytes)) => match retitled(&bytes, &title) {
-                Ok(bytes) => saver.shelf.replace(key, bytes).await.err().map(|error| error.to_string()),
+                Ok(bytes) => saver.sessions.replace(key, bytes).await.err().map(|error| error.to_string()),
                 Err(error) => Some(error.to_string()),
             },
             Ok(None) => Some(SAVE_NOT_FOUND.into()),
@@ -141,7 +141,7 @@ impl Worker {
 
     pub(super) async fn remove(self: Rc<Self>, key: String) {
         let Some(saver) = self.saver.borrow().clone() else { return };
-        let failure = saver.shelf.remove(key).await.err().map(|error| error.to_string());
+        let failure = saver.sessions.remove(key).await.err().map(|error| error.to_string());
         self.send_saves(failure).await;
     }
 
@@ -149,7 +149,7 @@ impl Worker {
     pub(super) async fn import(self: Rc<Self>, bytes: Vec<u8>) {
         let Some(saver) = self.saver.borrow().clone() else { return };
         let failure = match RunLoader::new(&bytes) {
-            Ok(_) => saver.shelf.keep(bytes).await.err().map(|error| error.to_string()),
+            Ok(_) => saver.sessions.keep(bytes).await.err().map(|error| error.to_string()),
             Err(reason) => Some(reason),
         };
         self.send_saves(failure).await;

@@ -37,7 +37,7 @@ impl SetAsideReason {
 
 /// The state of saving.
 pub(super) struct Saver {
-    pub(super) shelf: SessionStore<Storage>,
+    pub(super) sessions: SessionStore<Storage>,
     /// Whether this tab may overwrite the saved session.
     can_write: Cell<bool>,
     /// The trace hash, time, and mark of the last save.
@@ -55,9 +55,9 @@ pub(super) struct Saver {
 }
 
 impl Saver {
-    pub(super) fn new(shelf: SessionStore<Storage>, can_write: bool) -> Self {
+    pub(super) fn new(sessions: SessionStore<Storage>, can_write: bool) -> Self {
         Self {
-            shelf,
+            sessions,
             can_write: Cell::new(can_write),
             last_saved: Cell::default(),
             is_busy: Cell::default(),
@@ -76,7 +76,7 @@ impl Saver {
 
     /// Returns the status to report when saving succeeds.
     pub(super) fn status(&self) -> SaveStatus {
-        let is_durable = self.can_write.get() && matches!(self.shelf.store(), Storage::Browser(_));
+        let is_durable = self.can_write.get() && matches!(self.sessions.store(), Storage::Browser(_));
         if is_durable { SaveStatus::Saved } else { SaveStatus::MemoryOnly }
     }
 
@@ -89,7 +89,7 @@ impl Saver {
 
     /// Makes the next save set the existing one aside and tell the user why.
     pub(super) fn set_aside(&self, reason: SetAsideReason) {
-        self.shelf.put_aside(if matches!(reason, SetAsideReason::Differs(_)) { ORIGINAL } else { UNREADABLE });
+        self.sessions.put_aside(if matches!(reason, SetAsideReason::Differs(_)) { ORIGINAL } else { UNREADABLE });
         self.set_aside_reason.replace(Some(reason));
     }
 
@@ -172,7 +172,7 @@ impl Worker {
     ) -> Result<SaveStatus, String> {
         let pending_changes = saver.pending_changes.borrow().clone();
         let pending_count = pending_changes.len();
-        match saver.shelf.save(save, mark, pending_changes.into_iter().chain(extra_changes).collect()).await {
+        match saver.sessions.save(save, mark, pending_changes.into_iter().chain(extra_changes).collect()).await {
             Ok(SaveOutcome::Stored(set_aside_key)) => {
                 saver.pending_changes.borrow_mut().drain(..pending_count);
                 saver.next_try.set(0.0);
@@ -214,7 +214,7 @@ impl Worker {
     /// Sends a stored save to the page, unchanged.
     pub(super) async fn export(self: Rc<Self>, key: String) {
         let Some(saver) = self.saver.borrow().clone() else { return };
-        match saver.shelf.store().get(&key).await {
+        match saver.sessions.store().get(&key).await {
             Ok(Some(bytes)) => self.send(&ToPage::Export { key, bytes }),
             Ok(None) => self.send_saves(Some(SAVE_NOT_FOUND.into())).await,
             Err(error) => self.send_saves(Some(error.to_string())).await,

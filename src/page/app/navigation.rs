@@ -105,7 +105,7 @@ fn visit_current_entry() -> Route {
     route
 }
 
-/// Reads the `count` count that the page stores in each history entry.
+/// Reads the value of `own_entries` that the page stores in each history entry.
 fn stored_own_entries() -> u32 {
     let state = window().history().and_then(|history| history.state());
     state.ok().and_then(|state| state.as_f64()).map_or(0, |count| count as u32)

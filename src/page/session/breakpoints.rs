@@ -40,9 +40,7 @@ impl Session {
         let Some(hit) = self.player.borrow_mut().as_mut().and_then(Player::take_hit) else { return };
         self.breakpoints.hit.replace(Some(hit));
         self.stop_fast_forward();
-        if self.is_playing() {
-            self.set_playing(false);
-        }
+        self.pause_if_playing();
         self.emit(&Event::Changed);
     }
 }

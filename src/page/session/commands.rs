@@ -179,16 +179,14 @@ impl Session {
     /// Runs a script command. In the past, a command that changes anything starts a branch.
     pub(crate) fn run_command(&self, line: &str) {
         if self.try_run_on_copy(line) {
-            // It ran on a copy of the cluster.
-        } else if self.lesson_state.is_some() {
-            if let Some(TimeCommand::Run(span)) = TimeCommand::parse(line) {
-                let id = self.add_terminal_entry(line);
-                self.fast_forward(span);
-                self.record_result(id, Ok(String::new()));
-            } else {
-                // In a lesson, the learner can always try again from the past.
-                self.send_command(line, true);
-            }
+            return;
+        }
+        if self.lesson_state.is_some()
+            && let Some(TimeCommand::Run(span)) = TimeCommand::parse(line)
+        {
+            let id = self.add_terminal_entry(line);
+            self.fast_forward(span);
+            self.record_result(id, Ok(String::new()));
         } else {
             self.send_command(line, true);
         }

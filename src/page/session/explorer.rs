@@ -8,7 +8,7 @@ use gloo::timers::callback::Timeout;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use terrarium_model::link::{SetUp, ToPage, ToWorker};
-use terrarium_model::playback::{Goal, Player};
+use terrarium_model::playback::Goal;
 
 /// How long before its first fault a found script starts playing.
 const LEAD_IN: SimDuration = SimDuration::from_millis(100);
@@ -75,7 +75,7 @@ impl Session {
     }
 
     fn send_to_explorer(&self, message: &ToWorker) {
-        for host in self.explorer.host.borrow().iter() {
+        if let Some(host) = &*self.explorer.host.borrow() {
             host.send(message);
         }
     }
@@ -124,7 +124,9 @@ impl Session {
     pub(super) fn rewind_to_first_fault(&self) {
         let Some((at, should_play)) = self.explorer.first_fault.take() else { return };
         self.set_player_playing(false);
-        self.player.borrow_mut().iter_mut().for_each(Player::hold);
+        if let Some(player) = self.player.borrow_mut().as_mut() {
+            player.hold();
+        }
         self.seek(Goal::Time(at - LEAD_IN));
         if should_play {
             self.set_playing(true);

@@ -40,7 +40,7 @@ impl Drop for Host {
         self.worker.set_onmessage(None);
         self.worker.set_onerror(None);
         self.worker.terminate();
-        for journal in self.journal.iter() {
+        if let Some(journal) = &self.journal {
             journal.borrow_mut().drop_suspect_entries();
         }
     }
@@ -58,7 +58,7 @@ impl Host {
         let deliver = {
             let (journal, notify) = (journal.clone(), notify.clone());
             move |message: ToPage| {
-                for journal in journal.iter() {
+                if let Some(journal) = &journal {
                     journal.borrow_mut().on_message(&message);
                 }
                 notify(message);

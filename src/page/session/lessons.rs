@@ -111,7 +111,7 @@ impl Session {
     }
 
     pub(super) fn set_lesson_details(&self, details: LessonDetails) {
-        for state in self.lesson_state.iter() {
+        if let Some(state) = &self.lesson_state {
             state.details.borrow_mut().clone_from(&details);
         }
     }
@@ -159,7 +159,7 @@ impl Session {
         if state.is_downloading.get() {
             let (session, id) = (self.weak_self.clone(), id.to_owned());
             fetch_course_file(&format!("{id}.lesson"), move |text| {
-                for session in session.upgrade().iter() {
+                if let Some(session) = session.upgrade() {
                     session.on_lesson_file(&id, &text);
                 }
             });
@@ -186,8 +186,8 @@ impl Session {
         // A worker that is still starting asks for the lesson when it's ready.
         if matches!(self.phase(), Phase::Open) || state.maker.is_worker_ready.get() {
             self.commands.clear();
-            for message in state.open_request().iter() {
-                self.send(message);
+            if let Some(message) = state.open_request() {
+                self.send(&message);
             }
         }
         self.start_once();
@@ -197,7 +197,7 @@ impl Session {
     /// Runs the same lesson again, without anything that the learner did. Its text stays on the page in the meantime.
     pub(crate) fn reopen_lesson(&self) {
         self.set_playing(false);
-        for state in self.lesson_state.iter() {
+        if let Some(state) = &self.lesson_state {
             state.reduced_motion.set(true);
         }
         self.open_lesson();
@@ -205,7 +205,7 @@ impl Session {
 
     /// Runs the same lesson with these values for its variables.
     pub(crate) fn reopen_lesson_with(&self, picks: &[usize]) {
-        for state in self.lesson_state.iter() {
+        if let Some(state) = &self.lesson_state {
             picks.clone_into(&mut state.picks.borrow_mut());
         }
         self.reopen_lesson();
@@ -273,7 +273,7 @@ impl Session {
     /// Fast-forwards by `span` and then keeps playing. Returns the time at which the fast-forward ends.
     pub(crate) fn fast_forward(&self, span: SimDuration) -> SimTime {
         let now = SimTime(self.with_player(Player::now).unwrap_or_default() as u64);
-        for player in self.player.borrow_mut().iter_mut() {
+        if let Some(player) = self.player.borrow_mut().as_mut() {
             player.set_pauses(&[(now, now + span)]);
         }
         self.set_playing(true);
@@ -288,14 +288,14 @@ impl Session {
 
     /// Finishes the fast-forward to `until` within a second, instead of slowing down for what happens on the way.
     pub(crate) fn rush_fast_forward(&self, until: SimTime) {
-        for player in self.player.borrow_mut().iter_mut() {
+        if let Some(player) = self.player.borrow_mut().as_mut() {
             player.rush(until, 1_000.0);
         }
     }
 
     /// Sets whether the learner is in the challenge, where time can go past the end of the run.
     pub(crate) fn set_in_task(&self, is_in_task: bool) {
-        for state in self.lesson_state.iter() {
+        if let Some(state) = &self.lesson_state {
             state.is_in_task.set(is_in_task);
         }
     }

@@ -73,8 +73,9 @@ impl Session {
 
     /// Starts the worker unless it has already started.
     pub(crate) fn start_once(&self) {
-        if self.host.borrow().is_none() && self.phase() == Phase::Starting {
-            self.weak_self.upgrade().iter().for_each(Self::start);
+        let should_start = self.host.borrow().is_none() && self.phase() == Phase::Starting;
+        if should_start && let Some(session) = self.weak_self.upgrade() {
+            session.start();
         }
     }
 
@@ -107,8 +108,8 @@ impl Session {
     /// Asks a worker that has just started to open the session.
     pub(super) fn on_ready(&self) {
         self.lifecycle.stage.set(WorkerStage::Opening);
-        if self.lifecycle.should_skip_save.take() {
-            self.host.borrow().iter().for_each(Host::skip_saved_session);
+        if self.lifecycle.should_skip_save.take() && let Some(host) = &*self.host.borrow() {
+            host.skip_saved_session();
         }
         let link = self.tab.as_ref().and_then(|tab| tab.link.borrow().clone());
         if let (Some(host), Some(link)) = (&*self.host.borrow(), link) {

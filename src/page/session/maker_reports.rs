@@ -64,7 +64,7 @@ impl Session {
 
     /// Checks a lesson with many seeds.
     pub(crate) fn check_lesson(&self, text: String) {
-        for state in self.lesson_state.iter() {
+        if let Some(state) = &self.lesson_state {
             state.maker.text_being_checked.borrow_mut().clone_from(&text);
         }
         self.on_lesson_check_progress(LessonCheckProgress {

@@ -48,8 +48,7 @@ impl SessionMetadata {
         self.replaced.replace(self.pending_replaced.take());
         for (n, notice) in self.notices.borrow().iter().enumerate() {
             // These describe the previous session.
-            if matches!(notice, Notice::ScriptStopped { .. } | Notice::ScriptRan { .. } | Notice::HistoryDiffers { .. })
-                || matches!(notice, Notice::TourProblem { .. })
+            if matches!(notice, Notice::ScriptStopped { .. } | Notice::ScriptRan { .. } | Notice::HistoryDiffers { .. } | Notice::TourProblem { .. })
             {
                 self.dismissed.borrow_mut().insert(n);
             }
@@ -191,7 +190,9 @@ impl Session {
         if is_brief {
             let (session, index) = (self.weak_self.clone(), self.metadata.notices.borrow().len());
             Timeout::new(BRIEF_NOTICE_MS, move || {
-                session.upgrade().into_iter().for_each(|session| session.dismiss_notice(index))
+                if let Some(session) = session.upgrade() {
+                    session.dismiss_notice(index);
+                }
             })
             .forget();
         }

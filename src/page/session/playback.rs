@@ -90,7 +90,7 @@ impl PlaybackState {
         }
     }
 
-    /// Like `begin`, but leaves the session paused.
+    /// Like [`Self::apply_to`], but leaves the session paused.
     pub(super) fn apply_paused_to(&self, player: &mut Player) {
         self.wants_play.set(false);
         local_storage::set(PLAYING_KEY, false);
@@ -201,9 +201,7 @@ impl Session {
 
     /// Pauses and seeks. If a seek is already in progress, the latest request runs after it.
     pub(crate) fn seek(&self, goal: Goal) {
-        if self.is_playing() {
-            self.set_playing(false);
-        }
+        self.pause_if_playing();
         self.stepping.clear();
         if self.playback.seeking.get().is_some() {
             self.playback.queued_seek.set(Some(goal));
@@ -272,9 +270,7 @@ impl Session {
         match self.with_player(mark).flatten() {
             Some(at) => self.seek(Goal::Time(at)),
             None if next => {
-                if self.is_playing() {
-                    self.set_playing(false);
-                }
+                self.pause_if_playing();
                 let now = self.with_player(Player::now).unwrap_or_default();
                 self.send(&ToWorker::Find { within: SimTime(now as u64) + MARK_SEARCH_RANGE });
             }
@@ -320,9 +316,7 @@ impl Session {
 
     /// Pauses and steps forward one event.
     pub(crate) fn step(&self) {
-        if self.is_playing() {
-            self.set_playing(false);
-        }
+        self.pause_if_playing();
         self.send(&ToWorker::Step);
     }
 

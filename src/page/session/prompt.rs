@@ -1,7 +1,7 @@
 //! Handles input from the terminal's prompt.
 //!
 //! Commands run one at a time, and input goes to a running tool if it reads any. If playback is paused while a tool is
-//! running, time passes just until the tool exits. The code calls this an *errand*.
+//! running, time passes just until the tool exits. The code calls this *auto-play*.
 
 use super::commands::TerminalEntry;
 use super::{Event, Session};
@@ -20,7 +20,7 @@ pub(super) struct Prompt {
     pasted_from: Cell<u32>,
     /// The lines whose output the user or a program is waiting for. Toolbox buttons don't count.
     awaited: RefCell<SortedSet<u32>>,
-    /// Whether an errand starts as soon as the time that was asked for has passed.
+    /// Whether auto-play starts as soon as the time that was asked for has passed.
     is_auto_play_postponed: Cell<bool>,
     /// Whether playback is running only for a tool, and will pause when the tool exits.
     is_auto_playing: Cell<bool>,
@@ -56,7 +56,7 @@ impl Prompt {
         self.is_auto_play_postponed.take() | self.is_auto_playing.take()
     }
 
-    /// Lets the errand continue after the time that was asked for has passed.
+    /// Lets auto-play continue after the time that was asked for has passed.
     pub(super) fn postpone_auto_play(&self) {
         self.is_auto_play_postponed.set(true);
     }
@@ -200,7 +200,7 @@ impl Session {
         self.set_player_playing(true);
     }
 
-    /// Starts a postponed errand if a tool is still running.
+    /// Starts the postponed auto-play if a tool is still running.
     pub(super) fn resume_auto_play(&self) {
         if self.prompt.is_auto_play_postponed.take() && self.running_tool().is_some() {
             self.start_auto_play();

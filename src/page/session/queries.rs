@@ -64,25 +64,29 @@ impl Session {
     /// Stores the worker's response to a query.
     pub(super) fn on_query_response(&self, response: Answer) {
         match response {
-            Answer::Settings(settings) => drop(self.queries.settings.replace(Some(Rc::new(settings)))),
-            Answer::Catalogue(catalog) => drop(self.queries.catalog.replace(Some(Rc::new(catalog)))),
-            Answer::Setting(owner, name, value) => drop(self.queries.setting.replace(Some((owner, name, value)))),
-            Answer::Verdict(verdict) => drop(self.queries.verdict.replace(Some(Rc::new(verdict)))),
-            Answer::Why(causes) => drop(self.queries.causes.replace(causes.map(Rc::new))),
+            Answer::Settings(settings) => *self.queries.settings.borrow_mut() = Some(Rc::new(settings)),
+            Answer::Catalogue(catalog) => *self.queries.catalog.borrow_mut() = Some(Rc::new(catalog)),
+            Answer::Setting(owner, name, value) => *self.queries.setting.borrow_mut() = Some((owner, name, value)),
+            Answer::Verdict(verdict) => *self.queries.verdict.borrow_mut() = Some(Rc::new(verdict)),
+            Answer::Why(causes) => *self.queries.causes.borrow_mut() = causes.map(Rc::new),
             Answer::Record(record)
                 if *self.queries.tooltip_offset.borrow() == Some((record.tp.clone(), record.offset)) =>
             {
                 self.queries.tooltip_offset.take();
                 self.queries.tooltip_record.replace(Some(Rc::new(record)));
             }
-            Answer::Record(record) => drop(self.queries.record.replace(Some(Rc::new(record)))),
-            Answer::Records(records) => drop(self.queries.records.replace(Some(Rc::new(records)))),
-            Answer::Message(message) => drop(self.queries.dissection.replace(message.map(|it| Rc::new(*it)))),
+            Answer::Record(record) => *self.queries.record.borrow_mut() = Some(Rc::new(record)),
+            Answer::Records(records) => *self.queries.records.borrow_mut() = Some(Rc::new(records)),
+            Answer::Message(message) => *self.queries.dissection.borrow_mut() = message.map(|it| Rc::new(*it)),
             Answer::Programs(instances) => self.programs.set(instances),
-            Answer::Metrics(metrics) => drop(self.queries.metrics.replace(Some(Rc::new(vec![*metrics])))),
+            Answer::Metrics(metrics) => *self.queries.metrics.borrow_mut() = Some(Rc::new(vec![*metrics])),
             Answer::Holds(results) => self.on_sample(results),
-            Answer::Until(_, at) => self.lesson_state.iter().for_each(|state| state.until.set(Some(at))),
-            Answer::Rebalances(rebalances) => drop(self.queries.rebalances.replace(Some(Rc::new(rebalances)))),
+            Answer::Until(_, at) => {
+                if let Some(state) = &self.lesson_state {
+                    state.until.set(Some(at));
+                }
+            }
+            Answer::Rebalances(rebalances) => *self.queries.rebalances.borrow_mut() = Some(Rc::new(rebalances)),
         }
         self.emit(&Event::Changed);
     }

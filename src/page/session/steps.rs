@@ -55,8 +55,8 @@ impl Session {
         self.with_tour(|tour| tour.step_at(now).filter(|_| self.is_for_lessons() || is_within_tour(tour, now)))?
     }
 
-    /// Plays to the next key frame, or jumps there if playback is already heading for it or the user prefers `reduced_motion`
-    /// pictures. Returns `false` if there is no next step.
+    /// Plays to the next key frame, or jumps there if playback is already heading for it or the user prefers reduced
+    /// motion. Returns `false` if there is no next step.
     pub(crate) fn next_step(&self, reduced_motion: bool) -> bool {
         let now = self.playhead();
         let Some((start, Some(key))) = self.with_tour(|tour| (tour.start, tour.next_key(now))) else { return false };
@@ -117,7 +117,7 @@ impl Session {
         let last = self.with_tour(|tour| tour.steps[tour.steps.len() - 1].key);
         let last = last.filter(|key| self.stepping.stops_at_last_step.get() && self.playhead() < key.0 as f64);
         let stop = key.or(self.playable_range().map(|(_, to)| to)).or(last);
-        for player in self.player.borrow_mut().iter_mut() {
+        if let Some(player) = self.player.borrow_mut().as_mut() {
             player.stop_at(stop);
         }
     }

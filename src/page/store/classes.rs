@@ -79,7 +79,7 @@ pub(crate) fn reload(id: u32) -> Rc<ClassPlan> {
     get(id).unwrap_or_else(|| open(None))
 }
 
-/// Makes a class from the playlist and the results that release 70eb1e39 stored.
+/// Makes a class from the playlist and the results that were stored before there were classes.
 fn from_single_playlist() -> ClassPlan {
     let results = local_storage::get("terrarium-class-results").unwrap_or_default();
     let mut class = ClassPlan { id: new().id, results, ..local_storage::get("terrarium-playlist").unwrap_or_else(new) };

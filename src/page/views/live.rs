@@ -123,7 +123,7 @@ impl Component for Live {
             }
             LiveMsg::Frame(now) => return self.on_frame(ctx, now),
             LiveMsg::Run(line) => {
-                for socket in self.socket.iter() {
+                if let Some(socket) = &self.socket {
                     socket.send(&line);
                 }
                 self.player.go_live();

@@ -6,6 +6,7 @@
 pub(crate) mod lesson;
 
 use crate::base::SimTime;
+use crate::base::format::count;
 use crate::browser::icons::icon;
 use crate::browser::url;
 use crate::session::actions::PlaybackAction;
@@ -154,7 +155,7 @@ impl Component for Notes {
 
 impl Notes {
     fn send(&self, message: &NotesMessage) {
-        for channel in self.channel.iter() {
+        if let Some(channel) = &self.channel {
             channel.broadcast(message);
         }
     }
@@ -292,7 +293,7 @@ impl Notes {
                 <button class="btn big line" onclick={press("PageUp")}>{ icon("left", 18) }{ "Back" }</button>
                 <button class={classes!("clock", is_late.then_some("late"))} onclick={restart} title="Restart the timer">
                     <b role="timer" aria-live="off">{ format!("{}:{:02}", seconds / 60, seconds % 60) }</b>
-                    if let Some(minutes) = minutes { <small>{ format!("of {minutes} minutes") }</small> }
+                    if let Some(minutes) = minutes { <small>{ format!("of {}", count(i64::from(minutes), "minute")) }</small> }
                 </button>
                 <button class="btn big primary" onclick={press("PageDown")}>{ "Next" }{ icon("right", 18) }</button>
             </footer>

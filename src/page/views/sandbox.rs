@@ -35,7 +35,7 @@ use yew::prelude::*;
 /// Where the view's cluster comes from.
 #[derive(PartialEq)]
 pub(crate) enum Source {
-    /// The session that's saved in the browser. While it `waits`, its worker starts only if something needs it.
+    /// The session that's saved in the browser. With `is_deferred`, its worker starts only if something needs it.
     Sandbox {
         is_deferred: bool,
     },

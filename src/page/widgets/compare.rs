@@ -203,7 +203,9 @@ impl Component for Compare {
                 self.rebuild(ctx);
             }
         }
-        self.screens().for_each(Screen::invalidate);
+        for screen in self.screens() {
+            screen.invalidate();
+        }
         true
     }
 
@@ -274,7 +276,9 @@ impl Compare {
     /// Rebuilds the view after a change of size, theme, or subject.
     fn rebuild(&mut self, ctx: &Context<Self>) {
         self.cached = self.player.as_ref().map(|player| self.cached.next_version(ctx, player)).unwrap_or_default();
-        self.screens().for_each(Screen::restyle);
+        for screen in self.screens() {
+            screen.restyle();
+        }
         self.revealed_difference = None;
     }
 

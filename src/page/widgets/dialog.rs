@@ -20,7 +20,7 @@ use crate::widgets::cluster::{Action, Cluster, Sender};
 use crate::widgets::panels::branches;
 use crate::widgets::stage;
 use crate::widgets::stage::{breakpoints, guarantees};
-use add_form::Compose;
+use add_form::AddForm;
 use configs::Configs;
 use explorer::Explorer;
 use terrarium_model::compare::Sides;
@@ -79,10 +79,11 @@ pub(crate) fn request_data(dialog: &Dialog, cluster: &Cluster) {
         Dialog::Explorer => session.request_setup(),
         Dialog::Branches | Dialog::WhatIf | Dialog::Compare(_) => session.pause_if_playing(),
         Dialog::Sessions => session.send_saves_request(&ToWorker::Saves),
-        Dialog::Share if session.is_for_lessons() => share::custom_lesson_source(cluster)
-            .filter(|text| !custom_lessons::has_passed(text))
-            .into_iter()
-            .for_each(|text| session.check_lesson(text)),
+        Dialog::Share if session.is_for_lessons() => {
+            if let Some(text) = share::custom_lesson_source(cluster).filter(|text| !custom_lessons::has_passed(text)) {
+                session.check_lesson(text);
+            }
+        }
         Dialog::Share => session.share(),
         Dialog::HistoryCheck => session.request_analysis(),
         Dialog::Rebalancing(change) => session.run_trial(rebalancing::trial(*change), rebalancing::user_group(cluster)),
@@ -157,7 +158,7 @@ fn dialog(dialog: &Dialog, cluster: &Cluster) -> Html {
         Dialog::HistoryCheck => guarantees::history_check_dialog(cluster),
         Dialog::Rebalancing(change) => rebalancing::dialog(*change, cluster),
         Dialog::Add => {
-            html! { <Compose session={cluster.session.clone()} drafts={drafts(cluster)} {verdict} {query} {run} {close} /> }
+            html! { <AddForm session={cluster.session.clone()} drafts={drafts(cluster)} {verdict} {query} {run} {close} /> }
         }
         Dialog::Configs(owner) => {
             let (settings, catalog) = (cluster.session.settings(), cluster.session.catalog());

@@ -29,7 +29,7 @@ impl FilterField<'_> {
         }
     }
 
-    /// Says that none of the `plural_noun` match, and offers to clear the filter.
+    /// Says that no items match, and offers to clear the filter.
     pub(crate) fn no_match(&self, plural_noun: &str, advice: &str) -> Html {
         let selector = format!("input[aria-label='{}']", self.label);
         let onclick = self.on_change.reform(move |_| {

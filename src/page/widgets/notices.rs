@@ -137,7 +137,7 @@ pub(crate) fn progress(cluster: &Cluster) -> Html {
     html! { <div class="notice" role="status"><p>{ text }</p>{ start_over() }</div> }
 }
 
-/// Renders only the news of a crash, for a view that doesn't show the session's other notices.
+/// Renders only the notice about a crash, for a view that doesn't show the session's other notices.
 pub(crate) fn crash_notice(cluster: &Cluster) -> Html {
     if matches!(cluster.session.phase(), Phase::Failed(_)) {
         return progress(cluster);

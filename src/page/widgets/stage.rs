@@ -21,6 +21,7 @@ pub(crate) mod tools;
 pub(crate) mod tooltip;
 pub(crate) mod zoom;
 
+use crate::base::format::count;
 use crate::widgets::cluster::{Action, Cluster};
 use screen::{CastSource, StageOptions, text_size};
 use selection::SelectAction;
@@ -179,7 +180,7 @@ pub(crate) fn focus(canvas: &NodeRef) {
 
 fn label(cluster: &Cluster) -> String {
     let counts = |scene: &Scene| {
-        let n = |n: usize, noun: &str| if n == 1 { format!("1 {noun}") } else { format!("{n} {noun}s") };
+        let n = |n: usize, noun: &str| count(n as i64, noun);
         format!(
             "Cluster: {}, {}, {}, {}, {}",
             scene

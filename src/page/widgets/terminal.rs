@@ -136,9 +136,7 @@ pub(crate) fn terminal(cluster: &Cluster) -> Html {
             if position == Placement::Full { <h1 class="vh">{ cluster.session.title() }</h1> }
             <div role="tabpanel" id="panel" aria-labelledby="tab-terminal">
                 { header(&cluster.sender, position) }
-                <div class="tscroll" ref={cluster.prompt.scroll.clone()}>
-                    <div>{ transcript(cluster) }{ prompt_line(cluster) }{ completion_list(cluster) }</div>
-                </div>
+                { within(cluster) }
                 { shortcut_buttons(cluster) }
             </div>
         </@>

@@ -22,7 +22,7 @@ use terrarium_model::link::Question;
 use terrarium_model::playback::Player;
 use terrarium_model::route::Tab;
 use terrarium_model::stage::{Rect, Selection};
-use terrarium_model::terms::{Moment as TermMoment, Term, position_card, term, term_for_guarantee, with_lesson_terms};
+use terrarium_model::terms::{Moment, Term, position_card, term, term_for_guarantee, with_lesson_terms};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement};
 use yew::prelude::*;
@@ -287,8 +287,8 @@ impl Props {
     }
 }
 
-fn moment<'a>(player: &'a Player, selected: Option<&'a Selection>) -> TermMoment<'a> {
-    TermMoment { scene: player.scene(), now: player.now(), messages: player.flights().len(), selected }
+fn moment<'a>(player: &'a Player, selected: Option<&'a Selection>) -> Moment<'a> {
+    Moment { scene: player.scene(), now: player.now(), messages: player.flights().len(), selected }
 }
 
 fn rect_of(element: &Element) -> Rect {

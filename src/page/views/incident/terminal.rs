@@ -61,8 +61,10 @@ impl Terminal {
             prompt.set_value(&line);
             dom::focus(PROMPT_SELECTOR);
             let range = placeholder(&line).unwrap_or(line.len()..line.len());
+            // The browser counts UTF-16 code units, not bytes.
+            let utf16_offset = |offset: usize| line[..offset].encode_utf16().count() as u32;
             // This fails only for fields that aren't text.
-            let _ = prompt.set_selection_range(range.start as u32, range.end as u32);
+            let _ = prompt.set_selection_range(utf16_offset(range.start), utf16_offset(range.end));
         }
         if std::mem::take(&mut self.needs_scroll) {
             // Long output starts at its top, where a table has its headings.

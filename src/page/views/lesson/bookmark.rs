@@ -1,6 +1,6 @@
 //! Remembers where the user is in each recent lesson, so that a reload or the Back button returns there.
 //!
-//! A learner's place stays in the browser. A presenter's lasts only as long as the tab, so the next class starts fresh.
+//! A learner's bookmark stays in the browser. A presenter's lasts only as long as the tab, so the next class starts fresh.
 
 use super::moves::LogEntry;
 use crate::base::SimTime;
@@ -17,7 +17,7 @@ const MAX_BOOKMARKS: usize = 20;
 /// Every step, in order.
 pub(super) const STEPS: [Step; 6] = [Step::SetUp, Step::Bet, Step::Run, Step::Look, Step::Why, Step::Task];
 
-/// A place in a lesson. Most fields are those of [`super::Learner`].
+/// Where the user is in a lesson. Most fields are those of [`super::Learner`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Bookmark {
@@ -58,7 +58,7 @@ impl Bookmark {
         Self { slide: Some(Slide { step: Step::Why, reasons: usize::MAX }), ..Self::default() }
     }
 
-    /// Returns the place in a lesson, unless it belongs to a run with another seed or text.
+    /// Returns a lesson's bookmark, unless it belongs to a run with another seed or text.
     pub(super) fn load(id: &str, seed: Option<u64>, is_presented: bool, homework: Option<u32>) -> Option<Self> {
         let bookmark = load_all(is_presented, homework).into_iter().find(|bookmark| bookmark.id == id)?;
         let is_same_text = bookmark.version.is_none() || bookmark.version == custom_lessons::version(id);

@@ -94,7 +94,7 @@ pub(crate) struct Learner {
     pub(super) shows_answer: bool,
     /// The paragraph of the setup that's on the slide.
     pub(super) paragraph: usize,
-    /// The place whose moment and slide to restore once the lesson is open.
+    /// The bookmark whose moment and slide to restore once the lesson is open.
     bookmark_to_restore: Option<Bookmark>,
     /// Whether the user prefers reduced motion, which turns a run into a few still pictures.
     pub(crate) reduced_motion: bool,
@@ -112,7 +112,7 @@ pub(crate) struct Learner {
     pub(super) pending_step: Option<Step>,
     /// Whether the lesson has a preview that matches where it opens.
     pub(super) has_preview: bool,
-    /// The place that was stored last.
+    /// The bookmark that was stored last.
     bookmark: Bookmark,
 }
 
@@ -196,7 +196,7 @@ impl Learner {
         exam.seed(id)
     }
 
-    /// Whether to return to a stored place, given the step in the URL. Without a step, only an unfinished lesson
+    /// Whether to return to a stored bookmark, given the step in the URL. Without a step, only an unfinished lesson
     /// resumes, and a presentation starts at its first slide.
     fn should_resume(&self, bookmark: &Bookmark, requested: Option<Step>) -> bool {
         let is_due = self.progress.due(today()).contains(&&*bookmark.id);
@@ -233,7 +233,7 @@ impl Learner {
         }
     }
 
-    /// Stores the learner's place if it has changed, and returns the step for the page's URL.
+    /// Stores the learner's bookmark if it has changed, and returns the step for the page's URL.
     pub(crate) fn save_bookmark(&mut self, session: &Session, is_presented: bool) -> Option<String> {
         let Self {
             step, reached, prediction, check_answer, confidence, furthest_tour_step, hints, shows_answer, ..

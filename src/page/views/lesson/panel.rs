@@ -4,6 +4,7 @@ use super::explain::{RealKafka, explain, verdict};
 use super::watch;
 use super::{Learner, LearnerAction, assessment, bookmark, challenge, is_run_finished, preview};
 use super::{LessonView, Msg};
+use crate::base::format::count;
 use crate::browser::icons::icon;
 use crate::session::Phase;
 use crate::store::custom_lessons;
@@ -259,7 +260,7 @@ fn choices(ctx: &Context<LessonView>, lesson: &ResolvedLesson, learner: &Learner
     html! { <div class={classes!("choices", is_wrong.then_some("mistaken"))} role="radiogroup" aria-label="Answers" onkeydown={arrow_key_handler()}>{ for options }</div> }
 }
 
-/// The option at position `position` on screen.
+/// The option at `position` on screen.
 pub(super) fn choice(
     ctx: &Context<LessonView>,
     position: usize,
@@ -375,7 +376,7 @@ fn footer(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson)
         Step::SetUp if kind.is_some() || lesson.asks_why => next(with_arrow("See the question"), false),
         Step::SetUp => {
             let minutes = custom_lessons::heading(&lesson.id).map_or(0, |(_, minutes)| minutes);
-            html! { <>{ next(with_arrow("Make a prediction"), false) }<span>{ format!("{minutes} minutes") }</span></> }
+            html! { <>{ next(with_arrow("Make a prediction"), false) }<span>{ count(i64::from(minutes), "minute") }</span></> }
         }
         Step::Bet if kind == Some(ItemKind::Design) => {
             next(with_arrow("Submit and run"), !view.cluster.session.is_lesson_open())

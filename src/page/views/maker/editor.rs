@@ -195,10 +195,14 @@ impl Maker {
             }
             MakerAction::SelectCommand(index) => self.selected_command = Some(index),
             MakerAction::StartPhase(phase) => {
-                self.selected_command.into_iter().for_each(|index| self.draft.begin(phase, index))
+                if let Some(index) = self.selected_command {
+                    self.draft.begin(phase, index);
+                }
             }
             MakerAction::RemoveCommand => {
-                self.selected_command.into_iter().for_each(|index| self.draft.remove_command(index))
+                if let Some(index) = self.selected_command {
+                    self.draft.remove_command(index);
+                }
             }
             MakerAction::AddCommand(line) => self.add_command(line),
             MakerAction::EditCommand(line) => {

@@ -1,6 +1,7 @@
 //! The Teach page's buttons, fields, and containers.
 
 use super::{Field, Msg, Teach};
+use crate::widgets::dialog::add_form::input_value;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
@@ -49,9 +50,7 @@ impl Teach {
     /// Renders a link, and the button that copies it.
     pub(super) fn link_field(&self, label: &'static str, action: &str, link: &str) -> Html {
         let onclick = |event: MouseEvent| event.target_unchecked_into::<HtmlInputElement>().select();
-        let oncopy = self
-            .send
-            .reform(|event: Event| Msg::CopiedFromField(event.target_unchecked_into::<HtmlInputElement>().value()));
+        let oncopy = self.send.reform(|event: Event| Msg::CopiedFromField(input_value(event.target())));
         let field = html! {
             <input readonly=true aria-label={label} placeholder="Your link appears here" value={link.to_owned()} {onclick} {oncopy} />
         };

@@ -37,7 +37,7 @@ impl PartCache {
 
     /// Invalidates every part, as after a user action.
     pub(crate) fn invalidate_all(&mut self) {
-        for version in self.versions.iter_mut() {
+        for version in &mut self.versions {
             *version += 1;
         }
     }
@@ -64,10 +64,10 @@ impl PartCache {
 
 /// Wraps `html` so that Yew skips diffing it until `version` changes.
 pub(crate) fn memoized(version: u64, html: &Html) -> Html {
-    html! { <Kept {version} html={html.clone()} /> }
+    html! { <Memoized {version} html={html.clone()} /> }
 }
 
-/// Props that are compared only by their version, `made`.
+/// Props that are compared only by their version.
 #[derive(Properties)]
 struct Props {
     version: u64,
@@ -80,7 +80,7 @@ impl PartialEq for Props {
     }
 }
 
-#[function_component(Kept)]
-fn kept(props: &Props) -> Html {
+#[function_component(Memoized)]
+fn memoized_html(props: &Props) -> Html {
     props.html.clone()
 }

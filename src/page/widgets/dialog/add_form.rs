@@ -27,8 +27,8 @@ pub(crate) struct Props {
     pub(crate) close: Callback<()>,
 }
 
-#[function_component(Compose)]
-pub(crate) fn compose(props: &Props) -> Html {
+#[function_component(AddForm)]
+pub(crate) fn add_form(props: &Props) -> Html {
     let drafts = use_state(|| props.drafts.clone());
     let chosen = use_state(|| 0_usize);
     // A command that was submitted before the worker had validated it.

@@ -2,14 +2,13 @@
 //!
 //! Every change runs a command: either `kafka-configs.sh` or a restart of the client.
 
+use super::add_form::input_value;
 use crate::base::{Sort, SortedMap};
 use crate::widgets::dialog;
 use std::rc::Rc;
 use std::sync::Arc;
 use terrarium_model::forms::{ConfigCatalog, KnownConfig, Owner, Settings, Verdict};
 use terrarium_model::link::Question;
-use wasm_bindgen::JsCast;
-use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 #[derive(Properties, PartialEq)]
@@ -61,7 +60,7 @@ pub(crate) fn configs(props: &Props) -> Html {
     let current = props.settings.as_deref().filter(|settings| settings.owner == props.owner).unwrap_or(&empty);
     let search = {
         let filter = filter.clone();
-        Callback::from(move |event: InputEvent| filter.set(input_value(&event)))
+        Callback::from(move |event: InputEvent| filter.set(input_value(event.target())))
     };
     let catalogs = props.catalog.iter().filter(|catalog| catalog.owner == props.owner);
     let matches_filter = |config: &&KnownConfig| config.name.contains(filter.trim());
@@ -131,7 +130,7 @@ fn row(props: &Props, current: &Settings, config: &KnownConfig, edited: &Edited,
         let (edited, name, choices) = (edited.clone(), name.to_owned(), choices(config));
         Callback::from(move |event: InputEvent| {
             // Kafka needs a class's package too.
-            let typed = input_value(&event);
+            let typed = input_value(event.target());
             let class = choices.iter().find(|choice| choice.ends_with(&format!(".{typed}")));
             edited.set(Some((name.clone(), class.cloned().unwrap_or(typed))));
         })
@@ -195,9 +194,4 @@ fn describe(config: &KnownConfig, inherited: Option<&(Arc<str>, Arc<str>)>, read
     parts.extend(read_only_reason.map(str::to_owned));
     parts.push(config.meaning.as_deref().unwrap_or("stored, but not simulated yet").to_owned());
     parts.join(" · ")
-}
-
-fn input_value(event: &InputEvent) -> String {
-    let input = event.target().and_then(|t| t.dyn_into::<HtmlInputElement>().ok());
-    input.map(|i| i.value()).unwrap_or_default()
 }

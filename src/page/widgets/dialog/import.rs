@@ -66,12 +66,12 @@ impl ConfigInput {
 }
 
 thread_local! {
-    static BROUGHT: RefCell<ConfigInput> = RefCell::new(ConfigInput::load());
+    static INPUT: RefCell<ConfigInput> = RefCell::new(ConfigInput::load());
 }
 
 /// Changes the input, and stores it in the browser tab.
 fn edit(change: impl FnOnce(&mut ConfigInput)) {
-    BROUGHT.with_borrow_mut(|input| {
+    INPUT.with_borrow_mut(|input| {
         change(input);
         if input.text.len() > MAX_STORED_BYTES {
             return tab_storage::remove(STORAGE_KEY);
@@ -107,7 +107,7 @@ pub(crate) fn read(file: gloo::file::File, shell: &Shell) {
 /// Opens the cluster in a file that was already read.
 pub(crate) fn open_text(name: String, text: String, shell: &Shell) {
     let replaced =
-        BROUGHT.with_borrow(|input| (input.is_edited && !input.text.trim().is_empty()).then(|| input.clone()));
+        INPUT.with_borrow(|input| (input.is_edited && !input.text.trim().is_empty()).then(|| input.clone()));
     set_input(name, text, true);
     shell.open(OpenRequest::Import);
     if let Some(replaced) = replaced {
@@ -126,13 +126,13 @@ pub(crate) fn paste(text: String, shell: &Shell) {
 
 /// Returns whether the dialog still has the output of `--describe` that a cluster was opened from.
 pub(crate) fn has_describe_output() -> bool {
-    BROUGHT.with_borrow(|input| input.is_describe_output && input.opened_script.is_some())
+    INPUT.with_borrow(|input| input.is_describe_output && input.opened_script.is_some())
 }
 
 pub(super) fn dialog(cluster: &Cluster) -> Html {
     let shell = cluster.shell.clone();
     let file = Callback::from(move |file| read(file, &shell));
-    let (version, close) = (BROUGHT.with_borrow(|input| input.version), cluster.sender.callback(|()| Action::Close));
+    let (version, close) = (INPUT.with_borrow(|input| input.version), cluster.sender.callback(|()| Action::Close));
     html! { <Import session={cluster.session.clone()} setup={cluster.session.setup()} shell={cluster.shell.clone()} {version} {file} {close} /> }
 }
 
@@ -161,7 +161,7 @@ fn open(session: &Session, script: &str) {
 fn outage_opener(props: &Props, error: UseStateSetter<Option<String>>) -> Callback<Outage> {
     let (session, close) = (props.session.clone(), props.close.clone());
     Callback::from(move |outage| {
-        let ConfigInput { name, text, racks, .. } = BROUGHT.with_borrow(ConfigInput::clone);
+        let ConfigInput { name, text, racks, .. } = INPUT.with_borrow(ConfigInput::clone);
         let (opener, close, error) = (session.clone(), close.clone(), error.clone());
         session.parse(Parse::Described { name, text, racks, outage: Some(outage) }, move |parsed| match parsed {
             Parsed::Described { report: Ok(ConfigReport { script: Some(script), .. }), .. } => {
@@ -181,7 +181,7 @@ fn catch_up_button(props: &Props) -> Html {
     let (session, shell, close) = (props.session.clone(), props.shell.clone(), props.close.clone());
     let onclick = move |_| {
         let (shell, close) = (shell.clone(), close.clone());
-        session.parse(Parse::Cluster(BROUGHT.with_borrow(|input| input.text.clone())), move |parsed| {
+        session.parse(Parse::Cluster(INPUT.with_borrow(|input| input.text.clone())), move |parsed| {
             if let Parsed::Cluster(numbers) = parsed {
                 close.emit(());
                 shell.inboxes.experiments.send(numbers.ok());
@@ -195,7 +195,7 @@ fn catch_up_button(props: &Props) -> Html {
 #[function_component(Import)]
 fn import(props: &Props) -> Html {
     let (rerender, field, gutter) = (use_force_update(), use_node_ref(), use_node_ref());
-    let current = BROUGHT.with_borrow(ConfigInput::clone);
+    let current = INPUT.with_borrow(ConfigInput::clone);
     let name = if current.name.is_empty() { PASTED_NAME.into() } else { current.name.clone() };
     let is_client = FileKind::of(&name, &current.text) == FileKind::Client;
     let cluster = props.setup.as_ref().filter(|_| is_client).map(|setup| setup.script.clone());
@@ -234,7 +234,7 @@ fn import(props: &Props) -> Html {
     {
         let (session, script) = (props.session.clone(), script.clone());
         use_effect_with((props.version, is_client, is_current), move |_| {
-            let should_open = is_current && BROUGHT.with_borrow_mut(|input| std::mem::take(&mut input.should_open));
+            let should_open = is_current && INPUT.with_borrow_mut(|input| std::mem::take(&mut input.should_open));
             match script {
                 Some(script) if should_open => open(&session, &script),
                 _ if is_client => session.request_setup(),
@@ -247,7 +247,7 @@ fn import(props: &Props) -> Html {
         let text = event.target_unchecked_into::<HtmlTextAreaElement>().value();
         // The new text may be a different kind of file than the name suggests.
         let is_same = |input: &ConfigInput| FileKind::of_text(&input.text) == FileKind::of_text(&text);
-        let name = BROUGHT.with_borrow(|input| if is_same(input) { input.name.clone() } else { PASTED_NAME.into() });
+        let name = INPUT.with_borrow(|input| if is_same(input) { input.name.clone() } else { PASTED_NAME.into() });
         set_input(name, text, false);
         rerender.force_update();
     });
@@ -308,7 +308,7 @@ fn import(props: &Props) -> Html {
     let can_cancel = to_open.is_some();
     let main_action = Callback::from(move |_: MouseEvent| {
         close.emit(());
-        for script in to_open.iter() {
+        if let Some(script) = &to_open {
             open(&session, script);
         }
     });
@@ -322,7 +322,7 @@ fn import(props: &Props) -> Html {
     dialog::frame("Import a cluster", props.close.clone(), body, buttons)
 }
 
-/// Renders a text's line numbers, and marks the `invalid_lines` ones.
+/// Renders a text's line numbers, and marks the invalid ones.
 fn line_numbers(text: &str, invalid_lines: &SortedSet<u32>) -> Html {
     let (mut parts, mut plain) = (Vec::new(), String::new());
     for line in 1..=text.split('\n').count() as u32 {
@@ -372,7 +372,11 @@ fn finding_item(warning: &ConfigFinding, field: &NodeRef) -> Html {
 /// A button that selects `line` in a text area.
 pub(super) fn line_button(label: String, line: u32, field: &NodeRef) -> Html {
     let field = field.clone();
-    let show = move |_| field.cast().into_iter().for_each(|field| select_line(&field, line));
+    let show = move |_| {
+        if let Some(field) = field.cast::<HtmlTextAreaElement>() {
+            select_line(&field, line);
+        }
+    };
     html! { <button class="at" title="Show this line" onclick={show}>{ label }</button> }
 }
 

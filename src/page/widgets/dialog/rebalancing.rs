@@ -10,16 +10,19 @@ use std::fmt::Write as _;
 use terrarium_model::route::Dialog;
 use yew::prelude::*;
 
-/// The chart's width, the height of a partition's row, and the width of the labels on the left.
+/// The chart's width.
 const WIDTH: f64 = 640.0;
 
+/// The height of a partition's row.
 const ROW_HEIGHT: f64 = 16.0;
 
+/// The width of the labels on the left.
 const LABEL_WIDTH: f64 = 70.0;
 
-/// How many seconds to show before the change, and after the last group has settled.
+/// How many seconds to show before the change.
 const SECONDS_BEFORE: f64 = 1.0;
 
+/// How many seconds to show after the last group has settled.
 const SECONDS_AFTER: f64 = 2.0;
 
 /// The number of consumer colors.

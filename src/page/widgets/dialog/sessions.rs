@@ -1,5 +1,6 @@
 //! The Sessions dialog: saves, opens, renames, removes, imports, and exports sessions.
 
+use crate::base::format::count;
 use crate::session::host::persistent_storage;
 use crate::widgets::cluster::{Action, Cluster, OpenRequest, Sender};
 use crate::widgets::dialog;
@@ -40,7 +41,7 @@ pub(crate) fn sessions(cluster: &Cluster) -> Html {
             if let Some(error) = error { <p class="bad" role="alert">{ format!("That didn’t work: {error}.") }</p> }
             if saves.is_empty() { <p class="empty">{ "No other saved sessions yet." }</p> } else { <ul>{ for saves.iter().map(|saves| save_row(&cluster.sender, saves)) }</ul> }
             <p class="q">
-                if !saves.is_empty() { { format!("{} saved ({}). ", session_count(saves.len()), format_bytes(size)) } }
+                if !saves.is_empty() { { format!("{} saved ({}). ", count(saves.len() as i64, "session"), format_bytes(size)) } }
                 { durability_text(cluster) }
             </p>
         </div>
@@ -82,7 +83,7 @@ fn save_row(sender: &Sender, save: &SavedSessionEntry) -> Html {
     let description = match save.at {
         Some(at) => {
             let (seconds, size) = (at.0 as f64 / 1e6, format_bytes(save.size));
-            let commands = if save.commands == 1 { "1 command".into() } else { format!("{} commands", save.commands) };
+            let commands = count(i64::from(save.commands), "command");
             format!("{seconds:.1} s, {commands}, {size}{origin}")
         }
         None => format!("this version can’t read it, {}", format_bytes(save.size)),
@@ -129,10 +130,6 @@ fn prompt_for_title(
         let title = gloo::dialogs::prompt(message, Some(&old_title))?.trim().to_owned();
         (!title.is_empty()).then(|| Action::Saves(action(title)))
     })
-}
-
-fn session_count(n: usize) -> String {
-    if n == 1 { "1 session".into() } else { format!("{n} sessions") }
 }
 
 fn format_bytes(n: u64) -> String {

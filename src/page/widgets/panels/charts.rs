@@ -7,9 +7,10 @@ use terrarium_model::metrics::{Axes, Chart};
 use terrarium_model::picture::Color;
 use yew::prelude::*;
 
-/// A chart's minimum width before the columns wrap, and the space between columns.
+/// A chart's minimum width before the columns wrap.
 const MIN_CHART_WIDTH: f64 = 200.0;
 
+/// The space between columns.
 const GAP: f64 = 16.0;
 
 #[derive(Clone, PartialEq)]

@@ -391,12 +391,14 @@ fn reset(props: &ResetProps) -> Html {
 
 /// Renders the output of the last command for this group.
 fn last_output(cluster: &Cluster, group: &str) -> Html {
+    // The buttons quote the name if it needs that, and then it can contain spaces.
+    let argument = format!(" {} ", quoted(group));
     let is_for_group = |line: &str| {
         let mut words = line.split_whitespace();
         words
             .next()
             .is_some_and(|tool| matches!(tool.trim_end_matches(".sh"), "kafka-consumer-groups" | "kafka-share-groups"))
-            && words.any(|word| word == group)
+            && (words.any(|word| word == group) || format!("{line} ").contains(&argument))
     };
     let entries = cluster.session.terminal_entries();
     let Some(last) = entries.iter().rev().find(|entry| is_for_group(&entry.line)) else { return Html::default() };

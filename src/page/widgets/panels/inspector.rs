@@ -64,12 +64,10 @@ pub(crate) fn inspector(cluster: &Cluster) -> Html {
 
 /// Renders the last event that involved the selection, with a link to its moment.
 fn last_change(sender: &Sender, mark: &Mark) -> Html {
-    let at = mark.at;
-    let seek = sender.callback(move |_| PlaybackAction::Seek(at));
     html! {
         <section class="sec">
             <h3>{ "Last change" }</h3>
-            <p class="change"><button class="link mono" onclick={seek} title="Go to this moment">{ format!("{:.3} s", at.0 as f64 / 1e6) }</button>{ " " }{ &mark.text }</p>
+            <p class="change">{ moment_link(sender, mark.at) }{ " " }{ &mark.text }</p>
         </section>
     }
 }
@@ -79,7 +77,7 @@ fn message(cluster: &Cluster, selected: &Selection) -> Html {
     let Selection::Packet(id) = selected else { return Html::default() };
     let dissection = cluster.session.dissection().filter(|it| it.id == id.0);
     let inspect = cluster.sender.callback(|id| SelectAction::Select(Selection::Packet(id)));
-    html! { if let Some(it) = dissection { <Bytes dissection={it} {inspect} /> } }
+    html! { if let Some(dissection) = dissection { <Bytes {dissection} {inspect} /> } }
 }
 
 /// Renders the buttons that open the selection's configs or its related tab.
@@ -212,12 +210,12 @@ fn record(cluster: &Cluster, (tp, offset): &(TopicPartition, i64)) -> Html {
             <h2 class="ttl"><span class={format!("part p{}", tp.partition.rem_euclid(8))}>{ format!("P{}", tp.partition) }</span>
                 <span>{ format!("{tp} at {offset}") }</span></h2>
             <button class="btn line" onclick={back}>{ "Back" }</button>
-            if let Some(it) = record {
-                if it.rows.is_empty() { <p class="lead">{ "This record isn’t in the leader’s log." }</p> }
-                <dl class="kv">{ for it.rows.iter().map(row) }</dl>
-                { pairs("Replicas", &it.replicas) }
-                { pairs("Groups", &it.groups) }
-                { it.written.map(|id| causes_section(cluster, id)) }
+            if let Some(record) = record {
+                if record.rows.is_empty() { <p class="lead">{ "This record isn’t in the leader’s log." }</p> }
+                <dl class="kv">{ for record.rows.iter().map(row) }</dl>
+                { pairs("Replicas", &record.replicas) }
+                { pairs("Groups", &record.groups) }
+                { record.written.map(|id| causes_section(cluster, id)) }
             }
         </>
     }

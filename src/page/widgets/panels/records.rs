@@ -1,13 +1,13 @@
 //! The Records tab: browses the leader's log, and sends a record through a producer.
 
 use crate::base::TopicPartition;
+use crate::widgets::dialog::add_form::input_value;
 use crate::widgets::terms::link_terms;
 use std::rc::Rc;
 use std::sync::Arc;
 use terrarium_model::inspector::{BrowsedRecord, Format, From, Query, Records, SegmentView, format_bytes, send_line};
 use terrarium_model::text::quoted;
-use wasm_bindgen::JsCast;
-use web_sys::{EventTarget, HtmlInputElement, HtmlSelectElement};
+use web_sys::{HtmlInputElement, HtmlSelectElement};
 use yew::prelude::*;
 
 #[derive(Properties, PartialEq)]
@@ -89,7 +89,7 @@ pub(crate) fn browser(props: &Props) -> Html {
                 <label>{ "Contains" }<input type="search" aria-label="Contains text in the key, value, or headers" value={(*filter).clone()} oninput={set_filter} /></label>
                 <div class="seg" role="group" aria-label="Format">{ for format_buttons }</div>
             </div>
-            <Sender tp={tp.clone()} producers={props.producers.clone()} new_producer_name={props.new_producer_name.clone()} send={props.send.clone()} />
+            <SendForm tp={tp.clone()} producers={props.producers.clone()} new_producer_name={props.new_producer_name.clone()} send={props.send.clone()} />
             { props.records.as_ref().map(|records| table(records, *format, &tp, &props.inspect)) }
         </div>
     }
@@ -101,14 +101,6 @@ fn parse_start(from: &(String, String)) -> From {
         "offset" => From::Offset(number),
         "time" => From::Timestamp(number),
         _ => From::Latest,
-    }
-}
-
-fn input_value(target: Option<EventTarget>) -> String {
-    let Some(target) = target else { return String::new() };
-    match target.dyn_into::<HtmlInputElement>() {
-        Ok(input) => input.value(),
-        Err(other) => other.dyn_into::<HtmlSelectElement>().map(|select| select.value()).unwrap_or_default(),
     }
 }
 
@@ -188,7 +180,7 @@ fn segment_list(records: &Records) -> Html {
 }
 
 #[derive(Properties, PartialEq)]
-struct SenderProps {
+struct SendFormProps {
     tp: TopicPartition,
     producers: Vec<Arc<str>>,
     new_producer_name: String,
@@ -196,8 +188,8 @@ struct SenderProps {
 }
 
 /// The form that sends a record through a producer.
-#[function_component(Sender)]
-fn sender(props: &SenderProps) -> Html {
+#[function_component(SendForm)]
+fn send_form(props: &SendFormProps) -> Html {
     let [producer, key, body] = [use_node_ref(), use_node_ref(), use_node_ref()];
     if props.producers.is_empty() {
         let line = format!("producer {} --topic {}", props.new_producer_name, quoted(&props.tp.topic));

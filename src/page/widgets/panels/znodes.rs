@@ -8,9 +8,10 @@ use terrarium_model::playback::Player;
 use terrarium_model::scene::{BrokerView, EnsembleView, Process, Scene, ZnodeWrite, is_recent};
 use yew::prelude::*;
 
-/// The maximum number of sessions to list, and of a znode's watchers to name.
+/// The maximum number of sessions to list.
 const MAX_SESSIONS: usize = 12;
 
+/// The maximum number of a znode's watchers to name.
 const MAX_NAMED_WATCHERS: usize = 4;
 
 pub(crate) fn znodes(cluster: &Cluster) -> Html {

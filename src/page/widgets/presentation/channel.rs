@@ -62,7 +62,9 @@ impl NotesChannel {
             let data = event.dyn_ref::<MessageEvent>().map(MessageEvent::data);
             // Ignore messages that don't decode, because the other window may be a different version.
             let message = data.and_then(|data| decode(&js_sys::Uint8Array::new(&data).to_vec()));
-            message.into_iter().for_each(&on_message);
+            if let Some(message) = message {
+                on_message(message);
+            }
         };
         Some(Self { _listener: EventListener::new(&channel, "message", handle_event), channel })
     }

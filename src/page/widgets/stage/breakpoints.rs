@@ -58,7 +58,7 @@ pub(crate) fn dialog(cluster: &Cluster) -> Html {
         <div class="inquiry">
             <h3>{ "Stop when" }</h3>
             <div>{ for PRESETS.into_iter().chain(custom.map(|text| (text.as_str(), text.as_str()))).map(checkbox) }</div>
-            <Own run={cluster.sender.callback(Action::RunCommand)} />
+            <CustomCondition run={cluster.sender.callback(Action::RunCommand)} />
             if let Some(rejection) = rejection { <p class="bad" role="alert">{ rejection.message }</p> }
             <p class="q">
                 { "For example: " }<code>{ "key alice is read" }</code>{ ", " }<code>{ "leader changes orders-0" }</code>{ ", or " }
@@ -78,7 +78,7 @@ struct Props {
 }
 
 /// The field for a custom condition.
-#[function_component(Own)]
+#[function_component(CustomCondition)]
 fn custom_condition(props: &Props) -> Html {
     let text = use_state(String::new);
     let (setter, line) = (text.setter(), format!("break when {}", *text));

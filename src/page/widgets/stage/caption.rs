@@ -116,8 +116,7 @@ pub(crate) fn tone_class(tone: Tone) -> &'static str {
 fn summary(subject: &Subject, scene: &Scene) -> String {
     let count = |n: i64, noun: &str| match n {
         0 => format!("no {noun}s"),
-        1 => format!("1 {noun}"),
-        n => format!("{n} {noun}s"),
+        n => crate::base::format::count(n, noun),
     };
     match subject {
         Subject::Partition(tp) => match scene.partitions.get(tp).and_then(|partition| partition.leader) {

@@ -80,12 +80,16 @@ impl Damage {
     fn mark(&mut self, op: &Op) {
         let mut mark = |area: Rect| {
             let (rows, columns) = self.cells(area);
-            for row in self.rows[rows].iter_mut() {
+            for row in &mut self.rows[rows] {
                 *row |= columns;
             }
         };
         match segment_bounds(op) {
-            Some(pieces) => pieces.for_each(mark),
+            Some(pieces) => {
+                for piece in pieces {
+                    mark(piece);
+                }
+            }
             None => mark(op.bounds()),
         }
     }

@@ -21,11 +21,12 @@ use wasm_bindgen::closure::Closure;
 use web_sys::{Blob, BlobEvent, MediaRecorder, MediaRecorderOptions};
 use yew::prelude::*;
 
-/// The size of a frame in the picture's units, and the height of the caption at its bottom.
+/// A frame's width, in the picture's units.
 const WIDTH: f64 = 1120.0;
 
 const HEIGHT: f64 = 630.0;
 
+/// The height of the caption at the bottom of a frame.
 const CAPTION_HEIGHT: f64 = 74.0;
 
 const PNG_PIXELS: (u32, u32) = (1920, 1080);
@@ -36,9 +37,10 @@ const VIDEO_PIXELS: (u32, u32) = (1280, 720);
 const FORMATS: [(&str, &str); 4] =
     [("video/mp4;codecs=avc1", "mp4"), ("video/webm;codecs=vp8", "webm"), ("video/webm", "webm"), ("video/mp4", "mp4")];
 
-/// How long a video without a tour is, and how long a video rests on its last frame, in milliseconds.
+/// The length of a video without a tour.
 const CLIP_MS: f64 = 15_000.0;
 
+/// How long a video rests on its last frame.
 const LAST_FRAME_MS: f64 = 1_500.0;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -92,7 +92,11 @@ pub(crate) fn popup(
     let style =
         format!("left: {x:.0}px; top: {y:.0}px; width: {width:.0}px; max-height: calc(100dvh - {:.0}px)", y + 8.0);
     let (close, escape) = (close.reform(drop::<MouseEvent>), close);
-    let onkeydown = move |event: KeyboardEvent| handle_key(&event, &canvas).into_iter().for_each(|()| escape.emit(()));
+    let onkeydown = move |event: KeyboardEvent| {
+        if handle_key(&event, &canvas).is_some() {
+            escape.emit(());
+        }
+    };
     html! {
         <>
             <div class="shade" onclick={close} oncontextmenu={Callback::from(|e: MouseEvent| e.prevent_default())}></div>

@@ -16,9 +16,10 @@ use yew::prelude::*;
 
 const POSITIONS_PER_SEGMENT: f64 = 1_000.0;
 
-/// The width of an action's mark, and roughly that of the play bar's other controls, in CSS pixels.
+/// The width of an action's mark, in CSS pixels.
 const MARK_WIDTH: f64 = 24.0;
 
+/// The approximate width of the play bar's other controls, in CSS pixels.
 const CONTROLS_WIDTH: f64 = 760.0;
 
 /// The play bar, with `extra` at its right end.

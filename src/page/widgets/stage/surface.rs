@@ -29,7 +29,6 @@ impl Surface {
         Some(Self { canvas, pen, picture: Picture::default(), frame: None, is_patched: false })
     }
 
-    /// The canvas.
     pub(crate) fn canvas(&self) -> &HtmlCanvasElement {
         &self.canvas
     }
@@ -45,7 +44,7 @@ impl Surface {
         self.frame = None;
     }
 
-    /// Paints a picture at `scale` device pixels per unit. While it's `is_moving`, only the parts that changed are repainted.
+    /// Paints a picture at `scale` device pixels per unit. With `is_moving`, only the parts that changed are repainted.
     /// Clipping can change the antialiasing, so a picture at rest is always painted whole.
     pub(crate) fn paint(&mut self, picture: Picture, (width, height): (u32, u32), scale: f64, is_moving: bool) {
         let is_same_frame = self.frame.replace((width, height, scale)) == Some((width, height, scale));
@@ -65,7 +64,7 @@ impl Surface {
         ctx.save();
         if let Some(damage) = &damage {
             ctx.begin_path();
-            for area in damage.areas().iter() {
+            for area in damage.areas() {
                 ctx.rect(area.x, area.y, area.w, area.h);
             }
             ctx.clip();
@@ -243,7 +242,11 @@ fn trace_path(ctx: &CanvasRenderingContext2d, shape: &Shape) -> Result<(), JsVal
             ctx.close_path();
         }
         Shape::Circle((x, y), radius) => ctx.arc(*x, *y, *radius, 0.0, TAU)?,
-        Shape::Line(points) => points.iter().for_each(|(x, y)| ctx.line_to(*x, *y)),
+        Shape::Line(points) => {
+            for (x, y) in points {
+                ctx.line_to(*x, *y);
+            }
+        }
         Shape::Segments(segments) => {
             for [from, to] in segments {
                 ctx.move_to(from.0, from.1);

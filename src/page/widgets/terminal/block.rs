@@ -78,8 +78,7 @@ fn render_output(entry: &TerminalEntry, output: String) -> Html {
     match &entry.result {
         None if output.is_empty() && entry.input_lines.is_empty() => html! { <pre class="out q">{ "…" }</pre> },
         _ if output.trim().is_empty() => Html::default(),
-        None => output_block(&output, html! { { output.trim_end() } }),
-        Some(Ok(_)) => output_block(&output, html! { { output.trim_end() } }),
+        None | Some(Ok(_)) => output_block(&output, html! { { output.trim_end() } }),
         Some(Err(rejection)) => {
             let column = rejection.column.map(|column| " ".repeat(column.saturating_sub(1) as usize + 2) + "^");
             html! { <>{ column.map(|caret| html! { <pre class="caret" aria-hidden="true">{ caret }</pre> }) }{ render_rejection(entry, rejection) }</> }

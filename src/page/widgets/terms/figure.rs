@@ -3,15 +3,15 @@
 use std::f64::consts::TAU;
 use std::sync::Arc;
 use terrarium_model::scene::{Shape, Token};
-use terrarium_model::terms::{Figure, Flag, HeartbeatFigure, MemberFigure, ReplicaFigure as ReplicaMark, Tape, Tapes};
+use terrarium_model::terms::{Figure, Flag, HeartbeatFigure, MemberFigure, ReplicaFigure, Tape, Tapes};
 use yew::prelude::*;
 
 /// The diagram's width. Its height depends on the content.
 const WIDTH: f64 = 316.0;
 
-/// The height of a log, and the distance from one log to the next.
 const LOG_HEIGHT: f64 = 20.0;
 
+/// The distance from one log to the next.
 const LOG_SPACING: f64 = 25.0;
 
 /// The height of a log that's shown alone.
@@ -142,7 +142,7 @@ pub(crate) fn shape(shape: Shape, x: f64, y: f64, r: f64) -> String {
     }
 }
 
-fn replica((n, view): (usize, &ReplicaMark)) -> Html {
+fn replica((n, view): (usize, &ReplicaFigure)) -> Html {
     let x = 2.0 + n as f64 * 52.0;
     let (class, label) = match (view.is_up, view.in_sync) {
         (_, true) => ("pip in", "in sync"),

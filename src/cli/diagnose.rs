@@ -35,10 +35,7 @@ pub(super) fn run(seed: Option<u64>, console: &mut Console<'_>) -> Status {
     console.out(&format!("{}\n{DIAGNOSE_HELP}", progress.question()));
     match Shell::new(session, console).map(|shell| progress.run(shell)) {
         Ok(()) => Status::Good,
-        Err(message) => {
-            console.err(&format!("{message}\n"));
-            Status::Wrong
-        }
+        Err(message) => console.reject(&message),
     }
 }
 
