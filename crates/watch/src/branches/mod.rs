@@ -264,7 +264,7 @@ impl Branches {
         let (scene, title) = (before.scene().clone(), before.session().title().map(str::to_owned));
         self.open_id = id;
         let track = self.open_mut();
-        for title in title.iter() {
+        if let Some(title) = &title {
             track.watch.rename(title);
         }
         let mut seek_result = track.seek_to(at);

@@ -12,7 +12,7 @@ use terrarium_model::timeline::{TimelineDelta, TimelineLog};
 pub struct Track {
     pub branch: Branch,
     pub watch: Watch,
-    /// The branch's full history. Any caller that takes a frame from `watch` must pass its chapter to this.
+    /// The branch's full history. Any caller that takes a frame from `watch` must apply its timeline delta to this.
     pub chronicle: TimelineLog,
     pub(super) undone: Vec<TimelineDelta>,
 }
@@ -51,20 +51,26 @@ impl Track {
         arrived
     }
 
-    /// Like [`Watch::continue_seek`], but also updates the chronicle.
+    /// Like [`Watch::continue_seek`], but also updates the timeline log.
     pub(super) fn continue_seek(&mut self, goal: Goal, turns: u64) -> Option<SeekResult> {
         let seek_result = self.watch.continue_seek(turns)?;
         let events = self.watch.position().events;
         match goal {
             Goal::Undo => self.undone.push(self.chronicle.cut(events)),
-            Goal::Redo => self.undone.pop().into_iter().for_each(|delta| self.chronicle.apply(delta)),
-            Goal::Unseen(_) if seek_result.tip.is_none() => drop(self.chronicle.cut(events)),
+            Goal::Redo => {
+                if let Some(delta) = self.undone.pop() {
+                    self.chronicle.apply(delta);
+                }
+            }
+            Goal::Unseen(_) if seek_result.tip.is_none() => {
+                self.chronicle.cut(events);
+            }
             _ => {}
         }
         Some(seek_result)
     }
 
-    /// Like [`Watch::command`], but also updates the chronicle.
+    /// Like [`Watch::command`], but also updates the timeline log.
     pub(crate) fn command(
         &mut self,
         line: &str,
@@ -75,7 +81,7 @@ impl Track {
             self.chronicle.cut(events);
             self.undone.clear();
         }
-        for frame in frame.iter() {
+        if let Some(frame) = &frame {
             self.chronicle.apply(frame.chapter.clone());
         }
         Ok((reply, frame, truncated_at))

@@ -85,7 +85,7 @@ impl Rerun {
         Ok(Self { change_origin: Some(Origin::Typed(before as u32)), ..Self::continuing(parent, track, fork, before) })
     }
 
-    /// Takes a clone of `parent` back to just before the command `line`, which the user typed at `what.at`.
+    /// Takes a clone of `parent` back to just before the command `line`, which the user typed at `what_if.at`.
     fn without_command(parent: &Track, what_if: &WhatIf, line: &str) -> Result<Self, String> {
         let is_target = |typed: &TypedCommand| {
             typed.at == what_if.at && typed.line.trim() == line.trim() && typed.refused.is_none()

@@ -275,7 +275,7 @@ fn commands_only_in<'a>(commands: &'a [TypedCommand], other: &[TypedCommand]) ->
         .collect()
 }
 
-/// Summarizes the result of `missing` in a few words.
+/// Summarizes the result of [`commands_only_in`] in a few words.
 fn describe_extra_commands(commands: &[TypedCommand], other: &[TypedCommand]) -> String {
     match commands_only_in(commands, other)[..] {
         [] => String::new(),

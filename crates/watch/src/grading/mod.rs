@@ -38,7 +38,7 @@ pub fn submitted_source(task: &OpenTask<'_>, learner_session: &Session) -> Optio
 }
 
 impl Grading {
-    /// Prepares to test the solution in the learner's `learner_session` session.
+    /// Prepares to test the solution in the learner's session.
     ///
     /// # Errors
     /// Returns a sentence if there's nothing to test.

@@ -70,7 +70,7 @@ pub struct Watch {
     tour_problems: Vec<Error>,
 }
 
-/// The number of snapshots in `near`. Playback is always within one of those batches.
+/// The number of snapshots in `recent_snapshots`. Playback is always within one of those batches.
 const MAX_RECENT_SNAPSHOTS: usize = 10;
 
 /// A target further ahead than this means that playback is fast-forwarding, since it wouldn't otherwise request so much
@@ -121,22 +121,21 @@ pub fn watch_within(mut session: Session, max_events: u64) -> Result<(Watch, Tim
 
 impl Watch {
     /// Runs a session's script to the end and starts watching from there, so that a scenario is already history when
-    /// the user opens it. Also returns that history as a chapter.
+    /// the user opens it. Also returns that history as a timeline delta.
     pub fn start(session: Session) -> (Self, TimelineDelta) {
         watch_within(session, u64::MAX).expect("there is no limit")
     }
 
     /// Starts watching a session whose events so far were collected in `history`. Also returns that history as a
-    /// chapter.
+    /// timeline delta.
     pub fn after(session: Session, history: HistoryCollector) -> (Self, TimelineDelta) {
         let mut observer = Observer::default();
         observer.rebuild(session.world(), history.digest);
         let mut timeline_delta = observer.recall(&history.marked_events).chapter;
         timeline_delta.marks.extend(history.recorded.marks);
-        (timeline_delta.ready, timeline_delta.writes) =
-            (history.recorded.ready, history.writes.clone().cut(EventId(0)));
+        timeline_delta.ready = history.recorded.ready;
+        timeline_delta.writes = history.writes.clone().cut(EventId(0));
         let (events, ladder) = (history.events, history.ladder);
-        let empty = (Vec::new(), Vec::new());
         let shown_until = steps_and_time(&session);
         let last_notable_at = session.world().now();
         let recording = history.recorder.map(|recorder| recorder.finish(session.world()));
@@ -147,9 +146,9 @@ impl Watch {
             events,
             ladder,
             tip: None,
-            undone: empty.0,
+            undone: Vec::new(),
             pending_seek: None,
-            recent_snapshots: empty.1,
+            recent_snapshots: Vec::new(),
             last_notable_at,
             question_snapshot: RefCell::default(),
             shown_until,
@@ -237,7 +236,7 @@ impl Watch {
         self.play_until_breakpoint(to, &mut Breakpoints::default())
     }
 
-    /// Like `go_on`, but a turn that hits a breakpoint ends the frame and counts as arriving.
+    /// Like [`Watch::play_toward`], but a turn that hits a breakpoint ends the frame and counts as arriving.
     pub fn play_until_breakpoint(&mut self, to: SimTime, breakpoints: &mut Breakpoints) -> (Option<Frame>, bool) {
         let max_span = match to.since(self.position().at) {
             distance if distance > UNWATCHED_THRESHOLD => UNWATCHED_STRIDE,
@@ -645,7 +644,7 @@ pub struct Replay {
 pub enum ReplayProgress {
     /// In progress, in thousandths.
     Part(u16),
-    /// Finished, with the full history as a chapter.
+    /// Finished, with the full history as a timeline delta.
     Whole(Box<(Watch, TimelineDelta)>),
 }
 

@@ -1,5 +1,6 @@
 //! Measures what one history has lost or given up, compared with another.
 
+use crate::base::format::serial_list;
 use crate::base::TopicPartition;
 use crate::base::reports::Unit;
 use crate::queries::effective_setting;
@@ -152,13 +153,5 @@ pub(super) fn remaining_problems(world: &World) -> Option<String> {
             _ => parts.push(format!("{count} partitions are {state}")),
         }
     }
-    (!parts.is_empty()).then(|| format!("To follow up: {}.", join_phrases(&parts)))
-}
-
-/// Joins phrases with commas and "and".
-pub(super) fn join_phrases(parts: &[String]) -> String {
-    match parts {
-        [first @ .., last] if first.len() > 1 => format!("{}, and {last}", first.join(", ")),
-        _ => parts.join(" and "),
-    }
+    (!parts.is_empty()).then(|| format!("To follow up: {}.", serial_list(&parts, "and")))
 }

@@ -5,11 +5,9 @@ use crate::base::{SimDuration, TopicPartition};
 use crate::lesson::expression_at;
 use crate::machine::Fact;
 use crate::machine::reasons::Removal;
-use crate::queries::effective_setting;
 use crate::script::{Error, Expression, Kind, Position, Value};
 use crate::sim::{TraceEvent, TraceKind, World, deployments, monitoring};
 use std::collections::VecDeque;
-use terrarium_model::forms::Owner;
 
 /// A record is late if it hasn't been processed after this many seconds.
 const LATE_AFTER_SECS: usize = 60;
@@ -179,7 +177,7 @@ impl Metric {
 }
 
 fn has_no_acks(world: &World, producer: &str) -> bool {
-    effective_setting(world, &Owner::Producer(producer.into()), "acks").as_deref() == Some("0")
+    world.upcoming_producer(producer).is_some_and(|producer| producer.config().acks == 0)
 }
 
 /// Returns how many of the records that have just reached their deadline are unprocessed.

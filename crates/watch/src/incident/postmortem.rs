@@ -1,8 +1,9 @@
 //! Compares a player's run with the best fix, with doing nothing, and with runs that leave out one action.
 
+use crate::base::format::serial_list;
 use super::OnCall;
 use super::chart::chart;
-use super::damage::{Cost, Damage, damage, duplicates, join_phrases, remaining_problems};
+use super::damage::{Cost, Damage, damage, duplicates, remaining_problems};
 use super::run::Run;
 use crate::script::{Error, Statement};
 use terrarium_model::incident::{Marker, MarkerKind, Postmortem, format_reading, format_stopwatch};
@@ -51,7 +52,7 @@ pub(super) fn failing_writes(run: &Run) -> Vec<Damage> {
 }
 
 fn describe_damage(damages: &[Damage]) -> String {
-    join_phrases(&damages.iter().map(|(_, phrase)| phrase.clone()).collect::<Vec<_>>())
+    serial_list(damages.iter().map(|(_, phrase)| phrase), "and")
 }
 
 impl OnCall {

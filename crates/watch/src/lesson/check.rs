@@ -8,7 +8,7 @@
 //! 6. The prediction is fair, and a format 2 lesson has all its parts (see `fairness`).
 //! 7. Every frame that a learner stops on proves its text (see `evidence`). These are warnings, so that a lesson that
 //!    passed once keeps passing. The course's own lessons must have no warnings.
-//! 8. All of this also holds with the alternate names (see `names`).
+//! 8. All of this also holds with the alternate names (see [`Lesson::named`]).
 
 use super::evidence::check_stops;
 use super::parts::{Choice, Lesson};
@@ -198,11 +198,15 @@ impl Lesson {
     fn check_run(&self, seed: u64, check: &mut LessonCheck) -> Vec<Error> {
         let (pictures, needs_variants, warnings) = (check.picture_check, check.needs_variants, &mut check.warnings);
         let mut recorder = (seed == 1 || !self.plan.is_empty()).then(|| self.recorder());
-        let run =
-            match self.run(seed, |session, events| recorder.iter_mut().for_each(|it| it.on_turn(session, &events))) {
-                Ok(run) => run,
-                Err(error) => return vec![error],
-            };
+        let result = self.run(seed, |session, events| {
+            if let Some(recorder) = &mut recorder {
+                recorder.on_turn(session, &events);
+            }
+        });
+        let run = match result {
+            Ok(run) => run,
+            Err(error) => return vec![error],
+        };
         if let Some(failure) = run.failure() {
             return vec![failure];
         }

@@ -1,6 +1,6 @@
 //! Parses a lesson's text.
 //!
-//! Lines that start with a lesson keyword (`parse_prediction`, `parse_option`, and so on) define its parts, and `>` starts a paragraph of
+//! Lines that start with a lesson keyword (`bet`, `option`, and so on) define its parts, and `>` starts a paragraph of
 //! the current part. Every other line belongs to the script. Script lines must keep their line numbers, so that errors
 //! point to the right line of the file.
 

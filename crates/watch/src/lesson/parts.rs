@@ -159,7 +159,7 @@ impl Lesson {
         super::parser::parse(&substitute_for_seed(text, 1))
     }
 
-    /// Parses a lesson with the alternate names for `seed` (see `names`).
+    /// Parses a lesson with the alternate names for `seed`.
     ///
     /// # Errors
     /// Returns the first problem and its position.

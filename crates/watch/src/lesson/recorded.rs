@@ -143,8 +143,10 @@ fn recorded_commands(original: &Session, with_checks: bool) -> Vec<RecordedComma
         let arrived = session.advance_within(end, 1);
         let now = session.world().now();
         let is_script_over = session.lines_are_over();
-        if session.next_line() > script_index || is_script_over {
-            running.take().into_iter().for_each(|n: usize| commands[n].finished_at = now);
+        if (session.next_line() > script_index || is_script_over)
+            && let Some(n) = running.take()
+        {
+            commands[n].finished_at = now;
         }
         // The lines that a cancellation skipped never ran.
         let canceled = session.log().iter().skip(typed_index).find(|command| cancels_script(&command.line));

@@ -82,15 +82,15 @@ impl Lesson {
         let verdicts = self.tasks.iter().flat_map(|task| {
             task.slips.iter().map(|mistake| mistake.ends.text.clone()).chain([success_predicate(task)])
         });
-        let mut judged = Vec::new();
+        let mut checked_calls = Vec::new();
         for (predicate, is_predicted) in predicted.chain(verdicts.map(|predicate| (predicate, false))) {
-            judged.extend(call_texts_in(&predicate).into_iter().map(|call| (call.to_owned(), is_predicted)));
+            checked_calls.extend(call_texts_in(&predicate).into_iter().map(|call| (call.to_owned(), is_predicted)));
         }
         let is_zero =
             |call: &String| self.tasks.iter().any(|it| success_predicate(it).contains(&format!("{call} = 0")));
         let premise = LessonContext {
-            must_be_zero: judged.iter().map(|(call, _)| call.clone()).filter(is_zero).collect(),
-            checked_calls: judged,
+            must_be_zero: checked_calls.iter().map(|(call, _)| call.clone()).filter(is_zero).collect(),
+            checked_calls,
             has_distinct_keys: self.has_distinct_keys(),
             line: self.act,
             stage: self.heading.stage.clone(),

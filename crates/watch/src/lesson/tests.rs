@@ -179,7 +179,9 @@ fn parsing_arbitrary_text_never_panics() {
         for _ in 0..=rng.below(3) {
             let at = rng.below(text.len() as u64) as usize;
             match rng.below(4) {
-                0 => drop(text.remove(at)),
+                0 => {
+                    text.remove(at);
+                }
                 1 => text.insert(at, lines[rng.below(lines.len() as u64) as usize].clone()),
                 2 => text[at] = text[at].chars().take(rng.below(40) as usize).collect(),
                 _ => text[at] = text[at].replacen(['"', '{', '<', ' '], "", 1),

@@ -1,5 +1,6 @@
 //! Lesson text with embedded expressions, such as `It waited for {lag(billing)} records.`
 
+use crate::base::format::list;
 use crate::script::{Error, Expression, Line, Position, Statement, Value};
 use crate::sim::World;
 use terrarium_model::text::format_duration;
@@ -102,14 +103,8 @@ fn parse_after_verb(verb: &str, text: &str, at: Position) -> Result<Expression, 
 fn format_value(value: &Value) -> String {
     match value {
         Value::Duration(span) => format_duration(*span),
-        Value::Set(items) | Value::Sequence(items) => match items.split_last() {
-            None => "none".into(),
-            Some((last, [])) => format_value(last),
-            Some((last, others)) => {
-                let others: Vec<String> = others.iter().map(format_value).collect();
-                format!("{} and {}", others.join(", "), format_value(last))
-            }
-        },
+        Value::Set(items) | Value::Sequence(items) if items.is_empty() => "none".into(),
+        Value::Set(items) | Value::Sequence(items) => list(items.iter().map(format_value), "and"),
         other => other.to_string(),
     }
 }

@@ -1,5 +1,6 @@
 //! Event log sentences for group coordinators.
 
+use crate::base::format::count;
 use crate::base::{TopicPartition, member_name};
 use crate::machine::reasons::Removal;
 use crate::machine::{Assigned, Fact};
@@ -42,8 +43,8 @@ pub(crate) fn group_text(fact: &Fact, actor: &str) -> Option<(Weight, String)> {
             (Notable, format!("{actor} has loaded {partition} and is now its share coordinator."))
         }
         Fact::CoordinatorLoaded { partition, groups, offsets } => {
-            let groups = if *groups == 1 { "1 group".to_owned() } else { format!("{groups} groups") };
-            let offsets = if *offsets == 1 { "1 offset".to_owned() } else { format!("{offsets} offsets") };
+            let groups = count(i64::from(*groups), "group");
+            let offsets = count(i64::from(*offsets), "offset");
             (Notable, format!("{actor} has loaded {partition} and now coordinates {groups} ({offsets})."))
         }
         Fact::CoordinatorUnloaded { partition } => {
@@ -84,7 +85,7 @@ pub(crate) fn group_text(fact: &Fact, actor: &str) -> Option<(Weight, String)> {
             (Notable, format!("{actor} starts rebalancing group {group} and waits for its members to join: {reason}."))
         }
         Fact::GroupGeneration { group, generation, protocol, leader, members } => {
-            let members = if members.len() == 1 { "1 member".to_owned() } else { format!("{} members", members.len()) };
+            let members = count(members.len() as i64, "member");
             let leader = short_member(leader);
             let text = format!(
                 "Group {group} starts generation {generation} with {members}. Its leader is {leader}, and \
@@ -137,11 +138,11 @@ fn format_offsets(offsets: &[(TopicPartition, i64)]) -> String {
 
 /// Joins up to `MAX_LISTED` items with commas and counts the rest.
 fn format_list<'a, T: std::fmt::Display + 'a>(items: impl ExactSizeIterator<Item = &'a T>) -> String {
-    let count = items.len();
+    let len = items.len();
     let shown: Vec<String> = items.take(MAX_LISTED).map(T::to_string).collect();
-    match count {
+    match len {
         0 => "nothing".into(),
-        _ if count > MAX_LISTED => format!("{} and {} more", shown.join(", "), count - MAX_LISTED),
+        _ if len > MAX_LISTED => format!("{} and {} more", shown.join(", "), len - MAX_LISTED),
         _ => shown.join(", "),
     }
 }

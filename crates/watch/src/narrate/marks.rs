@@ -18,7 +18,7 @@ use terrarium_model::stage::Selection;
 use terrarium_model::timeline::{Assignment, Leadership, Line, Mark, MarkKind, ProcessChange, TimelineDelta, Write};
 use terrarium_model::timeline::{MarkDetail, ShareEvent};
 
-/// Returns whether an event may add anything to a chapter.
+/// Returns whether an event may add anything to a timeline delta.
 pub fn is_marked(event: &TraceEvent) -> bool {
     match &event.kind {
         TraceKind::Commanded { .. } | TraceKind::Started { .. } | TraceKind::Exited => true,
@@ -49,7 +49,7 @@ pub fn is_marked(event: &TraceEvent) -> bool {
     }
 }
 
-/// Adds an event to a chapter. `line` is its sentence, and `before` has the previous state of the partitions that it
+/// Adds an event to a timeline delta. `line` is its sentence, and `before` has the previous state of the partitions that it
 /// changes.
 pub fn mark_event(
     delta: &mut TimelineDelta,
@@ -250,7 +250,18 @@ pub(crate) fn command_kind(line: &str) -> MarkKind {
         "crash" | "power-loss" => MarkKind::Crash,
         "start" | "heal" | "resume" | "repair" | "replace" => MarkKind::Repair,
         "stop" | "pause" | "cut" | "slow" | "reset" | "drop" | "delay" | "skew" | "fail" | "fill" => MarkKind::Fault,
+        "limit" if limits_bandwidth(line) => MarkKind::Fault,
+        "limit" if line.split_whitespace().nth(1) == Some("bandwidth") => MarkKind::Repair,
         _ => MarkKind::Command,
+    }
+}
+
+/// Returns whether a line sets a bandwidth limit, rather than removing one.
+fn limits_bandwidth(line: &str) -> bool {
+    let words: Vec<&str> = line.split_whitespace().collect();
+    match words[..] {
+        ["limit", "bandwidth", "brokers", limit, ..] | ["limit", "bandwidth", "broker", _, limit, ..] => limit != "none",
+        _ => false,
     }
 }
 
@@ -308,6 +319,9 @@ fn mark_detail(event: &TraceEvent, scene: &Scene) -> Option<MarkDetail> {
 }
 
 fn fault_detail(line: &str) -> Option<MarkDetail> {
+    if limits_bandwidth(line) {
+        return Some(MarkDetail::Fault { slows: true, broker: None });
+    }
     let Statement::Fault(fault) = script::Line::parse(line).ok()?.kind else { return None };
     let slows =
         matches!(fault, Fault::SlowLink { .. } | Fault::LimitLink { .. } | Fault::SlowDisk(..) | Fault::SlowCpu(..));
@@ -328,5 +342,21 @@ fn fault_target(fault: &Fault) -> Option<&LocatedNode> {
         | Fault::Disk(node, ..) => Some(node),
         Fault::Cut { to, .. } | Fault::Reset(_, to) => Some(to),
         _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_bandwidth_limit_is_a_fault_that_slows() {
+        for line in ["limit bandwidth broker 1 1Mbit", "limit bandwidth brokers 1Mbit"] {
+            assert_eq!(command_kind(line), MarkKind::Fault, "{line}");
+            assert!(matches!(fault_detail(line), Some(MarkDetail::Fault { slows: true, .. })), "{line}");
+        }
+        assert_eq!(command_kind("limit bandwidth broker 1 none"), MarkKind::Repair);
+        assert_eq!(command_kind("limit bandwidth brokers none"), MarkKind::Repair);
+        assert_eq!(command_kind("limit memory 4GB"), MarkKind::Command);
     }
 }

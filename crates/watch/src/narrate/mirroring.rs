@@ -5,7 +5,7 @@ use crate::sim::{ClusterCommand, LinkFault, NodesFault};
 use terrarium_model::timeline::Weight;
 
 /// Describes a command, as the rest of a sentence that starts with "You".
-pub(crate) fn describe_command(command: &ClusterCommand) -> String {
+pub(crate) fn describe_mirror_command(command: &ClusterCommand) -> String {
     match command {
         ClusterCommand::Mirror(name, _) => format!("started MirrorMaker {name}"),
         ClusterCommand::MirrorFile(_) => "started MirrorMaker mm2".into(),

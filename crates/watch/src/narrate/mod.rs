@@ -24,10 +24,10 @@ pub(crate) use confirmation::node_name;
 pub(crate) use groups::{group_text, member_client};
 pub(crate) use marks::{changed_partition, command_kind, mark_breach_in, registration, znode_changes};
 pub use marks::{is_marked, mark_breach, mark_event, write_of};
-pub(crate) use mirroring::describe_command as mirror_command_words;
+pub(crate) use mirroring::describe_mirror_command;
 pub(crate) use request_faults::{fired_fault, fired_text};
 pub(crate) use retention::retention_text;
-pub(crate) use streams::{describe_command as streams_command_words, streams_text};
+pub(crate) use streams::{describe_streams_command, streams_text};
 
 use crate::base::{HostId, SortedMap, TopicPartition};
 use crate::machine::Fact;

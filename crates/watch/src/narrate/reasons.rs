@@ -3,6 +3,8 @@
 //! A fact's reason is part of the trace hash, so the engine's wording is frozen. This table has the wording that users see
 //! instead. Reword the right column freely. A reason that isn't listed, such as one of Kafka's own messages, is quoted as it is.
 
+use crate::machine::reasons::Halt;
+
 /// Frozen wording and shown wording. Each `{}` on the right gets the value of the matching `{}` on the left.
 const WORDING: &[(&str, &str)] = &[
     // A broker closes a connection.
@@ -50,10 +52,6 @@ const WORDING: &[(&str, &str)] = &[
         "told of leader {} of epoch {}, but knows {} as leader of {}",
         "it was told that {} leads epoch {}, but it knows {} as the leader of epoch {}",
     ),
-    (
-        "NodeExistsException: {} still belongs to session {}",
-        "NodeExistsException: its znode still belongs to its old session, which has to expire first",
-    ),
     // Streams and Connect.
     ("it is no longer a member of its group", "it’s no longer a member of its group"),
     ("cannot create its topics and ends: {}", "exits, because it can’t create its internal topics: {}"),
@@ -64,6 +62,9 @@ const WORDING: &[(&str, &str)] = &[
 
 /// Returns the text to show for a frozen reason, without a final period.
 pub(crate) fn display_text(reason: &str) -> String {
+    if Halt::of(reason) == Some(Halt::OldSession) {
+        return "NodeExistsException: its znode still belongs to its old session, which has to expire first".into();
+    }
     let reason = reason.trim_end_matches('.');
     let Some((wording, values)) =
         WORDING.iter().find_map(|(frozen, shown)| Some((shown, match_pattern(frozen, reason)?)))
@@ -112,6 +113,16 @@ mod tests {
         assert_eq!(
             display_text("The coordinator is not aware of this member."),
             "The coordinator is not aware of this member"
+        );
+    }
+
+    #[test]
+    fn an_old_session_is_shown_without_its_id() {
+        let reason = Halt::old_session("/brokers/ids/1", 255_u64);
+        assert!(reason.starts_with("NodeExistsException: /brokers/ids/1 still belongs to session 0xff"), "it's hashed");
+        assert_eq!(
+            display_text(&reason),
+            "NodeExistsException: its znode still belongs to its old session, which has to expire first"
         );
     }
 

@@ -1,5 +1,6 @@
 //! Event log sentences for the schema registry.
 
+use crate::base::format::count;
 use crate::machine::RegistryFact;
 use terrarium_model::timeline::SchemaEvent;
 use terrarium_model::timeline::Weight;
@@ -9,7 +10,7 @@ pub(crate) fn registry_text(fact: &RegistryFact, actor: &str) -> (Weight, String
     match fact {
         RegistryFact::Loaded { versions: 0 } => (Notable, format!("{actor} is ready. It has no schemas yet.")),
         RegistryFact::Loaded { versions } => {
-            let schemas = if *versions == 1 { "1 schema".into() } else { format!("{versions} schemas") };
+            let schemas = count(i64::from(*versions), "schema");
             (Notable, format!("{actor} has loaded {schemas} from _schemas and is ready."))
         }
         RegistryFact::Registered { .. } | RegistryFact::Refused { .. } | RegistryFact::NotDeserialized { .. } => {

@@ -1,5 +1,6 @@
 //! Sentences for Kafka Streams.
 
+use crate::base::format::count;
 use crate::machine::StreamsFact;
 use crate::sim::StreamsCommand;
 use std::sync::Arc;
@@ -45,11 +46,11 @@ fn format_tasks(names: &[Arc<str>]) -> String {
 }
 
 /// Describes a command, as the rest of a sentence that starts with "You".
-pub(crate) fn describe_command(command: &StreamsCommand) -> String {
+pub(crate) fn describe_streams_command(command: &StreamsCommand) -> String {
     match command {
         StreamsCommand::Start(config, _) => format!("started {}", config.application),
-        StreamsCommand::Change { application, instances: Some(count), properties } if properties.is_empty() => {
-            format!("scaled {application} to {count} instance{}", if *count == 1 { "" } else { "s" })
+        StreamsCommand::Change { application, instances: Some(instances), properties } if properties.is_empty() => {
+            format!("scaled {application} to {}", count(i64::from(*instances), "instance"))
         }
         StreamsCommand::Change { application, .. } => format!("restarted {application} with new configs"),
     }

@@ -1,6 +1,7 @@
 //! Event log sentences for transactions.
 
-use crate::base::TopicPartition;
+use crate::base::format::{count, list};
+use crate::broker::transaction::TransactionState;
 use crate::machine::{Fact, TransactionCall};
 use terrarium_model::scene::records_text;
 use terrarium_model::timeline::Weight;
@@ -9,23 +10,27 @@ pub(super) fn transaction_text(fact: &Fact, actor: &str) -> Option<(Weight, Stri
     Some(match fact {
         Fact::TransactionsLoaded { ids: 0, .. } => return None,
         Fact::TransactionsLoaded { partition, ids } => {
-            let ids = if *ids == 1 { "1 transactional ID".to_owned() } else { format!("{ids} transactional IDs") };
+            let ids = count(i64::from(*ids), "transactional ID");
             (Weight::Notable, format!("{actor} has loaded {partition} and now coordinates {ids}."))
         }
         Fact::TransactionChanged { id, producer_id, epoch, state, partitions } => {
-            let (weight, text) = match &**state {
-                "Empty" => {
+            let (weight, text) = match TransactionState::of_name(state)? {
+                TransactionState::Empty => {
                     let text =
                         format!("{actor} assigns transactional ID {id} to producer {producer_id}, epoch {epoch}");
                     (Weight::Notable, text)
                 }
-                "Ongoing" => (Weight::Notable, format!("Transaction {id} writes to {}", format_partitions(partitions))),
-                "PrepareCommit" => {
+                TransactionState::Ongoing => (Weight::Notable, format!("Transaction {id} writes to {}", list(partitions, "and"))),
+                TransactionState::PrepareCommit => {
                     (Weight::Notable, format!("{actor} commits transaction {id}, which can no longer be aborted"))
                 }
-                "PrepareAbort" => (Weight::Notable, format!("{actor} aborts transaction {id}")),
-                "CompleteCommit" => (Weight::Routine, format!("Transaction {id} is committed in all its partitions")),
-                _ => (Weight::Routine, format!("Transaction {id} is aborted in all its partitions")),
+                TransactionState::PrepareAbort => (Weight::Notable, format!("{actor} aborts transaction {id}")),
+                TransactionState::CompleteCommit => (Weight::Routine, format!("Transaction {id} is committed in all its partitions")),
+                TransactionState::CompleteAbort => {
+                    (Weight::Routine, format!("Transaction {id} is aborted in all its partitions"))
+                }
+                // These are only ever pending. Expiry and fencing have their own facts.
+                TransactionState::Dead | TransactionState::PrepareEpochFence => return None,
             };
             (weight, format!("{text}."))
         }
@@ -73,10 +78,22 @@ fn call_text(call: TransactionCall, epoch: i16, actor: &str) -> (Weight, String)
     }
 }
 
-fn format_partitions(partitions: &[TopicPartition]) -> String {
-    let names: Vec<String> = partitions.iter().map(ToString::to_string).collect();
-    match &names[..] {
-        [rest @ .., last] if !rest.is_empty() => format!("{} and {last}", rest.join(", ")),
-        names => names.join(""),
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_completed_abort_is_reported_as_aborted() {
+        for state in TransactionState::ALL {
+            let fact = Fact::TransactionChanged {
+                id: "t".into(),
+                producer_id: 0,
+                epoch: 0,
+                state: state.name().into(),
+                partitions: Vec::new(),
+            };
+            let is_aborted = transaction_text(&fact, "Broker 1").is_some_and(|(_, text)| text.contains("is aborted"));
+            assert_eq!(is_aborted, state == TransactionState::CompleteAbort, "{state:?}");
+        }
     }
 }

@@ -1,5 +1,6 @@
 //! Event log sentences for the ZooKeeper ensemble and for brokers in ZooKeeper mode.
 
+use crate::base::format::count;
 use crate::machine::{SessionName, ZkModeFact, ZooKeeperFact};
 use crate::wire::zookeeper::{WatchKind, ZkError};
 use terrarium_model::timeline::Weight;
@@ -90,7 +91,7 @@ pub(crate) fn zk_mode_text(fact: &ZkModeFact, actor: &str) -> (Weight, String) {
             (Alarm, format!("{actor} learns that its session has expired. It opens a new one and registers again."))
         }
         ZkModeFact::ControllerReady { partitions } => {
-            let partitions = if *partitions == 1 { "1 partition".into() } else { format!("{partitions} partitions") };
+            let partitions = count(i64::from(*partitions), "partition");
             (Routine, format!("{actor} has read the state of {partitions} from ZooKeeper and sends it to the brokers."))
         }
     }

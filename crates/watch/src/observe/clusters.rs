@@ -1,7 +1,7 @@
 //! Observes the second cluster: which hosts belong to it, and its prefixed names.
 
 use super::Observer;
-use crate::base::{HostId, TopicPartition};
+use crate::base::HostId;
 use crate::machine::qualified;
 use crate::sim::{Cluster, World};
 use terrarium_model::scene::{ConsumerView, Delta, ProducerView, TwoClusters};
@@ -43,5 +43,7 @@ pub(super) fn qualify_consumer(world: &World, view: &mut ConsumerView) {
     let prefix @ Some(_) = world.prefix(world.cluster_of(HostId(view.host))) else { return };
     view.group = view.group.as_ref().map(|group| qualified(prefix, group));
     let partitions = view.positions.iter_mut().map(|(tp, _)| tp).chain(&mut view.assigned);
-    partitions.for_each(|tp: &mut TopicPartition| tp.topic = qualified(prefix, &tp.topic));
+    for tp in partitions {
+        tp.topic = qualified(prefix, &tp.topic);
+    }
 }

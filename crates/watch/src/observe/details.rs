@@ -43,12 +43,12 @@ impl WantedDetails {
             if counters.iter().all(|known| known.call != *call)
                 && let Ok(expression) = Text::parse(&format!("{{{call}}}"), Position { line: 1, column: 1 })
             {
-                let is_judged = calls.contains(&(call.clone(), false));
+                let is_in_challenge = calls.contains(&(call.clone(), false));
                 counters.push(Counter {
                     call: call.clone(),
                     expression,
                     is_predicted: *is_predicted,
-                    is_in_challenge: is_judged,
+                    is_in_challenge,
                 });
             }
         }

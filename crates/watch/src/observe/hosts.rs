@@ -170,7 +170,10 @@ impl Observer {
             _ if self.known_quorum(cluster) == Some(&quorum) => {}
             (Cluster::Second, Some(known)) => self.set_clusters(TwoClusters { quorum, ..known.clone() }, delta),
             (Cluster::Second, None) => {}
-            (Cluster::First, _) => (self.scene.quorum, delta.quorum) = (quorum.clone(), Some(quorum)),
+            (Cluster::First, _) => {
+                self.scene.quorum = quorum.clone();
+                delta.quorum = Some(quorum);
+            }
         }
     }
 

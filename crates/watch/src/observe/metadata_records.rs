@@ -1,5 +1,6 @@
 //! Summarizes metadata log records in a few words.
 
+use super::hosts::NO_LEADER_CHANGE;
 use crate::cluster::Controller;
 use crate::wire::MetadataRecord;
 use uuid::Uuid;
@@ -29,8 +30,8 @@ pub(super) fn summarize_record(record: &MetadataRecord, metadata: &Controller) -
             let topic = metadata.topics().by_id(r.topic_id);
             let epoch = topic.and_then(|t| t.partitions.get(&r.partition_id)).map_or(0, |p| p.leader_epoch);
             match (r.leader, &r.isr) {
-                (-2, Some(isr)) => format!("{partition}: ISR {isr:?}"),
-                (-2, None) => format!("{partition} changes"),
+                (NO_LEADER_CHANGE, Some(isr)) => format!("{partition}: ISR {isr:?}"),
+                (NO_LEADER_CHANGE, None) => format!("{partition} changes"),
                 (-1, _) => format!("{partition}: no leader"),
                 (leader, _) => format!("{partition}: leader {leader}, epoch {epoch}"),
             }

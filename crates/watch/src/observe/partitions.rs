@@ -21,9 +21,6 @@ use terrarium_model::scene::{
 /// The number of truncated records that the scene keeps per truncation.
 const MAX_TRUNCATED_CELLS: usize = 8;
 
-/// The resource type for topics in a config record.
-const TOPIC_RESOURCE: i8 = 2;
-
 impl Observer {
     /// Updates every topic, and removes everything that belonged to a deleted one.
     pub(super) fn update_topics(&mut self, world: &World, delta: &mut Delta) {
@@ -69,7 +66,7 @@ impl Observer {
         let Some(log) = logs.max_by_key(|log| log.end_offset()) else { return topics };
         for (_, record) in log.batches_from(log.start_offset()).flat_map(|batch| batch.metadata_records()) {
             if let MetadataRecord::Config(config) = record.record
-                && config.resource_type == TOPIC_RESOURCE
+                && config.resource_type == ResourceType::Topic as i8
                 && let Some(topic) = topics.get_mut(&qualified(world.prefix(cluster), config.resource_name.as_str()))
             {
                 let (name, value) = (config.name.as_str(), config.value.as_deref());

@@ -379,7 +379,7 @@ mod tests {
             let MessagePayload::Data { partitions, .. } =
                 fetch_request_payload(&FetchRequest::default().with_topics(vec![topic]), &names)
             else {
-                panic!("expected `Cargo::Data`");
+                panic!("expected `MessagePayload::Data`");
             };
             partitions[0].topic.to_string()
         };

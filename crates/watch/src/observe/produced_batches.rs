@@ -20,9 +20,10 @@ const MAX_SEARCHED_BATCHES: u32 = 400;
 /// The maximum number of batches in flight to a log. Beyond that, the oldest are dropped.
 const MAX_IN_FLIGHT: usize = 64;
 
-/// How many of a partition's leader epochs keep their batches, and how many bytes each one keeps besides its newest batch.
+/// How many of a partition's leader epochs keep their batches.
 const MAX_EPOCHS: usize = 3;
 
+/// How many bytes each leader epoch keeps besides its newest batch.
 const MAX_EPOCH_BYTES: usize = 8 * 1024;
 
 /// A batch in a log. Its bytes are as the producer sent them, so their offsets start at 0.

@@ -12,7 +12,7 @@ use crate::wire::records;
 use std::sync::Arc;
 use terrarium_model::scene::{Cell, ShareRun, ShareState, ShareView, TAIL};
 
-/// The most records that fit in a tube.
+/// The most records that fit in a log bar.
 const MAX_BAR_SLOTS: i64 = 24;
 
 /// How many records the scene has around a lagging group's locks.
@@ -27,7 +27,7 @@ impl ShareHistories {
         let found = self.0.iter().position(|(id, tp, _)| tp == partition && id == group);
         match (found, event) {
             (Some(index), SharePartitionEvent::Initialized { .. } | SharePartitionEvent::Deleted) => {
-                drop(self.0.remove(index))
+                self.0.remove(index);
             }
             (None, SharePartitionEvent::Loaded { .. }) => {
                 self.0.push((group.clone(), partition.clone(), Arc::default()))
@@ -105,7 +105,7 @@ impl Observer {
         world.share_progress(group).into_iter().filter_map(view).collect()
     }
 
-    /// Returns the records that a tube may show around a group's locks, unless the log's tail has them.
+    /// Returns the records that a log bar may show around a group's locks, unless the log's tail has them.
     fn older_cells(&self, world: &World, group: &str, share: &ShareView) -> Option<Vec<Cell>> {
         let tp = &share.partition;
         let log = world.replica(self.scene.partitions.get(tp)?.leader?, tp)?;

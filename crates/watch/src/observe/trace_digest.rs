@@ -1,5 +1,5 @@
 //! Collects what the trace records but the simulation's state doesn't, such as host names, election times, and brokers'
-//! stale beliefs.
+//! stale broker knowledge.
 
 use super::Touched;
 use super::clients::ClientHistories;

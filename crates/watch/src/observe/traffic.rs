@@ -184,7 +184,9 @@ impl Traffic {
     pub(super) fn on_event(&mut self, event: &TraceEvent) -> Option<ProduceRequest> {
         match &event.kind {
             TraceKind::Started { name } if name == OUTSIDE => self.outside = event.host,
-            TraceKind::Fact(Fact::TopicCreated { topic, id }) => drop(self.topics.insert(*id, topic.clone())),
+            TraceKind::Fact(Fact::TopicCreated { topic, id }) => {
+                self.topics.insert(*id, topic.clone());
+            }
             TraceKind::Fact(Fact::TopicDeleted { topic }) => {
                 self.topics.retain(|_, name| name != topic);
                 for (_, client) in self.clients.iter_mut() {
@@ -444,11 +446,11 @@ impl Traffic {
             let Some(name) = topic_name(&self.topics, &topic.topic, topic.topic_id) else { continue };
             for partition in topic.partitions.iter().filter(|partition| partition.error_code == 0) {
                 let (mut rest, mut count, mut end) =
-                    (partition.records.as_deref().unwrap_or_default(), 0, partition.high_watermark);
+                    (partition.records.as_deref().unwrap_or_default(), 0_i64, partition.high_watermark);
                 // The last batch may be truncated.
                 while let Some(header) = records::header(rest).ok().filter(|header| header.size <= rest.len()) {
                     if !header.is_control() {
-                        count = count + i64::from(header.record_count);
+                        count += i64::from(header.record_count);
                         end = header.next_offset();
                     }
                     rest = &rest[header.size..];

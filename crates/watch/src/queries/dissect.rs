@@ -1,6 +1,7 @@
 //! Dissects a message into its fields, down to individual records, with Kafka's field names and each field's byte
 //! range.
 
+use crate::base::format::count;
 use crate::sim::{TraceEvent, TraceKind, World};
 use crate::wire::inspect::{Field, Value};
 use crate::wire::{ErrorCode, Message, inspect, records};
@@ -38,7 +39,7 @@ impl RowBuilder<'_> {
         let range = field.range.start + SIZE_PREFIX_LEN..field.range.end + SIZE_PREFIX_LEN;
         match &field.value {
             Value::Array(elements) => {
-                self.add(depth, name, element_count_text(elements.len()), range);
+                self.add(depth, name, count(elements.len() as i64, "element"), range);
                 for (n, element) in elements.iter().enumerate() {
                     self.add_field(depth + 1, &format!("{name}[{n}]"), element);
                 }
@@ -96,7 +97,7 @@ impl RowBuilder<'_> {
         while at < batch.end {
             let Some(end) = self.add_record(depth, index, at, batch.end) else { return };
             at = end;
-            index = index + 1;
+            index += 1;
         }
     }
 
@@ -180,10 +181,6 @@ impl<'a> Cursor<'a> {
         self.position += length;
         Some(Some(bytes))
     }
-}
-
-fn element_count_text(n: usize) -> String {
-    if n == 1 { "1 element".into() } else { format!("{n} elements") }
 }
 
 fn format_value(name: &str, value: &Value) -> String {

@@ -81,7 +81,7 @@ impl RebalanceLog {
             Message::Request(request) => {
                 let Some(group) = request_group(&request.body) else { return };
                 self.in_flight.insert(key, group.clone());
-                // Skip heartbeats that carry no news, which is most of them.
+                // Skip heartbeats that change nothing, which is most of them.
                 match &request.body {
                     RequestKind::Heartbeat(_) => return,
                     RequestKind::ConsumerGroupHeartbeat(body) if body.member_epoch > 0 => {

@@ -43,7 +43,7 @@ pub(super) fn exit_highlight(host: HostId, roster: &Roster) -> Option<Highlight>
     Some(Highlight { client: Some(client.into()), ..highlight.tone(Tone::Bad) })
 }
 
-/// The highlight for a fact. The roster must not have heard the fact yet.
+/// The highlight for a fact. The roster must not have seen the fact yet.
 pub(super) fn fact_highlight(fact: &Fact, host: HostId, roster: &Roster, world: &World) -> Option<Highlight> {
     let subject = || capitalize(&caption_name(host, roster));
     match roster.client_name(host) {

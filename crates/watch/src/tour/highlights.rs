@@ -1,4 +1,4 @@
-//! Derives steps for a run that doesn't declare any, by picking its most telling events.
+//! Derives steps for a run that doesn't declare any, by picking its most important events.
 
 use super::key_frames::event_key_frame;
 use super::roster::is_in_cast;
@@ -62,7 +62,7 @@ pub(super) enum HighlightKind {
 }
 
 impl HighlightKind {
-    /// How much an event of this kind tells about a run.
+    /// How important an event of this kind is to a run.
     fn score(self) -> i32 {
         match self {
             Self::Fault | Self::QuorumFault => 100,
@@ -138,7 +138,7 @@ impl Highlight {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Highlights {
     all: Vec<Highlight>,
-    /// Where the highlights since the last turning point start. Until the next one, the same thing isn't news again.
+    /// Where the highlights since the last turning point start. Until the next one, the same thing isn't highlighted again.
     phase_start: usize,
     /// Whether retention or compaction has removed records at any time, even during the setup.
     has_cleaned: bool,

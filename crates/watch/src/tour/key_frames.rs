@@ -29,7 +29,8 @@ pub(super) fn space_out_steps(steps: &mut [TourStep], hop: SimDuration, end: Sim
         } else {
             from + (anchor + hop.0 * 4 / 5).saturating_sub(from) / (nearby_steps + 1)
         };
-        (step.from, step.key) = (SimTime(from), SimTime(key.max(from)));
+        step.from = SimTime(from);
+        step.key = SimTime(key.max(from));
         earliest = step.key.0 + 1;
     }
     let mut latest = end;

@@ -1,4 +1,4 @@
-//! Parses `parse_cast` and `parse_step` lines, and the captions below each step.
+//! Parses `cast` and `step` lines, and the captions below each step.
 
 use crate::base::names::HTTP_API;
 use crate::base::{SimDuration, nearest};

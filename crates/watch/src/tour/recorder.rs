@@ -1,4 +1,4 @@
-//! Hears a run turn by turn, and produces its tour.
+//! Records a run turn by turn, and produces its tour.
 //!
 //! The work for each turn is small and the memory is bounded, because every script that is opened passes through here.
 
@@ -63,7 +63,7 @@ pub struct Recorder {
     flights: Vec<(Flight, [HostId; 2])>,
     /// The number of flights of each kind, and of all messages, since the last step or highlight.
     counts: (SortedMap<(Channel, Signal, bool), u32>, u32),
-    /// How many of the session's outputs and chosen nodes have been heard.
+    /// How many of the session's outputs and chosen nodes have been recorded.
     seen_counts: (usize, usize),
 }
 
@@ -101,7 +101,7 @@ impl Recorder {
         }
     }
 
-    /// Hears the events of the turn that the session has just taken.
+    /// Records the events of the turn that the session has just taken.
     pub fn on_turn(&mut self, session: &Session, events: &[TraceEvent]) {
         if self.end.is_some() || self.interrupted_at.is_some() {
             return;
@@ -254,7 +254,7 @@ impl Recorder {
         self.counts = Default::default();
     }
 
-    /// The tour of the run that it has heard. `world` is the run's last state.
+    /// Returns the tour of the recorded run. `world` is the run's last state.
     pub fn finish(mut self, world: &World) -> Recording {
         let mut cast = match &self.lesson {
             _ if !self.plan.cast.is_empty() => {

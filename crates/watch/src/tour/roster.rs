@@ -1,4 +1,4 @@
-//! The clients, topics, and groups of a run, and the cast that a `declared_cast` line selects from them.
+//! The clients, topics, and groups of a run, and the cast that a `cast` line selects from them.
 
 use crate::base::{HostId, SortedMap, SortedSet, TopicPartition, nearest};
 use crate::machine::{Fact, qualified};

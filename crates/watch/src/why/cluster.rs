@@ -1,5 +1,6 @@
 //! Explains broker fencing and unfencing, controller elections, and topic creation and deletion.
 
+use crate::base::format::plural;
 use super::explainer::{Explainer, PastEvent, PastEventKind};
 use super::zookeeper::service_change;
 use crate::base::{EventId, SimDuration, SimTime, Sort};
@@ -81,9 +82,9 @@ impl Explainer<'_> {
         causes
     }
 
-    /// Returns the `node.id` of a note's host.
+    /// Returns the `node.id` of an event's host.
     pub(super) fn node_id(&self, event: &PastEvent) -> i32 {
-        self.host_name(event.host).rsplit(' ').next().and_then(|id| id.parse().ok()).unwrap_or(0)
+        self.node_id_of_host(event.host)
     }
 
     /// Explains a broker's request for a controlled shutdown.
@@ -233,12 +234,12 @@ impl Explainer<'_> {
 pub(super) fn format_brokers(ids: &[i32]) -> String {
     let mut ids = ids.to_vec();
     ids.order();
-    format!("{} {}", if ids.len() == 1 { "broker" } else { "brokers" }, format_ids(&ids))
+    format!("{} {}", plural(ids.len() as i64, "broker", "brokers"), format_ids(&ids))
 }
 
 /// Formats a count as `1 broker is` or `2 brokers are`.
 pub(super) fn count_with_verb(n: usize, noun: &str) -> String {
-    format!("{} {}", count(n as i64, noun), if n == 1 { "is" } else { "are" })
+    format!("{} {}", count(n as i64, noun), plural(n as i64, "is", "are"))
 }
 
 /// Sorts causes by time and removes duplicates.

@@ -34,10 +34,7 @@ impl Explainer<'_> {
         id: EventId,
         predicate: impl Fn(&Statement) -> bool,
     ) -> Option<Cause> {
-        let is_match = |event: &&PastEvent| match &event.kind {
-            PastEventKind::Command(line) => Line::parse(line).is_ok_and(|line| predicate(&line.kind)),
-            _ => false,
-        };
+        let is_match = |event: &&PastEvent| event.statement().is_some_and(|statement| predicate(&statement));
         self.before(id).take_while(|event| event.id >= first).find(is_match).map(|event| self.command_cause(event))
     }
 
@@ -163,7 +160,7 @@ pub(crate) fn describe_command(command: &Command) -> Option<String> {
             format!("started {name}")
         }
         Command::Program(deployment) => format!("deployed {}", deployment.name),
-        Command::Streams(command) => crate::narrate::streams_command_words(command),
+        Command::Streams(command) => crate::narrate::describe_streams_command(command),
         Command::Close { client } => format!("closed {client}"),
         Command::Restart(restart) => format!("restarted {}", restart.client()),
         Command::Send { producer, .. } => format!("sent a record from {producer}"),
@@ -175,7 +172,7 @@ pub(crate) fn describe_command(command: &Command) -> Option<String> {
         }
         Command::Call { consumer, call } => describe_call(consumer, call),
         Command::Registry { .. } => "started the schema registry".into(),
-        Command::Clusters(command) => crate::narrate::mirror_command_words(command),
+        Command::Clusters(command) => crate::narrate::describe_mirror_command(command),
         Command::Connect(crate::sim::ConnectCommand::Worker { name, .. }) => format!("started worker {name}"),
         Command::Connect(_) => "wrote to a file or table".into(),
         Command::Rack(rack, fault) => {

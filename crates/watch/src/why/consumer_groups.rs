@@ -1,14 +1,12 @@
 //! Explains assignments and member fencing in groups that use the consumer protocol (KIP-848).
 
 use super::explainer::{Explainer, PastEvent};
-use crate::base::{EventId, HostId, SimDuration};
+use super::groups::{MIN_NOTABLE_WAIT, changes_topics};
+use crate::base::{EventId, HostId};
 use crate::machine::Fact;
 use crate::narrate::member_client;
 use terrarium_model::inspector::{Cause, CauseKind, Setting};
 use terrarium_model::text::format_duration;
-
-/// A wait at least this long is listed as a separate cause.
-const MIN_NOTABLE_WAIT: SimDuration = SimDuration::from_secs(1);
 
 impl Explainer<'_> {
     /// Explains a new target assignment: members joined or left since the last one, or topics changed.
@@ -25,13 +23,7 @@ impl Explainer<'_> {
             _ => None,
         });
         let topic_causes = || {
-            let changed = since.iter().find(|(_, fact)| match fact {
-                Fact::PartitionChanged { partition, partition_epoch: 0, .. } => {
-                    !terrarium_model::scene::is_system_topic(&partition.topic)
-                }
-                Fact::TopicDeleted { .. } => true,
-                _ => false,
-            });
+            let changed = since.iter().find(|(_, fact)| changes_topics(fact));
             changed.map_or_else(Vec::new, |(changed, _)| self.explain_event(changed.id))
         };
         let mut causes = member_causes.unwrap_or_else(topic_causes);

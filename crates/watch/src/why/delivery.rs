@@ -4,7 +4,7 @@ use super::cluster::SortCauses;
 use super::explainer::{Explainer, PastEvent, PastEventKind};
 use crate::base::{EventId, SimDuration, TopicPartition};
 use crate::client::Call;
-use crate::machine::{Fact, PositionFrom};
+use crate::machine::{Fact, PositionFrom, split_topic};
 use crate::narrate::offset_range;
 use crate::script::Statement;
 use crate::sim::{Command, Restart};
@@ -26,8 +26,8 @@ struct SkippedRange {
 impl Explainer<'_> {
     /// Explains a delivery, or a record's position in a log.
     pub(super) fn explain_delivery(&self, id: EventId) -> Vec<Cause> {
-        let Some(PastEvent { kind: PastEventKind::Fact(fact), .. }) = self.event(id) else { return Vec::new() };
-        let event = self.event(id).expect("the note was just found");
+        let Some(event) = self.event(id) else { return Vec::new() };
+        let PastEventKind::Fact(fact) = &event.kind else { return Vec::new() };
         match &**fact {
             Fact::OffsetReset { partition, offset, from } => self.explain_received(event, partition, *offset, *from),
             Fact::Appended { .. } => self.explain_append(event, fact),
@@ -60,8 +60,8 @@ impl Explainer<'_> {
     /// Explains why a leader appended records to its log.
     pub(super) fn explain_append(&self, event: &PastEvent, fact: &Fact) -> Vec<Cause> {
         let Fact::Appended { partition: tp, base_offset, last_offset, .. } = fact else { return Vec::new() };
-        let is_send = |statement: &Statement| matches!(statement, Statement::Change(Command::Send { .. }));
-        let sent = self.command_before(event.id, is_send).filter(|sent| event.at.since(sent.at) < MAX_SEND_AGE);
+        let mut recent = self.before(event.id).take_while(|other| event.at.since(other.at) < MAX_SEND_AGE);
+        let sent = recent.find(|other| self.may_send_to(other, tp)).map(|send| self.command_cause(send));
         let target = if sent.is_some() && base_offset == last_offset {
             format!("it to {tp} at offset {base_offset}")
         } else {
@@ -69,6 +69,25 @@ impl Explainer<'_> {
         };
         let text = format!("{} wrote {target}.", self.subject(event.host));
         sent.into_iter().chain([Cause::new(event.id, event.at, CauseKind::Event, text)]).collect()
+    }
+
+    /// Returns whether an event is a `send` whose record could go to `tp`.
+    fn may_send_to(&self, event: &PastEvent, tp: &TopicPartition) -> bool {
+        let Some(Statement::Change(Command::Send { producer, topic, partition, .. })) = event.statement() else {
+            return false;
+        };
+        let topic = topic.or_else(|| self.default_topic(&producer, event.id));
+        partition.is_none_or(|partition| partition == tp.partition)
+            && topic.is_none_or(|topic| split_topic(&topic).1 == split_topic(&tp.topic).1)
+    }
+
+    /// Returns the default topic that a command last gave a producer before an event.
+    fn default_topic(&self, producer: &str, id: EventId) -> Option<String> {
+        self.before(id).find_map(|event| match event.statement()? {
+            Statement::Change(Command::Producer { name, topic, .. }) if name == producer => Some(topic),
+            Statement::Change(Command::Restart(Restart::Producer(name, changes))) if name == producer => changes.topic,
+            _ => None,
+        })
     }
 
     /// Explains a consumer's start at an offset: what the log contained, the command that started it, and how much it

@@ -27,7 +27,7 @@ impl Explainer<'_> {
             .collect()
     }
 
-    /// Explains an ISR change that a failed log directory caused, if one did. `previous_isr` is the previous ISR.
+    /// Explains an ISR change that a failed log directory caused, if one did.
     pub(super) fn explain_offline_replica(&self, change: &PastEvent, previous_isr: &[i32]) -> Option<Vec<Cause>> {
         let PastEventKind::Fact(fact) = &change.kind else { return None };
         let Fact::PartitionChanged { partition, isr, .. } = &**fact else { return None };

@@ -7,6 +7,7 @@ use crate::base::{EventId, HostId, OrdMap, SimTime, TopicPartition, Vector};
 use crate::broker::group::coordinator_partition;
 use crate::machine::{Fact, RegistryFact, qualified, split_topic};
 use crate::narrate::member_client;
+use crate::script::{Line, Statement};
 use crate::sim::{TraceEvent, TraceKind, World, client_of};
 use crate::wire::{Message, RequestKind};
 use std::sync::Arc;
@@ -32,6 +33,14 @@ pub(super) struct PastEvent {
     pub(super) cause: Option<EventId>,
     pub(super) host: Option<HostId>,
     pub(super) kind: PastEventKind,
+}
+
+impl PastEvent {
+    /// Returns the parsed command, if the event is one.
+    pub(super) fn statement(&self) -> Option<Statement> {
+        let PastEventKind::Command(line) = &self.kind else { return None };
+        Line::parse(line).ok().map(|line| line.kind)
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -150,13 +159,13 @@ impl<'a> Explainer<'a> {
         self.past.events.get(self.index_of(id)).filter(|event| event.id == id)
     }
 
-    /// Iterates over the notes before an event, latest first.
+    /// Iterates over the events before `id`, latest first.
     pub(super) fn before(&self, id: EventId) -> impl Iterator<Item = &'a PastEvent> + use<'a> {
         let events = &self.past.events;
         (0..self.index_of(id)).rev().filter_map(move |n| events.get(n))
     }
 
-    /// Iterates over the notes after an event, in order.
+    /// Iterates over the events after `id`, in order.
     pub(super) fn after(&self, id: EventId) -> impl Iterator<Item = &'a PastEvent> + use<'a> {
         let events = &self.past.events;
         (self.index_of(EventId(id.0 + 1))..events.len()).filter_map(move |n| events.get(n))

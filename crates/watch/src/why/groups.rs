@@ -1,5 +1,6 @@
 //! Explains why a group rebalanced, and why members left or were removed.
 
+use crate::base::format::list;
 use super::explainer::{Explainer, PastEvent, PastEventKind};
 use crate::base::{EventId, HostId, SimDuration, SimTime, TopicPartition};
 use crate::machine::reasons::{POLL_TIMEOUT, Rebalance, Removal};
@@ -10,7 +11,7 @@ use terrarium_model::inspector::{Cause, CauseKind, Setting};
 use terrarium_model::text::{count, format_duration};
 
 /// A wait at least this long is listed as a separate cause.
-const MIN_NOTABLE_WAIT: SimDuration = SimDuration::from_secs(1);
+pub(super) const MIN_NOTABLE_WAIT: SimDuration = SimDuration::from_secs(1);
 
 /// The largest group whose assignment is listed member by member.
 const MAX_LISTED_MEMBERS: usize = 3;
@@ -53,9 +54,9 @@ impl Explainer<'_> {
             Fact::MemberFenced { group, member, .. } => self.explain_member_fencing(event, group, member),
             Fact::MemberEpoch { group, member, joins: true, .. } => self.explain_member_entry(event, group, member),
             Fact::MemberEpoch { group, .. } => self.explain_reconciliation(event, group).unwrap_or_default(),
-            Fact::PartitionsLost { .. } if self.fencing_behind_loss(event.host, event.id).is_some() => self
-                .fencing_behind_loss(event.host, event.id)
-                .map_or_else(Vec::new, |fenced| self.explain_event(fenced)),
+            Fact::PartitionsLost { .. } if let Some(fenced) = self.fencing_behind_loss(event.host, event.id) => {
+                self.explain_event(fenced)
+            }
             Fact::GroupEmpty { group, .. } => {
                 let mut causes = self.explain_membership_change(event, "");
                 causes.push(cause(format!("Group {group} has no members.")));
@@ -147,13 +148,7 @@ impl Explainer<'_> {
         let subject = self.subject(member);
         let cause = |text: String| Cause::new(event.id, event.at, CauseKind::Event, text);
         if Rebalance::of(reason) == Some(Rebalance::MetadataChanged) {
-            let changed = self.facts_before(event.id).find(|(_, fact)| match fact {
-                Fact::PartitionChanged { partition, partition_epoch: 0, .. } => {
-                    !terrarium_model::scene::is_system_topic(&partition.topic)
-                }
-                Fact::TopicDeleted { .. } => true,
-                _ => false,
-            });
+            let changed = self.facts_before(event.id).find(|(_, fact)| changes_topics(fact));
             let mut causes = changed.map_or_else(Vec::new, |(changed, _)| self.explain_event(changed.id));
             causes.push(cause(format!("{subject}, the group leader, saw that the partitions had changed.")));
             return causes;
@@ -313,6 +308,17 @@ fn is_poll_timeout(fact: &Fact) -> bool {
     matches!(fact, Fact::LeftGroup { reason, .. } if &**reason == POLL_TIMEOUT)
 }
 
+/// Returns whether a fact adds a partition to a user's topic, or deletes a topic.
+pub(super) fn changes_topics(fact: &Fact) -> bool {
+    match fact {
+        Fact::PartitionChanged { partition, partition_epoch: 0, .. } => {
+            !terrarium_model::scene::is_system_topic(&partition.topic)
+        }
+        Fact::TopicDeleted { .. } => true,
+        _ => false,
+    }
+}
+
 /// Formats an assignment as `c1 is assigned orders-0. c2 is assigned orders-1.`
 fn format_assignment(group: &str, assignment: &[Assigned]) -> String {
     if assignment.len() > MAX_LISTED_MEMBERS {
@@ -328,9 +334,7 @@ fn format_assignment(group: &str, assignment: &[Assigned]) -> String {
 fn format_partitions(partitions: &[TopicPartition]) -> String {
     match partitions {
         [] => "nothing".into(),
-        [only] => only.to_string(),
-        [first, second] => format!("{first} and {second}"),
-        [first, second, third] => format!("{first}, {second} and {third}"),
+        _ if partitions.len() <= 3 => list(partitions, "and"),
         _ => format!("{} partitions", partitions.len()),
     }
 }

@@ -369,7 +369,7 @@ impl Explainer<'_> {
     fn explain_follower_lag(&self, event: &PastEvent, broker: i32, leader: HostId) -> Vec<Cause> {
         let Some(host) = self.broker_host(broker) else { return Vec::new() };
         let mut causes = self.explain_silence(host, leader, event.id);
-        let setting = self.node_setting("replica.lag.time.max.ms", self.node_id_of_host(leader), event.id);
+        let setting = self.node_setting("replica.lag.time.max.ms", self.node_id_of_host(Some(leader)), event.id);
         let allowed = SimDuration::from_millis(setting.number().unwrap_or(0).unsigned_abs());
         let last_fetch = self.messages.last_received((host, leader), Some(ApiKey::Fetch), (EventId(0), event.id));
         let name = self.host_name(Some(leader));
@@ -416,8 +416,8 @@ impl Explainer<'_> {
         causes
     }
 
-    fn node_id_of_host(&self, host: HostId) -> i32 {
-        id_from_name(&self.host_name(Some(host))).parse().unwrap_or(0)
+    pub(super) fn node_id_of_host(&self, host: Option<HostId>) -> i32 {
+        id_from_name(&self.host_name(host)).parse().unwrap_or(0)
     }
 }
 

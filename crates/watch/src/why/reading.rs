@@ -3,8 +3,11 @@
 use super::cluster::SortCauses;
 use super::explainer::{Explainer, PastEvent, PastEventKind};
 use crate::base::{EventId, HostId, SortedMap, TopicPartition};
-use crate::machine::{Fact, PositionFrom};
+use crate::client::Call;
+use crate::machine::{Fact, PositionFrom, split_topic};
 use crate::narrate::{member_client, offset_range};
+use crate::script::Statement;
+use crate::sim::Command;
 use terrarium_model::inspector::{Cause, CauseKind};
 
 impl Explainer<'_> {
@@ -73,14 +76,20 @@ impl Explainer<'_> {
         });
         let Some((committed, _)) = committed.filter(|(_, at)| *from == PositionFrom::Committed && at == offset) else {
             // A command moved the member, or its group, to this offset.
-            let word = if *from == PositionFrom::Seek { "seek " } else { "--reset-offsets" };
-            let command = self
-                .before(event.id)
-                .find(|event| matches!(&event.kind, PastEventKind::Command(line) if line.contains(word)));
+            let command = if *from == PositionFrom::Seek {
+                let consumer = self.host_name(event.host);
+                self.command_before(event.id, |statement| is_seek(statement, &consumer, tp))
+            } else {
+                let is_reset = |other: &&PastEvent| match &other.kind {
+                    PastEventKind::Command(line) => resets_offsets(line, &group, &tp.topic),
+                    _ => false,
+                };
+                self.before(event.id).find(is_reset).map(|reset| self.command_cause(reset))
+            };
             let Some(command) = command else { return Vec::new() };
             let skipped = offset_range(end + 1, offset - 1);
             return vec![
-                self.command_cause(command),
+                command,
                 cause(format!("{subject} started at offset {offset}, so the group skipped {skipped}.")),
             ];
         };
@@ -120,7 +129,7 @@ impl Explainer<'_> {
         })
     }
 
-    /// Returns the highest offset of a partition that a group had processed before an event, and the note for it.
+    /// Returns the highest offset of a partition that a group had processed before an event, and the event that reported it.
     fn last_processed(&self, group: &str, tp: &TopicPartition, id: EventId) -> Option<(&PastEvent, i64)> {
         let processed = self.facts_before(id).filter_map(|(event, fact)| match fact {
             Fact::Processed { group: other, partition, last_offset, .. } if **other == *group && partition == tp => {
@@ -194,5 +203,58 @@ impl Explainer<'_> {
             .into_iter()
             .find(|(event, fact)| !self.explain_skip(event, fact).is_empty())
             .map(|(event, _)| event.id)
+    }
+}
+
+/// Returns whether a statement moves `consumer` in the partition `tp`.
+fn is_seek(statement: &Statement, consumer: &str, tp: &TopicPartition) -> bool {
+    let Statement::Change(Command::Call { consumer: name, call: Call::Seek(target, _) }) = statement else {
+        return false;
+    };
+    name == consumer && target.partition == tp.partition && split_topic(&target.topic).1 == split_topic(&tp.topic).1
+}
+
+/// Returns whether a line resets a group's offsets in a topic. This reads the line's words, because the tool may be part
+/// of a pipeline.
+fn resets_offsets(line: &str, group: &str, topic: &str) -> bool {
+    let words: Vec<&str> = line.split([' ', '\t', '\n', '=', ';', '|', '"', '\'']).filter(|word| !word.is_empty()).collect();
+    let values = |flag: &str| -> Vec<&str> {
+        words.windows(2).filter(|pair| pair[0] == flag).map(|pair| pair[1]).collect()
+    };
+    let (groups, topics) = (values("--group"), values("--topic"));
+    let has_group =
+        words.contains(&"--all-groups") || groups.contains(&group) || groups.contains(&split_topic(group).1);
+    // A topic may come with its partitions, as in `orders:0,1`.
+    let has_topic = topics.is_empty() || topics.iter().any(|it| it.split(':').next() == Some(split_topic(topic).1));
+    words.contains(&"--reset-offsets") && words.contains(&"--execute") && has_group && has_topic
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::script::Line;
+
+    #[test]
+    fn a_seek_only_explains_its_own_consumer_and_partition() {
+        let explains = |line: &str| {
+            is_seek(&Line::parse(line).expect("the line is valid").kind, "c1", &TopicPartition::new("orders", 0))
+        };
+        assert!(explains("seek c1 orders-0 4"));
+        for line in ["seek c2 orders-0 4", "seek c1 orders-1 4", "seek c1 clicks-0 4"] {
+            assert!(!explains(line), "{line}");
+        }
+    }
+
+    #[test]
+    fn a_reset_only_explains_its_own_group_and_topic() {
+        let explains = |flags: &str| {
+            resets_offsets(&format!("kafka-consumer-groups.sh --reset-offsets --to-latest {flags}"), "bills", "orders")
+        };
+        assert!(explains("--group bills --topic orders:0,1 --execute"));
+        assert!(explains("--group=bills --all-topics --execute | grep orders"));
+        assert!(explains("--all-groups --topic orders --execute"));
+        assert!(!explains("--group parcels --topic orders --execute"));
+        assert!(!explains("--group bills --topic clicks --execute"));
+        assert!(!explains("--group bills --topic orders --dry-run"));
     }
 }

@@ -2,7 +2,7 @@
 
 use super::explainer::Explainer;
 use crate::base::EventId;
-use crate::cluster::config_defs::broker_config;
+use crate::cluster::config_defs::{broker_config, topic_config};
 use crate::cluster::{ConfigControl, Controller, ControllerSettings, ResourceType};
 use crate::sim::World;
 use crate::wire::MetadataRecord;
@@ -27,18 +27,40 @@ impl Explainer<'_> {
     }
 }
 
-/// Returns a setting's value when the metadata log was committed up to `end`.
+/// Returns a setting's value when the metadata log was committed up to `end`. A topic's setting falls back to its
+/// broker-level synonyms, such as `log.cleanup.policy` for `cleanup.policy`.
 pub fn setting_value_at(world: &World, name: &str, node: i32, topic: Option<&str>, end: i64) -> Option<Arc<str>> {
     let dynamic = configs_at(world, end);
-    let dynamic_value = |kind, owner: &str| dynamic.of(kind, owner).and_then(|configs| configs.get(name)).cloned();
-    let file = || world.servers().find(|(_, server)| server.id() == node)?.1.file().get(name).cloned();
-    let default = || broker_config(name).and_then(|config| config.default).map(Arc::from);
+    let dynamic_value = |kind: ResourceType, owner: &str, name: &str| {
+        dynamic.of(kind, owner).and_then(|configs| configs.get(name)).cloned()
+    };
+    let file_value = |name: &str| world.servers().find(|(_, server)| server.id() == node)?.1.file().get(name).cloned();
+    let topic_key = topic.and_then(|_| topic_config(name));
+    let broker_names: Vec<(&str, i64)> = match topic_key {
+        Some(key) => key.synonyms.to_vec(),
+        None => vec![(name, 1)],
+    };
+    let broker_value = |lookup: &dyn Fn(&str) -> Option<Arc<str>>| {
+        broker_names.iter().find_map(|&(name, multiplier)| lookup(name).map(|value| scale(value, multiplier)))
+    };
+    let default = match topic_key {
+        Some(key) => key.default,
+        None => broker_config(name).and_then(|config| config.default),
+    };
     topic
-        .and_then(|topic| dynamic_value(ResourceType::Topic, topic))
-        .or_else(|| dynamic_value(ResourceType::Broker, &node.to_string()))
-        .or_else(|| dynamic_value(ResourceType::Broker, ""))
-        .or_else(file)
-        .or_else(default)
+        .and_then(|topic| dynamic_value(ResourceType::Topic, topic, name))
+        .or_else(|| broker_value(&|name: &str| dynamic_value(ResourceType::Broker, &node.to_string(), name)))
+        .or_else(|| broker_value(&|name: &str| dynamic_value(ResourceType::Broker, "", name)))
+        .or_else(|| broker_value(&file_value))
+        .or_else(|| default.map(Arc::from))
+}
+
+/// Converts a synonym's value to the topic config's unit, such as from hours to milliseconds.
+fn scale(value: Arc<str>, multiplier: i64) -> Arc<str> {
+    match value.parse::<i64>() {
+        Ok(number) if number > 0 => number.saturating_mul(multiplier).to_string().into(),
+        _ => value,
+    }
 }
 
 /// Returns the dynamic configs when the metadata log was committed up to `end`.

@@ -337,6 +337,38 @@ run 5s
     );
 }
 
+#[test]
+fn a_record_is_not_explained_by_a_send_to_another_topic() {
+    let script = "\
+cluster --brokers 1 --controllers 1
+kafka-topics.sh --create --topic orders
+kafka-topics.sh --create --topic clicks
+producer checkout --topic orders
+producer tracker --topic clicks
+send checkout value=tea
+send tracker value=home
+run 3s
+";
+    let (session, causes) = run_script(script);
+    for (topic, producer) in [("orders", "checkout"), ("clicks", "tracker")] {
+        let about = About::Written(TopicPartition::new(topic, 0), 0);
+        let why = causes.explain(&about, session.world()).expect("there is an explanation");
+        assert_eq!(why.causes[0].text, format!("You sent a record from {producer}."));
+    }
+}
+
+#[test]
+fn a_topic_setting_falls_back_to_its_broker_synonym() {
+    let (session, _) = run_script(
+        "cluster --brokers 1 --controllers 1 --set log.cleanup.policy=compact --set log.retention.hours=2\n\
+        kafka-topics.sh --create --topic prices\n",
+    );
+    let value = |name: &str| super::setting_value_at(session.world(), name, 1, Some("prices"), i64::MAX);
+    assert_eq!(value("cleanup.policy").as_deref(), Some("compact"));
+    assert_eq!(value("retention.ms").as_deref(), Some("7200000"));
+    assert_eq!(value("min.insync.replicas").as_deref(), Some("1"));
+}
+
 /// Runs a script to its end, and returns the session and its recorded causes.
 fn run_script(script: &str) -> (Session, Causes) {
     let mut session = Session::start(script, 1).expect("the script is valid");
@@ -358,7 +390,7 @@ fn explain_subjects(script: &str, subjects: &[About]) -> String {
     for about in subjects {
         let why = causes.explain(about, session.world());
         writeln!(out, "why {about}").expect("writing to a `String` cannot fail");
-        for why in why.iter() {
+        if let Some(why) = &why {
             out += &format_causes(why);
         }
     }

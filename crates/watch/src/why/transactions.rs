@@ -9,7 +9,7 @@ use terrarium_model::inspector::{Cause, CauseKind};
 use terrarium_model::text::{count, format_duration};
 
 impl Explainer<'_> {
-    /// Returns the note and epoch of the last transaction that began under a transactional ID before an event.
+    /// Returns the event and epoch of the last transaction that began under a transactional ID before an event.
     fn last_transaction_begin(&self, id: &str, before: &PastEvent) -> Option<(&PastEvent, i16)> {
         self.facts_before(before.id).find_map(|(event, fact)| match fact {
             Fact::TransactionCalled { id: other_id, call: TransactionCall::Begin, epoch, .. } if **other_id == *id => {
