@@ -4,7 +4,7 @@
 
 use crate::csv::{self, as_text};
 use crate::result_code::{LEARNER_MASK, ResultCode, ResultWithConfidence};
-use crate::results::{LessonResult, Results, ResultsFileError};
+use crate::results::{LessonResult, Results, display_name};
 use crate::{Outline, lesson, retired};
 use terrarium_model::lesson::{Confidence, letter};
 
@@ -42,11 +42,7 @@ impl Class {
     pub fn take(&mut self, file: &str, bytes: &[u8]) {
         let remark = match Results::read(bytes) {
             Ok(results) => self.add(file, results),
-            Err(ResultsFileError::Foreign) => Some("isn’t a Kafka Terrarium results file.".to_owned()),
-            Err(ResultsFileError::Newer) => Some("was saved by a newer version of Kafka Terrarium.".to_owned()),
-            Err(ResultsFileError::Damaged) => {
-                Some("is damaged or was edited after it was saved. Ask for a new copy.".to_owned())
-            }
+            Err(error) => Some(error.explanation().to_owned()),
         };
         self.remarks.extend(remark.map(|remark| format!("“{file}” {remark}")));
     }
@@ -98,7 +94,7 @@ impl Class {
         let learner_row = |(index, results): (usize, &Results)| {
             let lessons =
                 ids.iter().filter_map(|id| Some((find_result(results, id)?.clone(), self.confidence_of(index, id))));
-            (display_name(results), lessons.collect())
+            (display_name(&results.name, results.learner), lessons.collect())
         };
         self.reported_learners().into_iter().map(learner_row).collect()
     }
@@ -232,7 +228,7 @@ impl Class {
             };
             let saved = results.saved.get(..16).unwrap_or(&results.saved).replace('T', " ");
             let first = [
-                as_text(&display_name(results)),
+                as_text(&display_name(&results.name, results.learner)),
                 saved,
                 count(|_| true),
                 count(|result| result.held),
@@ -265,13 +261,6 @@ impl Class {
 /// Learners who share a browser have the same ID, so different names tell them apart.
 fn is_same_learner(known: &Results, learner: u64, name: &str) -> bool {
     (known.learner ^ learner) & LEARNER_MASK == 0 && (known.name == name || known.name.is_empty() || name.is_empty())
-}
-
-fn display_name(results: &Results) -> String {
-    match results.name.is_empty() {
-        true => format!("Anonymous {:04X}", results.learner & 0xffff),
-        false => results.name.clone(),
-    }
 }
 
 /// Returns the lesson that has this number now. A merged lesson's results don't count for its replacement.

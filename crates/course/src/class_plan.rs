@@ -8,7 +8,7 @@ use terrarium_model::url::percent_encode;
 /// Starts the name of a text slide among a class's items.
 pub const SLIDE_PREFIX: &str = "slide-";
 
-/// A class's playlist, slides, notes, hand counts, and results. The single playlist that release 70eb1e39 stored
+/// A class's playlist, slides, notes, hand counts, and results. The single playlist that older versions stored
 /// deserializes as one.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]

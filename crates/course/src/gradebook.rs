@@ -7,6 +7,7 @@ mod tests;
 pub use report::{LessonKey, Report, Tally};
 
 use crate::result_code::LEARNER_MASK;
+use crate::results::display_name;
 use crate::{Answer, Results, ResultsFileError, Submission};
 
 /// Everything that one student has handed in, either in class or as homework.
@@ -24,20 +25,13 @@ impl Student {
     /// Returns the end of a sentence that starts with the file's name.
     pub fn from_file(text: &str) -> Result<Self, &'static str> {
         let Results { learner, name, saved, lessons } =
-            Results::read(text.as_bytes()).map_err(|error| match error {
-                ResultsFileError::Foreign => "isn’t a Kafka Terrarium results file.",
-                ResultsFileError::Newer => "was saved by a newer version of Kafka Terrarium.",
-                ResultsFileError::Damaged => "is damaged or was edited after it was saved. Ask for a new copy.",
-            })?;
+            Results::read(text.as_bytes()).map_err(ResultsFileError::explanation)?;
         let answers = lessons.into_iter().map(|result| Answer::from((result, None))).collect();
         Ok(Self { submission: Submission { learner: learner & LEARNER_MASK, name, homework: None, answers }, saved })
     }
 
     pub fn name(&self) -> String {
-        match self.submission.name.is_empty() {
-            true => format!("Anonymous {:04X}", self.submission.learner & 0xffff),
-            false => self.submission.name.clone(),
-        }
+        display_name(&self.submission.name, self.submission.learner)
     }
 
     pub fn answer(&self, lesson: &str) -> Option<&Answer> {

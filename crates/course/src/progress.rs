@@ -190,27 +190,6 @@ impl Answer {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use terrarium_model::lesson::Reading;
-    use terrarium_model::lesson::Step;
-
-    #[test]
-    fn a_presenter_can_page_back_without_rewinding_the_lesson() {
-        let mut reading = Reading::default();
-        let mut turn = |next, step| (reading.turn(next, step, 2), reading.text(step), reading.reason());
-        assert_eq!(turn(false, Step::SetUp), (true, Step::SetUp, None), "nothing precedes the first text");
-        assert_eq!(turn(true, Step::SetUp), (false, Step::SetUp, None), "the lesson has to go on");
-        assert_eq!(turn(false, Step::Run), (true, Step::Bet, None));
-        assert_eq!(turn(false, Step::Run), (true, Step::SetUp, None));
-        assert_eq!(turn(true, Step::Look), (true, Step::Bet, None), "the run is over in the meantime");
-        assert_eq!(turn(true, Step::Look), (true, Step::Look, None));
-        assert_eq!(turn(true, Step::Why), (true, Step::Why, Some(0)));
-        assert_eq!(turn(true, Step::Why), (true, Step::Why, Some(1)));
-        assert_eq!(turn(true, Step::Why), (true, Step::Why, Some(1)), "there is nothing after the last");
-        assert_eq!(turn(false, Step::Why), (true, Step::Why, Some(0)));
-        assert_eq!(turn(false, Step::Why), (true, Step::Why, None));
-        assert_eq!(turn(false, Step::Why), (true, Step::Look, None));
-        assert_eq!(turn(false, Step::Why), (true, Step::Bet, None), "paging back skips the run");
-    }
 
     #[test]
     fn progress_from_the_first_release_keeps_its_results() {
@@ -255,7 +234,7 @@ mod tests {
         progress.record_prediction("1.1", 110, 0, true);
         assert!(progress.due(10_000).is_empty(), "after that it is known");
         let results = progress.results();
-        assert_eq!((results.len(), results[0].answer, results[0].held), (1, Some(1), false), "the first bet counts");
+        assert_eq!((results.len(), results[0].answer, results[0].held), (1, Some(1), false), "the first prediction counts");
         progress.solve("1.1");
         assert!(progress.has_solved("1.1") && !progress.has_solved("1.2"));
     }

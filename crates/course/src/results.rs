@@ -57,6 +57,22 @@ pub enum ResultsFileError {
     Damaged,
 }
 
+impl ResultsFileError {
+    /// Returns the end of a sentence that starts with the file's name.
+    pub(crate) fn explanation(self) -> &'static str {
+        match self {
+            Self::Foreign => "isn’t a Kafka Terrarium results file.",
+            Self::Newer => "was saved by a newer version of Kafka Terrarium.",
+            Self::Damaged => "is damaged or was edited after it was saved. Ask for a new copy.",
+        }
+    }
+}
+
+/// Returns a learner's name, or a label made from their ID if they didn't give one.
+pub(crate) fn display_name(name: &str, learner: u64) -> String {
+    if name.is_empty() { format!("Anonymous {:04X}", learner & 0xffff) } else { name.to_owned() }
+}
+
 impl Results {
     /// Returns the file's contents.
     pub fn write(&self) -> String {

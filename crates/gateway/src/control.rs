@@ -80,7 +80,9 @@ impl<T: Read + Write> ControlConnection<T> {
         while !self.unsent.is_empty() {
             match self.stream.write(&self.unsent) {
                 Ok(0) => return Err(io::ErrorKind::WriteZero.into()),
-                Ok(n) => drop(self.unsent.drain(..n)),
+                Ok(n) => {
+                    self.unsent.drain(..n);
+                }
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Ok(()),
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
                 Err(error) => return Err(error),
@@ -167,8 +169,8 @@ impl CommandSplitter {
     pub fn extend(&mut self, bytes: &[u8]) {
         let taken = std::mem::take(&mut self.start);
         self.buffer.drain(..taken);
-        self.line_start = self.line_start - taken;
-        self.searched = self.searched - taken;
+        self.line_start -= taken;
+        self.searched -= taken;
         self.buffer.extend_from_slice(bytes);
     }
 

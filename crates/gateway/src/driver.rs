@@ -56,7 +56,7 @@ pub struct Options {
     /// The script, which runs before any client can connect.
     pub script: String,
     pub seed: u64,
-    /// The result of [`crate::plan`], with the ports that were bound.
+    /// The result of [`crate::plan_addresses`], with the ports that were bound.
     pub brokers: Vec<ReadyBroker>,
     /// The date, in milliseconds since the Unix epoch.
     pub now_ms: i64,
@@ -94,8 +94,9 @@ pub struct Driver<S: System> {
     controls: SortedMap<usize, ControlConnection<S::Stream>>,
     /// Connections that have work to do.
     queue: VecDeque<usize>,
-    /// Peers that have sent data their broker isn't ready for. `looked` is the next one to recheck.
+    /// Peers that have sent data their broker isn't ready for.
     waiting: SortedSet<usize>,
+    /// The next waiting peer to recheck.
     recheck_cursor: usize,
     /// Tools that are still running.
     tools: Vec<PendingTool>,
@@ -313,7 +314,7 @@ impl<S: System> Driver<S> {
         self.fatal_error.take().map_or(Ok(()), Err)
     }
 
-    /// Tells the watcher about something that happened to the gateway itself.
+    /// Notifies the watcher of something that happened to the gateway itself.
     pub fn notify(&mut self, message: &str) {
         if let Some(watcher) = &mut self.watcher {
             watcher.notice(message);

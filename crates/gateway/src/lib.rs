@@ -68,7 +68,7 @@ pub trait System {
     /// Fails if the address can't be used. The message names the address.
     fn set_open(&mut self, port: usize, is_open: bool) -> Result<(), String>;
 
-    /// Receives the live view's next update, to add to a [`UpdateBuffer`].
+    /// Receives the live view's next update, to add to an [`UpdateBuffer`].
     fn publish(&mut self, update: Vec<u8>);
 }
 

@@ -124,8 +124,10 @@ impl<T: Read + Write> Peer<T> {
         while let Some(frame) = self.unsent.front_mut() {
             match self.stream.write(frame) {
                 Ok(0) => return Err(io::ErrorKind::WriteZero.into()),
-                Ok(n) if n == frame.len() => drop(self.unsent.pop_front()),
-                Ok(n) => drop(frame.split_to(n)),
+                Ok(n) if n == frame.len() => {
+                    self.unsent.pop_front();
+                }
+                Ok(n) => bytes::Buf::advance(frame, n),
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Ok(()),
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
                 Err(error) => return Err(error),

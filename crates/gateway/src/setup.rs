@@ -37,17 +37,23 @@ impl CompletedScript {
 /// `host`, unless the script says otherwise. Port 0 means any free port.
 ///
 /// # Errors
-/// Fails if the script is invalid, or if an address can't be advertised.
+/// Fails if the script is invalid, if the ports would go past 65535, or if an address can't be advertised.
 pub fn plan_addresses(script: &str, host: &str, first_port: u16) -> Result<Vec<ReadyBroker>, GatewayError> {
     let script = Script::parse(script).map_err(GatewayError::Script)?;
     if let Some(line) = script.lines.iter().find(|line| adds_broker(&line.kind)) {
         return Err(GatewayError::Script(script::Error::new(line.at, NO_PORT_ERROR)));
     }
     let mut brokers = Vec::new();
-    let mut next = first_port;
+    let mut free_ports = (first_port..=u16::MAX).filter(|port| !is_port_taken(&script, *port));
     for broker in &script.spec.brokers {
         let (id, address) = (broker.id, configured_address(broker));
-        let port = if script.stated.ports.contains(&id) { address.port } else { next_free_port(&mut next, &script)? };
+        let port = if script.stated.ports.contains(&id) {
+            address.port
+        } else if first_port == 0 {
+            0
+        } else {
+            free_ports.next().ok_or_else(out_of_ports)?
+        };
         let host = if script.stated.hosts.contains(&id) { address.host.to_string() } else { host.to_owned() };
         check_host(&host)?;
         brokers.push(ReadyBroker { id, host, port });
@@ -79,21 +85,9 @@ pub(crate) fn adds_broker(statement: &Statement) -> bool {
     }
 }
 
-/// Returns the next port that the script hasn't assigned to a broker.
-fn next_free_port(next: &mut u16, script: &Script) -> Result<u16, GatewayError> {
-    if *next == 0 {
-        return Ok(0);
-    }
-    let is_taken = |port: u16| {
-        script.spec.brokers.iter().any(|b| script.stated.ports.contains(&b.id) && configured_address(b).port == port)
-    };
-    while is_taken(*next) {
-        *next = next.checked_add(1).ok_or_else(out_of_ports)?;
-    }
-    let port = *next;
-    // Saturate at the last port, so that only a broker that needs another one fails.
-    *next = next.checked_add(1).unwrap_or(u16::MAX);
-    Ok(port)
+/// Returns whether the script assigns a port to one of its brokers.
+fn is_port_taken(script: &Script, port: u16) -> bool {
+    script.spec.brokers.iter().any(|b| script.stated.ports.contains(&b.id) && configured_address(b).port == port)
 }
 
 fn out_of_ports() -> GatewayError {
@@ -228,6 +222,21 @@ mod tests {
         let (composed, script) = composed("");
         assert_eq!(script.spec.brokers.len(), 3);
         assert_eq!(composed.original_position(Position { line: 1, column: 1 }), Position { line: 1, column: 1 });
+    }
+
+    #[test]
+    fn fails_when_the_ports_run_out() {
+        let ports = |script: &str, first_port: u16| {
+            let planned = plan_addresses(script, "localhost", first_port);
+            planned.map(|brokers| brokers.iter().map(|broker| broker.port).collect::<Vec<u16>>())
+        };
+        assert_eq!(ports("", 0), Ok(vec![0, 0, 0]));
+        assert_eq!(ports("", 65_533), Ok(vec![65_533, 65_534, 65_535]));
+        assert_eq!(ports("", 65_534), Err(out_of_ports()));
+        assert_eq!(ports("", 65_535), Err(out_of_ports()));
+        let one_fixed_port = "cluster\nbroker 3 --port 65534";
+        assert_eq!(ports(one_fixed_port, 65_533), Ok(vec![65_533, 65_535, 65_534]));
+        assert_eq!(ports(one_fixed_port, 65_534), Err(out_of_ports()));
     }
 
     #[test]

@@ -41,7 +41,7 @@ impl Selection {
 }
 
 impl ConfigCatalog {
-    /// Same as `queries::catalogue` in the `watch` crate.
+    /// Same as `queries::catalog` in the `watch` crate.
     pub fn of<'a, E>(owner: &'a Owner) -> Self
     where
         Self: Moved<0, (&'a Owner,), E, Output = Self>,
@@ -77,7 +77,7 @@ impl Settings {
         Self::call((world, owner))
     }
 
-    /// Same as `queries::setting_in_force` in the `watch` crate.
+    /// Same as `queries::effective_setting` in the `watch` crate.
     pub fn in_force<'a, World, E>(world: &'a World, owner: &'a Owner, name: &'a str) -> Option<Arc<str>>
     where
         Self: Moved<1, (&'a World, &'a Owner, &'a str), E, Output = Option<Arc<str>>>,
@@ -144,11 +144,11 @@ impl TimelineDelta {
     }
 
     /// Same as `narrate::mark_breach` in the `watch` crate.
-    pub fn broken<'a, Report, E>(&'a mut self, law: &'a Report, at: SimTime)
+    pub fn broken<'a, Report, E>(&'a mut self, guarantee: &'a Report, at: SimTime)
     where
         Self: Moved<2, (&'a mut Self, &'a Report, SimTime), E, Output = ()>,
     {
-        Self::call((self, law, at));
+        Self::call((self, guarantee, at));
     }
 }
 

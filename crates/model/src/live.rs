@@ -36,7 +36,7 @@ const DEFAULT_REPLAY_LENGTH: SimDuration = SimDuration::from_secs(10);
 /// How long the caption names a member that is gone, after its group has rebalanced.
 const DEPARTURE_CAPTION_DURATION: SimDuration = SimDuration::from_secs(3);
 
-/// One sample of the cluster. `Head` must match its first fields.
+/// One sample of the cluster. `UpdateHeader` must match its first fields.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Update {
     pub at: SimTime,
@@ -186,7 +186,8 @@ impl LiveState {
     fn apply(&mut self, update: Update) {
         let before = self.scene.groups.clone();
         if update.keyframe.is_some() {
-            (self.scene, self.log) = Default::default();
+            self.scene = Scene::default();
+            self.log = Default::default();
         }
         update.delta.apply(&mut self.scene);
         self.departure = self.departure.take().and_then(|departure| match self.is_rebalancing(&departure.group) {
@@ -235,7 +236,7 @@ impl LivePlayer {
     /// Takes in an encoded update. Returns `false` if it can't be read.
     pub fn handle_update(&mut self, bytes: Arc<[u8]>) -> bool {
         let Some(mut update) = decode::<Update>(&bytes) else { return false };
-        for addresses in update.keyframe.iter() {
+        if let Some(addresses) = &update.keyframe {
             self.addresses = addresses.clone();
         }
         keep_recent(&mut self.printed, std::mem::take(&mut update.printed));
@@ -334,7 +335,7 @@ impl LivePlayer {
                 disruption_at.map_or((self.time_range().1, DEFAULT_REPLAY_LENGTH), |at| (at, REPLAY_LEAD_IN));
             self.seek(SimTime(from.0.saturating_sub(before.0)));
         }
-        for past in self.past.iter_mut() {
+        if let Some(past) = &mut self.past {
             past.is_playing = !past.is_playing;
         }
     }
@@ -399,7 +400,9 @@ mod tests {
         assert_eq!(player.shown().scene, scenes[10]);
         player.tick(2_000.0);
         assert_eq!(player.shown().scene, scenes[15]);
-        (0..20).for_each(|_| player.tick(1_000.0));
+        for _ in 0..20 {
+            player.tick(1_000.0);
+        }
         assert!(player.is_live());
     }
 

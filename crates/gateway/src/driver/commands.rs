@@ -271,7 +271,11 @@ impl<S: System> Driver<S> {
                     self.enqueue(token);
                 }
             }
-            ReplyTarget::Live => self.live.iter_mut().for_each(|live| live.print(self.session.world().now(), &answer)),
+            ReplyTarget::Live => {
+                if let Some(live) = &mut self.live {
+                    live.print(self.session.world().now(), &answer);
+                }
+            }
             ReplyTarget::Caller(reply) => reply(answer),
         }
     }

@@ -1,4 +1,4 @@
-//! The commands that take a while: `run_command` skips simulated time, and `wait until` lets real time pass.
+//! The commands that take a while: `run` skips simulated time, and `wait until` lets real time pass.
 //!
 //! A skip runs a slice at a time, so that it can be canceled. For clients it's still one jump: their connections and other
 //! commands wait until it ends.

@@ -543,8 +543,8 @@ fn check_bootstrap(
     let (from, mut spec) = (network_location(neighbor, spec, nodes), spec.clone());
     for (alias, service) in &neighbor.links {
         let linked = spec.brokers.iter_mut().zip(nodes).filter(|(_, node)| node.name == *service);
-        for it in linked.filter_map(|(broker, _)| broker.container.as_mut()) {
-            it.names.push(alias.as_str().into());
+        for container in linked.filter_map(|(broker, _)| broker.container.as_mut()) {
+            container.names.push(alias.as_str().into());
         }
     }
     let mut suggestion: Option<String> = None;

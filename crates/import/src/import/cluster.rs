@@ -2,7 +2,7 @@
 
 use super::images::single_broker_configs;
 use super::node::{DescribedCluster, Node};
-use super::{Imported, Report, checks, error, listeners, pluralize, settings};
+use super::{Imported, Report, checks, error, listeners, pluralize, script_title, settings};
 use crate::broker::Listener;
 use crate::cluster::config_defs::file_config;
 use crate::script::{Error, Script, quoted};
@@ -27,7 +27,7 @@ pub(super) fn import(name: &str, described: &DescribedCluster, mut report: Repor
     // A script uses its first brokers as the voters of a combined quorum.
     let (voters, others): (Vec<_>, Vec<_>) = brokers.into_iter().partition(|broker| broker.node.is_controller());
     brokers = voters.into_iter().chain(others).collect();
-    let title: String = name.rsplit(['/', '\\']).next().unwrap_or(name).chars().filter(|c| !c.is_control()).collect();
+    let title = script_title(name);
     let setup = format!("> # {title}\n{}", setup_script(described, &brokers, controllers, &mut report));
     let spec = Script::parse(&setup).map_err(|parse_error| error(brokers[0].node.line, parse_error.message))?.spec;
     let nodes: Vec<&Node> = brokers.iter().map(|broker| broker.node).collect();

@@ -305,10 +305,10 @@ impl<'a> ParsedService<'a> {
         // Only problems that keep the whole file from starting matter for other services.
         let mut service_report = Report::default();
         let (names, ports) = (owner.names(&mut Report::default()), service.ports(&mut service_report));
-        for it in
-            service_report.warnings.into_iter().filter(|it| it.reason.starts_with(super::COMPOSE_REJECTION_PREFIX))
-        {
-            report.add(it);
+        for warning in service_report.warnings {
+            if warning.reason.starts_with(super::COMPOSE_REJECTION_PREFIX) {
+                report.add(warning);
+            }
         }
         described.other_names.extend(names.iter().cloned());
         described.other_ports.extend(ports.iter().map(|port| port.host_port));

@@ -340,7 +340,10 @@ impl StartScript<'_> {
             for defaults in [COMBINED_DEFAULTS, defaults] {
                 self.node.set_defaults(defaults);
             }
-            return single_broker_configs(self.node).for_each(|name| self.node.set_default(name, "1"));
+            for name in single_broker_configs(self.node) {
+                self.node.set_default(name, "1");
+            }
+            return;
         }
         let (roles, version) = (self.node.value(ROLES).to_owned(), self.node.version);
         if self.image == Image::Confluent {
@@ -439,8 +442,8 @@ impl StartScript<'_> {
             let Some(Setting { line, .. }) = self.take(command) else { continue };
             let reason = format!("It uses {output} as the command's output.");
             self.report.note(line, format!("The simulation doesn't run {command}."), &reason, None);
-            for it in self.unread.iter_mut() {
-                it.value = it.value.replace(&format!("_{{{command}}}"), &output);
+            for setting in &mut self.unread {
+                setting.value = setting.value.replace(&format!("_{{{command}}}"), &output);
             }
         }
         self.write_configs();

@@ -46,6 +46,7 @@ pub use client::check_client;
 pub use variables::{Variables, variables_error, variables_in, variables_of};
 
 use crate::base::Sort;
+use crate::base::format::{count, plural};
 use crate::base::syntax::{bare_line, is_tool_error, plain_text};
 use crate::script::{Error, Position};
 use serde::Serialize;
@@ -90,8 +91,8 @@ impl fmt::Display for Warning {
         if !self.also.is_empty() {
             write!(
                 f,
-                " This also applies to line{} {}.",
-                if self.also.len() > 1 { "s" } else { "" },
+                " This also applies to {} {}.",
+                plural(self.also.len() as i64, "line", "lines"),
                 comma_separated(self.also.iter())
             )?;
         }
@@ -223,8 +224,8 @@ impl Imported {
         }
         let clusters = cluster_split::split(&described, &mut report);
         for other in &clusters[1..] {
-            for it in cluster::import(name, other, Report::default())?.report.warnings {
-                report.add(it);
+            for warning in cluster::import(name, other, Report::default())?.report.warnings {
+                report.add(warning);
             }
         }
         cluster::import(name, &clusters[0], report)
@@ -247,6 +248,11 @@ fn without_code_fences(text: &str) -> String {
     text.split('\n').map(|line| if line.starts_with("```") { "" } else { line }).collect::<Vec<_>>().join("\n")
 }
 
+/// Returns the title of an imported file's script: the file's name, without folders or control characters.
+fn script_title(path: &str) -> String {
+    path.rsplit(['/', '\\']).next().unwrap_or(path).chars().filter(|c| !c.is_control()).collect()
+}
+
 fn error(line: u32, message: impl Into<String>) -> Error {
     Error::new(Position { line, column: 1 }, message)
 }
@@ -265,7 +271,7 @@ fn comma_separated(items: impl Iterator<Item = impl ToString>) -> String {
     items.map(|item| item.to_string()).collect::<Vec<_>>().join(", ")
 }
 
-/// Formats a count with its noun: `1 broker`, `3 brokers`.
+/// Like [`count`], but for a length.
 fn pluralize(n: usize, noun: &str) -> String {
-    format!("{n} {noun}{}", if n == 1 { "" } else { "s" })
+    count(n as i64, noun)
 }

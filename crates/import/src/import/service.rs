@@ -274,9 +274,13 @@ fn report_unset(yaml: &Yaml, report: &mut Report) {
              ${NAME:-value}.";
         report.warn(yaml.line, format!("Variable {name} isn't set."), reason, None);
     }
-    match &yaml.value {
-        Value::List(items) => items.iter().for_each(|item| report_unset(item, report)),
-        _ => yaml.entries().iter().for_each(|entry| report_unset(&entry.value, report)),
+    if let Value::List(items) = &yaml.value {
+        for item in items {
+            report_unset(item, report);
+        }
+    }
+    for entry in yaml.entries() {
+        report_unset(&entry.value, report);
     }
 }
 

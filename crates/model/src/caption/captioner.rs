@@ -6,13 +6,13 @@ use crate::base::{EventId, SimTime};
 use crate::playback::Player;
 use crate::timeline::{Mark, MarkKind};
 
-/// News that has waited this many milliseconds to be shown is dropped.
+/// A notable event that has waited this many milliseconds to be shown is dropped.
 const STALE_MS: f64 = 5_000.0;
 
 /// A state or wait that is no more important than the current caption must last this many milliseconds to replace it.
 const STEADY_MS: f64 = 600.0;
 
-/// After a seek, events within this many microseconds before the new time count as news.
+/// After a seek, events within this many microseconds before the new time still get a caption.
 const SEEK_LOOKBACK_US: f64 = 50_000.0;
 
 /// Pausing rewinds to the last event, by at most this many microseconds. A longer jump back is a seek.
@@ -31,10 +31,11 @@ pub struct Captioner {
     source: (Vec<Mark>, u64),
     /// The headline that would replace it if nothing new happens, and how long that has been the case.
     next: (String, f64),
-    /// The marks that haven't been captioned yet. `waited_ms` is how long they have waited.
+    /// The marks that haven't been captioned yet.
     pending_marks: Vec<Mark>,
+    /// How long those marks have waited, in milliseconds.
     waited_ms: f64,
-    /// The playhead's time at the last turn. `played` is whether it was playing.
+    /// The playhead's time at the last update.
     now: f64,
     was_playing: bool,
     /// Whether the user did something while paused that hasn't been captioned yet.
@@ -71,7 +72,7 @@ impl Captioner {
             return true;
         }
         if !player.playing() && !has_jumped && !self.has_user_action && self.shown.weight >= CaptionWeight::News {
-            // Keep showing the news while playback is paused.
+            // Keep showing an event's caption while playback is paused.
             self.next.0.clear();
             return false;
         }
@@ -89,7 +90,7 @@ impl Captioner {
             self.next = (next.headline.clone(), 0.0);
         }
         self.next.1 += ms;
-        // News waits until earlier news has been read, but it replaces a less important caption immediately.
+        // An event waits until the previous one has been read, but it replaces a less important caption immediately.
         let is_more_important = next.weight > self.shown.weight && next.weight >= CaptionWeight::Wait;
         let is_read = self.shown_ms >= self.shown.reading_ms();
         let is_due = is_read && (next.weight >= CaptionWeight::News || self.next.1 >= STEADY_MS);
@@ -136,7 +137,7 @@ impl Captioner {
             let known = if at == *last { seen.clone() } else { Vec::new() };
             let new = fresh.iter().filter(|mark| mark.at == at).map(|mark| (mark.id, mark.kind));
             self.last_seen = (at, known.into_iter().chain(new).collect());
-            // Events from before the page was opened aren't news.
+            // Events from before the page was opened get no caption.
             if self.now > 0.0 {
                 self.pending_marks.extend(fresh.into_iter().rev());
                 self.waited_ms = 0.0;

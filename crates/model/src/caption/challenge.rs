@@ -18,7 +18,7 @@ pub fn latest_event(scene: &Scene, cast: &Cast) -> Option<String> {
             latest = Some((at.0 + lead, text));
         }
     };
-    // With a steady producer, a single record isn't news.
+    // With a steady producer, a single record isn't notable.
     let has_few_records = cast.records > 0;
     for ((tp, broker), replica) in scene.replicas.iter().filter(|(_, replica)| replica.leads && has_few_records) {
         let appended = scene.beliefs.get(&(tp.clone(), *broker)).and_then(|it| it.appended);

@@ -1,7 +1,7 @@
 //! Captions for recent events. If there are several, the most important one wins.
 
 use super::phrases::{
-    brokers as some_brokers, brokers_are, format_partitions, format_seconds, name, selection_for_broker,
+    brokers, brokers_are, format_partitions, format_seconds, name, selection_for_broker,
 };
 use super::steady_state::{REASSIGNMENT_DETAIL, reassignment_headline};
 use super::{Caption, CaptionContext, CaptionWeight, zookeeper};
@@ -251,7 +251,7 @@ fn reassignment_ended(context: &CaptionContext<'_>, tps: &[TopicPartition]) -> O
     let (headline, detail) = match tps {
         [tp] => {
             let leads = view.leader.map_or(String::new(), |id| format!("Broker {id} is the leader."));
-            (format!("{} is *now on* {}.", name(tp), some_brokers(&view.replicas)), leads)
+            (format!("{} is *now on* {}.", name(tp), brokers(&view.replicas)), leads)
         }
         _ => (format!("{} have *finished moving*.", capitalize(&format_partitions(tps))), String::new()),
     };

@@ -1,5 +1,6 @@
 //! Phrases and helpers that the captions share.
 
+use crate::base::format::{list, plural};
 use crate::base::{SimDuration, Sort, TopicPartition};
 use crate::scene::Scene;
 use crate::stage::Selection;
@@ -44,18 +45,18 @@ pub(super) fn brokers(ids: &[i32]) -> String {
     }
 }
 
-/// `broker 1`, `broker 1 or 3`.
+/// `broker 1`, `broker 1 or 3`. `ids` must not be empty.
 pub(super) fn any_broker(ids: &[i32]) -> String {
     let mut ids = ids.to_vec();
     ids.order();
-    format!("broker {}", format_ids(&ids).replace(" and ", " or "))
+    format!("broker {}", list(ids.as_slice(), "or"))
 }
 
 /// Formats a count with small numbers spelled out: `three brokers`.
 pub(super) fn spelled_count(n: usize, noun: &str) -> String {
     const WORDS: [&str; 10] = ["no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine"];
     let n_text = WORDS.get(n).map_or_else(|| n.to_string(), |word| (*word).to_owned());
-    format!("{n_text} {noun}{}", if n == 1 { "" } else { "s" })
+    format!("{n_text} {noun}{}", plural(n as i64, "", "s"))
 }
 
 /// `9 s`, `2.5 s`.

@@ -93,7 +93,7 @@ pub fn outages(
         let is_steady = writes.of(tp).get(MIN_STEADY_WRITES).is_some_and(|write| write.at <= last);
         (is_steady && at.since(last) > usual * 2 + WRITE_DELAY_TOLERANCE).then_some(last)
     };
-    // The chronicle measures an outage from the crash, but writes may have stopped earlier.
+    // The timeline log measures an outage from the crash, but writes may have stopped earlier.
     let mut periods: Vec<_> =
         timeline.outages(tp).iter().map(|it| (overdue(it.from).unwrap_or(it.from), it.to)).collect();
     let waiting =

@@ -8,14 +8,16 @@ use crate::presentation::Subject;
 use crate::scene::Scene;
 use std::sync::Arc;
 
-/// At `Story` speed, the length of the whole comparison and of the pause at each difference, in milliseconds.
+/// At `Story` speed, the length of the whole comparison, in milliseconds.
 const STORY_MS: f64 = 14_000.0;
 
+/// At `Story` speed, the length of the pause at each difference, in milliseconds.
 const PAUSE_MS: f64 = 1_200.0;
 
-/// How far ahead to simulate per request: `AHEAD_MS` of real time, but at most `MAX_AHEAD_US` of simulated time.
+/// How far ahead to simulate per request, in milliseconds of real time.
 const AHEAD_MS: f64 = 400.0;
 
+/// The most simulated time that one request covers, in microseconds.
 const MAX_AHEAD_US: f64 = 2e6;
 
 /// A comparison's playback speed.
@@ -38,8 +40,9 @@ pub struct PairPlayer {
     computed: f64,
     playing: bool,
     pause_left_ms: f64,
-    /// Only one request is in flight at a time. Of the seeks made in the meantime, `wanted` keeps the last.
+    /// Only one request is in flight at a time.
     in_flight: Option<PairRequest>,
+    /// The last seek that was made while a request was in flight.
     queued_seek: Option<SimTime>,
 }
 

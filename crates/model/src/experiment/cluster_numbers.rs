@@ -1,6 +1,7 @@
 //! Fills in an experiment's parameters from a real or simulated cluster, and says exactly which numbers it used.
 
-use super::wording::{join_list, lowercase_label};
+use super::wording::lowercase_label;
+use crate::base::format::serial_list;
 use crate::base::reports::Experiment;
 use crate::scene::{Scene, is_system_topic};
 use crate::text::count;
@@ -121,7 +122,7 @@ impl ClusterNumbers {
             return format!(
                 "From the group that reads {}, counting all of its topics, this experiment uses {}.{missing} Check the other values yourself, especially the traffic.",
                 self.topic,
-                join_list(&used, "and")
+                serial_list(&used, "and")
             );
         }
         if self.other_topics > 0 {
@@ -131,8 +132,8 @@ impl ClusterNumbers {
         if used.is_empty() {
             return "This experiment doesn’t use any numbers from your imported cluster.".into();
         }
-        let used = join_list(&used, "and");
-        let (topic, unused) = (&self.topic, join_list(&unused, "and"));
+        let used = serial_list(&used, "and");
+        let (topic, unused) = (&self.topic, serial_list(&unused, "and"));
         format!(
             "From your cluster and its topic {topic}, this experiment uses {used}. It leaves out {unused}. Check the other values yourself, especially the traffic."
         )

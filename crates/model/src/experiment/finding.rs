@@ -6,7 +6,8 @@
 
 use super::Results;
 use super::verdict::{ALWAYS_CHECKED_COSTS, Cost, MIN_SEEDS, Verdict, is_data_loss, is_significant};
-use super::wording::{self, Form, because_clause, format_amount, increase_phrase, join_list, metric_noun, to_sentence};
+use super::wording::{self, Form, because_clause, format_amount, increase_phrase, metric_noun, to_sentence};
+use crate::base::format::serial_list;
 use crate::base::reports::{Blocker, Diagnosis, EXPIRED_LOCKS, Measure, NEVER, Overload, Problem, RunMetrics};
 use crate::base::{SimDuration, Sort};
 
@@ -577,9 +578,9 @@ impl Results {
             ([], [next, ..]) => self.value_bullet(all_variants[0], *next),
             ([case], [_, ..]) if !case.verdict.winners().is_empty() => {
                 let nouns: Vec<String> = others.iter().map(|measure| metric_noun(*measure)).collect();
-                format!("That has *no clear cost* in {}.", join_list(&nouns, "or"))
+                format!("That has *no clear cost* in {}.", serial_list(&nouns, "or"))
             }
-            _ if !zeros.is_empty() => format!("No run had any {}.", join_list(&zeros, "or")),
+            _ if !zeros.is_empty() => format!("No run had any {}.", serial_list(&zeros, "or")),
             _ => "Every run ended healthy, and no writes or reads were blocked for two seconds or more.".into(),
         }
     }

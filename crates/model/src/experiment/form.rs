@@ -1,6 +1,7 @@
 //! An experiment's form: the engine's check of its fields, and how to say which numbers a result is for.
 
-use super::wording::{join_list, lowercase_label};
+use super::wording::lowercase_label;
+use crate::base::format::serial_list;
 use crate::base::reports::{Experiment, Parameter, required_choice};
 use crate::text::count;
 use serde::{Deserialize, Serialize};
@@ -58,7 +59,7 @@ fn differs(parameter: &Parameter, other: &Experiment) -> bool {
 }
 
 fn list(phrases: &[String]) -> Option<String> {
-    (!phrases.is_empty()).then(|| join_list(phrases, "and"))
+    (!phrases.is_empty()).then(|| serial_list(phrases, "and"))
 }
 
 fn phrase(parameter: &Parameter) -> String {

@@ -105,7 +105,7 @@ fn add_paragraph(page: &mut Picture, content: &str, size: f64, color: Color) {
             color,
         ));
         rest = after.trim_start();
-        page.height = page.height + size * 1.4;
+        page.height += size * 1.4;
     }
     page.height += size * 0.5;
 }

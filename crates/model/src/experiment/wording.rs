@@ -1,6 +1,7 @@
 //! The words that findings use for metrics, causes, and sets of variants.
 
 use super::Results;
+use crate::base::format::serial_list;
 use crate::base::reports::{Blocker, Bottleneck, Measure, NEVER, Overload, Problem, Unit};
 
 /// Names the best value of a metric.
@@ -150,18 +151,9 @@ pub(super) fn to_sentence(text: &str) -> String {
     format!("{emphasis}{}.", crate::text::capitalize(body))
 }
 
-/// Joins words as in `a, b, or c`.
-pub(super) fn join_list(items: &[String], conjunction: &str) -> String {
-    match items {
-        [first, last] => format!("{first} {conjunction} {last}"),
-        [rest @ .., last] if !rest.is_empty() => format!("{}, {conjunction} {last}", rest.join(", ")),
-        _ => items.concat(),
-    }
-}
-
 /// Lists each parameter's values with `conjunction`, and puts `separator` between the parameters.
 fn join_parameter_values(parts: &[Vec<String>], conjunction: &str, separator: &str) -> String {
-    parts.iter().map(|values| join_list(values, conjunction)).collect::<Vec<_>>().join(separator)
+    parts.iter().map(|values| serial_list(values, conjunction)).collect::<Vec<_>>().join(separator)
 }
 
 /// The grammatical form of a name for some variants.
@@ -192,7 +184,7 @@ impl Results {
             }
             [_, _] | [_, _, _] => {
                 let names: Vec<String> = variants.iter().map(|variant| self.describe(&[*variant], among)).collect();
-                (join_list(&names, "and"), Form::Plural)
+                (serial_list(&names, "and"), Form::Plural)
             }
             _ => (format!("{} of the {} variants", variants.len(), among.len()), Form::Plural),
         }

@@ -148,17 +148,17 @@ fn partition_summary(scene: &Scene, tp: &TopicPartition, view: &PartitionView) -
              at offset {lso}."
         );
     }
-    match (replica.leo - replica.hw).max(0) as u64 {
-        0 if replica.leo == 0 => format!("Broker {leader} is the leader{isr_note}. There are no records yet."),
-        0 if replica.leo == 1 => format!("Broker {leader} is the leader{isr_note}. Its only record is committed."),
-        0 => {
-            format!("Broker {leader} is the leader{isr_note}. All {} are committed.", records_text(replica.leo as u64))
-        }
-        uncommitted => format!(
-            "Broker {leader} is the leader{isr_note}. It has {} waiting to be committed.",
-            records_text(uncommitted)
-        ),
-    }
+    let (uncommitted, retained) = ((replica.leo - replica.hw).max(0), (replica.leo - replica.start).max(0));
+    let records_note = match retained {
+        _ if uncommitted > 0 => format!("It has {} waiting to be committed.", records_text(uncommitted as u64)),
+        0 if replica.leo == 0 => "There are no records yet.".into(),
+        0 => "All of its records have been deleted.".into(),
+        // Compaction leaves gaps, so the offsets don't give the number of records.
+        _ if scene.is_compacted(tp) => "All of its records are committed.".into(),
+        1 => "Its only record is committed.".into(),
+        _ => format!("All {} are committed.", records_text(retained as u64)),
+    };
+    format!("Broker {leader} is the leader{isr_note}. {records_note}")
 }
 
 fn replicas_table(scene: &Scene, tp: &TopicPartition, view: &PartitionView) -> Table {
@@ -475,8 +475,8 @@ fn client_sheet(scene: &Scene, host: u32, now: f64) -> Sheet {
     if let (Role::Application(kind), Some(report)) = (view.role, scene.processes.get(&host)) {
         crate::scene::describe_process(&mut out, kind, report);
     }
-    for it in scene.registry.iter().filter(|it| it.host == host) {
-        it.describe(&mut out);
+    if let Some(registry) = scene.registry.as_ref().filter(|it| it.host == host) {
+        registry.describe(&mut out);
     }
     if let Some((_, producer)) = scene.producers.iter().find(|(_, producer)| producer.host == host) {
         out.add_row("Writes to", &producer.topic);
@@ -562,7 +562,7 @@ fn packet_sheet(scene: &Scene, packet: &PacketView) -> Sheet {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scene::fixture;
+    use crate::scene::{ReplicaView, fixture};
 
     fn sheet_for(selection: Selection) -> Sheet {
         let scene = fixture::two_faults();
@@ -585,6 +585,31 @@ mod tests {
         assert_eq!(value(&sheet, "Eligible leader replicas"), "[2]");
         let lags: Vec<&str> = sheet.tables[0].rows.iter().map(|(cells, _)| cells[3].as_str()).collect();
         assert_eq!(lags, ["0", "4", "6"]);
+    }
+
+    #[test]
+    fn counts_only_the_records_that_are_still_in_the_log() {
+        let summary = |start: i64, leo: i64, policy: &str| {
+            let (mut scene, tp) = (fixture::two_faults(), TopicPartition::new("orders", 1));
+            let replica = ReplicaView { leads: true, start, hw: leo, lso: leo, leo, ..ReplicaView::default() };
+            scene.replicas.insert((tp.clone(), 3), replica);
+            for topic in scene.topics.values_mut() {
+                topic.configs.insert("cleanup.policy".into(), SetConfig { value: policy.into(), built: true });
+            }
+            partition_sheet(&scene, &tp, 0.0).lead
+        };
+        for (start, leo, policy, expected) in [
+            (0, 0, "delete", "There are no records yet."),
+            (0, 1, "delete", "Its only record is committed."),
+            (0, 64, "delete", "All 64 records are committed."),
+            (60, 64, "delete", "All 4 records are committed."),
+            (63, 64, "delete", "Its only record is committed."),
+            (64, 64, "delete", "All of its records have been deleted."),
+            (0, 0, "compact", "There are no records yet."),
+            (0, 64, "compact", "All of its records are committed."),
+        ] {
+            assert_eq!(summary(start, leo, policy), format!("Broker 3 is the leader. {expected}"));
+        }
     }
 
     #[test]

@@ -101,3 +101,27 @@ impl Confidence {
     pub const ALL: [(Self, &'static str); 3] =
         [(Self::Guessing, "Guessing"), (Self::Fairly, "Fairly sure"), (Self::Certain, "Certain")];
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_presenter_can_page_back_without_rewinding_the_lesson() {
+        let mut reading = Reading::default();
+        let mut turn = |next, step| (reading.turn(next, step, 2), reading.text(step), reading.reason());
+        assert_eq!(turn(false, Step::SetUp), (true, Step::SetUp, None), "nothing precedes the first text");
+        assert_eq!(turn(true, Step::SetUp), (false, Step::SetUp, None), "the lesson has to advance");
+        assert_eq!(turn(false, Step::Run), (true, Step::Bet, None));
+        assert_eq!(turn(false, Step::Run), (true, Step::SetUp, None));
+        assert_eq!(turn(true, Step::Look), (true, Step::Bet, None), "the run is over in the meantime");
+        assert_eq!(turn(true, Step::Look), (true, Step::Look, None));
+        assert_eq!(turn(true, Step::Why), (true, Step::Why, Some(0)));
+        assert_eq!(turn(true, Step::Why), (true, Step::Why, Some(1)));
+        assert_eq!(turn(true, Step::Why), (true, Step::Why, Some(1)), "there is nothing after the last");
+        assert_eq!(turn(false, Step::Why), (true, Step::Why, Some(0)));
+        assert_eq!(turn(false, Step::Why), (true, Step::Why, None));
+        assert_eq!(turn(false, Step::Why), (true, Step::Look, None));
+        assert_eq!(turn(false, Step::Why), (true, Step::Bet, None), "paging back skips the run");
+    }
+}

@@ -35,8 +35,8 @@ pub struct Stretch<'a, T> {
 pub(super) struct Coverage(Vec<(f64, f64)>);
 
 impl Coverage {
-    /// Inserts `sample` into `samples`, unless its time is already covered. `previous_at` means that no time was skipped
-    /// since the previous sample.
+    /// Inserts `sample` into `samples`, unless its time is already covered. `previous_at` is the previous sample's
+    /// time, if no time was skipped since then.
     pub(crate) fn insert<T: Timed>(&mut self, samples: &mut Vec<T>, sample: T, previous_at: Option<f64>) {
         let at = sample.at();
         if !self.contains(at) {

@@ -1,4 +1,4 @@
-//! The marks around a tube: who is waiting for what, what is wrong, and what was lost.
+//! The marks around a log bar: who is waiting for what, what is wrong, and what was lost.
 
 use super::layout::LogBar;
 use super::marks::{self, Ring};
@@ -15,7 +15,7 @@ use crate::text::count;
 /// A truncated record stays in the picture for this many microseconds, unless it had been acknowledged.
 const TRUNCATION_DISPLAY_TIME: f64 = 10e6;
 
-/// Whether a tube is the one that clients use.
+/// Whether a log bar is the one that clients use.
 pub(super) fn is_main(bar: &LogBar) -> bool {
     bar.partition.primary_broker == bar.broker && bar.prominence > 0.5
 }
@@ -90,7 +90,7 @@ pub(super) fn annotate(
     sketch.add_readable(&["lost"], &tp.topic);
 }
 
-/// The height of the line below a tube.
+/// The y coordinate of the line below a log bar.
 fn y_below_bar(bar: &LogBar) -> f64 {
     bar.body.bottom() + ((bar.row.bottom() - bar.body.bottom()) / 2.0).clamp(10.0, 14.0)
 }
@@ -156,7 +156,7 @@ fn draw_replication_progress(
 ) {
     let y = y_below_bar(bar);
     sketch.stroke(Shape::Line(vec![(hw_x, bar.body.bottom()), (hw_x, y + 6.0)]), "hw", 3.0);
-    // The chips stay in the order of their offsets, and share the room that's left at the tube's end.
+    // The chips stay in the order of their offsets, and share the room that's left at the log bar's end.
     let mut followers: Vec<(i32, i64)> = knowledge.followers.iter().copied().filter(|it| it.1 >= 0).collect();
     followers.order_by_key(|(_, offset)| *offset);
     let (mut start, mut end) = (hw_x, f64::MIN);
@@ -177,7 +177,7 @@ fn draw_replication_progress(
     sketch.label(text, at, align);
 }
 
-/// A panel below the tube with the fields of its newest record.
+/// A panel below the log bar with the fields of its newest record.
 fn draw_record_fields(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &ReplicaView) {
     let (Some(cell), Some((timestamp, headers))) = (replica.tail.last(), &replica.newest) else { return };
     let w = bar.body.w.min(380.0);
@@ -230,7 +230,7 @@ fn draw_segments(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &Repli
     };
     bracket(0, replica.start, "Deleted".into(), "ink-2", None);
     let configs = view.scene.topics.get(&bar.partition.tp.topic).map(|topic| &topic.configs);
-    let is_compacted = super::log_bars::is_compacted(view, bar.partition.tp);
+    let is_compacted = view.scene.is_compacted(bar.partition.tp);
     let retention = configs.and_then(|it| crate::text::parse_decimal(&it.get("retention.ms")?.value));
     for (n, (base, expires)) in knowledge.segments.iter().enumerate() {
         let next = knowledge.segments.get(n + 1).map(|(base, _)| *base);
@@ -285,7 +285,7 @@ fn draw_replica_numbers(sketch: &mut Sketch, view: &View, bar: &LogBar, replica:
     sketch.label(text(isr_text).term("ISR").with_tight_background("tube"), at, Align::Right);
 }
 
-/// What is wrong with a replica, in the free end of its tube.
+/// What is wrong with a replica, in the free end of its log bar.
 fn draw_replica_problem(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &ReplicaView) {
     let (tp, body) = (bar.partition.tp, bar.body);
     let is_primary = bar.partition.primary_broker == bar.broker;
@@ -325,7 +325,7 @@ fn draw_replica_problem(sketch: &mut Sketch, view: &View, bar: &LogBar, replica:
         _ => return,
     };
     let text = Text::new(label, if color == "ink-2" { Rank::Tag } else { Rank::Status }).bold(color);
-    // The main tube keeps the next slot free for a fetch, and has its numbers at its end.
+    // The main log bar keeps the next slot free for a fetch, and has its numbers at its end.
     let used = bar.clamped_x(replica.leo as f64 + f64::from(is_primary)) + 12.0;
     let right = body.right() - 12.0 - if is_main(bar) || view.has_numbers() { bar.numbers_width } else { 0.0 };
     if right - text.width() > used {
@@ -342,7 +342,7 @@ fn draw_replica_problem(sketch: &mut Sketch, view: &View, bar: &LogBar, replica:
     }
 }
 
-/// Records that were truncated or lost tip out of their tube.
+/// Records that were truncated or lost tip out of their log bar.
 fn draw_truncation(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &ReplicaView) {
     let (tp, body) = (bar.partition.tp, bar.body);
     let truncation = view.scene.cuts.get(&(tp.clone(), bar.broker));
@@ -357,7 +357,7 @@ fn draw_truncation(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &Rep
                     && truncation.from as f64 >= bar.first_offset
         })
     else {
-        // While the records are still on some broker's disk, the diverged tube tells the story.
+        // While the records are still on some broker's disk, the diverged replica's log bar shows them.
         let replicas = bar.partition.replicas.iter().filter_map(|id| view.scene.replicas.get(&(tp.clone(), *id)));
         if lost > 0 && !is_shown_elsewhere && is_main(bar) && replicas.clone().all(|it| it.diverges.is_none()) {
             let label = format!("{} lost", count(lost as i64, "acknowledged record"));

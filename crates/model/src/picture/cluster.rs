@@ -1,4 +1,4 @@
-//! The glass, its racks, and the brokers' shelves.
+//! The cluster's box, its racks, and its broker panels.
 
 use super::layout::{BrokerPanel, ClusterBox, Layout};
 use super::marks::{self, broker_color, partition_color};
@@ -60,7 +60,7 @@ pub(super) fn draw_cluster_box(sketch: &mut Sketch, view: &View, layout: &Layout
     )
     .pill("part-ink", "soil")
     .fit_width(area.w - 20.0);
-    // On a phone, a group's messages cross the base.
+    // On a phone, a group's messages cross the bottom of the cluster box.
     let is_on_top = view.is_phone && view.cast.coordinator && !view.cast.controller && !view.client_groups.is_empty();
     sketch.label(title, (area.center(), if is_on_top { area.y - 2.0 } else { base.middle() }), Align::Center);
     if cluster_box.brokers.is_empty() {
@@ -116,7 +116,7 @@ fn cluster_title(view: &View, side: usize) -> String {
     }
 }
 
-/// Counts the missing followers of the partitions that have tubes, which would otherwise look unreplicated.
+/// Counts the missing followers of the partitions that have log bars, which would otherwise look unreplicated.
 fn hidden_followers_text(view: &View, layout: &Layout, side: usize) -> String {
     let partitions =
         view.partitions.iter().filter(|it| view.cast.followers && view.scene.side_of_name(&it.tp.topic) == side);
@@ -215,7 +215,7 @@ fn named_cells(view: &View, partitions: &[&ShownPartition], area: Rect) -> Optio
             let indent = name.as_ref().map_or(0.0, |name| name.width() + 14.0);
             if x + indent + pitch > area.right() {
                 x = area.x;
-                y = y + LINE;
+                y += LINE;
             }
             if y + LINE > area.bottom() || indent + pitch > area.w {
                 return None;
@@ -242,7 +242,7 @@ fn worst_health_summary<'a>(
     Some((format!("{} {label}", partitions.filter(|it| it.health == worst).count()), color))
 }
 
-/// The empty shelf, which goes behind the wires.
+/// The empty broker panel, which goes behind the wires.
 pub(super) fn draw_broker_background(sketch: &mut Sketch, view: &View, layout: &Layout, broker_panel: &BrokerPanel) {
     sketch.add_actor(Selection::Broker(broker_panel.broker), broker_panel.area);
     sketch.add_name(format!("broker {}", broker_panel.broker));
@@ -265,7 +265,7 @@ pub(super) fn draw_broker_background(sketch: &mut Sketch, view: &View, layout: &
     sketch.card(broker_panel.area, corner_radius(broker_panel), "shelf", "line-2");
 }
 
-/// A shelf's coordinators, which also go behind the wires.
+/// A broker's coordinator panels, which also go behind the wires.
 pub(super) fn draw_coordinator_panels(sketch: &mut Sketch, view: &View, broker_panel: &BrokerPanel) {
     for (item, row) in &broker_panel.items {
         match item {
@@ -280,7 +280,7 @@ fn corner_radius(broker_panel: &BrokerPanel) -> f64 {
     (broker_panel.area.h * 0.3).min(if broker_panel.id_strip_width < 30.0 { 11.0 } else { 15.0 })
 }
 
-/// What is on a shelf, and what has happened to its broker.
+/// A broker panel's contents, and what has happened to its broker.
 pub(super) fn draw_broker_panel(sketch: &mut Sketch, view: &View, layout: &Layout, broker_panel: &BrokerPanel) {
     let (id, area, r) = (broker_panel.broker, broker_panel.area, corner_radius(broker_panel));
     let host = view.scene.brokers[&id].host;
@@ -294,7 +294,7 @@ pub(super) fn draw_broker_panel(sketch: &mut Sketch, view: &View, layout: &Layou
         }
         return;
     }
-    // On the edge of a crowded shelf, a status could belong to either neighbor, so it goes next to the chips.
+    // On the edge of a crowded panel, a status could belong to either neighbor, so it goes next to the chips.
     let inset = broker_status(view, id)
         .filter(|_| !process.is_up() && matches!(broker_panel.items[..], [(Item::Chips(_), _), ..]));
     let inset = inset
@@ -304,7 +304,9 @@ pub(super) fn draw_broker_panel(sketch: &mut Sketch, view: &View, layout: &Layou
         match item {
             Item::Header => draw_broker_header(sketch, view, id, *row),
             Item::Bar(partition, ..) => {
-                layout.bar(partition.tp, id).into_iter().for_each(|bar| log_bars::draw_bar(sketch, view, bar))
+                if let Some(bar) = layout.bar(partition.tp, id) {
+                    log_bars::draw_bar(sketch, view, bar);
+                }
             }
             Item::Chips(partitions) => {
                 draw_partition_chips(sketch, view, partitions, Rect { w: row.w - inset.unwrap_or(0.0), ..*row })
@@ -407,7 +409,7 @@ fn draw_broker_header(sketch: &mut Sketch, view: &View, id: i32, row: Rect) {
     sketch.label(Text::new(parts.join(" · "), rank).fit_width(room), (row.x + 2.0, row.middle()), Align::Left);
 }
 
-/// Each listener is a door in the glass.
+/// Each listener is a door icon on the left edge of the cluster box.
 fn draw_listeners(sketch: &mut Sketch, view: &View, layout: &Layout, broker_panel: &BrokerPanel) {
     let Some(listeners) = view.scene.listeners.get(&broker_panel.broker) else { return };
     let x = layout.cluster_boxes[broker_panel.side].area.x;

@@ -34,7 +34,7 @@ pub(super) fn session_ring(view: &View, session: Countdown, interval: f64) -> Ri
     if idle > interval + HEARTBEAT_GRACE { Ring::Late(left) } else { Ring::Running(left) }
 }
 
-/// One seat for each member, and an empty one for each consumer that hasn't joined.
+/// One slot for each member, and an empty one for each consumer that hasn't joined.
 pub(super) fn member_slots(view: &View, id: &Arc<str>, row: Rect) -> Vec<MemberSlot> {
     let Some(group) = view.scene.groups.get(id) else { return Vec::new() };
     let state = |member: &MemberInfo| match member.session {
@@ -58,7 +58,7 @@ pub(super) fn member_slots(view: &View, id: &Arc<str>, row: Rect) -> Vec<MemberS
             None => is_same_client(&member.client, &client.name),
         };
         let client_members = || group.members.iter().filter(is_client_member);
-        // A restarted consumer is a new member. Its old self keeps a seat until that session expires.
+        // A restarted consumer is a new member. Its old member keeps a slot until that session expires.
         let is_current = |member: &&MemberInfo| member.awaits_join || view.scene.consumer_of(member).is_some();
         let members = client_members().filter(|it| !is_current(it)).chain(client_members().filter(is_current));
         entries.extend(members.map(|member| (client.name.clone(), Some(member))));
@@ -75,7 +75,7 @@ pub(super) fn member_slots(view: &View, id: &Arc<str>, row: Rect) -> Vec<MemberS
         .max(MIN_PITCH);
     let radius = radius.min(pitch / 2.0 - 3.0);
     if entries.len() as f64 * pitch > room + 0.1 {
-        // One place goes to the count of the others. Members come before empty seats, and late members come first.
+        // One slot goes to the count of the others. Members come before empty slots, and late members come first.
         entries.order_by_key(|(_, member)| member.map_or(2, |it| usize::from(!matches!(state(it), Ring::Late(_)))));
         entries.truncate(((room / pitch) as usize).saturating_sub(1));
     }

@@ -1,6 +1,6 @@
-//! Lays out a picture: producers on the left, the cluster's glass in the middle, and consumers on the right.
+//! Lays out a picture: producers on the left, the cluster in the middle, and consumers on the right.
 //!
-//! On a phone, producers are above the glass and consumers are below it.
+//! On a phone, producers are above the cluster and consumers are below it.
 
 use super::Detail;
 use super::panel_contents::{self, Fold, GAP, HeightRange, Item, PADDING, PanelContents};
@@ -24,16 +24,16 @@ pub(super) struct ClusterBox {
     pub(super) side: usize,
     pub(super) area: Rect,
     pub(super) radius: f64,
-    /// The space above the shelves.
+    /// The space above the broker panels.
     pub(super) top_area: Rect,
-    /// The space that the shelves share.
+    /// The space that the broker panels share.
     pub(super) inside: Rect,
     pub(super) brokers: Vec<i32>,
-    /// The space below the shelves for folded partitions, when brokers are folded too.
+    /// The space below the broker panels for folded partitions, when brokers are folded too.
     pub(super) dots_area: Option<Rect>,
 }
 
-/// A broker. A folded one has no items and no spine.
+/// A broker. A folded one has no items and no ID strip.
 pub(super) struct BrokerPanel<'a> {
     pub(super) broker: i32,
     pub(super) side: usize,
@@ -43,13 +43,13 @@ pub(super) struct BrokerPanel<'a> {
 }
 
 impl BrokerPanel<'_> {
-    /// Returns the y coordinate of the door for listener `n`.
+    /// Returns the y coordinate of listener `n`'s icon.
     pub(super) fn listener_y(&self, n: usize, listener_count: usize) -> f64 {
         self.area.y + self.area.h * (n as f64 + 0.5) / listener_count as f64
     }
 }
 
-/// A replica.
+/// A replica's log, drawn as a row of records.
 pub(super) struct LogBar<'a> {
     pub(super) partition: ShownPartition<'a>,
     pub(super) broker: i32,
@@ -58,30 +58,32 @@ pub(super) struct LogBar<'a> {
     pub(super) row: Rect,
     /// The lane below the row, for a share group's locks. Without a share group, it has no height.
     pub(super) lock_lane: Rect,
+    /// How tall it is, from 0 (a follower) to 1 (a leader).
     pub(super) prominence: f64,
-    /// The width of the cap that shows its name.
+    /// The width of the label at its left end.
     pub(super) label_width: f64,
     /// The width that its right end keeps free for numbers.
     pub(super) numbers_width: f64,
-    /// The distance between two records, and their size.
+    /// The distance between two records.
     pub(super) pitch: f64,
+    /// The size of a record.
     pub(super) size: f64,
     /// The offset at its left end.
     pub(super) first_offset: f64,
     /// How many records fit.
     pub(super) slots: f64,
     pub(super) has_offsets: bool,
-    /// Whether it shows earlier offsets than its partition's other tubes.
+    /// Whether it shows earlier offsets than its partition's other log bars.
     pub(super) is_left_behind: bool,
 }
 
 impl LogBar<'_> {
-    /// Returns where an offset's slot starts, which may be outside the tube.
+    /// Returns where an offset's slot starts, which may be outside the bar.
     pub(super) fn slot_x(&self, offset: f64) -> f64 {
         self.body.x + self.label_width + 4.0 + (offset - self.first_offset) * self.pitch
     }
 
-    /// Like `edge`, but clamped to the tube.
+    /// Like [`Self::slot_x`], but clamped to the bar.
     pub(super) fn clamped_x(&self, offset: f64) -> f64 {
         self.slot_x(offset).min(self.body.right() - 4.0).max(self.body.x + self.label_width)
     }
@@ -111,7 +113,7 @@ impl LogBar<'_> {
 pub(super) struct Card {
     pub(super) client: Client,
     pub(super) area: Rect,
-    /// Its team, for a consumer.
+    /// Its client group, for a consumer.
     pub(super) client_group: Option<usize>,
 }
 
@@ -122,7 +124,7 @@ pub(super) struct Layout<'a> {
     pub(super) broker_panels: Vec<BrokerPanel<'a>>,
     pub(super) bars: Vec<LogBar<'a>>,
     pub(super) cards: Vec<Card>,
-    /// The frame around each team that has one.
+    /// The frame around each client group that has one.
     pub(super) group_frames: Vec<(usize, Rect)>,
     /// The counts of clients that didn't fit.
     pub(super) overflow: Vec<(usize, Point)>,
@@ -421,7 +423,7 @@ impl<'a> Layout<'a> {
         missing
     }
 
-    /// Returns the height that the shelves took, and how much more they need.
+    /// Returns the height that the broker panels took, and how much more they need.
     fn place_broker_panels(
         &mut self,
         view: &View<'a>,
@@ -487,7 +489,7 @@ impl<'a> Layout<'a> {
         (total.at(stretch), total.min - room.h)
     }
 
-    /// Sizes the records, and scrolls each partition's tubes to its newest ones.
+    /// Sizes the records, and scrolls each partition's log bars to its newest ones.
     fn fit_records(&mut self, view: &View) {
         let tallest = self.bars.iter().map(|bar| bar.body.h).fold(0.0, f64::max);
         let is_replicated = self.bars.iter().any(|bar| bar.partition.replicas.len() > 1) && view.cast.followers;
@@ -569,7 +571,7 @@ impl<'a> Layout<'a> {
     }
 }
 
-/// Returns whether the cluster is a single shelf at the bottom of its glass, in which case clients sit low too.
+/// Returns whether the cluster is a single broker panel at the bottom of its box, in which case clients sit low too.
 fn is_low(view: &View) -> bool {
     view.is_guided()
         && view.is_single_partition
@@ -583,7 +585,8 @@ pub(super) fn lane_gap(view: &View) -> f64 {
     if view.setup.width > 1_200.0 || view.is_guided() && view.setup.width > 1_000.0 { 24.0 } else { 11.0 }
 }
 
-/// Returns whether a team is drawn as a group. A lesson that isn't about groups leaves the frame off a lone member.
+/// Returns whether a client group is drawn as a group. A lesson that isn't about groups leaves the frame off a lone
+/// member.
 fn has_frame(view: &View, client_group: usize) -> bool {
     let client_group = &view.client_groups[client_group];
     let is_application = matches!(client_group.members[0].role, Role::Application(_));

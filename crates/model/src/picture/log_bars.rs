@@ -1,4 +1,4 @@
-//! Replicas: a tube of records, with water up to its high watermark.
+//! Replicas: each one is a bar of records, shaded up to its high watermark.
 
 use super::annotations;
 use super::layout::LogBar;
@@ -11,7 +11,7 @@ use crate::base::TopicPartition;
 use crate::scene::{Cell, Change, ReplicaKnowledge, ReplicaView, TAIL, TransactionPart};
 use crate::stage::{Rect, Selection};
 
-/// Whether tubes have to name their topics, because one cluster shows several.
+/// Whether log bars have to name their topics, because one cluster shows several.
 pub(super) fn has_topic_names(view: &View) -> bool {
     let user_topics = || view.partitions.iter().filter(|it| !it.is_internal).map(|it| &it.tp.topic);
     let differs = |side| {
@@ -21,7 +21,7 @@ pub(super) fn has_topic_names(view: &View) -> bool {
     differs(0) || view.scene.clusters.is_some() && differs(1)
 }
 
-/// Whether tubes have room for their partitions' full names, or need them.
+/// Whether log bars have room for their partitions' full names, or need them.
 pub(super) fn has_full_names(view: &View) -> bool {
     has_topic_names(view) || !view.is_single_partition && view.setup.width > 1_100.0
 }
@@ -32,7 +32,7 @@ pub(super) fn eased(view: &View, value: i64, change: Option<Change>, seconds: f6
     change.map_or(value as f64, |it| lerp(it.from as f64, value as f64, view.ease(Some(it.at), seconds)))
 }
 
-/// A replica's log end offset, eased so that the tube scrolls smoothly.
+/// A replica's log end offset, eased so that the log bar scrolls smoothly.
 pub(super) fn log_end(view: &View, tp: &TopicPartition, broker: i32) -> f64 {
     let key = (tp.clone(), broker);
     let appended = view.scene.beliefs.get(&key).and_then(|it| it.appended);
@@ -90,7 +90,7 @@ pub(super) fn draw_bar(sketch: &mut Sketch, view: &View, bar: &LogBar) {
     }
 }
 
-/// What a tube calls its partition.
+/// What a log bar calls its partition.
 pub(super) fn partition_label(view: &View, tp: &TopicPartition) -> String {
     let topic = view.scene.own_name(&tp.topic);
     // Streams puts the application's ID in front of its internal topics.
@@ -110,7 +110,7 @@ pub(super) fn partition_label(view: &View, tp: &TopicPartition) -> String {
     }
 }
 
-/// The left end of a tube, which names its role or its partition.
+/// The left end of a log bar, which names its role or its partition.
 fn draw_bar_label(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &ReplicaView, r: f64) {
     let (tp, is_leader) = (bar.partition.tp, view.leads(bar.partition.tp, bar.broker));
     let area = Rect { w: bar.label_width, ..bar.body };
@@ -140,7 +140,7 @@ fn draw_bar_label(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &Repl
             _ if view.is_small() => return,
             (true, true) => (Text::new("Leader", Rank::Status).bold("part-ink").term("leader"), (x, y + 12.0)),
             (true, false) => (Text::new("Leader", Rank::Status).bold("part-ink").term("leader"), (x + 11.0, y)),
-            // The broker hasn't heard about its election yet.
+            // The broker hasn't learned of its election yet.
             _ if is_elected => (Text::new("Elected", Rank::Status).bold("ink").term("leader"), (x, y)),
             _ if view.is_broker_up(bar.broker) => (Text::new("Follower", Rank::Status).term("follower"), (x, y)),
             _ => (Text::new("Offline", Rank::Status).bold("ink-2"), (x, y)),
@@ -197,7 +197,7 @@ fn draw_records(
     let mut cells = visible().peekable();
     for offset in first..replica.leo.min(last) {
         let (at, cell) = (bar.slot_center(offset as f64), cells.next_if(|cell| cell.offset == offset));
-        // The oldest record shrinks away as the tube scrolls.
+        // The oldest record shrinks away as the log bar scrolls.
         let presence = (1.0 - (bar.first_offset - offset as f64) * 2.0).min(1.0);
         if presence <= 0.1 || bar.slot_x(offset as f64 + 1.0) > bar.body.right() {
             continue;
@@ -238,7 +238,7 @@ fn draw_records(
             draw_record_label(sketch, bar, offset, record_name(offset, cell).as_deref(), form);
         }
     }
-    if is_compacted(view, tp) && bar.prominence > 0.5 {
+    if view.scene.is_compacted(tp) && bar.prominence > 0.5 {
         draw_replacements(sketch, view, bar, &visible().collect::<Vec<_>>());
     }
     if view.cast.sequences && view.is_single_partition && view.client_groups.is_empty() && annotations::is_main(bar) {
@@ -270,11 +270,6 @@ fn draw_sequences(sketch: &mut Sketch, view: &View, bar: &LogBar) {
     }
 }
 
-pub(super) fn is_compacted(view: &View, tp: &TopicPartition) -> bool {
-    let policy = view.scene.topics.get(&tp.topic).and_then(|topic| topic.configs.get("cleanup.policy"));
-    policy.is_some_and(|policy| policy.value.contains("compact"))
-}
-
 fn draw_record(sketch: &mut Sketch, view: &View, cell: &Cell, at: Point, size: f64, is_committed: bool) {
     let token = view.token(cell.key.as_ref());
     match cell.transaction {
@@ -284,7 +279,7 @@ fn draw_record(sketch: &mut Sketch, view: &View, cell: &Cell, at: Point, size: f
     }
 }
 
-/// How much of their labels a tube's records have room for.
+/// How much of their labels a log bar's records have room for.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum LabelForm {
     /// The offset and the name, below the tile.

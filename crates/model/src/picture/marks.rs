@@ -1,4 +1,4 @@
-//! The small marks that everything else is made of: tiles, tokens, rings, and chips.
+//! The small marks that everything else is made of: tiles, icons, rings, and chips.
 
 use super::legend::Mark;
 use super::shapes::{Align, Color, Fill, Point, Shape};
@@ -237,7 +237,7 @@ pub(super) fn draw_aborted_tile(sketch: &mut Sketch, token: Token, at: Point, si
     sketch.stroke(glyph(SLASH, at, size * 0.46), "ink", 2.0);
 }
 
-/// A truncated record that has tipped out of its tube.
+/// A truncated record that has tipped out of its log bar.
 pub(super) fn draw_lost_tile(sketch: &mut Sketch, token: Option<Token>, at: Point, size: f64, rotation: f64) {
     sketch.add_to_legend(Mark::Truncated);
     let rotated = |path, scale| Shape::Glyph { path, at, scale, rotation };

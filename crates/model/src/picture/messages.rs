@@ -5,7 +5,7 @@ use super::panel_contents::Item;
 use super::shapes::{Align, Color, Point, Shape};
 use super::sketch::{Rank, Sketch, Text, lerp, rounded, smoothstep, square};
 use super::view::View;
-use super::wires::{Wires, distance, subpath};
+use super::wires::{Wires, path_length, subpath};
 use crate::base::Sort;
 use crate::scene::{
     Channel, MAX_DRAWN_BATCH_RECORDS, PacketView, PartitionSignal, Process, Role, Signal, TransactionPart,
@@ -71,7 +71,7 @@ fn message_paths<'a>(wires: &Wires, packet: &'a PacketView) -> Vec<MessagePath<'
         let is_running = |host: u32| view.process(host) == Process::Running;
         let is_open = is_running(server) && is_running(client) && !view.scene.link(client, server).cut;
         let end = view.scene.replicas.get(&(tp.clone(), target)).map_or(0, |it| it.leo);
-        // A train leaves from its last record, so that it doesn't pass over the others.
+        // A batch leaves from its last record, so that it doesn't pass over the others.
         let rest =
             if packet.channel == Channel::Data && packet.response { i64::from(part.records.max(1)) - 1 } else { 0 };
         let offset = if part.value < 0 || packet.signal == Signal::Leaders { end } else { part.value + rest } as f64;
@@ -215,7 +215,7 @@ fn in_flight_size(view: &View) -> f64 {
 /// Where a message is drawn.
 struct Placement {
     progress: f64,
-    /// Its token, or its records or partitions from the first to the last. Any that don't fit become a count at the end.
+    /// Its icon, or its records or partitions from the first to the last. Any that don't fit become a count at the end.
     pieces: Vec<Rect>,
 }
 
@@ -231,7 +231,7 @@ impl MessagePath<'_> {
         cell.is_some_and(|cell| cell.transaction == Some(TransactionPart::Aborted))
     }
 
-    /// How many records or partitions it carries, or 1 for a token.
+    /// How many records or partitions it carries, or 1 for an icon.
     fn item_count(&self) -> usize {
         match (self.packet.signal, self.part) {
             (Signal::Assignment, _) => self.packet.parts.len().max(1),
@@ -240,7 +240,7 @@ impl MessagePath<'_> {
         }
     }
 
-    /// Returns the `+N` label that replaces the last piece when this many pieces can't show the whole load.
+    /// Returns the `+N` label that replaces the last piece when this many pieces can't show every item.
     fn remainder(&self, pieces: usize) -> Option<Text> {
         let keys = self.keys().len();
         let is_counted = self.item_count() > pieces || pieces > keys && keys > 0;
@@ -307,7 +307,7 @@ impl MessagePath<'_> {
     }
 
     fn length(&self) -> f64 {
-        self.points.windows(2).map(|pair| distance(pair[0], pair[1])).sum::<f64>().max(1.0)
+        path_length(&self.points).max(1.0)
     }
 
     fn keys(&self) -> &[Option<Arc<str>>] {
@@ -488,7 +488,7 @@ fn draw_message_label(sketch: &mut Sketch, wires: &Wires, path: &MessagePath, to
         .iter()
         .flat_map(|broker_panel| &broker_panel.items)
         .filter(|(item, _)| matches!(item, Item::Coordinator(_)));
-    // On another partition's tube, the label would seem to belong to that partition.
+    // On another partition's log bar, the label would seem to belong to that partition.
     let others =
         wires.layout.bars.iter().filter(|bar| path.part.is_some_and(|part| part.partition != *bar.partition.tp));
     let avoided: Vec<Rect> = others

@@ -209,25 +209,25 @@ pub fn draw(moment: Moment<'_>, setup: &Setup) -> Picture {
     let wires = Wires { view, layout, quorum_panels: &quorum_panels };
     let mut sketch = Sketch::new(setup.width, layout.height);
     let s = &mut sketch;
-    for cluster_box in layout.cluster_boxes.iter() {
+    for cluster_box in &layout.cluster_boxes {
         cluster::draw_cluster_box(s, view, layout, cluster_box);
     }
     clients::draw_group_frames(s, view, layout);
-    for broker_panel in layout.broker_panels.iter() {
+    for broker_panel in &layout.broker_panels {
         cluster::draw_broker_background(s, view, layout, broker_panel);
     }
-    for broker_panel in layout.broker_panels.iter() {
+    for broker_panel in &layout.broker_panels {
         cluster::draw_coordinator_panels(s, view, broker_panel);
     }
     let breaks = wires.draw(s);
     let background = s.picture.ops.len();
-    for broker_panel in layout.broker_panels.iter() {
+    for broker_panel in &layout.broker_panels {
         cluster::draw_broker_panel(s, view, layout, broker_panel);
     }
     for quorum_panel in quorum_panels.iter().flatten() {
         quorum_panel.draw(s, view);
     }
-    for card in layout.cards.iter() {
+    for card in &layout.cards {
         clients::draw_card(s, view, card);
     }
     if let Some(area) = layout.database {

@@ -34,7 +34,7 @@ fn commits<'a>(view: &'a View, tp: &'a TopicPartition) -> impl Iterator<Item = (
         .filter_map(move |client_group| Some((&**client_group.id.as_ref()?, committed(view, client_group, tp)?)))
 }
 
-/// The team that is furthest behind, and the first offset that it has yet to process.
+/// The client group that is furthest behind, and the first offset that it has yet to process.
 fn slowest_group<'a>(view: &'a View, tp: &TopicPartition) -> Option<(&'a ClientGroup, i64)> {
     let progress = |client_group: &'a ClientGroup| {
         let group_positions = consumer_positions(view, tp)
@@ -55,7 +55,7 @@ fn backlog_start(view: &View, bar: &LogBar, replica: &ReplicaView) -> Option<i64
     (replica.hw - at > if is_unread(view, bar.partition.tp) { 0 } else { 2 }).then_some(at)
 }
 
-/// Colors the water amber from the slowest consumer to the high watermark, which is at `hw_x`.
+/// Colors the log bar amber from the slowest consumer to the high watermark, which is at `hw_x`.
 pub(super) fn shade_backlog(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &ReplicaView, hw_x: f64) {
     if let Some(at) = backlog_start(view, bar, replica) {
         let x = bar.clamped_x(at as f64).min(hw_x);
@@ -63,12 +63,13 @@ pub(super) fn shade_backlog(sketch: &mut Sketch, view: &View, bar: &LogBar, repl
     }
 }
 
-/// Whether a tube's numbers go on the line below it instead of in its right end.
+/// Whether a log bar's numbers go on the line below it instead of in its right end.
 pub(super) fn has_numbers_below(bar: &LogBar) -> bool {
     bar.row.bottom() - bar.body.bottom() >= 15.0
 }
 
-/// The width that a partition's numbers need in a tube's right end. It changes only when the end offset gains a digit.
+/// The width that a partition's numbers need in a log bar's right end. It changes only when the end offset gains a
+/// digit.
 pub(super) fn numbers_width(view: &View, bar: &LogBar, end: f64) -> f64 {
     let number = 8.3 * (end.ceil() as i64).to_string().len() as f64;
     let flag = if has_commits(view) { FLAG_WIDTH + number + GAP } else { 0.0 };
@@ -148,7 +149,7 @@ pub(super) fn draw(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &Rep
         sketch.label(text, (body.x + bar.label_width - 4.0, body.y - 4.0), Align::Left);
     }
     if is_unread(view, tp) && view.is_broker_up(bar.broker) {
-        // At the mouth, it would seem to pause the followers' wires.
+        // At the fetch point, it would seem to pause the followers' wires.
         let is_replicated = view.is_single_partition && view.cast.followers && bar.partition.replicas.len() > 1;
         marks::draw_unread_badge(
             sketch,
@@ -158,7 +159,8 @@ pub(super) fn draw(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &Rep
     }
 }
 
-/// The team whose numbers are shown: the one that has a backlog, or else the first that has committed an offset.
+/// The client group whose numbers are shown: the one that has a backlog, or else the first that has committed an
+/// offset.
 fn featured_group<'a>(view: &'a View, bar: &LogBar, replica: &ReplicaView) -> Option<&'a ClientGroup> {
     let tp = bar.partition.tp;
     let behind = slowest_group(view, tp)
@@ -167,7 +169,7 @@ fn featured_group<'a>(view: &'a View, bar: &LogBar, replica: &ReplicaView) -> Op
     behind.or_else(|| view.client_groups.iter().find(|client_group| committed(view, client_group, tp).is_some()))
 }
 
-/// The featured team's lag. Next to a committed offset, it's measured from there, as Kafka's tools do.
+/// The featured client group's lag. Next to a committed offset, it's measured from there, as Kafka's tools do.
 fn lag_text(view: &View, bar: &LogBar, replica: &ReplicaView, has_room: bool) -> Option<Text> {
     let tp = bar.partition.tp;
     let (client_group, backlog) = (featured_group(view, bar, replica)?, backlog_start(view, bar, replica));
@@ -195,9 +197,9 @@ fn draw_positions(sketch: &mut Sketch, view: &View, bar: &LogBar) {
         let change = polled.filter(|it| it.offset + 1 == offset).map(|it| Change { at: it.at, from: it.offset });
         let x = bar.clamped_x(super::log_bars::eased(view, offset, change, 0.3));
         // A position that has scrolled out of view points to the left.
-        let turn = if (offset as f64) < bar.first_offset.floor() { -std::f64::consts::FRAC_PI_2 } else { 0.0 };
+        let rotation = if (offset as f64) < bar.first_offset.floor() { -std::f64::consts::FRAC_PI_2 } else { 0.0 };
         let (at, scale) = ((x, body.bottom() - 1.0), if view.is_single_partition { 7.5 } else { 6.0 });
-        sketch.paint(Shape::Glyph { path: POINTER, at, scale, rotation: turn }, "ink", "shelf", 1.0);
+        sketch.paint(Shape::Glyph { path: POINTER, at, scale, rotation }, "ink", "shelf", 1.0);
         sketch.add_to_legend(Mark::Position);
         let sharing = || consumer_positions(view, tp).filter(|(_, other)| *other == offset).map(|(client, _)| client);
         // Consumers at the same offset share one label, so that it stays under their marker.

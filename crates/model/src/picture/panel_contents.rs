@@ -1,4 +1,4 @@
-//! Decides what goes on each broker's shelf, and folds detail away until the cluster fits.
+//! Decides what goes in each broker panel, and folds detail away until the cluster fits.
 
 use super::Detail;
 use super::sketch::lerp;
@@ -9,22 +9,23 @@ use std::sync::Arc;
 /// How much of a cluster is folded, from least to most.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Fold {
-    /// Every replica is a tube.
+    /// Every replica is a log bar.
     Nothing,
-    /// Leaders are tubes, and so are the followers of the partition in focus.
+    /// Leaders are log bars, and so are the followers of the partition in focus.
     Followers,
-    /// Only the partition in focus has tubes. The others are chips on their leaders' shelves.
+    /// Only the partition in focus has log bars. The others are chips in their leaders' panels.
     Partitions,
-    /// Only the brokers of the partition in focus have shelves. The others are cells in a grid.
+    /// Only the brokers of the partition in focus have panels. The others are cells in a grid.
     Brokers,
 }
 
-/// Something on a shelf.
+/// Something in a broker panel.
 #[derive(Clone, Debug)]
 pub(super) enum Item<'a> {
     /// A line about the broker.
     Header,
-    /// A replica, with its height from 0 (a follower's) to 1 (a leader's), and the height of its share group's lane.
+    /// A replica, with its prominence from 0 (a follower's) to 1 (a leader's), and the height of its share group's
+    /// lane.
     Bar(ShownPartition<'a>, f64, HeightRange),
     Chips(Vec<ShownPartition<'a>>),
     Coordinator(Arc<str>),
@@ -51,23 +52,23 @@ impl HeightRange {
         ranges.fold(Self::default(), |sum, it| Self::new(sum.min + it.min, sum.preferred + it.preferred))
     }
 
-    /// How far everything in this span can stretch toward its best height, from 0 to 1.
+    /// How far everything in this range can stretch toward its preferred height, from 0 to 1.
     pub(super) fn stretch(self, room: f64) -> f64 {
         ((room - self.min) / (self.preferred - self.min).max(1.0)).clamp(0.0, 1.0)
     }
 }
 
-/// A broker and what is on its shelf.
+/// A broker and what is in its panel.
 pub(super) type PanelContents<'a> = (i32, Vec<Item<'a>>);
 
-/// The most coordinator panels that one shelf has room for.
+/// The most coordinator panels that one broker has room for.
 const MAX_COORDINATOR_PANELS: usize = 2;
 pub(super) const GAP: HeightRange = HeightRange { min: 6.0, preferred: 14.0 };
 pub(super) const PADDING: f64 = 3.0;
 /// The height of the panel with a record's fields.
 pub(super) const FIELDS_HEIGHT: f64 = 60.0;
 
-/// The four heights of a tube: the lane above it, its body, the line below it, and its share group's lane.
+/// The four heights of a log bar: the lane above it, its body, the line below it, and its share group's lane.
 pub(super) fn bar_heights(view: &View, prominence: f64, locks: HeightRange) -> [HeightRange; 4] {
     let numbers = if view.has_numbers() && !view.is_phone { 5.0 } else { 0.0 };
     let fields = if view.cast.fields { FIELDS_HEIGHT + 8.0 } else { 0.0 };
@@ -140,7 +141,7 @@ pub(super) fn visible_brokers(view: &View, side: usize) -> Vec<i32> {
     brokers
 }
 
-/// Stocks the shelves with as much detail as `room` allows.
+/// Fills the broker panels with as much detail as `room` allows.
 pub(super) fn fit_contents<'a>(view: &View<'a>, brokers: &[i32], room: f64) -> (Fold, Vec<PanelContents<'a>>) {
     let user_partitions = || view.partitions.iter().filter(|it| !it.is_internal);
     let (partitions, replicas) =
@@ -199,7 +200,7 @@ fn items<'a>(view: &View<'a>, broker: i32, fold: Fold) -> Vec<Item<'a>> {
         let has_followers = view.cast.followers || view.cast.from_outside;
         if is_main || has_followers && (fold == Fold::Nothing || in_focus) {
             let switched = view.scene.beliefs.get(&(partition.tp.clone(), broker)).and_then(|it| it.switched);
-            // A dead leader doesn't learn of the election, so its tube shrinks when the election happens.
+            // A dead leader doesn't learn of the election, so its log bar shrinks when the election happens.
             let election =
                 view.scene.partitions.get(partition.tp).and_then(|it| it.election).filter(|it| it.from == Some(broker));
             let eased = view

@@ -1,4 +1,4 @@
-//! The history below the glass: what was sent, and what each consumer processed.
+//! The history below the cluster box: what was sent, and what each consumer processed.
 //!
 //! With one partition, it's a grid with a column for each offset and a row for each pass over them. Otherwise, the records
 //! are in the order that they were processed.
@@ -109,7 +109,7 @@ fn name_text(name: &str) -> Text {
     Text::new(name, Rank::Status).bold("ink-2")
 }
 
-/// Whether a team had already processed a record. In a challenge, only the learner's own duplicates count.
+/// Whether a client group had already processed a record. In a challenge, only the learner's own duplicates count.
 fn is_duplicate(view: &View, rows: &[Row], client_group: usize, record: &ConsumedRecord) -> bool {
     let mut records = rows.iter().filter(|row| row.client_group == client_group).flat_map(|row| row.records);
     Some(record.at) > view.cast.judged_from
@@ -158,7 +158,8 @@ fn draw_grid(sketch: &mut Sketch, view: &View, rows: &[Row], left: f64, mut area
         .map(|text| Text::new(text, Rank::Status).exempt_from_limit())
     };
     let form = (0..3).find(|form| (hidden as i64..end).all(|offset| header(offset)[*form].width() < pitch));
-    // How many skipped records of each team are from before the challenge. Hidden columns could have any of them.
+    // How many skipped records of each client group are from before the challenge. Hidden columns could have any of
+    // them.
     let earlier = |client_group: &ClientGroup| {
         client_group.id.as_ref().map_or(0, |id| view.baseline(&format!("unprocessed({id})")))
     };

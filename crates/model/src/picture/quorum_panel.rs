@@ -1,4 +1,5 @@
-//! The top of the glass: the controller or ZooKeeper, with a session timer for each broker, and the quorum's voters.
+//! The top of the cluster box: the controller or ZooKeeper, with a session timer for each broker, and the quorum's
+//! voters.
 
 use super::coordinators::session_ring;
 use super::layout::ClusterBox;

@@ -19,8 +19,8 @@ pub enum Shape {
     Line(Vec<Point>),
     /// Separate straight segments.
     Segments(Vec<[Point; 2]>),
-    /// An SVG path in its own coordinates. It's scaled, rotated by `turn` radians, and then moved to `at`. The width of its
-    /// stroke is in the picture's units.
+    /// An SVG path in its own coordinates. It's scaled, rotated by `rotation` radians, and then moved to `at`. The
+    /// width of its stroke is in the picture's units.
     Glyph {
         /// The path data.
         path: &'static str,
@@ -113,8 +113,8 @@ impl Op {
             Shape::Circle(at, r) => around(*at, *r),
             Shape::Line(points) => hull(&mut points.iter()),
             Shape::Segments(segments) => hull(&mut segments.iter().flatten()),
-            Shape::Glyph { at, scale, rotation: turn, .. } => {
-                around(*at, scale * if *turn == 0.0 { 1.25 } else { 1.8 })
+            Shape::Glyph { at, scale, rotation, .. } => {
+                around(*at, scale * if *rotation == 0.0 { 1.25 } else { 1.8 })
             }
             Shape::Text { area, font, .. } => area.grown(font.size * 0.25),
         };

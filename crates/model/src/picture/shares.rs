@@ -1,4 +1,5 @@
-//! A share group's marks on a tube. Each record shows its delivery count, and the lane below it shows its state or its lock.
+//! A share group's marks on a log bar. Each record shows its delivery count, and the lane below it shows its state or
+//! its lock.
 
 use super::coordinators::initial;
 use super::layout::LogBar;
@@ -44,7 +45,7 @@ pub(super) fn lock_lane_height(view: &View, partition: &ShownPartition, broker: 
     }
 }
 
-/// The latest offset that a tube with this many slots may start at, so that a lagging group's locks stay in view.
+/// The latest offset that a log bar with this many slots may start at, so that a lagging group's locks stay in view.
 pub(super) fn first_offset(view: &View, tp: &TopicPartition, slots: f64) -> f64 {
     let share = shown_share_group(view, tp).filter(|(id, _)| has_members(view, id));
     share.map_or(f64::MAX, |(_, share)| share.window(slots as i64) as f64)
@@ -179,7 +180,7 @@ fn draw_lock_with_holder(sketch: &mut Sketch, view: &View, name: &str, timer: Co
     sketch.label(text, (area.center() + icon, area.middle()), Align::Center);
 }
 
-/// The start offset's flag and the group's lag, above the tube.
+/// The start offset's flag and the group's lag, above the log bar.
 fn draw_start_offset(sketch: &mut Sketch, view: &View, bar: &LogBar, share: &ShareView, group: &str, lag: i64) {
     let (body, x) = (bar.body, bar.clamped_x(share.start as f64));
     let (size, y) = (((body.y - bar.row.y) * 0.3).clamp(5.0, 11.0), body.y - 15.0);

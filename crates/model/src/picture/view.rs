@@ -58,7 +58,7 @@ pub(super) struct View<'a> {
     pub(super) is_dense: bool,
     pub(super) details: Option<&'a StageDetails>,
     pub(super) partitions: Vec<ShownPartition<'a>>,
-    /// The partition that keeps its tubes when the others are folded.
+    /// The partition that keeps its log bars when the others are folded.
     pub(super) focus: Option<&'a TopicPartition>,
     /// Whether there is only one partition, which leaves room to explain it.
     pub(super) is_single_partition: bool,
@@ -145,7 +145,7 @@ impl<'a> View<'a> {
         Token::among(key.map(|key| &**key), &self.scene.keys)
     }
 
-    /// Whether the cluster has little width, and so gets narrow spines, caps, and gutters.
+    /// Whether the cluster has little width, and so gets narrow ID strips, bar labels, and gutters.
     pub(super) fn is_small(&self) -> bool {
         self.is_phone || self.setup.width < 800.0 && !self.client_groups.is_empty()
     }

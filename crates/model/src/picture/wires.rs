@@ -36,8 +36,12 @@ fn cubic([a, b, c, d]: [Point; 4], pieces: i32) -> Vec<Point> {
     (0..=pieces).map(point).collect()
 }
 
-pub(super) fn distance(a: Point, b: Point) -> f64 {
+fn distance(a: Point, b: Point) -> f64 {
     ((a.0 - b.0) * (a.0 - b.0) + (a.1 - b.1) * (a.1 - b.1)).sqrt()
+}
+
+pub(super) fn path_length(points: &[Point]) -> f64 {
+    points.windows(2).map(|pair| distance(pair[0], pair[1])).sum()
 }
 
 /// A line through some corners, each rounded with its own radius.
@@ -64,7 +68,7 @@ fn rounded_path(from: Point, corners: &[(Point, f64)], to: Point) -> Vec<Point> 
 /// The part of a line between two fractions of its length.
 pub(super) fn subpath(points: &[Point], from: f64, to: f64) -> Vec<Point> {
     let route = Route::new(points.to_vec());
-    let length: f64 = points.windows(2).map(|pair| distance(pair[0], pair[1])).sum();
+    let length = path_length(points);
     let place = |fraction: f64| (route.at(fraction).x, route.at(fraction).y);
     let (mut out, mut along) = (vec![place(from)], 0.0);
     for pair in points.windows(2) {
@@ -122,7 +126,7 @@ impl Wires<'_> {
         at.map_or(0.0, |at| at as f64 - (user_partitions().count() as f64 - 1.0) / 2.0)
     }
 
-    /// The height of the door whose address a client was given for a broker.
+    /// The y coordinate of the listener whose address a client was given for a broker.
     fn listener_y(&self, card: &Card, broker: i32) -> Option<f64> {
         let (listeners, known) =
             (self.view.scene.listeners.get(&broker)?, &self.view.knowledge(&card.client)?.addresses);
@@ -130,7 +134,7 @@ impl Wires<'_> {
         Some(self.layout.broker_panel(broker)?.listener_y(n, listeners.len()))
     }
 
-    /// From a client's card to the side of a shelf, at a height.
+    /// From a client's card to the side of a broker panel, at a y coordinate.
     pub(super) fn to_broker_panel(
         &self,
         card: &Card,
@@ -150,7 +154,7 @@ impl Wires<'_> {
                 corners.extend(
                     listener_y
                         .iter()
-                        .flat_map(|door| [((broker_panel.x + 13.0, *door), 8.0), ((broker_panel.x + 13.0, y), 8.0)]),
+                        .flat_map(|entry_y| [((broker_panel.x + 13.0, *entry_y), 8.0), ((broker_panel.x + 13.0, y), 8.0)]),
                 );
                 return Some(rounded_path(
                     from,
@@ -258,7 +262,7 @@ impl Wires<'_> {
         )
     }
 
-    /// From a follower's tube to its leader's.
+    /// From a follower's log bar to its leader's.
     pub(super) fn replicate(&self, follower: &LogBar, leader: &LogBar) -> Vec<Point> {
         let (from, to) = (follower.fetch_point(), leader.fetch_point());
         let broker_panel = self.layout.broker_panel(leader.broker).map_or(to.0, |it| it.area.right());
@@ -297,7 +301,7 @@ impl Wires<'_> {
         ))
     }
 
-    /// From one broker to another, along the left side of their shelves.
+    /// From one broker to another, along the left side of their panels.
     pub(super) fn between_brokers(&self, from: i32, to: i32) -> Option<Vec<Point>> {
         let (a, b) = (self.layout.broker_panel(from)?, self.layout.broker_panel(to)?);
         let (from, to) = ((a.area.x, a.area.middle() - 8.0), (b.area.x, b.area.middle() - 8.0));
@@ -320,7 +324,7 @@ impl Wires<'_> {
         Some(cubic([from, (from.0, y), (to.0, y), to], 16))
     }
 
-    /// From a member to its seat in its coordinator's panel.
+    /// From a member to its slot in its coordinator's panel.
     pub(super) fn membership(&self, card: &Card, broker: i32) -> Option<Vec<Point>> {
         let (view, area) = (self.view, card.area);
         let id = view.client_groups[card.client_group?].id.as_ref()?;
@@ -350,7 +354,7 @@ impl Wires<'_> {
         Some(rounded_path(from, &[((x, from.1), 14.0), ((x, y), 18.0), ((to.0, y), 8.0)], to))
     }
 
-    /// The panel of a transaction coordinator on a broker's shelf.
+    /// The panel of a transaction coordinator in a broker's panel.
     fn transaction_panel(&self, broker: i32) -> Option<Rect> {
         self.layout
             .broker_panel(broker)?
@@ -459,7 +463,7 @@ impl Wires<'_> {
         if self.view.scene.role(host)?.reads() {
             points.reverse();
         }
-        let length: f64 = points.windows(2).map(|pair| distance(pair[0], pair[1])).sum();
+        let length = path_length(&points);
         let shift = (self.view.now / 1e6 * DOT_SPEED) % (DOT_GAP + 0.1);
         Some(Shape::Line(subpath(&points, shift / length.max(DOT_GAP), 1.0)))
     }

@@ -42,7 +42,7 @@ impl Ribbon {
 
     /// Discards everything after a point where history branches.
     pub(super) fn truncate_after(&mut self, after: SimInstant) {
-        drop(self.speeds.split_off(&((after.as_micros() / BUCKET_US) as u64 + 1)));
+        self.speeds.split_off(&((after.as_micros() / BUCKET_US) as u64 + 1));
     }
 
     /// Returns at most `max_pieces` pieces for a timeline that ends at `end` microseconds. Parts that were never played are
@@ -65,12 +65,16 @@ impl Ribbon {
                 // Keep the slowest speed, so that a brief slowdown stays visible in a long session.
                 Some((at, slowest)) if at == n => Some((n, slowest.min(*speed))),
                 before => {
-                    before.into_iter().for_each(&mut push_piece);
+                    if let Some(piece) = before {
+                        push_piece(piece);
+                    }
                     Some((n, *speed))
                 }
             };
         }
-        current.into_iter().for_each(&mut push_piece);
+        if let Some(piece) = current {
+            push_piece(piece);
+        }
         out
     }
 }
@@ -80,12 +84,12 @@ fn thickness(speed: f64) -> f64 {
     let mut doublings = 0_i32;
     let mut remaining = speed.clamp(1.0 / 64.0, 4_096.0);
     while remaining >= 1.5 {
-        remaining = remaining / 2.0;
-        doublings = doublings + 1;
+        remaining /= 2.0;
+        doublings += 1;
     }
     while remaining <= 0.75 {
-        remaining = remaining * 2.0;
-        doublings = doublings - 1;
+        remaining *= 2.0;
+        doublings -= 1;
     }
     f64::from((doublings + 6).clamp(1, 16)) / 16.0
 }

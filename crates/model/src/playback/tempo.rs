@@ -57,10 +57,10 @@ const MIN_REMAINING_TIME: RealSpan = RealSpan::from_millis(800.0);
 /// started.
 const GROWTH_TIME: RealSpan = RealSpan::from_millis(500.0);
 
-/// That acceleration is capped at `MAX_GROWTH_RATE`. After `FAST_FORWARD_TIMEOUT`, playback
-/// assumes that the wait won't end and stops fast-forwarding.
+/// The highest rate that this acceleration reaches.
 const MAX_GROWTH_RATE: Rate = Rate::times_real_time(3.0);
 
+/// After this long, playback assumes that the wait won't end and stops fast-forwarding.
 const FAST_FORWARD_TIMEOUT: RealSpan = RealSpan::from_millis(6_000.0);
 
 /// How long to fast-forward after a fault even if nothing is waiting yet, since the affected hosts haven't noticed it.
@@ -81,38 +81,41 @@ pub(super) const IDLE_SPEEDUP: f64 = 8.0;
 /// The minimum screen time for the final approach to the next message.
 const APPROACH_TIME: RealSpan = RealSpan::from_millis(120.0);
 
-/// After `FAMILIAR_DELAY` of the same traffic at the chosen speed, playback ramps up to `FAMILIAR_SPEEDUP` times that speed over
-/// `FAMILIAR_RAMP_TIME`.
+/// After this much of the same traffic at the chosen speed, the traffic is familiar and playback speeds up.
 const FAMILIAR_DELAY: RealSpan = RealSpan::from_millis(8_000.0);
 
+/// The speedup for familiar traffic.
 const FAMILIAR_SPEEDUP: f64 = 4.0;
 
+/// How long playback takes to reach `FAMILIAR_SPEEDUP`.
 const FAMILIAR_RAMP_TIME: RealSpan = RealSpan::from_millis(4_000.0);
 
-/// In scripted history, after `REPEATED_TIME` without a new kind of message, playback reaches the next command in
-/// `SKIP_TIME`. It only skips if getting there would otherwise take more than `SKIP_THRESHOLD`.
+/// In scripted history, playback skips to the next command after this long without a new kind of message.
 const REPEATED_TIME: RealSpan = RealSpan::from_millis(1_800.0);
 
+/// How long a skip takes on screen.
 const SKIP_TIME: RealSpan = RealSpan::from_millis(1_500.0);
 
+/// Playback only skips if reaching the next command would otherwise take longer than this.
 const SKIP_THRESHOLD: RealSpan = RealSpan::from_millis(10_000.0);
 
 /// While a tool is running, playback is at least real time.
-/// Once the time of its output is known, playback gets there within `TOOL_TIME`, and the final approach takes at least
-/// `TOOL_APPROACH_TIME`.
 const MIN_TOOL_RATE: Rate = Rate::times_real_time(1.0);
 
+/// Once the time of a tool's output is known, playback gets there within this long.
 const TOOL_TIME: RealSpan = RealSpan::from_millis(700.0);
 
+/// The minimum screen time for the final approach to a tool's output.
 const TOOL_APPROACH_TIME: RealSpan = RealSpan::from_millis(150.0);
 
 /// A tool that hasn't finished after this long never will. Kafka's tools time out after a
 /// minute.
 const TOOL_TIMEOUT: SimSpan = SimSpan::from_micros(150e6);
 
-/// The time to reach the target rate when speeding up and when slowing down.
+/// The time to reach the target rate when speeding up.
 const ACCELERATION_TIME: RealSpan = RealSpan::from_millis(240.0);
 
+/// The time to reach the target rate when slowing down.
 const BRAKING_TIME: RealSpan = RealSpan::from_millis(80.0);
 
 /// How long a speed that the user just picked overrides everything else.
@@ -199,7 +202,7 @@ impl Default for Tempo {
 }
 
 impl NotableEvent {
-    /// Returns the most notable event in a chapter.
+    /// Returns the most notable event in a timeline delta.
     pub fn of(timeline_delta: &TimelineDelta) -> Option<Self> {
         let marks = timeline_delta.marks.iter().filter(|mark| !mark.is_internal()).map(|mark| Self::Mark(mark.kind));
         Self::greatest(marks)

@@ -73,7 +73,7 @@ pub struct SessionStore<S> {
 }
 
 impl<S: Store> SessionStore<S> {
-    /// Creates a shelf. `writer` must be unique among the store's users.
+    /// Creates a session store. `writer` must be unique among the store's users.
     pub fn new(store: S, writer: u64) -> Self {
         Self { store, writer, loaded_writer: Cell::new(None), set_aside_prefix: Cell::new(Some(SAVE_PREFIX)) }
     }

@@ -234,6 +234,12 @@ impl Scene {
         }
     }
 
+    /// Returns whether a partition's topic sets `cleanup.policy` to a value that includes `compact`.
+    pub(crate) fn is_compacted(&self, tp: &TopicPartition) -> bool {
+        let policy = self.topics.get(&tp.topic).and_then(|topic| topic.configs.get("cleanup.policy"));
+        policy.is_some_and(|policy| policy.value.contains("compact"))
+    }
+
     /// Returns the smallest ISR with which a partition accepts `acks=all` writes.
     pub fn min_isr(&self, tp: &TopicPartition) -> i32 {
         let configured = self.topics.get(&tp.topic).map_or(1, |t| t.min_isr);

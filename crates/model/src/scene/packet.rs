@@ -6,6 +6,7 @@ use super::hosts::Role;
 use crate::base::names::HTTP_API;
 use crate::base::{EventId, SimDuration, SimTime, TopicPartition};
 use crate::stage::Station;
+use crate::text::count;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -267,7 +268,7 @@ impl PacketView {
 
 /// Formats a record count, such as `1 record` or `2 records`.
 pub fn records_text(n: u64) -> String {
-    if n == 1 { "1 record".into() } else { format!("{n} records") }
+    count(n as i64, "record")
 }
 
 fn format_partitions(partitions: &[TopicPartition]) -> String {

@@ -96,7 +96,8 @@ pub fn replica_sentence(scene: &Scene, tp: &TopicPartition, broker: i32) -> Stri
     let Some(replica) = scene.replicas.get(&(tp.clone(), broker)) else {
         return format!("{tp} on broker {broker}, no log yet");
     };
-    let role = match scene.replica_status(tp, broker) {
+    let replica_status = scene.replica_status(tp, broker);
+    let role = match replica_status {
         ReplicaStatus::Leads => "leader",
         ReplicaStatus::Offline { .. } => "offline",
         _ => "follower",
@@ -104,7 +105,7 @@ pub fn replica_sentence(scene: &Scene, tp: &TopicPartition, broker: i32) -> Stri
     let status = replica_words(scene, tp, broker).map(|(status, _)| format!(", {status}")).unwrap_or_default();
     // The role already says "offline".
     let status = status.replacen(", offline", "", 1);
-    let stalled = if role == "leader" && scene.hw_held(tp) { " (stalled)" } else { "" };
+    let stalled = if matches!(replica_status, ReplicaStatus::Leads) && scene.hw_held(tp) { " (stalled)" } else { "" };
     let stable = if replica.is_held() { format!(", last stable offset {}", replica.lso) } else { String::new() };
     format!(
         "{tp} on broker {broker}, {role}{status}, high watermark {}{stalled}{stable}, log end offset {}",

@@ -4,6 +4,7 @@ use crate::base::{EventId, TopicPartition};
 use crate::scene::{
     AssignmentStatus, ConsumerView, GroupState, PacketView, Process, Role, Scene, partition_words, replica_sentence,
 };
+use crate::text::count;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -207,7 +208,7 @@ fn describe_assignment(scene: &Scene, consumer: &ConsumerView) -> String {
     let Some(group) = &consumer.group else { return String::new() };
     if let Some(view) = scene.groups.get(group).filter(|it| it.is_share()) {
         let locks = view.locks(Some(&scene.host_name(consumer.host)));
-        return format!(", in share group {group}, holds {}", crate::text::count(locks, "record"));
+        return format!(", in share group {group}, holds {}", count(locks, "record"));
     }
     let assignment = scene.assignment_statuses(consumer);
     let describe = |wanted: AssignmentStatus, label: &str| {
@@ -235,7 +236,7 @@ fn describe_group(scene: &Scene, id: &str) -> String {
     if group.state == GroupState::Unknown {
         return format!("group {id}, not loaded on any broker, {coordinator}");
     }
-    let members = if group.members.len() == 1 { "1 member".into() } else { format!("{} members", group.members.len()) };
+    let members = count(group.members.len() as i64, "member");
     let (state, generation, lag) = (group_word(group.state), group.generation_text(), scene.group_lag(group));
     let kind = if group.is_share() { "share " } else { "" };
     format!("{kind}group {id}, {state}, {generation}, {members}, lag {lag}, {coordinator}")

@@ -84,9 +84,10 @@ pub struct HeartbeatFigure {
 /// The maximum number of rows in a diagram.
 const MAX_ROWS: usize = 3;
 
-/// The number of records in a log, and the number when they are labeled with their offsets.
+/// The number of records in a log.
 const LOG_SLOTS: i64 = 10;
 
+/// The number of records in a log when they are labeled with their offsets.
 const NUMBERED_LOG_SLOTS: i64 = 7;
 
 /// Builds a diagram. Returns `None` if there's nothing to draw.

@@ -66,11 +66,7 @@ fn format_setting(name: &str, value: &str) -> String {
 
 /// Formats a count with its noun: `no records`, `1 record`, `3 records`.
 fn count(n: i64, noun: &str) -> String {
-    match n {
-        0 => format!("no {noun}s"),
-        1 => format!("1 {noun}"),
-        _ => format!("{n} {noun}s"),
-    }
+    if n == 0 { format!("no {noun}s") } else { crate::text::count(n, noun) }
 }
 
 /// `broker 1`, `brokers 1, 2 and 3`, or `none`.
@@ -223,20 +219,19 @@ impl<'a> Moment<'a> {
     fn node_value(&self, name: &str) -> Option<String> {
         let scene = self.scene;
         let count_true = |flags: &mut dyn Iterator<Item = bool>| flags.filter(|up| *up).count().to_string();
-        let format_count = |n: usize, noun: &str| if n == 1 { format!("1 {noun}") } else { format!("{n} {noun}s") };
         let view = || scene.brokers.get(&self.broker()?);
         let brokers_where = |keep: &dyn Fn(i32) -> bool| {
             format_brokers(&scene.brokers.keys().copied().filter(|id| keep(*id)).collect::<Vec<_>>())
         };
         Some(match name {
-            "brokers" => format_count(scene.brokers.len(), "broker"),
+            "brokers" => crate::text::count(scene.brokers.len() as i64, "broker"),
             "schemas" => match &scene.registry {
                 Some(registry) => format!("The registry has {}", count(registry.latest().count() as i64, "subject")),
                 None => "This cluster has no schema registry".into(),
             },
             "running brokers" => count_true(&mut scene.brokers.keys().map(|id| scene.broker_process(*id).is_up())),
             "brokers in service" => count_true(&mut scene.brokers.values().map(|view| !view.fenced)),
-            "controllers" => format_count(scene.controllers.len(), "controller"),
+            "controllers" => crate::text::count(scene.controllers.len() as i64, "controller"),
             "running controllers" => {
                 count_true(&mut scene.controllers.keys().map(|id| scene.controller_process(*id).is_up()))
             }

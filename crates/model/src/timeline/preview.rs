@@ -43,10 +43,12 @@ pub fn picture(timeline_log: &TimelineLog, scene: &Scene, end: SimTime) -> Timel
         mark.text.clear();
     }
     for span in lanes.iter_mut().flat_map(|lane| &mut lane.spans) {
-        (span.from, span.to) = (rescale(span.from), rescale(span.to));
+        span.from = rescale(span.from);
+        span.to = rescale(span.to);
     }
     for span in members.iter_mut().flat_map(|lane| &mut lane.spans) {
-        (span.from, span.to) = (rescale(span.from), rescale(span.to));
+        span.from = rescale(span.from);
+        span.to = rescale(span.to);
     }
     for lane in lanes.iter_mut() {
         lane.spans.retain(|span| span.to > span.from);

@@ -174,7 +174,7 @@ impl TimelineDelta {
     }
 }
 
-/// The timeline data for a whole history, built from chapters. It ignores events that it has already seen, so replaying
+/// The timeline data for a whole history, built from deltas. It ignores events that it has already seen, so replaying
 /// a period doesn't change it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TimelineLog {
@@ -190,7 +190,7 @@ pub struct TimelineLog {
 }
 
 impl TimelineLog {
-    /// Adds a chapter.
+    /// Adds a delta's events.
     pub fn apply(&mut self, delta: TimelineDelta) {
         let from = EventId(self.next_event_id);
         let mut last = None;
@@ -284,7 +284,7 @@ impl TimelineLog {
         delta
     }
 
-    /// Returns the whole history as one chapter.
+    /// Returns the whole history as one delta.
     pub fn whole(&self) -> TimelineDelta {
         TimelineDelta { ready: Some(self.ready), ..self.clone().cut(0) }
     }

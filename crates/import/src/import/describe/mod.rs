@@ -19,7 +19,7 @@ mod lines;
 pub mod risk;
 mod topics;
 
-use super::{Imported, Report, error, pluralize, without_code_fences};
+use super::{Imported, Report, error, pluralize, script_title, without_code_fences};
 use crate::base::{SortedMap, SortedSet};
 use crate::script::{Error, Script, quoted};
 use crate::sim::FIRST_CONTROLLER_ID;
@@ -173,7 +173,7 @@ fn import_description(name: &str, mut description: Description, racks: &Racks) -
     let free: Vec<i32> = (1..).filter(|id| !brokers.contains(id)).take(missing).collect();
     brokers.extend(free);
     let brokers: Vec<i32> = brokers.into_iter().collect();
-    let title: String = name.rsplit(['/', '\\']).next().unwrap_or(name).chars().filter(|c| !c.is_control()).collect();
+    let title = script_title(name);
     let setup = format!("> # {title}\n{}", setup_script(&brokers, racks, topics, line, &mut report));
     // These warnings go first, because a report has limited room.
     let states = health::commands(topics, &brokers, &mut report);

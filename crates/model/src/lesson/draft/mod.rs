@@ -396,7 +396,7 @@ impl Draft {
         matching.nth(nth).map(|(at, _)| at)
     }
 
-    /// Like `find`, but creates a missing part, after all the parts that precede it in a lesson.
+    /// Like [`Self::find_part`], but creates a missing part, after all the parts that precede it in a lesson.
     fn find_or_create_part(&mut self, keyword: &'static str, nth: usize) -> usize {
         if let Some(at) = self.find_part(keyword, nth) {
             return at;

@@ -1,8 +1,7 @@
 //! Parses a rack map, such as `a=1,4,7 b=2,5,8`.
 
 use super::super::parse_non_negative;
-
-const MAX_BROKERS: usize = 2_000;
+use super::MAX_BROKERS;
 
 /// Each rack's name and brokers, in the order that they were given.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
