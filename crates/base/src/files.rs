@@ -35,7 +35,9 @@ impl Files {
         }
         match self.0.get_mut(path).filter(|_| appends) {
             Some(contents) => Arc::make_mut(contents).push_str(text),
-            None => drop(self.0.insert(path.into(), Arc::new(text.to_owned()))),
+            None => {
+                self.0.insert(path.into(), Arc::new(text.to_owned()));
+            }
         }
         Ok(())
     }

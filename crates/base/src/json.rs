@@ -283,15 +283,20 @@ impl Reader<'_> {
         let rest = &self.text[self.position..];
         let length = rest.find(|c: char| !c.is_ascii_digit() && !"+-.eE".contains(c)).unwrap_or(rest.len());
         let text = &rest[..length];
-        // Unlike JSON, Rust accepts a leading `+` and a leading or trailing decimal point.
-        let is_number = text.trim_start_matches('-').starts_with(|c: char| c.is_ascii_digit()) && !text.ends_with('.');
         let number = match text.parse() {
             Ok(number) => Json::Number(number),
             Err(_) if text.parse::<f64>().is_ok() => Json::Decimal(text.to_owned()),
             Err(_) => return Err(self.unexpected()),
         };
+        // Unlike JSON, Rust accepts a leading `+` and a leading or trailing decimal point. Like Jackson, report the
+        // character that should have been a digit.
+        let sign_length = usize::from(text.starts_with('-'));
+        if !text[sign_length..].starts_with(|c: char| c.is_ascii_digit()) {
+            self.position += sign_length;
+            return Err(self.unexpected());
+        }
         self.position += length;
-        if is_number { Ok(number) } else { Err(self.unexpected()) }
+        if text.ends_with('.') { Err(self.unexpected()) } else { Ok(number) }
     }
 
     fn string(&mut self) -> Result<String, String> {
@@ -354,6 +359,13 @@ mod tests {
         for invalid in ["", "+1", ".5", "1.", "1-2", "{", "[1,]", "{\"a\"}", "tru", "\"open", "1 2", &"[".repeat(1_000)]
         {
             assert!(Json::parse(invalid).is_err(), "{invalid}");
+        }
+    }
+
+    #[test]
+    fn an_invalid_number_is_reported_where_a_digit_is_missing() {
+        for (text, character, position) in [("+1", '+', 0), ("[.5]", '.', 1), ("[-.5]", '.', 2), ("[1.]", ']', 3)] {
+            assert_eq!(Json::parse(text), Err(format!("Unexpected character ('{character}') at {position}")));
         }
     }
 }

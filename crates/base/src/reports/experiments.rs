@@ -119,7 +119,7 @@ impl Experiment {
         self.variants() * self.seeds as usize
     }
 
-    /// Returns the variant and the seed of the `index` run. Every variant gets its first seed before any gets its second.
+    /// Returns the variant and the seed of run `index`. Every variant gets its first seed before any gets its second.
     pub fn run(&self, index: usize) -> (usize, u64) {
         (index % self.variants(), (index / self.variants()) as u64 + 1)
     }

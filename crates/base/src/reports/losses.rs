@@ -1,5 +1,6 @@
 //! Acknowledged records that were lost, and what allowed the loss.
 
+use crate::format::{count, count_irregular};
 use crate::{EventId, Sort, TopicPartition};
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -70,13 +71,12 @@ impl Loss {
             return Some(format!("{}, but a later election restored them", first.without_count()));
         };
         let mut merged = (*shown).clone();
-        for loss in current[1..].iter() {
+        for loss in &current[1..] {
             merged.add_causes(loss);
         }
         let others = match Self::partitions(losses).len() - 1 {
             0 => String::new(),
-            1 => " and from 1 other partition".into(),
-            n => format!(" and from {n} other partitions"),
+            n => format!(" and from {}", count(n as i64, "other partition")),
         };
         let single_replica_note =
             if merged.single_replica { "; only one replica was in sync (min.insync.replicas=1 or acks=1)" } else { "" };
@@ -104,10 +104,7 @@ impl Loss {
 
     /// Returns text such as `3 acknowledged records were lost`.
     pub fn counted(records: u64) -> String {
-        match records {
-            1 => "1 acknowledged record was lost".into(),
-            n => format!("{n} acknowledged records were lost"),
-        }
+        count_irregular(records as i64, "acknowledged record was lost", "acknowledged records were lost")
     }
 
     /// Describes the loss without its count, for text that is written once and can't follow the count as it changes.

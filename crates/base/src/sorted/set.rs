@@ -186,7 +186,9 @@ impl<T: Ord> Extend<T> for SortedSet<T> {
     fn extend<I: IntoIterator<Item = T>>(&mut self, items: I) {
         let items: Vec<T> = items.into_iter().collect();
         if items.len() < super::BULK_INSERT_THRESHOLD {
-            items.into_iter().for_each(|item| _ = self.insert(item));
+            for item in items {
+                self.insert(item);
+            }
         } else {
             let mut all = mem::take(&mut self.0);
             all.extend(items);

@@ -4,7 +4,7 @@
 //! encoding. Each subject or ID is looked up in the registry once, and the client blocks until the registry responds.
 
 use crate::base::{ConnId, Endpoint, Json, SimDuration, SimTime, SortedMap};
-use crate::client::config::{invalid, parse_boolean, parse_int};
+use crate::client::config::{CodecKind, invalid, parse_boolean, parse_int};
 use crate::client::{ConfigError, HttpCall, HttpError};
 use crate::machine::logging::Value;
 use crate::machine::{Ctx, Input};
@@ -48,7 +48,7 @@ enum Source {
 
 impl AvroConfig {
     /// Sets an Avro config and returns whether `name` was one. A non-Avro serializer class disables Avro for that part.
-    pub(super) fn set(&mut self, name: &str, value: &str, codec: &str) -> Result<bool, ConfigError> {
+    pub(super) fn set(&mut self, name: &str, value: &str, codec: CodecKind) -> Result<bool, ConfigError> {
         let (part, rest) = name.split_once('.').unwrap_or_default();
         match (PARTS.iter().position(|known| *known == part).map(|n| &mut self.parts[n]), rest) {
             (Some(source), "schema") => {
@@ -57,8 +57,11 @@ impl AvroConfig {
                 *source = Some(Source::Text(schema.text().to_owned()));
             }
             (Some(source), "schema.id") => *source = Some(Source::Id(parse_int(name, value, 0, i32::MAX)?)),
-            (Some(source), _) if rest.eq_ignore_ascii_case(codec) => {
-                let is_avro = value == if codec == "Serializer" { AVRO_SERIALIZER } else { AVRO_DESERIALIZER };
+            (Some(source), _) if rest.eq_ignore_ascii_case(codec.name()) => {
+                let is_avro = match codec {
+                    CodecKind::Serializer => value == AVRO_SERIALIZER,
+                    CodecKind::Deserializer => value == AVRO_DESERIALIZER,
+                };
                 *source = is_avro.then(|| source.take().unwrap_or(Source::Any));
                 return Ok(is_avro);
             }
@@ -174,8 +177,12 @@ impl Codec {
             _ if response.status != 200 => {
                 return Err(format!("{}; error code: {}", text("message"), number("error_code")));
             }
-            RegistryLookup::IdForSubject(subject) => drop(self.ids.insert(subject.clone(), number("id"))),
-            RegistryLookup::Schema(id) => drop(self.schemas.insert(*id, Arc::new(Schema::parse(text("schema"))?))),
+            RegistryLookup::IdForSubject(subject) => {
+                self.ids.insert(subject.clone(), number("id"));
+            }
+            RegistryLookup::Schema(id) => {
+                self.schemas.insert(*id, Arc::new(Schema::parse(text("schema"))?));
+            }
         }
         Ok(())
     }

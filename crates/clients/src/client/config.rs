@@ -117,8 +117,24 @@ pub(super) struct ClientSpecificConfigs {
     pub(super) names: &'static [&'static str],
     /// Configs that aren't simulated, with Kafka's defaults.
     pub(super) unsimulated_defaults: &'static [(&'static str, &'static str)],
-    /// `Serializer` or `Deserializer`.
-    pub(super) codec: &'static str,
+    pub(super) codec: CodecKind,
+}
+
+/// Whether a client serializes records or deserializes them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum CodecKind {
+    Serializer,
+    Deserializer,
+}
+
+impl CodecKind {
+    /// Returns the suffix of its class names.
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Self::Serializer => "Serializer",
+            Self::Deserializer => "Deserializer",
+        }
+    }
 }
 
 /// The types of Kafka's built-in serializers and deserializers, and whether each one leaves text bytes unchanged.
@@ -152,7 +168,7 @@ impl CommonClientConfigs {
             return Ok(());
         }
         if let Some(("key" | "value", codec)) = name.split_once('.')
-            && codec == specific.codec.to_lowercase()
+            && codec == specific.codec.name().to_lowercase()
         {
             return check_codec(name, value, specific.codec);
         }
@@ -245,7 +261,7 @@ impl CommonClientConfigs {
 }
 
 /// Builds Kafka's `ConfigException` message for an invalid value.
-pub(super) fn invalid(name: &str, value: &str, reason: &str) -> ConfigError {
+pub(crate) fn invalid(name: &str, value: &str, reason: &str) -> ConfigError {
     ConfigError(format!("Invalid value {value} for configuration {name}: {reason}"))
 }
 
@@ -268,11 +284,11 @@ pub(super) fn unsimulated_error(name: &str, value: &str) -> ConfigError {
 
 /// Checks a config such as `key.serializer`. Accepts Kafka's serializers that leave text unchanged, and all of its
 /// deserializers.
-fn check_codec(name: &str, value: &str, codec: &str) -> Result<(), ConfigError> {
-    let class = value.strip_prefix("org.apache.kafka.common.serialization.").and_then(|c| c.strip_suffix(codec));
+fn check_codec(name: &str, value: &str, codec: CodecKind) -> Result<(), ConfigError> {
+    let class = value.strip_prefix("org.apache.kafka.common.serialization.").and_then(|c| c.strip_suffix(codec.name()));
     match CODECS.iter().find(|(known, _)| Some(*known) == class) {
         None => Err(invalid(name, value, &format!("Class {value} could not be found."))),
-        Some((_, keeps_text)) if *keeps_text || codec == "Deserializer" => Ok(()),
+        Some((_, keeps_text)) if *keeps_text || codec == CodecKind::Deserializer => Ok(()),
         Some(_) => Err(unsimulated_error(name, value)),
     }
 }

@@ -1,5 +1,6 @@
 //! The Java exceptions that producers and consumers throw, other than those for error codes.
 
+use crate::base::TopicPartition;
 use crate::client::admin::Throwable;
 use crate::wire::ErrorCode;
 
@@ -27,5 +28,14 @@ pub(super) fn producer_exception(error: ErrorCode, message: &str) -> Throwable {
 }
 
 pub(super) fn topic_authorization_exception(topics: &str) -> Throwable {
-    Throwable::of(ErrorCode::TOPIC_AUTHORIZATION_FAILED, Some(&format!("Not authorized to access topics: [{topics}]")))
+    Throwable::of(ErrorCode::TOPIC_AUTHORIZATION_FAILED, Some(&topic_authorization_message(topics)))
+}
+
+pub(super) fn topic_authorization_message(topics: &str) -> String {
+    format!("Not authorized to access topics: [{topics}]")
+}
+
+/// Returns the exception for a partition with no committed offset when `auto.offset.reset` is `none`.
+pub(super) fn no_offset_exception(tp: &TopicPartition) -> Throwable {
+    Throwable::new(NO_OFFSET, format!("Undefined offset with no reset policy for partitions: [{tp}]"))
 }

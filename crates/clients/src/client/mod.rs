@@ -8,7 +8,7 @@ pub mod admin;
 mod application;
 pub mod assignor;
 mod avro;
-mod config;
+pub(crate) mod config;
 mod consumer;
 mod copier;
 mod exceptions;

@@ -37,8 +37,9 @@ pub(super) struct Logs {
     consumer: Consumer,
     producer: Producer,
     stage: Stage,
-    /// The latest ticket issued. `read` is the latest one fulfilled.
+    /// The latest ticket issued.
     requested_ticket: ReadTicket,
+    /// The latest ticket fulfilled.
     completed_ticket: ReadTicket,
     /// The number of unacknowledged writes to the config topic.
     unacked_config_writes: usize,

@@ -6,6 +6,7 @@
 use super::config::Properties;
 use crate::base::OrdMap;
 use crate::client::compile_pattern;
+use crate::client::config::invalid;
 use regex_lite::Regex;
 
 /// The HTTP status for a config that Kafka rejects.
@@ -42,7 +43,7 @@ pub(super) fn missing_class(name: &str, class: &str, simulated: &str) -> Problem
 }
 
 pub(super) fn invalid_value_message(name: &str, value: &str, reason: &str) -> String {
-    format!("Invalid value {value} for configuration {name}: {reason}")
+    invalid(name, value, reason).0
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -54,7 +55,7 @@ enum Usage {
 
 pub(super) struct Settings<'a> {
     properties: &'a Properties,
-    /// Each setting's index in `given` and `uses`.
+    /// Each setting's index in `properties` and `usages`.
     positions: OrdMap<&'a str, usize>,
     usages: Vec<Usage>,
     /// The prefix of the names being read, such as `transforms.route.`.
@@ -157,7 +158,7 @@ impl<'a> Settings<'a> {
     }
 
     /// Marks the unread settings in the current scope as ones that Kafka ignores too, except those that contain one of
-    /// the `kafka_words` words.
+    /// `kafka_words`.
     pub(super) fn mark_ignored_except(&mut self, kafka_words: &[&str]) {
         self.mark_ignored_unless(|name| kafka_words.iter().any(|word| name.contains(word)));
     }

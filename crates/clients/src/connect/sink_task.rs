@@ -86,14 +86,14 @@ impl SinkTask {
 
     pub(super) fn handle(&mut self, input: &Input, ctx: &mut Ctx<'_>) {
         match &mut self.stage {
-            Stage::Starting(call) => call.iter_mut().for_each(|call| call.handle(input, ctx)),
+            Stage::Starting(Some(call)) => call.handle(input, ctx),
             Stage::Running | Stage::Closing => {
                 ctx.without_facts(|ctx| process::route_input(&mut [&mut self.consumer], input, ctx));
                 if self.is_producer_active() {
                     process::route_input(&mut [&mut self.producer], input, ctx);
                 }
             }
-            Stage::Ended => {}
+            Stage::Starting(None) | Stage::Ended => {}
         }
     }
 
@@ -109,7 +109,7 @@ impl SinkTask {
     pub(super) fn close(&mut self, ctx: &mut Ctx<'_>) {
         match &mut self.stage {
             Stage::Starting(call) => {
-                for call in call.iter_mut() {
+                if let Some(call) = call {
                     call.close(ctx);
                 }
                 self.stage = Stage::Ended;

@@ -3,6 +3,7 @@
 use super::converters::java_text;
 use super::systems::{Row, RowKey, Systems, Table};
 use crate::base::Json;
+use crate::base::format::count;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -213,16 +214,21 @@ impl Table {
         };
         let mut lines: Vec<String> = grid.iter().map(line).collect();
         lines.insert(1, widths.iter().map(|width| "-".repeat(width + 2)).collect::<Vec<_>>().join("+"));
-        format!("{}\n({} row{})", lines.join("\n"), rows.len(), if rows.len() == 1 { "" } else { "s" })
+        format!("{}\n({})", lines.join("\n"), count(rows.len() as i64, "row"))
     }
 }
 
 impl Systems {
     /// Runs the statements in one transaction and returns the database's responses. On an error, nothing is changed.
     pub fn execute(&mut self, sql: &Sql) -> Result<String, String> {
-        let before = (self.tables.clone(), self.changes.clone());
+        let (tables, changes, bytes) = (self.tables.clone(), self.changes.clone(), self.bytes);
         let responses: Result<Vec<String>, String> = sql.0.iter().map(|it| self.try_execute(it)).collect();
-        responses.map(|responses| responses.join("\n")).inspect_err(|_| (self.tables, self.changes) = before)
+        if responses.is_err() {
+            self.tables = tables;
+            self.changes = changes;
+            self.bytes = bytes;
+        }
+        responses.map(|responses| responses.join("\n"))
     }
 
     fn try_execute(&mut self, Statement { table: name, action, filter }: &Statement) -> Result<String, String> {
@@ -296,5 +302,14 @@ mod tests {
         let error = run("INSERT INTO t VALUES (2); INSERT INTO u VALUES (2)").unwrap_err();
         assert_eq!(error, "relation \"u\" does not exist");
         assert_eq!((systems.row_count("t"), systems.changes.len()), (Some(1), 1));
+    }
+
+    #[test]
+    fn rolled_back_rows_do_not_count_toward_the_size_limit() {
+        let mut systems = Systems::default();
+        systems.execute(&Sql::parse("CREATE TABLE t (id); INSERT INTO t VALUES (1)").unwrap()).unwrap();
+        let bytes = systems.bytes;
+        systems.execute(&Sql::parse("INSERT INTO t VALUES (2), (1)").unwrap()).unwrap_err();
+        assert_eq!(systems.bytes, bytes);
     }
 }

@@ -23,7 +23,7 @@ pub struct Systems {
     /// The database's write-ahead log: every change to every table, in order.
     pub(super) changes: Vector<RowChange>,
     /// The estimated memory for the rows in `changes`.
-    bytes: u64,
+    pub(super) bytes: u64,
     /// Each feed, with its next write time and its write count.
     feeds: Vec<(Arc<Feed>, SimTime, u64)>,
 }
@@ -143,8 +143,8 @@ impl Systems {
         loop {
             let due = self.feeds.iter_mut().filter(|(feed, at, _)| feed.interval.is_some() && *at <= now);
             let Some((feed, at, count)) = due.min_by_key(|(_, at, _)| *at) else { return };
-            *at = *at + feed.interval.unwrap_or_default();
-            *count = *count + 1;
+            *at += feed.interval.unwrap_or_default();
+            *count += 1;
             let (feed, n) = (feed.clone(), *count);
             let written = match &feed.target {
                 FeedTarget::File { path, line } => {

@@ -1,6 +1,7 @@
 //! MirrorMaker's settings, with the names and defaults of `connect-mirror-maker.properties`.
 
 use crate::base::SimDuration;
+use crate::client::config::invalid;
 use crate::client::{ConfigError, ConsumerConfig, OffsetReset, ProducerConfig, compile_pattern};
 use regex_lite::Regex;
 
@@ -234,10 +235,6 @@ fn parse_bool(name: &str, value: Option<&str>) -> Result<Option<bool>, ConfigErr
             .map_err(|_| invalid(name, value, "Expected value to be either true or false"))
     };
     value.map(read).transpose()
-}
-
-fn invalid(name: &str, value: &str, reason: &str) -> ConfigError {
-    ConfigError(format!("Invalid value {value} for configuration {name}: {reason}"))
 }
 
 /// Returns the config for MirrorMaker's consumers, which have no group and start at the earliest offset.

@@ -142,13 +142,13 @@ impl ApplicationProcess for MirrorMaker {
             }
             input => input,
         };
-        for task in self.sources.iter_mut() {
+        for task in &mut self.sources {
             task.handle(&input, ctx);
         }
-        for task in self.checkpoints.iter_mut() {
+        for task in &mut self.checkpoints {
             task.handle(&input, ctx);
         }
-        for task in self.heartbeats.iter_mut() {
+        for task in &mut self.heartbeats {
             task.handle(&input, ctx);
         }
         if let Some(reason) = self.sources.iter().find_map(SourceTask::fatal_error) {
@@ -167,7 +167,7 @@ impl ApplicationProcess for MirrorMaker {
 
     fn stop(&mut self, ctx: &mut Ctx<'_>) {
         self.stop_deadline.get_or_insert(ctx.after(GRACEFUL_TIMEOUT));
-        for task in self.sources.iter_mut() {
+        for task in &mut self.sources {
             task.stop(ctx);
         }
         self.exit_if_stopped(ctx);

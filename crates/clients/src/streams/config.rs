@@ -97,7 +97,7 @@ impl StreamsConfig {
     }
 
     fn set(&mut self, name: &str, value: &str) -> Result<(), ConfigError> {
-        let invalid = |reason: &str| ConfigError(format!("Invalid value {value} for configuration {name}: {reason}"));
+        let invalid = |reason: &str| crate::client::config::invalid(name, value, reason);
         let number = |min: i64, max: i64| match value.parse::<i64>() {
             Err(_) => Err(invalid("Not a number of type LONG")),
             Ok(number) if number < min => Err(invalid(&format!("Value must be at least {min}"))),

@@ -69,7 +69,7 @@ impl Field {
 impl fmt::Display for Field {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut text = String::from(if self.of_key { "key" } else { "value" });
-        for name in self.path.iter() {
+        for name in &self.path {
             text += &format!(".{name}");
         }
         match &self.function {

@@ -229,10 +229,12 @@ impl Task {
 
     /// Records that all progress so far has been committed.
     pub(super) fn mark_committed(&mut self, subtopology: &Subtopology) {
-        for input in self.inputs.iter_mut() {
+        for input in &mut self.inputs {
             input.committed = input.next_offset();
         }
-        self.stores.iter_mut().for_each(Store::remove_closed_windows);
+        for store in self.stores.iter_mut() {
+            store.remove_closed_windows();
+        }
         self.committed_total = self.total(subtopology);
     }
 }

@@ -27,12 +27,15 @@ impl Fact {
     /// Prefixes this fact's topics, groups, and transactional IDs with `cluster`.
     pub fn qualify(&mut self, cluster: &str) {
         let prefix = |name: &mut Arc<str>| *name = qualified(Some(cluster), name);
-        self.name_mut().into_iter().for_each(prefix);
+        if let Some(name) = self.name_mut() {
+            prefix(name);
+        }
         for tp in self.partitions_mut() {
             prefix(&mut tp.topic);
         }
         if let Self::Copied { id, to, .. } = self {
-            [id, to].into_iter().for_each(prefix);
+            prefix(id);
+            prefix(to);
         }
         if let Self::SharePartition { event: SharePartitionEvent::Records { event, .. }, .. } = self
             && let ShareRecordEvent::DeadLettered { topic } | ShareRecordEvent::DeadLetterFailed { topic, .. } = event

@@ -336,8 +336,8 @@ mod tests {
                 }
                 for _ in 0..20 {
                     let noise: Vec<u8> = (0..rng.below(300)).map(|_| rng.below(256) as u8).collect();
-                    drop(codec.decompress(&noise));
-                    drop(codec.decompress(&[&compressed[..compressed.len().min(20)], &noise].concat()));
+                    let _ = codec.decompress(&noise);
+                    let _ = codec.decompress(&[&compressed[..compressed.len().min(20)], &noise].concat());
                 }
             }
         }

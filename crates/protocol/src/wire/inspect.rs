@@ -143,7 +143,9 @@ impl Reader<'_> {
                 let start = self.position;
                 match definitions.iter().find(|d| d.tag_at(version) == Some(tag)) {
                     Some(definition) => fields.push(self.field(definition, version, flexible)?),
-                    None => drop(self.take(length)?),
+                    None => {
+                        self.take(length)?;
+                    }
                 }
                 if self.position != start + length {
                     return Err(self.malformed("a tagged field has another length than it says"));

@@ -159,7 +159,9 @@ macro_rules! nullable_structure {
         impl Wire for Option<$type> {
             fn put(&self, out: &mut BytesMut, format: Format) {
                 i8::from(self.is_some()).put(out, format);
-                self.iter().for_each(|structure| structure.put(out, format));
+                if let Some(structure) = self {
+                    structure.put(out, format);
+                }
             }
 
             fn get(input: &mut Bytes, format: Format) -> Result<Self, RecordError> {

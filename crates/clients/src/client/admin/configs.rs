@@ -1,8 +1,7 @@
 //! Config operations: `describeConfigs`, `incrementalAlterConfigs`, and `listConfigResources`.
 
-use super::{Admin, Call, Route, Step, Throwable, body, check_error, exception_for, str_bytes};
+use super::{Admin, Call, Route, Step, Throwable, body, check_error, check_not_controller_error, exception_for, str_bytes};
 use crate::base::SimDuration;
-use crate::wire::ErrorCode;
 use crate::wire::messages::describe_configs_request::DescribeConfigsResource;
 use crate::wire::messages::describe_configs_response::DescribeConfigsResult;
 use crate::wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
@@ -165,8 +164,8 @@ impl Admin<'_, '_> {
             let request = IncrementalAlterConfigsRequest::default()
                 .with_resources(routed.map(to_alter_configs_resource).collect());
             Call::new("incrementalAlterConfigs", *route, request).within(timeout).checked(|response| {
-                let mut codes = body!(IncrementalAlterConfigs, response).responses.iter().map(|r| r.error_code);
-                codes.find(|code| *code == ErrorCode::NOT_CONTROLLER.0).map_or(Ok(()), |code| check_error(code, None))
+                let codes = body!(IncrementalAlterConfigs, response).responses.iter().map(|r| r.error_code);
+                check_not_controller_error(codes)
             })
         };
         let responses = self.call_all(routes.iter().map(call).collect())?;

@@ -1,20 +1,18 @@
 //! Finds the coordinator for a group or a transactional ID (`CoordinatorStrategy`).
 
-use super::driver::{KeyLookupResult, named_call};
+use super::driver::{KeyLookupResult, LookupStrategy, named_call};
 use super::{Call, Route, Throwable, body, str_bytes};
 use crate::base::{SortedMap, SortedSet};
 use crate::client::find_coordinator::{CoordinatorType, MIN_BATCHED_VERSION};
 use crate::wire::{ErrorCode, ResponseKind};
 
-impl CoordinatorType {
-    /// Builds the FindCoordinator call for `ids`.
-    pub(super) fn build_lookup_call(self, operation: &str, ids: &SortedSet<String>) -> Call {
+impl LookupStrategy<String> for CoordinatorType {
+    fn build_lookup_call(&self, operation: &str, ids: &SortedSet<String>) -> Call {
         let request = self.request(ids.iter().map(|id| str_bytes(id)).collect());
         named_call(operation, Route::LeastLoaded, request).since(MIN_BATCHED_VERSION)
     }
 
-    /// Extracts the coordinators and the permanent errors from a FindCoordinator response.
-    pub(super) fn handle_lookup_response(self, response: &ResponseKind) -> KeyLookupResult<String> {
+    fn handle_lookup_response(&self, _: &SortedSet<String>, response: &ResponseKind) -> KeyLookupResult<String> {
         let mut result = KeyLookupResult { brokers: SortedMap::new(), failed: SortedMap::new() };
         for coordinator in &body!(FindCoordinator, response).coordinators {
             let id = coordinator.key.to_string();
@@ -31,7 +29,9 @@ impl CoordinatorType {
         }
         result
     }
+}
 
+impl CoordinatorType {
     fn failure_message(self, error: ErrorCode, id: &str) -> String {
         let key_name = match self {
             Self::Group => "groupId",

@@ -1,7 +1,7 @@
 //! The `deleteRecords` operation, which is sent to partition leaders.
 
-use super::driver::{BrokerResult, Handler, KeyLookupResult, Results, named_call};
-use super::offsets::{build_leader_lookup_call, handle_leader_lookup_response};
+use super::driver::{BrokerResult, Handler, LookupStrategy, Results, named_call};
+use super::leaders::{PartitionLeaders, fail_missing_partitions};
 use super::{Admin, Call, Route, Step, Throwable, body, topic_name};
 use crate::base::{SortedMap, SortedSet, TopicPartition};
 use crate::network::NodeId;
@@ -32,18 +32,7 @@ impl Handler for DeleteRecords<'_> {
     type Value = i64;
 
     const NAME: &'static str = "deleteRecords";
-
-    fn build_lookup_call(&self, keys: &SortedSet<TopicPartition>) -> Call {
-        build_leader_lookup_call(Self::NAME, keys)
-    }
-
-    fn handle_lookup_response(
-        &mut self,
-        keys: &SortedSet<TopicPartition>,
-        response: &ResponseKind,
-    ) -> KeyLookupResult<TopicPartition> {
-        handle_leader_lookup_response(keys, response)
-    }
+    const LOOKUP: &'static dyn LookupStrategy<TopicPartition> = &PartitionLeaders;
 
     fn build_call(&self, broker: NodeId, keys: &SortedSet<TopicPartition>) -> (Call, SortedSet<TopicPartition>) {
         let mut topics: Vec<DeleteRecordsTopic> = Vec::new();
@@ -75,19 +64,23 @@ impl Handler for DeleteRecords<'_> {
                 let tp = TopicPartition::new(&**topic.name, result.partition_index);
                 let error = ErrorCode(result.error_code);
                 match error.treatment() {
-                    _ if error.is_ok() => drop(done.insert(tp, Ok(result.low_watermark))),
-                    ErrorHandling::RefreshAndRetry => drop(unmapped.insert(tp)),
-                    ErrorHandling::Retry => drop(retriable.insert(tp)),
-                    ErrorHandling::Fatal => drop(done.insert(tp, Err(Throwable::of(error, None)))),
+                    _ if error.is_ok() => {
+                        done.insert(tp, Ok(result.low_watermark));
+                    }
+                    ErrorHandling::RefreshAndRetry => {
+                        unmapped.insert(tp);
+                    }
+                    ErrorHandling::Retry => {
+                        retriable.insert(tp);
+                    }
+                    ErrorHandling::Fatal => {
+                        done.insert(tp, Err(Throwable::of(error, None)));
+                    }
                 }
             }
         }
-        for tp in keys {
-            if unmapped.is_empty() && !done.contains_key(tp) && !retriable.contains(tp) {
-                let message =
-                    format!("The response from broker {broker} did not contain a result for topic partition {tp}");
-                done.insert(tp.clone(), Err(Throwable::new("org.apache.kafka.common.errors.ApiException", message)));
-            }
+        if unmapped.is_empty() {
+            fail_missing_partitions(broker, keys, &retriable, &mut done);
         }
         BrokerResult { done, unmapped }
     }

@@ -20,21 +20,21 @@ pub(super) type Results<H> = SortedMap<<H as Handler>::Key, Result<<H as Handler
 /// An operation that the driver can run.
 pub(super) trait Handler {
     /// The thing to look up, such as a partition or a group.
-    type Key: Ord + Clone;
+    type Key: Ord + Clone + 'static;
     /// The result for one key.
     type Value;
 
     /// The operation's name, used in the names of its calls.
     const NAME: &'static str;
+    /// How to find each key's broker.
+    const LOOKUP: &'static dyn LookupStrategy<Self::Key>;
 
-    /// Builds the call that finds the brokers for `keys`.
-    fn build_lookup_call(&self, keys: &SortedSet<Self::Key>) -> Call;
-    /// Extracts each key's broker or error from a lookup response. A key with neither is looked up again.
-    fn handle_lookup_response(
-        &mut self,
-        keys: &SortedSet<Self::Key>,
-        response: &ResponseKind,
-    ) -> KeyLookupResult<Self::Key>;
+    /// Returns the operation's name, for a handler that runs several operations.
+    fn name(&self) -> &'static str {
+        Self::NAME
+    }
+    /// Called with the brokers that a lookup found.
+    fn on_lookup(&mut self, _brokers: &SortedMap<Self::Key, NodeId>) {}
     /// Builds the call for one broker, and returns it with the subset of `keys` that it covers.
     fn build_call(&self, broker: NodeId, keys: &SortedSet<Self::Key>) -> (Call, SortedSet<Self::Key>);
     /// Handles a broker's response. A key that is neither done nor unmapped is retried.
@@ -50,6 +50,14 @@ pub(super) trait Handler {
     }
 }
 
+/// A way to find the broker for each key (`AdminApiLookupStrategy`).
+pub(super) trait LookupStrategy<K> {
+    /// Builds the call that finds the brokers for `keys`.
+    fn build_lookup_call(&self, operation: &str, keys: &SortedSet<K>) -> Call;
+    /// Extracts each key's broker or error from a lookup response. A key with neither is looked up again.
+    fn handle_lookup_response(&self, keys: &SortedSet<K>, response: &ResponseKind) -> KeyLookupResult<K>;
+}
+
 /// The result of a lookup.
 #[derive(Debug)]
 pub(super) struct KeyLookupResult<K> {
@@ -63,6 +71,13 @@ pub(super) struct BrokerResult<H: Handler + ?Sized> {
     pub(super) done: SortedMap<H::Key, Result<H::Value, Throwable>>,
     /// Keys that have moved to another broker.
     pub(super) unmapped: SortedSet<H::Key>,
+}
+
+impl<H: Handler> BrokerResult<H> {
+    /// Returns a result that retries every key.
+    pub(super) fn empty() -> Self {
+        Self { done: SortedMap::new(), unmapped: SortedSet::new() }
+    }
 }
 
 struct Progress<H: Handler> {
@@ -120,9 +135,9 @@ impl Admin<'_, '_> {
     ) -> Step<()> {
         let tries = progress.lookups + self.repeat_count();
         let delay = if tries == 0 { StartDelay::None } else { StartDelay::Tick };
-        let call = handler.build_lookup_call(&progress.unmapped).for_driver(deadline, tries, delay);
+        let call = H::LOOKUP.build_lookup_call(handler.name(), &progress.unmapped).for_driver(deadline, tries, delay);
         let lookup = match caught(self.call(call))? {
-            Ok(response) => handler.handle_lookup_response(&progress.unmapped, &response.body),
+            Ok(response) => H::LOOKUP.handle_lookup_response(&progress.unmapped, &response.body),
             Err(exception) if is_disconnect(&exception) => {
                 progress.lookups = tries + 1;
                 return Ok(());
@@ -132,6 +147,7 @@ impl Admin<'_, '_> {
                 KeyLookupResult { brokers: SortedMap::new(), failed }
             }
         };
+        handler.on_lookup(&lookup.brokers);
         // Only the last step can be discarded. While brokers still have requests, those calls come between two lookups.
         if lookup.failed.is_empty() && lookup.brokers.is_empty() && progress.mapped.is_empty() {
             // Kafka's client keeps retrying, thousands of times if necessary.

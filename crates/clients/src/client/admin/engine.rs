@@ -28,7 +28,7 @@ pub struct AdminClient {
     ready_deadlines: SortedMap<NodeId, SimTime>,
     /// Whether a step has completed since the program last ran.
     has_completed_step: bool,
-    /// When `pump` last ran.
+    /// When `poll` last ran.
     last_poll_at: SimTime,
 }
 
@@ -132,7 +132,7 @@ impl AdminClient {
 
     pub fn next_deadline(&self) -> Option<SimTime> {
         let mut deadline = self.net.next_deadline();
-        // Anything that was already due at the last `pump` is waiting for an event, not a timer.
+        // Anything that was already due at the last `poll` is waiting for an event, not a timer.
         let mut wake_at = |time: SimTime| {
             if time > self.last_poll_at {
                 deadline = earlier(deadline, Some(time));
@@ -144,8 +144,11 @@ impl AdminClient {
         for time in self.ready_deadlines.values() {
             wake_at(*time);
         }
-        if self.metadata_call.is_none() && (self.unfinished_calls().next().is_some()) {
-            self.nodes.next_refresh_at().into_iter().for_each(wake_at);
+        if self.metadata_call.is_none()
+            && self.unfinished_calls().next().is_some()
+            && let Some(time) = self.nodes.next_refresh_at()
+        {
+            wake_at(time);
         }
         deadline
     }
@@ -156,9 +159,15 @@ impl AdminClient {
         match state.phase {
             CallPhase::Pending => {
                 wake_at(state.not_before);
-                self.nodes.ids().filter_map(|node| self.net.retry_at(node)).for_each(wake_at);
+                for time in self.nodes.ids().filter_map(|node| self.net.retry_at(node)) {
+                    wake_at(time);
+                }
             }
-            CallPhase::ToSend(node) => self.net.retry_at(node).into_iter().for_each(wake_at),
+            CallPhase::ToSend(node) => {
+                if let Some(time) = self.net.retry_at(node) {
+                    wake_at(time);
+                }
+            }
             CallPhase::InFlight(..) | CallPhase::Done(_) => {}
         }
     }

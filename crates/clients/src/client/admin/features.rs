@@ -1,11 +1,11 @@
 //! Feature level operations (KIP-584): `describeFeatures` and `updateFeatures`.
 
 use super::cluster::api_versions_request;
-use super::{Admin, Call, Route, Step, Throwable, body, check_error, exception_for, str_bytes};
+use super::{Admin, Call, Route, Step, Throwable, body, check_error, check_not_controller_error, exception_for, str_bytes};
 use crate::base::SortedMap;
 use crate::wire::messages::UpdateFeaturesRequest;
 use crate::wire::messages::update_features_request::FeatureUpdateKey;
-use crate::wire::{ErrorCode, RequestKind};
+use crate::wire::RequestKind;
 
 /// The supported and finalized feature levels.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -72,10 +72,7 @@ impl Admin<'_, '_> {
                 RequestKind::UpdateFeatures(request) => request.with_timeout_ms(timeout_ms).into(),
                 other => other,
             })
-            .checked(|response| match body!(UpdateFeatures, response).error_code {
-                code if code == ErrorCode::NOT_CONTROLLER.0 => check_error(code, None),
-                _ => Ok(()),
-            });
+            .checked(|response| check_not_controller_error([body!(UpdateFeatures, response).error_code]));
         let response = self.call(call)?;
         let response = body!(UpdateFeatures, &response.body);
         if let Some(exception) = exception_for(response.error_code, response.error_message.as_ref()) {

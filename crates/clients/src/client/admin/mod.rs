@@ -16,6 +16,7 @@
 //! | `nodes` | The last known brokers and controller |
 //! | `throwable` | Errors, formatted as Java prints them |
 //! | `driver` | Operations that must first look up partition leaders or group coordinators |
+//! | `leaders`, `coordinators` | Those two lookups |
 //! | All others | Kafka's operations, grouped by topic, with one [`Admin`] method each |
 
 mod acls;
@@ -31,6 +32,7 @@ mod elections;
 mod engine;
 mod features;
 mod groups;
+mod leaders;
 mod log_dirs;
 mod nodes;
 mod offsets;
@@ -64,7 +66,7 @@ pub use transactions::{TransactionDescription, TransactionFilter, TransactionLis
 use crate::base::{Endpoint, Rng, SimDuration, SimTime, SortedMap, TopicPartition};
 use crate::machine::Ctx;
 use crate::network::NodeId;
-use crate::wire::{Response, StrBytes, TopicName};
+use crate::wire::{BrokerId, ErrorCode, Response, StrBytes, TopicName};
 use call::CallPhase;
 use engine::Step as EngineStep;
 use std::sync::Arc;
@@ -199,17 +201,29 @@ fn topic_name(name: &str) -> TopicName {
 
 /// Converts an error code and message to an exception, or `None` for success.
 fn exception_for(code: i16, message: Option<&StrBytes>) -> Option<Throwable> {
-    let error = crate::wire::ErrorCode(code);
+    let error = ErrorCode(code);
     (!error.is_ok()).then(|| Throwable::of(error, message.map(|message| &**message)))
 }
 
-/// Like `thrown`, but returns a `Result` for use in a call's check.
+/// Like `exception_for`, but returns a `Result` for use in a call's check.
 fn check_error(code: i16, message: Option<&StrBytes>) -> Result<(), Throwable> {
     exception_for(code, message).map_or(Ok(()), Err)
+}
+
+fn to_node_ids(brokers: &[BrokerId]) -> Vec<i32> {
+    brokers.iter().map(|broker| broker.0).collect()
+}
+
+/// Returns a retriable error if any result is `NOT_CONTROLLER` (`handleNotControllerError`).
+fn check_not_controller_error(codes: impl IntoIterator<Item = i16>) -> Result<(), Throwable> {
+    match codes.into_iter().any(|code| code == ErrorCode::NOT_CONTROLLER.0) {
+        true => Err(Throwable::of(ErrorCode::NOT_CONTROLLER, None)),
+        false => Ok(()),
+    }
 }
 
 /// Builds the error for a topic name that can't be sent in a request (`topicNameIsUnrepresentable`).
 fn unrepresentable_topic_error(topic: &str) -> Throwable {
     let message = format!("The given topic name '{topic}' cannot be represented in a request.");
-    Throwable::of(crate::wire::ErrorCode::INVALID_TOPIC_EXCEPTION, Some(&message))
+    Throwable::of(ErrorCode::INVALID_TOPIC_EXCEPTION, Some(&message))
 }

@@ -1,12 +1,12 @@
 //! The `listOffsets` operation, which is sent to partition leaders.
 
-use super::driver::{BrokerResult, Handler, KeyLookupResult, Results, named_call};
+use super::driver::{BrokerResult, Handler, LookupStrategy, Results, named_call};
+use super::leaders::{PartitionLeaders, fail_missing_partitions};
 use super::{Admin, Call, Route, Step, Throwable, body, topic_name};
 use crate::base::{SimDuration, SortedMap, SortedSet, TopicPartition};
 use crate::network::NodeId;
 use crate::wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
-use crate::wire::messages::metadata_request::MetadataRequestTopic;
-use crate::wire::messages::{ListOffsetsRequest, MetadataRequest};
+use crate::wire::messages::ListOffsetsRequest;
 use crate::wire::{BrokerId, ErrorCode, ErrorHandling, ResponseKind};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -66,19 +66,10 @@ impl Handler for ListOffsets<'_> {
     type Value = ListedOffset;
 
     const NAME: &'static str = "listOffsets";
+    const LOOKUP: &'static dyn LookupStrategy<TopicPartition> = &PartitionLeaders;
 
-    fn build_lookup_call(&self, keys: &SortedSet<TopicPartition>) -> Call {
-        build_leader_lookup_call(Self::NAME, keys)
-    }
-
-    fn handle_lookup_response(
-        &mut self,
-        keys: &SortedSet<TopicPartition>,
-        response: &ResponseKind,
-    ) -> KeyLookupResult<TopicPartition> {
-        let lookup = handle_leader_lookup_response(keys, response);
-        self.leaders.extend(lookup.brokers.iter().map(|(tp, leader)| (tp.clone(), *leader)));
-        lookup
+    fn on_lookup(&mut self, brokers: &SortedMap<TopicPartition, NodeId>) {
+        self.leaders.extend(brokers.iter().map(|(tp, leader)| (tp.clone(), *leader)));
     }
 
     fn build_call(&self, broker: NodeId, keys: &SortedSet<TopicPartition>) -> (Call, SortedSet<TopicPartition>) {
@@ -141,12 +132,8 @@ impl Handler for ListOffsets<'_> {
                 }
             }
         }
-        for tp in keys {
-            if unmapped.is_empty() && !done.contains_key(tp) && !retriable.contains(tp) {
-                let message =
-                    format!("The response from broker {broker} did not contain a result for topic partition {tp}");
-                done.insert(tp.clone(), Err(Throwable::new("org.apache.kafka.common.errors.ApiException", message)));
-            }
+        if unmapped.is_empty() {
+            fail_missing_partitions(broker, keys, &retriable, &mut done);
         }
         BrokerResult { done, unmapped }
     }
@@ -157,78 +144,4 @@ impl Handler for ListOffsets<'_> {
         let max_timestamp_keys: SortedSet<TopicPartition> = keys.iter().filter(uses_max_timestamp).cloned().collect();
         if max_timestamp_keys.is_empty() { keys.clone() } else { max_timestamp_keys }
     }
-}
-
-/// Builds the call that finds partition leaders (`PartitionLeaderStrategy`).
-pub(super) fn build_leader_lookup_call(operation: &str, keys: &SortedSet<TopicPartition>) -> Call {
-    let topics: SortedSet<&str> = keys.iter().map(|tp| &*tp.topic).collect();
-    let topic = |name: &str| MetadataRequestTopic::default().with_name(Some(topic_name(name)));
-    let request = MetadataRequest::default()
-        .with_topics(Some(topics.into_iter().map(topic).collect()))
-        .with_allow_auto_topic_creation(false);
-    named_call(operation, Route::LeastLoaded, request)
-}
-
-/// Extracts the leaders from the response to `build_leader_lookup_call`.
-pub(super) fn handle_leader_lookup_response(
-    keys: &SortedSet<TopicPartition>,
-    response: &ResponseKind,
-) -> KeyLookupResult<TopicPartition> {
-    let mut lookup = KeyLookupResult { brokers: SortedMap::new(), failed: SortedMap::new() };
-    for topic in &body!(Metadata, response).topics {
-        let name = topic.name.as_ref().map(|name| name.to_string()).unwrap_or_default();
-        let topic_partitions = keys.iter().filter(|tp| *tp.topic == *name);
-        let error = ErrorCode(topic.error_code);
-        if !error.is_ok() {
-            let failed = topic_partitions.filter_map(|tp| Some((tp.clone(), topic_failure(error, tp)?)));
-            lookup.failed.extend(failed);
-            continue;
-        }
-        for tp in topic_partitions {
-            let Some(partition) = topic.partitions.iter().find(|partition| partition.partition_index == tp.partition)
-            else {
-                continue;
-            };
-            match (ErrorCode(partition.error_code), partition.leader_id.0) {
-                (ErrorCode::NONE, leader @ 0..) => {
-                    lookup.brokers.insert(tp.clone(), leader);
-                }
-                (error, _) if is_transient(error) => {}
-                (error, _) => {
-                    let message = format!("Unexpected error during metadata lookup for {tp}");
-                    lookup.failed.insert(tp.clone(), Throwable::of(error, Some(&message)));
-                }
-            }
-        }
-    }
-    lookup
-}
-
-/// Returns whether a partition error is transient, so the lookup should be retried.
-fn is_transient(error: ErrorCode) -> bool {
-    matches!(
-        error,
-        ErrorCode::NONE
-            | ErrorCode::NOT_LEADER_OR_FOLLOWER
-            | ErrorCode::REPLICA_NOT_AVAILABLE
-            | ErrorCode::LEADER_NOT_AVAILABLE
-            | ErrorCode::BROKER_NOT_AVAILABLE
-            | ErrorCode::KAFKA_STORAGE_ERROR
-            | ErrorCode::UNKNOWN_TOPIC_OR_PARTITION
-    )
-}
-
-/// Converts a topic error to an exception for one of its partitions, or `None` if the error is transient.
-fn topic_failure(error: ErrorCode, tp: &TopicPartition) -> Option<Throwable> {
-    let (prefix, topic) = (format!("Failed to fetch metadata for partition {tp}"), &tp.topic);
-    let message = match error {
-        ErrorCode::LEADER_NOT_AVAILABLE | ErrorCode::BROKER_NOT_AVAILABLE => return None,
-        ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => {
-            format!("{prefix} because metadata for topic `{topic}` could not be found")
-        }
-        ErrorCode::TOPIC_AUTHORIZATION_FAILED => format!("{prefix} due to topic authorization failure"),
-        ErrorCode::INVALID_TOPIC_EXCEPTION => format!("{prefix} due to invalid topic `{topic}`"),
-        _ => format!("{prefix} due to unexpected error for topic `{topic}`"),
-    };
-    Some(Throwable::of(error, Some(&message)))
 }

@@ -1,7 +1,7 @@
 //! Producer state operations: `describeProducers` and `abortTransaction`.
 
-use super::driver::{BrokerResult, Handler, KeyLookupResult, Results, named_call, single_result};
-use super::offsets::{build_leader_lookup_call, handle_leader_lookup_response};
+use super::driver::{BrokerResult, Handler, LookupStrategy, Results, named_call, single_result};
+use super::leaders::PartitionLeaders;
 use super::{Admin, Call, Route, Step, Throwable, body, topic_name};
 use crate::base::{SortedMap, SortedSet, TopicPartition};
 use crate::network::NodeId;
@@ -64,18 +64,7 @@ impl Handler for DescribeProducers {
     type Value = Vec<ActiveProducer>;
 
     const NAME: &'static str = "describeProducers";
-
-    fn build_lookup_call(&self, keys: &SortedSet<TopicPartition>) -> Call {
-        build_leader_lookup_call(Self::NAME, keys)
-    }
-
-    fn handle_lookup_response(
-        &mut self,
-        keys: &SortedSet<TopicPartition>,
-        response: &ResponseKind,
-    ) -> KeyLookupResult<TopicPartition> {
-        handle_leader_lookup_response(keys, response)
-    }
+    const LOOKUP: &'static dyn LookupStrategy<TopicPartition> = &PartitionLeaders;
 
     fn build_call(&self, broker: NodeId, keys: &SortedSet<TopicPartition>) -> (Call, SortedSet<TopicPartition>) {
         let mut topics: Vec<TopicRequest> = Vec::new();
@@ -97,7 +86,7 @@ impl Handler for DescribeProducers {
         _: &SortedSet<TopicPartition>,
         response: &ResponseKind,
     ) -> BrokerResult<Self> {
-        let mut broker_result = BrokerResult { done: SortedMap::new(), unmapped: SortedSet::new() };
+        let mut broker_result = BrokerResult::<Self>::empty();
         for topic in &body!(DescribeProducers, response).topics {
             for partition in &topic.partitions {
                 let tp = TopicPartition::new(&**topic.name, partition.partition_index);
@@ -156,18 +145,7 @@ impl Handler for AbortTransaction<'_> {
     type Value = ();
 
     const NAME: &'static str = "abortTransaction";
-
-    fn build_lookup_call(&self, keys: &SortedSet<TopicPartition>) -> Call {
-        build_leader_lookup_call(Self::NAME, keys)
-    }
-
-    fn handle_lookup_response(
-        &mut self,
-        keys: &SortedSet<TopicPartition>,
-        response: &ResponseKind,
-    ) -> KeyLookupResult<TopicPartition> {
-        handle_leader_lookup_response(keys, response)
-    }
+    const LOOKUP: &'static dyn LookupStrategy<TopicPartition> = &PartitionLeaders;
 
     fn build_call(&self, broker: NodeId, keys: &SortedSet<TopicPartition>) -> (Call, SortedSet<TopicPartition>) {
         let AbortedProducer { partition, producer_id, epoch, coordinator_epoch } = self.0;

@@ -1,7 +1,7 @@
 //! Partition reassignment operations (KIP-455): `alterPartitionReassignments` and `listPartitionReassignments`.
 
 use super::{
-    Admin, Call, Route, Step, Throwable, body, check_error, exception_for, topic_name, unrepresentable_topic_error,
+    Admin, Call, Route, Step, Throwable, body, check_error, check_not_controller_error, exception_for, to_node_ids, topic_name, unrepresentable_topic_error,
 };
 use crate::base::{SortedMap, TopicPartition, by_topic};
 use crate::wire::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
@@ -42,14 +42,10 @@ impl Admin<'_, '_> {
                 RequestKind::ListPartitionReassignments(request) => request.with_timeout_ms(timeout_ms).into(),
                 other => other,
             })
-            .checked(|response| match body!(ListPartitionReassignments, response).error_code {
-                code if code == ErrorCode::NOT_CONTROLLER.0 => check_error(code, None),
-                _ => Ok(()),
-            });
+            .checked(|response| check_not_controller_error([body!(ListPartitionReassignments, response).error_code]));
         let response = self.call(call)?;
         let response = body!(ListPartitionReassignments, &response.body);
         check_error(response.error_code, response.error_message.as_ref())?;
-        let to_node_ids = |ids: &[BrokerId]| ids.iter().map(|id| id.0).collect::<Vec<i32>>();
         let mut ongoing = SortedMap::new();
         for topic in &response.topics {
             for partition in &topic.partitions {
@@ -99,10 +95,7 @@ impl Admin<'_, '_> {
                 RequestKind::AlterPartitionReassignments(request) => request.with_timeout_ms(timeout_ms).into(),
                 other => other,
             })
-            .checked(|response| match body!(AlterPartitionReassignments, response).error_code {
-                code if code == ErrorCode::NOT_CONTROLLER.0 => check_error(code, None),
-                _ => Ok(()),
-            });
+            .checked(|response| check_not_controller_error([body!(AlterPartitionReassignments, response).error_code]));
         match super::caught(self.call(call))? {
             Ok(response) => failed.extend(partition_errors(body!(AlterPartitionReassignments, &response.body))),
             Err(exception) => {

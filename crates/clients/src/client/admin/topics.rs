@@ -1,7 +1,7 @@
 //! Topic operations: `listTopics`, `describeTopics`, `createTopics`, `createPartitions`, and `deleteTopics`.
 
 use super::{
-    Admin, Call, Route, Step, Stop, Throwable, body, caught, check_error, exception_for, topic_name,
+    Admin, Call, Route, Step, Stop, Throwable, body, caught, check_error, check_not_controller_error, exception_for, to_node_ids, topic_name,
     unrepresentable_topic_error,
 };
 use crate::base::{Sort, SortedSet};
@@ -363,18 +363,6 @@ fn to_creatable_topic(topic: &NewTopic) -> CreatableTopic {
 
 fn to_broker_ids(brokers: &[i32]) -> Vec<BrokerId> {
     brokers.iter().map(|broker| BrokerId(*broker)).collect()
-}
-
-fn to_node_ids(brokers: &[BrokerId]) -> Vec<i32> {
-    brokers.iter().map(|broker| broker.0).collect()
-}
-
-/// Returns a retriable error if any result is `NOT_CONTROLLER` (`handleNotControllerError`).
-fn check_not_controller_error(codes: impl IntoIterator<Item = i16>) -> Result<(), Throwable> {
-    match codes.into_iter().any(|code| code == ErrorCode::NOT_CONTROLLER.0) {
-        true => Err(Throwable::of(ErrorCode::NOT_CONTROLLER, None)),
-        false => Ok(()),
-    }
 }
 
 fn missing_result_error(topic: &str) -> Throwable {

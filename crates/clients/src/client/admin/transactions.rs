@@ -1,6 +1,6 @@
 //! Transaction coordinator operations: `listTransactions`, `describeTransactions`, and `forceTerminateTransaction`.
 
-use super::driver::{BrokerResult, Handler, KeyLookupResult, named_call, single_result};
+use super::driver::{BrokerResult, Handler, KeyLookupResult, LookupStrategy, named_call, single_result};
 use super::{Admin, Call, Route, Step, Throwable, body, str_bytes};
 use crate::base::{SortedMap, SortedSet, TopicPartition};
 use crate::client::find_coordinator::CoordinatorType;
@@ -102,6 +102,21 @@ fn parse_state(name: &str) -> &'static str {
     STATES.into_iter().find(|known| *known == name).unwrap_or("Unknown")
 }
 
+/// Looks up keys that are the brokers themselves (`AllBrokersStrategy`).
+struct AllBrokers;
+
+impl LookupStrategy<NodeId> for AllBrokers {
+    fn build_lookup_call(&self, operation: &str, _: &SortedSet<NodeId>) -> Call {
+        named_call(operation, Route::LeastLoaded, all_brokers_request())
+    }
+
+    fn handle_lookup_response(&self, keys: &SortedSet<NodeId>, response: &ResponseKind) -> KeyLookupResult<NodeId> {
+        let brokers = body!(Metadata, response).brokers.iter().map(|broker| broker.node_id.0);
+        let brokers = brokers.filter(|broker| keys.contains(broker)).map(|broker| (broker, broker)).collect();
+        KeyLookupResult { brokers, failed: SortedMap::new() }
+    }
+}
+
 struct ListTransactions<'a>(&'a TransactionFilter);
 
 impl Handler for ListTransactions<'_> {
@@ -109,16 +124,7 @@ impl Handler for ListTransactions<'_> {
     type Value = Vec<TransactionListing>;
 
     const NAME: &'static str = "listTransactions";
-
-    fn build_lookup_call(&self, _: &SortedSet<NodeId>) -> Call {
-        named_call(Self::NAME, Route::LeastLoaded, all_brokers_request())
-    }
-
-    fn handle_lookup_response(&mut self, keys: &SortedSet<NodeId>, response: &ResponseKind) -> KeyLookupResult<NodeId> {
-        let brokers = body!(Metadata, response).brokers.iter().map(|broker| broker.node_id.0);
-        let brokers = brokers.filter(|broker| keys.contains(broker)).map(|broker| (broker, broker)).collect();
-        KeyLookupResult { brokers, failed: SortedMap::new() }
-    }
+    const LOOKUP: &'static dyn LookupStrategy<NodeId> = &AllBrokers;
 
     fn build_call(&self, broker: NodeId, keys: &SortedSet<NodeId>) -> (Call, SortedSet<NodeId>) {
         let TransactionFilter { producer_ids, duration_ms, pattern } = self.0;
@@ -152,7 +158,7 @@ impl Handler for ListTransactions<'_> {
             }
             // The driver retries this broker.
             ErrorCode::COORDINATOR_LOAD_IN_PROGRESS => {
-                return BrokerResult { done: SortedMap::new(), unmapped: SortedSet::new() };
+                return BrokerResult::empty();
             }
             error => {
                 let message = format!("ListTransactions request sent to broker {broker} failed");
@@ -176,14 +182,7 @@ impl Handler for DescribeTransactions {
     type Value = TransactionDescription;
 
     const NAME: &'static str = "describeTransactions";
-
-    fn build_lookup_call(&self, keys: &SortedSet<String>) -> Call {
-        CoordinatorType::Transaction.build_lookup_call(Self::NAME, keys)
-    }
-
-    fn handle_lookup_response(&mut self, _: &SortedSet<String>, response: &ResponseKind) -> KeyLookupResult<String> {
-        CoordinatorType::Transaction.handle_lookup_response(response)
-    }
+    const LOOKUP: &'static dyn LookupStrategy<String> = &CoordinatorType::Transaction;
 
     fn build_call(&self, broker: NodeId, keys: &SortedSet<String>) -> (Call, SortedSet<String>) {
         let ids = keys.iter().map(|id| TransactionalId(str_bytes(id))).collect();
@@ -197,7 +196,7 @@ impl Handler for DescribeTransactions {
         _: &SortedSet<String>,
         response: &ResponseKind,
     ) -> BrokerResult<Self> {
-        let mut broker_result = BrokerResult { done: SortedMap::new(), unmapped: SortedSet::new() };
+        let mut broker_result = BrokerResult::<Self>::empty();
         for described in &body!(DescribeTransactions, response).transaction_states {
             let id = described.transactional_id.to_string();
             let outcome = classify_coordinator_error("DescribeTransactions", &id, ErrorCode(described.error_code));
@@ -234,14 +233,7 @@ impl Handler for FenceProducer {
     type Value = ();
 
     const NAME: &'static str = "fenceProducer";
-
-    fn build_lookup_call(&self, keys: &SortedSet<String>) -> Call {
-        CoordinatorType::Transaction.build_lookup_call(Self::NAME, keys)
-    }
-
-    fn handle_lookup_response(&mut self, _: &SortedSet<String>, response: &ResponseKind) -> KeyLookupResult<String> {
-        CoordinatorType::Transaction.handle_lookup_response(response)
-    }
+    const LOOKUP: &'static dyn LookupStrategy<String> = &CoordinatorType::Transaction;
 
     fn build_call(&self, broker: NodeId, keys: &SortedSet<String>) -> (Call, SortedSet<String>) {
         let id = keys.iter().next().expect("every request has a key");
@@ -254,7 +246,7 @@ impl Handler for FenceProducer {
     }
 
     fn handle_response(&mut self, _: NodeId, keys: &SortedSet<String>, response: &ResponseKind) -> BrokerResult<Self> {
-        let mut broker_result = BrokerResult { done: SortedMap::new(), unmapped: SortedSet::new() };
+        let mut broker_result = BrokerResult::<Self>::empty();
         let error = ErrorCode(body!(InitProducerId, response).error_code);
         for id in keys {
             classify_coordinator_error("InitProducerId", id, error).record_in(&mut broker_result, id.clone(), || ());
@@ -281,10 +273,16 @@ impl CoordinatorOutcome {
         value: impl FnOnce() -> H::Value,
     ) {
         match self {
-            Self::Done => drop(broker_result.done.insert(id, Ok(value()))),
+            Self::Done => {
+                broker_result.done.insert(id, Ok(value()));
+            }
             Self::Retry => {}
-            Self::FindCoordinator => drop(broker_result.unmapped.insert(id)),
-            Self::Failed(exception) => drop(broker_result.done.insert(id, Err(exception))),
+            Self::FindCoordinator => {
+                broker_result.unmapped.insert(id);
+            }
+            Self::Failed(exception) => {
+                broker_result.done.insert(id, Err(exception));
+            }
         }
     }
 }

@@ -583,8 +583,16 @@ impl Consumer {
                 return;
             }
             Call::Seek(tp, to) => self.seek(&tp, to, ctx),
-            Call::Pause(tp) => self.subscription.get_mut(&tp).into_iter().for_each(|position| position.paused = true),
-            Call::Resume(tp) => self.subscription.get_mut(&tp).into_iter().for_each(|position| position.paused = false),
+            Call::Pause(tp) => {
+                if let Some(position) = self.subscription.get_mut(&tp) {
+                    position.paused = true;
+                }
+            }
+            Call::Resume(tp) => {
+                if let Some(position) = self.subscription.get_mut(&tp) {
+                    position.paused = false;
+                }
+            }
             Call::Unsubscribe => self.unsubscribe(ctx),
         }
         if !self.application.is_polling() {
@@ -635,8 +643,8 @@ impl Consumer {
             while let Some(next) = self.application.pending_records.pop_front_if(|next| is_next(next, last_offset)) {
                 next.measure_latency(ctx);
                 self.acknowledge(&next, AcknowledgeType::Accept);
-                records = records + 1;
-                last_offset = last_offset + 1;
+                records += 1;
+                last_offset += 1;
             }
         }
         self.report_processed(&record, records, ctx);

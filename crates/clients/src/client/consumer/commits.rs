@@ -495,8 +495,7 @@ impl Consumer {
             );
             ctx.fact(Fact::OffsetReset { partition: tp.clone(), offset, from: PositionFrom::Committed });
         } else if reset == OffsetReset::None {
-            let message = format!("Undefined offset with no reset policy for partitions: [{tp}]");
-            self.throw(Throwable::new(exceptions::NO_OFFSET, message), ctx);
+            self.throw(exceptions::no_offset_exception(tp), ctx);
         } else {
             position.reset(reset);
         }

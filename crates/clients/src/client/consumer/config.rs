@@ -3,9 +3,10 @@
 use super::ShareConfig;
 use super::application::{ApplicationConfig, Commits};
 use crate::base::SimDuration;
+use crate::base::names::MAX_NAME_LENGTH;
 use crate::client::assignor::{Assignor, RebalanceProtocol};
 use crate::client::config::{
-    ClientSpecificConfigs, CommonClientConfigs, ConfigError, check_length, check_one_of, invalid, parse_boolean,
+    ClientSpecificConfigs, CodecKind, CommonClientConfigs, ConfigError, check_length, check_one_of, invalid, parse_boolean,
     parse_int, parse_int_millis,
 };
 use serde::{Deserialize, Serialize};
@@ -328,7 +329,7 @@ const CONSUMER_CONFIGS: ClientSpecificConfigs = ClientSpecificConfigs {
         "value.deserializer",
     ],
     unsimulated_defaults: &[("receive.buffer.bytes", "65536"), ("internal.leave.group.on.close", "true")],
-    codec: "Deserializer",
+    codec: CodecKind::Deserializer,
 };
 
 /// Parses an INT config with no range limits as milliseconds. A negative value becomes zero.
@@ -351,7 +352,9 @@ fn parse_instance_id(name: &str, value: &str) -> Result<String, ConfigError> {
     let reason = match value {
         "" => return Err(invalid(name, value, "String must be non-empty")),
         "." | ".." => format!("'{value}' is not allowed"),
-        _ if value.len() > 249 => format!("the length of '{value}' is longer than the max allowed length 249"),
+        _ if value.len() > MAX_NAME_LENGTH => {
+            format!("the length of '{value}' is longer than the max allowed length {MAX_NAME_LENGTH}")
+        }
         _ if !value.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-')) => {
             format!("'{value}' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'")
         }

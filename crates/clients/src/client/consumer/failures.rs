@@ -35,6 +35,13 @@ pub enum OnFailure {
     Reject,
 }
 
+impl OnFailure {
+    /// Returns whether this action is an acknowledgment, which only a share consumer can send.
+    pub(super) fn needs_share_group(&self) -> bool {
+        matches!(self, Self::Release | Self::Reject)
+    }
+}
+
 /// What an application remembers about its failures.
 #[derive(Clone, Debug)]
 pub(super) struct Failures {

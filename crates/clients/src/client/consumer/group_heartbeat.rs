@@ -141,7 +141,7 @@ impl Consumer {
         }
     }
 
-    /// Builds a heartbeat with the fields that have changed, or with `send_all_fields` of them when joining.
+    /// Builds a heartbeat with the fields that have changed, or with all of them when joining.
     fn build_heartbeat_request(
         &mut self,
         send_all_fields: bool,
@@ -296,11 +296,7 @@ impl Consumer {
     /// backoff's jitter, so the backoff is either zero or the maximum.
     fn back_off_group_heartbeat(&mut self, ctx: &mut Ctx<'_>) {
         let (backoff, max) = (self.config.common.retry_backoff, self.config.common.retry_backoff_max);
-        let wait = match max > backoff {
-            true if ctx.rng().below(2) == 0 => SimDuration::ZERO,
-            true => max,
-            false => max.min(backoff),
-        };
+        let wait = if max > backoff && ctx.rng().below(2) == 0 { SimDuration::ZERO } else { max };
         let now = ctx.now();
         let heartbeat = &mut self.consumer_member().heartbeat;
         heartbeat.in_flight = false;

@@ -48,6 +48,8 @@ pub(super) enum JoinState {
 
 #[derive(Clone, Debug)]
 pub(super) struct JoinFailure {
+    /// `None` if the failure has no error code.
+    error: Option<ErrorCode>,
     /// The name of Kafka's exception, which becomes part of the next join's reason.
     exception_name: String,
     /// The exception's message, if it has one.
@@ -64,15 +66,10 @@ enum JoinRecovery {
 
 /// Returns the Java exception for an error code, such as `NotCoordinatorException` for NOT_COORDINATOR.
 fn java_exception_name(error: ErrorCode) -> String {
-    let special = match error {
-        ErrorCode::NETWORK_EXCEPTION => "DisconnectException",
-        ErrorCode::COORDINATOR_LOAD_IN_PROGRESS => "CoordinatorLoadInProgressException",
-        _ => "",
-    };
-    if !special.is_empty() {
-        return special.into();
+    if error == ErrorCode::NETWORK_EXCEPTION {
+        return "DisconnectException".into();
     }
-    let capitalize = |capitalize: &str| capitalize[..1].to_owned() + &capitalize[1..].to_ascii_lowercase();
+    let capitalize = |word: &str| word[..1].to_owned() + &word[1..].to_ascii_lowercase();
     error.name().split('_').map(capitalize).collect::<String>() + "Exception"
 }
 
@@ -88,6 +85,7 @@ impl JoinFailure {
         };
         let is_disconnect = matches!(error, ErrorCode::NETWORK_EXCEPTION);
         Self {
+            error: Some(error),
             exception_name: java_exception_name(error),
             message: (!is_disconnect).then(|| error.message()),
             recovery,
@@ -96,7 +94,7 @@ impl JoinFailure {
 
     fn fatal(class: &'static str, message: String) -> Self {
         let exception_name = class.rsplit('.').next().unwrap_or(class).into();
-        Self { exception_name, message: None, recovery: JoinRecovery::Throw(Throwable::new(class, message)) }
+        Self { error: None, exception_name, message: None, recovery: JoinRecovery::Throw(Throwable::new(class, message)) }
     }
 }
 
@@ -352,6 +350,7 @@ impl Consumer {
         if self.classic().state != MemberState::PreparingRebalance {
             // The member left the group while the request was in flight.
             let failure = JoinFailure {
+                error: None,
                 exception_name: "UnjoinedGroupException".into(),
                 message: None,
                 recovery: JoinRecovery::RetryAfterBackoff,
@@ -531,7 +530,7 @@ impl Consumer {
     fn on_join_failure(&mut self, failure: JoinFailure, ctx: &mut Ctx<'_>) {
         let not_before = ctx.now() + self.config.common.retry_backoff;
         let member = self.classic();
-        if failure.exception_name != "MemberIdRequiredException" {
+        if failure.error != Some(ErrorCode::MEMBER_ID_REQUIRED) {
             // The log gets a longer reason than the coordinator does.
             log!(
                 ctx,

@@ -66,8 +66,8 @@ impl Consumer {
 
     /// Sets the user data for the next JoinGroup.
     pub fn subscribe_with(&mut self, user_data: Bytes) {
-        for assignor in self.custom_assignor.iter_mut() {
-            assignor.user_data = Some(user_data.clone());
+        if let Some(assignor) = &mut self.custom_assignor {
+            assignor.user_data = Some(user_data);
         }
     }
 
@@ -102,7 +102,7 @@ impl Consumer {
         self.leave("the consumer unsubscribed from all topics", ctx);
         // The application already knows that it owns nothing. Keep only the steps of a join that still has to finish.
         let is_unfinished = |step: &RebalanceStep| matches!(step, RebalanceStep::Subscribe | RebalanceStep::Assign(..));
-        for assignor in self.custom_assignor.iter_mut() {
+        if let Some(assignor) = &mut self.custom_assignor {
             assignor.steps.retain(is_unfinished);
         }
         self.drive(ctx);

@@ -1,6 +1,6 @@
 //! Group membership: the state that both group protocols share, and the dispatch between them.
 //!
-//! | | Classic (`classic_member`, `joining`, `drive_classic_heartbeat`) | Consumer, KIP-848 (`consumer_member`, `drive_group_heartbeat`) |
+//! | | Classic (`classic_member`, `joining`, `heartbeat`) | Consumer, KIP-848 (`consumer_member`, `group_heartbeat`) |
 //! |---|---|---|
 //! | Assignor | the group leader | the coordinator |
 //! | Rebalance | all members rejoin | each heartbeat advances one member |
@@ -203,7 +203,7 @@ impl Consumer {
         }
     }
 
-    /// Returns Kafka's message for a fatal error.
+    /// Returns Kafka's exception for a fatal error.
     pub(super) fn fatal_exception(&self, error: ErrorCode, unexpected_prefix: &str) -> Throwable {
         let group = self.membership.as_ref().map_or("", |member| &*member.group);
         let message = match error {

@@ -7,7 +7,6 @@ use super::subscription::FetchState;
 use super::unsent::UnsentRequest;
 use super::{Consumer, ConsumerRequestContext, OffsetReset, Position, topic_name};
 use crate::base::{SimDuration, SortedMap, TopicPartition};
-use crate::client::admin::Throwable;
 use crate::client::exceptions;
 use crate::machine::logging::log;
 use crate::machine::logging::loggers::SUBSCRIPTION_STATE;
@@ -28,14 +27,13 @@ impl Consumer {
             match reset {
                 OffsetReset::None => {
                     position.has_failed = true;
-                    without_policy.push(tp.to_string());
+                    without_policy.push(tp.clone());
                 }
                 reset => position.reset(reset),
             }
         }
         for tp in without_policy {
-            let message = format!("Undefined offset with no reset policy for partitions: [{tp}]");
-            self.throw_for_partition(Throwable::new(exceptions::NO_OFFSET, message), ctx);
+            self.throw_for_partition(exceptions::no_offset_exception(&tp), ctx);
         }
     }
 
@@ -63,7 +61,9 @@ impl Consumer {
             for (tp, epoch) in partitions {
                 let Some(FetchState::AwaitReset(reset)) = self.subscription.get(&tp).map(|p| p.state) else { continue };
                 match by_reset.iter_mut().find(|(known, _)| *known == reset) {
-                    Some((_, same_reset)) => drop(same_reset.insert(tp, epoch)),
+                    Some((_, same_reset)) => {
+                        same_reset.insert(tp, epoch);
+                    }
                     None => by_reset.push((reset, SortedMap::from([(tp, epoch)]))),
                 }
             }
@@ -166,8 +166,16 @@ impl Consumer {
     pub(super) fn seek(&mut self, tp: &TopicPartition, to: SeekTo, ctx: &mut Ctx<'_>) {
         match to {
             SeekTo::Offset(offset) => self.set_position(tp, offset, PositionFrom::Seek, ctx),
-            SeekTo::Beginning => self.subscription.get_mut(tp).into_iter().for_each(|p| p.seek(OffsetReset::Earliest)),
-            SeekTo::End => self.subscription.get_mut(tp).into_iter().for_each(|p| p.seek(OffsetReset::Latest)),
+            SeekTo::Beginning => {
+                if let Some(position) = self.subscription.get_mut(tp) {
+                    position.seek(OffsetReset::Earliest);
+                }
+            }
+            SeekTo::End => {
+                if let Some(position) = self.subscription.get_mut(tp) {
+                    position.seek(OffsetReset::Latest);
+                }
+            }
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::base::SimDuration;
 use crate::client::config::{
-    ClientSpecificConfigs, CommonClientConfigs, ConfigError, check_length, check_one_of, invalid, parse_boolean,
+    ClientSpecificConfigs, CodecKind, CommonClientConfigs, ConfigError, check_length, check_one_of, invalid, parse_boolean,
     parse_int, parse_int_millis, parse_long, parse_millis,
 };
 use crate::wire::{CODECS, Compression};
@@ -232,7 +232,7 @@ const PRODUCER_CONFIGS: ClientSpecificConfigs = ClientSpecificConfigs {
         "value.serializer",
     ],
     unsimulated_defaults: &[("receive.buffer.bytes", "32768")],
-    codec: "Serializer",
+    codec: CodecKind::Serializer,
 };
 
 /// Parses `partitioner.class`. Kafka ships only one such class.
@@ -266,7 +266,7 @@ fn parse_acks(name: &str, value: &str) -> Result<i16, ConfigError> {
 
 fn parse_compression(name: &str, value: &str) -> Result<Compression, ConfigError> {
     check_one_of(name, value, &CODECS.map(Compression::name))?;
-    Ok(CODECS.into_iter().find(|codec| codec.name() == value).expect("`one_of` checked the codec name"))
+    Ok(CODECS.into_iter().find(|codec| codec.name() == value).expect("`check_one_of` checked the codec name"))
 }
 
 fn parse_gzip_level(name: &str, value: &str) -> Result<i32, ConfigError> {

@@ -7,7 +7,7 @@
 //! duplicating or reordering records.
 //!
 //! With a `transactional.id`, the producer writes in transactions. `calls` has the application's API, `transactions`
-//! and `transaction_manager` have the state, and `asking` sends the requests.
+//! and `transaction_manager` have the state, and `txn_sender` sends the requests.
 
 mod accumulator;
 mod batch;
@@ -86,7 +86,7 @@ pub struct Producer {
     /// When the sender next runs, unless something wakes it sooner.
     sender_wakeup_at: Option<SimTime>,
     accepted: u64,
-    /// The total size of those records' values.
+    /// The total size of the accepted records' values.
     accepted_bytes: u64,
     acked: u64,
     /// The keys of the last few acknowledged records, oldest first, and when each acknowledgment arrived.

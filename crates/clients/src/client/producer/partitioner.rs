@@ -118,7 +118,7 @@ impl Partitioner {
         if self.sticky.is_none() {
             self.switch_partition(topic, metadata, rng);
         }
-        self.sticky.as_ref().expect("`switch` picked a partition").partition
+        self.sticky.as_ref().expect("`switch_partition` picked a partition").partition
     }
 
     /// Counts the bytes appended to the current partition, and switches at `batch_size`. While the last batch isn't

@@ -176,16 +176,16 @@ impl Producer {
     }
 
     fn send_request(&mut self, node: i32, mut sent: Vec<SentBatch>, data: RequestData, ctx: &mut Ctx<'_>) {
-        for sent in sent.iter_mut() {
-            sent.request = (node, self.net.next_correlation_id());
+        for batch in &mut sent {
+            batch.request = (node, self.net.next_correlation_id());
         }
         let transactional = self.manager.as_ref().filter(|manager| manager.is_transactional());
         let id = transactional.and_then(|manager| manager.id_and_timeout().0);
         let body = request_body(data, id, self.config.acks, self.config.common.request_timeout);
         if self.config.acks == 0 {
             self.net.send(node, ApiKey::Produce, None, ctx, body);
-            for sent in sent.iter() {
-                self.complete_batch(sent, &BatchResponse::error(ErrorCode::NONE), ctx);
+            for batch in &sent {
+                self.complete_batch(batch, &BatchResponse::error(ErrorCode::NONE), ctx);
             }
         } else {
             self.requests_in_flight += 1;
@@ -237,8 +237,8 @@ impl Producer {
     /// Handles a Produce request that will never get a response.
     pub(super) fn handle_produce_failure(&mut self, sent: &[SentBatch], error: ErrorCode, ctx: &mut Ctx<'_>) {
         self.requests_in_flight -= 1;
-        for sent in sent.iter() {
-            self.complete_batch(sent, &BatchResponse::error(error), ctx);
+        for batch in sent {
+            self.complete_batch(batch, &BatchResponse::error(error), ctx);
         }
     }
 
@@ -263,7 +263,7 @@ impl Producer {
                 // If the retries ran out, a leader may still have the batch.
                 let adjust_sequences = batch.attempts < self.config.retries;
                 let message = match error {
-                    ErrorCode::TOPIC_AUTHORIZATION_FAILED => unauthorized_message(&sent.partition.topic),
+                    ErrorCode::TOPIC_AUTHORIZATION_FAILED => exceptions::topic_authorization_message(&sent.partition.topic),
                     _ => response.message.clone().unwrap_or_else(|| error_message(error)),
                 };
                 self.fail_batch(sent.id, error, message, adjust_sequences, ctx);
@@ -417,11 +417,6 @@ impl Producer {
 fn failure_outcome(batch: &Batch, error: ErrorCode, message: &str) -> Outcome {
     let result = Err((error, message.to_owned()));
     Outcome { topic: batch.partition.topic.clone(), records: batch.records().clone(), result }
-}
-
-/// Returns the message for a topic authorization failure.
-pub(super) fn unauthorized_message(topic: &str) -> String {
-    format!("Not authorized to access topics: [{topic}]")
 }
 
 /// Returns the message for an error, using the producer's own wording where Kafka has one.

@@ -4,7 +4,6 @@
 //! independently, but memory is granted in call order.
 
 use super::accumulator::AppendResult;
-use super::sender::unauthorized_message;
 use super::transactions::TransactionError;
 use super::{Outcome, Produced, Producer};
 use crate::base::{SimTime, TopicPartition};
@@ -290,7 +289,7 @@ impl Producer {
         let Some(partitions) = self.net.metadata().topic(&send.topic).map(|topic| topic.partitions.len()) else {
             return match self.net.metadata().error(&send.topic) {
                 Some(error @ ErrorCode::TOPIC_AUTHORIZATION_FAILED) => {
-                    SendAttempt::Failed(error, unauthorized_message(&send.topic))
+                    SendAttempt::Failed(error, exceptions::topic_authorization_message(&send.topic))
                 }
                 Some(error) if error.treatment() == ErrorHandling::Fatal => {
                     SendAttempt::Failed(error, format!("Invalid topics: [{}]", send.topic))

@@ -3,6 +3,7 @@
 use super::level::{self, Level};
 use crate::base::SimDuration;
 use crate::client::ConfigError;
+use crate::client::config::invalid;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,9 +28,8 @@ impl Default for RegistryConfig {
 impl RegistryConfig {
     /// Sets a config by name. Fails if the value is invalid or the config isn't simulated.
     pub fn set(&mut self, name: &str, value: &str) -> Result<(), ConfigError> {
-        let invalid =
-            || ConfigError(format!("Invalid value {value} for configuration {name}: expected a positive integer"));
-        let number = || value.trim().parse::<i32>().ok().filter(|number| *number > 0).ok_or_else(invalid);
+        let error = || invalid(name, value, "expected a positive integer");
+        let number = || value.trim().parse::<i32>().ok().filter(|number| *number > 0).ok_or_else(error);
         match name {
             "kafkastore.timeout.ms" => self.timeout = SimDuration::from_millis(number()? as u64),
             "kafkastore.topic.replication.factor" => {

@@ -316,7 +316,9 @@ impl<'a> Api<'a> {
         let (mut earlier, level) = (self.store.versions(subject, false), self.store.level(Some(subject)));
         match version.map(version_number).transpose()? {
             None => {}
-            Some(None) => drop(earlier.drain(..earlier.len().saturating_sub(1))),
+            Some(None) => {
+                earlier.drain(..earlier.len().saturating_sub(1));
+            }
             Some(Some(number)) => {
                 earlier.retain(|it| it.version == number);
                 earlier.first().ok_or_else(|| RestError(40402, format!("Version {number} not found.")))?;

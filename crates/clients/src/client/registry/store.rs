@@ -89,15 +89,21 @@ impl Store {
                 self.highest_id = self.highest_id.max(version.id);
                 self.versions.insert((version.subject.clone(), version.version), version);
             }
-            Change::Remove(subject, version) => drop(self.versions.remove(&(subject, version))),
+            Change::Remove(subject, version) => {
+                self.versions.remove(&(subject, version));
+            }
             Change::DeleteSubject(subject, last) => {
                 let versions = self.versions(&subject, false).into_iter().filter(|it| it.version <= last);
                 for version in versions.cloned().collect::<Vec<_>>() {
                     self.apply(Change::Put(Version { deleted: true, ..version }));
                 }
             }
-            Change::Config(subject, Some(level)) => drop(self.levels.insert(subject, level)),
-            Change::Config(subject, None) => drop(self.levels.remove(&subject)),
+            Change::Config(subject, Some(level)) => {
+                self.levels.insert(subject, level);
+            }
+            Change::Config(subject, None) => {
+                self.levels.remove(&subject);
+            }
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Builds an instance's status report for the page.
 
 use super::{Instance, InstanceState};
+use crate::base::format::count;
 use crate::client::{ProcessReport, TaskHealth, TaskReport};
 use crate::streams::{Store, Task, TaskState};
 use bytes::Bytes;
@@ -21,7 +22,7 @@ impl Instance {
         details.extend([
             ("Guarantee".into(), guarantee.into()),
             ("Commit interval".into(), self.config.commit_interval.to_string()),
-            ("Restored".into(), pluralize(self.restored, "record")),
+            ("Restored".into(), count(self.restored as i64, "record")),
             ("Checkpoints".into(), on_disk.unwrap_or("none".into())),
         ]);
         ProcessReport {
@@ -41,7 +42,7 @@ impl Instance {
 }
 
 fn task_report(task: &Task) -> TaskReport {
-    let keys = || pluralize(task.stores.iter().map(|store| store.entries().len() as u64).sum(), "key");
+    let keys = || count(task.stores.iter().map(|store| store.entries().len() as i64).sum(), "key");
     let offset = || task.stores.iter().map(|store| store.offset).sum::<i64>();
     let end = task.restore_ranges.iter().flatten().map(|(_, end)| end).sum::<i64>();
     let (state, health, mut parts) = match task.state {
@@ -72,8 +73,4 @@ fn format_store(store: &Store) -> String {
     }
     let cached = if store.cached() > 0 { format!(" ({} in the cache)", store.cached()) } else { String::new() };
     format!("{}: {}{cached}", store.name, entries.join(", "))
-}
-
-fn pluralize(count: u64, noun: &str) -> String {
-    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }

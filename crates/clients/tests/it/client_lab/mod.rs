@@ -104,7 +104,9 @@ pub(crate) trait Brokers {
                     }
                 }
                 Effect::Send(_, other) => panic!("a client sends requests: {other:?}"),
-                Effect::Close(conn) => drop(self.isolated().conns.remove(&conn)),
+                Effect::Close(conn) => {
+                    self.isolated().conns.remove(&conn);
+                }
                 Effect::Fact(fact) => self.isolated().facts.push(fact),
                 Effect::Exit => self.isolated().exited = true,
             }

@@ -197,7 +197,9 @@ fn a_poll_that_returns_immediately_resets_the_poll_timer() {
         while let Some(api) = lab.held_requests.first().map(|held| held.request.api) {
             assert_ne!(api, ApiKey::LeaveGroup, "after {second} s");
             match api {
-                ApiKey::OffsetCommit => drop(lab.take_commit()),
+                ApiKey::OffsetCommit => {
+                    lab.take_commit();
+                }
                 _ => lab.respond_to_heartbeat(ErrorCode::NONE),
             }
         }

@@ -12,7 +12,9 @@ fn sends_a_batch_when_it_is_full_or_has_lingered() {
     assert!(lab.produced.is_empty());
     lab.run(1);
     assert_eq!((lab.take().record_count(), lab.now), (1, SimTime(50_000)));
-    (0..20).for_each(|_| lab.send(0, 100));
+    for _ in 0..20 {
+        lab.send(0, 100);
+    }
     let sizes: Vec<i32> = lab.produced.iter().map(|produced| produced.record_count()).collect();
     assert_eq!(sizes, [8, 8], "eight 100-byte records fit in a batch, and the rest linger");
     assert!(lab.produced.iter().all(|produced| produced.batches[0].1.size <= 1_000));
@@ -53,7 +55,9 @@ fn limits_the_request_size_and_rotates_the_first_partition() {
 #[test]
 fn records_without_a_key_stick_until_a_batch_is_full() {
     let mut lab = Lab::new(&[("batch.size", "1000"), ("linger.ms", "10")], &[1; 8]);
-    (0..200).for_each(|_| lab.send_keyless(None, 90));
+    for _ in 0..200 {
+        lab.send_keyless(None, 90);
+    }
     lab.run(10);
     while !lab.produced.is_empty() {
         lab.settle();

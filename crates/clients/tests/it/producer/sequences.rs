@@ -38,7 +38,9 @@ fn requests_a_producer_id_again_after_an_authorization_error() {
 #[test]
 fn retries_pipelined_batches_in_order_after_out_of_order_responses() {
     let mut lab = Lab::new(&[], &[1]);
-    (0..5).for_each(|_| lab.send_batch(0));
+    for _ in 0..5 {
+        lab.send_batch(0);
+    }
     let sent: Vec<_> = (0..5).map(|_| lab.take()).collect();
     assert_eq!(
         sent.iter().map(|s| s.epoch_and_sequence()).collect::<Vec<_>>(),
@@ -203,7 +205,9 @@ fn splits_an_oversized_batch_and_keeps_its_sequence() {
     // The compression estimate doesn't matter here, because the broker rejects the batch as too large either way.
     let mut lab_lz4 = Lab::new(&[("batch.size", "2000"), ("linger.ms", "100"), ("compression.type", "lz4")], &[1]);
     for lab in [&mut lab, &mut lab_lz4] {
-        (0..3).for_each(|_| lab.send(0, 10));
+        for _ in 0..3 {
+            lab.send(0, 10);
+        }
         lab.run(100);
         let produced = lab.take();
         assert_eq!((produced.record_count(), produced.epoch_and_sequence()), (3, (0, 0)));

@@ -13,7 +13,9 @@ const SMALL_BUFFER: [(&str, &str); 3] = [("buffer.memory", "3000"), ("batch.size
 #[test]
 fn a_full_buffer_blocks_and_then_fails_the_send() {
     let mut lab = Lab::new(&SMALL_BUFFER, &[1]);
-    (0..3).for_each(|_| lab.send(0, 900));
+    for _ in 0..3 {
+        lab.send(0, 900);
+    }
     assert_eq!((lab.client.buffer_available_bytes(), lab.client.blocked()), (0, 0));
     lab.send(0, 900);
     assert_eq!(lab.client.blocked(), 1);
@@ -35,7 +37,9 @@ fn a_full_buffer_blocks_and_then_fails_the_send() {
 #[test]
 fn freed_memory_goes_to_blocked_sends_in_order() {
     let mut lab = Lab::new(&SMALL_BUFFER, &[1, 1]);
-    (0..3).for_each(|_| lab.send(0, 900));
+    for _ in 0..3 {
+        lab.send(0, 900);
+    }
     lab.send(0, 900);
     lab.send(1, 10);
     assert_eq!(lab.client.blocked(), 2);
@@ -64,7 +68,9 @@ fn a_batch_larger_than_the_buffer_fails_without_waiting_for_memory() {
 fn an_oversized_record_still_advances_the_partitioner() {
     let round_robin = ("partitioner.class", "org.apache.kafka.clients.producer.RoundRobinPartitioner");
     let mut lab = Lab::new(&[round_robin, ("max.request.size", "500")], &[1, 1, 1]);
-    (0..4).for_each(|_| lab.send_batch_anywhere(10));
+    for _ in 0..4 {
+        lab.send_batch_anywhere(10);
+    }
     let text = "The message is 986 bytes when serialized which is larger than 500, which is the value of the \
                 max.request.size configuration.";
     assert_eq!(lab.try_send_keyless(None, 900).as_deref(), Some(text));

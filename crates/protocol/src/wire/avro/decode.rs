@@ -94,7 +94,9 @@ impl<'a> Decoder<'a> {
             match count {
                 0 => return Ok(entries),
                 // A negative count is followed by the block's size, so that readers can skip the block.
-                ..0 => drop(self.long()?),
+                ..0 => {
+                    self.long()?;
+                }
                 _ => {}
             }
             for _ in 0..count.unsigned_abs() {

@@ -69,8 +69,16 @@ fn without_comments(text: &str) -> Result<String, String> {
 fn normalize_numbers(json: &mut Json) {
     match json {
         Json::Decimal(text) if text.contains(['.', 'e', 'E']) => *json = java_double(text.parse().unwrap_or(f64::NAN)),
-        Json::Array(elements) => elements.iter_mut().for_each(normalize_numbers),
-        Json::Object(fields) => fields.iter_mut().for_each(|(_, value)| normalize_numbers(value)),
+        Json::Array(elements) => {
+            for element in elements {
+                normalize_numbers(element);
+            }
+        }
+        Json::Object(fields) => {
+            for (_, value) in fields {
+                normalize_numbers(value);
+            }
+        }
         _ => {}
     }
 }
@@ -94,7 +102,7 @@ impl Parser {
         self.names.get(full).copied()
     }
 
-    /// Parses a type in the namespace `namespace`.
+    /// Parses a type in `namespace`.
     fn parse_type(&mut self, json: &Json, namespace: &str) -> Parsed {
         match json {
             Json::Text(name) => {
@@ -301,7 +309,7 @@ fn full_name(name: &str, namespace: &str) -> String {
     }
 }
 
-/// Shortens a full name for use in the namespace `namespace`.
+/// Shortens a full name for use in `namespace`.
 fn relative_name<'a>(full: &'a str, namespace: &str) -> &'a str {
     let (name_namespace, short) = split_name(full);
     if name_namespace == namespace && PRIMITIVES.iter().all(|primitive| primitive.kind() != short) {

@@ -161,7 +161,11 @@ impl ZkMessage {
 
     /// Returns whether the message is only a heartbeat.
     pub fn is_ping(&self) -> bool {
-        matches!(self.name(), "ping" | "quorum ping")
+        match self {
+            Self::Request { call, .. } | Self::Response { call, .. } => matches!(call, Call::Ping),
+            Self::Peer(peer) => matches!(peer, Peer::Ping | Peer::Pong(_)),
+            _ => false,
+        }
     }
 
     /// Returns a one-line summary, such as `setData /controller_epoch if v0 1`.

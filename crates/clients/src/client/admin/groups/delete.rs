@@ -1,8 +1,8 @@
 //! The `deleteConsumerGroups` operation.
 
-use super::super::driver::{BrokerResult, Handler, KeyLookupResult, named_call};
+use super::super::driver::{BrokerResult, Handler, LookupStrategy, named_call};
 use super::super::{Admin, Call, Route, Step, Throwable, body};
-use super::{GroupError, classify_group_error, group_id};
+use super::{group_id, handle_group_error};
 use crate::base::{SimDuration, SortedMap, SortedSet};
 use crate::client::find_coordinator::CoordinatorType;
 use crate::network::NodeId;
@@ -27,14 +27,7 @@ impl Handler for DeleteGroups {
     type Value = ();
 
     const NAME: &'static str = "deleteConsumerGroups";
-
-    fn build_lookup_call(&self, keys: &SortedSet<String>) -> Call {
-        CoordinatorType::Group.build_lookup_call(Self::NAME, keys)
-    }
-
-    fn handle_lookup_response(&mut self, _: &SortedSet<String>, response: &ResponseKind) -> KeyLookupResult<String> {
-        CoordinatorType::Group.handle_lookup_response(response)
-    }
+    const LOOKUP: &'static dyn LookupStrategy<String> = &CoordinatorType::Group;
 
     fn build_call(&self, broker: NodeId, keys: &SortedSet<String>) -> (Call, SortedSet<String>) {
         let request = DeleteGroupsRequest::default().with_groups_names(keys.iter().map(|g| group_id(g)).collect());
@@ -42,22 +35,14 @@ impl Handler for DeleteGroups {
     }
 
     fn handle_response(&mut self, _: NodeId, _: &SortedSet<String>, response: &ResponseKind) -> BrokerResult<Self> {
-        let mut broker_result: BrokerResult<Self> = BrokerResult { done: SortedMap::new(), unmapped: SortedSet::new() };
+        let mut broker_result = BrokerResult::<Self>::empty();
         for result in &body!(DeleteGroups, response).results {
             let group = result.group_id.to_string();
             match ErrorCode(result.error_code) {
                 ErrorCode::NONE => {
                     broker_result.done.insert(group, Ok(()));
                 }
-                error => match classify_group_error(error) {
-                    GroupError::Retry => {}
-                    GroupError::FindCoordinator => {
-                        broker_result.unmapped.insert(group);
-                    }
-                    GroupError::Failed(exception) => {
-                        broker_result.done.insert(group, Err(exception));
-                    }
-                },
+                error => handle_group_error(group, error, None, &mut broker_result),
             }
         }
         broker_result

@@ -1,16 +1,16 @@
 //! The `describeConsumerGroups` operation. It tries the consumer protocol (KIP-848) first, then falls back to classic
 //! groups.
 
-use super::super::driver::{BrokerResult, Handler, KeyLookupResult, Results, named_call};
+use super::super::driver::{BrokerResult, Handler, LookupStrategy, named_call};
 use super::super::{Admin, Call, Route, Step, Throwable, body};
-use super::{GroupDescription, GroupError, GroupMember, STATES, canonical_name, classify_group_error, group_id};
+use super::{GroupDescription, GroupMember, STATES, canonical_name, group_id, handle_group_error};
 use crate::base::{SimDuration, SortedMap, SortedSet, TopicPartition};
 use crate::client::find_coordinator::CoordinatorType;
 use crate::network::NodeId;
 use crate::wire::messages::consumer_group_describe_response::{Assignment, DescribedGroup as ConsumerGroup, Member};
 use crate::wire::messages::describe_groups_response::{DescribedGroup as ClassicGroup, DescribedGroupMember};
 use crate::wire::messages::{ConsumerGroupDescribeRequest, ConsumerProtocolAssignment, DescribeGroupsRequest};
-use crate::wire::{ErrorCode, ResponseKind, StrBytes};
+use crate::wire::{ErrorCode, ResponseKind};
 use bytes::Buf;
 use kafka_protocol::protocol::Decodable;
 
@@ -39,14 +39,7 @@ impl Handler for DescribeGroups {
     type Value = GroupDescription;
 
     const NAME: &'static str = "describeConsumerGroups";
-
-    fn build_lookup_call(&self, keys: &SortedSet<String>) -> Call {
-        CoordinatorType::Group.build_lookup_call(Self::NAME, keys)
-    }
-
-    fn handle_lookup_response(&mut self, _: &SortedSet<String>, response: &ResponseKind) -> KeyLookupResult<String> {
-        CoordinatorType::Group.handle_lookup_response(response)
-    }
+    const LOOKUP: &'static dyn LookupStrategy<String> = &CoordinatorType::Group;
 
     fn build_call(&self, broker: NodeId, keys: &SortedSet<String>) -> (Call, SortedSet<String>) {
         let (classic_groups, consumer_groups): (SortedSet<String>, SortedSet<String>) =
@@ -68,7 +61,7 @@ impl Handler for DescribeGroups {
         _: &SortedSet<String>,
         response: &ResponseKind,
     ) -> BrokerResult<Self> {
-        let mut broker_result = BrokerResult { done: SortedMap::new(), unmapped: SortedSet::new() };
+        let mut broker_result = BrokerResult::<Self>::empty();
         match response {
             ResponseKind::ConsumerGroupDescribe(response) => {
                 for group in &response.groups {
@@ -157,24 +150,6 @@ impl DescribeGroups {
             assignment_epoch: None,
         };
         broker_result.done.insert(name, Ok(description));
-    }
-}
-
-fn handle_group_error(
-    name: String,
-    error: ErrorCode,
-    message: Option<&StrBytes>,
-    broker_result: &mut BrokerResult<DescribeGroups>,
-) {
-    match classify_group_error(error) {
-        GroupError::Retry => {}
-        GroupError::FindCoordinator => {
-            broker_result.unmapped.insert(name);
-        }
-        GroupError::Failed(_) => {
-            let results: &mut Results<DescribeGroups> = &mut broker_result.done;
-            results.insert(name, Err(Throwable::of(error, message.map(|message| &**message))));
-        }
     }
 }
 

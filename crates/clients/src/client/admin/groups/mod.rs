@@ -6,10 +6,11 @@ mod describe;
 mod offsets;
 mod share;
 
+use super::driver::{BrokerResult, Handler};
 use super::{Admin, Call, Route, Step, Throwable, body, caught, check_error, str_bytes};
 use crate::base::{SimDuration, SortedSet};
 use crate::wire::messages::{GroupId, ListGroupsRequest, MetadataRequest};
-use crate::wire::{ErrorCode, ResponseKind};
+use crate::wire::{ErrorCode, ResponseKind, StrBytes};
 
 pub use offsets::CommittedOffset;
 pub use share::SharePartitionOffsets;
@@ -175,14 +176,32 @@ enum GroupError {
     Retry,
     /// The broker isn't the coordinator, so look it up again.
     FindCoordinator,
-    Failed(Throwable),
+    Failed,
 }
 
 fn classify_group_error(error: ErrorCode) -> GroupError {
     match error {
         ErrorCode::COORDINATOR_LOAD_IN_PROGRESS => GroupError::Retry,
         ErrorCode::COORDINATOR_NOT_AVAILABLE | ErrorCode::NOT_COORDINATOR => GroupError::FindCoordinator,
-        error => GroupError::Failed(Throwable::of(error, None)),
+        _ => GroupError::Failed,
+    }
+}
+
+/// Handles a group-level error by retrying, looking up the coordinator again, or failing the group.
+fn handle_group_error<H: Handler<Key = String>>(
+    group: String,
+    error: ErrorCode,
+    message: Option<&StrBytes>,
+    broker_result: &mut BrokerResult<H>,
+) {
+    match classify_group_error(error) {
+        GroupError::Retry => {}
+        GroupError::FindCoordinator => {
+            broker_result.unmapped.insert(group);
+        }
+        GroupError::Failed => {
+            broker_result.done.insert(group, Err(Throwable::of(error, message.map(|message| &**message))));
+        }
     }
 }
 

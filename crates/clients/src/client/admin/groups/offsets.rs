@@ -1,9 +1,9 @@
 //! Committed offset operations: `listConsumerGroupOffsets`, `alterConsumerGroupOffsets`, and
 //! `deleteConsumerGroupOffsets`.
 
-use super::super::driver::{BrokerResult, Handler, KeyLookupResult, named_call, single_result};
+use super::super::driver::{BrokerResult, Handler, LookupStrategy, named_call, single_result};
 use super::super::{Admin, Call, Route, Step, Throwable, body, topic_name};
-use super::{GroupError, classify_group_error, group_id};
+use super::{GroupError, classify_group_error, group_id, handle_group_error};
 use crate::base::{SimDuration, SortedMap, SortedSet, TopicPartition};
 use crate::client::find_coordinator::CoordinatorType;
 use crate::network::NodeId;
@@ -63,23 +63,6 @@ impl Admin<'_, '_> {
     }
 }
 
-/// Handles a group-level error by retrying, looking up the coordinator again, or failing the group.
-fn handle_group_error<H: Handler<Key = String>>(group: String, error: ErrorCode, broker_result: &mut BrokerResult<H>) {
-    match classify_group_error(error) {
-        GroupError::Retry => {}
-        GroupError::FindCoordinator => {
-            broker_result.unmapped.insert(group);
-        }
-        GroupError::Failed(exception) => {
-            broker_result.done.insert(group, Err(exception));
-        }
-    }
-}
-
-fn empty_result<H: Handler>() -> BrokerResult<H> {
-    BrokerResult { done: SortedMap::new(), unmapped: SortedSet::new() }
-}
-
 struct FetchOffsets;
 
 impl Handler for FetchOffsets {
@@ -87,14 +70,7 @@ impl Handler for FetchOffsets {
     type Value = SortedMap<TopicPartition, Option<CommittedOffset>>;
 
     const NAME: &'static str = "offsetFetch";
-
-    fn build_lookup_call(&self, keys: &SortedSet<String>) -> Call {
-        CoordinatorType::Group.build_lookup_call(Self::NAME, keys)
-    }
-
-    fn handle_lookup_response(&mut self, _: &SortedSet<String>, response: &ResponseKind) -> KeyLookupResult<String> {
-        CoordinatorType::Group.handle_lookup_response(response)
-    }
+    const LOOKUP: &'static dyn LookupStrategy<String> = &CoordinatorType::Group;
 
     fn build_call(&self, broker: NodeId, keys: &SortedSet<String>) -> (Call, SortedSet<String>) {
         let group = |group: &String| {
@@ -105,12 +81,12 @@ impl Handler for FetchOffsets {
     }
 
     fn handle_response(&mut self, _: NodeId, _: &SortedSet<String>, response: &ResponseKind) -> BrokerResult<Self> {
-        let mut broker_result = empty_result::<Self>();
+        let mut broker_result = BrokerResult::<Self>::empty();
         for group in &body!(OffsetFetch, response).groups {
             let name = group.group_id.to_string();
             let error = ErrorCode(group.error_code);
             if !error.is_ok() {
-                handle_group_error(name, error, &mut broker_result);
+                handle_group_error(name, error, None, &mut broker_result);
                 continue;
             }
             let mut offsets = SortedMap::new();
@@ -138,14 +114,7 @@ impl Handler for CommitOffsets<'_> {
     type Value = SortedMap<TopicPartition, ErrorCode>;
 
     const NAME: &'static str = "offsetCommit";
-
-    fn build_lookup_call(&self, keys: &SortedSet<String>) -> Call {
-        CoordinatorType::Group.build_lookup_call(Self::NAME, keys)
-    }
-
-    fn handle_lookup_response(&mut self, _: &SortedSet<String>, response: &ResponseKind) -> KeyLookupResult<String> {
-        CoordinatorType::Group.handle_lookup_response(response)
-    }
+    const LOOKUP: &'static dyn LookupStrategy<String> = &CoordinatorType::Group;
 
     fn build_call(&self, broker: NodeId, keys: &SortedSet<String>) -> (Call, SortedSet<String>) {
         let group = keys.first().expect("every request has a group");
@@ -174,7 +143,7 @@ impl Handler for CommitOffsets<'_> {
 
     fn handle_response(&mut self, _: NodeId, keys: &SortedSet<String>, response: &ResponseKind) -> BrokerResult<Self> {
         let group = keys.first().expect("every request has a group").clone();
-        let mut broker_result = empty_result::<Self>();
+        let mut broker_result = BrokerResult::<Self>::empty();
         let mut errors = SortedMap::new();
         let mut should_retry = false;
         for topic in &body!(OffsetCommit, response).topics {
@@ -186,7 +155,7 @@ impl Handler for CommitOffsets<'_> {
                     GroupError::FindCoordinator => {
                         broker_result.unmapped.insert(group.clone());
                     }
-                    GroupError::Failed(_) => {
+                    GroupError::Failed => {
                         errors.insert(TopicPartition::new(&**topic.name, partition.partition_index), error);
                     }
                 }
@@ -208,14 +177,7 @@ impl Handler for DeleteOffsets<'_> {
     type Value = SortedMap<TopicPartition, ErrorCode>;
 
     const NAME: &'static str = "offsetDelete";
-
-    fn build_lookup_call(&self, keys: &SortedSet<String>) -> Call {
-        CoordinatorType::Group.build_lookup_call(Self::NAME, keys)
-    }
-
-    fn handle_lookup_response(&mut self, _: &SortedSet<String>, response: &ResponseKind) -> KeyLookupResult<String> {
-        CoordinatorType::Group.handle_lookup_response(response)
-    }
+    const LOOKUP: &'static dyn LookupStrategy<String> = &CoordinatorType::Group;
 
     fn build_call(&self, broker: NodeId, keys: &SortedSet<String>) -> (Call, SortedSet<String>) {
         let group = keys.first().expect("every request has a group");
@@ -237,11 +199,11 @@ impl Handler for DeleteOffsets<'_> {
 
     fn handle_response(&mut self, _: NodeId, keys: &SortedSet<String>, response: &ResponseKind) -> BrokerResult<Self> {
         let group = keys.first().expect("every request has a group").clone();
-        let mut broker_result = empty_result::<Self>();
+        let mut broker_result = BrokerResult::<Self>::empty();
         let response = body!(OffsetDelete, response);
         let error = ErrorCode(response.error_code);
         if !error.is_ok() {
-            handle_group_error(group, error, &mut broker_result);
+            handle_group_error(group, error, None, &mut broker_result);
             return broker_result;
         }
         let mut errors = SortedMap::new();

@@ -1,6 +1,6 @@
 //! Share group operations (KIP-932). Each one is a single request to the group's coordinator.
 
-use super::super::driver::{BrokerResult, Handler, KeyLookupResult, single_result};
+use super::super::driver::{BrokerResult, Handler, LookupStrategy, single_result};
 use super::super::engine::java_api_name;
 use super::super::{Admin, Call, Route, Step, Throwable, body, check_error, str_bytes};
 use super::{GroupDescription, GroupError, GroupMember, STATES, canonical_name, classify_group_error};
@@ -163,13 +163,10 @@ impl Handler for ShareOperation {
     type Value = (NodeId, ResponseKind);
 
     const NAME: &'static str = "shareGroups";
+    const LOOKUP: &'static dyn LookupStrategy<String> = &CoordinatorType::Group;
 
-    fn build_lookup_call(&self, keys: &SortedSet<String>) -> Call {
-        CoordinatorType::Group.build_lookup_call(self.operation, keys)
-    }
-
-    fn handle_lookup_response(&mut self, _: &SortedSet<String>, response: &ResponseKind) -> KeyLookupResult<String> {
-        CoordinatorType::Group.handle_lookup_response(response)
+    fn name(&self) -> &'static str {
+        self.operation
     }
 
     fn build_call(&self, broker: NodeId, keys: &SortedSet<String>) -> (Call, SortedSet<String>) {
@@ -189,13 +186,13 @@ impl Handler for ShareOperation {
             ResponseKind::AlterShareGroupOffsets(body) => body.error_code,
             other => body!(DeleteShareGroupOffsets, other).error_code,
         };
-        let mut broker_result: BrokerResult<Self> = BrokerResult { done: SortedMap::new(), unmapped: SortedSet::new() };
+        let mut broker_result = BrokerResult::<Self>::empty();
         match classify_group_error(ErrorCode(code)) {
             GroupError::Retry => {}
             GroupError::FindCoordinator => broker_result.unmapped = keys.clone(),
             // The caller reads the result, which has the broker's error message.
-            GroupError::Failed(_) => {
-                for group in keys.iter() {
+            GroupError::Failed => {
+                for group in keys {
                     broker_result.done.insert(group.clone(), Ok((broker, response.clone())));
                 }
             }

@@ -126,7 +126,7 @@ impl ConstrainedAssignmentBuilder<'_> {
         });
     }
 
-    /// Picks the member at index `position` in `under`, and advances `next`.
+    /// Picks the member at index `position` in `under_min_quota`, and advances `next`.
     fn pick_under_min_quota(&mut self, position: usize, next: &mut usize) -> usize {
         let member = self.under_min_quota[position];
         let count = self.assignment[member].len() + 1;

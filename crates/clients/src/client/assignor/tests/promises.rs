@@ -100,11 +100,15 @@ fn changed(rng: &mut Rng, group: &mut RandomGroup) {
     let name = names[rng.below(names.len() as u64) as usize].clone();
     let at = rng.below(group.members.len() as u64) as usize;
     match rng.below(4) {
-        0 if group.members.len() > 1 => drop(group.members.remove(at)),
+        0 if group.members.len() > 1 => {
+            group.members.remove(at);
+        }
         1 if !group.equal => {
             let topics = &mut group.members[at].subscription.topics;
             match topics.iter().position(|topic| *topic == name) {
-                Some(place) if topics.len() > 1 => drop(topics.remove(place)),
+                Some(place) if topics.len() > 1 => {
+                    topics.remove(place);
+                }
                 Some(_) => {}
                 None => topics.push(name),
             }

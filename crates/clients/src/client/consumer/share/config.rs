@@ -78,7 +78,7 @@ impl ConsumerConfig {
     fn needs_explicit_acknowledgment(&self) -> bool {
         self.share.renew.is_some()
             || self.application.commits == Commits::Each
-            || matches!(self.application.on_failure, OnFailure::Release | OnFailure::Reject)
+            || self.application.on_failure.needs_share_group()
     }
 
     /// Switches between a consumer group and a share group, and resets the settings that the new kind rejects.
@@ -87,7 +87,7 @@ impl ConsumerConfig {
         self.group_instance_id = None;
         self.read_committed = false;
         self.enable_auto_commit = None;
-        if matches!(self.application.on_failure, OnFailure::Release | OnFailure::Reject) {
+        if self.application.on_failure.needs_share_group() {
             self.application.on_failure = OnFailure::Retry;
         }
     }
@@ -97,8 +97,7 @@ impl ConsumerConfig {
         let (share, application) = (&self.share, &self.application);
         let is_explicit = self.acknowledges_explicitly();
         let problem = if !share.enabled {
-            let releases = matches!(application.on_failure, OnFailure::Release | OnFailure::Reject);
-            if !releases && share.renew.is_none() && !share.record_limit && share.explicit != Some(true) {
+            if !application.on_failure.needs_share_group() && share.renew.is_none() && !share.record_limit && share.explicit != Some(true) {
                 return Ok(());
             }
             "missing `--share`: only a share consumer can use `--renew`, `--on-failure release` or `reject`, \

@@ -81,8 +81,8 @@ impl Share {
 
     /// Moves the local acknowledgments to `stage`.
     fn submit(&mut self, stage: Stage) {
-        for it in self.acknowledgments.iter_mut().filter(|it| it.stage == Stage::Local) {
-            it.stage = stage;
+        for acknowledgment in self.acknowledgments.iter_mut().filter(|it| it.stage == Stage::Local) {
+            acknowledgment.stage = stage;
         }
     }
 

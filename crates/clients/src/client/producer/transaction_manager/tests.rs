@@ -41,7 +41,9 @@ impl Lab {
     fn send(&mut self, records: usize) -> BatchId {
         let codec = Codec { compression: Compression::None, level: 0 };
         let mut batch = Batch::new(tp(), codec, 1.0, 10_000, SimTime::ZERO);
-        (0..records).for_each(|_| assert!(batch.try_append(&Record::default(), SimTime::ZERO)));
+        for _ in 0..records {
+            assert!(batch.try_append(&Record::default(), SimTime::ZERO));
+        }
         let id = self.batches.add(batch);
         assert!(!self.manager.should_stop_drain(&tp(), self.batches.get(id)));
         self.manager.assign_sequence(&tp(), id, &mut self.batches);

@@ -6,6 +6,7 @@ use super::super::transaction_manager::TransactionManager;
 use super::requests::{TransactionalRequest, TxnRequestKind};
 use super::{CallNumber, GroupMetadata, TransactionError};
 use crate::base::{Endpoint, SimDuration, SortedSet, TopicPartition};
+use crate::client::exceptions::topic_authorization_message;
 use crate::client::find_coordinator::{CoordinatorType, FoundCoordinator};
 use crate::network::NodeId;
 use crate::wire::messages::{
@@ -194,7 +195,9 @@ impl TransactionManager {
                         let backoff = is_first.then_some(CONCURRENT_BACKOFF);
                         return self.retry(TransactionalRequest { backoff, ..request });
                     }
-                    ErrorCode::TOPIC_AUTHORIZATION_FAILED => drop(unauthorized.insert(tp.topic.clone())),
+                    ErrorCode::TOPIC_AUTHORIZATION_FAILED => {
+                        unauthorized.insert(tp.topic.clone());
+                    }
                     error if is_transaction_error(error) => {
                         let request = TransactionalRequest { backoff: None, ..request };
                         return self.handle_coordinator_error(request, error, "AddPartitionsToTxnResponse");
@@ -207,7 +210,7 @@ impl TransactionManager {
         self.clear_pending_partitions(&responded);
         if !unauthorized.is_empty() {
             let topics: Vec<&str> = unauthorized.iter().map(|topic| &**topic).collect();
-            let text = format!("Not authorized to access topics: [{}]", topics.join(", "));
+            let text = topic_authorization_message(&topics.join(", "));
             self.fail_abortable(request.call, TransactionError::new(ErrorCode::TOPIC_AUTHORIZATION_FAILED, text));
         } else if !errors.is_empty() {
             let text = format!("Could not add partitions to transaction due to errors: {{{}}}", errors.join(", "));
@@ -230,7 +233,9 @@ impl TransactionManager {
                 let tp = TopicPartition::new(&**topic.name, result.partition_index);
                 let error = ErrorCode(result.error_code);
                 match error {
-                    ErrorCode::NONE => drop(self.transaction.pending_offsets.remove(&tp)),
+                    ErrorCode::NONE => {
+                        self.transaction.pending_offsets.remove(&tp);
+                    }
                     ErrorCode::COORDINATOR_NOT_AVAILABLE
                     | ErrorCode::NOT_COORDINATOR
                     | ErrorCode::REQUEST_TIMED_OUT => {
