@@ -2,10 +2,11 @@
 
 use super::arguments::ExploreArguments;
 use super::{Console, Status};
-use crate::explore::{Finding, explore};
+use crate::explore::Finding;
 use std::io::Write;
 use std::panic::{AssertUnwindSafe, catch_unwind, set_hook, take_hook};
 use terrarium_model::text::count;
+use terrarium_sim::explore::explore_with_exemptions;
 
 /// Totals across all seeds.
 #[derive(Default)]
@@ -27,9 +28,14 @@ pub(super) fn run(arguments: &ExploreArguments, console: &mut Console<'_>) -> St
     }));
     for seed in arguments.from..end_seed {
         let mut script = String::new();
-        let result = catch_unwind(AssertUnwindSafe(|| explore(seed, &mut script)));
+        let result = catch_unwind(AssertUnwindSafe(|| explore_with_exemptions(seed, &mut script)));
         match result {
-            Ok(finding) => totals.record_finding(seed, &finding, &script, arguments, console),
+            Ok((finding, exemptions)) => {
+                for exemption in exemptions.iter().filter(|_| arguments.verbose) {
+                    console.err(&format!("exemption {exemption:?} in seed {seed}\n"));
+                }
+                totals.record_finding(seed, &finding, &script, arguments, console);
+            }
             Err(panic) => {
                 let text = panic.downcast_ref::<String>().cloned();
                 let text = text.or_else(|| panic.downcast_ref::<&str>().map(|text| text.to_string()));

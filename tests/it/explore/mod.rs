@@ -100,3 +100,9 @@ fn a_history_can_be_reproduced_from_its_script() {
         assert_eq!((runner.world().trace_hash(), runner.world().now()), (finding.trace_hash, finding.time), "{script}");
     }
 }
+
+#[test]
+fn a_verbose_run_names_the_exemptions_that_a_seed_needed() {
+    let output = crate::cli::terrarium(&["explore", "--seeds", "1", "--from", "1895", "--verbose"], "");
+    assert_eq!((output.status, &*output.err), (0, "exemption CopierOfDeletedInput in seed 1895\n"));
+}

@@ -1,20 +1,18 @@
-//! Ends all faults and checks that the cluster recovers.
+//! Ends all faults and waits for the cluster to recover.
 //!
-//! Where real Kafka doesn't recover automatically, this module either does what an operator would do or exempts the
-//! case from the checks.
+//! Where real Kafka doesn't recover automatically, this module does what an operator would do, and counts an [`Exemption`].
 
-use super::{Explorer, client_hosts, has_disk, node_hosts, recovery_time, shares};
-use crate::base::{HostId, SimDuration, Sort, SortedMap, SortedSet, TopicPartition};
+use super::exemptions::{Exemption, failures};
+use super::recovery_checks::{cluster_problems, guarantee_problems, leader_log, recovery_problems};
+use super::{Explorer, client_hosts, has_disk, node_hosts, recovery_time};
+use crate::base::{HostId, SimDuration, SortedMap, SortedSet, TopicPartition};
+use crate::broker::Broker;
 use crate::broker::group::GroupShard;
-use crate::broker::{Broker, BrokerProcess};
-use crate::check::newest_committed;
-use crate::client::{Consumer, Producer};
+use crate::client::Producer;
 use crate::machine::Fact;
 use crate::sim::{PartitionInfo, TraceEvent, TraceKind, World};
-use crate::storage::Log;
 use crate::wire::ErrorCode;
 use crate::wire::quota::CLIENT_ID;
-use crate::wire::share::SHARE_STATE_TOPIC;
 
 const HEALTH_CHECK_INTERVAL: SimDuration = SimDuration::from_millis(500);
 /// The maximum number of health checks before recovery counts as failed. Dead connections time out after 30 s, and
@@ -34,45 +32,34 @@ const MAX_REJECTIONS: u32 = 20;
 /// Ends all faults, waits for the cluster to recover, and returns the problems that remain.
 pub(super) fn heal(explorer: &mut Explorer<'_>) -> Vec<String> {
     end_faults(explorer);
-    wait_until(explorer, MAX_HEALTH_CHECKS, |world| cluster_problems(world).is_empty());
+    wait_until(explorer, MAX_HEALTH_CHECKS, |explorer| cluster_problems(explorer.world()).is_empty());
     // A tool that couldn't reach any node may still change the cluster.
     explorer.runner.finish();
+    explorer.take_trace();
     remove_quotas(explorer);
     // The topic gets recreated with fewer partitions, and records without keys stick to a deleted partition until a
     // batch fills up.
-    if explorer.script.contains("--delete --topic copies") {
-        restart_copiers(explorer, |_, _| true);
+    if explorer.topic_changes.deleted.contains("copies") {
+        restart_copiers(explorer, Exemption::CopierOfDeletedOutput, |_, _| true);
     }
     close_producers(explorer);
     wait_for_full_recovery(explorer);
-    let world = explorer.world();
-    [
-        cluster_problems(world),
-        client_problems(world),
-        shares::lag_problems(world, explorer.script),
-        replica_problems(world),
-        guarantee_problems(world),
-    ]
-    .concat()
+    let problems = recovery_problems(explorer);
+    explorer.exemptions.extend(problems.iter().filter_map(|problem| problem.exemption));
+    [failures(problems), guarantee_problems(explorer.world())].concat()
 }
 
 /// Waits for a full recovery, allowing extra time if the clients' settings call for it.
 fn wait_for_full_recovery(explorer: &mut Explorer<'_>) {
-    let script = &explorer.script.clone();
-    let is_recovered = |world: &World| {
-        cluster_problems(world).is_empty()
-            && client_problems(world).is_empty()
-            && shares::lag_problems(world, script).is_empty()
-            && replica_problems(world).is_empty()
-    };
+    let is_recovered = |explorer: &Explorer<'_>| failures(recovery_problems(explorer)).is_empty();
     let checks_for = |time: SimDuration| time.0.div_ceil(HEALTH_CHECK_INTERVAL.0) + EXTRA_HEALTH_CHECKS;
     if wait_until(explorer, MAX_HEALTH_CHECKS, is_recovered) {
         return;
     }
     let release_time = recovery_time::time_to_revoke_deleted(explorer.world());
     if release_time > SimDuration::ZERO {
-        wait_until(explorer, checks_for(release_time), |world| {
-            recovery_time::time_to_revoke_deleted(world) == SimDuration::ZERO
+        wait_until(explorer, checks_for(release_time), |explorer| {
+            recovery_time::time_to_revoke_deleted(explorer.world()) == SimDuration::ZERO
         });
         // The groups can only start to recover now.
         if wait_until(explorer, MAX_HEALTH_CHECKS, is_recovered) {
@@ -90,7 +77,7 @@ fn wait_for_full_recovery(explorer: &mut Explorer<'_>) {
 }
 
 /// Waits for `is_healthy`, intervening as an operator would. Returns `false` if it isn't true after `max_checks` checks.
-fn wait_until(explorer: &mut Explorer<'_>, max_checks: u64, is_healthy: impl Fn(&World) -> bool) -> bool {
+fn wait_until(explorer: &mut Explorer<'_>, max_checks: u64, is_healthy: impl Fn(&Explorer<'_>) -> bool) -> bool {
     let (mut open, mut rejections) = (SortedMap::new(), SortedMap::new());
     for check in 0..max_checks {
         start_stopped_nodes(explorer);
@@ -105,7 +92,7 @@ fn wait_until(explorer: &mut Explorer<'_>, max_checks: u64, is_healthy: impl Fn(
             restart_copiers_of_deleted_partitions(explorer);
             restart_coordinators_of_members_without_sessions(explorer);
         }
-        if check % 2 == 0 && is_healthy(explorer.world()) {
+        if check % 2 == 0 && is_healthy(explorer) {
             return true;
         }
     }
@@ -114,6 +101,9 @@ fn wait_until(explorer: &mut Explorer<'_>, max_checks: u64, is_healthy: impl Fn(
 
 fn end_faults(explorer: &mut Explorer<'_>) {
     explorer.run_command("heal");
+    if explorer.has_limited_bandwidth {
+        explorer.run_command("limit bandwidth brokers none");
+    }
     let world = explorer.world();
     let nodes: Vec<String> = node_hosts(world).map(|host| world.host_name(host).to_owned()).collect();
     for node in &nodes {
@@ -180,6 +170,7 @@ fn force_unclean_elections(explorer: &mut Explorer<'_>) {
     for tp in world.all_partitions().into_iter().filter(is_stranded).collect::<Vec<_>>() {
         let (topic, index) = (&tp.topic, tp.partition);
         let election = "kafka-leader-election.sh --election-type unclean";
+        explorer.exemptions.insert(Exemption::ForcedElection);
         explorer.run_command(&format!("{election} --topic {topic} --partition {index}"));
     }
 }
@@ -203,6 +194,7 @@ fn abort_hanging_transactions(
     for transaction in &still_open {
         if check - *open.entry(transaction.clone()).or_insert(check) > MAX_OPEN_TRANSACTION_CHECKS {
             let (TopicPartition { topic, partition }, start) = transaction;
+            explorer.exemptions.insert(Exemption::HangingTransaction);
             explorer.run_command(&format!(
                 "kafka-transactions.sh abort --topic {topic} --partition {partition} --start-offset {start}"
             ));
@@ -222,6 +214,7 @@ fn restart_coordinators_of_members_without_sessions(explorer: &mut Explorer<'_>)
     let brokers = explorer.world().brokers().filter_map(|(_, server)| server.broker());
     let stuck: Vec<i32> = brokers.filter(|broker| broker.group_shards().any(is_stuck)).map(Broker::id).collect();
     for id in stuck {
+        explorer.exemptions.insert(Exemption::MemberWithoutSession);
         explorer.run_command(&format!("restart broker {id}"));
     }
 }
@@ -231,14 +224,14 @@ fn restart_coordinators_of_members_without_sessions(explorer: &mut Explorer<'_>)
 /// has a coordinator never does a lookup.
 fn restart_copiers_without_a_coordinator(explorer: &mut Explorer<'_>) {
     if explorer.world().topics().iter().all(|topic| &*topic.name != "__transaction_state") {
-        restart_copiers(explorer, |_, _| true);
+        restart_copiers(explorer, Exemption::CopierWithoutCoordinator, |_, _| true);
     }
 }
 
 /// Restarts, as an operator would, any copier that is committing an offset for a deleted partition. Kafka's producer
 /// retries forever (`TxnOffsetCommitHandler` has no deadline), and the EndTxn for an abort is queued behind it.
 fn restart_copiers_of_deleted_partitions(explorer: &mut Explorer<'_>) {
-    restart_copiers(explorer, |world, producer| {
+    restart_copiers(explorer, Exemption::CopierOfDeletedInput, |world, producer| {
         let is_gone = |tp| world.partition(tp).is_none();
         producer.transaction_manager().is_some_and(|manager| manager.pending_offsets().any(is_gone))
     });
@@ -264,15 +257,16 @@ fn restart_copiers_out_of_sequence(
         }
     }
     if !stuck.is_empty() {
-        restart_copiers(explorer, |_, producer| stuck.iter().any(|name| name == producer.name()));
+        restart_copiers(explorer, Exemption::CopierOutOfSequence, |_, producer| stuck.iter().any(|name| name == producer.name()));
     }
 }
 
-fn restart_copiers(explorer: &mut Explorer<'_>, should_restart: impl Fn(&World, &Producer) -> bool) {
+fn restart_copiers(explorer: &mut Explorer<'_>, exemption: Exemption, should_restart: impl Fn(&World, &Producer) -> bool) {
     let world = explorer.world();
     let chosen = world.producers().filter(|(_, producer)| should_restart(world, producer));
     let copiers = chosen.map(|(_, producer)| producer.name()).filter(|name| is_copier(world, name));
     for name in copiers.map(str::to_owned).collect::<Vec<_>>() {
+        explorer.exemptions.insert(exemption);
         // A graceful shutdown would try to finish the transaction first.
         explorer.run_command(&format!("crash copier {name}"));
         explorer.run_command(&format!("restart copier {name}"));
@@ -294,202 +288,18 @@ fn close_producers(explorer: &mut Explorer<'_>) {
     }
 }
 
-/// Reports brokers that aren't in service, partitions without a leader, and incomplete ISRs.
-fn cluster_problems(world: &World) -> Vec<String> {
-    let mut problems = Vec::new();
-    for (host, server) in world.brokers() {
-        if server.broker().is_none_or(|broker| broker.process() != BrokerProcess::Running) {
-            problems.push(format!("{} is not in service", world.host_name(host)));
-        }
-    }
-    if world.active_controller().is_none() {
-        problems.push("no controller is active".into());
-    }
-    for tp in world.all_partitions() {
-        let Some(info) = world.partition(&tp) else { continue };
-        let mut isr = info.isr.clone();
-        let mut replicas = info.replicas.clone();
-        isr.order();
-        replicas.order();
-        match info.leader {
-            None => problems.push(format!("{tp} has no leader: ISR {isr:?}, ELR {:?}", info.elr)),
-            Some(leader) if isr != replicas => {
-                problems.push(format!("{tp} (leader {leader}) has ISR {isr:?}, but its replicas are {replicas:?}"));
-            }
-            Some(_) => {}
-        }
-    }
-    problems
-}
-
-/// Reports producers with pending records and consumers that haven't caught up.
-fn client_problems(world: &World) -> Vec<String> {
-    let mut problems = Vec::new();
-    let has_pending = |producer: &Producer| producer.pending() > 0 && !waits_for_lost_epoch(world, producer.name());
-    for (_, producer) in world.producers().filter(|(_, producer)| has_pending(producer)) {
-        problems.push(format!("producer {} still has {} pending records", producer.name(), producer.pending()));
-    }
-    for (host, consumer) in world.consumers() {
-        for tp in world.all_partitions().into_iter().filter(|tp| consumer.reads_without_group(&tp.topic)) {
-            problems.extend(lag_problem(world, host, consumer, &tp));
-        }
-    }
-    problems.extend(group_problems(world));
-    problems
-}
-
-/// Returns whether a client is waiting for a transaction that will never end. If a power loss erases the producer's
-/// latest epochs from the coordinator, it sends markers with an older epoch. Every leader rejects them, and Kafka's
-/// coordinator waits forever too. Copiers share a group, so they also wait for each other's offsets.
-fn waits_for_lost_epoch(world: &World, client: &str) -> bool {
-    let shards = world.brokers().filter_map(|(_, server)| server.broker()).flat_map(Broker::transaction_shards);
-    let mut transactions = shards.flat_map(|shard| shard.transactions());
-    world.producer(client).is_some()
-        && world.guarantee_state().may_have_lost("__transaction_state")
-        && transactions.any(|(_, transaction)| transaction.state.is_ending())
-}
-
-/// Reports a consumer that hasn't reached the end of a partition even though it could.
-fn lag_problem(world: &World, host: HostId, consumer: &Consumer, tp: &TopicPartition) -> Option<String> {
-    if follows_a_deleted_topic(world, consumer, tp) || waits_for_lost_epoch(world, consumer.name()) {
-        return None;
-    }
-    let position = consumer.positions().into_iter().find(|(known, _)| known == tp).map(|(_, position)| position);
-    let end = leader_log(world, tp).map(Log::high_watermark);
-    // A consumer that starts at the latest offset and has received nothing is either at the end or has no position yet.
-    let is_behind = position.unwrap_or_default() < end.unwrap_or_default();
-    is_behind.then(|| format!("{} is at {position:?} in {tp}, which ends at {end:?}", world.host_name(host)))
-}
-
-/// Returns whether a consumer has a leader epoch that the partition never reached. This happens when it applies a
-/// broker's leader hint for a deleted topic to a new topic with the same name. The Java client does the same
-/// (`Metadata.updatePartitionLeadership` ignores the topic ID), and reads nothing until the epoch passes that value or
-/// the client restarts.
-fn follows_a_deleted_topic(world: &World, consumer: &Consumer, tp: &TopicPartition) -> bool {
-    let epoch = world.partition(tp).map(|info| info.leader_epoch);
-    epoch.zip(consumer.leader_epoch(tp)).is_some_and(|(epoch, known)| known > epoch)
-}
-
-/// Reports a group's partitions unless each has exactly one owner that is running and caught up.
-fn group_problems(world: &World) -> Vec<String> {
-    let mut problems = Vec::new();
-    let names: SortedSet<&str> =
-        world.consumers().filter(|(_, it)| !it.is_share()).filter_map(|(_, it)| it.group()).collect();
-    for group in names {
-        let members: Vec<_> = world.consumers().filter(|(_, consumer)| consumer.group() == Some(group)).collect();
-        if members.iter().any(|(_, consumer)| waits_for_lost_epoch(world, consumer.name())) {
-            continue;
-        }
-        let keeps_assignment = members.iter().any(|(_, consumer)| consumer.has_skipped_assignment());
-        let topics: SortedSet<&str> = members.iter().flat_map(|(_, c)| c.topics().map(|topic| &**topic)).collect();
-        for tp in world.all_partitions().into_iter().filter(|tp| topics.contains(&*tp.topic)) {
-            let owners: Vec<_> = members.iter().filter(|(_, consumer)| consumer.assigned().contains(&tp)).collect();
-            match owners[..] {
-                [(host, consumer)] => problems.extend(lag_problem(world, *host, consumer, &tp)),
-                [] if keeps_assignment || has_lost_pending_rebalance(world, group) => {}
-                _ => problems.push(format!("{tp} has {} owners in group {group}", owners.len())),
-            }
-        }
-    }
-    problems
-}
-
-/// Returns whether a group's coordinator moved between a downgrade and the rebalance that must follow it. Kafka
-/// persists the classic group but not the pending rebalance (`convertToClassicGroup`), so the new coordinator loads it
-/// as stable. The departed member's partitions stay unassigned until the next rebalance.
-fn has_lost_pending_rebalance(world: &World, group: &str) -> bool {
-    let generation = world.guarantee_state().downgraded_in(group);
-    let info = generation.and_then(|_| world.group(group));
-    info.is_some_and(|info| !info.is_of_consumers && info.state == "Stable" && Some(info.generation) == generation)
-}
-
-pub(super) fn leader_log<'a>(world: &'a World, tp: &TopicPartition) -> Option<&'a Log> {
-    world.replica(world.partition(tp)?.leader?, tp)
-}
-
-/// Reports replicas that differ from their leader.
-fn replica_problems(world: &World) -> Vec<String> {
-    let mut problems = Vec::new();
-    for tp in world.all_partitions() {
-        let (Some(info), Some(leader)) = (world.partition(&tp), leader_log(world, &tp)) else { continue };
-        if leader.high_watermark() != leader.log_end_offset() {
-            let (hw, end) = (leader.high_watermark(), leader.log_end_offset());
-            problems.push(format!("{tp} ends at {end}, but its high watermark is {hw}"));
-        }
-        // A replica may have compacted a record away in favor of a newer one that was later lost. Kafka never repairs
-        // this.
-        let may_differ = leader.config().compaction.is_some() && world.guarantee_state().may_have_lost(&tp.topic);
-        // A follower never lowers its log start offset, so it stays ahead of a leader that missed a pruning, or crashed
-        // before checkpointing it. Kafka does the same, and the pruned records are redundant.
-        let pruned_to = |log: &Log| if &*tp.topic == SHARE_STATE_TOPIC { log.log_start_offset() } else { 0 };
-        let differs = |log: &Log| match may_differ {
-            true => log.log_end_offset() != leader.log_end_offset(),
-            false => {
-                comparable_content(log, 0) != comparable_content(leader, pruned_to(log))
-                    && !missed_a_tombstone(log, leader)
-            }
-        };
-        for replica in info.replicas {
-            let log = world.replica(replica, &tp);
-            if log.is_none_or(differs) {
-                let end = log.map(Log::log_end_offset);
-                problems.push(format!("{tp} on broker {replica} (log end offset {end:?}) differs from its leader"));
-            }
-        }
-    }
-    problems
-}
-
-/// Returns whether missed tombstones explain the difference. A replica that is offline for longer than
-/// `delete.retention.ms` never gets the tombstones from that period, so it keeps keys that the others have deleted, as
-/// in Kafka.
-fn missed_a_tombstone(log: &Log, other: &Log) -> bool {
-    let has_short_retention = log.config().compaction.is_some_and(|config| config.delete_retention_ms < 60_000);
-    let (records, other_records) = (newest_committed(log, i64::MAX), newest_committed(other, i64::MAX));
-    let (fewer, more) =
-        if records.len() < other_records.len() { (records, other_records) } else { (other_records, records) };
-    has_short_retention
-        && log.log_end_offset() == other.log_end_offset()
-        && fewer.iter().all(|record| more.contains(record))
-}
-
-/// Returns the parts of a log that replicas must agree on. This excludes the high watermark: a follower only learns it
-/// along with records or when it advances, so it can stay stale on an idle partition.
-/// Batches before `from` are left out.
-fn comparable_content(log: &Log, from: i64) -> impl PartialEq + use<> {
-    let (end, batches) = (log.log_end_offset(), log.batches_from(log.log_start_offset().max(from)));
-    // Replicas are compacted at different times, so they only agree on the latest record for each key.
-    let newest = log.config().compaction.map(|_| newest_committed(log, end));
-    let fingerprints =
-        batches.filter(|_| newest.is_none()).map(|batch| (batch.base_offset, batch.crc, batch.leader_epoch));
-    let fingerprints: Vec<(i64, u32, i32)> = fingerprints.collect();
-    (end, fingerprints, newest)
-}
-
-/// Reports violated guarantees. Lost records only count if no setting explains the loss.
-fn guarantee_problems(world: &World) -> Vec<String> {
-    let broken = world.guarantees().into_iter().filter(|guarantee| guarantee.name != "acked-lost");
-    let broken = broken.filter_map(|guarantee| Some((guarantee.name, guarantee.breach?)));
-    let mut problems: Vec<String> = broken
-        .map(|(name, breach)| format!("{name} has been violated since event {}: {}", breach.event.0, breach.what))
-        .collect();
-    if let Some(loss) = world.unexplained_loss() {
-        problems.push(format!("acked-lost was violated at event {}: {}", loss.event.0, loss.what));
-    }
-    problems
-}
-
 #[cfg(test)]
 mod tests {
+    use super::super::recovery_checks::{group_problems, replica_problems};
     use super::*;
+    use crate::wire::share::SHARE_STATE_TOPIC;
     use crate::script::{Runner, Script};
-    use crate::sim::History;
 
     fn explorer_after(script: &mut String, seed: u64) -> Explorer<'_> {
         let mut runner = Runner::new(Script::parse(script).unwrap(), seed);
         runner.finish();
         assert_eq!(runner.stopped(), None);
-        Explorer { runner, script, history: History::default() }
+        Explorer::new(runner, script)
     }
 
     #[test]
@@ -516,7 +326,8 @@ run 10s",
         let (world, tp) = (explorer.world(), TopicPartition::new(SHARE_STATE_TOPIC, 0));
         assert_eq!(leader_log(world, &tp).unwrap().log_start_offset(), 0);
         assert!(world.replica(2, &tp).unwrap().log_start_offset() > 0);
-        assert_eq!(replica_problems(world), [""; 0]);
+        let exemptions = Vec::from_iter(replica_problems(world).into_iter().map(|problem| problem.exemption));
+        assert_eq!(exemptions, [Some(Exemption::PrunedShareState)]);
     }
 
     #[test]
@@ -536,9 +347,27 @@ heal
 run 60s",
         );
         let mut explorer = explorer_after(&mut script, 1);
-        assert_eq!(group_problems(explorer.world()), ["t-1 has 0 owners in group g"]);
+        assert_eq!(failures(group_problems(explorer.world())), ["t-1 has 0 owners in group g"]);
         assert_eq!(heal(&mut explorer), [""; 0]);
+        assert_eq!(Vec::from_iter(explorer.exemptions.iter()), [&Exemption::MemberWithoutSession]);
         assert_eq!(script.matches("restart broker").count(), 1);
+    }
+
+    #[test]
+    fn only_a_command_that_succeeds_changes_a_topic() {
+        let mut script = String::from("cluster --brokers 1\n");
+        for topic in ["grown", "gone", "same"] {
+            script += &format!("kafka-topics.sh --create --topic {topic} --partitions 2\n");
+        }
+        let mut explorer = explorer_after(&mut script, 1);
+        for flags in ["--alter --topic grown --partitions 3", "--alter --topic same --partitions 1", "--delete --topic gone"] {
+            explorer.run_command(&format!("kafka-topics.sh {flags}"));
+            explorer.advance_by(SimDuration::from_secs(5));
+        }
+        explorer.take_trace();
+        let changes = &explorer.topic_changes;
+        let names = [&changes.expanded, &changes.deleted].map(|topics| Vec::from_iter(topics.iter().map(|topic| &**topic)));
+        assert_eq!(names, [["grown"], ["gone"]]);
     }
 
     #[test]

@@ -8,24 +8,28 @@
 //!
 //! Every action is recorded in a script, so a run can be replayed like any other.
 //!
-//! Two related features also live here: a [`Search`] tests a user's own setup, and a [`IncidentCase`] is an incident to
+//! Two related features also live here: a [`Search`] tests a user's own setup, and an [`IncidentCase`] is an incident to
 //! diagnose.
 
 pub mod experiment;
+mod exemptions;
 mod healing;
 mod incident;
 mod random_setup;
+mod recovery_checks;
 mod recovery_time;
 mod search;
 mod shares;
 mod walk;
 
+pub use exemptions::Exemption;
 pub use incident::{Clue, IncidentCase, IncidentCause, Verdict, check_durability};
 pub use search::{Counterexample, FaultKind, Options, Outcome, Progress, Search, SearchGoal, suggested_goals};
 
 use crate::base::{HostId, Rng, SimDuration, SimTime, SortedSet};
 use crate::script::{Line, Runner, Script, Statement};
 use crate::sim::{History, TraceEvent, World};
+use exemptions::TopicChanges;
 use walk::Walk;
 
 /// Seeds that end in this digit get a ZooKeeper cluster.
@@ -33,6 +37,10 @@ const ZOOKEEPER_SEED_DIGIT: u64 = 6;
 
 /// Seeds that end in these digits get share groups.
 const SHARE_GROUP_SEED_DIGITS: [u64; 2] = [0, 7];
+
+/// Seeds that end in this digit also get faults for single requests, and bandwidth limits. Adding a kind of step to every
+/// walk would change the runs of the seeds in regression tests.
+const REQUEST_FAULT_SEED_DIGIT: u64 = 3;
 
 /// The result of exploring one seed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -54,10 +62,19 @@ pub(crate) struct Explorer<'a> {
     script: &'a mut String,
     /// The clients' requests and results, used as an independent check on the loss count.
     history: History,
+    topic_changes: TopicChanges,
+    has_limited_bandwidth: bool,
+    /// The exemptions that this run has needed.
+    exemptions: SortedSet<Exemption>,
 }
 
 /// Explores one seed. Each action is appended to `script` right away, so the script survives an engine panic.
 pub fn explore(seed: u64, script: &mut String) -> Finding {
+    explore_with_exemptions(seed, script).0
+}
+
+/// Like [`explore`], but also returns the exemptions that the run needed.
+pub fn explore_with_exemptions(seed: u64, script: &mut String) -> (Finding, SortedSet<Exemption>) {
     let mut rng = Rng::stream(seed, "explore");
     *script = random_setup::random_setup(&mut rng, seed % 10 == ZOOKEEPER_SEED_DIGIT);
     if SHARE_GROUP_SEED_DIGITS.contains(&(seed % 10)) {
@@ -66,18 +83,30 @@ pub fn explore(seed: u64, script: &mut String) -> Finding {
     let setup = Script::parse(script).unwrap_or_else(|error| panic!("{error}\n{script}"));
     let mut runner = Runner::new(setup, seed);
     runner.finish();
-    let mut explorer = Explorer { runner, script, history: History::default() };
+    let mut explorer = Explorer::new(runner, script);
     let started_at = explorer.world().now();
-    let walk = Walk::new(&mut rng, &mut explorer);
+    let walk = Walk::new(&mut rng, &mut explorer, seed % 10 == REQUEST_FAULT_SEED_DIGIT);
     walk.run();
     let mut problems = healing::heal(&mut explorer);
     if problems.is_empty() {
         problems = explorer.miscounted_losses();
     }
-    explorer.finish(started_at, problems)
+    let exemptions = explorer.exemptions.clone();
+    (explorer.finish(started_at, problems), exemptions)
 }
 
-impl Explorer<'_> {
+impl<'a> Explorer<'a> {
+    fn new(runner: Runner, script: &'a mut String) -> Self {
+        Self {
+            runner,
+            script,
+            history: History::default(),
+            topic_changes: TopicChanges::default(),
+            has_limited_bandwidth: false,
+            exemptions: SortedSet::new(),
+        }
+    }
+
     fn world(&self) -> &World {
         self.runner.world()
     }
@@ -87,6 +116,7 @@ impl Explorer<'_> {
         let trace = self.runner.world_mut().take_trace();
         for event in trace.iter() {
             self.history.read(event);
+            self.topic_changes.on_event(event);
         }
         trace
     }

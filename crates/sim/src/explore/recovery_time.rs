@@ -1,6 +1,7 @@
 //! Computes upper bounds on consumer recovery time, for settings and networks that make it slow.
 
-use super::healing::{is_copier, leader_log};
+use super::healing::is_copier;
+use super::recovery_checks::leader_log;
 use crate::base::SimDuration;
 use crate::client::{Commits, Consumer, ConsumerConfig};
 use crate::sim::World;

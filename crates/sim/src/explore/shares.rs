@@ -1,6 +1,7 @@
 //! Adds share groups to a random cluster, and checks that they recover.
 
-use super::healing::leader_log;
+use super::exemptions::{Exemption, Problem, TopicChanges};
+use super::recovery_checks::leader_log;
 use super::{chance, pick_random};
 use crate::base::{Rng, SimDuration};
 use crate::sim::World;
@@ -88,15 +89,11 @@ pub(super) fn random_admin_command(rng: &mut Rng) -> String {
 /// A group can be stuck permanently if a coordinator's topic lost records, was deleted, or got more partitions, which
 /// moves keys away from their state. As in Kafka, the group coordinator never initializes a partition twice, and a share
 /// coordinator rejects a group whose epoch has started over.
-pub(super) fn lag_problems(world: &World, script: &str) -> Vec<String> {
-    let is_damaged = |topic: &&str| {
-        let script_ran = |verb| script.contains(&format!("--{verb} --topic {topic}"));
-        world.guarantee_state().may_have_lost(topic) || script_ran("delete") || script_ran("alter")
-    };
+pub(super) fn lag_problems(world: &World, changes: &TopicChanges) -> Vec<Problem> {
+    let is_damaged = ["__consumer_offsets", "__share_group_state"].into_iter().any(|topic| {
+        world.guarantee_state().may_have_lost(topic) || changes.deleted.contains(topic) || changes.expanded.contains(topic)
+    });
     let mut problems = Vec::new();
-    if ["__consumer_offsets", "__share_group_state"].iter().any(is_damaged) {
-        return problems;
-    }
     for (_, consumer) in world.consumers().filter(|(_, consumer)| consumer.is_share()) {
         let group = consumer.group().unwrap_or_default();
         for tp in world.all_partitions().into_iter().filter(|tp| consumer.topics().any(|topic| *topic == tp.topic)) {
@@ -108,7 +105,7 @@ pub(super) fn lag_problems(world: &World, script: &str) -> Vec<String> {
             }
         }
     }
-    problems
+    problems.into_iter().map(|text| Problem::from(text).exempt_if(is_damaged, Exemption::DamagedShareState)).collect()
 }
 
 /// Returns the time that share groups need to finish their records, if each takes its own fetch.

@@ -26,6 +26,21 @@ const DIAGNOSTIC_COMMANDS: [&str; 10] = [
 /// The traditional way to force a controller election on ZooKeeper.
 const FORCE_CONTROLLER_ELECTION: &str = "zookeeper-shell.sh localhost:2181 delete /controller";
 
+/// APIs that clients call, each with an error that they have to recover from.
+const RETRIABLE_ERRORS: [(&str, &str); 11] = [
+    ("Produce", "NOT_LEADER_OR_FOLLOWER"),
+    ("Produce", "REQUEST_TIMED_OUT"),
+    ("Fetch", "NOT_LEADER_OR_FOLLOWER"),
+    ("FindCoordinator", "COORDINATOR_NOT_AVAILABLE"),
+    ("JoinGroup", "NOT_COORDINATOR"),
+    ("SyncGroup", "REBALANCE_IN_PROGRESS"),
+    ("Heartbeat", "NOT_COORDINATOR"),
+    ("ConsumerGroupHeartbeat", "NOT_COORDINATOR"),
+    ("OffsetCommit", "COORDINATOR_LOAD_IN_PROGRESS"),
+    ("TxnOffsetCommit", "NOT_COORDINATOR"),
+    ("EndTxn", "NOT_COORDINATOR"),
+];
+
 /// A random walk through a cluster's states.
 pub(super) struct Walk<'a, 'b> {
     rng: &'a mut Rng,
@@ -65,6 +80,9 @@ enum StepKind {
     Quota,
     /// Only in clusters with share groups.
     Share,
+    /// This and the next are only in some walks.
+    Request,
+    Bandwidth,
 }
 
 const STEP_KINDS: [StepKind; 21] = [
@@ -92,7 +110,7 @@ const STEP_KINDS: [StepKind; 21] = [
 ];
 
 impl<'a, 'b> Walk<'a, 'b> {
-    pub(super) fn new(rng: &'a mut Rng, explorer: &'a mut Explorer<'b>) -> Self {
+    pub(super) fn new(rng: &'a mut Rng, explorer: &'a mut Explorer<'b>, has_request_faults: bool) -> Self {
         let max_gap_ms = [200, 1_000, 3_000, 8_000][rng.below(4) as usize];
         let percent = [30, 60, 100][rng.below(3) as usize];
         // Every walk includes the steps that end faults.
@@ -101,6 +119,10 @@ impl<'a, 'b> Walk<'a, 'b> {
         let mut kinds: Vec<StepKind> = chosen.collect();
         if explorer.world().consumers().any(|(_, consumer)| consumer.is_share()) {
             kinds.extend([StepKind::Share, StepKind::Share, StepKind::Client]);
+        }
+        if has_request_faults {
+            kinds.extend([StepKind::Request; 4]);
+            kinds.push(StepKind::Bandwidth);
         }
         Self { rng, explorer, max_gap_ms, kinds, next_topic: 10, crashed: Vec::new() }
     }
@@ -160,6 +182,11 @@ impl<'a, 'b> Walk<'a, 'b> {
             StepKind::Reassign => self.reassign_command(),
             StepKind::Quota => self.quota_command(),
             StepKind::Share => self.share_group_command(),
+            StepKind::Request => Some(self.request_fault()),
+            StepKind::Bandwidth => {
+                self.explorer.has_limited_bandwidth = true;
+                Some(format!("limit bandwidth brokers {}", pick_random(self.rng, &["100kbit", "1Mbit", "none"])))
+            }
         };
         if let Some(line) = line {
             self.explorer.run_command(&line);
@@ -213,6 +240,17 @@ impl<'a, 'b> Walk<'a, 'b> {
         let dir = &dirs.get(self.rng.below(dirs.len() as u64) as usize)?.path;
         let free = if verb == "fill" { pick_random(self.rng, &["", " --free 3000"]) } else { "" };
         Some(format!("{verb} disk {node} --dir {dir}{free}"))
+    }
+
+    /// Drops, delays, or fails the clients' next requests of one API, or their responses.
+    fn request_fault(&mut self) -> String {
+        let (api, error) = RETRIABLE_ERRORS[self.rng.below(RETRIABLE_ERRORS.len() as u64) as usize];
+        let fault = match self.rng.below(3) {
+            0 => format!("drop next {api}"),
+            1 => format!("delay next {api} {}ms", 1 + self.rng.below(8_000)),
+            _ => format!("fail next {api} {error}"),
+        };
+        format!("{fault}{} --times {}", pick_random(self.rng, &["", " --response"]), 1 + self.rng.below(3))
     }
 
     fn pick_in_flight_message(&mut self) -> Option<EventId> {
