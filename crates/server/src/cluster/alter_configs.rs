@@ -170,8 +170,12 @@ impl Controller {
                          {MAX_VALUE_LEN} bytes."
                     )));
                 }
-                Some(value) => drop(configs.insert((*key).into(), value.clone())),
-                None => drop(configs.remove(*key)),
+                Some(value) => {
+                    configs.insert((*key).into(), value.clone());
+                }
+                None => {
+                    configs.remove(*key);
+                }
             }
         }
         self.check_configs(kind, name, &configs)?;
@@ -333,7 +337,9 @@ fn apply_op(
     for part in operand.split(',') {
         match parts.iter().position(|other| *other == part) {
             None if is_append => parts.push(part),
-            Some(index) if !is_append => drop(parts.remove(index)),
+            Some(index) if !is_append => {
+                parts.remove(index);
+            }
             _ => {}
         }
     }

@@ -65,6 +65,7 @@ impl Controller {
             unreachable!("the builder returns a PartitionChangeRecord")
         };
         let (changed, leader) = (partition.merge(change), change.leader);
+        debug_assert!(changed.isr.iter().all(|id| changed.replicas.contains(id)), "an ISR member isn't a replica");
         records.push(record);
         if leader != broker && leader != LEADER_NO_CHANGE {
             return error_response(requested, ErrorCode::NEW_LEADER_ELECTED);

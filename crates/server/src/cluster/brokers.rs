@@ -5,6 +5,7 @@
 //! ones. A registered broker stays fenced until its heartbeats show that it has replayed the metadata log up to its own
 //! registration.
 
+use super::features::{ELR_FEATURE, GROUP_FEATURE, KRAFT_FEATURE, TRANSACTION_FEATURE};
 use super::heartbeats::Heartbeats;
 use super::result::ApiError;
 use super::{Controller, FeatureControl, MetadataVersion, Outcome, UsableBroker, default_directory};
@@ -322,11 +323,11 @@ fn register_record(request: &BrokerRegistrationRequest, version: MetadataVersion
 
 /// Returns the features that a Kafka 4.1 broker advertises, in the same order.
 pub fn supported_features() -> Vec<BrokerFeature> {
-    let names = ["group.version", "kraft.version", MetadataVersion::FEATURE, SHARE_FEATURE, "transaction.version"];
-    let names = names.into_iter().chain([super::ELR_FEATURE]);
+    let names =
+        [GROUP_FEATURE, KRAFT_FEATURE, MetadataVersion::FEATURE, SHARE_FEATURE, TRANSACTION_FEATURE, ELR_FEATURE];
     let feature = |name: &'static str| {
         let (min, max) = FeatureControl::supported(name).expect("the controller supports this feature");
         BrokerFeature { name: StrBytes::from_static_str(name), min_supported_version: min, max_supported_version: max }
     };
-    names.map(feature).collect()
+    names.into_iter().map(feature).collect()
 }

@@ -79,8 +79,12 @@ impl ConfigControl {
         let resource = (kind, Arc::from(record.resource_name.as_str()));
         let mut configs = self.by_resource.get(&resource).map(|configs| ConfigMap::clone(configs)).unwrap_or_default();
         match &record.value {
-            Some(value) => drop(configs.insert(record.name.as_str().into(), value.as_str().into())),
-            None => drop(configs.remove(&*record.name)),
+            Some(value) => {
+                configs.insert(record.name.as_str().into(), value.as_str().into());
+            }
+            None => {
+                configs.remove(&*record.name);
+            }
         }
         if configs.is_empty() {
             self.by_resource.remove(&resource);
@@ -96,26 +100,20 @@ impl ConfigControl {
 }
 
 impl Controller {
-    /// Returns this node's effective configs for a topic with the overrides in `overrides`, sorted by name.
+    /// Returns this node's effective configs for a topic with these `overrides`, sorted by name.
     pub fn effective_topic_configs(&self, overrides: &ConfigMap) -> Vec<EffectiveConfig> {
         let listed = config_defs::topic_configs().iter().filter(|key| key.is_listed(overrides));
         listed.map(|key| self.effective_topic_config(key, overrides)).collect()
     }
 
-    /// Returns this node's effective value for one topic config. The topic's override in `overrides` wins, then the
+    /// Returns this node's effective value for one topic config. The topic's override wins, then the
     /// broker-level synonyms from most to least specific, then Kafka's default.
     pub fn effective_topic_config(&self, key: &ConfigKey, overrides: &ConfigMap) -> EffectiveConfig {
         let effective = |value: Option<Arc<str>>, source| EffectiveConfig { name: key.name, value, source };
         if let Some(value) = overrides.get(key.name) {
             return effective(Some(value.clone()), ConfigSource::Topic);
         }
-        let node = self.settings.node_id.to_string();
-        let broker_layers = [
-            (self.configs.of(ResourceType::Broker, &node), ConfigSource::DynamicBroker),
-            (self.configs.of(ResourceType::Broker, ""), ConfigSource::DynamicDefaultBroker),
-            (Some(&self.settings.static_configs), ConfigSource::StaticBroker),
-        ];
-        for (configs, source) in broker_layers {
+        for (configs, source) in self.broker_layers() {
             for (synonym, unit_ms) in key.synonyms {
                 if let Some(value) = configs.and_then(|configs| configs.get(*synonym)) {
                     return effective(Some(to_milliseconds(value, *unit_ms)), source);

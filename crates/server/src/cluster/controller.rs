@@ -97,8 +97,9 @@ impl Controller {
 
     /// Checks that a request with this `TimeoutMs` still has time left when the controller gets to it.
     ///
-    /// A KRaft controller drops an operation whose deadline passes while it's queued, which always happens with a timeout of
-    /// zero or less. In ZooKeeper mode the operation runs anyway, and the timeout only limits the wait for its result.
+    /// A KRaft controller drops an operation whose deadline passes while it's queued, which always happens with a
+    /// timeout of zero or less. In ZooKeeper mode the operation runs anyway, and the timeout only limits the wait for
+    /// its result.
     ///
     /// # Errors
     /// REQUEST_TIMED_OUT.

@@ -221,7 +221,7 @@ impl Controller {
     }
 
     /// Returns the sources of broker configs, highest precedence first. Kafka's defaults apply after all of them.
-    fn broker_layers(&self) -> [(Option<&ConfigMap>, ConfigSource); 3] {
+    pub(super) fn broker_layers(&self) -> [(Option<&ConfigMap>, ConfigSource); 3] {
         let per_broker = self.configs.of(ResourceType::Broker, &self.settings.node_id.to_string());
         [
             (per_broker, ConfigSource::DynamicBroker),

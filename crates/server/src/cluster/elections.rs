@@ -38,17 +38,21 @@ impl Controller {
             results.push(ReplicaElectionResult::default().with_topic(name).with_partition_result(partitions));
         };
         match &request.topic_partitions {
-            Some(topics) => topics.iter().for_each(|requested| {
-                let elect = |index: &i32| self.elect_leader(&requested.topic, *index, election, &mut records);
-                push_result(&requested.topic, requested.partitions.iter().map(elect).collect());
-            }),
+            Some(topics) => {
+                for requested in topics {
+                    let elect = |index: &i32| self.elect_leader(&requested.topic, *index, election, &mut records);
+                    push_result(&requested.topic, requested.partitions.iter().map(elect).collect());
+                }
+            }
             // When the request covers all partitions, omit those that don't need an election.
-            None => self.topics.iter_by_name().for_each(|topic| {
-                let elect = |index: &i32| self.elect_leader(&topic.name, *index, election, &mut records);
-                let elected = topic.partitions.keys().map(elect);
-                let needed = elected.filter(|result| result.error_code != ErrorCode::ELECTION_NOT_NEEDED.0);
-                push_result(&topic.name, needed.collect());
-            }),
+            None => {
+                for topic in self.topics.iter_by_name() {
+                    let elect = |index: &i32| self.elect_leader(&topic.name, *index, election, &mut records);
+                    let elected = topic.partitions.keys().map(elect);
+                    let needed = elected.filter(|result| result.error_code != ErrorCode::ELECTION_NOT_NEEDED.0);
+                    push_result(&topic.name, needed.collect());
+                }
+            }
         }
         let response = ElectLeadersResponse::default().with_replica_election_results(results);
         Ok(Outcome { records, response })

@@ -1,8 +1,8 @@
 //! Updates partitions when a broker is fenced, unfenced, shut down, or unregistered, and handles heartbeats.
 //!
-//! One function, `leader_and_isr_update`, picks the new ISR and leader in all of these cases. A departing broker leaves the
-//! ISR and loses its leaderships. An unfenced broker can take over leaderless partitions. A broker that returns from an
-//! unclean shutdown is also removed from the eligible leader replicas, because it may have lost unflushed data.
+//! One function, `leader_and_isr_update`, picks the new ISR and leader in all of these cases. A departing broker leaves
+//! the ISR and loses its leaderships. An unfenced broker can take over leaderless partitions. A broker that returns
+//! from an unclean shutdown is also removed from the eligible leader replicas, because it may have lost unflushed data.
 //!
 //! Partitions are processed in order of topic ID and index. (Kafka uses hash table order.)
 

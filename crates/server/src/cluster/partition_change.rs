@@ -21,6 +21,7 @@
 //! when a new one is elected.
 
 use super::partition::{DIRECTORY_UNASSIGNED, LEADER_NO_CHANGE};
+use super::placement::java_capacity;
 use super::{LEADER_NONE, LeaderRecoveryState, MetadataVersion, PartitionRegistration};
 use crate::base::Sort;
 use crate::wire::VersionedRecord;
@@ -153,7 +154,41 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
         if self.target_recovery_state != self.partition.leader_recovery_state {
             record.leader_recovery_state = self.target_recovery_state.value();
         }
+        if cfg!(debug_assertions) {
+            self.debug_assert_valid(&self.partition.merge(&record));
+        }
         (record != unchanged).then(|| VersionedRecord::new(record, self.version.partition_record_version()))
+    }
+
+    /// Checks the state that a change leads to. This assumes nothing about the state before it, which in ZooKeeper mode
+    /// comes from znodes that anyone can edit.
+    fn debug_assert_valid(&self, after: &PartitionRegistration) {
+        let before = self.partition;
+        let has_new_leader = after.has_leader() && after.leader != before.leader;
+        let is_unclean = has_new_leader && !self.target_isr.contains(&after.leader);
+        debug_assert!(!has_new_leader || after.isr.contains(&after.leader), "the new leader isn't in the ISR");
+        debug_assert!(
+            !is_unclean || (after.isr.len() == 1 && after.elr.is_empty()),
+            "after an unclean election, only the leader is in sync or eligible"
+        );
+        debug_assert!(
+            self.elr_enabled || before.isr.is_empty() || !after.isr.is_empty(),
+            "without ELR, the last member must stay in the ISR"
+        );
+        debug_assert!(!after.elr.iter().any(|id| after.isr.contains(id)), "a replica is in both the ISR and the ELR");
+        debug_assert!(
+            !after.elr.iter().any(|id| self.unclean_shutdown_replicas.contains(id)),
+            "a replica is still eligible after an unclean shutdown"
+        );
+        // Electing an eligible replica can bring the ISR up to the minimum. The next change then clears the ELR.
+        debug_assert!(
+            after.elr.is_empty() || after.isr.len() < self.min_isr || has_new_leader,
+            "the ELR must be empty when the ISR is large enough"
+        );
+        debug_assert!(
+            after.leader_epoch > before.leader_epoch || before.replicas.iter().all(|id| after.replicas.contains(id)),
+            "removing a replica must bump the leader epoch"
+        );
     }
 
     /// Returns `true` if the replica is alive and has every committed record. Eligible leader replicas only qualify
@@ -213,6 +248,19 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
 
     fn try_election(&mut self, record: &mut PartitionChangeRecord) {
         let ElectionResult { node, unclean } = self.elect_leader();
+        debug_assert!(node == LEADER_NONE || (self.is_acceptable_leader)(node), "the elected broker can't lead");
+        debug_assert!(
+            unclean || node == LEADER_NONE || self.target_isr.contains(&node) || self.target_elr.contains(&node),
+            "a clean election picked a replica that may be missing records"
+        );
+        debug_assert!(
+            !unclean || self.election == Election::Unclean || self.partition.last_known_elr.contains(&node),
+            "an unclean election wasn't allowed"
+        );
+        debug_assert!(
+            !unclean || !self.target_replicas.iter().any(|replica| self.is_valid_leader(*replica)),
+            "an election was unclean although a clean one was possible"
+        );
         if node == self.partition.leader {
             return;
         }
@@ -303,7 +351,7 @@ fn java_hash_set_order<'a>(replicas: impl Iterator<Item = &'a i32>) -> Vec<i32> 
             unique.push(*replica);
         }
     }
-    let buckets = (unique.len() * 4 / 3 + 1).next_power_of_two().max(16);
+    let buckets = java_capacity(unique.len());
     unique.order_by_key(|replica| *replica as usize & (buckets - 1));
     unique
 }

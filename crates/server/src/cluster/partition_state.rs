@@ -45,7 +45,7 @@ impl PartitionState {
         }
     }
 
-    /// Returns `true` if a replica leads or keeps up with the leader. Without ELR, an offline partition's ISR still
+    /// Returns `true` if a replica leads or is in sync with the leader. Without ELR, an offline partition's ISR still
     /// lists its last member.
     pub fn is_in_sync(&self, replica: i32) -> bool {
         self.leader.is_some() && self.isr.contains(&replica)

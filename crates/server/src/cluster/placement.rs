@@ -90,7 +90,7 @@ impl RackList {
         }
         // Kafka stores racks in a `HashMap`, so draw the random offsets in that map's order. Placement visits the racks
         // in name order, starting with the brokers that have no rack.
-        let capacity = (by_name.len() * 4 / 3 + 1).next_power_of_two().max(16);
+        let capacity = java_capacity(by_name.len());
         let mut racks: Vec<(Option<Arc<str>>, Rack)> = by_name.into_iter().collect();
         racks.order_by_key(|(name, _)| java_bucket(name.as_deref(), capacity));
         let mut order: Vec<usize> = (0..racks.len()).collect();
@@ -203,6 +203,11 @@ fn shuffle<T>(items: &mut [T], random: &mut impl PlacementRandom) {
     for size in (2..=items.len()).rev() {
         items.swap(size - 1, random.next_below(size));
     }
+}
+
+/// Returns the number of buckets in a `java.util.HashMap` or `HashSet` with `len` entries.
+pub(super) fn java_capacity(len: usize) -> usize {
+    (len * 4 / 3 + 1).next_power_of_two().max(16)
 }
 
 /// Returns the `java.util.HashMap` bucket for an optional string key.

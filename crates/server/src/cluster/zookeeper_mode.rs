@@ -23,7 +23,7 @@ impl Controller {
         let mut metadata = Self::new(settings);
         metadata.is_on_zookeeper = true;
         let level =
-            MetadataVersion::from_name(EQUIVALENT_METADATA_VERSION).expect("RULES_OF is a known metadata version");
+            MetadataVersion::from_name(EQUIVALENT_METADATA_VERSION).expect("the metadata version should be known");
         metadata
             .features
             .replay(&FeatureLevelRecord { name: str_bytes(MetadataVersion::FEATURE), feature_level: level.0 });
@@ -44,12 +44,12 @@ impl Controller {
 
     /// Replaces a resource's configs with `configs`.
     pub fn replace_configs_of(&mut self, kind: ResourceType, name: &str, configs: &ConfigMap) {
-        for record in self.records_for_configs(kind, name, configs).iter() {
+        for record in &self.records_for_configs(kind, name, configs) {
             self.replay(record, 0);
         }
     }
 
-    /// Returns the partition with the `is_removed` replicas removed from its ISR, electing a leader if possible. The last ISR
+    /// Returns the partition without the `is_removed` replicas in its ISR, electing a leader if possible. The last ISR
     /// member is never removed, and any reassignment is left unchanged.
     pub fn without_replicas(
         &self,

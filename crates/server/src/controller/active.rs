@@ -110,7 +110,9 @@ impl QuorumController {
     pub(crate) fn append(&mut self, mut records: Vec<VersionedRecord>, node: &mut Node<'_, '_>) -> Option<i64> {
         self.refresh_write_offset(node);
         if node.ctx.is_mutant(Mutant::UncleanElectionKeepsIsr) {
-            records.iter_mut().for_each(inject_keep_isr_bug);
+            for record in &mut records {
+                inject_keep_isr_bug(record);
+            }
         }
         let active = self.active.as_mut()?;
         let (epoch, timestamp_ms) = (active.epoch, node.ctx.wall_clock_ms());

@@ -3,14 +3,14 @@
 //! A broker forwards each request with the original caller's principal, and the controller makes the decision.
 
 use super::QuorumController;
-use crate::cluster::{ApiError, Resource, ResourceType};
+use crate::cluster::{Resource, ResourceType};
 use crate::network::unauthorized_message;
 use crate::wire::acl::{AclOperation, Caller};
 use crate::wire::messages::{
     BeginQuorumEpochResponse, CreateTopicsResponse, EndQuorumEpochResponse, EnvelopeResponse, FetchResponse,
     FetchSnapshotResponse, UpdateRaftVoterResponse, VoteResponse,
 };
-use crate::wire::{ErrorCode, RequestKind, ResponseKind, error_response};
+use crate::wire::{ErrorCode, RequestKind, ResponseKind, StrBytes, error_response};
 
 /// A request split into its authorized and unauthorized parts.
 pub(super) struct AuthorizationSplit {
@@ -187,8 +187,7 @@ fn config_acl_resource(kind: i8, name: &str) -> Resource<'_> {
 fn set_authorization_errors(denied: &mut ResponseKind) {
     let error_for = |kind: i8| {
         let error = config_acl_resource(kind, "").error();
-        let api_error = ApiError::new(error, error.message());
-        (error.0, api_error.message.map(crate::wire::StrBytes::from_string))
+        (error.0, Some(StrBytes::from_static_str(error.message())))
     };
     match denied {
         ResponseKind::AlterConfigs(body) => {
@@ -201,7 +200,11 @@ fn set_authorization_errors(denied: &mut ResponseKind) {
                 (resource.error_code, resource.error_message) = error_for(resource.resource_type);
             }
         }
-        ResponseKind::CreatePartitions(body) => body.results.iter_mut().for_each(|topic| topic.error_message = None),
+        ResponseKind::CreatePartitions(body) => {
+            for topic in &mut body.results {
+                topic.error_message = None;
+            }
+        }
         _ => {}
     }
 }

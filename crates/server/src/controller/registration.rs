@@ -23,8 +23,10 @@ pub(super) struct ControllerRegistration {
     incarnation_id: Uuid,
     channel: ControllerChannel<()>,
     is_pending: bool,
+    /// The number of error responses since the last success.
     failures: u32,
-    retry_at: SimTime,
+    /// When the backoff after an error response ends.
+    retry_at: Option<SimTime>,
 }
 
 impl ControllerRegistration {
@@ -36,7 +38,7 @@ impl ControllerRegistration {
             channel: ControllerChannel::new(node_id, REQUEST_TIMEOUT, None),
             is_pending: false,
             failures: 0,
-            retry_at: SimTime::ZERO,
+            retry_at: None,
         }
     }
 
@@ -48,16 +50,26 @@ impl ControllerRegistration {
         for event in self.channel.handle(input, ctx) {
             self.is_pending = false;
             let ChannelEvent::Answered((), response) = event else { continue };
-            if envelope::error_of(&response.body) != ErrorCode::NONE {
-                self.failures += 1;
-                self.retry_at = ctx.now() + exponential_backoff(self.failures, BACKOFF, BACKOFF_MAX, ctx.rng());
-            }
+            self.handle_response(envelope::error_of(&response.body), ctx);
         }
     }
 
+    fn handle_response(&mut self, error: ErrorCode, ctx: &mut Ctx<'_>) {
+        if error == ErrorCode::NONE {
+            self.failures = 0;
+        } else {
+            self.failures += 1;
+            self.retry_at = Some(ctx.now() + exponential_backoff(self.failures, BACKOFF, BACKOFF_MAX, ctx.rng()));
+        }
+    }
+
+    /// Ends the backoff if it's due, whether or not a retry is still needed.
+    fn expire_backoff(&mut self, now: SimTime) {
+        self.retry_at = self.retry_at.filter(|at| *at > now);
+    }
+
     pub(super) fn next_deadline(&self, leader: &ActiveController) -> Option<SimTime> {
-        let retry = (self.failures > 0 && !self.is_pending).then_some(self.retry_at);
-        earlier(self.channel.next_deadline(leader), retry)
+        earlier(self.channel.next_deadline(leader), self.retry_at)
     }
 
     fn build_request(&self) -> ControllerRegistrationRequest {
@@ -88,11 +100,33 @@ impl QuorumController {
         let registered_incarnation = self.committed.brokers().controller(registration.node_id);
         let is_registered = registered_incarnation == Some(registration.incarnation_id);
         let is_ready = self.committed.features().finalized().count() > 1;
-        if !is_registered && is_ready && !registration.is_pending && registration.retry_at <= node.ctx.now() {
+        registration.expire_backoff(node.ctx.now());
+        if !is_registered && is_ready && !registration.is_pending && registration.retry_at.is_none() {
             let request = RequestKind::ControllerRegistration(registration.build_request());
             registration.channel.enqueue((), ApiKey::ControllerRegistration, request, node.ctx.now());
             registration.is_pending = true;
         }
         registration.channel.poll(&leader, node.ctx);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::Rng;
+
+    #[test]
+    fn a_backoff_expires_once_and_a_success_resets_it() {
+        let (mut rng, mut next_conn, mut effects) = (Rng::stream(1, "registration"), 0, Vec::new());
+        let mut ctx = Ctx::new(SimTime::ZERO, 0, &mut rng, &mut next_conn, &mut effects);
+        let listener = Endpoint { host: "localhost".into(), port: 9093 };
+        let mut registration = ControllerRegistration::new(1, listener, &mut ctx);
+        registration.handle_response(ErrorCode::CLUSTER_AUTHORIZATION_FAILED, &mut ctx);
+        let retry_at = registration.next_deadline(&None).expect("an error should schedule a retry");
+        registration.expire_backoff(SimTime::ZERO);
+        assert_eq!(registration.next_deadline(&None), Some(retry_at));
+        registration.expire_backoff(retry_at);
+        registration.handle_response(ErrorCode::NONE, &mut ctx);
+        assert_eq!((registration.next_deadline(&None), registration.failures), (None, 0));
     }
 }

@@ -299,19 +299,58 @@ pub(super) fn not_controller_response(pending: &Pending, response: &ResponseKind
 /// Sets `error` on every topic or resource in a response.
 fn with_error(mut response: ResponseKind, api: ApiKey, error: i16) -> ResponseKind {
     match &mut response {
-        ResponseKind::CreateTopics(body) => body.topics.iter_mut().for_each(|topic| topic.error_code = error),
-        ResponseKind::DeleteTopics(body) => body.responses.iter_mut().for_each(|topic| topic.error_code = error),
-        ResponseKind::CreatePartitions(body) => body.results.iter_mut().for_each(|topic| topic.error_code = error),
+        ResponseKind::CreateTopics(body) => {
+            for topic in &mut body.topics {
+                topic.error_code = error;
+            }
+        }
+        ResponseKind::DeleteTopics(body) => {
+            for topic in &mut body.responses {
+                topic.error_code = error;
+            }
+        }
+        ResponseKind::CreatePartitions(body) => {
+            for topic in &mut body.results {
+                topic.error_code = error;
+            }
+        }
         ResponseKind::ElectLeaders(body) => body.error_code = error,
-        ResponseKind::AlterConfigs(body) => body.responses.iter_mut().for_each(|r| r.error_code = error),
-        ResponseKind::IncrementalAlterConfigs(body) => body.responses.iter_mut().for_each(|r| r.error_code = error),
+        ResponseKind::AlterConfigs(body) => {
+            for result in &mut body.responses {
+                result.error_code = error;
+            }
+        }
+        ResponseKind::IncrementalAlterConfigs(body) => {
+            for result in &mut body.responses {
+                result.error_code = error;
+            }
+        }
         ResponseKind::UpdateFeatures(body) => body.error_code = error,
-        ResponseKind::ListPartitionReassignments(body) => (body.error_code, body.topics) = (error, Vec::new()),
+        ResponseKind::ListPartitionReassignments(body) => {
+            body.error_code = error;
+            body.topics = Vec::new();
+        }
         ResponseKind::AlterPartitionReassignments(body) => body.error_code = error,
-        ResponseKind::CreateAcls(body) => body.results.iter_mut().for_each(|r| r.error_code = error),
-        ResponseKind::DeleteAcls(body) => body.filter_results.iter_mut().for_each(|r| r.error_code = error),
-        ResponseKind::AlterClientQuotas(body) => body.entries.iter_mut().for_each(|r| r.error_code = error),
-        ResponseKind::AlterUserScramCredentials(body) => body.results.iter_mut().for_each(|r| r.error_code = error),
+        ResponseKind::CreateAcls(body) => {
+            for result in &mut body.results {
+                result.error_code = error;
+            }
+        }
+        ResponseKind::DeleteAcls(body) => {
+            for result in &mut body.filter_results {
+                result.error_code = error;
+            }
+        }
+        ResponseKind::AlterClientQuotas(body) => {
+            for result in &mut body.entries {
+                result.error_code = error;
+            }
+        }
+        ResponseKind::AlterUserScramCredentials(body) => {
+            for result in &mut body.results {
+                result.error_code = error;
+            }
+        }
         other => unreachable!("{api:?} responses are never deferred: {other:?}"),
     }
     response

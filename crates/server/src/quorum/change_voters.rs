@@ -10,7 +10,7 @@ use super::replica::Replica;
 use super::responses::ResponseOutcome;
 use super::state::State;
 use super::voters::{KRAFT_VERSIONS, Voters, format_voters, to_record};
-use crate::base::{Endpoint, SimTime};
+use crate::base::{Endpoint, SimDuration, SimTime};
 use crate::wire::messages::{
     AddRaftVoterRequest, AddRaftVoterResponse, ApiVersionsRequest, ApiVersionsResponse, RemoveRaftVoterRequest,
     RemoveRaftVoterResponse,
@@ -18,7 +18,7 @@ use crate::wire::messages::{
 use crate::wire::{ApiKey, ErrorCode, RequestKind, ResponseKind, StrBytes, control};
 
 /// A new voter must have caught up, and must have fetched within this time.
-const NEW_VOTER_MAX_FETCH_AGE: crate::base::SimDuration = crate::base::SimDuration::from_secs(3_600);
+const NEW_VOTER_MAX_FETCH_AGE: SimDuration = SimDuration::from_secs(3_600);
 
 /// A pending AddRaftVoter or RemoveRaftVoter request.
 #[derive(Clone, Debug)]
@@ -38,14 +38,17 @@ fn reject<T>(error: ErrorCode, message: impl Into<String>) -> Result<T, VoterCha
     Err((error, Some(message.into())))
 }
 
+/// Returns `message`, or else the error's default message. A success has no default.
+fn error_message(error: ErrorCode, message: Option<String>) -> Option<StrBytes> {
+    message.or_else(|| (error != ErrorCode::NONE).then(|| error.message().to_owned())).map(StrBytes::from_string)
+}
+
 fn add_voter_response(error: ErrorCode, message: Option<String>) -> AddRaftVoterResponse {
-    let message = message.or_else(|| (error != ErrorCode::NONE).then(|| error.message().to_owned()));
-    AddRaftVoterResponse::default().with_error_code(error.0).with_error_message(message.map(StrBytes::from_string))
+    AddRaftVoterResponse::default().with_error_code(error.0).with_error_message(error_message(error, message))
 }
 
 fn remove_voter_response(error: ErrorCode, message: Option<String>) -> RemoveRaftVoterResponse {
-    let message = message.or_else(|| (error != ErrorCode::NONE).then(|| error.message().to_owned()));
-    RemoveRaftVoterResponse::default().with_error_code(error.0).with_error_message(message.map(StrBytes::from_string))
+    RemoveRaftVoterResponse::default().with_error_code(error.0).with_error_message(error_message(error, message))
 }
 
 impl Replica {
@@ -167,6 +170,8 @@ impl Replica {
 
     /// Appends a voters record and returns its offset.
     pub(super) fn append_voters(&mut self, voters: &Voters, turn: &mut Turn<'_>) -> i64 {
+        debug_assert!(!voters.is_empty(), "a quorum needs a voter");
+        debug_assert!(voters.len().abs_diff(self.voters().len()) <= 1, "voters must change one at a time");
         let batch = control::voters(turn.wall_clock_ms(turn.now), &to_record(voters));
         self.wake_at = Some(turn.now);
         let State::Leader(leader) = &mut self.state else { unreachable!("only the leader can change the voters") };

@@ -4,6 +4,7 @@ use super::config::ReplicaKey;
 use super::effect::Turn;
 use super::leader::Progress;
 use super::log::OffsetAndEpoch;
+use super::messages::LISTENER_NAME;
 use super::replica::Replica;
 use super::state::State;
 use crate::base::SimTime;
@@ -65,7 +66,7 @@ impl Replica {
     fn describe_nodes(&self) -> Vec<Node> {
         let node = |voter: &super::config::Voter| {
             let listener = Listener::default()
-                .with_name(StrBytes::from_static_str("CONTROLLER"))
+                .with_name(StrBytes::from_static_str(LISTENER_NAME))
                 .with_host(StrBytes::from_string(voter.endpoint.host.to_string()))
                 .with_port(voter.endpoint.port);
             Node::default().with_node_id(BrokerId(voter.key.id)).with_listeners(vec![listener])
@@ -129,8 +130,7 @@ impl Replica {
 /// caught-up time.
 fn describe_replica(progress: &Progress, leader: i32, version: i16, turn: &Turn<'_>) -> ReplicaState {
     let leader_time = (progress.key.id == leader).then_some(turn.now);
-    let timestamp_ms =
-        |time: Option<SimTime>| leader_time.or(time).map_or(-1, |timestamp_ms| turn.wall_clock_ms(timestamp_ms));
+    let timestamp_ms = |time: Option<SimTime>| leader_time.or(time).map_or(-1, |at| turn.wall_clock_ms(at));
     let mut state = ReplicaState::default()
         .with_replica_id(BrokerId(progress.key.id))
         .with_log_end_offset(progress.end_offset.unwrap_or(-1));

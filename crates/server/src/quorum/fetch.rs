@@ -151,6 +151,7 @@ impl Replica {
         let Some(offset) = committed.filter(|offset| self.high_watermark.is_none_or(|known| known < *offset)) else {
             return;
         };
+        debug_assert!(offset <= self.log.end_offset(), "the leader committed records that it doesn't have");
         self.set_high_watermark(offset, turn);
         self.maybe_complete_voter_change(turn);
         self.complete_parked_fetches(|_| true, turn);

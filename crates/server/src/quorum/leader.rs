@@ -69,6 +69,7 @@ impl LeaderState {
         granting_voters: Vec<i32>,
         now: SimTime,
     ) -> Self {
+        debug_assert!(granting_voters.len() >= majority(voters.len()), "a minority of the voters elected the leader");
         let is_only_voter = voters.len() == 1;
         Self {
             local_id: config.node_id,

@@ -204,6 +204,7 @@ impl MetadataLog {
     }
 
     fn push(&mut self, batch: LogBatch) {
+        debug_assert!(batch.header.base_offset == self.end_offset, "the metadata log's offsets must be consecutive");
         self.begin_epoch(batch.header.leader_epoch);
         if batch.header.is_control() {
             for (offset, record) in voters_records(&batch.bytes) {

@@ -166,6 +166,8 @@ impl Replica {
             leader.set_voters(voters, &self.config, turn.now);
         }
         let end = self.log.end_offset();
+        debug_assert!(end == leader.accumulator.next_offset(), "records didn't get the offsets they were promised");
+        debug_assert!(self.log.last_epoch() == self.epoch, "the leader's log doesn't end in its own epoch");
         leader.set_local_end_offset(end);
         self.advance_high_watermark(turn);
         self.complete_parked_fetches(|offset| offset < end, turn);

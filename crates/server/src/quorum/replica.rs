@@ -294,6 +294,13 @@ impl Replica {
         self.state = state;
         let election =
             ElectionState { epoch: self.epoch, leader: self.leader(), voted: self.state.voted(self.config.own_key()) };
+        debug_assert!(election.epoch >= self.election.epoch, "the epoch decreased");
+        debug_assert!(election.epoch >= self.log.last_epoch(), "the log has a later epoch than the replica");
+        debug_assert!(
+            election.epoch > self.election.epoch
+                || election.voted.zip(self.election.voted).is_none_or(|(new, old)| new.id == old.id),
+            "the replica changed its vote within an epoch"
+        );
         if election != self.election {
             self.election = election;
             turn.push(Effect::Persist(election));
@@ -448,6 +455,7 @@ impl Replica {
     }
 
     pub(super) fn set_high_watermark(&mut self, offset: i64, turn: &mut Turn<'_>) {
+        debug_assert!(self.high_watermark.is_none_or(|known| known <= offset), "the high watermark decreased");
         self.high_watermark = Some(offset);
         self.log.advance_high_watermark(offset);
         turn.push(Effect::HighWatermark(offset));

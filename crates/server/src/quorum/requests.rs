@@ -256,9 +256,9 @@ fn invalid_vote_response() -> VoteResponse {
     VoteResponse::default().with_error_code(ErrorCode::INVALID_REQUEST.0)
 }
 
-/// Returns the election backoff for the voter at index `position` among `count` successors. The first doesn't wait. After
-/// that, the wait doubles with each position, up to `controller.quorum.election.backoff.max.ms`. An unlisted voter
-/// waits the maximum.
+/// Returns the election backoff for the voter at index `position` among `count` successors. The first doesn't wait.
+/// After that, the wait doubles with each position, up to `controller.quorum.election.backoff.max.ms`. An unlisted
+/// voter waits the maximum.
 fn successor_backoff(max: SimDuration, position: usize, count: usize) -> SimDuration {
     if position == 0 {
         return SimDuration::ZERO;

@@ -20,6 +20,27 @@ pub(super) enum ResponseOutcome {
 
 use ResponseOutcome::{BackOff, Handled};
 
+/// Evaluates to the partition and its error in a Vote, BeginQuorumEpoch, or EndQuorumEpoch response. If there's nothing
+/// more to process, it returns the outcome from the calling function instead. The three types share their field names
+/// but no trait.
+macro_rules! partition_or_return {
+    ($replica:expr, $body:expr, $turn:expr) => {{
+        if $body.error_code != 0 {
+            return $replica.handle_top_level_error(ErrorCode($body.error_code), $turn);
+        }
+        let [topic] = &$body.topics[..] else { return BackOff };
+        if !$replica.is_own_topic(&topic.topic_name, topic.partitions.iter().map(|p| &p.partition_index)) {
+            return BackOff;
+        }
+        let partition = &topic.partitions[0];
+        let (error, leader) = (ErrorCode(partition.error_code), partition.leader_id.0);
+        if let Some(outcome) = $replica.maybe_handle_common_response(error, leader, partition.leader_epoch, $turn) {
+            return outcome;
+        }
+        (partition, error)
+    }};
+}
+
 impl Replica {
     /// Handles a response from node `from`. Ignores it if the replica is no longer waiting for it.
     pub fn handle_response(&mut self, from: i32, correlation_id: i32, body: &ResponseKind, turn: &mut Turn<'_>) {
@@ -103,20 +124,7 @@ impl Replica {
     }
 
     fn handle_vote_response(&mut self, from: i32, body: &VoteResponse, turn: &mut Turn<'_>) -> ResponseOutcome {
-        if body.error_code != 0 {
-            return self.handle_top_level_error(ErrorCode(body.error_code), turn);
-        }
-        let [topic] = &body.topics[..] else { return BackOff };
-        if !self.is_own_topic(&topic.topic_name, topic.partitions.iter().map(|p| &p.partition_index)) {
-            return BackOff;
-        }
-        let partition = &topic.partitions[0];
-        let error = ErrorCode(partition.error_code);
-        if let Some(outcome) =
-            self.maybe_handle_common_response(error, partition.leader_id.0, partition.leader_epoch, turn)
-        {
-            return outcome;
-        }
+        let (partition, error) = partition_or_return!(self, body, turn);
         if error != ErrorCode::NONE {
             return BackOff;
         }
@@ -154,17 +162,8 @@ impl Replica {
         body: &BeginQuorumEpochResponse,
         turn: &mut Turn<'_>,
     ) -> ResponseOutcome {
-        if body.error_code != 0 {
-            return self.handle_top_level_error(ErrorCode(body.error_code), turn);
-        }
-        let [topic] = &body.topics[..] else { return BackOff };
-        if !self.is_own_topic(&topic.topic_name, topic.partitions.iter().map(|p| &p.partition_index)) {
-            return BackOff;
-        }
-        let partition = &topic.partitions[0];
-        let error = ErrorCode(partition.error_code);
-        let outcome = self.maybe_handle_common_response(error, partition.leader_id.0, partition.leader_epoch, turn);
-        outcome.unwrap_or(if error == ErrorCode::NONE { Handled } else { BackOff })
+        let (_, error) = partition_or_return!(self, body, turn);
+        if error == ErrorCode::NONE { Handled } else { BackOff }
     }
 
     fn handle_end_quorum_epoch_response(
@@ -173,20 +172,7 @@ impl Replica {
         body: &EndQuorumEpochResponse,
         turn: &mut Turn<'_>,
     ) -> ResponseOutcome {
-        if body.error_code != 0 {
-            return self.handle_top_level_error(ErrorCode(body.error_code), turn);
-        }
-        let [topic] = &body.topics[..] else { return BackOff };
-        if !self.is_own_topic(&topic.topic_name, topic.partitions.iter().map(|p| &p.partition_index)) {
-            return BackOff;
-        }
-        let partition = &topic.partitions[0];
-        let error = ErrorCode(partition.error_code);
-        if let Some(outcome) =
-            self.maybe_handle_common_response(error, partition.leader_id.0, partition.leader_epoch, turn)
-        {
-            return outcome;
-        }
+        let (_, error) = partition_or_return!(self, body, turn);
         match &mut self.state {
             State::Resigned { unacknowledged, .. } if error == ErrorCode::NONE => {
                 unacknowledged.remove(&from);

@@ -103,8 +103,8 @@ impl State {
         }
     }
 
-    /// Returns the candidate that this replica (`own_key`) voted for in this epoch. A leader voted for itself, but returns
-    /// `None`.
+    /// Returns the candidate that this replica (`own_key`) voted for in this epoch. A leader voted for itself, but
+    /// returns `None`.
     pub(super) fn voted(&self, own_key: ReplicaKey) -> Option<ReplicaKey> {
         match self {
             Self::Unattached { voted, .. } | Self::Prospective { voted, .. } | Self::Follower { voted, .. } => *voted,

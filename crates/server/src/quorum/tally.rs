@@ -1,5 +1,6 @@
 //! Counts the votes in one election.
 
+use super::voters::majority;
 use crate::base::SortedMap;
 
 /// Each voter's vote, or `None` if it hasn't responded.
@@ -25,17 +26,13 @@ impl Tally {
         self.votes.values().filter(|vote| **vote == wanted).count()
     }
 
-    fn majority(&self) -> usize {
-        self.votes.len() / 2 + 1
-    }
-
     pub(super) fn is_won(&self) -> bool {
-        self.count(Some(true)) >= self.majority()
+        self.count(Some(true)) >= majority(self.votes.len())
     }
 
     /// Returns `true` if a majority is no longer possible.
     pub(super) fn is_lost(&self) -> bool {
-        self.count(Some(true)) + self.count(None) < self.majority()
+        self.count(Some(true)) + self.count(None) < majority(self.votes.len())
     }
 
     /// Returns the voters that haven't responded.

@@ -1,7 +1,7 @@
 //! A cluster node: its process, in KRaft mode (`kraft`) or ZooKeeper mode ([`KafkaServer`]), and its durable state.
 //!
-//! The durable state is stored outside the process. It consists of the metadata log and votes ([`DurableRaftState`]) and the
-//! broker's [`Disk`], which belongs to the host. No matter how a process exits, the node can be started again.
+//! The durable state is stored outside the process. It consists of the metadata log and votes ([`DurableRaftState`])
+//! and the broker's [`Disk`], which belongs to the host. No matter how a process exits, the node can be started again.
 
 mod disk_faults;
 mod kraft;

@@ -175,6 +175,7 @@ impl Log {
         }
         self.log_end_offset = header.next_offset();
         self.producers.set_end_offset(self.log_end_offset);
+        self.debug_assert_consistent();
     }
 
     /// Rolls a new segment if the incoming batches don't belong in the active one.
@@ -193,6 +194,7 @@ impl Log {
         if self.active_segment().size() == 0 && self.active_segment().base_offset() == base_offset {
             return IoWork::default();
         }
+        debug_assert!(base_offset > self.active_segment().base_offset(), "segments' base offsets must increase");
         self.active_segment_mut().index_max_timestamp();
         self.segments.push_back(Arc::new(Segment::new(base_offset, self.clock)));
         self.producers.set_end_offset(base_offset);

@@ -34,7 +34,9 @@ impl CleanedTransactions {
         }
         match self.ongoing_aborted.get_mut(&header.producer_id) {
             Some((_, was_seen)) => *was_seen = true,
-            None => drop(self.ongoing_committed.insert(header.producer_id)),
+            None => {
+                self.ongoing_committed.insert(header.producer_id);
+            }
         }
         self.ongoing_aborted.contains_key(&header.producer_id)
     }

@@ -18,8 +18,7 @@ use super::batches::StoredBatch;
 use super::cleanable::CompactionConfig;
 use super::cleaned_transactions::CleanedTransactions;
 use super::config::IoWork;
-use super::index::Entry;
-use super::index::{OffsetEntry, TimeEntry};
+use super::index::{Entry, OffsetEntry, TimeEntry};
 use super::log::Log;
 use super::offset_map::OffsetMap;
 use super::retention::DeletedSegment;
@@ -97,6 +96,7 @@ impl Log {
             cleaned.push_back(Arc::new(pass.clean_segments(group)?));
         }
         let result = pass.result;
+        debug_assert!(result.after.records <= result.before.records, "compaction added records");
         self.replace_segments(segment_count, cleaned);
         self.checkpointed.first_dirty = Some(first_dirty);
         Ok(result)
@@ -166,7 +166,8 @@ impl Log {
         groups
     }
 
-    /// Replaces the first `segment_count` segments with cleaned ones. The old files are renamed and deleted after a delay.
+    /// Replaces the first `segment_count` segments with cleaned ones. The old files are renamed and deleted after a
+    /// delay.
     fn replace_segments(&mut self, segment_count: usize, cleaned: Vector<Arc<Segment>>) {
         let rest = self.segments.split_off(segment_count);
         let base_offsets: SortedSet<i64> = cleaned.iter().map(|segment| segment.base_offset()).collect();

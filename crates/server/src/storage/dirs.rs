@@ -103,8 +103,8 @@ impl Disk {
         self.dirs.moves.iter()
     }
 
-    /// Copies about `max_bytes` more bytes of a moving log. Returns the number of bytes copied, or `None` if the copy has
-    /// caught up.
+    /// Copies about `max_bytes` more bytes of a moving log. Returns the number of bytes copied, or `None` if the copy
+    /// has caught up.
     pub fn advance_move(&mut self, partition: &TopicPartition, max_bytes: usize) -> Option<usize> {
         let dir_move = *self.dirs.moves.get(partition)?;
         let log = self.log(partition)?;

@@ -199,8 +199,8 @@ mod tests {
     fn a_lookup_finds_the_closest_earlier_entry() {
         let mut index = OffsetIndex::default();
         assert_eq!(index.lookup(9), None);
-        for (offset, position) in [(3, 388), (5, 728), (7, 1068)].iter() {
-            index.append(*offset, *position);
+        for (offset, position) in [(3, 388), (5, 728), (7, 1068)] {
+            index.append(offset, position);
         }
         let found = |offset| index.lookup(offset).map(|entry| entry.position);
         assert_eq!(

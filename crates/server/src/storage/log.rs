@@ -325,7 +325,7 @@ impl Log {
         }
         let mut joined = BytesMut::with_capacity(size + others.iter().map(|part| part.len()).sum::<usize>());
         joined.extend_from_slice(&first.bytes[..size]);
-        for part in others.iter() {
+        for part in others {
             joined.extend_from_slice(part);
         }
         Some(joined.freeze())
@@ -393,6 +393,21 @@ impl Log {
         None
     }
 
+    /// Checks the log's offsets against each other and against its segments, epochs, and producer state. They only
+    /// have to agree after an append, a truncation, or recovery: a power loss leaves them inconsistent.
+    pub(super) fn debug_assert_consistent(&self) {
+        let (start, end) = (self.log_start_offset, self.log_end_offset);
+        debug_assert!((start..=end).contains(&self.high_watermark), "the high watermark is outside the log");
+        debug_assert!(self.recovery_point <= end, "the recovery point is past the log end offset");
+        debug_assert!(self.segments[0].base_offset() <= start, "the log starts before its first segment");
+        debug_assert!(self.active_segment().next_offset() <= end, "the active segment ends past the log end offset");
+        debug_assert!(
+            self.epochs.entries().last().is_none_or(|latest| latest.start_offset <= end),
+            "a leader epoch starts past the log end offset"
+        );
+        debug_assert!(self.producers.end_offset() == end, "the producer state doesn't end at the log end offset");
+    }
+
     pub(super) fn active_segment(&self) -> &Segment {
         self.segments.back().expect("a log should have an active segment")
     }
@@ -401,6 +416,7 @@ impl Log {
         Arc::make_mut(self.segments.back_mut().expect("a log should have an active segment"))
     }
 }
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -229,7 +229,7 @@ impl Producers {
             entry.transaction_start.is_some() || now_ms - entry.last_timestamp_ms < expiration_ms
         };
         let expired: Vec<i64> = self.iter().filter(|(_, entry)| !is_active(entry)).map(|(id, _)| id).collect();
-        for id in expired.iter() {
+        for id in &expired {
             self.entries.remove(id);
         }
     }

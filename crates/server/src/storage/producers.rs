@@ -170,7 +170,8 @@ pub struct Verification {
 }
 
 impl Verification {
-    /// Returns `true` if a transaction can start at sequence number `first_sequence`, given the producer's state in the log.
+    /// Returns `true` if a transaction can start at sequence number `first_sequence`, given the producer's state in the
+    /// log.
     pub fn admits(&self, first_sequence: i32, entry: Option<&ProducerEntry>) -> bool {
         let must_be_zero = self.epoch_bump && entry.is_none_or(|known| known.batches.is_empty());
         first_sequence <= self.lowest_sequence && (first_sequence == 0 || !must_be_zero)

@@ -58,6 +58,7 @@ impl Log {
         self.rebuild_producers(end, had_clean_shutdown);
         self.high_watermark = self.high_watermark.clamp(self.log_start_offset, end);
         self.last_flushed = self.clock;
+        self.debug_assert_consistent();
         LogRecovery { log_end_offset: end, high_watermark: self.high_watermark, ..recovery }
     }
 

@@ -215,6 +215,8 @@ impl Segment {
 
     /// Adds a batch and indexes it. Appends, recovery, and the cleaner all use this.
     pub(super) fn add_batch(&mut self, header: &BatchHeader, bytes: Bytes, config: &LogConfig) {
+        debug_assert!(header.last_offset() >= self.next_offset(), "a segment's offsets must increase");
+        debug_assert!(self.size == self.batches.last().map_or(0, StoredBatch::end), "a segment's file has a gap");
         let last_relative_offset = self.relative_offset(header.last_offset());
         if header.max_timestamp_ms > self.max_timestamp.timestamp_ms {
             self.max_timestamp =
@@ -357,9 +359,9 @@ impl Segment {
         self.bytes_since_index_entry = 0;
     }
 
-    /// Rereads the file, validating and reindexing each batch. `on_batch` gets each batch and returns the transaction that
-    /// it aborted, if any. Truncates the file at the first batch that's incomplete or fails its checksum, and returns
-    /// the number of bytes removed.
+    /// Rereads the file, validating and reindexing each batch. `on_batch` gets each batch and returns the transaction
+    /// that it aborted, if any. Truncates the file at the first batch that's incomplete or fails its checksum, and
+    /// returns the number of bytes removed.
     pub(super) fn recover(
         &mut self,
         config: &LogConfig,

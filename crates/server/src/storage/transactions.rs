@@ -52,7 +52,7 @@ impl Index<AbortedTransaction> {
         self.truncate(self.partition_point(|entry| entry.last_offset < offset));
     }
 
-    /// Adds the aborted transactions that overlap `from..upto` to `found`. Returns `true` if later segments can be
+    /// Adds the aborted transactions that overlap `from..end` to `found`. Returns `true` if later segments can be
     /// skipped.
     fn collect_aborted(&self, from: i64, end: i64, found: &mut Vec<AbortedTransaction>) -> bool {
         for entry in self.entries().iter() {
@@ -88,6 +88,10 @@ impl Transactions {
 
     /// Records the first batch of a transaction.
     pub(super) fn begin(&mut self, first_offset: i64, producer_id: i64) {
+        debug_assert!(
+            self.undecided.iter().all(|(_, producer)| *producer != producer_id),
+            "a producer has two open transactions"
+        );
         let index = self.undecided.partition_point(|(first, _)| *first < first_offset);
         self.undecided.insert(index, (first_offset, producer_id));
     }
@@ -100,6 +104,7 @@ impl Transactions {
         high_watermark: i64,
     ) -> Option<AbortedTransaction> {
         let CompletedTransaction { first_offset, last_offset, aborted } = completed;
+        debug_assert!(self.undecided.contains(&(first_offset, producer_id)), "a marker ends an unknown transaction");
         self.undecided.retain(|(_, producer)| *producer != producer_id);
         self.decided.retain(|(_, marker)| *marker >= high_watermark);
         self.decided.push((first_offset, last_offset));
@@ -143,7 +148,7 @@ impl Log {
         }
     }
 
-    /// Returns the aborted transactions that overlap `from..upto`, in marker order.
+    /// Returns the aborted transactions that overlap `from..end`, in marker order.
     pub(super) fn aborted_between(&self, from: i64, end: i64) -> Vec<AbortedTransaction> {
         let mut found = Vec::new();
         let mut indexes = self.segments.iter().skip(self.segment_index(from)).filter_map(|s| s.transaction_index());
@@ -151,8 +156,8 @@ impl Log {
         found
     }
 
-    /// Returns an offset past the end of a read of `size` bytes from `offset`. `segment_index` is the index of the segment that
-    /// contains `offset`.
+    /// Returns an offset past the end of a read of `size` bytes from `offset`, which is in the segment at
+    /// `segment_index`.
     fn fetch_upper_bound_offset(&self, mut segment_index: usize, offset: i64, size: usize) -> i64 {
         let mut end = self.segments[segment_index].position_of(offset) + size;
         while end > self.segments[segment_index].size() && segment_index + 1 < self.segments.len() {

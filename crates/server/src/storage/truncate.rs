@@ -72,6 +72,7 @@ impl Log {
         self.rebuild_producers(offset, false);
         self.high_watermark = self.high_watermark.clamp(self.log_start_offset, offset);
         self.checkpoint_recovery_point();
+        self.debug_assert_consistent();
         true
     }
 

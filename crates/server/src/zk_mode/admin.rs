@@ -368,24 +368,24 @@ fn set_topic_error(response: &mut ResponseKind, topic: &str, api_error: &ApiErro
     let is_topic = |name: &TopicName| ***name == *topic;
     match response {
         ResponseKind::CreateTopics(body) => {
-            body.topics.iter_mut().filter(|result| is_topic(&result.name)).for_each(|result| {
+            for result in body.topics.iter_mut().filter(|result| is_topic(&result.name)) {
                 result.error_code = error;
                 result.error_message = message.clone();
                 result.configs = Some(Vec::new());
                 result.topic_id = Uuid::nil();
                 result.num_partitions = -1;
                 result.replication_factor = -1;
-            })
+            }
         }
         ResponseKind::CreatePartitions(body) => {
-            body.results.iter_mut().filter(|result| is_topic(&result.name)).for_each(|result| {
+            for result in body.results.iter_mut().filter(|result| is_topic(&result.name)) {
                 result.error_code = error;
                 result.error_message = message.clone();
-            })
+            }
         }
         ResponseKind::DeleteTopics(body) => {
-            for it in body.responses.iter_mut().filter(|it| it.name.as_ref().is_some_and(is_topic)) {
-                it.error_code = error;
+            for result in body.responses.iter_mut().filter(|result| result.name.as_ref().is_some_and(is_topic)) {
+                result.error_code = error;
             }
         }
         _ => {}

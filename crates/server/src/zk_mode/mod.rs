@@ -149,7 +149,9 @@ impl KafkaServer {
                 (None, Input::Received(_, Message::Control(request))) => {
                     self.handle_control_request(conn, request, turn)
                 }
-                (None, input) => drop(self.with_broker(turn, |broker, serving| broker.handle(input, serving))),
+                (None, input) => {
+                    self.with_broker(turn, |broker, serving| broker.handle(input, serving));
+                }
             },
         }
         self.run_pending_work(turn)

@@ -15,7 +15,8 @@ use crate::wire::zookeeper::{CreateMode, Op, ZkError, ZkOpResult};
 /// The ZooKeeper call that the broker is waiting for.
 #[derive(Clone, Debug)]
 pub(super) enum Step {
-    /// Creates the last znode in `left`. The others follow, and then the cluster ID unless `has_cluster_id` is set.
+    /// Creates the last znode in `remaining`. The others follow, and then the cluster ID unless `has_cluster_id` is
+    /// set.
     Create {
         remaining: Vec<(String, Option<String>)>,
         has_cluster_id: bool,
@@ -68,7 +69,9 @@ impl KafkaServer {
             Step::Create { mut remaining, has_cluster_id } => {
                 match call.path().rsplit_once('/').filter(|_| call.error() == Some(ZkError::NoNode)) {
                     Some((parent, _)) => remaining.push((parent.to_owned(), None)),
-                    None => drop(remaining.pop()),
+                    None => {
+                        remaining.pop();
+                    }
                 }
                 self.create_next_path(remaining, has_cluster_id, turn.ctx);
             }

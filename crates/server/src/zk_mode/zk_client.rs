@@ -1,8 +1,8 @@
 //! A broker's calls to ZooKeeper (Kafka's `KafkaZkClient`).
 //!
-//! Kafka's threads send a batch of operations and block until they all complete. Here, each batch carries a [`Continuation`]
-//! that says where to resume. An operation that loses its connection is retried indefinitely, so a broker without
-//! ZooKeeper waits instead of failing.
+//! Kafka's threads send a batch of operations and block until they all complete. Here, each batch carries a
+//! [`Continuation`] that says where to resume. An operation that loses its connection is retried indefinitely, so a
+//! broker without ZooKeeper waits instead of failing.
 
 use super::{admin, configs, controller, election, registration};
 use crate::base::{ConnId, Endpoint, SimDuration, SimTime, SortedMap};

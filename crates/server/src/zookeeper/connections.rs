@@ -235,8 +235,12 @@ impl Connection {
                 };
                 match missed {
                     Some(kind) => self.notify(conn, WatchEvent { kind, path }, ctx),
-                    None if awaited == NodeChildrenChanged => drop(self.child_watches.insert(path)),
-                    None => drop(self.data_watches.insert(path)),
+                    None if awaited == NodeChildrenChanged => {
+                        self.child_watches.insert(path);
+                    }
+                    None => {
+                        self.data_watches.insert(path);
+                    }
                 }
             }
         }

@@ -155,7 +155,10 @@ impl Leader {
                 follower.is_ready = true;
                 follower.counts_toward_quorum = history.is_some();
             }
-            Peer::Ack(zxid) => (follower.is_ready, follower.acked_zxid) = (true, *zxid),
+            Peer::Ack(zxid) => {
+                follower.is_ready = true;
+                follower.acked_zxid = *zxid;
+            }
             Peer::Pong(sessions) => self.touch_sessions(sessions, ctx.now()),
             request => {
                 let server = follower.id;
@@ -234,7 +237,10 @@ impl Leader {
                     replica.accepted_epoch = follower_epochs.fold(replica.accepted_epoch, i64::max) + 1;
                     self.phase = Phase::ProposingEpoch;
                 }
-                Phase::ProposingEpoch => (replica.current_epoch, self.phase) = (replica.accepted_epoch, Phase::Syncing),
+                Phase::ProposingEpoch => {
+                    replica.current_epoch = replica.accepted_epoch;
+                    self.phase = Phase::Syncing;
+                }
                 Phase::Syncing => self.start_serving(replica, ctx),
                 Phase::Serving => {}
             }

@@ -65,7 +65,7 @@ impl Replica {
             if is_leader {
                 ctx.fact(Fact::ZooKeeper(transaction_fact(&transaction, &reply, &events)));
             }
-            for event in events.iter() {
+            for event in &events {
                 self.clients.trigger_watches(event, ctx);
             }
             self.clients.handle_applied_transaction(&transaction, reply, &self.tree, ctx);

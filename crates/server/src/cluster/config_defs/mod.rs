@@ -149,7 +149,7 @@ pub fn find<T>(table: &'static [T], name: &str, name_of: impl Fn(&T) -> &'static
 }
 
 impl ConfigKey {
-    /// Returns `true` if a topic with the overrides in `overrides` lists this config. One that is newer than Kafka 4.1 is only
+    /// Returns `true` if a topic with these `overrides` lists this config. One that is newer than Kafka 4.1 is only
     /// listed when it's set.
     pub fn is_listed(&self, overrides: &super::ConfigMap) -> bool {
         !self.name.starts_with("internal.") && (!self.name.starts_with("errors.") || overrides.contains_key(self.name))

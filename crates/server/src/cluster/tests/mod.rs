@@ -112,7 +112,7 @@ impl Cluster {
         let mut summaries = Vec::new();
         for _ in 0..seconds {
             self.now += SECOND;
-            for id in alive.iter() {
+            for id in alive {
                 self.heartbeat(*id, false, false);
             }
             loop {
@@ -210,7 +210,7 @@ impl Cluster {
                 let mut out = self.controller.topics().by_id(r.topic_id).unwrap().name.to_string();
                 let lists = [("isr", &r.isr), ("elr", &r.eligible_leader_replicas), ("last", &r.last_known_elr)];
                 for (name, list) in lists {
-                    for list in list.iter() {
+                    if let Some(list) = list {
                         out += &format!(" {name}{list:?}");
                     }
                 }

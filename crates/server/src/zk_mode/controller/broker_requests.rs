@@ -56,7 +56,7 @@ impl KafkaController {
     /// which is harmless.
     pub(super) fn broadcast_state(&mut self, partitions: &[TopicPartition], ctx: &mut Ctx<'_>) {
         let brokers = self.live_brokers();
-        for broker in brokers.iter() {
+        for broker in &brokers {
             self.send_leader_and_isr(*broker, partitions, |_| false, ctx);
         }
         self.send_update_metadata(&brokers, partitions, ctx);

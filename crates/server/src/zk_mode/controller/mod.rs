@@ -2,8 +2,8 @@
 //!
 //! It runs one task at a time, and a task that is waiting for ZooKeeper blocks all the others. Tasks come from watches
 //! (`watches`), requests (`requests`), and a timer. A partition change is always written to ZooKeeper (`partitions`)
-//! before it's sent to the brokers (`broker_requests`). A new controller starts empty and reads everything, so this guarantees
-//! that it sees every change that any broker was told about.
+//! before it's sent to the brokers (`broker_requests`). A new controller starts empty and reads everything, so this
+//! guarantees that it sees every change that any broker was told about.
 
 mod broker_requests;
 mod deletion;
@@ -266,7 +266,9 @@ impl KafkaController {
             PendingZkCall::Watches | PendingZkCall::Writes => {}
             PendingZkCall::Read(read) => self.handle_read_result(read, results, io),
             PendingZkCall::Changes(changes) => self.handle_changes_written(&changes, io.ctx),
-            PendingZkCall::TopicRemoval(topic) => drop(self.topics_being_deleted.remove(&topic)),
+            PendingZkCall::TopicRemoval(topic) => {
+                self.topics_being_deleted.remove(&topic);
+            }
             PendingZkCall::ReadProducerIdBlock => self.allocate_producer_ids(&results[0], io),
             PendingZkCall::WriteProducerIdBlock(first) => self.respond_with_producer_ids(first, &results[0]),
         }
@@ -281,7 +283,7 @@ impl KafkaController {
         for topic in self.image.topics().iter() {
             ctx.fact(Fact::TopicCreated { topic: topic.name.clone(), id: topic.id });
         }
-        for tp in partitions.iter() {
+        for tp in &partitions {
             ctx.fact(self.partition(tp).changed_fact(tp.clone()));
         }
         for topic in self.topics_being_deleted.keys() {

@@ -153,7 +153,7 @@ impl KafkaController {
         if !new.is_empty() {
             log!(ctx, Info, KAFKA_CONTROLLER, "New broker startup callback for {}", new);
         }
-        for broker in new.iter() {
+        for broker in &new {
             ctx.fact(Fact::ZkMode(ZkModeFact::BrokerJoined { broker: *broker }));
         }
         self.send_update_metadata(&existing, &[], ctx);

@@ -209,7 +209,7 @@ fn diverging_logs_are_truncated() {
     let kept = lab.replica(old).log().end_offset();
     // Only the observer can reach the old leader, so it also gets the records that will be truncated.
     let voters: Vec<i32> = lab.ids().into_iter().filter(|id| *id != old && *id < 100).collect();
-    for voter in voters.iter() {
+    for voter in &voters {
         lab.cut(old, *voter);
     }
     for n in 0..5 {

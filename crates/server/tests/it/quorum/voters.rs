@@ -23,7 +23,7 @@ fn an_observer_becomes_a_voter() {
     // A majority is now three of four, so two aren't enough.
     let leader = lab.leader().unwrap();
     let others: Vec<i32> = [1, 2, 3].into_iter().filter(|id| *id != leader).collect();
-    for id in others.iter() {
+    for id in &others {
         lab.crash(*id);
     }
     let committed = lab.committed_end_offset();

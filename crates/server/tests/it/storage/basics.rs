@@ -1,6 +1,6 @@
 //! Tests segment rolling, follower appends, producer state, and simulation snapshots.
 
-use crate::storage::{Batch, disk, log, log_mut, tp};
+use crate::storage::{Batch, base_offsets, disk, log, log_mut, tp};
 use bytes::{Bytes, BytesMut};
 use std::sync::Arc;
 use terrarium_base::{SimTime, TopicPartition};
@@ -12,10 +12,6 @@ fn plain_batch(timestamp_ms: i64) -> Batch {
     Batch { timestamps: vec![timestamp_ms], value_size: 20, ..Batch::default() }
 }
 
-fn base_offsets(log: &Log) -> Vec<i64> {
-    log.segments().map(Segment::base_offset).collect()
-}
-
 fn log_with(config: LogConfig) -> Log {
     Log::with_config(Arc::new(config), SimTime::ZERO)
 }
@@ -23,8 +19,8 @@ fn log_with(config: LogConfig) -> Log {
 #[test]
 fn a_segment_rolls_by_record_time_or_when_an_index_is_full() {
     let mut by_time = log_with(LogConfig { segment_ms: 1_000, ..LogConfig::default() });
-    for at in [0, 900, 1_000, 1_001, 500, 2_002].iter() {
-        plain_batch(*at).append_to(&mut by_time, 0);
+    for at in [0, 900, 1_000, 1_001, 500, 2_002] {
+        plain_batch(at).append_to(&mut by_time, 0);
     }
     assert_eq!(base_offsets(&by_time), [0, 3, 5], "more than segment.ms, counted from the segment's first batch");
     let batch_size = plain_batch(0).bytes().len();
@@ -60,8 +56,8 @@ fn a_segment_rolls_when_offsets_are_too_far_apart() {
 fn a_follower_appends_the_leaders_bytes_unchanged() {
     let mut leader = log_with(LogConfig::default());
     let mut follower = leader.clone();
-    for (at, epoch) in [(0, 0), (1, 0), (2, 5)].iter() {
-        plain_batch(*at).append_to(&mut leader, *epoch);
+    for (at, epoch) in [(0, 0), (1, 0), (2, 5)] {
+        plain_batch(at).append_to(&mut leader, epoch);
     }
     let no_limit = ReadLimit { upto_offset: 3, max_bytes: 1 << 20, at_least_one: true };
     let bytes = leader.read(0, no_limit).unwrap();

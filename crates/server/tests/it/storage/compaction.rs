@@ -65,8 +65,12 @@ fn latest_values(records: &[(i64, Record)]) -> SortedMap<String, String> {
     for (_, record) in records {
         let key = text(record.key.as_ref().expect("every record has a key"));
         match &record.value {
-            Some(value) => drop(latest.insert(key, text(value))),
-            None => drop(latest.remove(&key)),
+            Some(value) => {
+                latest.insert(key, text(value));
+            }
+            None => {
+                latest.remove(&key);
+            }
         }
     }
     latest
@@ -114,7 +118,9 @@ fn run_random_sequence(seed: u64) {
                     assert_eq!(keys.len(), distinct.len(), "seed {seed}, step {step}: each key appears once");
                 }
             }
-            10 => drop(log_mut(&mut disk).roll(0)),
+            10 => {
+                log_mut(&mut disk).roll(0);
+            }
             _ => {
                 let state_of = |log: &Log| {
                     let batches = log.batches_from(0).map(|batch| (batch.base_offset, batch.crc)).collect::<Vec<_>>();
@@ -142,7 +148,9 @@ fn run_random_sequence(seed: u64) {
 
 #[test]
 fn a_compacted_log_keeps_the_latest_record_for_each_key() {
-    (0..15).for_each(run_random_sequence);
+    for seed in 0..15 {
+        run_random_sequence(seed);
+    }
 }
 
 #[test]

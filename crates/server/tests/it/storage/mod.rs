@@ -13,7 +13,7 @@ use bytes::{Bytes, BytesMut};
 use std::sync::Arc;
 use terrarium_base::{SimTime, TopicPartition};
 use terrarium_protocol::wire::records::{self, Record};
-use terrarium_server::storage::{AppendInfo, Disk, Log, LogConfig, ProducerEntry};
+use terrarium_server::storage::{AppendInfo, Disk, Log, LogConfig, ProducerEntry, Segment};
 
 fn tp() -> TopicPartition {
     TopicPartition::new("t", 0)
@@ -32,6 +32,10 @@ fn log(disk: &Disk) -> &Log {
 
 fn log_mut(disk: &mut Disk) -> &mut Log {
     disk.log_mut(&tp()).expect("the disk has the log")
+}
+
+fn base_offsets(log: &Log) -> Vec<i64> {
+    log.segments().map(Segment::base_offset).collect()
 }
 
 /// Returns the virtual time at `n` seconds.

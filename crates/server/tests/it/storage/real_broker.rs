@@ -6,7 +6,7 @@
 //!    cleanly.
 //! 2. A log loses the last 50 bytes of its file. It's then written to and closed cleanly twice.
 
-use crate::storage::{Batch, at_second, disk, log, log_mut};
+use crate::storage::{Batch, at_second, base_offsets, disk, log, log_mut};
 use terrarium_server::storage::{Checkpoint, Disk, LogConfig, SurvivingBytes};
 
 const START_MS: i64 = 1_795_254_531_947;
@@ -33,10 +33,6 @@ fn disk_with_records() -> Disk {
     disk
 }
 
-fn base_offsets(disk: &Disk) -> Vec<i64> {
-    log(disk).segments().map(|segment| segment.base_offset()).collect()
-}
-
 /// Returns the offsets and positions in a segment's offset index.
 fn offset_entries(disk: &Disk, segment: usize) -> Vec<(i64, u32)> {
     let segment = log(disk).segments().nth(segment).expect("the segment should exist");
@@ -61,7 +57,7 @@ fn snapshots(disk: &Disk) -> Vec<(i64, usize)> {
 fn index_entries_match_a_real_broker() {
     let disk = disk_with_records();
     // Our batches are exactly 200 ms apart, so the time-based roll (after more than 6 s) happens one batch later.
-    assert_eq!(base_offsets(&disk), [0, 33]);
+    assert_eq!(base_offsets(log(&disk)), [0, 33]);
     let first = log(&disk).segments().next().unwrap();
     assert_eq!((first.size(), first.batches().get(0).unwrap().bytes.len()), (388 + 30 * 170, 388));
     let expected: Vec<(i64, u32)> = (0..15).map(|n| (3 + 2 * n, 388 + 340 * n as u32)).collect();
@@ -121,7 +117,7 @@ fn a_clean_shutdown_flushes_everything() {
     assert_eq!(disk.clean_shutdown(), None);
     disk.shut_down(149);
     assert_eq!(disk.clean_shutdown(), Some(149));
-    assert_eq!(base_offsets(&disk), [0, 33, 50], "the records are 6 s newer than the segment's first");
+    assert_eq!(base_offsets(log(&disk)), [0, 33, 50], "the records are 6 s newer than the segment's first");
     assert_eq!((offset_entries(&disk, 2), time_entries(&disk, 2)), (vec![], vec![(52, 38_000)]));
     assert_eq!(snapshots(&disk), [(33, 56), (50, 56), (53, 102)]);
     assert_eq!(log(&disk).epochs().checkpoint(), "0\n2\n0 0\n2 50\n");

@@ -1,9 +1,9 @@
 //! Tests which old segments are deleted, when, and which files remain.
 
-use crate::storage::{Batch, at_second, disk, log, log_mut, tp};
+use crate::storage::{Batch, at_second, base_offsets, disk, log, log_mut, tp};
 use terrarium_base::SimDuration;
 use terrarium_protocol::machine::SegmentDeletion;
-use terrarium_server::storage::{Disk, Log, LogConfig, Segment, SegmentsDeleted};
+use terrarium_server::storage::{Disk, LogConfig, SegmentsDeleted};
 
 /// Builds a log in which each segment has two committed single-record batches, one second apart.
 fn filled_disk(config: LogConfig, records: i64) -> Disk {
@@ -15,10 +15,6 @@ fn filled_disk(config: LogConfig, records: i64) -> Disk {
     let end = log(&disk).log_end_offset();
     log_mut(&mut disk).set_high_watermark(end);
     disk
-}
-
-fn base_offsets(log: &Log) -> Vec<i64> {
-    log.segments().map(Segment::base_offset).collect()
 }
 
 fn file_names(disk: &Disk, seconds: u64) -> Vec<String> {
