@@ -93,9 +93,12 @@ pub fn newest_committed(log: &Log, end_offset: i64) -> Vec<(i64, u64)> {
                 entries.push((xxh3_64(key), offset, record.value.map(|_| record_hash(&record))));
             }
         });
-        match header.is_transactional() {
-            true => undecided.entry(header.producer_id).or_default().extend(entries),
-            false => entries.into_iter().for_each(|(key, offset, hash)| keep_if_newer(key, offset, hash)),
+        if header.is_transactional() {
+            undecided.entry(header.producer_id).or_default().extend(entries);
+        } else {
+            for (key, offset, hash) in entries {
+                keep_if_newer(key, offset, hash);
+            }
         }
     }
     let mut kept: Vec<RecordFingerprint> =

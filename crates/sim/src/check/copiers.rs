@@ -149,7 +149,7 @@ impl CopierCheck {
             // Old records may have been deleted before they were counted.
             is_complete &= log.log_start_offset() <= *marker_end;
             let (count, end) = last_transaction(log, transaction.producer, *marker_end);
-            found = found + count;
+            found += count;
             *marker_end = end;
         }
         let may_be_partial = self

@@ -47,7 +47,9 @@ impl FencingCheck {
                 );
                 violations.report(Guarantee::FencedSilent, message);
             }
-            _ => drop(producers.insert(id, (epoch, offset))),
+            _ => {
+                producers.insert(id, (epoch, offset));
+            }
         }
     }
 }

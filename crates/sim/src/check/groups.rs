@@ -7,7 +7,7 @@
 
 use super::evidence::Evidence;
 use super::violations::{Guarantee, Violations};
-use crate::base::{HostId, OrdMap, OrdSet, Sort, TopicPartition, member_name};
+use crate::base::{HostId, OrdMap, OrdSet, Sort, TopicPartition, format, member_name};
 use crate::machine::{Fact, LogStartMove, PositionFrom, SegmentDeletion};
 use crate::storage::Log;
 use std::collections::VecDeque;
@@ -67,7 +67,7 @@ struct ReprocessedSpan {
     span: Span,
     /// The member that processed them before.
     previous_member: Arc<str>,
-    /// The member that reprocessed them. `began` is where it started reading.
+    /// The member that reprocessed them. `start_offset` is where it started reading.
     member: Arc<str>,
     start_offset: i64,
 }
@@ -202,7 +202,10 @@ impl PartitionProgress {
         let reason = match from {
             PositionFrom::Committed if self.is_set_externally => "the offset was set from outside the group",
             // The group made this commit itself but never got the response.
-            PositionFrom::Committed => return self.committed = offset,
+            PositionFrom::Committed => {
+                self.committed = offset;
+                return;
+            }
             // If the position was deleted, no consumer could have read the skipped records.
             PositionFrom::Policy => deleted
                 .filter(|(deleted_to, _)| *deleted_to > reached)
@@ -219,7 +222,7 @@ impl PartitionProgress {
     /// Describes the records that were never processed, with one sentence per cause.
     fn describe_unprocessed(&self, tp: &TopicPartition) -> Vec<String> {
         let (mut reported, mut lines) = (0, Vec::new());
-        let records = |count| if count == 1 { "1 record".into() } else { format!("{count} records") };
+        let records = |count: u64| format::count(count as i64, "record");
         for SkippedSpan { span, member, reason } in &self.skipped {
             let count = self.committed_unprocessed_in(*span);
             if count > 0 {
@@ -329,7 +332,9 @@ impl Groups {
                 self.group_mut(group).on_member_joined(*epoch);
                 self.group_mut(group).check_assignment((group, member), *epoch, owned, violations);
             }
-            Fact::ShareAssigned { group, .. } => _ = self.members.insert(host, (group.clone(), SHARE_MEMBER.into())),
+            Fact::ShareAssigned { group, .. } => {
+                self.members.insert(host, (group.clone(), SHARE_MEMBER.into()));
+            }
             Fact::PartitionsAssigned { group, member, generation, owned, .. } => {
                 self.group_mut(group).check_assignment((group, member), *generation, owned, violations);
             }
@@ -495,7 +500,8 @@ impl Groups {
         self.groups.iter().fold((0, 0), |sums, (name, it)| (sums.0 + it.duplicates, sums.1 + self.unprocessed(name)))
     }
 
-    /// Records that a group subscribes to a topic. Returns `false` if that's already known, or if the group doesn't count.
+    /// Records that a group subscribes to a topic. Returns `false` if that's already known, or if the group doesn't
+    /// count.
     pub(super) fn subscribe(&mut self, group: &Arc<str>, topic: &Arc<str>) -> bool {
         !is_temporary(group) && self.group_mut(group).topics.insert(topic.clone())
     }

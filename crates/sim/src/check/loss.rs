@@ -1,8 +1,8 @@
 //! Tracks acknowledged records that have disappeared, and why.
 //!
-//! A record is *missing* when the partition's leader doesn't have it. It can still come back, because a replica that has it
-//! may be elected next. It is *lost* once no log has it, or once every log that has it conflicts with what the leader has
-//! committed since. Even then, an unclean election can bring it back, and it stops counting as lost.
+//! A record is *missing* when the partition's leader doesn't have it. It can still come back, because a replica that
+//! has it may be elected next. It is *lost* once no log has it, or once every log that has it conflicts with what the
+//! leader has committed since. Even then, an unclean election can bring it back, and it stops counting as lost.
 //! In a partition that a real producer has written to, a missing record is lost as soon as there is a leader.
 //!
 //! [`Loss`] is the only source of counts and causes. Anything that reports a loss must read them from there.

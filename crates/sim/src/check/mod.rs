@@ -1,4 +1,4 @@
-//! Continuously checks Kafka's guarantees, which the code calls laws.
+//! Continuously checks Kafka's guarantees. The script language calls them laws.
 //!
 //! A check reads the logs and the trace's facts as they happen. It must never change anything, or depend on how brokers
 //! and clients work. The checks are part of the world's state, so every snapshot includes them. A violated guarantee
@@ -32,8 +32,8 @@
 //!
 //! Kafka can be configured to lose records. Such a loss still violates `acked-lost`, and the violation names the
 //! setting that allowed it ([`Allowance`]). A loss that nothing allowed is reported separately
-//! ([`Guarantees::unexplained_loss`]). Losing committed records only violates `committed-stable` if no unclean election or
-//! power loss explains it.
+//! ([`Guarantees::unexplained_loss`]). Losing committed records only violates `committed-stable` if no unclean election
+//! or power loss explains it.
 //!
 //! Records removed by compaction aren't lost. Replicas may differ below the offset up to which one of them was cleaned,
 //! and only `newest-kept` applies there.

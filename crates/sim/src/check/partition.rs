@@ -141,9 +141,11 @@ impl PartitionCheck {
         self.scan_leader_log(ctx);
     }
 
-    /// Works out why the controller elected a broker outside the ISR and the ELR, in the order that it tries its options.
+    /// Works out why the controller elected a broker outside the ISR and the ELR, in the order that it tries its
+    /// options.
     fn unclean_cause(&self, leader: i32, ctx: &CheckContext<'_>) -> Allowance {
-        // When the last ELR member registers after a crash, a single change removes it and elects the last known leader.
+        // When the last ELR member registers after a crash, a single change removes it and elects the last known
+        // leader.
         let has_no_elr = match self.metadata.elr[..] {
             [] => true,
             [last] => ctx.evidence.is_starting(last),
@@ -451,7 +453,9 @@ impl PartitionCheck {
                 }
             }
             // The leader's log will be scanned when it takes over.
-            None => drop(self.acked.insert((batch.base, crc), batch)),
+            None => {
+                self.acked.insert((batch.base, crc), batch);
+            }
             Some(_) => {
                 self.mark_missing(batch, false);
                 self.resolve_missing(ctx);
@@ -529,7 +533,8 @@ impl PartitionCheck {
         self.missing.insert(key, MissingRecords { span, was_committed });
     }
 
-    /// Returns each producer's acknowledged records that the leader doesn't have, although they don't count as lost yet.
+    /// Returns each producer's acknowledged records that the leader doesn't have, although they don't count as lost
+    /// yet.
     pub(super) fn stranded(&self) -> impl Iterator<Item = (HostId, u32)> {
         self.missing
             .iter()
@@ -552,7 +557,8 @@ impl PartitionCheck {
         let logs: Vec<&Log> = ctx.evidence.logs(ctx.tp);
         let logs: Vec<&Log> = logs.into_iter().filter(|log| log.topic_id() == Some(self.topic_id)).collect();
         let leader_log = self.active_leader().and_then(|leader| ctx.log(leader, self.topic_id));
-        // A log that conflicts with committed records gets truncated from that point, so nothing later in it is safe either.
+        // A log that conflicts with committed records gets truncated from that point, so nothing later in it is safe
+        // either.
         let logs: Vec<&Log> =
             logs.into_iter().filter(|log| leader_log.is_none_or(|it| !conflicts_with_leader(log, it))).collect();
         for (_, MissingRecords { mut span, was_committed }) in std::mem::take(&mut self.missing) {

@@ -91,7 +91,9 @@ impl SendOrderCheck {
                         violations.report(Guarantee::OrderPerKey, message);
                     }
                     Some((last, _)) if last > sequence => {}
-                    _ => drop(history.producers.insert(*id, (sequence, offset))),
+                    _ => {
+                        history.producers.insert(*id, (sequence, offset));
+                    }
                 }
             }
             _ => {}

@@ -152,7 +152,9 @@ impl TransactionCheck {
                     );
                     violations.report(Guarantee::TransactionsWhole, message);
                 }
-                _ => drop(self.outcomes.insert(producer_id, outcome)),
+                _ => {
+                    self.outcomes.insert(producer_id, outcome);
+                }
             }
         }
     }

@@ -50,7 +50,8 @@ pub const STREAMS_GUARANTEE: &str = "counted-once";
 /// The prefix of the guarantees that are shown only when there is a share group.
 pub const SHARE_GUARANTEE_PREFIX: &str = "share-";
 
-/// The ID and title of every guarantee, in the same order as `Law`. Each title must match its card in `terms.txt`.
+/// The ID and title of every guarantee, in the same order as `Guarantee`. Each title must match its card in
+/// `terms.txt`.
 pub const GUARANTEES: [(&str, &str); GUARANTEE_COUNT] = [
     (LOSS_GUARANTEE, "No acknowledged record lost"),
     ("committed-stable", "Committed records never change"),
@@ -120,7 +121,7 @@ impl Violations {
         self.breaches[guarantee as usize].get_or_insert_with(|| Box::new(Breach { event: self.event, what: message }));
     }
 
-    /// Records that `counts` lost acknowledged records. Returns the index of the loss that they were added to.
+    /// Counts the acknowledged records in `counts` as lost. Returns the index of the loss that they were added to.
     pub(super) fn record_loss(&mut self, counts: &AckedCounts, loss: Loss) -> usize {
         self.adjust_loss_counts(&loss.partition.topic, counts, |sum, records| sum + records);
         if loss.causes.is_empty() {

@@ -23,7 +23,7 @@ pub(super) struct Span {
     pub(super) base: i64,
     /// The offset of the last record.
     pub(super) last: i64,
-    /// The sum of each batch's `mark`.
+    /// The sum of each batch's `batch_hash`.
     pub(super) digest: u64,
     /// The lowest leader epoch in the span.
     pub(super) epoch: i32,
@@ -146,8 +146,8 @@ impl CommittedWindow {
         self.spans.len() >= MAX_SPANS.max(self.len_after_shrink + self.len_after_shrink / 4)
     }
 
-    /// Drops the spans that every replica has deleted, and merges old ones. Below `cleaned_offset`, where compaction has run,
-    /// any spans can be merged.
+    /// Drops the spans that every replica has deleted, and merges old ones. Below `cleaned_offset`, where compaction
+    /// has run, any spans can be merged.
     pub(super) fn shrink(
         &mut self,
         tp: &TopicPartition,

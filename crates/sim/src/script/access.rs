@@ -1,4 +1,4 @@
-//! Tells the commands that an operator could run on a real cluster from those that only a simulator has.
+//! Separates the commands that an operator could run on a real cluster from those that only a simulator has.
 
 use super::ast::{Fault, Line, Node, Statement};
 use super::shell::{Part, Pipeline, ScriptCommand};
@@ -17,23 +17,31 @@ pub enum Access {
     SimulatorOnly,
 }
 
-/// The arguments that make a tool change the cluster.
-const MUTATING_ARGS: [&str; 15] = [
-    "--alter",
-    "--cancel",
+/// The arguments that make a tool change the cluster's configuration.
+pub(crate) const CONFIG_CHANGING_ARGS: [&str; 11] = [
     "--create",
+    "--alter",
     "--delete",
+    "--execute",
+    "--add",
+    "--remove",
+    "upgrade",
+    "downgrade",
+    "disable",
+    "add-controller",
+    "remove-controller",
+];
+
+/// The arguments that make a tool change anything else in the cluster.
+const STATE_CHANGING_ARGS: [&str; 8] = [
+    "--cancel",
     "--delete-offsets",
     "--election-type",
-    "--execute",
     "--verify",
     "--offset-json-file",
     "abort",
     "forceTerminateTransaction",
     "unregister",
-    "add-controller",
-    "remove-controller",
-    "--add",
 ];
 
 pub fn access(statement: &Statement) -> Access {
@@ -75,8 +83,10 @@ fn changes_only_config(restart: &Restart) -> bool {
 fn tool_access(tool: &Invocation) -> Access {
     let has_flag = |flag: &str| tool.args.iter().any(|arg| arg.split('=').next() == Some(flag));
     let joins_group = tool.tool.ends_with("consumer") && has_flag("--group");
-    let is_mutating = joins_group || tool.tool.contains("producer") || MUTATING_ARGS.into_iter().any(has_flag);
-    if is_mutating && !has_flag("--help") { Access::Changes } else { Access::Reads }
+    let has_mutating_arg = CONFIG_CHANGING_ARGS.into_iter().chain(STATE_CHANGING_ARGS).any(has_flag);
+    let is_mutating = joins_group || tool.tool.contains("producer") || has_mutating_arg;
+    let is_dry_run = tool.tool == "kafka-features" && has_flag("--dry-run");
+    if is_mutating && !is_dry_run && !has_flag("--help") { Access::Changes } else { Access::Reads }
 }
 
 fn shell_access(line: &[Pipeline]) -> Access {
@@ -97,4 +107,24 @@ fn shell_access(line: &[Pipeline]) -> Access {
         }
     };
     line.iter().flat_map(|pipeline| &pipeline.parts).map(part_access).max().unwrap_or(Access::Reads)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn removing_acls_and_updating_features_are_changes() {
+        for (line, expected) in [
+            ("kafka-acls.sh --list", Access::Reads),
+            ("kafka-acls.sh --remove --topic orders --force", Access::Changes),
+            ("kafka-features.sh describe", Access::Reads),
+            ("kafka-features.sh upgrade --feature share.version=1", Access::Changes),
+            ("kafka-features.sh upgrade --feature share.version=1 --dry-run", Access::Reads),
+            ("kafka-features.sh downgrade --feature share.version=0", Access::Changes),
+            ("kafka-features.sh disable --feature share.version", Access::Changes),
+        ] {
+            assert_eq!(access(&Line::parse(line).expect(line).kind), expected, "{line}");
+        }
+    }
 }

@@ -261,34 +261,34 @@ impl Fault {
     /// # Errors
     /// Fails if a host doesn't exist.
     pub(super) fn resolve(&self, world: &World) -> Result<crate::sim::Fault, Error> {
-        use crate::sim::Fault as InWorld;
+        use crate::sim::Fault as WorldFault;
         Ok(match self {
-            Self::Crash(node) => InWorld::Crash(node.host(world)?),
-            Self::Pause(node) => InWorld::Pause(node.host(world)?),
-            Self::Resume(node) => InWorld::Resume(node.host(world)?),
+            Self::Crash(node) => WorldFault::Crash(node.host(world)?),
+            Self::Pause(node) => WorldFault::Pause(node.host(world)?),
+            Self::Resume(node) => WorldFault::Resume(node.host(world)?),
             Self::Cut { from, to, one_way } => {
-                InWorld::Cut { from: from.host(world)?, to: to.host(world)?, one_way: *one_way }
+                WorldFault::Cut { from: from.host(world)?, to: to.host(world)?, one_way: *one_way }
             }
-            Self::Heal(None) => InWorld::Heal(None),
-            Self::Heal(Some((a, b))) => InWorld::Heal(Some((a.host(world)?, b.host(world)?))),
+            Self::Heal(None) => WorldFault::Heal(None),
+            Self::Heal(Some((a, b))) => WorldFault::Heal(Some((a.host(world)?, b.host(world)?))),
             Self::SlowLink { from, to, latency } => {
-                InWorld::SlowLink { from: from.host(world)?, to: to.host(world)?, latency: *latency }
+                WorldFault::SlowLink { from: from.host(world)?, to: to.host(world)?, latency: *latency }
             }
             Self::LimitLink { from, to, limits } => {
-                InWorld::LimitLink { from: from.host(world)?, to: to.host(world)?, limits: *limits }
+                WorldFault::LimitLink { from: from.host(world)?, to: to.host(world)?, limits: *limits }
             }
-            Self::Reset(a, b) => InWorld::Reset(a.host(world)?, b.host(world)?),
-            Self::Delay(message, delay) => InWorld::Delay(*message, *delay),
-            Self::Skew(node, micros) => InWorld::Skew(node.host(world)?, *micros),
-            Self::PowerLoss(node) => InWorld::PowerLoss(node.host(world)?),
-            Self::Stop(node) => InWorld::Stop(node.host(world)?),
-            Self::Start(node) => InWorld::Start(node.host(world)?),
-            Self::StartAll => InWorld::StartAll,
-            Self::Restart(node) => InWorld::Restart(node.host(world)?),
-            Self::Drop(message) => InWorld::Drop(*message),
-            Self::SlowDisk(node, factor) => InWorld::SlowDisk(node.host(world)?, *factor),
-            Self::Disk(node, path, fault) => InWorld::Disk(node.host(world)?, path.clone(), *fault),
-            Self::SlowCpu(node, factor) => InWorld::SlowCpu(node.host(world)?, *factor),
+            Self::Reset(a, b) => WorldFault::Reset(a.host(world)?, b.host(world)?),
+            Self::Delay(message, delay) => WorldFault::Delay(*message, *delay),
+            Self::Skew(node, micros) => WorldFault::Skew(node.host(world)?, *micros),
+            Self::PowerLoss(node) => WorldFault::PowerLoss(node.host(world)?),
+            Self::Stop(node) => WorldFault::Stop(node.host(world)?),
+            Self::Start(node) => WorldFault::Start(node.host(world)?),
+            Self::StartAll => WorldFault::StartAll,
+            Self::Restart(node) => WorldFault::Restart(node.host(world)?),
+            Self::Drop(message) => WorldFault::Drop(*message),
+            Self::SlowDisk(node, factor) => WorldFault::SlowDisk(node.host(world)?, *factor),
+            Self::Disk(node, path, fault) => WorldFault::Disk(node.host(world)?, path.clone(), *fault),
+            Self::SlowCpu(node, factor) => WorldFault::SlowCpu(node.host(world)?, *factor),
         })
     }
 }

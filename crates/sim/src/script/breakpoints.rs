@@ -94,8 +94,7 @@ impl Breakpoint {
                 (!exists).then(|| format!("No topic or partition named {name} exists yet."))
             }
             BreakTrigger::GroupRebalances(Some(name)) => {
-                let exists = world.group(name).is_some() || world.consumers().any(|(_, c)| c.group() == Some(name));
-                (!exists).then(|| format!("No group named {name} exists yet."))
+                (!world.group_exists(name)).then(|| format!("No group named {name} exists yet."))
             }
             BreakTrigger::True(_) if self.is_true(world) => {
                 Some("It's already true, so it must become false before it can trigger.".into())

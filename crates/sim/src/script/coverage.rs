@@ -1,8 +1,8 @@
-//! Says what the functions and guarantees can't see, so that a missing measurement is never reported as a zero.
+//! Describes what the functions and guarantees can't see, so that a missing measurement is never reported as a zero.
 
 use super::expression::{Expression, Query};
-use crate::base::TopicPartition;
 use crate::base::reports::Measure;
+use crate::base::{TopicPartition, format};
 use crate::sim::World;
 
 /// The guarantees that depend on what a consumer passes to its application.
@@ -98,8 +98,7 @@ fn acks_zero_note(world: &World, producer_or_topic: Option<&str>) -> Option<Stri
     });
     let records = match sent.map(|(_, count)| count).sum::<u64>() {
         0 => return None,
-        1 => "1 record".into(),
-        count => format!("{count} records"),
+        count => format::count(count as i64, "record"),
     };
     Some(format!("Losses aren't counted for {records} sent with acks=0, which Kafka never acknowledges."))
 }

@@ -165,8 +165,8 @@ impl<'a> Cursor<'a> {
         }
     }
 
-    /// Reads a word, up to whitespace or a character in `delimiters`. Also returns the position of the first shell expansion
-    /// in it.
+    /// Reads a word, up to whitespace or a character in `delimiters`. Also returns the position of the first shell
+    /// expansion in it.
     fn scan_word(&mut self, delimiters: &str) -> Option<(Word, Option<Position>)> {
         self.skip_whitespace();
         let (at, start) = (self.peek_char()?.at, self.next);
@@ -295,7 +295,7 @@ impl<'a> Cursor<'a> {
         taken
     }
 
-    /// Consumes `symbol`, or fails. `context` follows the sign in the error.
+    /// Consumes `symbol`, or fails. `context` follows the symbol in the error.
     pub(super) fn expect_symbol(&mut self, symbol: &str, context: &str) -> Result<(), Error> {
         if self.take_symbol(symbol) {
             return Ok(());

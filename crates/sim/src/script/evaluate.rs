@@ -9,7 +9,7 @@ use super::extended::ExtendedQuery;
 use super::real_clients;
 use super::shares::ShareQuery;
 use crate::base::reports::{NEVER, Unit};
-use crate::base::{HostId, SimDuration, SimTime, Sort, TopicPartition, natural_order};
+use crate::base::{HostId, SimDuration, SimTime, Sort, TopicPartition, format, natural_order};
 use crate::sim::REGISTRY;
 use crate::sim::{GroupInfo, Permission, World, real_client_host};
 use crate::storage::Log;
@@ -657,7 +657,7 @@ fn no_such_partition(world: &World, tp: &TopicPartition) -> String {
     let topics: Vec<_> = world
         .topics()
         .iter()
-        .map(|t| format!("{} ({} partition{})", t.name, t.partitions, if t.partitions == 1 { "" } else { "s" }))
+        .map(|topic| format!("{} ({})", topic.name, format::count(i64::from(topic.partitions), "partition")))
         .collect();
     match topics.is_empty() {
         true => format!("there is no partition {tp} (no topics exist)"),

@@ -295,6 +295,11 @@ impl Value {
 }
 
 impl Query {
+    /// Returns whether it's a call to `lost`.
+    pub(crate) fn is_loss(&self) -> bool {
+        matches!(self, Self::Lost(_) | Self::LostIn(_))
+    }
+
     /// Returns the query's result type.
     pub fn kind(&self) -> Kind {
         match self {

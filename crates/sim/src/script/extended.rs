@@ -1,6 +1,7 @@
 //! Expression functions that have no variant in `Query`.
 //!
-//! `Query` is a released enum, so it can't grow. The payload of `Query::Streams` isn't exported, so new functions go here.
+//! `Query` is a released enum, so it can't grow. The payload of `Query::Streams` isn't exported, so new functions go
+//! here.
 
 use super::expression::Kind;
 use super::streams::StreamsQuery;

@@ -12,7 +12,8 @@ const fn function(name: &'static str, takes: &'static str, about: &'static str) 
     Function { name, takes, about }
 }
 
-/// The core functions. The length is part of the public API, so this list can't grow. `tp` is a partition such as `orders-0`.
+/// The core functions. The length is part of the public API, so this list can't grow. `tp` is a partition such as
+/// `orders-0`.
 pub const FUNCTIONS: [Function; 72] = [
     function("leader", "tp", "the broker ID of the partition's leader"),
     function("isr", "tp", "the brokers in the partition's in-sync replica set (ISR)"),

@@ -9,16 +9,15 @@
 //! | `source` | Joins lines, removes comments, and tracks each character's position |
 //! | `cursor` | Scans shell words and expression tokens |
 //! | `grammar` | Parses words into statements |
-//! | `unsimulated` | Reports features that aren't implemented yet |
+//! | `unsimulated` | Reports features that aren't simulated |
 //! | `pasted` | Handles lines pasted from tutorials |
 //! | `shell` | Parses `\|`, `;`, `&&`, `<`, and `>` around tools |
 //! | `docker` | Parses commands such as `docker stop` |
 //! | `shell_utilities` | Implements shell utilities such as `grep` and `echo` |
-//! | `files` | Stores the files that those programs read and write |
 //! | `tools` | Passes Kafka's command-line tools to [`crate::tools`] |
 //! | `functions` | Lists the functions that expressions can call |
 //! | `evaluate` | Evaluates expressions |
-//! | `coverage` | Says what can't be measured, such as a real consumer's work |
+//! | `coverage` | Reports what can't be measured, such as a real consumer's work |
 //! | `breakpoints` | Defines breakpoints and detects hits |
 //! | `runner` | Runs a script and its simulation, one turn at a time |
 
@@ -52,6 +51,7 @@ mod zookeeper;
 
 use crate::base::syntax::{error, pasted, source};
 pub use crate::tools::ToolOutput;
+pub(crate) use access::CONFIG_CHANGING_ARGS;
 pub use access::{Access, access};
 pub use ast::{ExplicitSettings, Fault, Line, LocatedNode, Node, Pattern, Roll, Script, Statement};
 pub use breakpoints::{BREAKPOINTS, BreakCommand, Breakpoint, Breakpoints, Hit};
@@ -61,7 +61,7 @@ pub use error::{Error, Position};
 pub use evaluate::Evaluated;
 pub use expression::{Comparison, Expression, ExpressionKind, Kind, Operator, Query, Value};
 pub use functions::{FUNCTIONS, Function, all_functions};
-pub(crate) use grammar::MAX_ACCURATE_WORK;
+pub(crate) use grammar::{DEFAULT_RUN_UNTIL_TIMEOUT, MAX_ACCURATE_WORK};
 pub use output::{CommandResult, Origin, Output, Summary};
 pub use runner::{NodeChoice, ReadOffsets, Reply, Runner, Turn};
 pub use shares::ShareQuery;

@@ -19,8 +19,9 @@ impl Override {
             (Self::Producer(target, changes), Command::Producer { name, topic, config, workload })
                 if target == name =>
             {
-                (*config, *workload) = (changes.config(config)?, changes.workload(workload.as_ref())?);
-                for new in changes.topic.iter() {
+                *config = changes.config(config)?;
+                *workload = changes.workload(workload.as_ref())?;
+                if let Some(new) = &changes.topic {
                     topic.clone_from(new);
                 }
             }

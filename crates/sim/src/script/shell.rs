@@ -86,12 +86,20 @@ pub(super) enum ScriptCommand {
     Metrics,
     /// `scale group billing 6`.
     ScaleGroup(String, usize),
-    /// `rollback group billing`: `group`, `consumer`, or `producer`, and the name.
-    RollBack(String, String),
+    /// `rollback group billing`.
+    RollBack(RollbackTarget, String),
     /// `restart --force c1`.
     ForceRestart(String),
     /// `drop next Produce --response`.
     RequestFault(Box<RequestFault>),
+}
+
+/// What the name in a `rollback` command refers to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum RollbackTarget {
+    Producer,
+    Consumer,
+    Group,
 }
 
 impl ScriptCommand {

@@ -1,7 +1,7 @@
 //! Runs a session within bounds. These aren't methods because `Session` is released, and they're internal.
 //!
-//! The runner limits the world's memory. The trace and the snapshots keep more alive, and are up to their owner: a caller
-//! that runs for an unknown time has to take the trace as it goes.
+//! The runner limits the world's memory. The trace and the snapshots keep more alive, and are up to their owner: a
+//! caller that runs for an unknown time has to take the trace as it goes.
 
 use super::save::Save;
 use super::{LoadError, Loading, Session, SessionLoader, SnapshotLadder};
@@ -157,7 +157,9 @@ pub fn load(save: &[u8]) -> Result<Session, LoadError> {
     loop {
         match loader.poll(1)? {
             Loading::Ready(session) => return Ok(*session),
-            Loading::Fraction(_) if has_large_trace(loader.session()) => drop(loader.take_trace()),
+            Loading::Fraction(_) if has_large_trace(loader.session()) => {
+                loader.take_trace();
+            }
             Loading::Fraction(_) => {}
         }
     }

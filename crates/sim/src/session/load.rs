@@ -305,7 +305,9 @@ impl SessionLoader {
                 self.script_stop = ScriptStop::Confirmed
             }
             None if !self.has_diverged => self.script_stop = ScriptStop::Unconfirmed,
-            _ => drop(session.resume_script()),
+            _ => {
+                session.resume_script();
+            }
         }
     }
 
@@ -360,7 +362,9 @@ impl SessionLoader {
             },
         };
         match (input.apply(session), saved_conn) {
-            (Ok(Some(new_conn)), Some(old_conn)) => drop(self.conns.insert(old_conn, new_conn)),
+            (Ok(Some(new_conn)), Some(old_conn)) => {
+                self.conns.insert(old_conn, new_conn);
+            }
             (Ok(_), _) => {}
             (Err(_), _) => self.mark_inapplicable(session),
         }

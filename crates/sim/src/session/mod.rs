@@ -275,7 +275,7 @@ impl Session {
     /// `run 10s` and `run until …` advance time immediately. Every other command is recorded in the log. A Kafka tool
     /// finishes later, and its output then appears in [`Session::outputs`] with the command's origin.
     ///
-    /// If the session is following another one ([`Session::open_link`]), it diverges here.
+    /// If the session is following another one ([`Session::follow`]), it diverges here.
     ///
     /// # Errors
     /// Fails if the command is invalid or rejected. The simulation is left unchanged. Also fails once the simulation

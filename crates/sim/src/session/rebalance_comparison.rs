@@ -43,14 +43,15 @@ pub struct Observation {
 }
 
 impl Observation {
-    /// Forms the trial's group under the rebalance protocol `protocol`, and makes the trial's change.
+    /// Forms the trial's group under `protocol`, and makes the trial's change.
     pub fn of_trial(trial: &Trial, protocol: Rebalancing) -> Self {
         Self::start(&trial.script(protocol), TRIAL_GROUP, &trial.line(protocol), trial.seed, OBSERVATION_TIME)
             .expect("the script is valid")
     }
 
-    /// Like `of_trial`, but copies one of the groups in `world`: its consumers with their topics, timeouts, and processing
-    /// times, and the producers that write to those topics. Returns `None` if the group has no simulated consumers.
+    /// Like `of_trial`, but copies one of the groups in `world`: its consumers with their topics, timeouts, and
+    /// processing times, and the producers that write to those topics. Returns `None` if the group has no simulated
+    /// consumers.
     pub fn of_group(world: &World, group: &str, change: MemberChange, protocol: Rebalancing) -> Option<Self> {
         let members: Vec<_> = world.group_consumers(group).map(|(_, consumer)| consumer).collect();
         let first = members.first()?;

@@ -68,9 +68,9 @@ impl ResponseTracker {
         self.failed.iter()
     }
 
-    /// Returns the time of the first request whose errors differ from the original run's (`original`). If the save didn't
-    /// record them, falls back to the first request after `diverged_at` that refers to a member or fetch session from the
-    /// original history.
+    /// Returns the time of the first request whose errors differ from the `original` run's. If the save didn't
+    /// record them, falls back to the first request after `diverged_at` that refers to a member or fetch session from
+    /// the original history.
     pub(super) fn first_divergence(
         &self,
         original: Option<&[ErroredResponse]>,

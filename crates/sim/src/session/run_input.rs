@@ -48,7 +48,7 @@ impl TypedCommand {
     fn replay(self, session: &mut Session) {
         let line = match Line::parse(&self.line) {
             Ok(line) if !matches!(line.kind, Statement::Run(_) | Statement::RunUntil { .. }) => line,
-            Ok(_) => return self.reject("`run` is no command of a log", session),
+            Ok(_) => return self.reject("cannot replay `run`: a session's log never contains it", session),
             Err(error) => return self.reject(&error.message, session),
         };
         let runner_before = self.refused.is_some().then(|| session.runner.clone());

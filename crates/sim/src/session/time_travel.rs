@@ -68,21 +68,21 @@ impl<T: Clone> SnapshotLadder<T> {
 }
 
 impl Session {
-    /// Makes this session, which must be an earlier snapshot of `full_run`, replay the later inputs of `full_run` as time
-    /// advances.
+    /// Makes this session, which must be an earlier snapshot of `full_run`, replay the later inputs of `full_run` as
+    /// time advances.
     pub fn follow(&mut self, full_run: &Self) {
         let log = full_run.log.iter().skip(self.log.len()).cloned();
         let external = full_run.outside().skip(self.external_input_count()).cloned();
         self.pending_inputs = merge_inputs(self.log.len(), log, external).into();
         self.programs.recorded_until = full_run.world().steps();
-        // Reuse the nodes that `full_run` selected. If they came from a loaded save, re-evaluating could select different
-        // ones.
+        // Reuse the nodes that `full_run` selected. If they came from a loaded save, re-evaluating could select
+        // different ones.
         let commands = full_run.log.len() as u32;
         let choice = full_run.runner.chosen().iter().filter(|choice| choice.typed.is_none_or(|index| index < commands));
         self.runner.choose_again(choice.cloned());
     }
 
-    /// Like [`Session::open_link`], but stops just before the command at index `command`.
+    /// Like [`Session::follow`], but stops just before the command at index `command`.
     pub fn follow_until(&mut self, full_run: &Self, command: usize) {
         let log = full_run.log.iter().take(command).cloned().collect();
         // External input after that command belongs to the history the command started.

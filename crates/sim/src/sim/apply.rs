@@ -19,7 +19,8 @@ impl World {
     /// Applies a command now. `line` is its script form, for the trace.
     ///
     /// # Errors
-    /// Fails if the command can't be applied, in which case nothing has changed.
+    /// Fails if the command can't be applied. Most failures leave the world unchanged. But if a producer or consumer
+    /// rejects a call, the command is already in the trace, and may have updated the guarantee checks and the markers.
     pub fn apply(&mut self, line: &str, command: &Command) -> Result<Applied, CommandError> {
         let command = self.addressed(command)?;
         let applied = self.apply_command(line, &command);

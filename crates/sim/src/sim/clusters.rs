@@ -150,8 +150,12 @@ impl World {
     /// Puts a host on a cluster's side of the link.
     pub(super) fn assign_to_cluster(&mut self, host: HostId, cluster: Cluster) {
         match cluster {
-            Cluster::First => drop(self.second_cluster_hosts.remove(&host)),
-            Cluster::Second => drop(self.second_cluster_hosts.insert(host)),
+            Cluster::First => {
+                self.second_cluster_hosts.remove(&host);
+            }
+            Cluster::Second => {
+                self.second_cluster_hosts.insert(host);
+            }
         }
     }
 

@@ -147,7 +147,7 @@ pub enum Applied {
     Tool(HostId),
 }
 
-/// Why a command was rejected. The world is unchanged.
+/// Why a command was rejected. See [`super::World::apply`] for what it may have changed anyway.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommandError(pub String);
 

@@ -36,6 +36,13 @@ pub struct Instance {
     pub earlier_versions: usize,
 }
 
+/// The commands that change a group's size.
+pub(crate) struct ScalingPlan {
+    pub(crate) is_shrinking: bool,
+    /// Each consumer's name, and the command that stops or starts it.
+    pub(crate) commands: Vec<(String, String)>,
+}
+
 /// Returns the producers and consumers, oldest first. Tools and copiers aren't included.
 pub fn instances(world: &World) -> impl Iterator<Item = Instance> {
     world.hosts().filter_map(|(id, host)| {
@@ -158,8 +165,8 @@ impl World {
         Ok(())
     }
 
-    /// Returns the commands that bring a group to `size` consumers, each after the name of its consumer.
-    pub(crate) fn scaling_commands(&self, group: &str, size: usize) -> Result<Vec<(String, String)>, String> {
+    /// Returns the commands that bring a group to `size` consumers.
+    pub(crate) fn scaling_plan(&self, group: &str, size: usize) -> Result<ScalingPlan, String> {
         let template = group_instances(self, group)?.remove(0);
         let members = instances(self).filter(|it| it.group == template.group);
         let (stopped, active): (Vec<_>, Vec<_>) = members.partition(|it| it.is_stopped);
@@ -170,7 +177,8 @@ impl World {
         let base_name = template.name.trim_end_matches(|c: char| c.is_ascii_digit());
         let names = (2..).map(|n| format!("{base_name}{n}")).filter(|name| self.check_new_client(name).is_ok());
         let cloned = names.map(|name| (name.clone(), format!("clone consumer {} {name}", template.name)));
-        Ok(closed.chain(restarted.chain(cloned).take(size.saturating_sub(active.len()))).collect())
+        let commands = closed.chain(restarted.chain(cloned).take(size.saturating_sub(active.len()))).collect();
+        Ok(ScalingPlan { is_shrinking: active.len() > size, commands })
     }
 
     /// Marks a consumer that has already exited as stopped. Returns `false` if it's running.

@@ -73,7 +73,8 @@ impl Unreachable {
         }
     }
 
-    /// The `reason` of a `Fact::Unreachable`. It's part of the trace hash, so it must not change; reword [`Self::reason`] instead.
+    /// The `reason` of a `Fact::Unreachable`. It's part of the trace hash, so it must not change; reword
+    /// [`Self::reason`] instead.
     pub(super) fn trace_reason(self, to: &Endpoint) -> String {
         let Endpoint { host, port } = to;
         match self {

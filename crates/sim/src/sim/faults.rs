@@ -83,6 +83,17 @@ pub struct LinkLimits {
     pub loss_per_million: Option<u32>,
 }
 
+impl LinkLimits {
+    /// Fills in the unset limits from `fallback`.
+    pub(super) fn or(self, fallback: Self) -> Self {
+        Self {
+            latency: self.latency.or(fallback.latency),
+            bandwidth_bytes_per_s: self.bandwidth_bytes_per_s.or(fallback.bandwidth_bytes_per_s),
+            loss_per_million: self.loss_per_million.or(fallback.loss_per_million),
+        }
+    }
+}
+
 /// TCP's minimum retransmission timeout (`TCP_RTO_MIN` on Linux).
 pub(super) const RETRANSMISSION_TIMEOUT: SimDuration = SimDuration::from_millis(200);
 
@@ -168,10 +179,8 @@ impl World {
             }
             Fault::LimitLink { from, to, limits } => {
                 for (from, to) in [(from, to), (to, from)] {
-                    let link = &mut self.link_mut(from, to).limits;
-                    link.latency = limits.latency.or(link.latency);
-                    link.bandwidth_bytes_per_s = limits.bandwidth_bytes_per_s.or(link.bandwidth_bytes_per_s);
-                    link.loss_per_million = limits.loss_per_million.or(link.loss_per_million);
+                    let link = self.link_mut(from, to);
+                    link.limits = limits.or(link.limits);
                 }
             }
             Fault::Reset(a, b) => self.reset_connections(a, b, cause),
@@ -331,7 +340,9 @@ impl World {
         }
         match end_kind {
             // The kernel survives and closes the process's connections.
-            End::Crash => drop(self.exit(id, Some(cause))),
+            End::Crash => {
+                self.exit(id, Some(cause));
+            }
             End::PowerLoss => self.power_off(id, cause),
         }
         self.host_mut(id).alarm = None;
@@ -377,7 +388,7 @@ impl World {
         });
     }
 
-    /// Restarts a process. A node recovers from what's on its disk.
+    /// Starts a process that is down. A node recovers from what's on its disk.
     pub(super) fn start(&mut self, id: HostId, cause: EventId) {
         let now = self.now();
         let host = self.host_mut(id);

@@ -94,6 +94,11 @@ impl World {
         }
     }
 
+    /// Returns whether a coordinator has the group, or a consumer is configured to join it.
+    pub(crate) fn group_exists(&self, group: &str) -> bool {
+        self.group(group).is_some() || self.consumers().any(|(_, consumer)| consumer.group() == Some(group))
+    }
+
     /// Like `group`, but without the members. `run until` calls this after every event, and listing a large group's
     /// members is slow.
     pub fn group_without_members(&self, group: &str) -> Option<GroupInfo> {
@@ -116,12 +121,11 @@ impl World {
             (None, None) => self.share_group(group)?,
         };
         if let prefix @ Some(_) = self.prefix(cluster) {
-            let qualify_target = |target: &mut (i32, Vec<TopicPartition>)| {
-                for tp in target.1.iter_mut() {
+            for (_, partitions) in info.members.iter_mut().filter_map(|member| member.target.as_mut()) {
+                for tp in partitions {
                     tp.topic = qualified(prefix, &tp.topic);
                 }
-            };
-            info.members.iter_mut().filter_map(|member| member.target.as_mut()).for_each(qualify_target);
+            }
             let assigned = info.members.iter_mut().flat_map(|member| &mut member.assigned);
             for tp in assigned.chain(info.committed.iter_mut().map(|(tp, _)| tp)) {
                 tp.topic = qualified(prefix, &tp.topic);

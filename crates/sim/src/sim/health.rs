@@ -1,4 +1,4 @@
-//! Says whether records are flowing right now and, if they aren't, what blocks them.
+//! Reports whether records are flowing right now and, if they aren't, what blocks them.
 //!
 //! Only `settle` and experiments ask, once per simulated second, so other runs don't pay for it.
 

@@ -415,8 +415,12 @@ impl History {
             for partition in 0..topic.partitions {
                 let tp = TopicPartition::new(topic.name.clone(), partition);
                 match self.read_partition(world, &tp) {
-                    Some(values) => drop(values_by_key.insert(self.key(&tp), values)),
-                    None => drop(unreadable.insert(self.key(&tp))),
+                    Some(values) => {
+                        values_by_key.insert(self.key(&tp), values);
+                    }
+                    None => {
+                        unreadable.insert(self.key(&tp));
+                    }
                 }
             }
         }
@@ -453,7 +457,8 @@ impl History {
 
 /// Counts the acknowledged records that were stored after a batch that their producer sent later.
 pub fn reordered_records(history: &History) -> u64 {
-    // For each producer and partition: of the batches acknowledged so far, when the newest was first sent, and its offset.
+    // For each producer and partition: of the batches acknowledged so far, when the newest was first sent, and its
+    // offset.
     let mut newest: SortedMap<(i64, &str), (usize, i64)> = SortedMap::new();
     let mut reordered = 0;
     for op in &history.ops {

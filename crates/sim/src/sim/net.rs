@@ -202,8 +202,8 @@ impl Connection {
         lane.last_arrival
     }
 
-    /// Delays the message that was just sent toward `side` if any of its packets are lost, and returns its arrival time.
-    /// Lost packets are resent after a timeout that doubles with each attempt.
+    /// Delays the message that was just sent toward `side` if any of its packets are lost, and returns its arrival
+    /// time. Lost packets are resent after a timeout that doubles with each attempt.
     pub(super) fn retransmit(&mut self, side: Side, size: usize, loss_per_million: u32) -> SimTime {
         let lane = self.lane_to_mut(side);
         let (mut packets, mut timeout) = (size.div_ceil(PACKET_BYTES).max(1), RETRANSMISSION_TIMEOUT);

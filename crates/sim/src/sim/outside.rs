@@ -94,8 +94,8 @@ impl World {
         connected.expect("the context returned a connection")
     }
 
-    /// Sends a frame, without its length prefix, on an external connection. On a connection to an HTTP server, the frame
-    /// is one complete request.
+    /// Sends a frame, without its length prefix, on an external connection. On a connection to an HTTP server, the
+    /// frame is one complete request.
     pub fn external_send(&mut self, conn: ConnId, frame: Bytes) {
         let Some(host) = self.outside else { return };
         let server = self.connections.get(conn).and_then(|connection| connection.server);

@@ -68,7 +68,8 @@ pub struct ControllerInfo {
     pub high_watermark: Option<i64>,
     /// Whether it's the active controller.
     pub is_active: bool,
-    /// When it will time out if it doesn't hear from a leader. See [`crate::quorum::Replica::patience`].
+    /// When it will time out if it doesn't hear from a leader. See
+    /// [`crate::quorum::Replica::leader_timeout_deadline`].
     pub patience: Option<SimTime>,
 }
 

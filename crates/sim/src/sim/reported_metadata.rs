@@ -52,7 +52,9 @@ impl ReportedZnodes {
             Fact::TopicCreated { topic, id } if self.topics.get(topic).is_some_and(|(known, _)| known == id) => {
                 return true;
             }
-            Fact::TopicCreated { topic, id } => drop(self.topics.insert(topic.clone(), (*id, OrdMap::new()))),
+            Fact::TopicCreated { topic, id } => {
+                self.topics.insert(topic.clone(), (*id, OrdMap::new()));
+            }
             Fact::TopicDeleted { topic } => return self.topics.remove(topic).is_none(),
             Fact::PartitionChanged { partition, partition_epoch, .. } => {
                 let Some((_, epochs)) = self.topics.get_mut(&partition.topic) else { return true };

@@ -100,7 +100,10 @@ impl ShareProgress {
             ShareRecordEvent::Archived { cause } => {
                 (false, matches!(cause, ArchiveCause::Rejected | ArchiveCause::DeliveryLimit), true)
             }
-            ShareRecordEvent::Delivered { .. } => return self.is_observed = true,
+            ShareRecordEvent::Delivered { .. } => {
+                self.is_observed = true;
+                return;
+            }
             _ => return,
         };
         self.accepted.set(span, accepted);
@@ -176,7 +179,7 @@ impl World {
 
     /// Returns each share group and partition, with its start offset and progress.
     pub(super) fn share_positions(&self) -> impl Iterator<Item = (&Arc<str>, &TopicPartition, i64, &ShareProgress)> {
-        let long_lived = self.shares.iter().filter(|((group, _), _)| !group.ends_with(CONSOLE_GROUP));
+        let long_lived = self.shares.iter().filter(move |((group, _), _)| self.split_name(group).1 != CONSOLE_GROUP);
         long_lived.filter_map(|((group, tp), progress)| Some((group, tp, progress.start_offset?, &**progress)))
     }
 
@@ -186,8 +189,8 @@ impl World {
         for (host, server) in self.servers().filter(|(host, _)| self.is_running(*host)) {
             let prefix = self.prefix(self.cluster_of(host));
             for mut info in server.broker().map(Broker::share_partitions).unwrap_or_default() {
-                (info.group, info.partition.topic) =
-                    (qualified(prefix, &info.group), qualified(prefix, &info.partition.topic));
+                info.group = qualified(prefix, &info.group);
+                info.partition.topic = qualified(prefix, &info.partition.topic);
                 // A deposed leader may not know yet.
                 if self.partition(&info.partition).is_some_and(|it| it.leader == Some(server.id())) {
                     partitions.push(info);
@@ -230,5 +233,22 @@ impl World {
             members: info.members,
             committed: self.share_progress(group).into_iter().filter_map(start).collect(),
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::sim::ClusterSpec;
+
+    #[test]
+    fn only_the_console_group_is_left_out_of_the_positions() {
+        let mut world = World::new(ClusterSpec::new(3), 1);
+        for group in [CONSOLE_GROUP, "my-console-share-consumer"] {
+            let progress = ShareProgress { start_offset: Some(0), ..ShareProgress::default() };
+            world.shares.insert((Arc::from(group), TopicPartition::new("orders", 0)), Arc::new(progress));
+        }
+        let groups: Vec<String> = world.share_positions().map(|(group, ..)| group.to_string()).collect();
+        assert_eq!(groups, ["my-console-share-consumer"]);
     }
 }

@@ -1,5 +1,5 @@
-//! A broker's slow disk. It serves one request at a time: a write from a producer or a leader, or a read for a follower.
-//! Everything else continues, including heartbeats, so the broker keeps its leaderships.
+//! A broker's slow disk. It serves one request at a time: a write from a producer or a leader, or a read for a
+//! follower. Everything else continues, including heartbeats, so the broker keeps its leaderships.
 
 use super::TraceKind;
 use super::net::{LaneItem, Side};
@@ -36,7 +36,8 @@ impl DiskQueue {
     }
 }
 
-/// Returns how many partitions have records in a message, and the size of those records. The metadata log doesn't count.
+/// Returns how many partitions have records in a message, and the size of those records. The metadata log doesn't
+/// count.
 pub(super) fn records_in(message: &Message) -> (u64, u64) {
     let add = |(partitions, bytes): (u64, u64), records: &Option<bytes::Bytes>| match records {
         Some(records) if !records.is_empty() => (partitions + 1, bytes + records.len() as u64),

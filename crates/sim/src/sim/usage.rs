@@ -18,7 +18,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 pub const MEGABYTE: u64 = 1_000_000;
 
-/// The limit for a world without a `limit memory` line. It only decides where a run is cut off, never what happens in it.
+/// The limit for a world without a `limit memory` line. It only decides where a run is cut off, never what happens in
+/// it.
 ///
 /// WebAssembly has 4 GiB of address space, and a run can take a third more than its estimate.
 static DEFAULT_MEMORY_LIMIT: AtomicU64 = AtomicU64::new(if usize::BITS == 32 { 3_000 * MEGABYTE } else { u64::MAX });
@@ -64,7 +65,8 @@ pub(crate) struct Usage {
     pub(crate) moved_bytes: u64,
     /// The bytes of the commands' output, which is never freed.
     output_bytes: u64,
-    /// The memory that real clients' writes may take, on top of a script's own limit. The machine's limit includes them.
+    /// The memory that real clients' writes may take, on top of a script's own limit. The machine's limit includes
+    /// them.
     external_allowance: u64,
     /// The work at the latest estimate.
     estimated_at: u64,

@@ -56,39 +56,39 @@ const ABOUT: &str = "This tool helps to manage acls on kafka.";
 
 /// The operations that each resource type supports, in the order that Kafka prints them.
 const SUPPORTED_OPERATIONS: [(AclResource, &[AclOperation]); 6] = {
-    use AclOperation as O;
+    use AclOperation as Operation;
     [
         (
             AclResource::Topic,
             &[
-                O::AlterConfigs,
-                O::DescribeConfigs,
-                O::Delete,
-                O::Write,
-                O::Describe,
-                O::All,
-                O::Create,
-                O::Read,
-                O::Alter,
+                Operation::AlterConfigs,
+                Operation::DescribeConfigs,
+                Operation::Delete,
+                Operation::Write,
+                Operation::Describe,
+                Operation::All,
+                Operation::Create,
+                Operation::Read,
+                Operation::Alter,
             ],
         ),
-        (AclResource::Group, &[O::AlterConfigs, O::DescribeConfigs, O::Delete, O::Describe, O::All, O::Read]),
+        (AclResource::Group, &[Operation::AlterConfigs, Operation::DescribeConfigs, Operation::Delete, Operation::Describe, Operation::All, Operation::Read]),
         (
             AclResource::Cluster,
             &[
-                O::AlterConfigs,
-                O::DescribeConfigs,
-                O::ClusterAction,
-                O::Describe,
-                O::All,
-                O::Create,
-                O::IdempotentWrite,
-                O::Alter,
+                Operation::AlterConfigs,
+                Operation::DescribeConfigs,
+                Operation::ClusterAction,
+                Operation::Describe,
+                Operation::All,
+                Operation::Create,
+                Operation::IdempotentWrite,
+                Operation::Alter,
             ],
         ),
-        (AclResource::TransactionalId, &[O::Write, O::Describe, O::TwoPhaseCommit, O::All]),
-        (AclResource::DelegationToken, &[O::Describe, O::All]),
-        (AclResource::User, &[O::CreateTokens, O::DescribeTokens, O::All]),
+        (AclResource::TransactionalId, &[Operation::Write, Operation::Describe, Operation::TwoPhaseCommit, Operation::All]),
+        (AclResource::DelegationToken, &[Operation::Describe, Operation::All]),
+        (AclResource::User, &[Operation::CreateTokens, Operation::DescribeTokens, Operation::All]),
     ]
 };
 
@@ -199,7 +199,7 @@ impl AdminTool for Acls {
         let entries = match self.entries() {
             Ok(entries) => entries,
             Err(AclCommandError::Thrown(thrown)) => return Err(thrown.into()),
-            Err(AclCommandError::Usage(_)) => unreachable!("`read` already handled usage errors"),
+            Err(AclCommandError::Usage(_)) => unreachable!("`parse` already handled usage errors"),
         };
         for (pattern, entries) in entries {
             if self.options.has("add") {
@@ -402,7 +402,7 @@ impl Acls {
             let (_, supported) = SUPPORTED_OPERATIONS
                 .iter()
                 .find(|(kind, _)| *kind == pattern.resource)
-                .expect("every resource type is in `SUPPORTED`");
+                .expect("every resource type is in `SUPPORTED_OPERATIONS`");
             if entries.iter().any(|entry| !supported.contains(&entry.operation)) {
                 let names: Vec<&str> = supported.iter().map(|operation| operation.name()).collect();
                 let (kind, names) = (pattern.resource.name(), names.join(", "));

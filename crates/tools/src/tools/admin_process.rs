@@ -1,6 +1,6 @@
 //! Runs the tools that use the admin client.
 //!
-//! A tool's `AdminTool` is rerun from the start whenever a response arrives (see [`crate::client::admin`]).
+//! An `AdminTool` is rerun from the start whenever a response arrives (see [`crate::client::admin`]).
 
 use super::AdminTool;
 use super::out::Out;

@@ -117,7 +117,7 @@ impl Arguments {
         self.values_of(name).last()
     }
 
-    /// Returns the path given with `--command-config`, or with its `old_name` name.
+    /// Returns the path given with `--command-config`, or with that option's `old_name`.
     pub(super) fn command_config(&self, old_name: &str) -> Option<&str> {
         self.value_of("--command-config").or(self.value_of(old_name))
     }
@@ -332,7 +332,8 @@ fn is_number(word: &str) -> bool {
     word.len() > 1 && word[1..].bytes().all(|b| b.is_ascii_digit())
 }
 
-/// Wraps text at [`WRAP_WIDTH`], and justifies every line but the last by adding spaces between words (`TextHelper.wrap`).
+/// Wraps text at [`WRAP_WIDTH`], and justifies every line but the last by adding spaces between words
+/// (`TextHelper.wrap`).
 fn wrap(text: &str) -> String {
     let mut lines = String::new();
     let mut line = String::new();

@@ -30,10 +30,10 @@ const GROUP_NOT_FOUND: &str = "org.apache.kafka.common.errors.GroupIdNotFoundExc
 
 /// The tool-specific behavior of a tool that consumes records.
 pub(super) trait ConsumerTool: fmt::Debug + Send + Sync {
-    /// Clones the reader for a snapshot.
+    /// Clones the tool for a snapshot.
     fn clone_box(&self) -> Box<dyn ConsumerTool>;
 
-    /// Returns the consumer's setup. `luck` is a random number for generating a group ID.
+    /// Returns the consumer's setup. `group_suffix` is a random number for generating a group ID.
     ///
     /// # Errors
     /// Returns the exception for an invalid config.
@@ -45,7 +45,7 @@ pub(super) trait ConsumerTool: fmt::Debug + Send + Sync {
     /// Handles polled records. An `Err` makes the tool exit with that status.
     fn on_records(&mut self, records: Vec<ConsumerRecord>, ctx: &Ctx<'_>, out: &mut Out) -> Result<(), i32>;
 
-    /// Returns how a share consumer acknowledges the records of the last `read`, in order.
+    /// Returns how a share consumer acknowledges the records from the last `on_records` call, in order.
     fn take_acknowledgments(&mut self) -> Vec<AcknowledgeType> {
         Vec::new()
     }
@@ -97,8 +97,8 @@ pub(super) struct ConsumerToolProcess {
 }
 
 impl ConsumerToolProcess {
-    /// Creates the tool, or returns `None` if it fails to start. `is_interactive` means that a user is at the terminal and can
-    /// stop it.
+    /// Creates the tool, or returns `None` if it fails to start. `is_interactive` means that a user is at the terminal
+    /// and can stop it.
     pub(super) fn new(
         mut tool: Box<dyn ConsumerTool>,
         name: &str,
@@ -178,7 +178,7 @@ impl ConsumerToolProcess {
             self.close(exit, ctx, out);
         }
         if self.idle_deadline().is_some_and(|at| at <= ctx.now()) {
-            let (timeout, is_interrupt) = self.idle_timeout.expect("`late_at` is only set if there is a timeout");
+            let (timeout, is_interrupt) = self.idle_timeout.expect("there is only a deadline if there is a timeout");
             if is_interrupt {
                 out.error_line(format_args!("No records for {timeout}, so the tool was stopped with Ctrl+C."));
             } else {

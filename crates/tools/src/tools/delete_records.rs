@@ -1,11 +1,12 @@
 //! Implements `kafka-delete-records.sh` (`DeleteRecordsCommand`).
 
 use super::files::{Files, apply_configs, command_config};
+use super::java::jackson::{expect_array, expect_int, expect_long, expect_object, expect_string, required_field};
 use super::java::{Json, hash_order};
 use super::options::{BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, Options, Spec, VERSION, valued};
 use super::out::Out;
 use super::topics::parse_failure;
-use super::{AdminTool, Rejection};
+use super::{AdminTool, COMMAND_FAILED_EXCEPTION, OPERATION_EXCEPTION, Rejection};
 use crate::base::{SortedMap, TopicPartition};
 use crate::client::admin::{Admin, AdminConfig, Step, Throwable};
 use std::sync::Arc;
@@ -25,9 +26,6 @@ const OPTIONS: &[Spec] = &[
 
 const ABOUT: &str = "This tool helps to delete records of the given partitions down to the specified offset.";
 const LOGGER: &str = "org.apache.kafka.clients.admin.internals.DeleteRecordsHandler";
-const COMMAND_FAILED_EXCEPTION: &str = "org.apache.kafka.tools.AdminCommandFailedException";
-const OPERATION_EXCEPTION: &str = "org.apache.kafka.tools.AdminOperationException";
-const JSON_MAPPING_EXCEPTION: &str = "com.fasterxml.jackson.databind.JsonMappingException";
 
 #[derive(Debug)]
 struct DeleteRecords {
@@ -48,7 +46,8 @@ impl AdminTool for DeleteRecords {
     }
 
     fn run(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
-        let delete_before = parse_offsets(self.read_json_file()?)?;
+        let path = self.options.value_of("offset-json-file")?.unwrap_or_default();
+        let delete_before = parse_offsets(self.files.read_as_string(path)?)?;
         let duplicates: Vec<String> =
             delete_before.iter().filter(|(_, offsets)| offsets.len() > 1).map(|(tp, _)| tp.to_string()).collect();
         if !duplicates.is_empty() {
@@ -75,15 +74,6 @@ impl AdminTool for DeleteRecords {
     }
 }
 
-impl DeleteRecords {
-    fn read_json_file(&self) -> Result<&str, Throwable> {
-        let path = self.options.value_of("offset-json-file")?.unwrap_or_default();
-        let unreadable =
-            |cause| Throwable::new("java.io.IOException", format!("Unable to read file {path}")).caused_by(cause);
-        self.files.read(path).map_err(unreadable)
-    }
-}
-
 /// Parses `{"partitions": [{"topic": "foo", "partition": 1, "offset": 1}], "version": 1}` into each partition's
 /// offsets, in `HashMap` order.
 fn parse_offsets(text: &str) -> Result<Vec<(TopicPartition, Vec<i64>)>, Throwable> {
@@ -95,37 +85,12 @@ fn parse_offsets(text: &str) -> Result<Vec<(TopicPartition, Vec<i64>)>, Throwabl
     }
     let list =
         json.field("partitions").ok_or_else(|| Throwable::new(OPERATION_EXCEPTION, "Missing partitions field"))?;
-    let list = list
-        .elements()
-        .ok_or_else(|| Throwable::new(JSON_MAPPING_EXCEPTION, format!("Expected JSON array, received {list}")))?;
     let mut offsets: SortedMap<TopicPartition, Vec<i64>> = SortedMap::new();
-    for entry in list {
-        let entry = expect_object(entry)?;
-        let field = |name: &str| {
-            entry
-                .field(name)
-                .ok_or_else(|| Throwable::new(JSON_MAPPING_EXCEPTION, format!("No such field exists: `{name}`")))
-        };
-        let Json::Text(topic) = field("topic")? else { return Err(type_mismatch("String", field("topic")?)) };
-        let tp = TopicPartition::new(topic.as_str(), expect_int(field("partition")?)?);
-        let Json::Number(offset) = field("offset")? else { return Err(type_mismatch("Long", field("offset")?)) };
-        offsets.entry(tp).or_default().push(*offset);
+    for entry in expect_array(list)? {
+        let topic = expect_string(required_field(entry, "topic")?)?;
+        let partition = expect_int(required_field(entry, "partition")?)?;
+        let offset = expect_long(required_field(entry, "offset")?)?;
+        offsets.entry(TopicPartition::new(topic, partition)).or_default().push(offset);
     }
     Ok(hash_order(offsets.into_iter().collect()))
-}
-
-fn expect_object(json: &Json) -> Result<&Json, Throwable> {
-    match json {
-        Json::Object(_) => Ok(json),
-        other => Err(Throwable::new(JSON_MAPPING_EXCEPTION, format!("Expected JSON object, received {other}"))),
-    }
-}
-
-fn expect_int(json: &Json) -> Result<i32, Throwable> {
-    let number = if let Json::Number(number) = json { i32::try_from(*number).ok() } else { None };
-    number.ok_or_else(|| type_mismatch("Integer", json))
-}
-
-fn type_mismatch(kind: &str, json: &Json) -> Throwable {
-    Throwable::new(JSON_MAPPING_EXCEPTION, format!("Expected `{kind}` value, received {json}"))
 }

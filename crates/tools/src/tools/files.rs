@@ -34,6 +34,13 @@ impl Files {
         named.map(|(_, text)| &**text).ok_or_else(|| Throwable::new("java.nio.file.NoSuchFileException", path))
     }
 
+    /// Like [`Self::read`], but wraps the exception in an `IOException` (`Utils.readFileAsString`).
+    pub(super) fn read_as_string(&self, path: &str) -> Result<&str, Throwable> {
+        let unreadable =
+            |cause| Throwable::new("java.io.IOException", format!("Unable to read file {path}")).caused_by(cause);
+        self.read(path).map_err(unreadable)
+    }
+
     /// Loads the configs from `path`, if it's set (`Utils.loadProps`).
     ///
     /// # Errors

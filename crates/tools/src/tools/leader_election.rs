@@ -1,13 +1,13 @@
 //! Implements `kafka-leader-election.sh` (`LeaderElectionCommand`).
 
 use super::files::{Files, apply_configs, command_config};
-use super::java::{Json, hash_order, hash_order_sized};
+use super::java::{Json, copied_hash_set_order, hash_order, hash_set_order, jackson};
 use super::options::{
     BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, Options, Spec, VERSION, conversion_exception, switch, valued,
 };
 use super::out::Out;
 use super::topics::parse_failure;
-use super::{AdminTool, Rejection};
+use super::{AdminTool, COMMAND_FAILED_EXCEPTION, OPERATION_EXCEPTION, Rejection};
 use crate::base::{SimDuration, Sort, TopicPartition};
 use crate::client::admin::{Admin, AdminConfig, ElectionType, Step, Throwable, caught};
 use crate::wire::ErrorCode;
@@ -36,8 +36,6 @@ const OPTIONS: &[Spec] = &[
 
 const ABOUT: &str = "This tool attempts to elect a new leader for a set of topic partitions. The type of elections \
                      supported are preferred replicas and unclean replicas.";
-const COMMAND_FAILED_EXCEPTION: &str = "org.apache.kafka.tools.AdminCommandFailedException";
-const OPERATION_EXCEPTION: &str = "org.apache.kafka.tools.AdminOperationException";
 
 #[derive(Debug)]
 struct LeaderElection {
@@ -119,11 +117,8 @@ impl LeaderElection {
     /// Returns the partitions to elect leaders for, or `None` for all partitions.
     fn partitions(&self) -> Result<Option<Vec<TopicPartition>>, Throwable> {
         if let Some(path) = self.options.value_of("path-to-json-file")? {
-            let unreadable = |cause| {
-                let error = Throwable::new("java.io.IOException", format!("Unable to read file {path}"));
-                Throwable::around(Throwable::RUNTIME, error.caused_by(cause))
-            };
-            return parse_partitions_json(self.files.read(path).map_err(unreadable)?).map(Some);
+            let text = self.files.read_as_string(path).map_err(|error| Throwable::around(Throwable::RUNTIME, error))?;
+            return parse_partitions_json(text).map(Some);
         }
         let topic = self.options.value_of("topic")?.map(str::to_owned);
         let partition = self.options.value_of("partition")?;
@@ -142,10 +137,7 @@ fn parse_partitions_json(text: &str) -> Result<Vec<TopicPartition>, Throwable> {
     let Some(list) = json.field("partitions") else {
         return Err(Throwable::new(OPERATION_EXCEPTION, "Replica election data is missing \"partitions\" field"));
     };
-    let mapping_exception = |message: String| {
-        let class = "com.fasterxml.jackson.databind.JsonMappingException";
-        Throwable::around(Throwable::RUNTIME, Throwable::new(class, message))
-    };
+    let mapping_exception = |message: String| Throwable::around(Throwable::RUNTIME, jackson::mapping_exception(message));
     let mut partitions = Vec::new();
     for entry in list.elements().ok_or_else(|| mapping_exception(format!("Expected JSON array, received {list}")))? {
         let field =
@@ -164,14 +156,7 @@ fn parse_partitions_json(text: &str) -> Result<Vec<TopicPartition>, Throwable> {
         let message = format!("Replica election data contains duplicate partitions: [{}]", list.join(", "));
         return Err(Throwable::new(OPERATION_EXCEPTION, message));
     }
-    // `new HashSet<>(list)` has a capacity of 4/3 of the list's size, and at least 16.
-    let capacity = (partitions.len() * 4 / 3 + 1).max(16);
-    let ordered = hash_order_sized(partitions.into_iter().map(|tp| (tp, ())).collect(), capacity);
-    Ok(ordered.into_iter().map(|(tp, ())| tp).collect())
-}
-
-fn hash_set_order(partitions: Vec<TopicPartition>) -> Vec<TopicPartition> {
-    hash_order(partitions.into_iter().map(|tp| (tp, ())).collect()).into_iter().map(|(tp, ())| tp).collect()
+    Ok(copied_hash_set_order(partitions))
 }
 
 fn fail_with(message: &str, cause: Throwable, out: &mut Out) -> Step<i32> {

@@ -1,7 +1,7 @@
 //! Implements `kafka-log-dirs.sh` (`LogDirsCommand`).
 
 use super::files::{Files, apply_configs, command_config};
-use super::java::{Json, hash_order, parse_int, split};
+use super::java::{Json, hash_order, hash_set_order, parse_int, split};
 use super::options::{BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, Options, Spec, VERSION, switch, valued};
 use super::out::Out;
 use super::topics::parse_failure;
@@ -55,7 +55,7 @@ impl AdminTool for LogDirs {
         }
         let selected = if requested.is_empty() { cluster } else { requested };
         out.line("Querying brokers for log directories information");
-        let brokers: Vec<i32> = ids_in_hash_order(&selected);
+        let brokers: Vec<i32> = hash_set_order(selected.iter().copied());
         let described = future_get(admin.describe_log_dirs(&brokers))?;
         out.line(format_args!("Received log directory information from brokers {}", join_ids(&selected)));
         out.line(as_json(described, &topics));
@@ -78,12 +78,8 @@ impl LogDirs {
     }
 }
 
-fn ids_in_hash_order(brokers: &SortedSet<i32>) -> Vec<i32> {
-    hash_order(brokers.iter().map(|id| (*id, ())).collect()).into_iter().map(|(id, ())| id).collect()
-}
-
 fn join_ids(brokers: &SortedSet<i32>) -> String {
-    ids_in_hash_order(brokers).iter().map(i32::to_string).collect::<Vec<_>>().join(",")
+    hash_set_order(brokers.iter().copied()).iter().map(i32::to_string).collect::<Vec<_>>().join(",")
 }
 
 /// Builds a JSON object with its fields in `HashMap` order, as Jackson prints it.

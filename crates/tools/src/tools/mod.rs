@@ -2,11 +2,11 @@
 //!
 //! A tool gets its arguments and stdin as it would from a shell. It rejects invalid arguments with the same message and
 //! exit status as Kafka's tool, and that counts as normal tool behavior, not as an error in the command. Anything that
-//! Kafka supports but the simulator doesn't is rejected by name before the tool runs ([`NotBuilt`]).
+//! Kafka supports but the simulator doesn't is rejected by name before the tool runs ([`UnsimulatedFeature`]).
 //!
-//! A running [`Tool`] is a machine in the simulation, with its own client. Most tools use an admin client (`admin_process`).
-//! The others use a real producer (`producer_process`) or consumer (`consumer_process`), which the simulation treats like any other
-//! client.
+//! A running [`Tool`] is a machine in the simulation, with its own client. Most tools use an admin client
+//! (`admin_process`). The others use a real producer (`producer_process`) or consumer (`consumer_process`), which the
+//! simulation treats like any other client.
 //!
 //! An invocation includes the files named in its arguments, plus `/dev/stdin`, which has the `<<END` here-document. No
 //! other path exists, and reading one fails with Java's error.
@@ -137,6 +137,9 @@ const CLIENT_CREATION_FAILED: &str = "Failed to create new KafkaAdminClient";
 /// An exception that some tools print without a stack trace.
 const TERSE_EXCEPTION: &str = "org.apache.kafka.tools.TerseException";
 
+const COMMAND_FAILED_EXCEPTION: &str = "org.apache.kafka.tools.AdminCommandFailedException";
+const OPERATION_EXCEPTION: &str = "org.apache.kafka.tools.AdminOperationException";
+
 type ParseResult<T> = Result<T, Rejection>;
 
 type AdminToolParser = fn(&[String], &Files) -> ParseResult<Arc<dyn AdminTool>>;
@@ -227,7 +230,8 @@ impl Invocation {
         }
     }
 
-    /// Finds `--bootstrap-server`, however it's spelled. Returns the range of arguments that it takes up, and its value.
+    /// Finds `--bootstrap-server`, however it's spelled. Returns the range of arguments that it takes up, and its
+    /// value.
     pub fn bootstrap_server(&self) -> Option<(std::ops::Range<usize>, &str)> {
         self.args.iter().enumerate().find_map(|(index, word)| {
             let (name, attached) =

@@ -29,7 +29,7 @@ pub(super) const fn switch(name: &'static str, help: &'static str) -> Spec {
     Spec { name, value: Value::None, is_simulated: true, available_if: &[], help }
 }
 
-/// Defines an option that requires a value. `placeholder` is its placeholder, such as `<String: topic>`.
+/// Defines an option that requires a value. The help shows it as `placeholder`, such as `<String: topic>`.
 pub(super) const fn valued(name: &'static str, placeholder: &'static str, help: &'static str) -> Spec {
     Spec { name, value: Value::Required(placeholder), is_simulated: true, available_if: &[], help }
 }
@@ -80,13 +80,9 @@ pub(super) enum OptionParseError {
     Unsimulated(usize, String),
 }
 
-fn option_exception(class: &'static str, message: String) -> Throwable {
-    Throwable::new(class, message)
-}
-
 fn unrecognized(name: &str) -> OptionParseError {
     let message = format!("{name} is not a recognized option");
-    OptionParseError::Rejected(option_exception("joptsimple.UnrecognizedOptionException", message))
+    OptionParseError::Rejected(Throwable::new("joptsimple.UnrecognizedOptionException", message))
 }
 
 impl Options {
@@ -142,7 +138,7 @@ impl Options {
         }
         let unavailable = unavailable.join(", ");
         let message = format!("Option(s) [{unavailable}] are unavailable given other options on the command line");
-        Err(OptionParseError::Rejected(option_exception("joptsimple.UnavailableOptionException", message)))
+        Err(OptionParseError::Rejected(Throwable::new("joptsimple.UnavailableOptionException", message)))
     }
 
     /// Returns `true` if there were no arguments at all.
@@ -172,7 +168,7 @@ impl Options {
             return Ok(first);
         }
         let message = format!("Found multiple arguments for option {name}, but you asked for only one");
-        Err(option_exception("joptsimple.MultipleArgumentsForOptionException", message))
+        Err(Throwable::new("joptsimple.MultipleArgumentsForOptionException", message))
     }
 
     pub(super) fn int(&self, name: &str) -> Result<Option<i32>, Throwable> {
@@ -251,7 +247,7 @@ pub(super) fn version() -> ToolOutput {
 pub(super) fn conversion_exception(name: &str, value: &str, cause: Throwable) -> Throwable {
     let message = format!("Cannot parse argument '{value}' of option {name}");
     let reflected = Throwable::around("joptsimple.internal.ReflectionException", cause);
-    option_exception("joptsimple.OptionArgumentConversionException", message).caused_by(reflected)
+    Throwable::new("joptsimple.OptionArgumentConversionException", message).caused_by(reflected)
 }
 
 impl Spec {
@@ -282,7 +278,7 @@ impl Spec {
             return Ok(None);
         }
         let message = format!("Option {} requires an argument", self.name);
-        Err(OptionParseError::Rejected(option_exception("joptsimple.OptionMissingRequiredArgumentException", message)))
+        Err(OptionParseError::Rejected(Throwable::new("joptsimple.OptionMissingRequiredArgumentException", message)))
     }
 }
 

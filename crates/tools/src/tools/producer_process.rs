@@ -12,7 +12,7 @@ const MAX_OUTPUT_PER_INPUT: usize = 16 << 20;
 
 /// The tool-specific behavior of a tool that produces records.
 pub(super) trait ProducerTool: fmt::Debug + Send + Sync {
-    /// Clones the writer for a snapshot.
+    /// Clones the tool for a snapshot.
     fn clone_box(&self) -> Box<dyn ProducerTool>;
 
     /// Returns the topic and the producer's configs.
@@ -110,8 +110,10 @@ impl ProducerToolProcess {
                 return None;
             }
             match self.tool.next_action(self.producer.pending(), ctx, out) {
-                // The writer gets the result through `told`, even if the record is rejected immediately.
-                NextAction::Send(record) => drop(self.producer.send(record, ctx)),
+                // The tool gets the result through `on_completion`, even if the record is rejected immediately.
+                NextAction::Send(record) => {
+                    let _ = self.producer.send(record, ctx);
+                }
                 NextAction::Wait(until) => {
                     self.next_at = until;
                     return None;

@@ -7,7 +7,7 @@ use crate::base::{Sort, SortedSet};
 /// How many examples to show for each kind of anomaly.
 const MAX_EXAMPLES: usize = 5;
 
-/// How many edges of a long cycle to show.
+/// How many edges of a long cycle, or times of an anomaly's operations, to show.
 const MAX_EDGES: usize = 6;
 
 fn describe_lag(lag: &Lag, history: &[Op], name: impl Fn(i64) -> String) -> AnomalyExample {
@@ -148,8 +148,8 @@ impl Anomaly {
 /// Checks a history for anomalies.
 ///
 /// `name` returns a process's name. Negative process numbers aren't real clients, so their reads aren't counted.
-/// Nothing is reported as lost or unseen in keys that are `out_of_reach`. If `allows_losses` are allowed, so are the anomalies
-/// they cause.
+/// Nothing is reported as lost or unseen in keys that are `out_of_reach`. With `allows_losses`, the anomalies that
+/// losses cause are allowed.
 pub fn analyze_history(
     history: &[Op],
     out_of_reach: &SortedSet<String>,

@@ -65,10 +65,13 @@ fn highest_offsets(op: &Op) -> SortedMap<&str, i64> {
     };
     for action in op.actions() {
         match action {
-            Action::Send { key, offset, .. } => offset.iter().for_each(|offset| observe(key.as_str(), *offset)),
-            Action::Poll(keys) => keys.iter().for_each(|(key, values)| {
-                observe(key.as_str(), values.iter().map(|(offset, _)| *offset).max().unwrap_or(-1));
-            }),
+            Action::Send { key, offset: Some(offset), .. } => observe(key.as_str(), *offset),
+            Action::Send { offset: None, .. } => {}
+            Action::Poll(keys) => {
+                for (key, values) in keys.iter() {
+                    observe(key.as_str(), values.iter().map(|(offset, _)| *offset).max().unwrap_or(-1));
+                }
+            }
         }
     }
     highest

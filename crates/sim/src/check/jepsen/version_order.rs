@@ -11,7 +11,7 @@ pub(super) struct VersionOrder {
 #[derive(Default)]
 struct KeyOrder {
     values_by_offset: Vec<(i64, Vec<String>)>,
-    /// Each value's indexes in `places`.
+    /// Each value's indexes in `values_by_offset`.
     indexes_by_value: SortedMap<String, Vec<usize>>,
 }
 

@@ -1,5 +1,5 @@
-//! Plans and runs experiments. Each run is an ordinary script with an ordinary seed, so the page and the CLI get the same
-//! numbers, and any run can be opened on the stage.
+//! Plans and runs experiments. Each run is an ordinary script with an ordinary seed, so the page and the CLI get the
+//! same numbers, and any run can be opened on the stage.
 
 mod diagnosis;
 

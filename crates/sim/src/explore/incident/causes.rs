@@ -46,7 +46,7 @@ pub(super) enum Complaint {
     UnderReplicated,
 }
 
-/// The fields of a `Case` that depend on its `IncidentCause`.
+/// The fields of an `IncidentCase` that depend on its `IncidentCause`.
 pub(super) struct IncidentDetails {
     pub(super) explanation: String,
     pub(super) clues: Vec<Clue>,

@@ -1,9 +1,9 @@
 //! Generates the diagnosis quiz: from a seed, a cluster with one hidden fault and a customer's complaint.
 //!
-//! `shop` builds a healthy cluster with its clients, and `causes` defines how each root cause changes it. Several causes
-//! share a complaint, so only Kafka's tools can tell them apart. An `IncidentCase` consists of plain text and predicates, and
-//! must work with any simulation seed. Stored progress refers to an option by its position, so a seed must keep its
-//! cause and its options.
+//! `shop` builds a healthy cluster with its clients, and `causes` defines how each root cause changes it. Several
+//! causes share a complaint, so only Kafka's tools can tell them apart. An `IncidentCase` consists of plain text and
+//! predicates, and must work with any simulation seed. Stored progress refers to an option by its position, so a seed
+//! must keep its cause and its options.
 
 mod causes;
 mod shop;

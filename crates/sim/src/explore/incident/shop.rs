@@ -18,7 +18,7 @@ const NAMES: [[&str; 5]; 6] = [
 const DECOY_CONFIGS: [&str; 4] =
     ["retention.ms=259200000", "max.message.bytes=2097152", "segment.ms=86400000", "cleanup.policy=delete"];
 
-/// The healthy setup, which each `Sickness` modifies.
+/// The healthy setup, which each `IncidentCause` modifies.
 pub(super) struct Shop {
     pub(super) topic: &'static str,
     pub(super) producer: &'static str,

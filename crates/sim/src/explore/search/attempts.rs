@@ -87,8 +87,8 @@ impl Attempts {
             .is_none_or(|baseline| self.attempts_by_fault_count[1] >= self.single_fault_attempts(baseline, never).0);
         if is_round_over && self.seeds_tried < SEEDS {
             let seed = self.plan.seed.wrapping_add(self.seeds_tried as u64);
-            self.seeds_tried = self.seeds_tried + 1;
-            self.attempts_by_fault_count[0] = self.attempts_by_fault_count[0] + 1;
+            self.seeds_tried += 1;
+            self.attempts_by_fault_count[0] += 1;
             // A script may only work with its own seed, for example if it starts the broker that happened to be the
             // leader.
             return self

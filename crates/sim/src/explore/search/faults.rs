@@ -1,6 +1,5 @@
 //! Lists the faults a cluster can have, and builds random schedules from them.
 
-use super::goal::is_loss_query;
 use super::plan::{SECOND, TimedCommand};
 pub use crate::base::reports::FaultKind;
 use crate::base::{Rng, SimDuration, SimTime, Sort};
@@ -101,14 +100,14 @@ impl Fault {
     pub(super) fn durations(&self, never: &Expression) -> &'static [u64] {
         let queries = never.queries();
         let counts_records = |query: &&Query| {
-            is_loss_query(query) || matches!(query, Query::Duplicates(_) | Query::Unprocessed(_) | Query::Skipped(_))
+            query.is_loss() || matches!(query, Query::Duplicates(_) | Query::Unprocessed(_) | Query::Skipped(_))
         };
         if !queries.iter().all(counts_records) {
             return &[15, 2, 50, 150];
         }
         // A dead broker leaves the ISR when its session expires. One that is running but can't fetch takes longer.
         let is_slow_to_detect = self.kind == FaultKind::Cut && self.affects_broker;
-        if is_slow_to_detect || never.refers_to_guarantees() || !queries.into_iter().all(is_loss_query) {
+        if is_slow_to_detect || never.refers_to_guarantees() || !queries.into_iter().all(Query::is_loss) {
             &[15, 2, 50]
         } else {
             &[15, 2]
@@ -124,8 +123,8 @@ impl Fault {
     }
 }
 
-/// Schedules `count` faults starting at `at`, none more severe than `most_severe`. They overlap, because Kafka is designed to
-/// survive one fault at a time.
+/// Schedules `count` faults starting at `at`, none more severe than `most_severe`. They overlap, because Kafka is
+/// designed to survive one fault at a time.
 pub(super) fn random_schedule(
     rng: &mut Rng,
     faults: &[Fault],

@@ -2,7 +2,7 @@
 
 use super::plan::{Plan, TimedCommand};
 use crate::base::SimTime;
-use crate::script::{CommandResult, Line, Runner, Script, Statement};
+use crate::script::{CONFIG_CHANGING_ARGS, CommandResult, Line, Runner, Script, Statement};
 use crate::sim::Command;
 use crate::tools::{Invocation, ToolInput};
 
@@ -177,20 +177,6 @@ pub(super) fn is_configuration(line: &str) -> bool {
         Ok(_) => false,
     }
 }
-
-/// The arguments that make Kafka's tools change a cluster's configuration.
-const CONFIG_CHANGING_ARGS: [&str; 10] = [
-    "--create",
-    "--alter",
-    "--delete",
-    "--execute",
-    "--add",
-    "--remove",
-    "upgrade",
-    "downgrade",
-    "add-controller",
-    "remove-controller",
-];
 
 fn tool_changes_config(tool: &Invocation) -> bool {
     tool.args.iter().any(|word| CONFIG_CHANGING_ARGS.contains(&word.as_str()))

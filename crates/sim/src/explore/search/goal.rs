@@ -50,7 +50,7 @@ pub(super) fn parse(text: &str) -> Result<Expression, String> {
 /// Keeps running after the last command, which ran at `last`. Returns whether `never` becomes true.
 pub(super) fn fails_after(runner: &mut Runner, never: &Expression, last: SimTime) -> bool {
     // Once all replicas are back in sync, every loss has been counted.
-    let can_stop_early = !never.refers_to_guarantees() && never.queries().into_iter().all(is_loss_query);
+    let can_stop_early = !never.refers_to_guarantees() && never.queries().into_iter().all(Query::is_loss);
     for seconds in (3..=FOLLOW_UP_SECS).step_by(3) {
         if run_until_failure(runner, never, last + SimDuration::from_secs(seconds)) {
             return true;
@@ -71,10 +71,6 @@ fn is_healthy(world: &World) -> bool {
         && world.all_partitions().iter().all(is_in_sync)
 }
 
-pub(super) fn is_loss_query(query: &Query) -> bool {
-    matches!(query, Query::Lost(_) | Query::LostIn(_))
-}
-
 fn referenced_groups(never: &Expression) -> impl Iterator<Item = &String> {
     never.queries().into_iter().filter_map(|query| match query {
         Query::Duplicates(group) | Query::Unprocessed(group) | Query::Skipped(group) => Some(group),
@@ -84,11 +80,9 @@ fn referenced_groups(never: &Expression) -> impl Iterator<Item = &String> {
 
 /// Rejects unknown names, so that a typo doesn't make the cluster look unbreakable.
 pub(super) fn check_names(never: &Expression, world: &World) -> Result<(), String> {
-    let group_exists =
-        |group: &str| world.group(group).is_some() || world.consumers().any(|(_, c)| c.group() == Some(group));
     let missing = never.evaluate(world).missing.into_iter().map(|(_, message)| message).next();
     match missing.or_else(|| {
-        referenced_groups(never).find(|group| !group_exists(group)).map(|group| format!("no group {group}"))
+        referenced_groups(never).find(|group| !world.group_exists(group)).map(|group| format!("no group {group}"))
     }) {
         Some(missing) => Err(format!("{} refers to something that isn't in this setup ({missing}).", never.text)),
         None => Ok(()),
@@ -152,7 +146,7 @@ pub(super) fn caveats(never: &Expression, world: &World) -> Vec<String> {
 }
 
 fn has_loss_query(never: &Expression) -> bool {
-    never.queries().into_iter().any(is_loss_query)
+    never.queries().into_iter().any(Query::is_loss)
 }
 
 /// Describes the state at the moment `never` became true, and what the guarantee checks know about the cause.

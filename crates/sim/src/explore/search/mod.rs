@@ -1,8 +1,8 @@
 //! The fault search: finds the fewest and mildest faults that make an expression true, and returns the shortest script
 //! that reproduces it.
 //!
-//! The user's input becomes a plan (`first_run`, `plan`). Fault schedules (`faults`) run against snapshots of the plan's
-//! run (`attempts`) until the expression (`goal`) is true, and then the run is minimized (`shrink`). A search is
+//! The user's input becomes a plan (`first_run`, `plan`). Fault schedules (`faults`) run against snapshots of the
+//! plan's run (`attempts`) until the expression (`goal`) is true, and then the run is minimized (`shrink`). A search is
 //! deterministic. It advances one attempt at a time, so the caller can show progress and cancel.
 
 mod attempts;

@@ -1,15 +1,13 @@
 //! A run in a form the search can modify: setup lines followed by timed commands.
 
 use crate::base::{SimDuration, SimTime, Sort};
-use crate::script::{Expression, Runner, Script, Turn};
+use crate::script::{DEFAULT_RUN_UNTIL_TIMEOUT, Expression, Runner, Script, Turn};
 
 /// One second, in microseconds (the unit of `SimTime`).
 pub(super) const SECOND: u64 = 1_000_000;
 
 /// The time limit for the setup. Without it, a tool that never exits would block the search forever.
 const SETUP_TIMEOUT: SimTime = SimTime(3_600 * SECOND);
-
-const DEFAULT_RUN_UNTIL_TIMEOUT: u64 = 300 * SECOND;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Plan {
@@ -40,7 +38,7 @@ impl Plan {
 
     /// Returns a script that ends when `never` becomes true, which happens at `at`.
     pub(super) fn script(&self, never: &Expression, at: SimTime) -> String {
-        let within = if at.0 < DEFAULT_RUN_UNTIL_TIMEOUT {
+        let within = if at.0 < DEFAULT_RUN_UNTIL_TIMEOUT.0 {
             String::new()
         } else {
             format!(" within {}m", at.0 / (60 * SECOND) + 1)

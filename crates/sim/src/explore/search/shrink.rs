@@ -239,8 +239,8 @@ fn earlier_plans(plan: &Plan) -> Vec<Plan> {
     candidates
 }
 
-/// Returns the plan with roles such as `leader(orders-0)` in place of `broker 2`. `context` names the relevant partitions
-/// and groups.
+/// Returns the plan with roles such as `leader(orders-0)` in place of `broker 2`. `context` names the relevant
+/// partitions and groups.
 fn with_roles(plan: &Plan, context: &str) -> Option<Plan> {
     let mut runner = plan.start().ok()?;
     let mut named = plan.clone();

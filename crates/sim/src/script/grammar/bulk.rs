@@ -7,7 +7,7 @@ use crate::script::ast::{Line, Statement};
 use crate::script::cursor::{Cursor, Word};
 use crate::script::error::Error;
 use crate::script::overrides::Override;
-use crate::script::shell::ScriptCommand;
+use crate::script::shell::{RollbackTarget, ScriptCommand};
 use crate::script::source::quoted;
 use crate::sim::{Command, RackFault};
 
@@ -83,12 +83,15 @@ pub(super) fn command(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Option<Sta
 /// `rollback group|consumer|producer NAME`.
 fn rollback(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let kind = cursor.expect_word("`producer`, `consumer`, or `group`")?;
-    if !["producer", "consumer", "group"].contains(&kind.text.as_str()) {
-        return Err(kind.error(format!("expected `producer`, `consumer`, or `group`, found `{}`", kind.text)));
-    }
+    let target = match kind.text.as_str() {
+        "producer" => RollbackTarget::Producer,
+        "consumer" => RollbackTarget::Consumer,
+        "group" => RollbackTarget::Group,
+        other => return Err(kind.error(format!("expected `producer`, `consumer`, or `group`, found `{other}`"))),
+    };
     let name = cursor.expect_word("a name")?.text;
     cursor.expect_end("the `rollback` command")?;
-    Ok(ScriptCommand::RollBack(kind.text, name).into_statement())
+    Ok(ScriptCommand::RollBack(target, name).into_statement())
 }
 
 /// `clone consumer NAME NEW`.

@@ -262,7 +262,7 @@ fn call(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<ExpressionK
     Ok(ExpressionKind::Query(query))
 }
 
-/// Checks that `guarantee` is the name of a guarantee.
+/// Checks that a guarantee with this name exists.
 pub(super) fn known_guarantee(guarantee: String, at: Position) -> Result<String, Error> {
     let known = GUARANTEES.map(|(known, _)| known);
     match known.contains(&guarantee.as_str()) {

@@ -34,7 +34,7 @@ pub(super) fn expect(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
 pub(super) fn allow(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let allowed = predicate(cursor)?;
     expect_expression_end(cursor)?;
-    let has_loss_query = allowed.queries().iter().any(|query| matches!(query, Query::Lost(_) | Query::LostIn(_)));
+    let has_loss_query = allowed.queries().into_iter().any(Query::is_loss);
     match has_loss_query && !allowed.refers_to_guarantees() {
         true => Ok(Statement::Allow(allowed)),
         false => {

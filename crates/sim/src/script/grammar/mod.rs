@@ -39,7 +39,7 @@ pub(crate) use scaling::MAX_ACCURATE_WORK;
 use tutorial::Step;
 
 /// The timeout for `run until` without `within`. It's longer than any of Kafka's default timeouts.
-const DEFAULT_RUN_UNTIL_TIMEOUT: SimDuration = SimDuration::from_secs(300);
+pub(crate) const DEFAULT_RUN_UNTIL_TIMEOUT: SimDuration = SimDuration::from_secs(300);
 
 /// A compiled pattern can take a megabyte, and a script keeps all of them.
 const MAX_LARGE_PATTERNS: usize = 200;

@@ -36,7 +36,8 @@ struct ParameterDetails {
 }
 
 impl Declarations {
-    /// Fills in a command's parameters. Returns `true` if the command is a declaration, which isn't a line of the script.
+    /// Fills in a command's parameters. Returns `true` if the command is a declaration, which isn't a line of the
+    /// script.
     pub(super) fn process_command(&mut self, source: &mut Source) -> Result<bool, Error> {
         // A parameter's value is edited in place, so its line has to stay as it is.
         if Cursor::new(source).take_word("param").is_none() {
@@ -85,7 +86,7 @@ impl Declarations {
         Ok(())
     }
 
-    /// Validates a value of the `index` parameter, and returns the text that it stands for.
+    /// Validates a value of the parameter at `index`, and returns the text that it stands for.
     fn substitution_text<'a>(&'a self, index: usize, value: &'a Word) -> Result<&'a str, Error> {
         let (Parameter { label, choices, .. }, ParameterDetails { range, texts, .. }) =
             (&self.experiment.parameters[index], &self.details[index]);
@@ -177,8 +178,8 @@ impl Declarations {
         Ok(())
     }
 
-    /// Fills in a note's parameters with their values, as people would read them. The inserted text isn't expanded again.
-    /// Returns `None` if the note has a condition, such as `${acks=0}`, that no variant meets.
+    /// Fills in a note's parameters with their values, as people would read them. The inserted text isn't expanded
+    /// again. Returns `None` if the note has a condition, such as `${acks=0}`, that no variant meets.
     pub(super) fn substitute_note(&mut self, note: &Word) -> Result<Option<String>, Error> {
         let mut pieces = note.text.split("${");
         let mut substituted = pieces.next().unwrap_or_default().to_owned();

@@ -114,7 +114,7 @@ impl Runner {
         Ok(shutdown)
     }
 
-    /// Finishes a Docker command that [is over](Shutdown::is_over), and returns its output.
+    /// Finishes a Docker command that [is done](Shutdown::is_done), and returns its output.
     pub(super) fn end_shutdown(&mut self, shutdown: Shutdown) -> ToolOutput {
         let Shutdown { hosts, restarts, mut output, .. } = shutdown;
         for host in hosts {
@@ -144,7 +144,8 @@ impl Runner {
         true
     }
 
-    /// Returns the error for a line that starts Kafka while a node is down, since it's probably meant to start that node.
+    /// Returns the error for a line that starts Kafka while a node is down, since it's probably meant to start that
+    /// node.
     pub(super) fn launch_error(&self) -> Option<String> {
         let name = self.world.host_name(nodes(&self.world).find(|host| !self.world.is_running(*host))?);
         Some(format!("cannot identify the node this line starts: {name} is down, so try `start {name}`"))

@@ -94,15 +94,9 @@ impl Runner {
             }
             Statement::Change(command @ Command::Connect(ConnectCommand::Sql(sql))) => {
                 let sql_result = self.world.systems().execute(sql).unwrap_or_default();
-                self.apply_command(command, source.clone())?.into_iter().for_each(|_| {
-                    self.push_output(
-                        &source,
-                        CommandResult::Status(format!(
-                            "{sql_result}
-"
-                        )),
-                    )
-                });
+                if self.apply_command(command, source.clone())?.is_some() {
+                    self.push_output(&source, CommandResult::Status(format!("{sql_result}\n")));
+                }
             }
             Statement::Change(command @ (Command::Producer { .. } | Command::Consumer { .. })) => {
                 let mut command = command.clone();
@@ -240,7 +234,7 @@ impl Runner {
             ScriptCommand::ForceRestart(name) => {
                 self.world.force_restart(&source.text, name).or_else(|error| self.reject(error.0, &source))
             }
-            ScriptCommand::RollBack(kind, name) => self.roll_back(kind, name, &source),
+            ScriptCommand::RollBack(target, name) => self.roll_back(*target, name, &source),
             ScriptCommand::Override(change) => {
                 self.overrides.push_back(change.clone());
                 Ok(())

@@ -11,8 +11,9 @@ use crate::broker::BrokerProcess;
 use crate::script::ast::{Line, Roll};
 use crate::script::error::Error;
 use crate::script::output::{CommandResult, Origin};
+use crate::script::shell::RollbackTarget;
 use crate::sim::Backlog;
-use crate::sim::deployments::{group_instances, instances};
+use crate::sim::deployments::{ScalingPlan, group_instances, instances};
 
 /// The longest that a roll waits for a process to exit or for the replicas to catch up.
 const ROLL_STEP_TIMEOUT: SimDuration = SimDuration::from_secs(1_800);
@@ -60,11 +61,10 @@ impl Runner {
     }
 
     pub(super) fn scale_group(&mut self, group: &str, size: usize, source: &CommandSource) -> Result<(), Error> {
-        let commands = match self.world.scaling_commands(group, size) {
-            Ok(commands) => commands,
+        let ScalingPlan { is_shrinking, commands } = match self.world.scaling_plan(group, size) {
+            Ok(plan) => plan,
             Err(message) => return self.reject(message, source),
         };
-        let is_shrinking = commands.iter().any(|(_, command)| command.starts_with("close "));
         for (name, command) in &commands {
             if !(is_shrinking && self.world.stop_if_exited(name)) {
                 self.execute_text(command, source)?;
@@ -80,11 +80,20 @@ impl Runner {
         Ok(())
     }
 
-    pub(super) fn roll_back(&mut self, kind: &str, name: &str, source: &CommandSource) -> Result<(), Error> {
-        let client = instances(&self.world).find(|it| it.name == name && it.is_producer == (kind == "producer"));
-        let clients = match kind {
-            "group" => group_instances(&self.world, name),
-            _ => client.map(|it| vec![it]).ok_or_else(|| format!("unknown {kind} `{name}`")),
+    pub(super) fn roll_back(
+        &mut self,
+        target: RollbackTarget,
+        name: &str,
+        source: &CommandSource,
+    ) -> Result<(), Error> {
+        let find_client = |is_producer: bool| {
+            let client = instances(&self.world).find(|client| client.name == name && client.is_producer == is_producer);
+            client.map(|client| vec![client])
+        };
+        let clients = match target {
+            RollbackTarget::Producer => find_client(true).ok_or_else(|| format!("unknown producer `{name}`")),
+            RollbackTarget::Consumer => find_client(false).ok_or_else(|| format!("unknown consumer `{name}`")),
+            RollbackTarget::Group => group_instances(&self.world, name),
         };
         let result = clients.and_then(|clients| self.world.roll_back(&source.text, &clients).map_err(|error| error.0));
         result.or_else(|message| self.reject(message, source))

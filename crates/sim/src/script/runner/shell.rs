@@ -53,7 +53,7 @@ impl Job {
                 }
                 return Some(part.clone());
             }
-            self.pipeline = self.pipeline + 1;
+            self.pipeline += 1;
             self.part = 0;
         }
         None

@@ -249,7 +249,9 @@ producer q --topic u --rate 2/s
                 session.external_send(conn, Bytes::from_static(&[0, 18, 0, 0, 0, 0, 0, 1, 255, 255]))
             }
             (3, Some(conn)) => session.external_close(conn),
-            _ => drop(session.command(lines[rng.below(lines.len() as u64) as usize])),
+            _ => {
+                let _ = session.command(lines[rng.below(lines.len() as u64) as usize]);
+            }
         }
         session.advance_to(session.world().now() + SimDuration(rng.below(1_000_000)));
     }

@@ -3,7 +3,7 @@
 use super::monitoring::slows_down;
 use crate::base::reports::FaultMarker;
 use crate::base::{HostId, SimTime, Vector};
-use crate::sim::{Fault, LinkLimits, World};
+use crate::sim::{Fault, World};
 use crate::storage::DiskFault;
 
 const MAX_MARKERS: usize = 200;
@@ -104,12 +104,7 @@ impl World {
             Fault::Cut { from, to, .. } => (Condition::Cut(pair(from, to)), true),
             Fault::LimitLink { from, to, limits } => {
                 let before = self.links.get(&(from, to)).map(|link| link.limits).unwrap_or_default();
-                let after = LinkLimits {
-                    latency: limits.latency.or(before.latency),
-                    bandwidth_bytes_per_s: limits.bandwidth_bytes_per_s.or(before.bandwidth_bytes_per_s),
-                    loss_per_million: limits.loss_per_million.or(before.loss_per_million),
-                };
-                (Condition::SlowLink(pair(from, to)), slows_down(self, after))
+                (Condition::SlowLink(pair(from, to)), slows_down(self, limits.or(before)))
             }
             Fault::SlowDisk(host, factor) => (Condition::SlowDisk(host), factor > 1),
             Fault::SlowCpu(host, factor) => (Condition::SlowCpu(host), factor > 1),

@@ -64,7 +64,9 @@ impl World {
         let id = id.ok_or_else(|| CommandError("the program is not running".into()))?;
         match reply {
             Some(reply) => self.apply_reply(id, reply),
-            None => drop(self.apply_fault_command(&format!("pause {}", self.host_name(id)), &Fault::Pause(id))?),
+            None => {
+                self.apply_fault_command(&format!("pause {}", self.host_name(id)), &Fault::Pause(id))?;
+            }
         }
         self.drop_stale_alarms();
         Ok(())
@@ -133,7 +135,7 @@ impl World {
         }
     }
 
-    /// Stops an instance's process. If the instance `is_kept`, it restarts with the new source.
+    /// Stops an instance's process. If `is_kept` is set, it restarts with the new source.
     fn replace_instance(&mut self, id: HostId, deployment: &Deployment, is_kept: bool, cause: EventId) {
         if let Node::Program(program) = &mut self.host_mut(id).node {
             program.source = deployment.source.clone();

@@ -1,7 +1,7 @@
 //! Lets commands and functions refer to one of the gateway's clients by its `client.id`.
 //!
-//! All those clients share the host `outside`. When a fault first names one, it gets a *handle*: a host without a process,
-//! whose links and pauses apply to every connection with that ID.
+//! All those clients share the host `outside`. When a fault first names one, it gets a *handle*: a host without a
+//! process, whose links and pauses apply to every connection with that ID.
 
 use super::Client;
 use crate::base::{ConnId, HostId, SortedSet, TopicPartition};

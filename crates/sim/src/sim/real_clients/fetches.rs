@@ -1,7 +1,7 @@
 //! Works out which groups have real consumers, and counts the records that brokers sent them more than once.
 //!
-//! A Fetch request doesn't name its group, so it's matched by `client.id`. If several groups match, it counts for all of
-//! them, because the count must stay an upper bound.
+//! A Fetch request doesn't name its group, so it's matched by `client.id`. If several groups match, it counts for all
+//! of them, because the count must stay an upper bound.
 
 use super::{Peers, RealConnection};
 use crate::base::{OrdMap, TopicPartition};

@@ -1,7 +1,7 @@
 //! Implements `kafka-configs.sh --describe`.
 
 use super::super::future_get;
-use super::super::java::hash_order;
+use super::super::java::hash_set_order;
 use super::super::out::Out;
 use super::Configs;
 use super::entity::Entities;
@@ -78,21 +78,17 @@ fn exists(kind: &str, name: &str, admin: &mut Admin<'_, '_>) -> Step<bool> {
 
 /// Returns the names of all entities of a type.
 fn entity_names(kind: &str, admin: &mut Admin<'_, '_>) -> Step<Vec<String>> {
-    let in_hash_order = |names: Vec<String>| {
-        let ordered = hash_order(names.into_iter().map(|name| (name, ())).collect());
-        ordered.into_iter().map(|(name, ())| name).collect::<Vec<_>>()
-    };
     Ok(match kind {
-        "topics" => in_hash_order(future_get(admin.list_topics(true))?.into_iter().map(|topic| topic.name).collect()),
+        "topics" => hash_set_order(future_get(admin.list_topics(true))?.into_iter().map(|topic| topic.name)),
         "brokers" | "broker-loggers" => {
             let nodes = future_get(admin.describe_cluster(false))?.nodes;
-            let ids = hash_order(nodes.iter().map(|node| (node.id, ())).collect());
-            ids.into_iter().map(|(id, ())| id.to_string()).chain([String::new()]).collect()
+            let ids = hash_set_order(nodes.iter().map(|node| node.id));
+            ids.into_iter().map(|id| id.to_string()).chain([String::new()]).collect()
         }
         "client-metrics" => future_get(admin.list_config_resources(ConfigResource::CLIENT_METRICS))?,
         _ => {
             let groups = future_get(admin.list_groups(&GroupFilter::default(), None))?;
-            let mut names = in_hash_order(groups.into_iter().map(|group| group.group_id).collect());
+            let mut names = hash_set_order(groups.into_iter().map(|group| group.group_id));
             for name in future_get(admin.list_config_resources(ConfigResource::GROUP))? {
                 if !names.contains(&name) {
                     names.push(name);

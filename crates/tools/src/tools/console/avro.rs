@@ -4,7 +4,7 @@
 //! Confluent's scripts pass their own line reader or formatter to Kafka's tools. We give the tool's producer or
 //! consumer an Avro serializer or deserializer instead.
 
-use super::{Properties, get_property, set_property};
+use super::{Properties, get_property, is_enabled, set_property};
 use crate::client::AVRO_DESERIALIZER;
 use crate::client::admin::Throwable;
 use crate::tools::files::Files;
@@ -14,10 +14,6 @@ pub(in crate::tools) const SERIALIZATION_EXCEPTION: &str = "org.apache.kafka.com
 
 pub(super) const ABOUT_PRODUCER: &str = "This tool reads lines of JSON and publishes them as Avro.";
 pub(super) const ABOUT_CONSUMER: &str = "This tool reads Avro records and prints them as JSON.";
-
-fn is_set(settings: &Properties, name: &str) -> bool {
-    get_property(settings, name).is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
-}
 
 fn copy_setting(settings: &Properties, name: &str, configs: &mut Properties) {
     if let Some(value) = get_property(settings, name) {
@@ -40,7 +36,7 @@ pub(super) fn configure_serializers(
             set_property(configs, "auto.register.schemas", value);
         }
     }
-    let has_key = is_set(settings, "parse.key") && get_property(settings, "key.serializer").is_none();
+    let has_key = is_enabled(settings, "parse.key") && get_property(settings, "key.serializer").is_none();
     for part in ["value", "key"].into_iter().take(1 + usize::from(has_key)) {
         let [text, id, file] = ["", ".id", ".file"].map(|suffix| format!("{part}.schema{suffix}"));
         match (get_property(settings, &id), get_property(settings, &text), get_property(settings, &file)) {
@@ -60,7 +56,7 @@ pub(super) fn configure_serializers(
 pub(super) fn configure_deserializers(settings: &Properties, configs: &mut Properties) {
     copy_setting(settings, "schema.registry.url", configs);
     set_property(configs, "value.deserializer", AVRO_DESERIALIZER);
-    if is_set(settings, "print.key") && get_property(settings, "key.deserializer").is_none() {
+    if is_enabled(settings, "print.key") && get_property(settings, "key.deserializer").is_none() {
         set_property(configs, "key.deserializer", AVRO_DESERIALIZER);
     }
 }

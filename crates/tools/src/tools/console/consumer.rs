@@ -296,7 +296,8 @@ fn set_offset_reset(options: &Options, properties: &mut Properties) -> Result<()
 }
 
 impl ConsoleConsumer {
-    /// Collects the consumer's and the formatter's properties. `old_config_option` is the tool's old name for `--command-config`.
+    /// Collects the consumer's and the formatter's properties. `old_config_option` is the tool's old name for
+    /// `--command-config`.
     fn new(options: Options, files: &Files, old_config_option: &'static str) -> Result<Self, ToolOutput> {
         let (file, property_options) =
             (options.used_name("command-config", old_config_option), ["consumer-property", "command-property"]);

@@ -1,6 +1,6 @@
 //! Parses lines of stdin into records (`LineMessageReader`).
 
-use super::{Properties, get_property};
+use super::{Properties, get_property, is_enabled};
 use crate::client::ProducerRecord;
 use crate::client::admin::Throwable;
 use crate::wire::records::Record;
@@ -26,13 +26,11 @@ impl LineReader {
     /// # Errors
     /// Fails if two separators are equal.
     pub(super) fn new(settings: &Properties) -> Result<Self, Throwable> {
-        let is_enabled =
-            |name: &str| get_property(settings, name).is_some_and(|value| value.trim().eq_ignore_ascii_case("true"));
         let text = |name: &str, default: &str| get_property(settings, name).unwrap_or(default).to_owned();
         let reader = Self {
-            parse_key: is_enabled("parse.key"),
-            parse_headers: is_enabled("parse.headers"),
-            ignore_error: is_enabled("ignore.error"),
+            parse_key: is_enabled(settings, "parse.key"),
+            parse_headers: is_enabled(settings, "parse.headers"),
+            ignore_error: is_enabled(settings, "ignore.error"),
             key_separator: text("key.separator", "\t"),
             headers_delimiter: text("headers.delimiter", "\t"),
             headers_separator: text("headers.separator", ","),
@@ -88,8 +86,8 @@ impl LineReader {
         Ok(ProducerRecord { record, ..ProducerRecord::default() })
     }
 
-    /// Returns the text before `separator` if `is_enabled` is set. A missing separator is an error unless `ignore.error` is
-    /// set.
+    /// Returns the text before `separator` if `is_enabled` is set. A missing separator is an error unless
+    /// `ignore.error` is set.
     fn split_off_part<'a>(&self, is_enabled: bool, text: &'a str, separator: &str) -> Result<Option<&'a str>, ()> {
         match text.split_once(separator).filter(|_| is_enabled) {
             Some((part, _)) => Ok(Some(part)),

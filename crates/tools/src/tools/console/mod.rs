@@ -47,7 +47,12 @@ fn get_property<'a>(properties: &'a Properties, key: &str) -> Option<&'a str> {
     properties.iter().find(|(known, _)| known == key).map(|(_, value)| value.as_str())
 }
 
-/// Loads properties from the file in the `file` option, then overrides them with the repeatable options in `override_options`.
+/// Returns whether a property is set to `true`.
+fn is_enabled(properties: &Properties, key: &str) -> bool {
+    get_property(properties, key).is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
+}
+
+/// Loads properties from the file in the `file` option, then applies the repeatable `override_options`.
 pub(super) fn load_properties(
     options: &Options,
     files: &Files,

@@ -1,6 +1,6 @@
 //! Implements `kafka-consumer-groups.sh --delete` and `--delete-offsets`.
 
-use super::super::java::hash_order;
+use super::super::java::{hash_order, hash_set_order};
 use super::super::out::Out;
 use super::reset::parse_topic_argument;
 use super::table::{MISSING, column_width, print_row, titles};
@@ -79,9 +79,10 @@ fn delete_group_offsets(tool: &ConsumerGroups, group: &str, admin: &mut Admin<'_
     let mut partitions = SortedSet::new();
     let mut whole_topics = SortedSet::new();
     for argument in tool.options.values_of("topic") {
-        match argument.contains(':') {
-            true => partitions.extend(parse_topic_argument(argument)?),
-            false => drop(whole_topics.insert(argument.to_owned())),
+        if argument.contains(':') {
+            partitions.extend(parse_topic_argument(argument)?);
+        } else {
+            whole_topics.insert(argument.to_owned());
         }
     }
     for (name, topic) in admin.describe_topics(&whole_topics, super::super::topics::PARTITION_LIMIT)? {
@@ -89,12 +90,14 @@ fn delete_group_offsets(tool: &ConsumerGroups, group: &str, admin: &mut Admin<'_
             Ok(topic) => {
                 partitions.extend(topic.partitions.iter().map(|p| TopicPartition::new(name.as_str(), p.partition)))
             }
-            Err(error) => drop(outcomes.insert(TopicPartition::new(name, -1), Some(error))),
+            Err(error) => {
+                outcomes.insert(TopicPartition::new(name, -1), Some(error));
+            }
         }
     }
     let deleted = caught(admin.delete_consumer_group_offsets(group, &partitions, tool.timeout()?))?;
     let mut first_error = ErrorCode::NONE;
-    for (tp, ()) in hash_order(partitions.into_iter().map(|tp| (tp, ())).collect()) {
+    for tp in hash_set_order(partitions) {
         let error = match &deleted {
             Err(error) => Some(error.clone()),
             Ok(errors) => match errors.get(&tp) {

@@ -8,6 +8,7 @@ mod reset;
 pub(super) mod share;
 mod table;
 
+use super::console::uncaught_exception;
 use super::files::{Files, apply_configs, command_config};
 use super::options::{
     BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, OptionParseError, Options, Spec, VERSION, optional, switch, valued,
@@ -106,10 +107,7 @@ struct ConsumerGroups {
 fn parse_options(specs: &'static [Spec], args: &[String]) -> Result<Options, Rejection> {
     Options::parse(specs, args).map_err(|error| match error {
         // Kafka's tool doesn't catch this, so the JVM reports it.
-        OptionParseError::Rejected(thrown) => {
-            let stderr = format!("Exception in thread \"main\" {}", thrown.stack_trace());
-            Rejection::Exit(ToolOutput { stdout: String::new(), stderr, exit: 1 })
-        }
+        OptionParseError::Rejected(thrown) => Rejection::Exit(uncaught_exception(&thrown)),
         unsimulated => parse_failure(unsimulated),
     })
 }

@@ -105,9 +105,10 @@ pub(super) fn partitions_to_reset(
     let mut found = Vec::new();
     let mut whole_topics = SortedSet::new();
     for argument in options.values_of("topic") {
-        match argument.contains(':') {
-            true => found.extend(parse_topic_argument(argument)?),
-            false => drop(whole_topics.insert(argument.to_owned())),
+        if argument.contains(':') {
+            found.extend(parse_topic_argument(argument)?);
+        } else {
+            whole_topics.insert(argument.to_owned());
         }
     }
     for topic in admin.describe_all_topics(&whole_topics, super::super::topics::PARTITION_LIMIT)? {
@@ -160,7 +161,7 @@ pub(super) fn plan_offsets(
         () if has("by-duration") => {
             let span_ms = parse_duration_ms(options.value_of("by-duration")?.unwrap_or_default())?;
             let (_, now_ms) = admin.clock();
-            at_timestamp(tool, partitions, now_ms - span_ms, admin, out)
+            at_timestamp(tool, partitions, now_ms.saturating_sub(span_ms), admin, out)
         }
         () if has("from-file") => from_file(tool, group, admin, out),
         () if has("to-current") => to_current(tool, group, partitions, admin),
@@ -239,11 +240,8 @@ fn to_current(
 /// Reads offsets from a file of `topic,partition,offset` lines, which can also start with a group ID.
 fn from_file(tool: &ConsumerGroups, group: &str, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<Plan> {
     let path = tool.options.value_of("from-file")?.unwrap_or_default();
-    let unreadable = |cause: Throwable| {
-        let error = Throwable::new("java.io.IOException", format!("Unable to read file {path}")).caused_by(cause);
-        Throwable::around(Throwable::RUNTIME, error)
-    };
-    let lines = split(tool.files.read(path).map_err(unreadable)?, '\n');
+    let text = tool.files.read_as_string(path).map_err(|error| Throwable::around(Throwable::RUNTIME, error))?;
+    let lines = split(text, '\n');
     let mut plans: Vec<(String, TopicPartition, i64)> = Vec::new();
     let is_single_group = tool.options.values_of("group").count() == 1;
     for line in lines.iter().map(|line| line.trim_end_matches('\r')).filter(|line| !line.is_empty()) {

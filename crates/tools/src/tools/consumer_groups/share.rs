@@ -114,7 +114,9 @@ fn list_share_groups(tool: &ConsumerGroups, states: Vec<String>, admin: &mut Adm
 fn selected_groups(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>) -> Step<SortedSet<String>> {
     let mut ids: SortedSet<String> = tool.options.values_of("group").map(str::to_owned).collect();
     if tool.options.has("all-groups") {
-        list_share_groups(tool, Vec::new(), admin)?.into_iter().for_each(|group| _ = ids.insert(group.group_id));
+        for group in list_share_groups(tool, Vec::new(), admin)? {
+            ids.insert(group.group_id);
+        }
     }
     Ok(ids)
 }
@@ -163,7 +165,11 @@ fn print_table(tool: &ConsumerGroups, columns: Columns, mut rows: Vec<Vec<String
     let mut widths = Vec::new();
     for (column, (_, min_width)) in columns.iter().enumerate().rev() {
         match min_width {
-            ..0 if !tool.options.has("verbose") => rows.iter_mut().for_each(|cells| drop(cells.remove(column))),
+            ..0 if !tool.options.has("verbose") => {
+                for cells in &mut rows {
+                    cells.remove(column);
+                }
+            }
             0 => widths.push(0),
             _ => widths
                 .insert(0, column_width(min_width.unsigned_abs().into(), rows.iter().map(|cells| &*cells[column]))),

@@ -33,8 +33,8 @@ pub(super) fn format_record(offset: i64, record: &Record, is_share_state: bool) 
     }
 }
 
-/// Returns what `ShareGroupStateMessageFormatter` prints for a record: a JSON object without a line break, or nothing if
-/// the record has no key or an unknown type.
+/// Returns what `ShareGroupStateMessageFormatter` prints for a record: a JSON object without a line break, or nothing
+/// if the record has no key or an unknown type.
 pub(in crate::tools) fn format_share_state(record: &Record) -> Result<String, FrameError> {
     let Some(key) = &record.key else { return Ok(String::new()) };
     let (key, value) = match decode(key, record.value.as_ref(), SHARE_STATE_TYPES) {

@@ -2,7 +2,7 @@
 //!
 //! Kafka's tools print maps as they iterate over them, so matching their output requires this exact order.
 
-use crate::base::{Sort, TopicPartition};
+use crate::base::{Sort, SortedSet, TopicPartition};
 
 /// A type with an equivalent of Java's `Object.hashCode`.
 pub(in crate::tools) trait JavaHash {
@@ -55,6 +55,28 @@ pub(in crate::tools) fn hash_order<K: JavaHash, V>(entries: Vec<(K, V)>) -> Vec<
 /// Like [`hash_order`], but for a map with an initial capacity (`new HashMap<>(n)`).
 pub(in crate::tools) fn hash_order_sized<K: JavaHash, V>(entries: Vec<(K, V)>, initial_capacity: usize) -> Vec<(K, V)> {
     sort_by_bucket(entries, initial_capacity.next_power_of_two().max(1))
+}
+
+/// Deduplicates items and returns them in the order of a `HashSet` that they were added to one at a time.
+pub(in crate::tools) fn hash_set_order<T: JavaHash + Ord + Clone>(items: impl IntoIterator<Item = T>) -> Vec<T> {
+    hash_order(distinct(items).into_iter().map(|item| (item, ())).collect())
+        .into_iter()
+        .map(|(item, ())| item)
+        .collect()
+}
+
+/// Like [`hash_set_order`], but for a `HashSet` created with the copy constructor.
+pub(in crate::tools) fn copied_hash_set_order<T: JavaHash + Ord + Clone>(items: impl IntoIterator<Item = T>) -> Vec<T> {
+    let items = distinct(items);
+    // `new HashSet<>(list)` has a capacity of 4/3 of the list's size, and at least 16.
+    let capacity = (items.len() * 4 / 3 + 1).max(16);
+    let ordered = hash_order_sized(items.into_iter().map(|item| (item, ())).collect(), capacity);
+    ordered.into_iter().map(|(item, ())| item).collect()
+}
+
+fn distinct<T: Ord + Clone>(items: impl IntoIterator<Item = T>) -> Vec<T> {
+    let mut seen = SortedSet::new();
+    items.into_iter().filter(|item| seen.insert(item.clone())).collect()
 }
 
 fn sort_by_bucket<K: JavaHash, V>(mut entries: Vec<(K, V)>, initial_capacity: usize) -> Vec<(K, V)> {

@@ -1,12 +1,13 @@
 //! Reproduces the Java behavior that's visible in the tools' output: `HashMap` order, padded columns, dates and
-//! durations, properties files, and regular expressions.
+//! durations, properties files, JSON errors, and regular expressions.
 
 mod hash;
+pub(super) mod jackson;
 mod properties;
 mod time;
 
 pub(super) use crate::base::Json;
-pub(super) use hash::{JavaHash, hash_order, hash_order_sized, string_hash};
+pub(super) use hash::{JavaHash, copied_hash_set_order, hash_order, hash_order_sized, hash_set_order, string_hash};
 pub use properties::numbered_properties;
 pub(super) use properties::parse_properties;
 pub use time::log_time;

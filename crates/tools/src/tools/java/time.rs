@@ -23,6 +23,9 @@ pub(in crate::tools) fn date_text(wall_clock_ms: i64) -> String {
 
 const MS_PER_DAY: i64 = 86_400_000;
 
+/// The last year whose timestamps all fit in an `i64`.
+const MAX_YEAR: i64 = 292_278_993;
+
 /// Converts days since 1970-01-01 to a proleptic Gregorian date.
 fn civil_from_days(days: i64) -> (i64, i64, i64) {
     let shifted = days + 719_468;
@@ -38,7 +41,7 @@ fn civil_from_days(days: i64) -> (i64, i64, i64) {
 
 /// Converts a date to days since 1970-01-01. Returns `None` if the date is invalid.
 fn days_from_civil(year: i64, month: i64, day: i64) -> Option<i64> {
-    if !(1..=12).contains(&month) || !(1..=31).contains(&day) {
+    if !(0..=MAX_YEAR).contains(&year) || !(1..=12).contains(&month) || !(1..=31).contains(&day) {
         return None;
     }
     let shifted_year = if month <= 2 { year - 1 } else { year };
@@ -128,22 +131,22 @@ fn try_parse_duration_ms(text: &str) -> Option<i64> {
     let mut total = 0i64;
     let mut found = false;
     if !days.is_empty() {
-        total += parse_integer(days.strip_suffix('D')?)? * MS_PER_DAY;
+        total = parse_integer(days.strip_suffix('D')?)?.checked_mul(MS_PER_DAY)?;
         found = true;
     }
     let mut remaining = time.unwrap_or_default();
     for (unit, ms) in [('H', 3_600_000), ('M', 60_000)] {
         if let Some((value, rest)) = remaining.split_once(unit) {
-            total += parse_integer(value)? * ms;
+            total = total.checked_add(parse_integer(value)?.checked_mul(ms)?)?;
             remaining = rest;
             found = true;
         }
     }
     if !remaining.is_empty() {
-        total += parse_seconds_as_ms(remaining.strip_suffix('S')?)?;
+        total = total.checked_add(parse_seconds_as_ms(remaining.strip_suffix('S')?)?)?;
         found = true;
     }
-    found.then_some(if negated { -total } else { total })
+    found.then_some(if negated { total.checked_neg()? } else { total })
 }
 
 fn parse_integer(text: &str) -> Option<i64> {
@@ -158,7 +161,7 @@ fn parse_seconds_as_ms(text: &str) -> Option<i64> {
     }
     let ms: i64 = format!("{fraction:0<3}")[..3].parse().ok()?;
     let sign = if whole.starts_with('-') { -1 } else { 1 };
-    Some(parse_integer(whole)? * 1_000 + sign * ms)
+    parse_integer(whole)?.checked_mul(1_000)?.checked_add(sign * ms)
 }
 
 #[cfg(test)]
@@ -177,6 +180,23 @@ mod tests {
             assert!(parse_date_time(invalid).is_err(), "{invalid}");
         }
         assert!(parse_date_time("yesterday").unwrap_err().message().contains("It does not contain a 'T'"));
+    }
+
+    #[test]
+    fn rejects_times_that_overflow() {
+        assert!(parse_date_time("292278993-12-31T23:59:59.999-23:59").is_ok());
+        for text in ["292278995-01-01T00:00:00.000", "9223372036854775807-03-01T00:00:00.000"] {
+            assert!(parse_date_time(text).is_err(), "{text}");
+        }
+        for text in [
+            "P9999999999999999D",
+            "PT9999999999999999H",
+            "PT9999999999999999S",
+            "P106751991167DT24H",
+            "-PT-9223372036854775.808S",
+        ] {
+            assert!(parse_duration_ms(text).is_err(), "{text}");
+        }
     }
 
     #[test]

@@ -1,12 +1,11 @@
 //! Implements `--execute` and `--cancel`.
 
-use super::super::{TERSE_EXCEPTION, future_get, out::Out};
+use super::super::java::{copied_hash_set_order, hash_set_order};
+use super::super::{COMMAND_FAILED_EXCEPTION, TERSE_EXCEPTION, future_get, out::Out};
 use super::plan::{Plan, parse_plan, plan_json};
 use super::verify::{LogDirMoveState, log_dir_move_states};
-use super::{
-    COMMAND_FAILED_EXCEPTION, ReassignPartitions, copied_hash_set_order, describe_topics, hash_set_order, join_commas,
-    replicas_by_partition, throttles,
-};
+use super::{ReassignPartitions, describe_topics, join_commas, replicas_by_partition, throttles};
+use crate::base::format::plural;
 use crate::base::{SimDuration, SortedMap, SortedSet, TopicPartition};
 use crate::client::admin::{Admin, NewReassignments, PartitionReplica, Step, Throwable};
 use crate::wire::ErrorCode;
@@ -54,7 +53,7 @@ pub(super) fn execute(tool: &ReassignPartitions, admin: &mut Admin<'_, '_>, out:
     if !errors.is_empty() {
         return Err(reassignment_error("Error reassigning partition(s):", &errors));
     }
-    let s = if reassignments.len() == 1 { "" } else { "s" };
+    let s = plural(reassignments.len() as i64, "", "s");
     out.line(format_args!("Successfully started partition reassignment{s} for {}", join_commas(reassignments.keys())));
     move_dirs(plan.dirs, timeout_ms, admin, out)
 }
@@ -72,10 +71,10 @@ pub(super) fn cancel(tool: &ReassignPartitions, admin: &mut Admin<'_, '_>, out: 
         let cancellations: NewReassignments = ongoing.keys().map(|tp| (tp.clone(), None)).collect();
         let errors = admin.alter_partition_reassignments(&cancellations, true)?;
         if !errors.is_empty() {
-            let s = if errors.len() == 1 { "" } else { "s" };
+            let s = plural(errors.len() as i64, "", "s");
             return Err(reassignment_error(&format!("Error cancelling partition reassignment{s} for:"), &errors));
         }
-        let s = if cancellations.len() == 1 { "" } else { "s" };
+        let s = plural(cancellations.len() as i64, "", "s");
         out.line(format_args!(
             "Successfully cancelled partition reassignment{s} for: {}",
             join_commas(cancellations.keys())
@@ -115,7 +114,9 @@ fn current_assignment(plan: &Plan, admin: &mut Admin<'_, '_>) -> Step<SortedMap<
     let mut missing = Vec::new();
     for (tp, _) in &plan.partitions {
         match assignment.get(tp) {
-            Some(replicas) => drop(current.insert(tp.clone(), replicas.clone())),
+            Some(replicas) => {
+                current.insert(tp.clone(), replicas.clone());
+            }
             None => missing.push(tp.clone()),
         }
     }
@@ -161,7 +162,7 @@ fn move_dirs(
             }
         }
         if !pending.is_empty() && admin.clock().1 >= started_ms + timeout_ms {
-            let s = if pending.len() == 1 { "" } else { "s" };
+            let s = plural(pending.len() as i64, "", "s");
             let message = format!("Timed out before log directory move{s} could be started for");
             return Err(Throwable::new(TERSE_EXCEPTION, format!("{message}: {}", join_commas(pending.keys()))).into());
         }

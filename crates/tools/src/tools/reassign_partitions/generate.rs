@@ -1,12 +1,9 @@
 //! Implements `--generate`, which proposes a plan using the same placement as for new topics.
 
-use super::super::java::{hash_order, parse_int, split};
-use super::super::{future_get, out::Out};
+use super::super::java::{hash_order, hash_set_order, parse_int, split};
+use super::super::{COMMAND_FAILED_EXCEPTION, OPERATION_EXCEPTION, future_get, out::Out};
 use super::plan::{parse_topics, plan_json};
-use super::{
-    COMMAND_FAILED_EXCEPTION, OPERATION_EXCEPTION, ReassignPartitions, describe_topics, duplicates, hash_set_order,
-    replicas_by_partition,
-};
+use super::{ReassignPartitions, describe_topics, duplicates, replicas_by_partition};
 use crate::base::{SortedMap, TopicPartition};
 use crate::client::admin::{Admin, Step, Throwable};
 use crate::cluster::{UsableBroker, place_replicas};

@@ -7,10 +7,10 @@ mod throttles;
 mod verify;
 
 use super::files::{Files, apply_configs, command_config};
-use super::java::{JavaHash, hash_order, hash_order_sized};
+use super::java::{JavaHash, hash_set_order};
 use super::options::{BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, Options, Spec, VERSION, switch, valued};
 use super::out::Out;
-use super::topics::parse_failure;
+use super::topics::{PARTITION_LIMIT, parse_failure};
 use super::{AdminTool, Rejection, TERSE_EXCEPTION, future_get};
 use crate::base::{SortedMap, SortedSet, TopicPartition};
 use crate::client::admin::{Admin, AdminConfig, Reassignment, Step, Throwable, TopicDescription};
@@ -76,9 +76,6 @@ const ACTIONS: [Action; 5] = [
 /// Options that are allowed with every action.
 const COMMON_OPTIONS: [&str; 2] = ["bootstrap-server", "command-config"];
 
-const COMMAND_FAILED_EXCEPTION: &str = "org.apache.kafka.tools.AdminCommandFailedException";
-const OPERATION_EXCEPTION: &str = "org.apache.kafka.tools.AdminOperationException";
-
 #[derive(Debug)]
 struct ReassignPartitions {
     action: &'static str,
@@ -134,12 +131,10 @@ impl AdminTool for ReassignPartitions {
 }
 
 impl ReassignPartitions {
-    /// Reads the file that `option` points to (`Utils.readFileAsString`).
+    /// Reads the file that `option` points to.
     fn read_file(&self, option: &str) -> Result<&str, Throwable> {
         let path = self.options.value_of(option)?.unwrap_or_default();
-        let unreadable =
-            |cause| Throwable::new("java.io.IOException", format!("Unable to read file {path}")).caused_by(cause);
-        self.files.read(path).map_err(unreadable)
+        self.files.read_as_string(path)
     }
 
     fn number(&self, option: &str, default: i64) -> Result<i64, Throwable> {
@@ -170,27 +165,6 @@ fn join_commas<T: Display>(items: impl IntoIterator<Item = T>) -> String {
     items.into_iter().map(|item| item.to_string()).collect::<Vec<_>>().join(",")
 }
 
-/// Deduplicates items and returns them in the order of a `HashSet` that they were added to one at a time.
-fn hash_set_order<T: JavaHash + Ord + Clone>(items: impl IntoIterator<Item = T>) -> Vec<T> {
-    hash_order(distinct(items).into_iter().map(|item| (item, ())).collect())
-        .into_iter()
-        .map(|(item, ())| item)
-        .collect()
-}
-
-/// Like [`hash_set_order`], but for a `HashSet` created with the copy constructor.
-fn copied_hash_set_order<T: JavaHash + Ord + Clone>(items: impl IntoIterator<Item = T>) -> Vec<T> {
-    let items = distinct(items);
-    let capacity = (items.len() * 4 / 3 + 1).max(16);
-    let ordered = hash_order_sized(items.into_iter().map(|item| (item, ())).collect(), capacity);
-    ordered.into_iter().map(|(item, ())| item).collect()
-}
-
-fn distinct<T: Ord + Clone>(items: impl IntoIterator<Item = T>) -> Vec<T> {
-    let mut seen = SortedSet::new();
-    items.into_iter().filter(|item| seen.insert(item.clone())).collect()
-}
-
 /// Returns the distinct items that appear more than once (`ToolsUtils.duplicates`).
 fn duplicates<T: JavaHash + Ord + Clone>(list: &[T]) -> Vec<T> {
     let mut seen = SortedSet::new();
@@ -214,9 +188,6 @@ fn describe_topics(topics: &SortedSet<String>, admin: &mut Admin<'_, '_>) -> Ste
     }
     Ok(found)
 }
-
-/// The maximum number of partitions in a DescribeTopicPartitions response.
-const PARTITION_LIMIT: i32 = 2_000;
 
 fn replicas_by_partition(topics: &SortedMap<String, TopicDescription>) -> SortedMap<TopicPartition, Vec<i32>> {
     let partitions = topics.iter().flat_map(|(name, topic)| {

@@ -1,7 +1,9 @@
 //! Parses the tool's JSON files: a plan (`--reassignment-json-file`), and the list of topics to generate a plan for.
 
 use super::super::java::Json;
-use super::{COMMAND_FAILED_EXCEPTION, OPERATION_EXCEPTION, duplicates, join_commas};
+use super::super::java::jackson::{expect_array, expect_int, expect_list, expect_object, expect_string, required_field};
+use super::super::{COMMAND_FAILED_EXCEPTION, OPERATION_EXCEPTION};
+use super::{duplicates, join_commas};
 use crate::base::{SortedMap, TopicPartition};
 use crate::client::admin::{PartitionReplica, Throwable};
 
@@ -96,41 +98,12 @@ pub(super) fn parse_topics(text: &str) -> Result<Vec<String>, Throwable> {
 
 /// Returns the entries of the optional list `name`. The file's version must be 1 or absent.
 fn versioned_entries<'a>(json: &'a Json, name: &str) -> Result<&'a [Json], Throwable> {
-    let Json::Object(_) = json else { return Err(mapping_exception(format!("Expected JSON object, received {json}"))) };
-    let version = json.field("version").map_or(Ok(1), expect_int)?;
+    let version = expect_object(json)?.field("version").map_or(Ok(1), expect_int)?;
     if version != 1 {
         return Err(Throwable::new(OPERATION_EXCEPTION, format!("Not supported version field value {version}")));
     }
     let Some(list) = json.field(name) else { return Ok(&[]) };
-    list.elements().ok_or_else(|| mapping_exception(format!("Expected JSON array, received {list}")))
-}
-
-fn mapping_exception(message: String) -> Throwable {
-    Throwable::new("com.fasterxml.jackson.databind.JsonMappingException", message)
-}
-
-fn required_field<'a>(entry: &'a Json, name: &str) -> Result<&'a Json, Throwable> {
-    let Json::Object(_) = entry else {
-        return Err(mapping_exception(format!("Expected JSON object, received {entry}")));
-    };
-    entry.field(name).ok_or_else(|| mapping_exception(format!("No such field exists: `{name}`")))
-}
-
-fn type_mismatch(kind: &str, json: &Json) -> Throwable {
-    mapping_exception(format!("Expected `{kind}` value, received {json}"))
-}
-
-fn expect_int(json: &Json) -> Result<i32, Throwable> {
-    let Json::Number(number) = json else { return Err(type_mismatch("Integer", json)) };
-    i32::try_from(*number).map_err(|_| type_mismatch("Integer", json))
-}
-
-fn expect_string(json: &Json) -> Result<&str, Throwable> {
-    if let Json::Text(text) = json { Ok(text) } else { Err(type_mismatch("String", json)) }
-}
-
-fn expect_list<'a, T>(json: &'a Json, parse: impl Fn(&'a Json) -> Result<T, Throwable>) -> Result<Vec<T>, Throwable> {
-    json.elements().ok_or_else(|| type_mismatch("JSON array", json))?.iter().map(parse).collect()
+    expect_array(list)
 }
 
 /// Formats an assignment as a plan file (`formatAsReassignmentJson`).

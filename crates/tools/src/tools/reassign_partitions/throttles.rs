@@ -3,9 +3,11 @@
 //! A throttle has two parts: a rate on the brokers, and a list of throttled replicas on each topic. A move's sources
 //! are throttled as leaders, and its destinations as followers.
 
+use super::super::java::hash_set_order;
 use super::super::{future_get, out::Out};
+use super::join_commas;
 use super::plan::Plan;
-use super::{hash_set_order, join_commas};
+use crate::base::format::plural;
 use crate::base::{SortedMap, SortedSet, TopicPartition};
 use crate::client::admin::{Admin, ConfigChange, ConfigResource, Reassignment, Step};
 
@@ -90,16 +92,15 @@ fn set_rates(brokers: &SortedSet<i32>, configs: &[&str], rate: i64, admin: &mut 
 /// Removes all throttles, because there's no record of who set which (`clearAllThrottles`).
 pub(super) fn clear(plan: &Plan, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<()> {
     let deleted = |names: &[&str]| names.iter().map(|name| ConfigChange::Delete((*name).into())).collect::<Vec<_>>();
-    let plural = |count: usize| if count == 1 { "" } else { "s" };
     let nodes = future_get(admin.describe_cluster(false))?.nodes.into_iter().map(|node| node.id);
     let planned = plan.partitions.iter().flat_map(|(_, replicas)| replicas.iter().copied());
     let brokers = hash_set_order(nodes.chain(planned));
-    let (s, list) = (plural(brokers.len()), join_commas(&brokers));
+    let (s, list) = (plural(brokers.len() as i64, "", "s"), join_commas(&brokers));
     out.line(format_args!("Clearing broker-level throttles on broker{s} {list}"));
     let broker = |id: &i32| (ConfigResource::new(ConfigResource::BROKER, id.to_string()), deleted(&RATE_CONFIGS));
     future_get(admin.incremental_alter_all(&brokers.iter().map(broker).collect::<Vec<_>>(), None))?;
     let topics = hash_set_order(plan.partitions.iter().map(|(tp, _)| tp.topic.to_string()));
-    let (s, list) = (plural(topics.len()), join_commas(&topics));
+    let (s, list) = (plural(topics.len() as i64, "", "s"), join_commas(&topics));
     out.line(format_args!("Clearing topic-level throttles on topic{s} {list}"));
     let topic = |name: &String| (ConfigResource::new(ConfigResource::TOPIC, name.as_str()), deleted(&REPLICA_CONFIGS));
     future_get(admin.incremental_alter_all(&topics.iter().map(topic).collect::<Vec<_>>(), None))

@@ -1,6 +1,7 @@
 //! Implements `kafka-topics.sh --create` and `--alter`.
 
-use super::super::java::{hash_order, parse_int, split};
+use super::super::COMMAND_FAILED_EXCEPTION;
+use super::super::java::{hash_order, hash_set_order, parse_int, split};
 use super::super::options::Options;
 use super::super::out::Out;
 use super::{PARTITION_LIMIT, ensure_exists, matching_topics};
@@ -95,14 +96,13 @@ fn parse_replica_assignment(text: &str) -> Result<Vec<Vec<i32>>, Throwable> {
     for (index, replicas) in split(text, ',').into_iter().enumerate() {
         let brokers = split(replicas, ':').into_iter().map(|id| parse_int(id.trim())).collect::<Result<Vec<_>, _>>()?;
         let is_duplicate = |id: &&i32| brokers.iter().filter(|other| other == id).count() > 1;
-        let mut duplicates: Vec<(i32, ())> = brokers.iter().filter(is_duplicate).map(|id| (*id, ())).collect();
+        let mut duplicates: Vec<i32> = brokers.iter().filter(is_duplicate).copied().collect();
         duplicates.order();
-        duplicates.dedup();
         if !duplicates.is_empty() {
-            let duplicates: Vec<String> = hash_order(duplicates).iter().map(|(id, ())| id.to_string()).collect();
+            let duplicates: Vec<String> = hash_set_order(duplicates).iter().map(i32::to_string).collect();
             let message =
                 format!("Partition replica lists may not contain duplicate entries: {}", duplicates.join(","));
-            return Err(Throwable::new("org.apache.kafka.tools.AdminCommandFailedException", message));
+            return Err(Throwable::new(COMMAND_FAILED_EXCEPTION, message));
         }
         if partitions.first().is_some_and(|first| first.len() != brokers.len()) {
             let message = format!("Partition {index} has different replication factor: {brokers:?}");

@@ -2,7 +2,7 @@
 
 use super::super::java::{JavaHash, hash_order, hash_order_sized};
 use super::super::out::Out;
-use super::{PARTITION_LIMIT, Topics};
+use super::{PARTITION_LIMIT, Topics, ensure_exists, matching_topics};
 use crate::base::{SortedMap, SortedSet, TopicPartition, uuid_from_text, uuid_text};
 use crate::client::admin::{
     Admin, ConfigEntry, ConfigResource, Reassignment, Step, Throwable, TopicDescription, TopicPartitionInfo, caught,
@@ -62,8 +62,8 @@ fn topics_to_describe(tool: &Topics, admin: &mut Admin<'_, '_>) -> Step<Vec<Topi
         }
         return Ok(vec![admin.describe_topic_by_id(id)?]);
     }
-    let names = tool.matching_topics(admin)?;
-    tool.ensure_exists(&names)?;
+    let names = matching_topics(options, admin)?;
+    ensure_exists(options, &names)?;
     let limit = options.int("partition-size-limit-per-response")?.unwrap_or(PARTITION_LIMIT);
     let described = admin.describe_all_topics(&names.iter().cloned().collect(), limit)?;
     let by_name = described.into_iter().map(|topic| (topic.name.clone(), topic)).collect();

@@ -165,13 +165,13 @@ impl AdminTool for Topics {
         } else if self.options.has("alter") {
             create::alter(&self.options, admin)?;
         } else if self.options.has("list") {
-            let topics = self.matching_topics(admin)?;
+            let topics = matching_topics(&self.options, admin)?;
             out.line(topics.join("\n"));
         } else if self.options.has("describe") {
             describe::describe(self, admin, out)?;
         } else {
-            let topics = self.matching_topics(admin)?;
-            self.ensure_exists(&topics)?;
+            let topics = matching_topics(&self.options, admin)?;
+            ensure_exists(&self.options, &topics)?;
             admin.delete_topics(&topics)?;
         }
         Ok(0)
@@ -189,18 +189,7 @@ impl AdminTool for Topics {
     }
 }
 
-impl Topics {
-    /// Returns the sorted names of the topics that match `--topic`.
-    fn matching_topics(&self, admin: &mut Admin<'_, '_>) -> Step<Vec<String>> {
-        matching_topics(&self.options, admin)
-    }
-
-    /// Checks that the requested topic exists, unless `--if-exists` is set.
-    fn ensure_exists(&self, found: &[String]) -> Step<()> {
-        ensure_exists(&self.options, found)
-    }
-}
-
+/// Returns the sorted names of the topics that match `--topic`.
 fn matching_topics(options: &Options, admin: &mut Admin<'_, '_>) -> Step<Vec<String>> {
     let exclude_internal = options.has("exclude-internal");
     let pattern = options.value_of("topic")?;
@@ -215,6 +204,7 @@ fn matching_topics(options: &Options, admin: &mut Admin<'_, '_>) -> Step<Vec<Str
     Ok(names)
 }
 
+/// Checks that the requested topic exists, unless `--if-exists` is set.
 fn ensure_exists(options: &Options, found: &[String]) -> Step<()> {
     match options.value_of("topic")? {
         Some(topic) if !topic.is_empty() && !options.has("if-exists") && found.is_empty() => {

@@ -3,13 +3,11 @@
 
 use super::super::arguments::Arguments;
 use super::super::out::Out;
+use super::super::topics::PARTITION_LIMIT;
 use super::{exit_with_cause, exit_with_error};
 use crate::base::{SortedMap, SortedSet, TopicPartition};
 use crate::client::admin::{ActiveProducer, Admin, Step, TransactionDescription, TransactionFilter, caught};
 use crate::wire::ErrorCode;
-
-/// The maximum number of partitions that the admin client describes per request.
-const PARTITION_LIMIT: i32 = 2_000;
 
 /// The number of partitions per DescribeProducers call.
 const MAX_BATCH_SIZE: usize = 500;
@@ -117,7 +115,9 @@ fn find_hanging_transactions(
     let mut descriptions: SortedMap<String, TransactionDescription> = SortedMap::new();
     for (id, description) in admin.describe_transactions(ids.values().cloned().collect())? {
         match description {
-            Ok(description) => drop(descriptions.insert(id, description)),
+            Ok(description) => {
+                descriptions.insert(id, description);
+            }
             Err(error) if error.is(ErrorCode::TRANSACTIONAL_ID_NOT_FOUND) => {}
             Err(error) => {
                 return Err(exit_with_cause(&format!("Failed to describe {} transactions", ids.len()), &error, out));

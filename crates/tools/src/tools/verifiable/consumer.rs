@@ -156,7 +156,7 @@ impl ConsumerTool for VerifiableConsumer {
         let mut ranges: SortedMap<TopicPartition, (u64, i64, i64)> = SortedMap::new();
         for consumed in &records {
             let range = ranges.entry(consumed.partition.clone()).or_insert((0, consumed.offset, consumed.offset));
-            range.0 = range.0 + 1;
+            range.0 += 1;
             range.2 = consumed.offset;
             self.uncommitted.insert(consumed.partition.clone(), consumed.offset + 1);
             if self.arguments.has("--verbose") {
