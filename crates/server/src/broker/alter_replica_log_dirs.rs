@@ -198,8 +198,8 @@ impl Broker {
             }
             match serving.disk.advance_move(tp, max_bytes) {
                 Some(size) => {
-                    work.read = work.read + size;
-                    work.written = work.written + size;
+                    work.read += size;
+                    work.written += size;
                     self.log_dirs.copy_rate.record(size, limit.windows, now);
                 }
                 // In ZooKeeper mode, the controller doesn't track directories.

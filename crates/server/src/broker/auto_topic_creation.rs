@@ -4,10 +4,10 @@
 //! and the client retries.
 
 use super::coordinators::TRANSACTIONS_TOPIC;
-use super::{Broker, Serving};
-use crate::base::{ConnId, SimDuration, SimTime, SortedSet};
+use super::{Broker, Serving, str_bytes};
+use crate::base::{SimDuration, SortedSet};
 use crate::machine::{Ctx, Fact, Input};
-use crate::network::controller_channel::{ActiveController, ChannelEvent};
+use crate::network::controller_channel::ChannelEvent;
 use crate::network::{ControllerChannel, Pending, envelope};
 use crate::wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use crate::wire::messages::{CreateTopicsRequest, CreateTopicsResponse};
@@ -18,7 +18,7 @@ use std::sync::Arc;
 /// Tracks the topic creations that are in flight to the controller.
 #[derive(Clone, Debug)]
 pub(super) struct AutoTopicCreation {
-    channel: ControllerChannel<Vec<Arc<str>>>,
+    pub(super) channel: ControllerChannel<Vec<Arc<str>>>,
     in_flight: SortedSet<Arc<str>>,
 }
 
@@ -26,22 +26,6 @@ impl AutoTopicCreation {
     pub(super) fn new(broker: i32, request_timeout: SimDuration) -> Self {
         let channel = ControllerChannel::new(broker, request_timeout, Some(request_timeout));
         Self { channel, in_flight: SortedSet::new() }
-    }
-
-    pub(super) fn is_settled(&self, leader: &ActiveController) -> bool {
-        self.channel.is_settled(leader)
-    }
-
-    pub(super) fn owns(&self, conn: ConnId) -> bool {
-        self.channel.owns(conn)
-    }
-
-    pub(super) fn next_deadline(&self, leader: &ActiveController) -> Option<SimTime> {
-        self.channel.next_deadline(leader)
-    }
-
-    pub(super) fn close(&mut self, ctx: &mut Ctx<'_>) {
-        self.channel.close(ctx);
     }
 }
 
@@ -60,7 +44,7 @@ impl Broker {
         }
         let topic = |name: &Arc<str>| {
             CreatableTopic::default()
-                .with_name(TopicName(StrBytes::from_string(name.to_string())))
+                .with_name(TopicName(str_bytes(name)))
                 .with_num_partitions(self.config.num_partitions)
                 .with_replication_factor(self.config.default_replication_factor)
         };
@@ -104,7 +88,7 @@ impl Broker {
         self.last_poll = None;
         let request = CreateTopicsRequest::default()
             .with_timeout_ms(self.config.request_timeout.as_millis() as i32)
-            .with_topics(vec![topic.with_name(TopicName(super::str_bytes(name)))]);
+            .with_topics(vec![topic.with_name(TopicName(str_bytes(name)))]);
         // There's no client principal to forward, so the request doesn't need an Envelope.
         let body = RequestKind::CreateTopics(request);
         match self.zookeeper {

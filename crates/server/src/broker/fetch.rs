@@ -171,7 +171,7 @@ impl Broker {
         serving: &mut Serving<'_, '_>,
     ) -> Served {
         let mut requested = Vec::new();
-        for topic in body.topics.iter() {
+        for topic in &body.topics {
             self.add_requested_partitions(pending.version, topic, &mut requested);
         }
         let forgotten: Vec<_> = body
@@ -286,8 +286,9 @@ impl Broker {
             if !self.is_fetch_throttled(fetch, requested, now) {
                 missing_bytes = missing_bytes.saturating_sub(readable);
             }
-            let partition = self.partitions.by_log_mut(log_id).expect("`find` returned the partition");
+            let partition = self.partitions.by_log_mut(log_id).expect("the partition was just looked up");
             let (offset, start) = (requested.fetch_offset, requested.log_start_offset);
+            debug_assert!(offset <= end, "a follower can't acknowledge records that its leader doesn't have");
             let moved = partition.follower_fetched(id, (start, offset), epoch, end, now);
             if moved.start {
                 // DeleteRecords requests may be waiting for this.
@@ -314,7 +315,7 @@ impl Broker {
         if fetch.partitions.is_some() || offset != log.log_end_offset() || self.config.rack_aware_replica_selector {
             return false;
         }
-        let partition = self.partitions.by_log(id).expect("`find` returned the partition");
+        let partition = self.partitions.by_log(id).expect("the partition was just looked up");
         let Some(leader) = partition.leader() else { return false };
         match fetch.fetcher {
             Fetcher::Consumer { .. } => offset == fetch.max_offset(log) && !self.metadata.has_authorizer(),
@@ -337,76 +338,6 @@ impl Broker {
         self.sessions.wake_partition(tp, &mut record_skipped_fetch(&mut self.partitions), &mut |id| {
             self.purgatory.touch_request(id)
         });
-    }
-
-    /// Completes the parked requests that a touched partition has satisfied.
-    pub(super) fn complete_touched(&mut self, serving: &mut Serving<'_, '_>) {
-        for id in self.purgatory.take_touched() {
-            let Some(parked) = self.purgatory.get(id) else { continue };
-            match &parked.request {
-                DelayedOperation::Fetch(fetch) => {
-                    if self.can_complete_fetch(fetch, serving.disk, serving.ctx.now()) {
-                        self.complete_parked(id, serving);
-                    }
-                }
-                DelayedOperation::Produce(produce) => {
-                    if self.can_complete_produce(produce, serving) {
-                        self.complete_parked(id, serving);
-                    } else {
-                        let mut produce = produce.clone();
-                        self.update_delayed_produce(&mut produce, serving);
-                        self.purgatory.replace(id, DelayedOperation::Produce(produce));
-                    }
-                }
-                DelayedOperation::Markers(markers) => {
-                    let mut markers = markers.clone();
-                    self.try_complete_markers(&mut markers, serving);
-                    if markers.is_complete() {
-                        self.complete_parked(id, serving);
-                    } else {
-                        self.purgatory.replace(id, DelayedOperation::Markers(markers));
-                    }
-                }
-                DelayedOperation::Delete(delete) => {
-                    let mut delete = delete.clone();
-                    self.update_delayed_delete(&mut delete, serving);
-                    if delete.is_complete() {
-                        self.complete_parked(id, serving);
-                    } else {
-                        self.purgatory.replace(id, DelayedOperation::Delete(delete));
-                    }
-                }
-            }
-        }
-        self.commit_coordinator_writes(serving);
-    }
-
-    /// Completes the parked requests that have timed out, using whatever results are available.
-    pub(super) fn expire_parked_requests(&mut self, serving: &mut Serving<'_, '_>) {
-        let now: SimTime = serving.ctx.now();
-        while let Some(id) = self.purgatory.expired(now) {
-            self.complete_parked(id, serving);
-        }
-    }
-
-    fn complete_parked(&mut self, id: u64, serving: &mut Serving<'_, '_>) {
-        let parked = self.purgatory.remove(id).expect("the request is parked");
-        let body = match parked.request {
-            DelayedOperation::Fetch(fetch) => self.build_fetch_response(&fetch, serving),
-            DelayedOperation::Produce(mut produce) => {
-                self.update_delayed_produce(&mut produce, serving);
-                self.delayed_produce_response(&parked.pending, *produce)
-            }
-            DelayedOperation::Markers(mut markers) => {
-                self.try_complete_markers(&mut markers, serving);
-                markers.into_response()
-            }
-            DelayedOperation::Delete(mut delete) => {
-                self.update_delayed_delete(&mut delete, serving);
-                delete.to_response()
-            }
-        };
-        self.complete_request(&parked.pending, body, serving);
     }
 
     fn add_requested_partitions(&self, version: i16, topic: &FetchTopic, requested: &mut Vec<Arc<RequestedPartition>>) {
@@ -550,7 +481,7 @@ impl Broker {
 
     /// Returns `true` if a fetch can complete now (`DelayedFetch.tryComplete`): there's an error, the logs diverge, the
     /// log is behind the fetch offset, the offset is in an older segment, or `fetch.min.bytes` are available.
-    fn can_complete_fetch(&self, fetch: &Fetch, disk: &Disk, now: SimTime) -> bool {
+    pub(super) fn can_complete_fetch(&self, fetch: &Fetch, disk: &Disk, now: SimTime) -> bool {
         let mut missing_bytes = fetch.min_bytes;
         for OrderedPartition { requested, .. } in self.partitions_to_check(fetch).iter() {
             if missing_bytes == 0 {
@@ -605,7 +536,7 @@ impl Broker {
     }
 
     /// Builds the fetch response. If it would put a consumer over its quota, returns only a throttle time.
-    fn build_fetch_response(&mut self, fetch: &Fetch, serving: &mut Serving<'_, '_>) -> ResponseKind {
+    pub(super) fn build_fetch_response(&mut self, fetch: &Fetch, serving: &mut Serving<'_, '_>) -> ResponseKind {
         let quota = match fetch.fetcher {
             Fetcher::Consumer { .. } => self.quota(CONSUMER_BYTE_RATE, fetch.conn),
             Fetcher::Follower { .. } => None,
@@ -660,7 +591,7 @@ impl Broker {
                     data
                 }
                 Ok(FetchLookup::Diverging(end)) => {
-                    let log = serving.disk.log(&requested.tp).expect("`find` returned the partition");
+                    let log = serving.disk.log(&requested.tp).expect("the partition was just looked up");
                     let diverging = EpochEndOffset::default().with_epoch(end.epoch).with_end_offset(end.end_offset);
                     empty_partition_data(requested, log)
                         .with_diverging_epoch(diverging)

@@ -8,8 +8,8 @@
 //!
 //! Most partitions have nothing new for most fetches. A partition *rests* from the time a response reports everything
 //! about it until it changes or the client lists it again, and fetches skip it during that time. Code that changes a
-//! partition must call [`Broker::wake_partition`](super::Broker::stir). The session tracks its waiting fetch, so the fetch
-//! doesn't need a purgatory watcher for each partition.
+//! partition must call [`Broker::wake_partition`](super::Broker::wake_partition). The session tracks its waiting fetch,
+//! so the fetch doesn't need a purgatory watcher for each partition.
 
 use super::fetch::{Fetcher, RequestedPartition};
 use crate::base::{OrdMap, Rng, SimTime, Sort, SortedMap, TopicPartition};
@@ -286,7 +286,9 @@ impl FetchSessions {
     ) {
         for (id, slot) in self.by_partition.get(tp).into_iter().flatten() {
             let session = self.sessions.get_mut(id).expect("an indexed session is open");
-            session.waiting_fetch.into_iter().for_each(&mut *on_waiting_fetch);
+            if let Some(purgatory_id) = session.waiting_fetch {
+                on_waiting_fetch(purgatory_id);
+            }
             if !session.partitions[*slot].is_awake {
                 Arc::make_mut(session).wake(*slot, on_wake);
             }

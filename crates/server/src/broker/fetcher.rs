@@ -78,7 +78,7 @@ pub(super) struct ReplicaFetcher {
     /// The end of the backoff that starts when every fetchable partition is throttled.
     throttled_until: SimTime,
     /// Whether the next fetch can be based on the last one: it covered every partition, there were no errors, and only
-    /// the `answered` partitions have changed.
+    /// the `responded` partitions have changed.
     can_reuse_last_fetch: bool,
     /// The partitions that were in a response since the last fetch was sent.
     responded: SortedSet<Key>,

@@ -50,8 +50,12 @@ impl FetcherManager {
     pub(super) fn remove(&mut self, source: i32) -> Option<ReplicaFetcher> {
         self.touched.remove(&source);
         let entry = self.by_source.remove(&source)?;
-        entry.conn.map(|conn| self.conns.remove(&conn));
-        entry.deadline.map(|at| self.deadlines.remove(&(at, source)));
+        if let Some(conn) = entry.conn {
+            self.conns.remove(&conn);
+        }
+        if let Some(at) = entry.deadline {
+            self.deadlines.remove(&(at, source));
+        }
         entry.fetcher.map(Arc::unwrap_or_clone)
     }
 
@@ -93,12 +97,20 @@ impl FetcherManager {
         let conn_before = std::mem::replace(&mut entry.conn, conn);
         let deadline_before = std::mem::replace(&mut entry.deadline, deadline);
         if conn_before != conn {
-            conn_before.map(|conn| self.conns.remove(&conn));
-            conn.map(|conn| self.conns.insert(conn, source));
+            if let Some(conn) = conn_before {
+                self.conns.remove(&conn);
+            }
+            if let Some(conn) = conn {
+                self.conns.insert(conn, source);
+            }
         }
         if deadline_before != deadline {
-            deadline_before.map(|at| self.deadlines.remove(&(at, source)));
-            deadline.map(|at| self.deadlines.insert((at, source)));
+            if let Some(at) = deadline_before {
+                self.deadlines.remove(&(at, source));
+            }
+            if let Some(at) = deadline {
+                self.deadlines.insert((at, source));
+            }
         }
     }
 }

@@ -2,48 +2,19 @@
 
 use super::alter_configs::{RejectedResources, insert_rejected};
 use super::{Broker, Served, Serving};
-use crate::base::{ConnId, SimDuration, SimTime};
-use crate::machine::{Ctx, Input};
-use crate::network::controller_channel::{ActiveController, ChannelEvent};
-use crate::network::{ControllerChannel, Pending, envelope};
+use crate::machine::Input;
+use crate::network::controller_channel::ChannelEvent;
+use crate::network::{Pending, envelope};
 use crate::wire::{ApiKey, ErrorCode, Request, ResponseKind, error_response};
 use std::sync::Arc;
 
 /// A client request that has been forwarded to the controller.
 #[derive(Clone, Debug)]
-struct Forwarded {
+pub(super) struct Forwarded {
     pending: Pending,
     request: Arc<Request>,
     /// The resources that the broker rejected before forwarding.
     rejected: RejectedResources,
-}
-
-/// Tracks the forwarded requests that are in flight.
-#[derive(Clone, Debug)]
-pub(super) struct Forwarding {
-    channel: ControllerChannel<Forwarded>,
-}
-
-impl Forwarding {
-    pub(super) fn new(broker: i32, request_timeout: SimDuration) -> Self {
-        Self { channel: ControllerChannel::new(broker, request_timeout, Some(request_timeout)) }
-    }
-
-    pub(super) fn is_settled(&self, leader: &ActiveController) -> bool {
-        self.channel.is_settled(leader)
-    }
-
-    pub(super) fn owns(&self, conn: ConnId) -> bool {
-        self.channel.owns(conn)
-    }
-
-    pub(super) fn next_deadline(&self, leader: &ActiveController) -> Option<SimTime> {
-        self.channel.next_deadline(leader)
-    }
-
-    pub(super) fn close(&mut self, ctx: &mut Ctx<'_>) {
-        self.channel.close(ctx);
-    }
 }
 
 impl Broker {
@@ -70,17 +41,17 @@ impl Broker {
         }
         let body = envelope::seal(request, &self.server.caller(pending.conn));
         let forwarded = Forwarded { pending, request: request.clone(), rejected };
-        self.forwarding.channel.enqueue(forwarded, ApiKey::Envelope, body, serving.ctx.now());
+        self.forwarding.enqueue(forwarded, ApiKey::Envelope, body, serving.ctx.now());
         Served::Parked
     }
 
     pub(super) fn handle_forwarding_input(&mut self, input: Input, serving: &mut Serving<'_, '_>) {
-        let events = self.forwarding.channel.handle(input, serving.ctx);
+        let events = self.forwarding.handle(input, serving.ctx);
         self.handle_forwarding_events(events, serving);
     }
 
     pub(super) fn send_forwarded(&mut self, serving: &mut Serving<'_, '_>) {
-        let events = self.forwarding.channel.poll(serving.leader, serving.ctx);
+        let events = self.forwarding.poll(serving.leader, serving.ctx);
         self.handle_forwarding_events(events, serving);
     }
 

@@ -5,7 +5,8 @@
 use super::coordinators::{OFFSETS_TOPIC, PendingCoordinatorRequest, request_token, unpack_token};
 use super::disabled_features::GROUP_OPERATIONS;
 use super::group::{
-    GroupResponse, GroupShard, RequestContext, RequestToken, Turn, consumer, coordinator_partition, share,
+    FIRST_JOIN_WITHOUT_PROTOCOL, FIRST_SYNC_WITH_PROTOCOLS, GroupResponse, GroupShard, RequestContext, RequestToken,
+    Turn, consumer, coordinator_partition, share,
 };
 use super::{Broker, Served, Serving, txn_offset_commit};
 use crate::base::{SortedMap, TopicPartition};
@@ -29,12 +30,6 @@ use std::sync::Arc;
 
 /// The address of every client, in Java's format. All simulated hosts are on one machine.
 const CLIENT_HOST: StrBytes = StrBytes::from_static_str("/127.0.0.1");
-
-/// The first SyncGroup version that must include the protocol type and name (KIP-559).
-const FIRST_SYNC_WITH_PROTOCOLS: i16 = 5;
-
-/// The first JoinGroup version whose response can have a null protocol name.
-const FIRST_JOIN_WITHOUT_PROTOCOL: i16 = 7;
 
 /// The part of a response that is ready while the request waits for its coordinators.
 #[derive(Clone, Debug)]
@@ -540,7 +535,7 @@ fn trace_commit(request: &RequestKind, response: &OffsetCommitResponse, serving:
     };
     let is_committed = |topic: &str, index: i32| {
         let topics = response.topics.iter().filter(|topics| &**topics.name == topic);
-        topics.flat_map(|answered| &answered.partitions).any(|p| p.partition_index == index && p.error_code == 0)
+        topics.flat_map(|topic| &topic.partitions).any(|p| p.partition_index == index && p.error_code == 0)
     };
     let mut offsets = Vec::new();
     for topic in &body.topics {

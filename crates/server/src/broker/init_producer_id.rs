@@ -206,7 +206,9 @@ mod tests {
         let generated: Vec<i64> = (0..900).map(|_| ids.generate(SimTime(7)).expect("there is a block")).collect();
         assert_eq!((generated[0], generated[899], ids.request_due_at()), (3_000, 3_899, None));
         assert_eq!((ids.generate(SimTime(8)), ids.request_due_at()), (Ok(3_900), Some(SimTime(8))));
-        (0..99).for_each(|_| assert!(ids.generate(SimTime(9)).is_ok()));
+        for _ in 0..99 {
+            assert!(ids.generate(SimTime(9)).is_ok());
+        }
         ids.request = BlockRequest::InFlight;
         assert!(ids.generate(SimTime(10)).is_err());
         ids.handle_block_response(Some((7_000, 1_000)), SimTime(10));

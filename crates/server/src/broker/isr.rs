@@ -93,6 +93,17 @@ impl Broker {
         let Some(broker_epoch) = self.lifecycle.epoch() else { return };
         let Some(partition) = self.partitions.get_mut(tp) else { return };
         let Some(leader) = partition.leader() else { return };
+        let current = &partition.metadata.isr;
+        debug_assert!(
+            leader.pending_isr.as_ref().is_none_or(|pending| *pending == isr),
+            "only one ISR change is pending at a time"
+        );
+        debug_assert!(isr.len() != current.len(), "an ISR change is either a shrink or an expansion");
+        debug_assert!(
+            isr.iter().all(|replica| current.contains(replica) || leader.followers.contains_key(replica)),
+            "only a follower can join the ISR"
+        );
+        debug_assert!(isr.contains(&self.id) || !current.contains(&self.id), "a leader never removes itself");
         let epoch_of = |replica: &i32| {
             let fetch_epoch = leader.followers.get(replica).and_then(|follower| follower.broker_epoch);
             let registered = || self.metadata.brokers().registration(*replica).map(|broker| broker.epoch);
@@ -107,7 +118,7 @@ impl Broker {
             leader_epoch: partition.metadata.leader_epoch,
             partition_epoch: partition.metadata.partition_epoch,
             epochs: isr.iter().map(epoch_of).collect(),
-            is_shrink: isr.len() < partition.metadata.isr.len(),
+            is_shrink: isr.len() < current.len(),
             isr: isr.clone(),
         };
         partition.set_pending_isr(Some(isr));
@@ -147,6 +158,7 @@ impl Broker {
         for event in events {
             let ChannelEvent::Answered(sent, response) = event else { continue };
             let ResponseKind::AlterPartition(body) = &response.body else { continue };
+            debug_assert!(self.alter_partitions.in_flight, "a response belongs to the request in flight");
             self.alter_partitions.in_flight = false;
             if ErrorCode(body.error_code) == ErrorCode::NONE {
                 for (tp, change) in sent {

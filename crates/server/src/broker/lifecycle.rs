@@ -5,6 +5,7 @@
 //! There's no lease: a broker that gets fenced only finds out from the metadata log, if at all.
 
 use super::config::BrokerConfig;
+use super::str_bytes;
 use crate::base::{ConnId, SimDuration, SimTime, earlier};
 use crate::cluster::supported_features;
 use crate::machine::logging::loggers::{BROKER_LIFECYCLE, HEARTBEAT_NETWORK, RAFT_SERVER};
@@ -16,7 +17,7 @@ use crate::wire::messages::broker_registration_request::{Feature, Listener};
 use crate::wire::messages::{
     BrokerHeartbeatRequest, BrokerHeartbeatResponse, BrokerRegistrationRequest, BrokerRegistrationResponse,
 };
-use crate::wire::{ApiKey, BrokerId, ErrorCode, RequestKind, ResponseKind, StrBytes};
+use crate::wire::{ApiKey, BrokerId, ErrorCode, RequestKind, ResponseKind};
 use std::sync::Arc;
 use uuid::Uuid;
 
@@ -251,12 +252,11 @@ impl Lifecycle {
     }
 
     fn registration_request(&self) -> BrokerRegistrationRequest {
-        let text = |text: &str| StrBytes::from_string(text.to_owned());
         let Identity { id, cluster_id, rack, listeners, log_dirs, previous_epoch } = &self.identity;
         let listener = |listener: &super::Listener| {
             Listener::default()
-                .with_name(text(&listener.name))
-                .with_host(text(&listener.advertised.host))
+                .with_name(str_bytes(&listener.name))
+                .with_host(str_bytes(&listener.advertised.host))
                 .with_port(listener.advertised.port)
         };
         let feature = |feature: crate::wire::metadata_records::BrokerFeature| {
@@ -267,11 +267,11 @@ impl Lifecycle {
         };
         BrokerRegistrationRequest::default()
             .with_broker_id(BrokerId(*id))
-            .with_cluster_id(text(cluster_id))
+            .with_cluster_id(str_bytes(cluster_id))
             .with_incarnation_id(self.incarnation_id)
             .with_listeners(listeners.iter().map(listener).collect())
             .with_features(supported_features().into_iter().map(feature).collect())
-            .with_rack(rack.as_deref().map(text))
+            .with_rack(rack.as_deref().map(str_bytes))
             .with_log_dirs(log_dirs.clone())
             .with_previous_broker_epoch(previous_epoch.unwrap_or(-1))
     }

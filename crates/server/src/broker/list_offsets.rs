@@ -59,7 +59,7 @@ impl Broker {
         disk: &Disk,
     ) -> Result<Option<(i64, i64, i32)>, ErrorCode> {
         let partition = self.local_replica(tp, requested.current_leader_epoch, true)?;
-        let leader = partition.leader().expect("`replica` checked for leadership");
+        let leader = partition.leader().expect("`local_replica` checked for leadership");
         let log = disk.log(tp).expect("a leader has a log");
         let end = match requester {
             Requester::Replica => log.log_end_offset(),

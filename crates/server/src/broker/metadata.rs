@@ -2,6 +2,7 @@
 //!
 //! A response is only as fresh as this broker's view of the metadata log.
 
+use super::coordinators::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
 use super::disabled_features::TOPIC_OPERATIONS;
 use super::{Broker, Served, Serving, str_bytes};
 use crate::base::OrdSet;
@@ -13,10 +14,11 @@ use crate::wire::messages::metadata_response::{
     MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic,
 };
 use crate::wire::messages::{MetadataRequest, MetadataResponse};
+use crate::wire::share::SHARE_STATE_TOPIC;
 use crate::wire::{BrokerId, ErrorCode, Request, ResponseKind, TopicName};
 use std::sync::Arc;
 
-const INTERNAL_TOPICS: [&str; 3] = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
+const INTERNAL_TOPICS: [&str; 3] = [OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARE_STATE_TOPIC];
 
 pub(super) fn is_internal(topic: &str) -> bool {
     INTERNAL_TOPICS.contains(&topic)
@@ -184,7 +186,7 @@ impl Broker {
         let offline = brokers.offline_replicas(partition);
         let (leader, error) = match partition.leader {
             leader if leader >= 0 && is_alive(&leader) => (leader, ErrorCode::NONE),
-            // Clients that predate `LISTENER_NOT_FOUND` get this error. Neither error names a dead leader.
+            // The response never names a leader that is fenced or unregistered.
             _ => (-1, ErrorCode::LEADER_NOT_AVAILABLE),
         };
         // Version 0 treated an offline replica as an error.

@@ -5,11 +5,11 @@
 //! purgatory until it's satisfied or times out.
 //!
 //! The broker learns about the cluster from the metadata log (`metadata_log`, `publish`). It registers and sends
-//! heartbeats (`lifecycle`), leads partitions (`partition`, `isr`), follows other leaders (`fetcher`), and forwards
-//! cluster changes to the active controller (`forwarding`). When it leads a partition of `__consumer_offsets` or
-//! `__transaction_state`, it coordinates that partition's groups or transactions (`coordinators`). In ZooKeeper mode,
-//! the controller pushes changes to the broker instead (`zookeeper_mode`, `controller_requests`). Share groups are in
-//! `share`.
+//! heartbeats (`lifecycle`), leads partitions (`partition`, `isr`, `high_watermark`), follows other leaders
+//! (`fetcher`), and forwards cluster changes to the active controller (`forwarding`). When it leads a partition of
+//! `__consumer_offsets` or `__transaction_state`, it coordinates that partition's groups or transactions
+//! (`coordinators`). In ZooKeeper mode, the controller pushes changes to the broker instead (`zookeeper_mode`,
+//! `controller_requests`). Share groups are in `share`.
 //!
 //! Each API has its own file, named after the Kafka API. A handler reads the request, updates state, and either returns
 //! a response body or parks the request. A frame that isn't a valid request closes its connection and affects nothing
@@ -41,6 +41,7 @@ mod forwarding;
 pub mod group;
 mod group_facts;
 mod group_requests;
+mod high_watermark;
 mod init_producer_id;
 mod isr;
 mod lifecycle;
@@ -84,23 +85,22 @@ pub use zookeeper_mode::Delegated;
 use crate::base::{ConnId, Endpoint, OrdMap, SimTime, TopicPartition, earlier};
 use crate::cluster::config_defs::is_simulated_in_mode;
 use crate::cluster::{ConfigMap, Controller, ControllerSettings};
-use crate::machine::{Ctx, Fact, Input, Mutant};
+use crate::machine::{Ctx, Fact, Input};
 use crate::network::controller_channel::ActiveController;
-use crate::network::{HungUp, Pending, SocketServer, is_forwarded};
+use crate::network::{ControllerChannel, HungUp, Pending, SocketServer, is_forwarded};
 use crate::quorum::Replica;
-use crate::storage::{Disk, LogId};
+use crate::storage::Disk;
 use crate::wire::{BROKER_APIS, Request, RequestKind, ResponseKind, StrBytes, is_share_api};
 use alter_replica_log_dirs::LogDirs;
 use auto_topic_creation::AutoTopicCreation;
-use controller_requests::UNKNOWN_BROKER_EPOCH;
 use coordinators::Coordinators;
 use fetch_session::FetchSessions;
 use fetcher_manager::FetcherManager;
-use forwarding::Forwarding;
+use forwarding::Forwarded;
 use init_producer_id::ProducerIds;
 use isr::AlterPartitions;
 use lifecycle::{Identity, Lifecycle, LifecycleEvent};
-use partition::{LeaderContext, Partitions};
+use partition::Partitions;
 use purgatory::Purgatory;
 use replication_quota::ReplicationRates;
 use std::sync::Arc;
@@ -139,7 +139,7 @@ pub struct Broker {
     client_rates: client_quota::ClientQuotaUsage,
     logins: login::Logins,
     alter_partitions: AlterPartitions,
-    forwarding: Forwarding,
+    forwarding: ControllerChannel<Forwarded>,
     auto_topics: AutoTopicCreation,
     purgatory: Purgatory,
     sessions: FetchSessions,
@@ -249,7 +249,7 @@ impl Broker {
             replication_rates: ReplicationRates::default(),
             client_rates: client_quota::ClientQuotaUsage::default(),
             alter_partitions: AlterPartitions::new(setup.id, config.request_timeout),
-            forwarding: Forwarding::new(setup.id, config.request_timeout),
+            forwarding: ControllerChannel::new(setup.id, config.request_timeout, Some(config.request_timeout)),
             auto_topics: AutoTopicCreation::new(setup.id, config.request_timeout),
             purgatory: Purgatory::default(),
             producer_ids: ProducerIds::new(setup.id, config.request_timeout),
@@ -366,7 +366,7 @@ impl Broker {
             || self.lifecycle.owns(conn)
             || self.alter_partitions.owns(conn)
             || self.forwarding.owns(conn)
-            || self.auto_topics.owns(conn)
+            || self.auto_topics.channel.owns(conn)
             || self.producer_ids.owns(conn)
             || self.log_dirs.owns(conn)
             || self.markers.peers.owns(conn)
@@ -450,7 +450,7 @@ impl Broker {
             self.handle_alter_partition_input(input, serving);
         } else if self.forwarding.owns(conn) {
             self.handle_forwarding_input(input, serving);
-        } else if self.auto_topics.owns(conn) {
+        } else if self.auto_topics.channel.owns(conn) {
             self.handle_auto_topics_input(input, serving);
         } else if self.producer_ids.owns(conn) {
             self.handle_producer_ids_input(input, serving);
@@ -502,7 +502,7 @@ impl Broker {
         let is_settled = self.lifecycle.is_settled(leader)
             && self.alter_partitions.is_settled(leader)
             && self.forwarding.is_settled(leader)
-            && self.auto_topics.is_settled(leader)
+            && self.auto_topics.channel.is_settled(leader)
             && self.producer_ids.is_settled(leader)
             && self.log_dirs.is_settled(leader);
         let deadline = self.channels_deadline(leader);
@@ -541,7 +541,7 @@ impl Broker {
         self.lifecycle.shut_down(serving.ctx);
         self.alter_partitions.close(serving.ctx);
         self.forwarding.close(serving.ctx);
-        self.auto_topics.close(serving.ctx);
+        self.auto_topics.channel.close(serving.ctx);
         self.producer_ids.close(serving.ctx);
         self.log_dirs.close(serving.ctx);
         self.markers.peers.close(serving.ctx);
@@ -559,7 +559,7 @@ impl Broker {
     pub fn next_deadline(&self, leader: &ActiveController) -> Option<SimTime> {
         let channels =
             self.cached_poll(leader).map_or_else(|| self.channels_deadline(leader), |polled| polled.deadline);
-        debug_assert_eq!(channels, self.channels_deadline(leader), "a channel changed without clearing `polled`");
+        debug_assert_eq!(channels, self.channels_deadline(leader), "a channel changed without clearing `last_poll`");
         let mut deadline = earlier(self.purgatory.next_deadline(), channels);
         deadline = earlier(deadline, self.server.next_deadline());
         deadline = earlier(deadline, self.coordinators_deadline());
@@ -576,7 +576,7 @@ impl Broker {
     fn channels_deadline(&self, leader: &ActiveController) -> Option<SimTime> {
         let mut deadline = earlier(self.lifecycle.next_deadline(leader), self.alter_partitions.next_deadline(leader));
         deadline = earlier(deadline, self.forwarding.next_deadline(leader));
-        deadline = earlier(deadline, self.auto_topics.next_deadline(leader));
+        deadline = earlier(deadline, self.auto_topics.channel.next_deadline(leader));
         deadline = earlier(deadline, self.log_dirs.next_deadline(leader));
         earlier(deadline, self.producer_ids.next_deadline(leader))
     }
@@ -713,74 +713,6 @@ impl Broker {
     fn complete_request(&mut self, pending: &Pending, body: ResponseKind, serving: &mut Serving<'_, '_>) {
         self.respond(pending, body, serving.ctx);
         self.serve_queued_requests(pending.conn, serving);
-    }
-
-    /// Calls `f` with the broker state that a partition leader needs.
-    fn with_leader_context<R>(&self, now: SimTime, f: impl FnOnce(&LeaderContext<'_>) -> R) -> R {
-        let brokers = self.metadata.brokers();
-        let is_eligible = |replica: i32, epoch: Option<i64>| {
-            let registered = brokers.registration(replica).filter(|broker| broker.is_active());
-            // Followers that predate KIP-903 don't send their broker epoch.
-            let is_same = |registered_epoch: i64, epoch: i64| {
-                epoch == -1 || epoch == registered_epoch || registered_epoch == UNKNOWN_BROKER_EPOCH
-            };
-            registered.is_some_and(|broker| epoch.is_some_and(|epoch| is_same(broker.epoch, epoch)))
-        };
-        let lag_time_max = self.config.replica_lag_time_max;
-        f(&LeaderContext { broker: self.id, now, lag_time_max, is_eligible: &is_eligible })
-    }
-
-    /// Moves a leader's high watermark incorrectly, as the active test mutant requires.
-    fn move_mutant_high_watermark(&mut self, tp: &TopicPartition, serving: &mut Serving<'_, '_>) {
-        let leader = self.partitions.get(tp).and_then(|partition| partition.leader());
-        let Some((leader, mutant)) = leader.zip(serving.ctx.mutant()) else { return };
-        let log = serving.disk.log_mut(tp).expect("a leader has a log");
-        let Some(to) = mutant_high_watermark(leader, log, mutant) else { return };
-        let from = log.high_watermark();
-        if log.update_high_watermark(to).is_some() {
-            serving.ctx.fact(Fact::HighWatermark { partition: tp.clone(), from, to });
-            self.touch_partition(tp, to);
-            self.on_coordinator_high_watermark(tp);
-            self.shares.on_high_watermark_moved(tp, to);
-        }
-    }
-
-    /// Advances a leader's high watermark as far as possible.
-    fn advance_high_watermark(&mut self, tp: &TopicPartition, serving: &mut Serving<'_, '_>) {
-        if let Some(id) = self.partitions.log(tp) {
-            self.advance_log_high_watermark((tp, id), serving);
-        }
-    }
-
-    fn advance_log_high_watermark(&mut self, (tp, id): (&TopicPartition, LogId), serving: &mut Serving<'_, '_>) {
-        let Some((partition, log)) = self.partitions.by_log(id).zip(serving.disk.get(id)) else { return };
-        let moved = match partition.leader().zip(serving.ctx.mutant()) {
-            Some((leader, mutant)) if mutant_high_watermark(leader, log, mutant).is_some() => {
-                return self.move_mutant_high_watermark(tp, serving);
-            }
-            _ => self.with_leader_context(serving.ctx.now(), |context| partition.new_high_watermark(log, context)),
-        };
-        let Some(to) = moved else { return };
-        let log = serving.disk.get_mut(id).expect("the log was just looked up");
-        if let Some(from) = log.advance_high_watermark(to) {
-            serving.ctx.fact(Fact::HighWatermark { partition: tp.clone(), from, to });
-            self.touch_partition(tp, to);
-            self.on_coordinator_high_watermark(tp);
-            self.shares.on_high_watermark_moved(tp, to);
-        }
-    }
-}
-
-/// Returns the incorrect high watermark for a mutant, if the mutant affects it.
-fn mutant_high_watermark(leader: &Leader, log: &crate::storage::Log, mutant: Mutant) -> Option<i64> {
-    let end = log.log_end_offset();
-    match mutant {
-        Mutant::HighWatermarkIgnoresFollowers => Some(end),
-        Mutant::HighWatermarkFollowsSlowest => {
-            let ends = leader.followers.values().map(|follower| follower.log_end_offset.max(0));
-            Some(ends.min().unwrap_or(end).clamp(log.log_start_offset(), end))
-        }
-        _ => None,
     }
 }
 

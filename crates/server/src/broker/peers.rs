@@ -11,7 +11,7 @@ use std::sync::Arc;
 /// The outcome of sending entries to a broker.
 #[derive(Debug)]
 pub(super) enum PeerEvent<E> {
-    Answered(Vec<E>, Arc<Response>),
+    Response(Vec<E>, Arc<Response>),
     /// The broker was unreachable or didn't respond.
     Failed(Vec<E>),
 }
@@ -65,7 +65,7 @@ impl<E: Clone> Peers<E> {
         let mut events = Vec::new();
         for event in self.net.handle(input, ctx) {
             match event {
-                NetEvent::Response(_, entries, response) => events.push(PeerEvent::Answered(entries, response)),
+                NetEvent::Response(_, entries, response) => events.push(PeerEvent::Response(entries, response)),
                 NetEvent::Failed(_, entries, _) => events.push(PeerEvent::Failed(entries)),
                 NetEvent::Disconnected(broker) => {
                     let entries = self.queued.remove(&broker).unwrap_or_default();

@@ -79,7 +79,9 @@ impl Broker {
             // This bumps the partition epochs, so the leaders need the update.
             MetadataRecord::ClearElr(r) => delta.partitions.extend(self.metadata.topics().with_elr(&r.topic_name)),
             MetadataRecord::Config(r) => match ResourceType::from_value(r.resource_type) {
-                Some(ResourceType::Topic) => drop(delta.configs.insert((*r.resource_name).into())),
+                Some(ResourceType::Topic) => {
+                    delta.configs.insert((*r.resource_name).into());
+                }
                 Some(ResourceType::Broker) => delta.broker_configs = true,
                 Some(ResourceType::Group) => delta.group_configs = true,
                 _ => {}

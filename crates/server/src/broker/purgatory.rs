@@ -5,6 +5,7 @@ use super::fetch::Fetch;
 use super::fetch_session::FetchOrder;
 use super::produce::DelayedProduce;
 use super::write_txn_markers::DelayedMarkers;
+use super::{Broker, Serving};
 use crate::base::{ConnId, OrdMap, OrdSet, SimTime, SortedSet, TopicPartition};
 use crate::network::Pending;
 use std::sync::Arc;
@@ -162,6 +163,78 @@ impl Purgatory {
         for id in ids {
             self.remove(id);
         }
+    }
+}
+
+impl Broker {
+    /// Completes the parked requests that a touched partition has satisfied.
+    pub(super) fn complete_touched(&mut self, serving: &mut Serving<'_, '_>) {
+        for id in self.purgatory.take_touched() {
+            let Some(parked) = self.purgatory.get(id) else { continue };
+            match &parked.request {
+                DelayedOperation::Fetch(fetch) => {
+                    if self.can_complete_fetch(fetch, serving.disk, serving.ctx.now()) {
+                        self.complete_parked(id, serving);
+                    }
+                }
+                DelayedOperation::Produce(produce) => {
+                    if self.can_complete_produce(produce, serving) {
+                        self.complete_parked(id, serving);
+                    } else {
+                        let mut produce = produce.clone();
+                        self.update_delayed_produce(&mut produce, serving);
+                        self.purgatory.replace(id, DelayedOperation::Produce(produce));
+                    }
+                }
+                DelayedOperation::Markers(markers) => {
+                    let mut markers = markers.clone();
+                    self.try_complete_markers(&mut markers, serving);
+                    if markers.is_complete() {
+                        self.complete_parked(id, serving);
+                    } else {
+                        self.purgatory.replace(id, DelayedOperation::Markers(markers));
+                    }
+                }
+                DelayedOperation::Delete(delete) => {
+                    let mut delete = delete.clone();
+                    self.update_delayed_delete(&mut delete, serving);
+                    if delete.is_complete() {
+                        self.complete_parked(id, serving);
+                    } else {
+                        self.purgatory.replace(id, DelayedOperation::Delete(delete));
+                    }
+                }
+            }
+        }
+        self.commit_coordinator_writes(serving);
+    }
+
+    /// Completes the parked requests that have timed out, using whatever results are available.
+    pub(super) fn expire_parked_requests(&mut self, serving: &mut Serving<'_, '_>) {
+        let now = serving.ctx.now();
+        while let Some(id) = self.purgatory.expired(now) {
+            self.complete_parked(id, serving);
+        }
+    }
+
+    fn complete_parked(&mut self, id: u64, serving: &mut Serving<'_, '_>) {
+        let parked = self.purgatory.remove(id).expect("the request is parked");
+        let body = match parked.request {
+            DelayedOperation::Fetch(fetch) => self.build_fetch_response(&fetch, serving),
+            DelayedOperation::Produce(mut produce) => {
+                self.update_delayed_produce(&mut produce, serving);
+                self.delayed_produce_response(&parked.pending, *produce)
+            }
+            DelayedOperation::Markers(mut markers) => {
+                self.try_complete_markers(&mut markers, serving);
+                markers.into_response()
+            }
+            DelayedOperation::Delete(mut delete) => {
+                self.update_delayed_delete(&mut delete, serving);
+                delete.to_response()
+            }
+        };
+        self.complete_request(&parked.pending, body, serving);
     }
 }
 

@@ -77,7 +77,7 @@ impl Broker {
     pub(super) fn handle_markers_input(&mut self, input: Input, serving: &mut Serving<'_, '_>) {
         for event in self.markers.peers.handle(input, serving.ctx) {
             match event {
-                PeerEvent::Answered(entries, response) => {
+                PeerEvent::Response(entries, response) => {
                     let ResponseKind::WriteTxnMarkers(body) = &response.body else {
                         panic!("expected a WriteTxnMarkers response, found {:?}", response.body)
                     };

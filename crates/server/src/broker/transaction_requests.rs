@@ -2,7 +2,7 @@
 
 use super::coordinators::{RequestToken, TRANSACTIONS_TOPIC, request_token, unpack_token};
 use super::group::coordinator_partition;
-use super::transaction::{TransactionShard, TxnShardResponse, Writer};
+use super::transaction::{TXN_VERSION_WITH_EPOCH_BUMP, TransactionShard, TxnShardResponse, Writer};
 use super::{Broker, Served, Serving};
 use crate::base::{TopicPartition, re2};
 use crate::cluster::Resource;
@@ -23,9 +23,6 @@ use std::sync::Arc;
 
 /// The first AddPartitionsToTxn version that is sent by partition leaders and can batch several transactions.
 const MIN_BATCHED_VERSION: i16 = 4;
-
-/// The transaction version in which leaders add partitions on the producer's behalf.
-const TXN_VERSION_2: i16 = 2;
 
 /// The part of a response that is ready while the request waits for its coordinators.
 #[derive(Clone, Debug)]
@@ -177,7 +174,7 @@ impl Broker {
         }
         Some(match shard.verify_partitions(&to_writer(version, transaction), &requested_partitions) {
             Ok(errors) => transaction_result(transaction, |tp| {
-                errors[requested_partitions.iter().position(|other| other == tp).unwrap_or_default()]
+                errors[requested_partitions.iter().position(|other| other == tp).expect("the partition was requested")]
             }),
             Err(error) => transaction_result(transaction, |_| error),
         })
@@ -316,7 +313,7 @@ fn to_writer(version: i16, transaction: &AddPartitionsToTxnTransaction) -> Write
         id: transaction.transactional_id.0.clone(),
         producer_id: transaction.producer_id.0,
         epoch: transaction.producer_epoch,
-        version: if version >= MIN_BATCHED_VERSION { TXN_VERSION_2 } else { 0 },
+        version: if version >= MIN_BATCHED_VERSION { TXN_VERSION_WITH_EPOCH_BUMP } else { 0 },
     }
 }
 

@@ -20,6 +20,7 @@ use crate::wire::messages::{
 };
 use crate::wire::records::BatchHeader;
 use crate::wire::{ApiKey, ErrorCode, Request, RequestKind, ResponseKind, TopicName, records};
+use std::cmp::Ordering;
 use std::sync::Arc;
 
 /// The first Produce version that supports TRANSACTION_ABORTABLE, and the first in which the leader adds partitions.
@@ -214,22 +215,7 @@ impl Broker {
         let Some(leader) = leader.filter(|leader| self.metadata.brokers().endpoint(*leader).is_some()) else {
             return self.complete_verification(&verification, |_| ErrorCode::COORDINATOR_NOT_AVAILABLE, serving);
         };
-        let waiting = self.verifications.peers.queue_mut(leader);
-        // A request can list each transactional ID only once. If the epochs differ, the older one is fenced. Otherwise
-        // the earlier client request must retry.
-        let existing = waiting.iter().position(|other| other.writer.id == verification.writer.id);
-        let epoch = verification.writer.epoch;
-        let rejected = match existing {
-            Some(index) if waiting[index].writer.epoch > epoch => Some(verification),
-            Some(index) => Some(std::mem::replace(&mut waiting[index], verification)),
-            None => {
-                waiting.push(verification);
-                None
-            }
-        };
-        if let Some(rejected) = rejected {
-            let is_fenced = existing.is_some() && rejected.writer.epoch != epoch;
-            let error = if is_fenced { ErrorCode::INVALID_PRODUCER_EPOCH } else { ErrorCode::NETWORK_EXCEPTION };
+        if let Some((rejected, error)) = enqueue(self.verifications.peers.queue_mut(leader), verification) {
             self.complete_verification(&rejected, |_| error, serving);
         }
     }
@@ -248,7 +234,7 @@ impl Broker {
     pub(super) fn handle_verifications_input(&mut self, input: Input, serving: &mut Serving<'_, '_>) {
         for event in self.verifications.peers.handle(input, serving.ctx) {
             match event {
-                PeerEvent::Answered(verifications, response) => {
+                PeerEvent::Response(verifications, response) => {
                     let ResponseKind::AddPartitionsToTxn(body) = &response.body else {
                         panic!("expected an AddPartitionsToTxn response, found {:?}", response.body)
                     };
@@ -331,6 +317,26 @@ impl Broker {
     }
 }
 
+/// Adds a verification to a coordinator's queue, and returns the one that loses its place, if any, with its error.
+///
+/// A request can list each transactional ID only once. If the epochs differ, the older one is fenced. Otherwise the
+/// earlier client request must retry.
+fn enqueue(
+    queue: &mut Vec<VerificationRequest>,
+    verification: VerificationRequest,
+) -> Option<(VerificationRequest, ErrorCode)> {
+    let Some(index) = queue.iter().position(|queued| queued.writer.id == verification.writer.id) else {
+        queue.push(verification);
+        return None;
+    };
+    let queued = &mut queue[index];
+    Some(match verification.writer.epoch.cmp(&queued.writer.epoch) {
+        Ordering::Less => (verification, ErrorCode::INVALID_PRODUCER_EPOCH),
+        Ordering::Equal => (std::mem::replace(queued, verification), ErrorCode::NETWORK_EXCEPTION),
+        Ordering::Greater => (std::mem::replace(queued, verification), ErrorCode::INVALID_PRODUCER_EPOCH),
+    })
+}
+
 /// Builds one AddPartitionsToTxn request with all the verifications for a coordinator's broker.
 fn build_request(verifications: &[VerificationRequest]) -> RequestKind {
     let transaction = |verification: &VerificationRequest| {
@@ -347,4 +353,34 @@ fn build_request(verifications: &[VerificationRequest]) -> RequestKind {
     };
     let transactions = verifications.iter().map(transaction).collect();
     RequestKind::AddPartitionsToTxn(AddPartitionsToTxnRequest::default().with_transactions(transactions))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn verification(request_id: u64, epoch: i16) -> VerificationRequest {
+        VerificationRequest {
+            request_id,
+            writer: Writer { id: str_bytes("tx1"), producer_id: 1_000, epoch, version: 0 },
+            partitions: Vec::new(),
+            should_add: true,
+            supports_abortable: true,
+            is_produce: true,
+            first_attempt_at: SimTime::ZERO,
+        }
+    }
+
+    #[test]
+    fn the_older_epoch_is_fenced_whichever_arrives_first() {
+        let mut queue = Vec::new();
+        let mut add = |request_id, epoch| {
+            enqueue(&mut queue, verification(request_id, epoch)).map(|(rejected, error)| (rejected.request_id, error))
+        };
+        assert_eq!(add(1, 5), None);
+        assert_eq!(add(2, 4), Some((2, ErrorCode::INVALID_PRODUCER_EPOCH)));
+        assert_eq!(add(3, 5), Some((1, ErrorCode::NETWORK_EXCEPTION)));
+        assert_eq!(add(4, 6), Some((3, ErrorCode::INVALID_PRODUCER_EPOCH)));
+        assert_eq!((queue.len(), queue[0].request_id), (1, 4));
+    }
 }

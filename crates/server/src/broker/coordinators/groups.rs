@@ -1,6 +1,7 @@
 //! Connects the group coordinator to its broker.
 
 use super::OFFSETS_TOPIC;
+use super::shard::forward_to_inherent_methods;
 use super::{AppendSettings, Coordinators, RequestToken, Shard, TurnOf, WriteId};
 use crate::base::{SimTime, SortedSet, TopicPartition};
 use crate::broker::config::BrokerConfig;
@@ -17,7 +18,7 @@ impl Shard for GroupShard {
     const TOPIC: &'static str = "__consumer_offsets";
     const RELOADS_ON_REELECTION: bool = false;
     type Record = GroupRecord;
-    type Answer = GroupResponse;
+    type Response = GroupResponse;
     type Event = GroupEvent;
     type PartialResponse = PartialGroupResponse;
 
@@ -43,29 +44,7 @@ impl Shard for GroupShard {
         self.replayed_to_high_watermark();
     }
 
-    fn on_loaded(&mut self, turn: &mut TurnOf<'_, Self>) -> WriteId {
-        self.loaded(turn)
-    }
-
-    fn on_unloaded(self, turn: &mut TurnOf<'_, Self>) {
-        self.unload(turn);
-    }
-
-    fn run_due_work(&mut self, turn: &mut TurnOf<'_, Self>) {
-        self.poll(turn);
-    }
-
-    fn next_due_at(&self) -> Option<SimTime> {
-        self.next_deadline()
-    }
-
-    fn write_committed(&mut self, turn: &mut TurnOf<'_, Self>, write: WriteId) {
-        self.committed(turn, write);
-    }
-
-    fn write_failed(&mut self, turn: &mut TurnOf<'_, Self>, write: WriteId, error: ErrorCode) {
-        self.failed(turn, write, error);
-    }
+    forward_to_inherent_methods!();
 
     fn decode(key: &Bytes, value: Option<&Bytes>) -> Result<GroupRecord, RecordError> {
         GroupRecord::decode(key, value)

@@ -24,8 +24,8 @@ use super::group::GroupShard;
 use super::transaction::TransactionShard;
 use super::{Broker, Serving};
 use crate::base::{OrdMap, OrdSet, SimDuration, SimTime, SortedSet, TopicPartition, earlier};
+use crate::machine::logging::log;
 use crate::machine::logging::loggers::COORDINATOR_RUNTIME;
-use crate::machine::logging::{LogSink, Outbox, ToValue, log};
 use crate::machine::{Ctx, Fact};
 use crate::network::Pending;
 use crate::storage::{IoWork, Log};
@@ -35,6 +35,7 @@ use shard::{AppendSettings, EffectOf, Shard, TurnOf};
 use std::collections::VecDeque;
 use std::fmt::Debug;
 use std::sync::Arc;
+use turn::run_turn;
 
 /// The topic that stores group metadata and committed offsets.
 pub(super) const OFFSETS_TOPIC: &str = GroupShard::TOPIC;
@@ -195,15 +196,18 @@ impl<S: Shard> Coordinators<S> {
             State::Failed => None,
             State::Active(active) => {
                 let flush_at = active.batch.as_ref().map(|batch| batch.flush_at);
-                earlier(flush_at, active.shard.next_due_at())
+                earlier(flush_at, active.shard.next_deadline())
             }
         };
         if deadline == coordinator.deadline {
             return;
         }
-        let previous = coordinator.deadline;
-        previous.map(|at| self.deadlines.remove(&(at, partition)));
-        deadline.map(|at| self.deadlines.insert((at, partition)));
+        if let Some(at) = coordinator.deadline {
+            self.deadlines.remove(&(at, partition));
+        }
+        if let Some(at) = deadline {
+            self.deadlines.insert((at, partition));
+        }
         self.by_partition.get_mut(&partition).map(Arc::make_mut).expect("the coordinator exists").deadline = deadline;
     }
 
@@ -217,7 +221,9 @@ impl<S: Shard> Coordinators<S> {
 
     fn remove(&mut self, partition: i32) -> Option<Arc<Coordinator<S>>> {
         let coordinator = self.by_partition.remove(&partition)?;
-        coordinator.deadline.map(|at| self.deadlines.remove(&(at, partition)));
+        if let Some(at) = coordinator.deadline {
+            self.deadlines.remove(&(at, partition));
+        }
         self.high_watermark_advanced.remove(&partition);
         Some(coordinator)
     }
@@ -315,7 +321,7 @@ impl Broker {
     fn unload_coordinator<S: Shard>(&mut self, tp: &TopicPartition, serving: &mut Serving<'_, '_>) {
         let Some(coordinator) = S::coordinators_mut(self).remove(tp.partition) else { return };
         if let State::Active(active) = Arc::unwrap_or_clone(coordinator).state {
-            self.with_turn::<S>(tp.partition, serving, |turn| active.shard.on_unloaded(turn));
+            self.with_turn::<S>(tp.partition, serving, |turn| active.shard.unload(turn));
         }
         S::after_unload(self, tp.partition);
         serving.ctx.fact(Fact::CoordinatorUnloaded { partition: tp.clone() });
@@ -339,14 +345,9 @@ impl Broker {
         serving: &mut Serving<'_, '_>,
         action: impl FnOnce(&mut S, &mut TurnOf<'_, S>),
     ) {
-        let mut effects = Vec::new();
         let coordinators = S::coordinators_mut(self);
         let Some(active) = coordinators.active_mut(partition) else { return };
-        let (now, start_ms) = (serving.ctx.now(), serving.ctx.start_ms());
-        let outbox = serving.ctx.outbox().map(|_| Outbox::default());
-        let mut turn = Turn { outbox, ..Turn::new(now, start_ms, serving.ctx.rng(), &mut effects) };
-        action(&mut active.shard, &mut turn);
-        forward_log(turn.outbox, partition, serving);
+        let effects = run_turn::<EffectOf<S>>(partition, serving.ctx, |turn| action(&mut active.shard, turn));
         coordinators.effects.extend(effects.into_iter().map(|effect| (partition, effect)));
         coordinators.update_deadline(partition);
     }
@@ -358,9 +359,7 @@ impl Broker {
         serving: &mut Serving<'_, '_>,
         action: impl FnOnce(&mut TurnOf<'_, S>),
     ) {
-        let mut effects = Vec::new();
-        let (now, start_ms) = (serving.ctx.now(), serving.ctx.start_ms());
-        action(&mut Turn::new(now, start_ms, serving.ctx.rng(), &mut effects));
+        let effects = run_turn::<EffectOf<S>>(partition, serving.ctx, action);
         S::coordinators_mut(self).effects.extend(effects.into_iter().map(|effect| (partition, effect)));
     }
 
@@ -407,7 +406,7 @@ impl Broker {
             match is_flush_due {
                 None => self.load_coordinator::<S>(partition, serving),
                 Some(true) => self.flush_batch::<S>(partition, serving),
-                Some(false) => self.run_on_shard(partition, serving, S::run_due_work),
+                Some(false) => self.run_on_shard(partition, serving, S::poll),
             }
             self.run_coordinator_effects::<S>(serving);
         }
@@ -428,7 +427,7 @@ impl Broker {
         }
         let end = log.log_end_offset();
         let mut loaded = None;
-        self.with_turn::<S>(partition, serving, |turn| loaded = Some(shard.on_loaded(turn)));
+        self.with_turn::<S>(partition, serving, |turn| loaded = Some(shard.loaded(turn)));
         serving.ctx.fact(shard.loaded_fact(tp));
         let appended = VecDeque::from([(loaded.expect("the shard was just loaded"), end)]);
         let coordinators = S::coordinators_mut(self);
@@ -499,9 +498,7 @@ impl Broker {
                 S::coordinators_mut(self).record_append(partition, last, end);
                 self.complete_touched(serving);
             }
-            Err(error) => {
-                self.run_on_shard(partition, serving, |shard: &mut S, turn| shard.write_failed(turn, first, error))
-            }
+            Err(error) => self.run_on_shard(partition, serving, |shard: &mut S, turn| shard.failed(turn, first, error)),
         }
     }
 
@@ -516,7 +513,7 @@ impl Broker {
                 active.appended.pop_front();
             }
             if let Some(write) = committed {
-                self.run_on_shard(partition, serving, |shard: &mut S, turn| shard.write_committed(turn, write));
+                self.run_on_shard(partition, serving, |shard: &mut S, turn| shard.committed(turn, write));
             }
         }
         self.run_coordinator_effects::<S>(serving);
@@ -557,16 +554,6 @@ fn replay<S: Shard>(log: &Log, shard: &mut S) -> Result<(), RecordError> {
         shard.mark_replayed_committed();
     }
     Ok(())
-}
-
-/// Moves a shard's events to the broker's log, with the shard's partition as their subject.
-#[inline(never)]
-fn forward_log(shard_outbox: Option<Outbox>, partition: i32, serving: &mut Serving<'_, '_>) {
-    let (Some(shard_outbox), Some(broker_outbox)) = (shard_outbox, serving.ctx.outbox()) else { return };
-    for mut event in shard_outbox.events {
-        event.source.subject = partition.to_value();
-        broker_outbox.events.push(event);
-    }
 }
 
 fn log_loaded(tp: &TopicPartition, epoch: i32, log: &Log, read_time: SimDuration, ctx: &mut Ctx<'_>) {

@@ -19,7 +19,7 @@ pub(in crate::broker) trait Shard: Clone + Debug + Sized {
     /// A record in the shard's log.
     type Record: Clone + Debug;
     /// A response from the shard.
-    type Answer: Clone + Debug;
+    type Response: Clone + Debug;
     /// Any other notification from the shard to the broker.
     type Event: Clone + Debug;
     /// The partial response that the broker keeps while it waits for the shard.
@@ -50,16 +50,17 @@ pub(in crate::broker) trait Shard: Clone + Debug + Sized {
     /// Marks everything replayed so far as committed.
     fn mark_replayed_committed(&mut self);
     /// Finishes loading and starts serving. Returns a write ID that represents the records past the high watermark.
-    fn on_loaded(&mut self, turn: &mut TurnOf<'_, Self>) -> WriteId;
+    fn loaded(&mut self, turn: &mut TurnOf<'_, Self>) -> WriteId;
     /// Unloads the shard because this broker no longer leads the partition.
-    fn on_unloaded(self, turn: &mut TurnOf<'_, Self>);
-    fn run_due_work(&mut self, turn: &mut TurnOf<'_, Self>);
+    fn unload(self, turn: &mut TurnOf<'_, Self>);
+    /// Runs the work that is due.
+    fn poll(&mut self, turn: &mut TurnOf<'_, Self>);
     /// Returns the next time that work is due.
-    fn next_due_at(&self) -> Option<SimTime>;
+    fn next_deadline(&self) -> Option<SimTime>;
     /// Marks `write` and all earlier writes as committed.
-    fn write_committed(&mut self, turn: &mut TurnOf<'_, Self>, write: WriteId);
+    fn committed(&mut self, turn: &mut TurnOf<'_, Self>, write: WriteId);
     /// Fails `write`, which the log rejected, and all later writes.
-    fn write_failed(&mut self, turn: &mut TurnOf<'_, Self>, write: WriteId, error: ErrorCode);
+    fn failed(&mut self, turn: &mut TurnOf<'_, Self>, write: WriteId, error: ErrorCode);
 
     /// Decodes a record from its key and value.
     ///
@@ -80,14 +81,45 @@ pub(in crate::broker) trait Shard: Clone + Debug + Sized {
     fn handle_response(
         broker: &mut Broker,
         request: RequestToken,
-        response: Self::Answer,
+        response: Self::Response,
         serving: &mut Serving<'_, '_>,
     );
     fn handle_event(broker: &mut Broker, partition: i32, event: Self::Event, serving: &mut Serving<'_, '_>);
 }
 
+/// Implements the [`Shard`] methods that each shard also has as public methods with the same names.
+macro_rules! forward_to_inherent_methods {
+    () => {
+        fn loaded(&mut self, turn: &mut TurnOf<'_, Self>) -> WriteId {
+            Self::loaded(self, turn)
+        }
+
+        fn unload(self, turn: &mut TurnOf<'_, Self>) {
+            Self::unload(self, turn);
+        }
+
+        fn poll(&mut self, turn: &mut TurnOf<'_, Self>) {
+            Self::poll(self, turn);
+        }
+
+        fn next_deadline(&self) -> Option<SimTime> {
+            Self::next_deadline(self)
+        }
+
+        fn committed(&mut self, turn: &mut TurnOf<'_, Self>, write: WriteId) {
+            Self::committed(self, turn, write);
+        }
+
+        fn failed(&mut self, turn: &mut TurnOf<'_, Self>, write: WriteId, error: ErrorCode) {
+            Self::failed(self, turn, write, error);
+        }
+    };
+}
+
+pub(super) use forward_to_inherent_methods;
+
 /// An effect that a shard emits for the runtime to execute.
-pub(in crate::broker) type EffectOf<S> = Effect<<S as Shard>::Record, <S as Shard>::Answer, <S as Shard>::Event>;
+pub(in crate::broker) type EffectOf<S> = Effect<<S as Shard>::Record, <S as Shard>::Response, <S as Shard>::Event>;
 
 /// The context that the runtime passes to a shard.
 pub(in crate::broker) type TurnOf<'a, S> = Turn<'a, EffectOf<S>>;

@@ -1,5 +1,6 @@
 //! Connects the transaction coordinator to its broker.
 
+use super::shard::forward_to_inherent_methods;
 use super::{AppendSettings, Coordinators, RequestToken, Shard, TurnOf, WriteId};
 use crate::base::{SimDuration, SimTime, TopicPartition};
 use crate::broker::config::BrokerConfig;
@@ -17,7 +18,7 @@ impl Shard for TransactionShard {
     const TOPIC: &'static str = "__transaction_state";
     const RELOADS_ON_REELECTION: bool = true;
     type Record = TransactionRecord;
-    type Answer = TxnShardResponse;
+    type Response = TxnShardResponse;
     type Event = Event;
     type PartialResponse = PartialTxnResponse;
 
@@ -33,29 +34,7 @@ impl Shard for TransactionShard {
     /// Does nothing, because this coordinator treats its entire log as committed.
     fn mark_replayed_committed(&mut self) {}
 
-    fn on_loaded(&mut self, turn: &mut TurnOf<'_, Self>) -> WriteId {
-        self.loaded(turn)
-    }
-
-    fn on_unloaded(self, turn: &mut TurnOf<'_, Self>) {
-        self.unload(turn);
-    }
-
-    fn run_due_work(&mut self, turn: &mut TurnOf<'_, Self>) {
-        self.poll(turn);
-    }
-
-    fn next_due_at(&self) -> Option<SimTime> {
-        self.next_deadline()
-    }
-
-    fn write_committed(&mut self, turn: &mut TurnOf<'_, Self>, write: WriteId) {
-        self.committed(turn, write);
-    }
-
-    fn write_failed(&mut self, turn: &mut TurnOf<'_, Self>, write: WriteId, error: ErrorCode) {
-        self.failed(turn, write, error);
-    }
+    forward_to_inherent_methods!();
 
     fn decode(key: &Bytes, value: Option<&Bytes>) -> Result<TransactionRecord, RecordError> {
         TransactionRecord::decode(key, value)

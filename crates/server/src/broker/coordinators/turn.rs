@@ -1,7 +1,8 @@
 //! Defines a shard's inputs (`Turn`) and its outputs to the owning broker (`Effect`).
 
 use crate::base::{Rng, SimTime};
-use crate::machine::logging::{LogSink, Outbox};
+use crate::machine::Ctx;
+use crate::machine::logging::{LogSink, Outbox, ToValue};
 use uuid::Uuid;
 
 /// Identifies a request that a shard may respond to later. The broker uses it to find the connection.
@@ -55,7 +56,7 @@ pub struct Turn<'a, F> {
     pub(in crate::broker) random: &'a mut dyn MemberIdRandom,
     pub(in crate::broker) effects: &'a mut Vec<F>,
     /// `None` while logging is off.
-    pub(super) outbox: Option<Outbox>,
+    outbox: Option<Outbox>,
 }
 
 impl<'a, F> Turn<'a, F> {
@@ -77,5 +78,44 @@ impl<'a, F> Turn<'a, F> {
 impl<F> LogSink for Turn<'_, F> {
     fn outbox(&mut self) -> Option<&mut Outbox> {
         self.outbox.as_mut()
+    }
+}
+
+/// Runs `action` with a new turn for a partition's shard, and returns the effects. Log lines go to the broker's log.
+pub(super) fn run_turn<F>(partition: i32, ctx: &mut Ctx<'_>, action: impl FnOnce(&mut Turn<'_, F>)) -> Vec<F> {
+    let mut effects = Vec::new();
+    let (now, start_ms) = (ctx.now(), ctx.start_ms());
+    let outbox = ctx.outbox().map(|_| Outbox::default());
+    let mut turn = Turn { outbox, ..Turn::new(now, start_ms, ctx.rng(), &mut effects) };
+    action(&mut turn);
+    forward_log(turn.outbox, partition, ctx);
+    effects
+}
+
+/// Moves a shard's events to the broker's log, with the shard's partition as their subject.
+#[inline(never)]
+fn forward_log(shard_outbox: Option<Outbox>, partition: i32, ctx: &mut Ctx<'_>) {
+    let (Some(shard_outbox), Some(broker_outbox)) = (shard_outbox, ctx.outbox()) else { return };
+    for mut event in shard_outbox.events {
+        event.source.subject = partition.to_value();
+        broker_outbox.events.push(event);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::machine::logging::loggers::GROUP_METADATA;
+    use crate::machine::logging::{Value, log, with_outbox};
+
+    #[test]
+    fn log_lines_from_a_turn_reach_the_broker() {
+        let (mut rng, mut next_conn, mut effects) = (Rng::stream(1, "test"), 0, Vec::new());
+        let mut outbox = Outbox::default();
+        let mut ctx =
+            with_outbox(Ctx::new(SimTime::ZERO, 0, &mut rng, &mut next_conn, &mut effects), Some(&mut outbox));
+        run_turn::<()>(7, &mut ctx, |turn| log!(turn, Info, GROUP_METADATA, "Loaded {} groups.", 3_i32));
+        assert_eq!(outbox.events.len(), 1);
+        assert!(matches!(outbox.events[0].source.subject, Value::Number(7)));
     }
 }

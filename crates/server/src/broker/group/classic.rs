@@ -13,7 +13,7 @@ use bytes::Bytes;
 use std::sync::Arc;
 
 /// The protocol type that consumers use.
-const CONSUMER: &str = "consumer";
+pub(super) const CONSUMER: &str = "consumer";
 
 /// The state of a classic group. Kafka's `Dead` state is omitted, because a deleted group is simply removed from the
 /// coordinator's map.
@@ -120,7 +120,7 @@ impl ClassicGroup {
             group.state = ClassicState::Stable;
         }
         let protocol = value.protocol.clone().unwrap_or_default();
-        for member in value.members.iter() {
+        for member in &value.members {
             group.insert(ClassicMember::from_record(member, &protocol));
         }
         group.subscribed_topics = group.compute_subscribed_topics();
@@ -318,7 +318,9 @@ impl ClassicGroup {
         if let Some(member) = self.members.remove(member_id) {
             self.count_protocols(&member.protocols, -1);
             self.awaiting_join -= usize::from(member.is_awaiting_join());
-            member.group_instance_id.as_ref().map(|instance| self.static_members.remove(instance));
+            if let Some(instance) = &member.group_instance_id {
+                self.static_members.remove(instance);
+            }
         }
         if self.is_leader(member_id) {
             self.leader = self.first_member(|_| true);
@@ -346,7 +348,7 @@ impl ClassicGroup {
         }
     }
 
-    /// Updates a member's protocols, timeouts, and parked JoinGroup. Returns its previous `JoinTerms`.
+    /// Updates a member's protocols, timeouts, and parked JoinGroup. Returns its previous settings.
     pub(super) fn update_member(
         &mut self,
         member_id: &StrBytes,
@@ -417,6 +419,15 @@ impl ClassicGroup {
 
     /// Starts the next generation. If the group has members, selects a protocol that they all support.
     pub(super) fn init_next_generation(&mut self, now_ms: i64) {
+        debug_assert!(
+            self.members().all(|member| member.is_awaiting_join() || member.group_instance_id.is_some()),
+            "only a static member can enter a generation without rejoining"
+        );
+        debug_assert!(
+            self.members.is_empty()
+                || self.members().any(|member| self.is_leader(&member.member_id) && member.is_awaiting_join()),
+            "a generation's leader has rejoined"
+        );
         self.generation += 1;
         let state = if self.members.is_empty() {
             self.protocol_name = None;

@@ -7,6 +7,7 @@ use super::shard::GroupShard;
 use super::timeline::Incarnation;
 use super::timers::{TimerKey, TimerTask};
 use super::writes::{Completion, Write, response_error};
+use crate::broker::str_bytes;
 use crate::machine::logging::log;
 use crate::machine::logging::loggers::GROUP_METADATA;
 use crate::wire::messages::{JoinGroupRequest, JoinGroupResponse};
@@ -20,6 +21,9 @@ const NEW_MEMBER_JOIN_TIMEOUT_MS: i64 = 300_000;
 
 /// The first version in which a new member must rejoin with the ID that it's given (KIP-394).
 pub(super) const FIRST_VERSION_REQUIRING_MEMBER_ID: i16 = 4;
+
+/// The first JoinGroup version whose response can have a null protocol name.
+pub(in crate::broker) const FIRST_JOIN_WITHOUT_PROTOCOL: i16 = 7;
 
 /// The first version in which the leader can be told to skip the assignment (KIP-814).
 const FIRST_VERSION_SKIPPING_ASSIGNMENT: i16 = 9;
@@ -67,14 +71,13 @@ pub(super) struct StaticRejoin {
     new_id: StrBytes,
     old_settings: JoinSettings,
     /// The group leader before the rejoin.
-    leader: Option<StrBytes>,
+    leader: StrBytes,
     parked: ParkedRequest,
 }
 
 /// Builds the error response for a rejected JoinGroup.
 pub(super) fn error_response(member_id: &str, error: ErrorCode) -> JoinGroupResponse {
-    let member_id = StrBytes::from_string(member_id.to_string());
-    JoinGroupResponse::default().with_member_id(member_id).with_error_code(error.0)
+    JoinGroupResponse::default().with_member_id(str_bytes(member_id)).with_error_code(error.0)
 }
 
 /// Builds a JoinGroup response for the group's current generation.
@@ -84,7 +87,7 @@ pub(super) fn generation_response(group: &ClassicGroup, member_id: &StrBytes) ->
         .with_generation_id(group.generation())
         .with_protocol_name(group.protocol_name().cloned())
         .with_protocol_type(group.protocol_type().cloned())
-        .with_leader(group.leader().cloned().unwrap_or_default())
+        .with_leader(group.leader().cloned().expect("a group with members has a leader"))
 }
 
 impl GroupShard {
@@ -301,7 +304,7 @@ impl GroupShard {
         (old_id, new_id): (StrBytes, StrBytes),
     ) -> Option<Write> {
         let instance = attempt.instance().expect("the member is static").clone();
-        let leader = self.timeline.group(group).leader().cloned();
+        let leader = self.timeline.group(group).leader().cloned().expect("a group with members has a leader");
         self.replace_static_member(turn, group, &instance, &old_id, &new_id);
         let classic = self.timeline.group_mut(group);
         let old_settings = classic.update_member(&new_id, attempt.settings(), Some(attempt.parked));
@@ -390,7 +393,7 @@ impl GroupShard {
             response.with_members(members).with_skip_assignment(is_leader)
         } else {
             // Report the old leader ID. If the member thought it was the leader, it would compute a new assignment.
-            response.with_leader(leader.unwrap_or_default())
+            response.with_leader(leader)
         };
         self.respond_to_join(turn, Some(parked_join), response);
     }
@@ -404,7 +407,7 @@ impl GroupShard {
         if !is_current || classic.member(&new_id).is_none() {
             return self.fail_join(turn, parked, error);
         }
-        let response = generation_response(classic, &StrBytes::new()).with_leader(leader.unwrap_or_default());
+        let response = generation_response(classic, &StrBytes::new()).with_leader(leader);
         classic.update_member(&new_id, old_settings, None);
         self.replace_static_member(turn, group, &instance, &new_id, &old_id);
         self.respond_to_join(turn, Some(parked), response.with_error_code(response_error(error).0));

@@ -104,8 +104,10 @@ pub use config::GroupConfig;
 pub use effect::{
     Effect, GroupEvent, GroupResponse, MemberIdRandom, Removal, RequestContext, RequestToken, Turn, WriteId,
 };
+pub(in crate::broker) use join::FIRST_JOIN_WITHOUT_PROTOCOL;
 pub use member::{ClassicMember, Protocol};
 pub use offsets::OffsetAndMetadata;
 pub use partition::coordinator_partition;
 pub use shard::GroupShard;
+pub(in crate::broker) use sync::FIRST_SYNC_WITH_PROTOCOLS;
 pub(in crate::broker) use writes::response_error;

@@ -76,7 +76,7 @@ pub(super) struct Offsets {
     by_group: OrdMap<StrBytes, TopicOffsets>,
     /// Offsets in open transactions, by group and then by producer ID.
     pending: OrdMap<StrBytes, OrdMap<i64, TopicOffsets>>,
-    /// The `place` to give the next offset.
+    /// The `commit_order` to give the next offset.
     next_commit_order: u64,
 }
 

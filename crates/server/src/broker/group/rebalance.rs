@@ -152,8 +152,8 @@ impl GroupShard {
         turn.push(Effect::Event(GroupEvent::Stabilized {
             group: group_id,
             generation,
-            protocol: classic.protocol_name().cloned().unwrap_or_default(),
-            leader: classic.leader().cloned().unwrap_or_default(),
+            protocol: classic.protocol_name().cloned().expect("a group with members has a protocol"),
+            leader: classic.leader().cloned().expect("a group with members has a leader"),
             members: classic.member_ids(),
         }));
         self.send_join_responses(turn, group);

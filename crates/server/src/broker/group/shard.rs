@@ -83,7 +83,7 @@ impl GroupShard {
     /// Returns a write ID that represents the records replayed after [`GroupShard::replayed_to_high_watermark`]. Report
     /// it as [`committed`](GroupShard::committed) once the high watermark passes the last replayed record.
     pub fn loaded(&mut self, turn: &mut Turn<'_>) -> WriteId {
-        let loaded = self.write_for_loaded_records();
+        let loaded = self.track_appended_records();
         let groups: Vec<Incarnation> = self.timeline.current().groups().map(|(_, group)| group).collect();
         for group in groups {
             for member_id in self.timeline.group(group).member_ids() {
@@ -102,7 +102,7 @@ impl GroupShard {
             }
         }
         let groups: Vec<_> = self.timeline.current().consumer_groups().cloned().collect();
-        for group in groups.iter() {
+        for group in &groups {
             self.start_member_timers(turn, group);
         }
         self.start_share_member_timers(turn);
@@ -299,8 +299,8 @@ impl GroupShard {
         }
         // A missing protocol name is null in version 7 and later, and an empty string before that.
         response.protocol_name = match response.protocol_name {
-            None if api_version < 7 => Some(StrBytes::new()),
-            Some(name) if api_version >= 7 && name.is_empty() => None,
+            None if api_version < join::FIRST_JOIN_WITHOUT_PROTOCOL => Some(StrBytes::new()),
+            Some(name) if api_version >= join::FIRST_JOIN_WITHOUT_PROTOCOL && name.is_empty() => None,
             name => name,
         };
         turn.push(Effect::Respond { request: token, response: GroupResponse::Join(response) });

@@ -15,6 +15,9 @@ use crate::wire::{ErrorCode, StrBytes};
 use bytes::Bytes;
 use std::sync::Arc;
 
+/// The first SyncGroup version that must include the protocol type and name (KIP-559).
+pub(in crate::broker) const FIRST_SYNC_WITH_PROTOCOLS: i16 = 5;
+
 /// A leader's assignment that is waiting to be committed to the log.
 #[derive(Clone, Debug)]
 pub(super) struct PendingAssignment {
@@ -39,10 +42,11 @@ impl GroupShard {
         if let Some(group) = self.timeline.current().consumer_group(&request.group_id).cloned() {
             return self.sync_consumer_group(turn, parked, request, &group);
         }
-        // SyncGroup v5 and later must include both the protocol type and the protocol name (KIP-559).
         let has_protocol_fields = request.protocol_type.is_some() && request.protocol_name.is_some();
         let group = match self.validate_sync(request) {
-            _ if context.api_version >= 5 && !has_protocol_fields => Err(ErrorCode::INCONSISTENT_GROUP_PROTOCOL),
+            _ if context.api_version >= FIRST_SYNC_WITH_PROTOCOLS && !has_protocol_fields => {
+                Err(ErrorCode::INCONSISTENT_GROUP_PROTOCOL)
+            }
             group => group,
         };
         match group {

@@ -195,7 +195,9 @@ impl Timeline {
             None if self.committed.groups.get(group_id) == Some(&incarnation) => {
                 self.deleted.push_back((WriteId(0), incarnation))
             }
-            None => drop(self.groups.remove(&incarnation)),
+            None => {
+                self.groups.remove(&incarnation);
+            }
         }
     }
 
@@ -206,6 +208,7 @@ impl Timeline {
 
     /// Takes a snapshot of the current state for `write`, which was just appended.
     pub(super) fn take_snapshot(&mut self, write: WriteId) {
+        debug_assert!(self.snapshots.get_max().is_none_or(|(last, _)| *last < write), "write IDs increase");
         self.snapshots.insert(write, self.current.clone());
     }
 

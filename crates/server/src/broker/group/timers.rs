@@ -66,6 +66,7 @@ impl Timers {
         self.next_sequence += 1;
         self.by_deadline.insert((deadline, sequence), key.clone());
         self.by_key.insert(key, Entry { since: now, deadline, sequence, task });
+        debug_assert_eq!(self.by_key.len(), self.by_deadline.len(), "every timer has exactly one deadline");
     }
 
     /// Cancels a timer, if it's running.

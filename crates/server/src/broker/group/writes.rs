@@ -116,10 +116,14 @@ impl GroupShard {
             _ => None,
         };
         match replay {
-            Replay::Now => records.iter().for_each(|record| self.timeline.replay(record, Some(write))),
+            Replay::Now => {
+                for record in &records {
+                    self.timeline.replay(record, Some(write));
+                }
+            }
             Replay::Done(group) => self.timeline.put_consumer_group(group, write),
             Replay::InTransaction((producer_id, _)) => {
-                for record in records.iter() {
+                for record in &records {
                     self.timeline.replay_in_transaction(record, producer_id);
                 }
             }
@@ -138,6 +142,10 @@ impl GroupShard {
         let timeout_ms = self.config.offsets_commit_timeout_ms.max(0) as u64;
         let deadline = turn.now + SimDuration::from_millis(timeout_ms);
         let write = WriteId(self.writes.written);
+        debug_assert!(
+            self.writes.deferred.back().is_none_or(|last| last.write <= write),
+            "completions wait in log order"
+        );
         self.writes.deferred.push_back(Deferred { write, deadline, completion });
     }
 
@@ -193,13 +201,11 @@ impl GroupShard {
             let offsets = topics.iter().flat_map(topic_offsets).collect();
             turn.push(Effect::Event(GroupEvent::TransactionEnded { group, producer_id, is_commit, offsets }));
         }
-        let write = self.writes.next_id();
-        self.timeline.take_snapshot(write);
-        write
+        self.track_appended_records()
     }
 
-    /// Returns a write ID that represents all the records replayed during loading.
-    pub(super) fn write_for_loaded_records(&mut self) -> WriteId {
+    /// Returns a write ID for records that are already in the log: a marker, or everything replayed during loading.
+    pub(super) fn track_appended_records(&mut self) -> WriteId {
         let write = self.writes.next_id();
         self.timeline.take_snapshot(write);
         write
@@ -283,7 +289,7 @@ fn to_error_response(response: GroupResponse, error: ErrorCode) -> GroupResponse
             GroupResponse::OffsetDelete(response.with_error_code(code).with_topics(Vec::new()))
         }
         GroupResponse::DeleteGroups(mut results) => {
-            for result in results.iter_mut() {
+            for result in &mut results {
                 result.error_code = code;
             }
             GroupResponse::DeleteGroups(results)

@@ -178,10 +178,10 @@ impl SharePartition {
                     Some(previous) => previous.last_offset = last_offset,
                     None => acquired.push(AcquiredRecords { first_offset: first, last_offset, delivery_count }),
                 }
-                batch_count = batch_count + records;
+                batch_count += records;
                 from = last_offset + 1;
             }
-            acquired_count = acquired_count + batch_count;
+            acquired_count += batch_count;
             from = to + 1;
             if is_throttled {
                 break;

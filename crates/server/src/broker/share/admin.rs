@@ -176,7 +176,7 @@ impl Broker {
             _ => (ApiKey::DeleteShareGroupState, AclOperation::Delete),
         };
         let mut change = StateChange::new(api, &body.group_id, body.topics.clone());
-        for topic in change.topics.iter_mut() {
+        for topic in &mut change.topics {
             self.resolve_topic(pending, AclOperation::Read, topic);
         }
         change.error =
@@ -196,7 +196,7 @@ impl Broker {
         for topic in requested.topics.iter().flatten() {
             change.topics.push(StateChange::topic_offsets(&topic.topic_name, uuid::Uuid::nil(), &topic.partitions, -1));
         }
-        for topic in change.topics.iter_mut() {
+        for topic in &mut change.topics {
             self.resolve_topic(pending, AclOperation::Describe, topic);
         }
         change.topics.retain(|topic| requested.topics.is_some() || topic.error_code == 0);

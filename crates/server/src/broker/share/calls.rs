@@ -23,6 +23,9 @@ const MAX_BACKOFF: SimDuration = SimDuration::from_secs(30);
 /// The names of the network clients. They're separate so that a slow dead-letter queue doesn't delay acknowledgments.
 const CLIENT_NAMES: [&str; 3] = ["Persister", "ShareGroupDLQManager", "PartitionMetadata"];
 
+/// The index of the client that calls share coordinators.
+const PERSISTER: usize = 0;
+
 #[derive(Clone, Debug)]
 pub(super) enum Purpose {
     Load,
@@ -62,7 +65,7 @@ impl Call {
         match self.api {
             ApiKey::Produce => 1,
             ApiKey::ListOffsets => 2,
-            _ => 0,
+            _ => PERSISTER,
         }
     }
 }
@@ -112,7 +115,7 @@ impl CallQueue {
     }
 
     pub(in crate::broker) fn close(&mut self, ctx: &mut Ctx<'_>) {
-        for client in self.clients.iter_mut() {
+        for client in &mut self.clients {
             client.close(ctx);
         }
     }
@@ -177,8 +180,11 @@ impl Broker {
             let call = &self.shares.calls.pending[index];
             let (Progress::Queued(broker), client) = (call.progress, call.client_index()) else { continue };
             let Some(endpoint) = self.metadata.brokers().endpoint(broker) else {
-                let error =
-                    if client == 0 { ErrorCode::COORDINATOR_NOT_AVAILABLE } else { ErrorCode::LEADER_NOT_AVAILABLE };
+                let error = if client == PERSISTER {
+                    ErrorCode::COORDINATOR_NOT_AVAILABLE
+                } else {
+                    ErrorCode::LEADER_NOT_AVAILABLE
+                };
                 self.finish_share_calls((client, Progress::Queued(broker)), Vec::new(), error, serving);
                 return true;
             };

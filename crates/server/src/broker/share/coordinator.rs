@@ -103,6 +103,10 @@ fn apply_update(state: &ShareState, update: &ShareState) -> ShareState {
         batch.first_offset = batch.first_offset.max(start_offset);
         batch.first_offset <= batch.last_offset
     });
+    debug_assert!(
+        batches.is_sorted_by(|a, b| a.last_offset < b.first_offset),
+        "stored batches are sorted and disjoint"
+    );
     let ShareState { leader_epoch, delivery_complete_count, .. } = *update;
     ShareState { leader_epoch, start_offset, delivery_complete_count, batches, ..*state }
 }
@@ -117,6 +121,7 @@ impl Shard {
             (Some(update), Some((_, state, updates))) => (apply_update(&state, &update), updates + 1),
             _ => return,
         };
+        debug_assert!(self.states.iter().all(|(key, ..)| *key != record.key), "a share partition has only one state");
         self.states.push((record.key, state, updates));
     }
 
@@ -239,6 +244,11 @@ impl Broker {
             }
             commit.response.results.push(StateTopic { topic_id: topic.topic_id, partitions });
         }
+        debug_assert_eq!(
+            commit.awaited.len(),
+            commit.response.results.iter().map(|topic| topic.partitions.len()).sum::<usize>(),
+            "`awaited` has one entry for each partition in the response"
+        );
         self.shares.commits.push(commit);
         self.complete_touched(serving);
         Served::Parked
@@ -322,6 +332,9 @@ impl Broker {
             _ => None,
         };
         if let Some(update) = update {
+            debug_assert!(is_stored, "an update follows a snapshot");
+            debug_assert!(update.start_offset >= state.start_offset, "an update never moves the start offset back");
+            debug_assert!(update.leader_epoch >= state.leader_epoch, "an update never lowers the leader epoch");
             if updates >= self.share_settings("").number("share.coordinator.snapshot.update.records.per.snapshot") {
                 self.append_share_snapshot(shard_index, key, Some(apply_update(&state, &update)), serving)?;
             } else {
@@ -369,6 +382,7 @@ impl Broker {
         record: ShareStateRecord,
         serving: &mut Serving<'_, '_>,
     ) -> Result<(), ErrorCode> {
+        debug_assert!(self.shares.shards[shard_index].loads_at.is_none(), "a coordinator loads before it writes");
         let (key, value) = record.encode();
         let batch = records::build(&[Record {
             timestamp_ms: serving.ctx.wall_clock_ms(),

@@ -61,11 +61,14 @@ struct FetchPartition {
 
 impl FetchPartition {
     fn fail(&mut self, (error, reason): Failure) {
-        (self.is_fetched, self.data.error_code, self.data.error_message) = (false, error.0, error_message(reason));
+        self.is_fetched = false;
+        self.data.error_code = error.0;
+        self.data.error_message = error_message(reason);
     }
 
     fn fail_acknowledgment(&mut self, (error, reason): Failure) {
-        (self.data.acknowledge_error_code, self.data.acknowledge_error_message) = (error.0, error_message(reason));
+        self.data.acknowledge_error_code = error.0;
+        self.data.acknowledge_error_message = error_message(reason);
     }
 }
 
@@ -169,14 +172,16 @@ impl Broker {
         if has_id && !(body.is_renew_ack && has_fetch_params) { Ok(()) } else { Err(ErrorCode::INVALID_REQUEST) }
     }
 
-    /// Opens or updates the member's session. Returns the partitions to fetch, each of which takes a turn at being first.
+    /// Opens or updates the member's session. Returns the partitions to fetch, each of which takes a turn at being
+    /// first.
     fn update_share_session(
         &mut self,
         pending: &Pending,
         body: &ShareFetchRequest,
         member: &Member,
     ) -> Result<Vec<ShareStateKey>, ErrorCode> {
-        let (group, epoch) = (body.group_id.clone().unwrap_or_default(), body.share_session_epoch);
+        let group = body.group_id.clone().expect("the group ID was validated");
+        let epoch = body.share_session_epoch;
         let is_fetch = pending.api == ApiKey::ShareFetch;
         let is_member_session = |session: &Session| session.group == group && session.member.id == member.id;
         if epoch == OPEN_SESSION {
@@ -406,8 +411,8 @@ impl Broker {
         self.shares.responses.push((pending, body));
     }
 
-    /// If a ShareFetch response would put its consumer over its quota, leaves only a throttle time and the results of the
-    /// acknowledgments. As in Kafka, the records stay acquired, so no consumer gets them until their locks expire.
+    /// If a ShareFetch response would put its consumer over its quota, leaves only a throttle time and the results of
+    /// the acknowledgments. As in Kafka, the records stay acquired, so no consumer gets them until their locks expire.
     fn throttle_share_fetch(
         &mut self,
         conn: ConnId,
@@ -443,8 +448,8 @@ impl Broker {
     /// Ends the sessions whose connections have dropped.
     pub(super) fn close_share_sessions(&mut self, ctx: &mut Ctx<'_>) {
         while let Some(conn) = self.shares.closed_connections.pop() {
-            for it in self.shares.fetches.iter_mut().filter(|it| it.pending.conn == conn) {
-                it.deadline = None;
+            for fetch in self.shares.fetches.iter_mut().filter(|fetch| fetch.pending.conn == conn) {
+                fetch.deadline = None;
             }
             while let Some(index) = self.shares.sessions.iter().position(|session| session.conn == conn) {
                 self.close_share_session(index, ctx);

@@ -72,7 +72,7 @@ impl Broker {
         partition
             .emit_event(serving.ctx, SharePartitionEvent::Loaded { leader_epoch, state_epoch, start_offset, is_reset });
         partition.advance_start_offset(serving.ctx);
-        for batch in state.state_batches.iter() {
+        for batch in &state.state_batches {
             self.start_dead_letters(index, batch, serving);
         }
     }
@@ -143,7 +143,7 @@ impl Broker {
         if partition.advance_start_offset(serving.ctx) {
             self.shares.wake_fetches(&call.tp);
         }
-        for batch in batches.iter() {
+        for batch in batches {
             self.start_dead_letters(index, batch, serving);
         }
     }

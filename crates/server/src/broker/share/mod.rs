@@ -95,15 +95,15 @@ impl Shares {
     }
 
     pub(super) fn on_high_watermark_moved(&mut self, tp: &TopicPartition, high_watermark: i64) {
-        for it in self.partitions.iter_mut().filter(|it| it.tp == *tp) {
-            it.high_watermark = high_watermark;
+        for partition in self.partitions.iter_mut().filter(|partition| partition.tp == *tp) {
+            partition.high_watermark = high_watermark;
         }
         self.wake_fetches(tp);
     }
 
     /// Makes the fetches that are waiting for a partition try again.
     fn wake_fetches(&mut self, tp: &TopicPartition) {
-        for fetch in self.fetches.iter_mut() {
+        for fetch in &mut self.fetches {
             fetch.wake(tp);
         }
     }
@@ -113,13 +113,13 @@ impl Shares {
             return None;
         }
         let mut deadline = self.calls.next_deadline();
-        for fetch in self.fetches.iter() {
+        for fetch in &self.fetches {
             deadline = earlier(deadline, fetch.deadline);
         }
-        for partition in self.partitions.iter() {
+        for partition in &self.partitions {
             deadline = earlier(deadline, partition.next_lock_expiry);
         }
-        for shard in self.shards.iter() {
+        for shard in &self.shards {
             deadline = earlier(deadline, shard.loads_at);
         }
         self.commits.iter().fold(deadline, |deadline, commit| earlier(deadline, Some(commit.deadline)))

@@ -192,13 +192,14 @@ impl SharePartition {
 
     /// Starts or restarts a member's lock on a run.
     pub(super) fn lock(&mut self, index: usize, member: &Member, config: &ShareGroupConfig, now: SimTime) {
+        debug_assert!(matches!(self.runs[index].state, Available | Acquired), "a finished record is never locked");
         let until = now + config.lock_duration;
         self.runs[index].state = Acquired;
         self.runs[index].lock = Some((member.clone(), Countdown { since: now, until }));
         self.next_lock_expiry = earlier(self.next_lock_expiry, Some(until));
     }
 
-    /// Ends a run's delivery as `kind` says, and returns the change to save.
+    /// Ends a run's delivery according to `kind`, and returns the change to save.
     fn end_delivery(
         &mut self,
         index: usize,
@@ -368,6 +369,14 @@ impl SharePartition {
 
     /// Moves the start offset past the finished records. Returns `true` if it moved.
     pub(super) fn advance_start_offset(&mut self, ctx: &mut Ctx<'_>) -> bool {
+        debug_assert!(
+            self.runs.first().is_none_or(|run| run.first_offset == self.start_offset),
+            "the in-flight records begin at the start offset"
+        );
+        debug_assert!(
+            self.runs.is_sorted_by(|a, b| a.last_offset + 1 == b.first_offset),
+            "the runs have no gaps or overlaps"
+        );
         let is_done = |run: &Run| run.state.is_done() && !run.is_saving;
         let finished_runs = match ctx.is_mutant(Mutant::ShareStartSkipsUnfinished) {
             true => self.runs.iter().rposition(is_done).map_or(0, |index| index + 1),

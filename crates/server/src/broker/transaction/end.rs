@@ -87,6 +87,7 @@ impl TransactionShard {
     /// until the abort completes.
     pub(super) fn fence(&mut self, turn: &mut Turn<'_>, id: &StrBytes, requester: Option<RequestToken>) {
         let Entry { metadata: txn, has_failed_fence, .. } = &self.entries[id];
+        debug_assert!(txn.state == TransactionState::Ongoing, "fencing aborts an open transaction");
         let prepared = match self.version >= TXN_VERSION_WITH_EPOCH_BUMP {
             true => txn.prepare_abort_or_commit(false, self.version, NO_PRODUCER_ID, turn.now_ms()),
             false => txn.prepare_fence_producer_epoch(*has_failed_fence).prepare_abort_or_commit(
@@ -104,6 +105,7 @@ impl TransactionShard {
     /// Asks the broker to write the markers for a transaction whose outcome is decided.
     pub(super) fn write_markers(&mut self, turn: &mut Turn<'_>, id: &StrBytes) {
         let entry = self.entries.get_mut(id).expect("the transaction's outcome was just written");
+        debug_assert!(entry.metadata.state.is_ending(), "markers are only written once the outcome is in the log");
         // From here on, the only valid transition is to the completed state.
         entry.pending_state = Some(entry.metadata.prepare_complete(0).state);
         let markers = Markers {
@@ -126,7 +128,7 @@ impl TransactionShard {
         let Some(entry) = self.entries.get_mut(id).filter(|entry| entry.metadata.state.is_ending()) else { return };
         let txn = std::sync::Arc::make_mut(&mut entry.metadata);
         let previous_count = txn.partitions.len();
-        for tp in written.iter() {
+        for tp in written {
             txn.partitions.remove(tp);
         }
         if previous_count > 0 && txn.partitions.is_empty() {
@@ -135,6 +137,7 @@ impl TransactionShard {
     }
 
     fn complete(&mut self, turn: &mut Turn<'_>, id: &StrBytes) {
+        debug_assert!(self.entries[id].metadata.partitions.is_empty(), "a transaction completes after its last marker");
         let completed = self.entries[id].metadata.prepare_complete(turn.now_ms());
         self.start_transition(turn, id, completed, AfterCommit::Complete);
     }

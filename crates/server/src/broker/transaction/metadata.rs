@@ -15,7 +15,7 @@ pub(super) const NO_PRODUCER_ID: i64 = -1;
 const MAX_PRODUCER_EPOCH: i16 = i16::MAX - 1;
 
 /// The first transaction version that bumps the producer epoch at the end of every transaction (KIP-890).
-pub(super) const TXN_VERSION_WITH_EPOCH_BUMP: i16 = 2;
+pub(in crate::broker) const TXN_VERSION_WITH_EPOCH_BUMP: i16 = 2;
 
 /// A transactional ID's producer and most recent transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -40,6 +40,7 @@ mod state;
 mod tests;
 
 pub use config::TransactionConfig;
+pub(super) use metadata::TXN_VERSION_WITH_EPOCH_BUMP;
 pub use metadata::Transaction;
 pub use partitions::Writer;
 pub use shard::{Effect, Event, Markers, TransactionShard, Turn, TxnShardResponse};

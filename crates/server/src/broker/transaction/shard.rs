@@ -75,6 +75,29 @@ pub(super) struct Entry {
     pub(super) has_failed_fence: bool,
 }
 
+impl Entry {
+    /// Asserts that the ID may move to `next`.
+    fn check_transition(&self, next: &Transaction, after_commit: &AfterCommit) {
+        let current = &self.metadata;
+        debug_assert!(
+            next.state.is_ending() == matches!(after_commit, AfterCommit::WriteMarkers(_)),
+            "markers are written exactly when an outcome is decided"
+        );
+        if matches!(after_commit, AfterCommit::Complete) {
+            debug_assert!(
+                current.state.is_ending() && next.state == current.prepare_complete(0).state,
+                "a transaction completes with the outcome that it prepared"
+            );
+        } else {
+            debug_assert!(self.pending_state.is_none(), "only one transition is pending at a time");
+            debug_assert!(
+                next.epoch >= current.epoch || current.is_epoch_exhausted(),
+                "the producer epoch never decreases until it's exhausted"
+            );
+        }
+    }
+}
+
 /// The action to take when a write is committed.
 #[derive(Clone, Debug)]
 pub(super) enum AfterCommit {
@@ -193,9 +216,10 @@ impl TransactionShard {
 
     /// Stores a transactional ID's metadata and clears any pending transition.
     pub(super) fn store_metadata(&mut self, id: &StrBytes, metadata: Arc<Transaction>) {
-        match metadata.state == TransactionState::Ongoing {
-            true => drop(self.open_transactions.insert(id.clone())),
-            false => drop(self.open_transactions.remove(id)),
+        if metadata.state == TransactionState::Ongoing {
+            self.open_transactions.insert(id.clone());
+        } else {
+            self.open_transactions.remove(id);
         }
         self.entries.insert(id.clone(), Entry { metadata, pending_state: None, has_failed_fence: false });
     }
@@ -218,6 +242,9 @@ impl TransactionShard {
         new_metadata: Transaction,
         after_commit: AfterCommit,
     ) {
+        if cfg!(debug_assertions) {
+            self.entries[id].check_transition(&new_metadata, &after_commit);
+        }
         let write_id = self.next_write_id();
         let record = TransactionRecord {
             transactional_id: id.clone(),
@@ -244,6 +271,10 @@ impl TransactionShard {
         while self.pending_writes.front().is_some_and(|first| first.write_id <= write_id) {
             let PendingWrite { transactional_id: id, new_metadata, after_commit, .. } =
                 self.pending_writes.pop_front().expect("the queue is not empty");
+            debug_assert!(
+                self.entries.get(&id).is_some_and(|entry| entry.pending_state.is_some()),
+                "a transition is pending until its write is committed"
+            );
             if matches!(after_commit, AfterCommit::Remove) {
                 self.remove_entry(&id);
                 turn.push(Effect::Event(Event::Expired(id)));
@@ -323,7 +354,7 @@ impl TransactionShard {
         }
     }
 
-    /// Returns the first check time after `last`. Checks run at multiples of `interval` after `since`.
+    /// Returns the first check time after `last`. Checks run at multiples of `interval` after `started_at`.
     fn next_check(&self, last: SimTime, interval: SimDuration) -> SimTime {
         let rounds = last.since(self.started_at).0 / interval.0.max(1);
         self.started_at + SimDuration((rounds + 1) * interval.0.max(1))

@@ -33,7 +33,7 @@ impl Harness {
     fn from_log(log: &[TransactionRecord]) -> Self {
         let config = TransactionConfig::new(&ConfigLayers::file(&ConfigMap::new()));
         let mut shard = TransactionShard::new(config, 2, 7, SimTime(1_000_000));
-        for record in log.iter() {
+        for record in log {
             shard.replay(record);
         }
         let mut harness = Self {

@@ -35,17 +35,17 @@ impl GroupShard {
             return self.append_records(turn, records, Replay::Skip, true, completion);
         }
         let mut draft = Draft::new(ConsumerGroup::clone(group));
-        for member_id in members.iter() {
+        for member_id in members {
             draft.remove(member_id);
         }
         let is_unused = |regex: &&StrBytes| draft.group.regex_subscriber_count(regex) == 0;
         let unused: Vec<StrBytes> = group.regexes().filter(is_unused).cloned().collect();
-        for regex in unused.iter() {
+        for regex in &unused {
             draft.remove_regex(regex);
         }
         let hash = self.image.cached_metadata_hash(draft.group.subscribed_topics(), &mut self.topic_hashes);
         draft.bump_epoch(hash);
-        for member_id in members.iter() {
+        for member_id in members {
             self.cancel_timers(&group.group_id, member_id);
         }
         let (records, replay) = draft.finish();

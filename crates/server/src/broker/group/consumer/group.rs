@@ -5,7 +5,7 @@
 use super::member::{ConsumerMember, MemberState};
 use super::partitions::Partitions;
 use crate::base::{OrdMap, OrdSet, SortedSet};
-use crate::broker::group::classic::java_bucket;
+use crate::broker::group::classic::{CONSUMER, java_bucket};
 use crate::wire::group_records::*;
 use crate::wire::{GroupRecord, StrBytes};
 use std::sync::Arc;
@@ -200,7 +200,7 @@ impl ConsumerGroup {
     pub(super) fn supports<'a>(&self, protocol_type: &str, mut names: impl Iterator<Item = &'a StrBytes>) -> bool {
         let is_supported_by_all =
             |name: &StrBytes| self.classic_protocols.get(name).copied().unwrap_or(0) == self.classic_members;
-        protocol_type == "consumer" && names.any(is_supported_by_all)
+        protocol_type == CONSUMER && names.any(is_supported_by_all)
     }
 
     /// Returns `true` if `member` is waiting for a partition that another member hasn't released.
@@ -224,7 +224,9 @@ impl ConsumerGroup {
             GroupRecord::ConsumerGroupTargetAssignmentMember(key, Some(value)) => {
                 self.target.insert(key.member_id.clone(), Partitions::from_record(&value.topic_partitions));
             }
-            GroupRecord::ConsumerGroupTargetAssignmentMember(key, None) => drop(self.target.remove(&key.member_id)),
+            GroupRecord::ConsumerGroupTargetAssignmentMember(key, None) => {
+                self.target.remove(&key.member_id);
+            }
             GroupRecord::ConsumerGroupMemberMetadata(key, Some(value)) => {
                 self.update_member(&key.member_id, |member| member.apply_metadata(value));
             }
@@ -242,6 +244,7 @@ impl ConsumerGroup {
             }
             GroupRecord::OffsetCommit(..) | GroupRecord::GroupMetadata(..) | GroupRecord::Share(..) => {}
         }
+        debug_assert!(self.classic_members <= self.members.len(), "`classic_members` only counts current members");
         true
     }
 
@@ -271,7 +274,7 @@ impl ConsumerGroup {
         }
     }
 
-    /// Updates `taken` with the partitions that a member gained or lost.
+    /// Updates `owned_partitions` with the partitions that a member gained or lost.
     fn update_owned_partitions(&mut self, before: Option<&ConsumerMember>, after: Option<&ConsumerMember>) {
         let owns = |member: Option<&ConsumerMember>, (topic, index)| {
             member.is_some_and(|it| it.assigned.contains(topic, index) || it.revoking.contains(topic, index))
@@ -285,12 +288,16 @@ impl ConsumerGroup {
         if let Some(before) = before {
             let partitions =
                 before.assigned.each().chain(before.revoking.each()).filter(|partition| !owns(after, *partition));
-            partitions.for_each(|partition| _ = self.owned_partitions.remove(&partition));
+            for partition in partitions {
+                self.owned_partitions.remove(&partition);
+            }
         }
         if let Some(after) = after {
             let partitions =
                 after.assigned.each().chain(after.revoking.each()).filter(|partition| !owns(before, *partition));
-            partitions.for_each(|partition| _ = self.owned_partitions.insert(partition));
+            for partition in partitions {
+                self.owned_partitions.insert(partition);
+            }
         }
     }
 
@@ -304,10 +311,10 @@ impl ConsumerGroup {
         if member.regex != other.regex && !member.regex.is_empty() {
             adjust_count(&mut self.regexes, &member.regex, delta);
         }
-        if member.assignor != other.assignor {
-            for assignor in member.assignor.iter() {
-                adjust_count(&mut self.assignors, assignor, delta);
-            }
+        if member.assignor != other.assignor
+            && let Some(assignor) = &member.assignor
+        {
+            adjust_count(&mut self.assignors, assignor, delta);
         }
         if member.classic != other.classic {
             let protocols = member.classic.iter().flat_map(|classic| &classic.supported_protocols);
@@ -323,9 +330,10 @@ impl ConsumerGroup {
     fn update_subscribers(&mut self, topic: &StrBytes, update: impl FnOnce(&mut Subscribers)) {
         let mut subscribers = self.topics.get(topic).copied().unwrap_or_default();
         update(&mut subscribers);
-        match subscribers == Subscribers::default() {
-            true => drop(self.topics.remove(topic)),
-            false => drop(self.topics.insert(topic.clone(), subscribers)),
+        if subscribers == Subscribers::default() {
+            self.topics.remove(topic);
+        } else {
+            self.topics.insert(topic.clone(), subscribers);
         }
     }
 
@@ -346,7 +354,7 @@ impl ConsumerGroup {
 
 fn adjust_count(counts: &mut Counts, key: &StrBytes, delta: isize) {
     match counts.get(key).copied().unwrap_or(0).saturating_add_signed(delta) {
-        0 => drop(counts.remove(key)),
-        count => drop(counts.insert(key.clone(), count)),
-    }
+        0 => counts.remove(key),
+        count => counts.insert(key.clone(), count),
+    };
 }

@@ -43,12 +43,12 @@ impl GroupShard {
         let members: Result<Vec<ConsumerMember>, GroupRejection> =
             classic_group.members().map(|member| self.to_consumer_member(&classic_group, member)).collect();
         let members = members?;
-        for member in members.iter() {
+        for member in &members {
             draft.write(member.metadata_record(group_id));
         }
         let hash = self.image.cached_metadata_hash(draft.group.subscribed_topics(), &mut self.topic_hashes);
         draft.write(epoch_record(group_id, classic_group.generation(), hash));
-        for member in members.iter() {
+        for member in &members {
             draft.write(target_record(group_id, &member.member_id, &member.assigned));
         }
         draft.write(target_epoch_record(group_id, Some(classic_group.generation())));
@@ -117,8 +117,8 @@ impl GroupShard {
         })
     }
 
-    /// Returns `true` if the group should be downgraded after the members in `leaving` leave and `joining` classic members
-    /// replace them.
+    /// Returns `true` if the group should be downgraded after the members in `leaving` leave and `joining` classic
+    /// members replace them.
     pub(super) fn should_downgrade(&self, group: &ConsumerGroup, leaving: &[StrBytes], joining: usize) -> bool {
         let remaining = group.members().len() - leaving.len();
         let is_classic = |id: &&StrBytes| group.member(id).is_some_and(ConsumerMember::is_classic);
@@ -166,7 +166,7 @@ impl GroupShard {
             turn.now_ms(),
             members.clone().map(|it| it.0),
         );
-        let protocol = classic.protocol_name().cloned().unwrap_or_default();
+        let protocol = classic.protocol_name().cloned().expect("a stable group has a protocol");
         for (member, target) in members {
             let version = subscription_version(&member.metadata(&protocol));
             let assignment = self.classic_assignment(&target).encode(version);
@@ -176,7 +176,7 @@ impl GroupShard {
         let member_ids = classic.member_ids();
         self.timeline.remove_consumer_group(&group.group_id);
         let incarnation = self.timeline.create(classic);
-        for member_id in member_ids.iter() {
+        for member_id in &member_ids {
             self.schedule_heartbeat(turn, incarnation, member_id);
         }
         if let Some(rebalance_cause) = rebalance_cause {

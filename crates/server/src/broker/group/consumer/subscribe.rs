@@ -115,6 +115,16 @@ impl GroupShard {
         if next == *member {
             return Ok(next);
         }
+        debug_assert!(
+            next.assigned.each().all(|(topic, index)| partitions.contains(topic, index)),
+            "a member is only assigned partitions from its target"
+        );
+        debug_assert!(
+            next.assigned
+                .each()
+                .all(|(topic, index)| member.assigned.contains(topic, index) || !draft.group.is_owned(topic, index)),
+            "a partition only moves after its owner has released it"
+        );
         let group_id = draft.group.group_id.clone();
         draft.write(next.assignment_record(&group_id));
         if !next.is_classic() {

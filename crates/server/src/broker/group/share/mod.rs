@@ -1,8 +1,8 @@
 //! Coordinates the membership of share groups (KIP-932).
 //!
 //! This is the consumer protocol without revocation: a partition can have several members, so each one takes its target
-//! assignment at its next heartbeat. A partition is only assigned once the share coordinator has state for it (`state`).
-//! The rest of the share group code is in `broker::share`.
+//! assignment at its next heartbeat. A partition is only assigned once the share coordinator has state for it
+//! (`state`). The rest of the share group code is in `broker::share`.
 
 mod assignor;
 mod heartbeat;
@@ -109,7 +109,8 @@ impl ShareGroup {
     }
 }
 
-/// Returns a copy of a share group, or a new one if `create_if_missing` is set. Fails if the ID belongs to another type of group.
+/// Returns a copy of a share group, or a new one if `create_if_missing` is set. Fails if the ID belongs to another type
+/// of group.
 fn find_share_group(snapshot: &GroupSnapshot, id: &StrBytes, create_if_missing: bool) -> Result<ShareGroup, Rejection> {
     let reason = match snapshot.share_group(id) {
         Some(group) => return Ok(group.clone()),

@@ -91,8 +91,8 @@ impl GroupShard {
         state
     }
 
-    /// Returns the topics that a share group has state for. Unless `only_initialized` is set, this includes those that may
-    /// have state.
+    /// Returns the topics that a share group has state for. Unless `only_initialized` is set, this includes those that
+    /// may have state.
     pub(in crate::broker) fn share_state_topics(&self, id: &StrBytes, only_initialized: bool) -> Vec<TopicOffsets> {
         let Some(group) = self.timeline.current().share_group(id) else { return Vec::new() };
         let StatePartitions { initializing, initialized, deleting } = self.without_deleted_topics(&group.partitions);

@@ -381,8 +381,12 @@ fn a_group_converges_after_random_events() {
                 }
                 4 => lab.wait(10_000),
                 // The consumer disappears without leaving the group.
-                5 if consumers.len() > 1 => drop(consumers.remove(index)),
-                _ => drop(lab.consumer_heartbeat(&mut consumers[index])),
+                5 if consumers.len() > 1 => {
+                    consumers.remove(index);
+                }
+                _ => {
+                    lab.consumer_heartbeat(&mut consumers[index]);
+                }
             }
             let owned: Vec<(Uuid, i32)> = consumers.iter().flat_map(|it| it.owned.iter().copied()).collect();
             let distinct: SortedSet<(Uuid, i32)> = owned.iter().copied().collect();
@@ -393,12 +397,12 @@ fn a_group_converges_after_random_events() {
             };
             assert!(owned.len() == distinct.len() || consumers.iter().any(is_fenced), "seed {seed}: {consumers:?}");
         }
-        (0..10).for_each(|_| {
+        for _ in 0..10 {
             for consumer in consumers.iter_mut() {
                 lab.consumer_heartbeat(consumer);
             }
             lab.wait(5_000);
-        });
+        }
         lab.heartbeat_until_stable(&mut consumers);
         for (name, partitions) in &topics {
             let subscribed = consumers.iter().any(|consumer| consumer.topics.contains(name));

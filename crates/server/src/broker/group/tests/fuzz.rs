@@ -64,7 +64,7 @@ impl Run {
             2 => client.metadata = subscription(&[topic]),
             3 => client.metadata = Bytes::from_static(&[1, 2, 3]),
             4 => client.generation -= 1,
-            5 => client.rebalance_timeout_ms = 1_000 * (mutation as i32 + 3),
+            5 => client.rebalance_timeout_ms = 1_000 * (3 + self.rng.below(12) as i32),
             _ => {}
         }
         index
@@ -269,7 +269,9 @@ fn the_log_matches_the_coordinator_state() {
 fn invariants_survive_a_slow_or_failing_log() {
     for seed in 0..60 {
         let mut run = Run::new(seed, LogBehavior::Unreliable);
-        (0..300).for_each(|_| run.step());
+        for _ in 0..300 {
+            run.step();
+        }
         run.lab.commit();
         // Rejected writes must leave no trace.
         let reloaded = Lab::loaded(GroupConfig::default(), &run.lab.log, run.lab.now);
@@ -284,7 +286,9 @@ fn invariants_survive_a_slow_or_failing_log() {
 fn runs_are_deterministic() {
     let run = || {
         let mut run = Run::new(5, LogBehavior::Unreliable);
-        (0..300).for_each(|_| run.step());
+        for _ in 0..300 {
+            run.step();
+        }
         format!("{:?} {:?} {:?}", run.lab.responses, run.lab.log, run.lab.events)
     };
     assert_eq!(run(), run());

@@ -125,7 +125,7 @@ impl Lab {
             auto_commit: true,
             events: Vec::new(),
         };
-        for record in log.iter() {
+        for record in log {
             lab.shard.replay(record);
         }
         lab.shard.replayed_to_high_watermark();

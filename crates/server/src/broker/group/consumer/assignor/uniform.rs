@@ -59,8 +59,8 @@ fn find_unassigned(
     for (topic, partitions) in members.iter().flat_map(|member| member.assigned.iter()) {
         let Some(is_assigned) = is_assigned.get_mut(&topic) else { continue };
         for index in partitions {
-            if let Some(it) = is_assigned.get_mut(*index as usize) {
-                *it = true;
+            if let Some(flag) = is_assigned.get_mut(*index as usize) {
+                *flag = true;
             }
         }
     }

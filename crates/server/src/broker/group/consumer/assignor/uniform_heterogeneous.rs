@@ -74,7 +74,7 @@ impl Topic {
         let mut balancer = Balancer::new(&self.subscribers, loads);
         let mut owned = SortedMap::<usize, Vec<usize>>::new();
         for (partition, owner) in self.owners.iter().enumerate() {
-            for owner in owner.iter() {
+            if let Some(owner) = owner {
                 owned.entry(*owner).or_default().push(partition);
             }
         }
