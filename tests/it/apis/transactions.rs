@@ -174,8 +174,9 @@ fn a_leader_describes_its_producers() {
         (ErrorCode(response.error_code), response.error_message.map(|message| message.to_string()))
     };
     assert_eq!(error(describe(&mut client, "orders", 9)), (ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, None));
-    let (unknown, message) = error(describe(&mut client, "other", 0));
-    assert_eq!((unknown, message.as_deref()), (unknown, Some("This server does not host this topic-partition.")));
+    let (code, message) = error(describe(&mut client, "other", 0));
+    assert_eq!(code, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
+    assert_eq!(message.as_deref(), Some("This server does not host this topic-partition."));
     assert_eq!(error(describe(&mut client, "a/b", 0)).0, ErrorCode::INVALID_TOPIC_EXCEPTION);
 }
 

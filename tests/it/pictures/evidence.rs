@@ -280,7 +280,7 @@ fn the_history_has_the_send_order_above_the_processing_order() {
 #[test]
 fn a_dead_consumer_keeps_its_partition_and_a_removed_one_only_believes_it_has() {
     let crashed = find_stop("3.3", "The backlog").draw(Screen::Laptop);
-    assert_eq!(crashed.texts().filter(|(text, _)| *text == "P0").count(), 2, "on its tube and on its consumer");
+    assert_eq!(crashed.texts().filter(|(text, _)| *text == "P0").count(), 2, "on its log bar and on its consumer");
     assert!(!crashed.legend.contains(&Mark::Stale));
     let script = Scenario::named("poll-too-slow").unwrap().script.split("commit bill-1").next().unwrap();
     assert!(
@@ -387,7 +387,7 @@ fn a_challenge_says_what_happened_last() {
         let text = latest_event(stop.player.scene(), &stop.cast).unwrap();
         assert!(text.starts_with(expected), "{text}");
     }
-    // With a steady producer, an assignment is news, but a single record isn't.
+    // With a steady producer, an assignment is notable, but a single record isn't.
     let mut stop = find_stop("3.4", "the solution");
     stop.cast.records = 0;
     let text = latest_event(stop.player.scene(), &stop.cast).unwrap();

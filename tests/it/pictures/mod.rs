@@ -165,7 +165,7 @@ fn the_duplicates_and_lost_write_lessons_end_on_their_point() {
     }
 }
 
-/// The fewest and the most partitions that are plugged into consumers during a tour.
+/// The fewest and the most partitions that are assigned to consumers during a tour.
 fn assigned_partition_range(name: &str) -> (usize, usize) {
     let (run, mut counts) = (run(name), Vec::new());
     play(name, (run.tour.start, run.tour.end()), SimDuration::from_millis(10), |player| {

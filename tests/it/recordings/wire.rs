@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 /// A message's sender, receiver, and relevant contents.
 #[derive(Clone, Debug)]
 pub(crate) struct Event {
-    /// Seconds since the scenario's first fault.
+    /// The time in seconds. `reduce` makes it relative to the scenario's first fault.
     pub(crate) t: f64,
     pub(crate) from: String,
     pub(crate) to: String,

@@ -43,15 +43,17 @@ type KnownDifference = (&'static str, fn(&Value) -> bool);
 
 /// The commands whose output isn't compared, grouped by reason.
 const KNOWN_DIFFERENCES: [KnownDifference; 3] = [
-    ("groups of the new protocol are not built yet", |entry| {
+    ("the recording omits the consumer that created the group g848", |entry| {
         is_group_command(entry)
             && (strings(&entry["args"]).any(|arg| arg == "g848") || text(&entry["stdout"]).contains("g848"))
     }),
-    ("the features of groups, share groups and transactions are not built yet", |entry| {
+    ("the output is about features, and share.version follows Kafka 4.4 rather than 4.1", |entry| {
         let printed = text(&entry["stdout"]);
         printed.contains("group.version") || printed.contains("share.version")
     }),
-    ("a topic's first records were deleted, which is not built yet", |entry| text(&entry["stdout"]) == "keyed:0:2\n"),
+    ("the recording omits the command that deleted a topic's first records", |entry| {
+        text(&entry["stdout"]) == "keyed:0:2\n"
+    }),
 ];
 
 fn is_group_command(entry: &Value) -> bool {

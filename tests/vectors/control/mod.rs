@@ -24,7 +24,7 @@ pub(crate) const UNCHECKED: [Rule; 5] = [
     ("AlterPartition below version 2, which Kafka 4 does not serve: it named topics by name", |entry| {
         entry["input"]["op"] == "alterPartition" && int(&entry["input"]["api_version"]) < 2
     }),
-    ("the test's quota refuses: controller mutation quotas (KIP-599) are not built", |entry| {
+    ("the test's mutation quota (KIP-599) rejects the request, and this check sets no quota", |entry| {
         let response = entry["expected"]["response"].to_string();
         response.contains("\"errorCode\":89") || response.contains("THROTTLING_QUOTA_EXCEEDED")
     }),

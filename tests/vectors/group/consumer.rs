@@ -26,7 +26,7 @@ use uuid::Uuid;
 
 /// The skipped entries and the reasons for skipping them.
 pub(crate) const UNCHECKED: [crate::Rule; 8] = [
-    ("the group is a share group: those are not built", |entry| {
+    ("the test starts with a share group, which this check can't set up", |entry| {
         super::steps(entry).iter().any(|step| step["state_before"] == "share")
     }),
     ("until Kafka 4.1 LeaveGroup could not send members of the consumer protocol away", |entry| {

@@ -18,7 +18,7 @@ type Rule = (&'static str, fn(&Value) -> bool);
 
 /// The reasons for skipping entries in `group_coordinator_classic`.
 pub(crate) const UNCHECKED_CLASSIC: [Rule; 3] = [
-    ("the group is a share group: those are not built", |entry| {
+    ("the test starts with a share group, which this check can't set up", |entry| {
         steps(entry).iter().any(|step| step["state_before"] == "share")
     }),
     ("the test puts the group by hand into a state that no request leads to: Dead, or Empty with members", |entry| {

@@ -10,7 +10,9 @@ use std::sync::Arc;
 
 /// The skipped entries and the reasons for skipping them.
 pub(crate) const UNCHECKED: [crate::Rule; 2] = [
-    ("the assignor is one of share groups: those are not built", |entry| entry["input"]["assignor"] == "simple"),
+    ("the assignor is for share groups, and this check only runs those for consumer groups", |entry| {
+        entry["input"]["assignor"] == "simple"
+    }),
     (
         "until Kafka 4.1 the first members had the partitions that are over; now the last who have room have them",
         |entry| {

@@ -1,8 +1,8 @@
 //! `cargo xtask clients --recordings`: uses Kafka's Java clients to replay scenarios recorded from a real cluster
 //! against the gateway.
 //!
-//! tests/clients/recordings.py starts and kills clients as in the recording. The `stories` test turns each run's wire
-//! log into a recording in tests/recordings/gateway, and compares it with the real cluster's.
+//! tests/clients/recordings.py starts and kills clients as in the recording. The `recordings::gateway` tests turn each
+//! run's wire log into a recording in tests/recordings/gateway, and compare it with the real cluster's.
 
 use super::gateway::Gateway;
 use super::{RUN_TIMEOUT, clients_dir, install, run_with_timeout, tail};

@@ -159,7 +159,7 @@ fn a_planted_import_is_caught() {
         ("sim/world.rs", "use crate::{\n    base::SimTime,\n    view::Packet,\n};"),
         ("base/mod.rs", "use crate::wire::Frame;"),
         ("cli/run.rs", "use crate::web::App;"),
-        ("gateway/drive.rs", "use crate::link::Message;"),
+        ("gateway/port.rs", "use crate::link::Message;"),
         ("wire/mod.rs", "pub use crate::Nonsense;"),
         ("novelty/mod.rs", "fn f() {}"),
     ] {

@@ -103,7 +103,8 @@ fn header_violation(path: &str, text: &str) -> Option<String> {
 
 /// Returns `true` if a file's crate is made of layers. In other crates, a top-level module is just one small part.
 fn has_layers(path: &str) -> bool {
-    !["base", "course", "errors", "model", "watch"].iter().any(|name| path.starts_with(&format!("crates/{name}/")))
+    let flat_crates = ["base", "course", "errors", "legacy", "model", "watch"];
+    !flat_crates.iter().any(|name| path.starts_with(&format!("crates/{name}/")))
 }
 
 #[test]
