@@ -28,7 +28,7 @@ fn try_run(arguments: &GatewayArguments, console: &mut Console<'_>) -> Result<St
     let mut reports = ImportReports::default();
     let uses_host_ports = arguments.listen == DEFAULT_LISTEN && arguments.advertised_host.is_none();
     let script =
-        arguments.file.as_deref().map(|file| reports.to_script(file, read_setup(file, console)?, uses_host_ports));
+        arguments.file.as_deref().map(|file| reports.convert(file, read_setup(file, console)?, uses_host_ports));
     let script = script.transpose()?.unwrap_or_else(|| if arguments.live { DEFAULT_LIVE_SCRIPT } else { "" }.into());
     let page =
         arguments.live.then(serve::page_handler).transpose().map_err(|message| format!("terrarium: {message}"))?;

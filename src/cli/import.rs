@@ -17,7 +17,7 @@ pub(super) struct ImportReports(Vec<(String, Report)>);
 impl ImportReports {
     /// Returns a file's script: its own text, or a script generated from the cluster it describes. With `uses_host_ports`,
     /// brokers get the ports that the Compose file publishes.
-    pub(super) fn to_script(&mut self, file: &Path, text: String, uses_host_ports: bool) -> Result<String, String> {
+    pub(super) fn convert(&mut self, file: &Path, text: String, uses_host_ports: bool) -> Result<String, String> {
         if is_import(file, || is_cluster_description(&text)) {
             self.import(file, &text, uses_host_ports)
         } else {

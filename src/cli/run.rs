@@ -63,7 +63,7 @@ fn try_run(arguments: &RunArguments, console: &mut Console<'_>) -> Result<Status
             } else {
                 decode_nonempty_text(&arguments.file, bytes)?
             };
-            let script = reports.to_script(&arguments.file, text, false)?;
+            let script = reports.convert(&arguments.file, text, false)?;
             let seed = arguments.seed.unwrap_or(DEFAULT_SEED);
             (Session::start(&script, seed).map_err(|error| error.in_file(&name))?, None)
         }

@@ -32,7 +32,7 @@ pub(crate) fn play(branches: &mut Branches, to: SimTime) {
     let track = branches.open_mut();
     loop {
         let (frame, has_arrived) = track.watch.play_toward(to);
-        for frame in frame {
+        if let Some(frame) = frame {
             track.chronicle.apply(frame.chapter);
         }
         if has_arrived {

@@ -111,7 +111,7 @@ fn every_example_works() {
                             }
                             _ => kafka_terrarium::cli::parse(arguments.into_iter().map(Into::into)).err(),
                         };
-                        for error in error {
+                        if let Some(error) = error {
                             fail(line, error);
                         }
                     }

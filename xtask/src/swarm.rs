@@ -152,9 +152,15 @@ mod tests {
     #[test]
     fn exemptions_are_counted_by_name_and_may_not_be_common() {
         let mut exemptions = Exemptions::new();
-        count_exemptions("exemption A in seed 1\nterrarium: other\nexemption B in seed 1\nexemption A in seed 2\n", &mut exemptions);
+        count_exemptions(
+            "exemption A in seed 1\nterrarium: other\nexemption B in seed 1\nexemption A in seed 2\n",
+            &mut exemptions,
+        );
         assert_eq!(exemptions, Exemptions::from([("A".into(), 2), ("B".into(), 1)]));
-        assert_eq!([(2, 40), (10, 40), (30, 1_000), (60, 1_000)].map(|(n, seeds)| is_common(n, seeds)), [false, true, false, true]);
+        assert_eq!(
+            [(2, 40), (10, 40), (30, 1_000), (60, 1_000)].map(|(n, seeds)| is_common(n, seeds)),
+            [false, true, false, true]
+        );
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Keeps released methods working on types that have moved below the engine.
 //!
 //! `Trial::run`, for example, needs the engine, but `Trial` is now defined in a crate that can't import it. Only that crate can
-//! give `Trial` a method, so the method calls [`Moved`], and the `kafka-terrarium` crate implements the trait. Don't use these
+//! give `Trial` a method, so the method calls [`Moved`], and the `legacy` crate implements the trait. Don't use these
 //! methods inside the workspace, and don't add more.
 
 use crate::reports::{HistoryAnalysis, Rebalancing, Trial, TrialResult};

@@ -234,7 +234,11 @@ mod tests {
         progress.record_prediction("1.1", 110, 0, true);
         assert!(progress.due(10_000).is_empty(), "after that it is known");
         let results = progress.results();
-        assert_eq!((results.len(), results[0].answer, results[0].held), (1, Some(1), false), "the first prediction counts");
+        assert_eq!(
+            (results.len(), results[0].answer, results[0].held),
+            (1, Some(1), false),
+            "the first prediction counts"
+        );
         progress.solve("1.1");
         assert!(progress.has_solved("1.1") && !progress.has_solved("1.2"));
     }

@@ -205,11 +205,7 @@ impl Submission {
                 (next(1)? == 1, Confidence::ALL.get(next(2)? as usize).map(|(confidence, _)| *confidence));
             let result = LessonResult { id, answer, held: is_correct, solved: next(1)? == 1 };
             let check = if is_homework { Some((next(3)? as usize, next(1)? == 1)) } else { None };
-            code.answers.push(Answer {
-                result,
-                confidence: confidence,
-                check: check.filter(|it| it.0 != NO_ANSWER as usize),
-            });
+            code.answers.push(Answer { result, confidence, check: check.filter(|it| it.0 != NO_ANSWER as usize) });
         }
         let name: Vec<u8> = std::iter::from_fn(|| Some(next(8)? as u8)).collect();
         code.name = String::from_utf8_lossy(&name).chars().filter(|c| !c.is_control()).take(MAX_NAME_CHARS).collect();

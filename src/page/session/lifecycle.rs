@@ -108,7 +108,9 @@ impl Session {
     /// Asks a worker that has just started to open the session.
     pub(super) fn on_ready(&self) {
         self.lifecycle.stage.set(WorkerStage::Opening);
-        if self.lifecycle.should_skip_save.take() && let Some(host) = &*self.host.borrow() {
+        if self.lifecycle.should_skip_save.take()
+            && let Some(host) = &*self.host.borrow()
+        {
             host.skip_saved_session();
         }
         let link = self.tab.as_ref().and_then(|tab| tab.link.borrow().clone());

@@ -48,8 +48,13 @@ impl SessionMetadata {
         self.replaced.replace(self.pending_replaced.take());
         for (n, notice) in self.notices.borrow().iter().enumerate() {
             // These describe the previous session.
-            if matches!(notice, Notice::ScriptStopped { .. } | Notice::ScriptRan { .. } | Notice::HistoryDiffers { .. } | Notice::TourProblem { .. })
-            {
+            if matches!(
+                notice,
+                Notice::ScriptStopped { .. }
+                    | Notice::ScriptRan { .. }
+                    | Notice::HistoryDiffers { .. }
+                    | Notice::TourProblem { .. }
+            ) {
                 self.dismissed.borrow_mut().insert(n);
             }
         }

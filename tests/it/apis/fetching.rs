@@ -60,7 +60,7 @@ impl FetchSession {
         let response = Response::decode(&frames[0].slice(4..), ApiKey::Fetch, 18).expect("it is an answer");
         let ResponseKind::Fetch(response) = response.body else { panic!("Fetch") };
         self.session_id = response.session_id;
-        self.epoch = self.epoch + 1;
+        self.epoch += 1;
         let mut fetched = [Vec::new(), Vec::new()];
         for topic in &response.responses {
             let index = self.topics.iter().position(|id| *id == topic.topic_id).expect("it was asked for");

@@ -62,7 +62,7 @@ fn production_traffic_is_accepted_or_gets_the_largest_rate_that_fits() {
 #[test]
 fn a_rate_that_does_not_divide_a_second_stays_exact() {
     let script = "scale traffic 1000\nkafka-topics.sh --create --topic t\nproducer p --topic t --rate 60000/s\nrun 20s
-expect acked(p) > 1170000 and acked(p) <= 1201000";
+expect acked(p) > 1170000 and acked(p) <= 1201000 and (acked(p)) = acked(p)";
     assert_eq!(measure(script, 1).unwrap().failures, [""; 0]);
 }
 

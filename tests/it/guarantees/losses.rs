@@ -1,4 +1,4 @@
-//! Tests that `run_and_count_lost()` counts the acknowledged records that a consumer can't read, even after several leader changes
+//! Tests that `lost()` counts the acknowledged records that a consumer can't read, even after several leader changes
 //! have lost and restored records.
 
 use kafka_terrarium::script::{Runner, Script};

@@ -66,7 +66,7 @@ pub(crate) fn seek(watch: &mut Watch, at: SimTime) -> Player {
     let mut player = Player::new(watch.scene().clone(), watch.position(), hop);
     watch.seek(Goal::Time(at));
     while watch.is_seeking() {
-        for seek_result in watch.continue_seek(1_000) {
+        if let Some(seek_result) = watch.continue_seek(1_000) {
             player.jump(seek_result);
         }
     }

@@ -63,7 +63,7 @@ fn check_client(bench: &Harness, client: HostId) -> usize {
             ClientEvent::Answered(_, Ok(ZkOpResult::Created(path))) => {
                 let zxid = bench.stat(&path).unwrap_or_else(|| panic!("seed {seed}: {path} is lost")).czxid;
                 assert!(zxid > last_zxid, "seed {seed}: {path} comes before what its client had seen");
-                acknowledged = acknowledged + 1;
+                acknowledged += 1;
                 last_zxid = zxid;
             }
             ClientEvent::Answered(_, Ok(ZkOpResult::Stat(root))) => {

@@ -191,7 +191,7 @@ fn check_response(lab: &Lab, request: u64, expected: &Value) -> Result<(), Strin
         }
         for side in [&mut actual, &mut expected] {
             let members = side["members"].as_array_mut();
-            for members in members {
+            if let Some(members) = members {
                 members.sort_by_key(|member| member["memberId"].to_string());
             }
         }

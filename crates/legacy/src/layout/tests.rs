@@ -1,6 +1,7 @@
 use super::*;
 use terrarium_base::{SimTime, Sort};
 use terrarium_model::scene::{Process, Role, fixture};
+use terrarium_model::stage::Station;
 
 const SIZES: [(f64, f64); 6] =
     [(1076.0, 618.0), (1516.0, 798.0), (390.0, 500.0), (768.0, 500.0), (1002.0, 486.0), (360.0, 400.0)];

@@ -1,8 +1,6 @@
 //! Captions for recent events. If there are several, the most important one wins.
 
-use super::phrases::{
-    brokers, brokers_are, format_partitions, format_seconds, name, selection_for_broker,
-};
+use super::phrases::{brokers, brokers_are, format_partitions, format_seconds, name, selection_for_broker};
 use super::steady_state::{REASSIGNMENT_DETAIL, reassignment_headline};
 use super::{Caption, CaptionContext, CaptionWeight, zookeeper};
 use crate::base::reports::{Allowance, ApplicationKind, Loss, MemberInfo};

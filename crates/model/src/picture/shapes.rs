@@ -113,9 +113,7 @@ impl Op {
             Shape::Circle(at, r) => around(*at, *r),
             Shape::Line(points) => hull(&mut points.iter()),
             Shape::Segments(segments) => hull(&mut segments.iter().flatten()),
-            Shape::Glyph { at, scale, rotation, .. } => {
-                around(*at, scale * if *rotation == 0.0 { 1.25 } else { 1.8 })
-            }
+            Shape::Glyph { at, scale, rotation, .. } => around(*at, scale * if *rotation == 0.0 { 1.25 } else { 1.8 }),
             Shape::Text { area, font, .. } => area.grown(font.size * 0.25),
         };
         inner.grown(self.stroke.map_or(0.0, |stroke| stroke.width / 2.0))

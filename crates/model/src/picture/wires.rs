@@ -152,9 +152,9 @@ impl Wires<'_> {
                 let from = (area.x + 22.0, area.bottom());
                 let mut corners = vec![((from.0, turn), 6.0), ((x, turn), 12.0), ((x, listener_y.unwrap_or(y)), 12.0)];
                 corners.extend(
-                    listener_y
-                        .iter()
-                        .flat_map(|entry_y| [((broker_panel.x + 13.0, *entry_y), 8.0), ((broker_panel.x + 13.0, y), 8.0)]),
+                    listener_y.iter().flat_map(|entry_y| {
+                        [((broker_panel.x + 13.0, *entry_y), 8.0), ((broker_panel.x + 13.0, y), 8.0)]
+                    }),
                 );
                 return Some(rounded_path(
                     from,
@@ -590,10 +590,11 @@ impl Wires<'_> {
         for bar in self.layout.bars.iter().filter(|bar| bar.partition.primary_broker == bar.broker) {
             let tp = bar.partition.tp;
             let is_own = tp.topic.starts_with(&*report.application) && tp.topic.ends_with("-changelog");
-            if is_own && report.tasks.iter().any(|task| task.label.ends_with(&format!("_{}", tp.partition))) {
-                if let Some(points) = self.consume(card, tp, bar.broker, None) {
-                    sketch.stroke(Shape::Line(points), "hw", 1.8);
-                }
+            if is_own
+                && report.tasks.iter().any(|task| task.label.ends_with(&format!("_{}", tp.partition)))
+                && let Some(points) = self.consume(card, tp, bar.broker, None)
+            {
+                sketch.stroke(Shape::Line(points), "hw", 1.8);
             }
         }
     }

@@ -98,7 +98,7 @@ fn check_records(batch: &Bytes, tp: &TopicPartition, rules: &RecordRules, now_ms
         );
         (ErrorCode::INVALID_RECORD, message)
     };
-    Err(BatchRejection { message: Some(message), record_errors: record_errors, ..error.into() })
+    Err(BatchRejection { message: Some(message), record_errors, ..error.into() })
 }
 
 fn to_rejection(error: &BatchError) -> BatchRejection {

@@ -257,11 +257,17 @@ fn restart_copiers_out_of_sequence(
         }
     }
     if !stuck.is_empty() {
-        restart_copiers(explorer, Exemption::CopierOutOfSequence, |_, producer| stuck.iter().any(|name| name == producer.name()));
+        restart_copiers(explorer, Exemption::CopierOutOfSequence, |_, producer| {
+            stuck.iter().any(|name| name == producer.name())
+        });
     }
 }
 
-fn restart_copiers(explorer: &mut Explorer<'_>, exemption: Exemption, should_restart: impl Fn(&World, &Producer) -> bool) {
+fn restart_copiers(
+    explorer: &mut Explorer<'_>,
+    exemption: Exemption,
+    should_restart: impl Fn(&World, &Producer) -> bool,
+) {
     let world = explorer.world();
     let chosen = world.producers().filter(|(_, producer)| should_restart(world, producer));
     let copiers = chosen.map(|(_, producer)| producer.name()).filter(|name| is_copier(world, name));
@@ -292,8 +298,8 @@ fn close_producers(explorer: &mut Explorer<'_>) {
 mod tests {
     use super::super::recovery_checks::{group_problems, replica_problems};
     use super::*;
-    use crate::wire::share::SHARE_STATE_TOPIC;
     use crate::script::{Runner, Script};
+    use crate::wire::share::SHARE_STATE_TOPIC;
 
     fn explorer_after(script: &mut String, seed: u64) -> Explorer<'_> {
         let mut runner = Runner::new(Script::parse(script).unwrap(), seed);
@@ -360,13 +366,16 @@ run 60s",
             script += &format!("kafka-topics.sh --create --topic {topic} --partitions 2\n");
         }
         let mut explorer = explorer_after(&mut script, 1);
-        for flags in ["--alter --topic grown --partitions 3", "--alter --topic same --partitions 1", "--delete --topic gone"] {
+        for flags in
+            ["--alter --topic grown --partitions 3", "--alter --topic same --partitions 1", "--delete --topic gone"]
+        {
             explorer.run_command(&format!("kafka-topics.sh {flags}"));
             explorer.advance_by(SimDuration::from_secs(5));
         }
         explorer.take_trace();
         let changes = &explorer.topic_changes;
-        let names = [&changes.expanded, &changes.deleted].map(|topics| Vec::from_iter(topics.iter().map(|topic| &**topic)));
+        let names =
+            [&changes.expanded, &changes.deleted].map(|topics| Vec::from_iter(topics.iter().map(|topic| &**topic)));
         assert_eq!(names, [["grown"], ["gone"]]);
     }
 

@@ -11,8 +11,8 @@
 //! Two related features also live here: a [`Search`] tests a user's own setup, and an [`IncidentCase`] is an incident to
 //! diagnose.
 
-pub mod experiment;
 mod exemptions;
+pub mod experiment;
 mod healing;
 mod incident;
 mod random_setup;

@@ -118,7 +118,10 @@ pub(super) fn group_problems(world: &World) -> Vec<Problem> {
                 _ => Some(
                     Problem::from(format!("{tp} has {} owners in group {group}", owners.len()))
                         .exempt_if(owners.is_empty() && keeps_assignment, Exemption::SkippedAssignment)
-                        .exempt_if(owners.is_empty() && has_lost_pending_rebalance(world, group), Exemption::LostRebalance),
+                        .exempt_if(
+                            owners.is_empty() && has_lost_pending_rebalance(world, group),
+                            Exemption::LostRebalance,
+                        ),
                 ),
             };
             problems.extend(problem.map(|problem| problem.exempt_if(is_stuck, Exemption::LostProducerEpoch)));
@@ -164,10 +167,11 @@ pub(super) fn replica_problems(world: &World) -> Vec<Problem> {
                 continue;
             }
             let end = log.map(Log::log_end_offset);
-            let problem = Problem::from(format!("{tp} on broker {replica} (log end offset {end:?}) differs from its leader"))
-                .exempt_if(may_differ && end == Some(leader.log_end_offset()), Exemption::CompactedAfterLoss)
-                .exempt_if(log.is_some_and(was_pruned), Exemption::PrunedShareState)
-                .exempt_if(log.is_some_and(|log| missed_a_tombstone(log, leader)), Exemption::MissedTombstone);
+            let problem =
+                Problem::from(format!("{tp} on broker {replica} (log end offset {end:?}) differs from its leader"))
+                    .exempt_if(may_differ && end == Some(leader.log_end_offset()), Exemption::CompactedAfterLoss)
+                    .exempt_if(log.is_some_and(was_pruned), Exemption::PrunedShareState)
+                    .exempt_if(log.is_some_and(|log| missed_a_tombstone(log, leader)), Exemption::MissedTombstone);
             problems.push(problem);
         }
     }

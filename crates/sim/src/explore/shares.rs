@@ -91,7 +91,9 @@ pub(super) fn random_admin_command(rng: &mut Rng) -> String {
 /// coordinator rejects a group whose epoch has started over.
 pub(super) fn lag_problems(world: &World, changes: &TopicChanges) -> Vec<Problem> {
     let is_damaged = ["__consumer_offsets", "__share_group_state"].into_iter().any(|topic| {
-        world.guarantee_state().may_have_lost(topic) || changes.deleted.contains(topic) || changes.expanded.contains(topic)
+        world.guarantee_state().may_have_lost(topic)
+            || changes.deleted.contains(topic)
+            || changes.expanded.contains(topic)
     });
     let mut problems = Vec::new();
     for (_, consumer) in world.consumers().filter(|(_, consumer)| consumer.is_share()) {

@@ -672,7 +672,8 @@ fn number(n: i32) -> Value {
 /// Returns whether a call's result is a number of records, which `scale traffic` scales back up. Offsets aren't.
 fn counts_records(call: &str) -> bool {
     let functions = "lag acked failed lost duplicate-writes delivered worked duplicates unprocessed skipped acquired accepted archived redelivered";
-    call.split_once('(').is_some_and(|(name, _)| functions.split(' ').any(|known| known == name.trim()))
+    let name = call.trim_start_matches(['(', ' ']).split_once('(');
+    name.is_some_and(|(name, _)| functions.split(' ').any(|known| known == name.trim()))
 }
 
 fn count(n: u64) -> Value {

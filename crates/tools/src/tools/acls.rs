@@ -72,7 +72,17 @@ const SUPPORTED_OPERATIONS: [(AclResource, &[AclOperation]); 6] = {
                 Operation::Alter,
             ],
         ),
-        (AclResource::Group, &[Operation::AlterConfigs, Operation::DescribeConfigs, Operation::Delete, Operation::Describe, Operation::All, Operation::Read]),
+        (
+            AclResource::Group,
+            &[
+                Operation::AlterConfigs,
+                Operation::DescribeConfigs,
+                Operation::Delete,
+                Operation::Describe,
+                Operation::All,
+                Operation::Read,
+            ],
+        ),
         (
             AclResource::Cluster,
             &[
@@ -86,7 +96,10 @@ const SUPPORTED_OPERATIONS: [(AclResource, &[AclOperation]); 6] = {
                 Operation::Alter,
             ],
         ),
-        (AclResource::TransactionalId, &[Operation::Write, Operation::Describe, Operation::TwoPhaseCommit, Operation::All]),
+        (
+            AclResource::TransactionalId,
+            &[Operation::Write, Operation::Describe, Operation::TwoPhaseCommit, Operation::All],
+        ),
         (AclResource::DelegationToken, &[Operation::Describe, Operation::All]),
         (AclResource::User, &[Operation::CreateTokens, Operation::DescribeTokens, Operation::All]),
     ]

@@ -137,7 +137,8 @@ fn parse_partitions_json(text: &str) -> Result<Vec<TopicPartition>, Throwable> {
     let Some(list) = json.field("partitions") else {
         return Err(Throwable::new(OPERATION_EXCEPTION, "Replica election data is missing \"partitions\" field"));
     };
-    let mapping_exception = |message: String| Throwable::around(Throwable::RUNTIME, jackson::mapping_exception(message));
+    let mapping_exception =
+        |message: String| Throwable::around(Throwable::RUNTIME, jackson::mapping_exception(message));
     let mut partitions = Vec::new();
     for entry in list.elements().ok_or_else(|| mapping_exception(format!("Expected JSON array, received {list}")))? {
         let field =

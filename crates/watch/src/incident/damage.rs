@@ -1,7 +1,7 @@
 //! Measures what one history has lost or given up, compared with another.
 
-use crate::base::format::serial_list;
 use crate::base::TopicPartition;
+use crate::base::format::serial_list;
 use crate::base::reports::Unit;
 use crate::queries::effective_setting;
 use crate::sim::{World, deployments, monitoring};

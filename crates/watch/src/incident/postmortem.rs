@@ -1,10 +1,10 @@
 //! Compares a player's run with the best fix, with doing nothing, and with runs that leave out one action.
 
-use crate::base::format::serial_list;
 use super::OnCall;
 use super::chart::chart;
 use super::damage::{Cost, Damage, damage, duplicates, remaining_problems};
 use super::run::Run;
+use crate::base::format::serial_list;
 use crate::script::{Error, Statement};
 use terrarium_model::incident::{Marker, MarkerKind, Postmortem, format_reading, format_stopwatch};
 use terrarium_model::text::{capitalize, count};

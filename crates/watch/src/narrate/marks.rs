@@ -260,7 +260,9 @@ pub(crate) fn command_kind(line: &str) -> MarkKind {
 fn limits_bandwidth(line: &str) -> bool {
     let words: Vec<&str> = line.split_whitespace().collect();
     match words[..] {
-        ["limit", "bandwidth", "brokers", limit, ..] | ["limit", "bandwidth", "broker", _, limit, ..] => limit != "none",
+        ["limit", "bandwidth", "brokers", limit, ..] | ["limit", "bandwidth", "broker", _, limit, ..] => {
+            limit != "none"
+        }
         _ => false,
     }
 }

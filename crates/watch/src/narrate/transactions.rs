@@ -20,12 +20,16 @@ pub(super) fn transaction_text(fact: &Fact, actor: &str) -> Option<(Weight, Stri
                         format!("{actor} assigns transactional ID {id} to producer {producer_id}, epoch {epoch}");
                     (Weight::Notable, text)
                 }
-                TransactionState::Ongoing => (Weight::Notable, format!("Transaction {id} writes to {}", list(partitions, "and"))),
+                TransactionState::Ongoing => {
+                    (Weight::Notable, format!("Transaction {id} writes to {}", list(partitions, "and")))
+                }
                 TransactionState::PrepareCommit => {
                     (Weight::Notable, format!("{actor} commits transaction {id}, which can no longer be aborted"))
                 }
                 TransactionState::PrepareAbort => (Weight::Notable, format!("{actor} aborts transaction {id}")),
-                TransactionState::CompleteCommit => (Weight::Routine, format!("Transaction {id} is committed in all its partitions")),
+                TransactionState::CompleteCommit => {
+                    (Weight::Routine, format!("Transaction {id} is committed in all its partitions"))
+                }
                 TransactionState::CompleteAbort => {
                     (Weight::Routine, format!("Transaction {id} is aborted in all its partitions"))
                 }

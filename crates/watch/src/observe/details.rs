@@ -44,12 +44,7 @@ impl WantedDetails {
                 && let Ok(expression) = Text::parse(&format!("{{{call}}}"), Position { line: 1, column: 1 })
             {
                 let is_in_challenge = calls.contains(&(call.clone(), false));
-                counters.push(Counter {
-                    call: call.clone(),
-                    expression,
-                    is_predicted: *is_predicted,
-                    is_in_challenge,
-                });
+                counters.push(Counter { call: call.clone(), expression, is_predicted: *is_predicted, is_in_challenge });
             }
         }
         Self { words, counters }

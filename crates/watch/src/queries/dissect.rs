@@ -120,7 +120,7 @@ impl RowBuilder<'_> {
         }
         let from = cursor.position;
         let headers = cursor.read_varint()?;
-        parts.push(("headers".into(), element_count_text(headers.max(0) as usize), from..cursor.position));
+        parts.push(("headers".into(), count(headers.max(0), "element"), from..cursor.position));
         for _ in 0..headers.max(0) {
             let from = cursor.position;
             let name = cursor.read_bytes()?.map(printable_text).unwrap_or_default();

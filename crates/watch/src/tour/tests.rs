@@ -230,7 +230,7 @@ fn the_player_follows_the_pace_and_shows_every_slow_flight() {
         let before = playback.player().played_ms();
         playback.frame();
         let (player, ms) = (playback.player(), playback.player().played_ms() - before);
-        for step in tour.step_at(player.now()) {
+        if let Some(step) = tour.step_at(player.now()) {
             read_ms[step] += ms;
         }
         if player.flights().iter().any(|it| it.signal == Signal::Heartbeat) && player.hop_ms() > 300.0 {

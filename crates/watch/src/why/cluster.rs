@@ -1,8 +1,8 @@
 //! Explains broker fencing and unfencing, controller elections, and topic creation and deletion.
 
-use crate::base::format::plural;
 use super::explainer::{Explainer, PastEvent, PastEventKind};
 use super::zookeeper::service_change;
+use crate::base::format::plural;
 use crate::base::{EventId, SimDuration, SimTime, Sort};
 use crate::machine::Fact;
 use crate::script::{Fault, Statement};

@@ -1,7 +1,7 @@
 //! Explains why a group rebalanced, and why members left or were removed.
 
-use crate::base::format::list;
 use super::explainer::{Explainer, PastEvent, PastEventKind};
+use crate::base::format::list;
 use crate::base::{EventId, HostId, SimDuration, SimTime, TopicPartition};
 use crate::machine::reasons::{POLL_TIMEOUT, Rebalance, Removal};
 use crate::machine::{Assigned, Fact};

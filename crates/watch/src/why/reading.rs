@@ -217,10 +217,10 @@ fn is_seek(statement: &Statement, consumer: &str, tp: &TopicPartition) -> bool {
 /// Returns whether a line resets a group's offsets in a topic. This reads the line's words, because the tool may be part
 /// of a pipeline.
 fn resets_offsets(line: &str, group: &str, topic: &str) -> bool {
-    let words: Vec<&str> = line.split([' ', '\t', '\n', '=', ';', '|', '"', '\'']).filter(|word| !word.is_empty()).collect();
-    let values = |flag: &str| -> Vec<&str> {
-        words.windows(2).filter(|pair| pair[0] == flag).map(|pair| pair[1]).collect()
-    };
+    let words: Vec<&str> =
+        line.split([' ', '\t', '\n', '=', ';', '|', '"', '\'']).filter(|word| !word.is_empty()).collect();
+    let values =
+        |flag: &str| -> Vec<&str> { words.windows(2).filter(|pair| pair[0] == flag).map(|pair| pair[1]).collect() };
     let (groups, topics) = (values("--group"), values("--topic"));
     let has_group =
         words.contains(&"--all-groups") || groups.contains(&group) || groups.contains(&split_topic(group).1);

@@ -106,8 +106,7 @@ pub(crate) fn read(file: gloo::file::File, shell: &Shell) {
 
 /// Opens the cluster in a file that was already read.
 pub(crate) fn open_text(name: String, text: String, shell: &Shell) {
-    let replaced =
-        INPUT.with_borrow(|input| (input.is_edited && !input.text.trim().is_empty()).then(|| input.clone()));
+    let replaced = INPUT.with_borrow(|input| (input.is_edited && !input.text.trim().is_empty()).then(|| input.clone()));
     set_input(name, text, true);
     shell.open(OpenRequest::Import);
     if let Some(replaced) = replaced {

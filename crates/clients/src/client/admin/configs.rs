@@ -1,6 +1,8 @@
 //! Config operations: `describeConfigs`, `incrementalAlterConfigs`, and `listConfigResources`.
 
-use super::{Admin, Call, Route, Step, Throwable, body, check_error, check_not_controller_error, exception_for, str_bytes};
+use super::{
+    Admin, Call, Route, Step, Throwable, body, check_error, check_not_controller_error, exception_for, str_bytes,
+};
 use crate::base::SimDuration;
 use crate::wire::messages::describe_configs_request::DescribeConfigsResource;
 use crate::wire::messages::describe_configs_response::DescribeConfigsResult;

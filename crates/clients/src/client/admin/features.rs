@@ -1,11 +1,13 @@
 //! Feature level operations (KIP-584): `describeFeatures` and `updateFeatures`.
 
 use super::cluster::api_versions_request;
-use super::{Admin, Call, Route, Step, Throwable, body, check_error, check_not_controller_error, exception_for, str_bytes};
+use super::{
+    Admin, Call, Route, Step, Throwable, body, check_error, check_not_controller_error, exception_for, str_bytes,
+};
 use crate::base::SortedMap;
+use crate::wire::RequestKind;
 use crate::wire::messages::UpdateFeaturesRequest;
 use crate::wire::messages::update_features_request::FeatureUpdateKey;
-use crate::wire::RequestKind;
 
 /// The supported and finalized feature levels.
 #[derive(Clone, Debug, PartialEq, Eq)]

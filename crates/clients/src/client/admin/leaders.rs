@@ -36,7 +36,8 @@ impl LookupStrategy<TopicPartition> for PartitionLeaders {
                 continue;
             }
             for tp in topic_partitions {
-                let Some(partition) = topic.partitions.iter().find(|partition| partition.partition_index == tp.partition)
+                let Some(partition) =
+                    topic.partitions.iter().find(|partition| partition.partition_index == tp.partition)
                 else {
                     continue;
                 };
@@ -65,7 +66,8 @@ pub(super) fn fail_missing_partitions<V>(
 ) {
     for tp in requested {
         if !done.contains_key(tp) && !retriable.contains(tp) {
-            let message = format!("The response from broker {broker} did not contain a result for topic partition {tp}");
+            let message =
+                format!("The response from broker {broker} did not contain a result for topic partition {tp}");
             done.insert(tp.clone(), Err(Throwable::new("org.apache.kafka.common.errors.ApiException", message)));
         }
     }

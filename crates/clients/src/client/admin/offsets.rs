@@ -5,8 +5,8 @@ use super::leaders::{PartitionLeaders, fail_missing_partitions};
 use super::{Admin, Call, Route, Step, Throwable, body, topic_name};
 use crate::base::{SimDuration, SortedMap, SortedSet, TopicPartition};
 use crate::network::NodeId;
-use crate::wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use crate::wire::messages::ListOffsetsRequest;
+use crate::wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use crate::wire::{BrokerId, ErrorCode, ErrorHandling, ResponseKind};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,7 +1,8 @@
 //! Partition reassignment operations (KIP-455): `alterPartitionReassignments` and `listPartitionReassignments`.
 
 use super::{
-    Admin, Call, Route, Step, Throwable, body, check_error, check_not_controller_error, exception_for, to_node_ids, topic_name, unrepresentable_topic_error,
+    Admin, Call, Route, Step, Throwable, body, check_error, check_not_controller_error, exception_for, to_node_ids,
+    topic_name, unrepresentable_topic_error,
 };
 use crate::base::{SortedMap, TopicPartition, by_topic};
 use crate::wire::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};

@@ -1,8 +1,8 @@
 //! Topic operations: `listTopics`, `describeTopics`, `createTopics`, `createPartitions`, and `deleteTopics`.
 
 use super::{
-    Admin, Call, Route, Step, Stop, Throwable, body, caught, check_error, check_not_controller_error, exception_for, to_node_ids, topic_name,
-    unrepresentable_topic_error,
+    Admin, Call, Route, Step, Stop, Throwable, body, caught, check_error, check_not_controller_error, exception_for,
+    to_node_ids, topic_name, unrepresentable_topic_error,
 };
 use crate::base::{Sort, SortedSet};
 use crate::wire::messages::create_partitions_request::{CreatePartitionsAssignment, CreatePartitionsTopic};

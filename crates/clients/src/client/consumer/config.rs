@@ -6,8 +6,8 @@ use crate::base::SimDuration;
 use crate::base::names::MAX_NAME_LENGTH;
 use crate::client::assignor::{Assignor, RebalanceProtocol};
 use crate::client::config::{
-    ClientSpecificConfigs, CodecKind, CommonClientConfigs, ConfigError, check_length, check_one_of, invalid, parse_boolean,
-    parse_int, parse_int_millis,
+    ClientSpecificConfigs, CodecKind, CommonClientConfigs, ConfigError, check_length, check_one_of, invalid,
+    parse_boolean, parse_int, parse_int_millis,
 };
 use serde::{Deserialize, Serialize};
 

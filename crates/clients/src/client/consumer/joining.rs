@@ -94,7 +94,12 @@ impl JoinFailure {
 
     fn fatal(class: &'static str, message: String) -> Self {
         let exception_name = class.rsplit('.').next().unwrap_or(class).into();
-        Self { error: None, exception_name, message: None, recovery: JoinRecovery::Throw(Throwable::new(class, message)) }
+        Self {
+            error: None,
+            exception_name,
+            message: None,
+            recovery: JoinRecovery::Throw(Throwable::new(class, message)),
+        }
     }
 }
 

@@ -2,8 +2,8 @@
 
 use crate::base::SimDuration;
 use crate::client::config::{
-    ClientSpecificConfigs, CodecKind, CommonClientConfigs, ConfigError, check_length, check_one_of, invalid, parse_boolean,
-    parse_int, parse_int_millis, parse_long, parse_millis,
+    ClientSpecificConfigs, CodecKind, CommonClientConfigs, ConfigError, check_length, check_one_of, invalid,
+    parse_boolean, parse_int, parse_int_millis, parse_long, parse_millis,
 };
 use crate::wire::{CODECS, Compression};
 use serde::{Deserialize, Serialize};

@@ -263,7 +263,9 @@ impl Producer {
                 // If the retries ran out, a leader may still have the batch.
                 let adjust_sequences = batch.attempts < self.config.retries;
                 let message = match error {
-                    ErrorCode::TOPIC_AUTHORIZATION_FAILED => exceptions::topic_authorization_message(&sent.partition.topic),
+                    ErrorCode::TOPIC_AUTHORIZATION_FAILED => {
+                        exceptions::topic_authorization_message(&sent.partition.topic)
+                    }
                     _ => response.message.clone().unwrap_or_else(|| error_message(error)),
                 };
                 self.fail_batch(sent.id, error, message, adjust_sequences, ctx);

@@ -212,7 +212,7 @@ mod tests {
         for _ in 0..20_000 {
             let key = keys.draw(&mut rng).expect("there are keys");
             let at = (0..3).find(|n| key == format!("key-{n:02}"));
-            for n in at {
+            if let Some(n) = at {
                 counts[n] += 1;
             }
         }

@@ -188,7 +188,7 @@ impl Lab {
             metadata_requests: Vec::new(),
             holds_metadata: false,
             held_metadata_requests: Vec::new(),
-            init_responses: init_responses,
+            init_responses,
             init_requests: Vec::new(),
             produced: Vec::new(),
             transaction_version: 0,

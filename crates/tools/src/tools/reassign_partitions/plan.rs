@@ -1,7 +1,9 @@
 //! Parses the tool's JSON files: a plan (`--reassignment-json-file`), and the list of topics to generate a plan for.
 
 use super::super::java::Json;
-use super::super::java::jackson::{expect_array, expect_int, expect_list, expect_object, expect_string, required_field};
+use super::super::java::jackson::{
+    expect_array, expect_int, expect_list, expect_object, expect_string, required_field,
+};
 use super::super::{COMMAND_FAILED_EXCEPTION, OPERATION_EXCEPTION};
 use super::{duplicates, join_commas};
 use crate::base::{SortedMap, TopicPartition};

@@ -74,15 +74,7 @@ pub(in crate::tools) fn parse(
     }
     let pace = ThroughputThrottler::new(arguments.number("--throughput").unwrap_or(-1) as f64);
     let files = files.clone();
-    Ok(Box::new(VerifiableProducer {
-        arguments,
-        files,
-        is_interactive: is_interactive,
-        pace,
-        start_ms: 0,
-        sent: 0,
-        acked: 0,
-    }))
+    Ok(Box::new(VerifiableProducer { arguments, files, is_interactive, pace, start_ms: 0, sent: 0, acked: 0 }))
 }
 
 impl ProducerTool for VerifiableProducer {

@@ -97,7 +97,11 @@ impl ConsumerConfig {
         let (share, application) = (&self.share, &self.application);
         let is_explicit = self.acknowledges_explicitly();
         let problem = if !share.enabled {
-            if !application.on_failure.needs_share_group() && share.renew.is_none() && !share.record_limit && share.explicit != Some(true) {
+            if !application.on_failure.needs_share_group()
+                && share.renew.is_none()
+                && !share.record_limit
+                && share.explicit != Some(true)
+            {
                 return Ok(());
             }
             "missing `--share`: only a share consumer can use `--renew`, `--on-failure release` or `reject`, \
