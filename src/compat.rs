@@ -116,3 +116,6 @@ pub mod web {
         if web_sys::window().is_some() { terrarium_page::start() } else { terrarium_worker::start() }
     }
 }
+
+#[doc(hidden)]
+pub use terrarium_legacy::Engine;

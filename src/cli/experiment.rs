@@ -97,7 +97,7 @@ fn load_experiment(arguments: &ExperimentArguments, console: &mut Console<'_>) -
         ));
     }
     experiment.seeds = arguments.seeds.map_or(experiment.seeds, |seeds| u32::try_from(seeds).unwrap_or(u32::MAX));
-    text = experiment.convert();
+    text = experiment.to_script();
     for condition in &arguments.expect {
         text += &format!("expect {condition}\n");
     }
