@@ -18,7 +18,7 @@ pub enum Access {
 }
 
 /// The arguments that make a tool change the cluster's configuration.
-pub(crate) const CONFIG_CHANGING_ARGS: [&str; 11] = [
+pub(crate) const CONFIG_CHANGING_ARGS: [&str; 10] = [
     "--create",
     "--alter",
     "--delete",
@@ -27,7 +27,6 @@ pub(crate) const CONFIG_CHANGING_ARGS: [&str; 11] = [
     "--remove",
     "upgrade",
     "downgrade",
-    "disable",
     "add-controller",
     "remove-controller",
 ];
@@ -43,6 +42,9 @@ const STATE_CHANGING_ARGS: [&str; 8] = [
     "forceTerminateTransaction",
     "unregister",
 ];
+
+/// The subcommands of `kafka-features.sh` that change the cluster.
+const FEATURE_CHANGES: [&str; 3] = ["upgrade", "downgrade", "disable"];
 
 pub fn access(statement: &Statement) -> Access {
     match statement {
@@ -83,7 +85,15 @@ fn changes_only_config(restart: &Restart) -> bool {
 fn tool_access(tool: &Invocation) -> Access {
     let has_flag = |flag: &str| tool.args.iter().any(|arg| arg.split('=').next() == Some(flag));
     let joins_group = tool.tool.ends_with("consumer") && has_flag("--group");
-    let has_mutating_arg = CONFIG_CHANGING_ARGS.into_iter().chain(STATE_CHANGING_ARGS).any(has_flag);
+    let has_mutating_arg = match &*tool.tool {
+        "kafka-features" => FEATURE_CHANGES.into_iter().any(has_flag),
+        // Elsewhere, these words can only be names.
+        _ => CONFIG_CHANGING_ARGS
+            .into_iter()
+            .chain(STATE_CHANGING_ARGS)
+            .filter(|arg| !FEATURE_CHANGES.contains(arg))
+            .any(has_flag),
+    };
     let is_mutating = joins_group || tool.tool.contains("producer") || has_mutating_arg;
     let is_dry_run = tool.tool == "kafka-features" && has_flag("--dry-run");
     if is_mutating && !is_dry_run && !has_flag("--help") { Access::Changes } else { Access::Reads }

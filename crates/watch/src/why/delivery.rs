@@ -81,13 +81,22 @@ impl Explainer<'_> {
             && topic.is_none_or(|topic| split_topic(&topic).1 == split_topic(&tp.topic).1)
     }
 
-    /// Returns the default topic that a command last gave a producer before an event.
+    /// Returns the default topic that a command last gave a producer before an event, if that's certain.
     fn default_topic(&self, producer: &str, id: EventId) -> Option<String> {
-        self.before(id).find_map(|event| match event.statement()? {
-            Statement::Change(Command::Producer { name, topic, .. }) if name == producer => Some(topic),
-            Statement::Change(Command::Restart(Restart::Producer(name, changes))) if name == producer => changes.topic,
-            _ => None,
-        })
+        for statement in self.before(id).filter_map(|event| event.statement()) {
+            match statement {
+                Statement::Change(Command::Producer { name, topic, .. }) if name == producer => return Some(topic),
+                Statement::Change(Command::Restart(Restart::Producer(name, changes)))
+                    if name == producer && changes.topic.is_some() =>
+                {
+                    return changes.topic;
+                }
+                // This may be an `override` or a `rollback`.
+                Statement::Shell(_) => return None,
+                _ => {}
+            }
+        }
+        None
     }
 
     /// Explains a consumer's start at an offset: what the log contained, the command that started it, and how much it

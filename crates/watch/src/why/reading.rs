@@ -217,22 +217,36 @@ fn is_seek(statement: &Statement, consumer: &str, tp: &TopicPartition) -> bool {
 /// Returns whether a line resets a group's offsets in a topic. This reads the line's words, because the tool may be part
 /// of a pipeline.
 fn resets_offsets(line: &str, group: &str, topic: &str) -> bool {
-    let words: Vec<&str> =
-        line.split([' ', '\t', '\n', '=', ';', '|', '"', '\'']).filter(|word| !word.is_empty()).collect();
+    let mut words = Vec::new();
+    for (index, part) in line.split(['"', '\'']).enumerate() {
+        if index % 2 == 1 {
+            words.push(part);
+        } else {
+            words.extend(part.split([' ', '\t', '\n', '=', ';', '|']).filter(|word| !word.is_empty()));
+        }
+    }
+    // The tools accept one dash as well as two.
+    let is_flag = |word: &str, name: &str| word.starts_with('-') && word.trim_start_matches('-') == name;
+    let has_flag = |name: &str| words.iter().any(|word| is_flag(word, name));
     let values =
-        |flag: &str| -> Vec<&str> { words.windows(2).filter(|pair| pair[0] == flag).map(|pair| pair[1]).collect() };
-    let (groups, topics) = (values("--group"), values("--topic"));
-    let has_group =
-        words.contains(&"--all-groups") || groups.contains(&group) || groups.contains(&split_topic(group).1);
+        |name: &str| Vec::from_iter(words.windows(2).filter(|pair| is_flag(pair[0], name)).map(|pair| pair[1]));
+    let (groups, topics) = (values("group"), values("topic"));
+    let has_group = has_flag("all-groups") || groups.contains(&group) || groups.contains(&split_topic(group).1);
     // A topic may come with its partitions, as in `orders:0,1`.
     let has_topic = topics.is_empty() || topics.iter().any(|it| it.split(':').next() == Some(split_topic(topic).1));
-    words.contains(&"--reset-offsets") && words.contains(&"--execute") && has_group && has_topic
+    has_flag("reset-offsets") && has_flag("execute") && has_group && has_topic
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::script::Line;
+
+    #[test]
+    fn a_reset_may_quote_its_group_and_use_single_dashes() {
+        let line = "kafka-consumer-groups.sh -group 'my group' --topic t --reset-offsets --to-latest -execute";
+        assert_eq!(["my group", "my"].map(|group| resets_offsets(line, group, "t")), [true, false]);
+    }
 
     #[test]
     fn a_seek_only_explains_its_own_consumer_and_partition() {

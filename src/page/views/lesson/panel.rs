@@ -62,8 +62,8 @@ pub(crate) fn lesson(view: &LessonView, ctx: &Context<LessonView>, id: &str) -> 
         html! {
             <>
                 <main class="lesson-panel">
-                    { breadcrumb(view) }{ steps(view, ctx, Some(lesson)) }
-                    <div class="lesson-body" key={state}>{ body(view, ctx, lesson) }if is_inside { { real(lesson) }{ console(lesson) } }</div>
+                    { breadcrumb(view) }{ step_bar(view, ctx, Some(lesson)) }
+                    <div class="lesson-body" key={state}>{ render_lesson_step(view, ctx, lesson) }if is_inside { { real(lesson) }{ console(lesson) } }</div>
                     { footer(view, ctx, lesson) }
                 </main>
                 <>if !is_inside { { real(lesson) }{ console(lesson) } }</>
@@ -78,7 +78,7 @@ pub(crate) fn lesson(view: &LessonView, ctx: &Context<LessonView>, id: &str) -> 
                 { stage(&view.cluster, on_stage.then(|| back_to_text_button(view, ctx))) }
             } else {
                 <main class="lesson-panel">
-                    { breadcrumb(view) }{ steps(view, ctx, None) }
+                    { breadcrumb(view) }{ step_bar(view, ctx, None) }
                     { preview::panel(view, ctx) }
                 </main>
                 { preview::stage(view) }
@@ -164,7 +164,7 @@ fn exam_kind(view: &LessonView) -> ExamKind {
 }
 
 /// The step bar. The steps that the learner has reached are buttons.
-fn steps(view: &LessonView, ctx: &Context<LessonView>, lesson: Option<&ResolvedLesson>) -> Html {
+fn step_bar(view: &LessonView, ctx: &Context<LessonView>, lesson: Option<&ResolvedLesson>) -> Html {
     let learner = &view.learner;
     let is_listed = |step: &Step| match (step, lesson) {
         (Step::Run | Step::Look, _) if case_seed(&view.id).is_some() => *step == learner.step,
@@ -191,7 +191,7 @@ fn has_other_names(lesson: &ResolvedLesson) -> bool {
         && terrarium_course::lesson(&lesson.id).is_some_and(|it| it.module().is_some())
 }
 
-fn body(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
+fn render_lesson_step(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
     let learner = &view.learner;
     let setup = |class: &'static str| -> Html {
         lesson.text.iter().map(|text| html! { <p {class}>{ prose(text, lesson) }</p> }).collect()
@@ -340,7 +340,7 @@ fn run_body(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesso
             if let Some(choice) = view.learner.prediction.and_then(|n| lesson.choices.get(n)) {
                 <p class="your-bet">{ if lesson.asks_why { "Your answer: " } else { "Your prediction: " } }<b>{ plain_prose(&choice.answer) }</b></p>
             }
-            if let Some(tour) = &tour { { watch::steps(view, ctx, tour) } }
+            if let Some(tour) = &tour { { watch::tour_step_list(view, ctx, tour) } }
             // Steps that an author wrote already say what to look at.
             if !tour.as_ref().is_some_and(|tour| tour.is_declared) {
                 { for lesson.watch.iter().skip(1).map(|text| html! { <p class="text less">{ prose(text, lesson) }</p> }) }

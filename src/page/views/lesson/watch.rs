@@ -11,7 +11,7 @@ use terrarium_model::tour::{Tour, TourStep};
 use yew::prelude::*;
 
 /// The list of steps. Those that the learner hasn't reached are blank.
-pub(super) fn steps(view: &LessonView, ctx: &Context<LessonView>, tour: &Tour) -> Html {
+pub(super) fn tour_step_list(view: &LessonView, ctx: &Context<LessonView>, tour: &Tour) -> Html {
     let current = view.cluster.session.current_step();
     let step_item = |(n, step): (usize, &TourStep)| {
         if Some(n) > view.learner.furthest_tour_step.max(current) {

@@ -306,16 +306,7 @@ impl Producer {
         if !send.has_timestamp {
             send.record.timestamp_ms = ctx.wall_clock_ms();
         }
-        let key = send.record.key.as_ref().filter(|_| !self.config.ignore_keys);
-        if let Some(round_robin) = &mut self.round_robin
-            && send.partition.is_none()
-        {
-            // Pick only once, however long the call waits afterward.
-            send.partition = Some(round_robin.next(&send.topic, self.net.metadata()));
-        }
-        let librdkafka = self.config.librdkafka_partitioner.as_deref();
-        let by_key = || super::partitioner::partition_for_key(librdkafka, key.map(|key| &key[..]), partitions as u32);
-        let partition = send.partition.or_else(by_key);
+        let partition = self.choose_partition(send, partitions);
         // Check the size this late because an oversized record still waits for metadata and uses up a round-robin turn.
         if let Some(text) = self.size_error(&send.record) {
             return SendAttempt::Failed(ErrorCode::MESSAGE_TOO_LARGE, text);
@@ -345,6 +336,20 @@ impl Producer {
             manager.add_partition(&TopicPartition::new(send.topic.clone(), partition));
         }
         SendAttempt::Appended { wake }
+    }
+
+    /// Chooses a record's partition (`KafkaProducer.partition`). `None` leaves it to the accumulator's sticky partitioner.
+    fn choose_partition(&mut self, send: &mut SendCall, partitions: usize) -> Option<i32> {
+        let key = send.record.key.as_ref().filter(|_| !self.config.ignore_keys);
+        if let Some(round_robin) = &mut self.round_robin
+            && send.partition.is_none()
+        {
+            // Pick only once, however long the call waits afterward.
+            send.partition = Some(round_robin.next(&send.topic, self.net.metadata()));
+        }
+        let librdkafka = self.config.librdkafka_partitioner.as_deref();
+        let by_key = || super::partitioner::partition_for_key(librdkafka, key.map(|key| &key[..]), partitions as u32);
+        send.partition.or_else(by_key)
     }
 
     /// Schedules the sender for when a new batch has lingered. Returns whether it should run immediately instead.
