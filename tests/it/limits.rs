@@ -273,7 +273,7 @@ fn text_that_multiplies_is_an_error() {
         ("expect output matches '(a{100}){20}'\n".repeat(9_000), "more than 200 patterns this large"),
         (
             format!(
-                "sql 'create table x (id, {long})'\nfeed table x --rate 1000/s\nrun 9s\nsql 'insert into x values (0, 0)'"
+                "sql 'create table x (id, {long})'\nfeed table x --rate 1000/s\nrun 9s\nsql \"insert into x values (0, '{long}{long}')\""
             ),
             "it takes 300 MB",
         ),

@@ -193,6 +193,9 @@ fn the_broker_notices_every_disconnect() {
     let mut spec = kafka_terrarium::gateway::GatewaySpec::new(super::ORDERS);
     spec.watcher = Some(Box::new(ConnectionCounter(sender)));
     let gateway = Gateway::start(spec).expect("free ports");
+    // The script's tool has exited, but the broker only sees that one network hop later.
+    gateway.command("run 1s").expect("it runs");
+    assert_eq!(receiver.try_iter().last(), Some(0));
     let mut clients: Vec<Client> = (0..30).map(|_| connect(&gateway)).collect();
     for client in &mut clients {
         client.metadata();
