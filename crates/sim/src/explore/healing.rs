@@ -53,7 +53,9 @@ pub(super) fn heal(explorer: &mut Explorer<'_>) -> Vec<String> {
 fn wait_for_full_recovery(explorer: &mut Explorer<'_>) {
     let is_recovered = |explorer: &Explorer<'_>| failures(recovery_problems(explorer)).is_empty();
     let checks_for = |time: SimDuration| time.0.div_ceil(HEALTH_CHECK_INTERVAL.0) + EXTRA_HEALTH_CHECKS;
-    if wait_until(explorer, MAX_HEALTH_CHECKS, is_recovered) {
+    // A problem with an exemption gets the usual time too, so that an exemption only counts if the run needs it.
+    let has_no_problems = |explorer: &Explorer<'_>| recovery_problems(explorer).is_empty();
+    if wait_until(explorer, MAX_HEALTH_CHECKS, has_no_problems) || is_recovered(explorer) {
         return;
     }
     let release_time = recovery_time::time_to_revoke_deleted(explorer.world());

@@ -230,6 +230,10 @@ impl Timeline {
             let first = *first;
             self.snapshots.remove(&first);
         }
+    }
+
+    /// Drops the classic groups that `write` or an earlier write deleted, once no completion can refer to them.
+    pub(super) fn drop_deleted(&mut self, write: WriteId) {
         while self.deleted.front().is_some_and(|(deleted_by, _)| *deleted_by <= write) {
             let (_, incarnation) = self.deleted.pop_front().expect("the queue is not empty");
             self.groups.remove(&incarnation);

@@ -156,6 +156,8 @@ impl GroupShard {
         while let Some(completion) = self.writes.pop_if(|first| first.write <= write) {
             self.complete(turn, completion, Ok(()));
         }
+        // A group's assignment and its deletion can be committed together.
+        self.timeline.drop_deleted(write);
     }
 
     /// Fails and rolls back `write`, which the log rejected, along with all later writes.
