@@ -102,7 +102,7 @@ pub fn start() {
             match decode(&bytes) {
                 Some(Request::Session(message)) => worker.clone().handle(*message),
                 Some(Request::Import { bytes, title }) => {
-                    wasm_bindgen_futures::spawn_local(worker.clone().import(saved_sessions::with_title(bytes, &title)))
+                    worker.clone().handle(ToWorker::Import { bytes: saved_sessions::with_title(bytes, &title) })
                 }
                 Some(Request::Fork { title }) => worker.fork(&title),
                 Some(Request::Activity(at)) => worker.send_report(|track| Parsed::Activity(activity(track, at))),

@@ -136,6 +136,27 @@ fullTier("a lesson's shortcuts work before any wasm has arrived", () =>
     }
   }));
 
+test("a session that's dropped while the engine downloads opens once it has arrived", () =>
+  firstVisit(async (page, visit) => {
+    const release = await holdBack(page, /engine_bg/);
+    await visit("");
+    await appStarted(page);
+    await page.evaluate((bytes) => {
+      const { postMessage } = Worker.prototype;
+      Worker.prototype.postMessage = function (...parts) {
+        window.hasPosted = true;
+        postMessage.apply(this, parts);
+      };
+      const dataTransfer = new DataTransfer();
+      dataTransfer.items.add(new File([new Uint8Array(bytes)], "early.save"));
+      document.body.dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true, cancelable: true }));
+    }, [...readFileSync(new URL("../released/current.save", import.meta.url))]);
+    await page.waitForFunction(() => window.hasPosted);
+    release();
+    await page.getByRole("dialog", { name: "Sessions" }).getByRole("button", { name: "Open A leader fails over" }).click();
+    await opened(page);
+  }));
+
 fullTier("a shortcut that needs the engine says what it's waiting for", () =>
   firstVisit(async (page, visit) => {
     await holdBack(page, /engine_bg/);
