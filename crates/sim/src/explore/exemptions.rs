@@ -1,4 +1,4 @@
-//! The cases in which real Kafka doesn't recover by itself, so a random run doesn't have to either.
+//! The cases in which real Kafka doesn't recover automatically, so a random run doesn't have to either.
 //!
 //! An exemption can also hide a bug. So every use is reported, and `cargo xtask swarm` fails if one becomes common.
 
