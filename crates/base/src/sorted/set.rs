@@ -1,11 +1,9 @@
 //! A set stored in a sorted vector.
 
 use super::super::sort::Sort;
-use serde::de::{SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::borrow::Borrow;
 use std::fmt;
-use std::marker::PhantomData;
 use std::ops::RangeBounds;
 use std::{mem, slice, vec};
 
@@ -217,25 +215,7 @@ impl<T: Serialize> Serialize for SortedSet<T> {
 
 impl<'de, T: Deserialize<'de> + Ord> Deserialize<'de> for SortedSet<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_seq(SetVisitor(PhantomData))
-    }
-}
-
-struct SetVisitor<T>(PhantomData<T>);
-
-impl<'de, T: Deserialize<'de> + Ord> Visitor<'de> for SetVisitor<T> {
-    type Value = SortedSet<T>;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a set")
-    }
-
-    fn visit_seq<A: SeqAccess<'de>>(self, mut access: A) -> Result<Self::Value, A::Error> {
-        let mut items = Vec::new();
-        while let Some(item) = access.next_element()? {
-            items.push(item);
-        }
-        Ok(SortedSet::from_items(items))
+        Vec::<T>::deserialize(deserializer).map(Self::from_items)
     }
 }
 
@@ -255,6 +235,11 @@ mod tests {
         assert!(set.iter().eq(&[1, 3, 4, 5, 7, 9, 11, 13, 15, 17, 19]));
         set.retain(|item| (3..=5).contains(item));
         assert_eq!((set.pop_first(), set.pop_last(), set.take(&4), set.pop_first()), (Some(3), Some(5), Some(4), None));
+    }
+
+    #[test]
+    fn deserializes_in_any_order() {
+        assert_eq!(postcard::from_bytes::<SortedSet<u8>>(&[3, 7, 2, 7]), Ok(SortedSet::from([2, 7])));
     }
 
     #[test]

@@ -1,5 +1,7 @@
 //! Recognizes Compose files, properties files, and the output of `--describe`.
 
+use super::source::normalize_line_endings;
+
 /// The kind of config file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FileKind {
@@ -99,7 +101,7 @@ pub fn bare_line(line: &str) -> String {
 
 /// Strips the byte order mark and a terminal's color codes, and converts every line ending to `\n`.
 pub fn plain_text(text: &str) -> String {
-    without_colors(text.trim_start_matches('\u{feff}')).replace("\r\n", "\n").replace('\r', "\n")
+    normalize_line_endings(&without_colors(text.trim_start_matches('\u{feff}'))).into_owned()
 }
 
 fn without_colors(text: &str) -> String {

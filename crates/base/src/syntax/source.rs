@@ -156,7 +156,7 @@ fn is_input(line: &str) -> bool {
 }
 
 /// Converts Windows and classic Mac line endings to `\n`.
-fn normalize_line_endings(text: &str) -> Cow<'_, str> {
+pub(super) fn normalize_line_endings(text: &str) -> Cow<'_, str> {
     match text.contains('\r') {
         true => text.replace("\r\n", "\n").replace('\r', "\n").into(),
         false => text.into(),
