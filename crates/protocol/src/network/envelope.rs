@@ -7,8 +7,11 @@
 use super::socket_server::{Enveloped, Pending};
 use crate::wire::acl::Caller;
 use crate::wire::messages::{EnvelopeRequest, EnvelopeResponse};
-use crate::wire::{ApiKey, ApiRange, ErrorCode, FrameError, Request, RequestKind, Response, ResponseKind, StrBytes};
-use bytes::{BufMut, Bytes, BytesMut};
+use crate::wire::{
+    ApiKey, ApiRange, ErrorCode, FrameError, Request, RequestKind, Response, ResponseKind, StrBytes, get_varint,
+    put_varint,
+};
+use bytes::{Bytes, BytesMut};
 
 const CLIENT_ADDRESS: &[u8] = &[127, 0, 0, 1];
 
@@ -28,12 +31,7 @@ fn serialize_principal(principal: &str) -> Bytes {
     let (kind, name) = principal.split_once(':').expect("a principal has a type and a name");
     let mut out = BytesMut::from(&[0, 0][..]);
     for text in [kind, name] {
-        let mut length = text.len() + 1;
-        while length >= 0x80 {
-            out.put_u8(length as u8 | 0x80);
-            length >>= 7;
-        }
-        out.put_u8(length as u8);
+        put_varint(&mut out, text.len() as u32 + 1);
         out.extend_from_slice(text.as_bytes());
     }
     // No token, and no tagged fields.
@@ -45,19 +43,7 @@ fn serialize_principal(principal: &str) -> Bytes {
 fn deserialize_principal(bytes: &[u8]) -> Option<String> {
     let mut rest = bytes.strip_prefix(&[0, 0])?;
     let mut read_string = || {
-        let (mut length, mut shift) = (0_usize, 0);
-        loop {
-            let (byte, after) = rest.split_first()?;
-            rest = after;
-            length |= usize::from(byte & 0x7f) << shift;
-            shift += 7;
-            if byte & 0x80 == 0 {
-                break;
-            }
-            if shift > 28 {
-                return None;
-            }
-        }
+        let length = get_varint(&mut rest).ok()? as usize;
         let (text, after) = rest.split_at_checked(length.checked_sub(1)?)?;
         rest = after;
         std::str::from_utf8(text).ok()

@@ -8,6 +8,7 @@
 //! Input can come from outside the simulation, so a length that doesn't fit in the frame must be rejected before
 //! anything is allocated.
 
+use super::cursor::Cursor;
 use super::message::FrameError;
 use super::schema::{Definition, Direction, Fields, Schema, schema};
 use super::{BrokerId, StrBytes, TopicName};
@@ -197,8 +198,7 @@ impl<'a> Writer<'a> {
 
 /// Reads a message from a frame without its length prefix.
 pub(super) struct Reader {
-    frame: Bytes,
-    position: usize,
+    cursor: Cursor<Bytes>,
     version: i16,
     flexible: bool,
     /// How many more array elements and tagged fields the frame may have.
@@ -207,12 +207,12 @@ pub(super) struct Reader {
 
 impl Reader {
     pub(super) fn new(frame: Bytes) -> Self {
-        Self { frame, position: 0, version: 0, flexible: false, entries_left: usize::MAX }
+        Self { cursor: Cursor { frame, position: 0 }, version: 0, flexible: false, entries_left: usize::MAX }
     }
 
     /// Returns the unread bytes.
     pub(super) fn rest(&self) -> Bytes {
-        self.frame.slice(self.position..)
+        self.cursor.frame.slice(self.cursor.position..)
     }
 
     /// Reads a message at `version` into `fields`, which must be empty.
@@ -245,10 +245,10 @@ impl Reader {
         if !self.flexible {
             return Ok(());
         }
-        for _ in 0..self.unsigned_varint()? {
+        for _ in 0..self.cursor.unsigned_varint()? {
             self.consume_entries(1)?;
-            let (tag, length) = (self.unsigned_varint()?, self.unsigned_varint()? as usize);
-            let start = self.position;
+            let (tag, length) = (self.cursor.unsigned_varint()?, self.cursor.unsigned_varint()? as usize);
+            let start = self.cursor.position;
             match definitions.iter().position(|definition| definition.tag_at(version) == Some(tag)) {
                 Some(n) => fields.field_mut(n).expect(MISSING_FIELD).read(&definitions[n], self)?,
                 None => {
@@ -256,60 +256,33 @@ impl Reader {
                     fields.unknown_mut().and_then(|unknown| unknown.insert(tag as i32, bytes));
                 }
             }
-            if self.position != start + length {
-                return Err(self.malformed("a tagged field has another length than it says"));
+            if self.cursor.position != start + length {
+                return Err(self.cursor.malformed("a tagged field has another length than it says"));
             }
         }
         Ok(())
     }
 
     fn take(&mut self, length: usize) -> Result<Bytes, FrameError> {
-        let end = self.position.checked_add(length).filter(|end| *end <= self.frame.len());
-        let end = end.ok_or_else(|| self.malformed("the frame ends too early"))?;
-        let bytes = self.frame.slice(self.position..end);
-        self.position = end;
-        Ok(bytes)
+        let range = self.cursor.skip(length)?;
+        Ok(self.cursor.frame.slice(range))
     }
 
-    fn int(&mut self, width: usize) -> Result<i64, FrameError> {
-        let Some(bytes) = self.frame.get(self.position..self.position + width) else {
-            return Err(self.malformed("the frame ends too early"));
-        };
-        self.position += width;
-        let sign = if bytes[0] & 0x80 != 0 { -1 } else { 0 };
-        Ok(bytes.iter().fold(sign, |value, byte| value << 8 | i64::from(*byte)))
-    }
-
-    fn unsigned_varint(&mut self) -> Result<u32, FrameError> {
-        let mut value = 0u32;
-        for shift in (0..35).step_by(7) {
-            let byte = self.int(1)? as u32;
-            value |= (byte & 0x7f).wrapping_shl(shift);
-            if byte & 0x80 == 0 {
-                return Ok(value);
-            }
-        }
-        Err(self.malformed("a number is too long"))
-    }
-
-    /// Reads a length, or `None` for null. The compact form stores the length plus one, with 0 for null. The
-    /// `width`-byte form uses a negative number for null.
+    /// Reads a length, or `None` if the field is null and may be.
     fn length(&mut self, definition: &Definition, width: usize) -> Result<Option<usize>, FrameError> {
-        let is_compact = self.flexible && definition.may_be_compact;
-        let length = if is_compact { i64::from(self.unsigned_varint()?) - 1 } else { self.int(width)? };
-        match usize::try_from(length) {
-            Ok(length) => Ok(Some(length)),
-            Err(_) if definition.nullable.contains(&self.version) => Ok(None),
-            Err(_) if definition.is_array => Err(self.malformed("null where an array must be")),
-            Err(_) => Err(self.malformed("null where a value must be")),
+        match self.cursor.length(width, self.flexible && definition.may_be_compact)? {
+            Some(length) => Ok(Some(length)),
+            None if definition.nullable.contains(&self.version) => Ok(None),
+            None if definition.is_array => Err(self.cursor.malformed("null where an array must be")),
+            None => Err(self.cursor.malformed("null where a value must be")),
         }
     }
 
     /// Reads an array's length. Every element takes at least one byte, which bounds the length.
     fn array_length(&mut self, definition: &Definition) -> Result<Option<usize>, FrameError> {
         let count = self.length(definition, 4)?;
-        if count.is_some_and(|count| count > self.frame.len() - self.position) {
-            return Err(self.malformed("an array is longer than its frame"));
+        if count.is_some_and(|count| count > self.cursor.unread()) {
+            return Err(self.cursor.malformed("an array is longer than its frame"));
         }
         self.consume_entries(count.unwrap_or(0))?;
         Ok(count)
@@ -328,13 +301,9 @@ impl Reader {
     fn text(&mut self, definition: &Definition) -> Result<Option<StrBytes>, FrameError> {
         let Some(bytes) = self.bytes(definition, 2)? else { return Ok(None) };
         if bytes.len() > MAX_STRING_BYTES {
-            return Err(self.malformed("a string is longer than 32,767 bytes"));
+            return Err(self.cursor.malformed("a string is longer than 32,767 bytes"));
         }
-        StrBytes::from_utf8(bytes).map(Some).map_err(|_| self.malformed("a text is not UTF-8"))
-    }
-
-    fn malformed(&self, reason: &str) -> FrameError {
-        FrameError::Malformed(format!("{reason}, at byte {}", self.position))
+        StrBytes::from_utf8(bytes).map(Some).map_err(|_| self.cursor.malformed("a text is not UTF-8"))
     }
 }
 
@@ -370,7 +339,7 @@ impl<T: Structure + Default> Item for Option<T> {
 
     fn read(&mut self, definition: &Definition, input: &mut Reader) -> Result<(), FrameError> {
         *self = None;
-        if definition.nullable.contains(&input.version) && input.int(1)? < 0 {
+        if definition.nullable.contains(&input.version) && input.cursor.int(1)? < 0 {
             return Ok(());
         }
         input.fields(&definition.fields, self.insert(T::default()))
@@ -434,7 +403,7 @@ macro_rules! numbers {
             }
 
             fn read(&mut self, _definition: &Definition, input: &mut Reader) -> Result<(), FrameError> {
-                *self = input.int($width)? as $type;
+                *self = input.cursor.int($width)? as $type;
                 Ok(())
             }
 
@@ -453,7 +422,7 @@ impl Item for f64 {
     }
 
     fn read(&mut self, _definition: &Definition, input: &mut Reader) -> Result<(), FrameError> {
-        *self = Self::from_bits(input.int(8)? as u64);
+        *self = Self::from_bits(input.cursor.int(8)? as u64);
         Ok(())
     }
 
@@ -468,7 +437,7 @@ impl Item for bool {
     }
 
     fn read(&mut self, _definition: &Definition, input: &mut Reader) -> Result<(), FrameError> {
-        *self = input.int(1)? != 0;
+        *self = input.cursor.int(1)? != 0;
         Ok(())
     }
 

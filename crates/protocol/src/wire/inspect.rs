@@ -3,6 +3,7 @@
 //! The tree follows Kafka's own message definitions (`schema.txt`) rather than the `kafka-protocol` crate's types.
 
 use super::controller_requests::{ControlMessage, HEADER_VERSIONS};
+use super::cursor::Cursor;
 use super::message::FrameError;
 use super::schema::{Definition, Direction, Kind, REQUEST_HEADER, RESPONSE_HEADER, schema};
 use kafka_protocol::messages::ApiKey;
@@ -103,11 +104,7 @@ pub fn coordinator_value(bytes: &[u8], kind: i16) -> Result<(i16, Vec<Field>), F
     Ok((version, reader.message((kind, Direction::Value), version)?))
 }
 
-/// A cursor over a frame.
-struct Reader<'a> {
-    frame: &'a [u8],
-    position: usize,
-}
+type Reader<'a> = Cursor<&'a [u8]>;
 
 impl Reader<'_> {
     fn request(&mut self) -> Result<(Vec<Field>, Vec<Field>), FrameError> {
@@ -144,7 +141,7 @@ impl Reader<'_> {
                 match definitions.iter().find(|d| d.tag_at(version) == Some(tag)) {
                     Some(definition) => fields.push(self.field(definition, version, flexible)?),
                     None => {
-                        self.take(length)?;
+                        self.skip(length)?;
                     }
                 }
                 if self.position != start + length {
@@ -164,7 +161,7 @@ impl Reader<'_> {
                 None if nullable => Value::Null,
                 None => return Err(self.malformed("null where an array must be")),
                 // Every element takes at least one byte.
-                Some(count) if count > self.frame.len() - self.position => {
+                Some(count) if count > self.unread() => {
                     return Err(self.malformed("an array is longer than its frame"));
                 }
                 Some(count) => {
@@ -218,43 +215,6 @@ impl Reader<'_> {
             }
         })
     }
-
-    /// Reads a length, or `None` for null. The compact form stores the length plus one, with 0 for null. The
-    /// `width`-byte form uses a negative number for null.
-    fn length(&mut self, width: usize, compact: bool) -> Result<Option<usize>, FrameError> {
-        let length = if compact { i64::from(self.unsigned_varint()?) - 1 } else { self.int(width)? };
-        Ok(usize::try_from(length).ok())
-    }
-
-    fn unsigned_varint(&mut self) -> Result<u32, FrameError> {
-        let mut value = 0u32;
-        for shift in (0..35).step_by(7) {
-            let byte = self.take(1)?[0];
-            value |= u32::from(byte & 0x7f).wrapping_shl(shift);
-            if byte & 0x80 == 0 {
-                return Ok(value);
-            }
-        }
-        Err(self.malformed("a number is too long"))
-    }
-
-    fn int(&mut self, width: usize) -> Result<i64, FrameError> {
-        let bytes = self.take(width)?;
-        let sign = if bytes[0] & 0x80 != 0 { -1 } else { 0 };
-        Ok(bytes.iter().fold(sign, |value, byte| value << 8 | i64::from(*byte)))
-    }
-
-    fn take(&mut self, length: usize) -> Result<&[u8], FrameError> {
-        let end = self.position.checked_add(length).filter(|end| *end <= self.frame.len());
-        let end = end.ok_or_else(|| self.malformed("the frame ends too early"))?;
-        let bytes = &self.frame[self.position..end];
-        self.position = end;
-        Ok(bytes)
-    }
-
-    fn malformed(&self, reason: &str) -> FrameError {
-        FrameError::Malformed(format!("{reason}, at byte {}", self.position))
-    }
 }
 
 #[cfg(test)]
@@ -278,7 +238,7 @@ mod tests {
     fn rejects_impossible_lengths() {
         // A Metadata v1 request that claims two billion topics.
         let huge = b"\0\x03\0\x01\0\0\0\x01\xff\xff\x7f\xff\xff\xff";
-        let Err(FrameError::Malformed(reason)) = request(huge) else { panic!("refused") };
+        let Err(FrameError::Malformed(reason)) = request(huge) else { panic!("the frame should be malformed") };
         assert!(reason.contains("an array is longer than its frame"), "{reason}");
         for frame in [&b"\0\x12\0\x03\0\0\0\x01\0\x05ab"[..], b"\0\x03\0\x01\0\0\0\x01\xff\xff\0\0\0\x01\xff\xff"] {
             assert!(matches!(request(frame), Err(FrameError::Malformed(_))));

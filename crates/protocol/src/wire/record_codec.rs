@@ -285,7 +285,7 @@ fn get_length(input: &mut Bytes, kind: LengthKind, format: Format) -> Result<Opt
     }
 }
 
-pub(super) fn put_varint(out: &mut BytesMut, mut value: u32) {
+pub(crate) fn put_varint(out: &mut BytesMut, mut value: u32) {
     while value >= 0x80 {
         out.put_u8(value as u8 | 0x80);
         value >>= 7;
@@ -293,7 +293,7 @@ pub(super) fn put_varint(out: &mut BytesMut, mut value: u32) {
     out.put_u8(value as u8);
 }
 
-pub(super) fn get_varint(input: &mut Bytes) -> Result<u32, RecordError> {
+pub(crate) fn get_varint(input: &mut impl Buf) -> Result<u32, RecordError> {
     let mut value = 0;
     for shift in (0..35).step_by(7) {
         let byte = input.try_get_u8().map_err(|_| RecordError::Truncated)?;

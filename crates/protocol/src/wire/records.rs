@@ -309,8 +309,7 @@ pub(super) fn put(out: &mut BytesMut, at: usize, value: &[u8]) {
 pub(super) fn seal(mut out: BytesMut) -> Bytes {
     let length = (out.len() - LOG_OVERHEAD) as i32;
     put(&mut out, LENGTH, &length.to_be_bytes());
-    let crc = crc32c::crc32c(&out[ATTRIBUTES..]);
-    put(&mut out, CRC, &crc.to_be_bytes());
+    put_crc(&mut out);
     out.freeze()
 }
 
@@ -318,6 +317,10 @@ fn put_stamp(out: &mut BytesMut, stamp: ProducerStamp) {
     put(out, PRODUCER_ID, &stamp.producer_id.to_be_bytes());
     put(out, PRODUCER_EPOCH, &stamp.epoch.to_be_bytes());
     put(out, BASE_SEQUENCE, &stamp.base_sequence.to_be_bytes());
+    put_crc(out);
+}
+
+fn put_crc(out: &mut BytesMut) {
     let crc = crc32c::crc32c(&out[ATTRIBUTES..]);
     put(out, CRC, &crc.to_be_bytes());
 }
@@ -336,8 +339,7 @@ fn with_attribute(batch: &Bytes, attribute: i16) -> Bytes {
     let mut out = BytesMut::from(&batch[..]);
     let attributes = i16_at(batch, ATTRIBUTES) | attribute;
     put(&mut out, ATTRIBUTES, &attributes.to_be_bytes());
-    let crc = crc32c::crc32c(&out[ATTRIBUTES..]);
-    put(&mut out, CRC, &crc.to_be_bytes());
+    put_crc(&mut out);
     out.freeze()
 }
 
@@ -351,8 +353,13 @@ pub fn size_upper_bound(record: &Record) -> usize {
 
 /// Returns a record's uncompressed size in a batch (`DefaultRecord.sizeInBytes`).
 pub fn record_size(record: &Record, timestamp_delta: i64, offset_delta: i64) -> usize {
-    let body = 1 + varint_size(timestamp_delta) + varint_size(offset_delta) + fields_size(record);
+    let body = body_size(record, timestamp_delta, offset_delta);
     varint_size(body as i64) + body
+}
+
+/// Returns a record's size without its length prefix.
+fn body_size(record: &Record, timestamp_delta: i64, offset_delta: i64) -> usize {
+    1 + varint_size(timestamp_delta) + varint_size(offset_delta) + fields_size(record)
 }
 
 fn fields_size(record: &Record) -> usize {
@@ -451,7 +458,7 @@ fn check_no_trailing_bytes(rest: &[u8]) -> Result<(), BatchError> {
 }
 
 pub(super) fn put_record(out: &mut BytesMut, record: &Record, timestamp_delta: i64, offset_delta: i64) {
-    let body = 1 + varint_size(timestamp_delta) + varint_size(offset_delta) + fields_size(record);
+    let body = body_size(record, timestamp_delta, offset_delta);
     put_varint(out, body as i64);
     out.put_i8(0);
     put_varint(out, timestamp_delta);
@@ -507,7 +514,8 @@ fn get_record<'a>(
     Ok(ParsedRecord { timestamp_delta, offset_delta, key, value })
 }
 
-fn put_varint(out: &mut BytesMut, value: i64) {
+/// Writes a zigzag varint, which is also how Avro encodes an `int` or a `long`.
+pub(super) fn put_varint(out: &mut impl BufMut, value: i64) {
     let mut zigzag = ((value << 1) ^ (value >> 63)) as u64;
     while zigzag >= 0x80 {
         out.put_u8(zigzag as u8 | 0x80);
@@ -594,7 +602,7 @@ mod tests {
                     rejected += usize::from(result.is_err());
                 }
             }
-            assert!(rejected > 100, "{rejected} of the damaged batches are refused");
+            assert!(rejected > 100, "{rejected} of the damaged batches were rejected");
         }
     }
 }

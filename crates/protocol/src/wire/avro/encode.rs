@@ -5,6 +5,7 @@
 
 use super::{Field, Schema, Type};
 use crate::base::{Json, OrdMap};
+use crate::wire::records::put_varint;
 
 impl Schema {
     /// Encodes a value.
@@ -24,7 +25,7 @@ impl Schema {
             (Type::Int, Json::Number(number)) if i32::try_from(*number).is_err() => {
                 return Err(format!("Numeric value ({number}) out of range of int"));
             }
-            (Type::Int | Type::Long, Json::Number(number)) => put_long(*number, out),
+            (Type::Int | Type::Long, Json::Number(number)) => put_varint(out, *number),
             // Java drops the fraction.
             (Type::Int | Type::Long, Json::Decimal(text)) => {
                 let min = if *avro_type == Type::Int { i32::MIN.into() } else { i64::MIN as f64 };
@@ -32,7 +33,7 @@ impl Schema {
                 if !(min..=max).contains(&to_f64(value)) || !text.contains(['.', 'e', 'E']) {
                     return Err(format!("Numeric value ({text}) out of range of {}", avro_type.kind()));
                 }
-                put_long(to_f64(value) as i64, out);
+                put_varint(out, to_f64(value) as i64);
             }
             (Type::Float, Json::Number(_) | Json::Decimal(_)) => out.extend((to_f64(value) as f32).to_le_bytes()),
             (Type::Double, Json::Number(_) | Json::Decimal(_)) => out.extend(to_f64(value).to_le_bytes()),
@@ -44,7 +45,7 @@ impl Schema {
             },
             (Type::Enum(_, symbols, _), Json::Text(text)) => {
                 let index = symbols.iter().position(|symbol| symbol == text);
-                put_long(index.ok_or_else(|| format!("Unknown symbol in enum {text}"))? as i64, out);
+                put_varint(out, index.ok_or_else(|| format!("Unknown symbol in enum {text}"))? as i64);
             }
             (Type::Array(item_type), Json::Array(items)) => {
                 put_count(items.len(), out);
@@ -72,7 +73,7 @@ impl Schema {
     fn put_branch(&self, branches: &[usize], label: &str, value: &Json, out: &mut Vec<u8>) -> Result<(), String> {
         let index = branches.iter().position(|branch| self.types[*branch].label() == label);
         let index = index.ok_or_else(|| format!("Unknown union branch {label}"))?;
-        put_long(index as i64, out);
+        put_varint(out, index as i64);
         self.put_value(branches[index], value, out)
     }
 
@@ -104,24 +105,15 @@ fn latin1(text: &str) -> Vec<u8> {
     text.chars().map(|c| u8::try_from(c).unwrap_or(b'?')).collect()
 }
 
-fn put_long(number: i64, out: &mut Vec<u8>) {
-    let mut rest = (number << 1 ^ number >> 63) as u64;
-    while rest >= 0x80 {
-        out.push(rest as u8 | 0x80);
-        rest >>= 7;
-    }
-    out.push(rest as u8);
-}
-
 /// Starts the single block of an array or map. An empty collection only has the end marker.
 fn put_count(count: usize, out: &mut Vec<u8>) {
     if count > 0 {
-        put_long(count as i64, out);
+        put_varint(out, count as i64);
     }
 }
 
 fn put_bytes(bytes: &[u8], out: &mut Vec<u8>) {
-    put_long(bytes.len() as i64, out);
+    put_varint(out, bytes.len() as i64);
     out.extend_from_slice(bytes);
 }
 
