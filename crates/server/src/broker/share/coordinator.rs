@@ -154,15 +154,17 @@ impl Broker {
 
     /// Returns the settings of `__share_group_state`. It isn't compacted, because an update only adds to earlier ones.
     pub(in crate::broker) fn share_state_topic(&self) -> CreatableTopic {
-        let number = |name: &str| self.share_settings("").number(&format!("share.coordinator.state.topic.{name}"));
+        let settings = self.share_settings("");
         let configs = [
-            ("min.insync.replicas", number("min.isr").to_string()),
+            ("min.insync.replicas", settings.number("share.coordinator.state.topic.min.isr").to_string()),
             ("compression.type", "producer".to_owned()),
             ("cleanup.policy", "delete".to_owned()),
-            ("segment.bytes", number("segment.bytes").to_string()),
+            ("segment.bytes", settings.number("share.coordinator.state.topic.segment.bytes").to_string()),
             ("retention.ms", "-1".to_owned()),
         ];
-        internal_topic(number("num.partitions"), number("replication.factor") as i16, configs)
+        let partitions = settings.number("share.coordinator.state.topic.num.partitions");
+        let replication_factor = settings.number("share.coordinator.state.topic.replication.factor");
+        internal_topic(partitions, replication_factor as i16, configs)
     }
 
     pub(super) fn start_share_shard(&mut self, tp: &TopicPartition, serving: &Serving<'_, '_>) {
