@@ -5,6 +5,7 @@
 //! the controller's response.
 
 use super::{Broker, ConfigLayers, Served, Serving};
+use crate::cluster::config_op::{APPEND, DELETE, SET, SUBTRACT};
 use crate::cluster::{ApiError, ResourceType, check_dynamic_broker_configs};
 use crate::network::Pending;
 use crate::wire::messages::incremental_alter_configs_request::AlterConfigsResource;
@@ -136,7 +137,8 @@ fn incremental_resources(
 ) -> Vec<(Resource, Result<ConfigEntries<'_>, ApiError>)> {
     let check_operations = |resource: &AlterConfigsResource| {
         let is_broker = resource.resource_type == ResourceType::Broker as i8;
-        let unknown = resource.configs.iter().find(|config| !(0..=3).contains(&config.config_operation));
+        let unknown =
+            resource.configs.iter().find(|config| ![SET, DELETE, APPEND, SUBTRACT].contains(&config.config_operation));
         match unknown.filter(|_| is_broker) {
             Some(config) => {
                 let message = format!("Unknown operations type {}", config.config_operation);
@@ -147,7 +149,7 @@ fn incremental_resources(
     };
     let resources = request.resources.iter().map(|resource| {
         // APPEND values are validated like SET values. DELETE and SUBTRACT need no validation.
-        let added = resource.configs.iter().filter(|config| matches!(config.config_operation, 0 | 2));
+        let added = resource.configs.iter().filter(|config| matches!(config.config_operation, SET | APPEND));
         let pairs = added.filter_map(|config| Some((&*config.name, config.value.as_deref()?))).collect();
         ((resource.resource_type, resource.resource_name.clone()), check_operations(resource).map(|()| pairs))
     });

@@ -162,9 +162,9 @@ impl Broker {
         let partition = self.leader_partition(tp)?;
         let log = serving.disk.get(partition.log).expect("a leader has a log");
         let brokers = self.metadata.brokers();
-        let is_alive = |id: &i32| brokers.registration(*id).is_some_and(|broker| !broker.fenced);
         let followers = partition.leader().into_iter().flat_map(|leader| leader.followers.iter());
-        let start_offsets = followers.filter(|(id, _)| is_alive(id)).map(|(_, follower)| follower.log_start_offset);
+        let start_offsets =
+            followers.filter(|(id, _)| brokers.is_alive(**id)).map(|(_, follower)| follower.log_start_offset);
         Ok(start_offsets.fold(log.log_start_offset(), i64::min))
     }
 }

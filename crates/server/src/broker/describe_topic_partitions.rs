@@ -98,10 +98,9 @@ impl Broker {
         partition: &PartitionRegistration,
     ) -> DescribeTopicPartitionsResponsePartition {
         let brokers = self.metadata.brokers();
-        let is_alive = |id: &i32| brokers.registration(*id).is_some_and(|broker| !broker.fenced);
         let ids = |ids: &[i32]| ids.iter().copied().map(BrokerId).collect::<Vec<_>>();
         let offline = brokers.offline_replicas(partition);
-        let has_leader = partition.has_leader() && is_alive(&partition.leader);
+        let has_leader = partition.has_leader() && brokers.is_alive(partition.leader);
         let error = if has_leader { ErrorCode::NONE } else { ErrorCode::LEADER_NOT_AVAILABLE };
         DescribeTopicPartitionsResponsePartition::default()
             .with_error_code(error.0)

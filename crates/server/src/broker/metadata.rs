@@ -181,11 +181,10 @@ impl Broker {
         partition: &PartitionRegistration,
     ) -> MetadataResponsePartition {
         let brokers = self.metadata.brokers();
-        let is_alive = |id: &i32| brokers.registration(*id).is_some_and(|broker| !broker.fenced);
         let ids = |ids: &[i32]| ids.iter().copied().map(BrokerId).collect::<Vec<_>>();
         let offline = brokers.offline_replicas(partition);
         let (leader, error) = match partition.leader {
-            leader if leader >= 0 && is_alive(&leader) => (leader, ErrorCode::NONE),
+            leader if leader >= 0 && brokers.is_alive(leader) => (leader, ErrorCode::NONE),
             // The response never names a leader that is fenced or unregistered.
             _ => (-1, ErrorCode::LEADER_NOT_AVAILABLE),
         };

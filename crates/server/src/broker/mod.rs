@@ -90,6 +90,7 @@ use crate::network::controller_channel::ActiveController;
 use crate::network::{ControllerChannel, HungUp, Pending, SocketServer, is_forwarded};
 use crate::quorum::Replica;
 use crate::storage::Disk;
+use crate::str_bytes;
 use crate::wire::{BROKER_APIS, Request, RequestKind, ResponseKind, StrBytes, is_share_api};
 use alter_replica_log_dirs::LogDirs;
 use auto_topic_creation::AutoTopicCreation;
@@ -232,7 +233,7 @@ impl Broker {
         Self {
             id: setup.id,
             rack: setup.rack,
-            cluster_id: StrBytes::from_string(setup.cluster_id.to_string()),
+            cluster_id: str_bytes(&setup.cluster_id),
             logins: login::Logins::new(&ConfigLayers::file(&setup.file), ctx),
             static_configs: setup.file,
             topic_configs: OrdMap::new(),
@@ -714,9 +715,4 @@ impl Broker {
         self.respond(pending, body, serving.ctx);
         self.serve_queued_requests(pending.conn, serving);
     }
-}
-
-/// Converts a string to the protocol's string type.
-fn str_bytes(text: &str) -> StrBytes {
-    StrBytes::from_string(text.to_string())
 }

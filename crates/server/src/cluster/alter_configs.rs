@@ -10,9 +10,10 @@
 use super::config_defs::{self, Scope};
 use super::configs::default_value;
 use super::names::check_topic_name;
-use super::result::{ApiError, str_bytes, v0};
+use super::result::{ApiError, v0};
 use super::{ConfigMap, Controller, Outcome, ResourceType};
 use crate::base::{SortedMap, SortedSet};
+use crate::str_bytes;
 use crate::wire::messages::incremental_alter_configs_request::AlterConfigsResource;
 use crate::wire::messages::incremental_alter_configs_response::AlterConfigsResourceResponse;
 use crate::wire::messages::{
@@ -24,6 +25,14 @@ use crate::wire::{ErrorCode, VersionedRecord};
 use std::sync::Arc;
 
 const MAX_VALUE_LEN: usize = i16::MAX as usize;
+
+/// The operation codes in an IncrementalAlterConfigs request (`AlterConfigOp.OpType`).
+pub(crate) mod config_op {
+    pub(crate) const SET: i8 = 0;
+    pub(crate) const DELETE: i8 = 1;
+    pub(crate) const APPEND: i8 = 2;
+    pub(crate) const SUBTRACT: i8 = 3;
+}
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum ConfigOp<'a> {
@@ -110,16 +119,19 @@ impl Controller {
         if names.len() < resource.configs.len() {
             return Err(invalid("Error due to duplicate config keys".into()));
         }
-        let nulls = resource.configs.iter().filter(|config| config.config_operation != 1 && config.value.is_none());
+        let nulls = resource
+            .configs
+            .iter()
+            .filter(|config| config.config_operation != config_op::DELETE && config.value.is_none());
         check_no_nulls(nulls.map(|config| &*config.name).collect())?;
         let mut ops = Vec::new();
         for config in &resource.configs {
             let value = config.value.as_deref().unwrap_or_default();
             let op = match config.config_operation {
-                0 => ConfigOp::Set(value),
-                1 => ConfigOp::Delete,
-                2 => ConfigOp::Append(value),
-                3 => ConfigOp::Subtract(value),
+                config_op::SET => ConfigOp::Set(value),
+                config_op::DELETE => ConfigOp::Delete,
+                config_op::APPEND => ConfigOp::Append(value),
+                config_op::SUBTRACT => ConfigOp::Subtract(value),
                 _ => return Err(ErrorCode::UNKNOWN_SERVER_ERROR.into()),
             };
             ops.push((&*config.name, op));

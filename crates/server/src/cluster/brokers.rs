@@ -79,6 +79,11 @@ impl ClusterControl {
         self.registrations.values().map(|registration| &**registration)
     }
 
+    /// Returns `true` if the broker is registered and unfenced, even if it's shutting down.
+    pub(crate) fn is_alive(&self, id: i32) -> bool {
+        self.registration(id).is_some_and(|broker| !broker.fenced)
+    }
+
     /// Returns `true` if the broker is registered, unfenced, and not shutting down.
     pub fn is_active(&self, id: i32) -> bool {
         self.registration(id).is_some_and(BrokerRegistration::is_active)

@@ -2,10 +2,11 @@
 //!
 //! Also handles AlterClientQuotas and DescribeClientQuotas.
 
-use super::result::{ApiError, str_bytes, v0};
+use super::result::{ApiError, v0};
 use super::{Controller, Outcome};
 use crate::base::{OrdMap, SimDuration, SortedMap, SortedSet};
 use crate::machine::Fact;
+use crate::str_bytes;
 use crate::wire::acl::Caller;
 use crate::wire::messages::alter_client_quotas_request::{EntryData, OpData};
 use crate::wire::messages::describe_client_quotas_request::ComponentData;

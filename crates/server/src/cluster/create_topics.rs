@@ -5,9 +5,10 @@
 //! independent, so rejecting one doesn't affect the others.
 
 use super::names::{check_new_topic_name, duplicates};
-use super::result::{ApiError, str_bytes, v0};
+use super::result::{ApiError, v0};
 use super::{Controller, ControllerRandom, MutationQuota, Outcome, PartitionRegistration, place_replicas};
 use crate::base::{Sort, SortedMap};
+use crate::str_bytes;
 use crate::wire::messages::create_topics_request::{CreatableReplicaAssignment, CreatableTopic};
 use crate::wire::messages::create_topics_response::{CreatableTopicConfigs, CreatableTopicResult};
 use crate::wire::messages::{BrokerId, CreateTopicsRequest, CreateTopicsResponse};

@@ -8,9 +8,10 @@ use super::config_defs::{
 };
 use super::configs::ConfigSource;
 use super::names::check_topic_name;
-use super::result::{ApiError, str_bytes};
+use super::result::ApiError;
 use super::{ConfigMap, Controller, ResourceType};
 use crate::base::SortedSet;
+use crate::str_bytes;
 use crate::wire::ErrorCode;
 use crate::wire::messages::describe_configs_request::DescribeConfigsResource;
 use crate::wire::messages::describe_configs_response::{

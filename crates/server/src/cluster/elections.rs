@@ -7,8 +7,9 @@
 //! - Every `unclean.leader.election.interval.ms`, each leaderless partition with `unclean.leader.election.enable` set
 //!   gets any live replica as its leader.
 
-use super::result::{ApiError, str_bytes};
+use super::result::ApiError;
 use super::{Controller, Election, Outcome, TopicInfo};
+use crate::str_bytes;
 use crate::wire::messages::elect_leaders_response::{PartitionResult, ReplicaElectionResult};
 use crate::wire::messages::{ElectLeadersRequest, ElectLeadersResponse, TopicName};
 use crate::wire::{ErrorCode, VersionedRecord};

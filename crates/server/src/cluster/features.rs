@@ -3,9 +3,10 @@
 //! A finalized level is one that every node has agreed to use. Only an admin can raise it; upgrades are never
 //! automatic.
 
-use super::result::{ApiError, str_bytes, v0};
+use super::result::{ApiError, v0};
 use super::{Controller, MetadataVersion, Outcome};
 use crate::base::OrdMap;
+use crate::str_bytes;
 use crate::wire::messages::api_versions_response::{FinalizedFeatureKey, SupportedFeatureKey};
 use crate::wire::messages::update_features_request::FeatureUpdateKey;
 use crate::wire::messages::{ApiVersionsRequest, ApiVersionsResponse, UpdateFeaturesRequest, UpdateFeaturesResponse};

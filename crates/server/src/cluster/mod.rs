@@ -53,6 +53,7 @@ mod zookeeper_mode;
 
 pub use acls::AclControl;
 pub use alter_configs::check_dynamic_broker_configs;
+pub(crate) use alter_configs::config_op;
 pub use authorizer::{Resource, STANDARD_AUTHORIZER, check_authorizer_config};
 pub use brokers::{BrokerRegistration, ClusterControl, supported_features};
 pub use client_quotas::{ClientQuotas, Quota};

@@ -5,9 +5,10 @@
 //! targets in the ISR. Canceling it removes the replicas that were being added.
 
 use super::create_topics::{broker_ids, invalid_assignment};
-use super::result::{ApiError, str_bytes};
+use super::result::ApiError;
 use super::{Controller, Election, Outcome, PartitionRegistration, TopicInfo};
 use crate::base::SortedSet;
+use crate::str_bytes;
 use crate::wire::messages::alter_partition_reassignments_request::ReassignablePartition;
 use crate::wire::messages::alter_partition_reassignments_response::{
     ReassignablePartitionResponse, ReassignableTopicResponse,

@@ -49,7 +49,3 @@ impl From<ErrorCode> for ApiError {
 pub(super) fn v0(record: impl Into<MetadataRecord>) -> VersionedRecord {
     VersionedRecord::new(record, 0)
 }
-
-pub(super) fn str_bytes(text: &str) -> StrBytes {
-    StrBytes::from_string(text.to_string())
-}

@@ -1,9 +1,10 @@
 //! Stores SCRAM credentials and handles AlterUserScramCredentials and DescribeUserScramCredentials (Kafka's
 //! `ScramControlManager`, KIP-554).
 
-use super::result::{ApiError, str_bytes, v0};
+use super::result::{ApiError, v0};
 use super::{Controller, Outcome};
 use crate::base::{OrdMap, SortedMap};
+use crate::str_bytes;
 use crate::wire::messages::alter_user_scram_credentials_request::{ScramCredentialDeletion, ScramCredentialUpsertion};
 use crate::wire::messages::alter_user_scram_credentials_response::AlterUserScramCredentialsResult;
 use crate::wire::messages::describe_user_scram_credentials_response::{

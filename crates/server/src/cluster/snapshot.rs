@@ -4,8 +4,9 @@
 //! configs, quotas, the next producer ID, ACLs, and credentials. It starts and ends with a control batch.
 
 use super::features::KRAFT_FEATURE;
-use super::result::{str_bytes, v0};
+use super::result::v0;
 use super::{BrokerRegistration, Controller, ControllerSettings, MetadataVersion};
+use crate::str_bytes;
 use crate::wire::messages::VotersRecord;
 use crate::wire::metadata_records::{
     ConfigRecord, FeatureLevelRecord, ProducerIdsRecord, RegisterBrokerRecord, TopicRecord,

@@ -4,11 +4,11 @@
 //! records that they build from znodes and requests. That lets both modes share the code for elections, placement, and
 //! ISR changes.
 
-use super::result::str_bytes;
 use super::{
     ConfigMap, Controller, ControllerSettings, DIRECTORY_LOST, DIRECTORY_MIGRATING, Election, MetadataVersion,
     PartitionChangeBuilder, PartitionRegistration, ResourceType, TopicInfo,
 };
+use crate::str_bytes;
 use crate::wire::MetadataRecord;
 use crate::wire::metadata_records::{ConfigRecord, FeatureLevelRecord};
 use uuid::Uuid;

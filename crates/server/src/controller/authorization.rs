@@ -5,6 +5,7 @@
 use super::QuorumController;
 use crate::cluster::{Resource, ResourceType};
 use crate::network::unauthorized_message;
+use crate::quorum::LISTENER_NAME;
 use crate::wire::acl::{AclOperation, Caller};
 use crate::wire::messages::{
     BeginQuorumEpochResponse, CreateTopicsResponse, EndQuorumEpochResponse, EnvelopeResponse, FetchResponse,
@@ -67,7 +68,7 @@ impl QuorumController {
                 EnvelopeResponse::default().with_response_data(None).with_error_code(code).into()
             }
             other => {
-                let message = unauthorized_message(conn, self.listener(), "CONTROLLER", name);
+                let message = unauthorized_message(conn, self.listener(), LISTENER_NAME, name);
                 error_response(other, version, error, Some(&message))
             }
         })

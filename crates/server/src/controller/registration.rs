@@ -6,6 +6,7 @@ use crate::cluster::supported_features;
 use crate::machine::{Ctx, Input};
 use crate::network::controller_channel::{ActiveController, ChannelEvent};
 use crate::network::{ControllerChannel, envelope};
+use crate::quorum::LISTENER_NAME;
 use crate::wire::messages::ControllerRegistrationRequest;
 use crate::wire::messages::controller_registration_request::{Feature, Listener};
 use crate::wire::{ApiKey, ErrorCode, RequestKind, StrBytes};
@@ -74,7 +75,7 @@ impl ControllerRegistration {
 
     fn build_request(&self) -> ControllerRegistrationRequest {
         let listener = Listener::default()
-            .with_name(StrBytes::from_static_str("CONTROLLER"))
+            .with_name(StrBytes::from_static_str(LISTENER_NAME))
             .with_host(StrBytes::from_string(self.listener.host.to_string()))
             .with_port(self.listener.port);
         let feature = |feature: crate::wire::metadata_records::BrokerFeature| {

@@ -20,7 +20,7 @@ const MAX_FETCH_WAIT_MS: i32 = 500;
 /// The size limit for one Fetch or FetchSnapshot.
 pub(super) const MAX_FETCH_BYTES: i32 = 8 * 1024 * 1024;
 /// The name of the controller listener that a leader advertises.
-pub(super) const LISTENER_NAME: &str = "CONTROLLER";
+pub(crate) const LISTENER_NAME: &str = "CONTROLLER";
 
 /// Returns the API version that replicas send, which is the highest supported one.
 pub(super) fn version_of(api: ApiKey) -> i16 {

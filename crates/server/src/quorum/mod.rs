@@ -79,6 +79,7 @@ pub use effect::{Effect, RequestToken, Turn};
 pub use leader::Progress;
 pub use log::{LogBatch, MetadataLog, OffsetAndEpoch, Validity};
 pub use manager::{RaftEvent, RaftManager};
+pub(crate) use messages::LISTENER_NAME;
 pub use replica::{AppendError, DurableRaftState, Replica};
 pub use state::{ElectionState, Role};
 pub use voters::Voters;

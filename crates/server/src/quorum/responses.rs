@@ -11,7 +11,7 @@ use crate::wire::messages::{
 use crate::wire::{ErrorCode, ResponseKind};
 use bytes::BytesMut;
 
-/// After a `Bad` outcome, the replica backs off from the node for `controller.quorum.retry.backoff.ms`.
+/// After a `BackOff` outcome, the replica backs off from the node for `controller.quorum.retry.backoff.ms`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ResponseOutcome {
     Handled,

@@ -8,7 +8,7 @@ use crate::cluster::{
     ConfigMap, LEADER_NONE, LeaderRecoveryState, PRODUCER_ID_BLOCK_SIZE, PartitionRegistration, ResourceType,
     check_dynamic_broker_configs, config_defs,
 };
-use crate::wire::StrBytes;
+use crate::str_bytes;
 use crate::wire::metadata_records::{BrokerEndpoint, RegisterBrokerRecord};
 use std::sync::Arc;
 use uuid::Uuid;
@@ -164,18 +164,22 @@ pub(super) fn encode_broker(listeners: &[Listener], rack: Option<&str>, timestam
 /// Parses a broker registration. The broker epoch is the zxid that created the znode.
 pub(super) fn decode_broker(id: &str, epoch: i64, data: Option<&str>) -> Option<RegisterBrokerRecord> {
     let json = parse(data)?;
-    let text = |text: &str| StrBytes::from_string(text.to_owned());
     let endpoint = |entry: &Json| {
         let (name, address) = entry.text()?.split_once("://")?;
         let (host, port) = address.rsplit_once(':')?;
-        Some(BrokerEndpoint { name: text(name), host: text(host), port: port.parse().ok()?, security_protocol: 0 })
+        Some(BrokerEndpoint {
+            name: str_bytes(name),
+            host: str_bytes(host),
+            port: port.parse().ok()?,
+            security_protocol: 0,
+        })
     };
     let end_points: Option<Vec<_>> = json.field("endpoints")?.elements()?.iter().map(endpoint).collect();
     Some(RegisterBrokerRecord {
         broker_id: id.parse().ok().filter(|id| *id >= 0)?,
         broker_epoch: epoch,
         end_points: end_points.filter(|endpoints| !endpoints.is_empty())?,
-        rack: json.field("rack").and_then(Json::text).map(text),
+        rack: json.field("rack").and_then(Json::text).map(str_bytes),
         fenced: false,
         ..Default::default()
     })

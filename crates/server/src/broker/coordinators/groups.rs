@@ -46,14 +46,6 @@ impl Shard for GroupShard {
 
     forward_to_inherent_methods!();
 
-    fn decode(key: &Bytes, value: Option<&Bytes>) -> Result<GroupRecord, RecordError> {
-        GroupRecord::decode(key, value)
-    }
-
-    fn encode(record: &GroupRecord) -> (Bytes, Option<Bytes>) {
-        (record.key(), record.value())
-    }
-
     /// Appends as if with `acks=1`. Below `min.insync.replicas` the high watermark stops advancing, so writes time out
     /// instead of being rejected.
     fn append_settings(config: &BrokerConfig) -> AppendSettings {

@@ -87,7 +87,7 @@ pub(in crate::broker) trait Shard: Clone + Debug + Sized {
     fn handle_event(broker: &mut Broker, partition: i32, event: Self::Event, serving: &mut Serving<'_, '_>);
 }
 
-/// Implements the [`Shard`] methods that each shard also has as public methods with the same names.
+/// Implements the [`Shard`] methods that each shard or its record type already has as public methods.
 macro_rules! forward_to_inherent_methods {
     () => {
         fn loaded(&mut self, turn: &mut TurnOf<'_, Self>) -> WriteId {
@@ -112,6 +112,14 @@ macro_rules! forward_to_inherent_methods {
 
         fn failed(&mut self, turn: &mut TurnOf<'_, Self>, write: WriteId, error: ErrorCode) {
             Self::failed(self, turn, write, error);
+        }
+
+        fn decode(key: &Bytes, value: Option<&Bytes>) -> Result<Self::Record, RecordError> {
+            <Self::Record>::decode(key, value)
+        }
+
+        fn encode(record: &Self::Record) -> (Bytes, Option<Bytes>) {
+            (record.key(), record.value())
         }
     };
 }

@@ -36,14 +36,6 @@ impl Shard for TransactionShard {
 
     forward_to_inherent_methods!();
 
-    fn decode(key: &Bytes, value: Option<&Bytes>) -> Result<TransactionRecord, RecordError> {
-        TransactionRecord::decode(key, value)
-    }
-
-    fn encode(record: &TransactionRecord) -> (Bytes, Option<Bytes>) {
-        (record.key(), record.value())
-    }
-
     /// Appends each write separately, uncompressed, with `acks=all` (`TransactionLog`).
     fn append_settings(_config: &BrokerConfig) -> AppendSettings {
         AppendSettings { linger: SimDuration::ZERO, compression: Compression::None, needs_min_isr: true }

@@ -7,18 +7,15 @@ use super::{Change, KafkaController, Repair, Task};
 use crate::base::{SortedMap, SortedSet, TopicPartition, by_topic};
 use crate::cluster::{BrokerRegistration, PartitionRegistration, TopicInfo};
 use crate::machine::Ctx;
+use crate::str_bytes;
+use crate::wire::ErrorCode;
 use crate::wire::controller_requests::{
     ControlBody, LeaderAndIsrPartition, LeaderAndIsrRequest, LeaderAndIsrResponse, LeaderAndIsrTopic, LiveBroker,
     LiveEndpoint, LiveLeader, StopReplicaPartition, StopReplicaRequest, StopReplicaTopic, UpdateMetadataPartition,
     UpdateMetadataRequest, UpdateMetadataTopic,
 };
 use crate::wire::metadata_records::BrokerEndpoint;
-use crate::wire::{ErrorCode, StrBytes};
 use std::sync::Arc;
-
-pub(super) fn to_str_bytes(text: &str) -> StrBytes {
-    StrBytes::from_string(text.to_owned())
-}
 
 impl KafkaController {
     /// Notifies the brokers of written changes. A leader that requested a change learns of it from the response
@@ -106,14 +103,14 @@ impl KafkaController {
                 }
             };
             LeaderAndIsrTopic {
-                topic_name: to_str_bytes(&topic.name),
+                topic_name: str_bytes(&topic.name),
                 topic_id: topic.id,
                 partition_states: indexes.into_iter().map(state).collect(),
             }
         };
         let live_leader = |broker_id: i32| {
             let endpoint = self.image.brokers().endpoint(broker_id)?;
-            Some(LiveLeader { broker_id, host_name: to_str_bytes(&endpoint.host), port: endpoint.port.into() })
+            Some(LiveLeader { broker_id, host_name: str_bytes(&endpoint.host), port: endpoint.port.into() })
         };
         let leaders: SortedSet<i32> = hosted.iter().map(|tp| self.partition(tp).leader).collect();
         let request = LeaderAndIsrRequest {
@@ -132,7 +129,7 @@ impl KafkaController {
             let states =
                 indexes.into_iter().map(|index| self.update_metadata_partition(index, &topic.partitions[&index]));
             UpdateMetadataTopic {
-                topic_name: to_str_bytes(&topic.name),
+                topic_name: str_bytes(&topic.name),
                 topic_id: topic.id,
                 partition_states: states.collect(),
             }
@@ -175,7 +172,7 @@ impl KafkaController {
         let live_broker = |registration: &BrokerRegistration| LiveBroker {
             id: registration.id,
             endpoints: registration.endpoints.iter().map(endpoint).collect(),
-            rack: registration.rack.as_deref().map(to_str_bytes),
+            rack: registration.rack.as_deref().map(str_bytes),
         };
         let request = UpdateMetadataRequest {
             controller_id: self.image.settings.node_id,
@@ -204,7 +201,7 @@ impl KafkaController {
                 StopReplicaPartition { partition_index: tp.partition, leader_epoch: *leader_epoch, delete_partition };
             topics.entry(&tp.topic).or_default().push(state);
         }
-        let topic = |(name, partition_states)| StopReplicaTopic { topic_name: to_str_bytes(name), partition_states };
+        let topic = |(name, partition_states)| StopReplicaTopic { topic_name: str_bytes(name), partition_states };
         let request = StopReplicaRequest {
             controller_id: self.image.settings.node_id,
             controller_epoch: self.epoch.number,

@@ -6,10 +6,10 @@
 
 use super::super::zk_client::delete;
 use super::super::znodes::{self, Assignment};
-use super::broker_requests::to_str_bytes;
 use super::{Io, KafkaController, PendingZkCall, Task};
 use crate::base::{SortedSet, TopicPartition};
 use crate::machine::{Ctx, Fact};
+use crate::str_bytes;
 use crate::wire::controller_requests::{
     DURING_DELETE, StopReplicaRequest, UpdateMetadataPartition, UpdateMetadataTopic,
 };
@@ -78,7 +78,7 @@ impl KafkaController {
         };
         let partition_states = (0..).zip(&deletion.assignment.partitions).map(state).collect();
         let deleted_topic = UpdateMetadataTopic {
-            topic_name: to_str_bytes(topic),
+            topic_name: str_bytes(topic),
             topic_id: deletion.assignment.topic_id,
             partition_states,
         };

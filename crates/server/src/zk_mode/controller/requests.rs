@@ -2,7 +2,6 @@
 
 use super::super::zk_client::{Call, get_data, set_data};
 use super::super::znodes;
-use super::broker_requests::to_str_bytes;
 use super::{Change, Io, KafkaController, PendingZkCall, Task};
 use crate::base::{ConnId, TopicPartition};
 use crate::broker::Delegated;
@@ -10,6 +9,7 @@ use crate::cluster::{ApiError, Controller, Outcome, PRODUCER_ID_BLOCK_SIZE, Part
 use crate::machine::logging::log;
 use crate::machine::logging::loggers::KAFKA_CONTROLLER;
 use crate::machine::{Ctx, Fact};
+use crate::str_bytes;
 use crate::wire::controller_requests::{ControlBody, ControlMessage, ControlledShutdownResponse, RemainingPartition};
 use crate::wire::messages::{AllocateProducerIdsResponse, AlterPartitionRequest};
 use crate::wire::metadata_records::BrokerRegistrationChangeRecord;
@@ -22,7 +22,7 @@ pub(in super::super) fn rejection_response(request: &Request, api_error: &ApiErr
     // Kafka's error response for this API only has the error code's default message.
     if let (ResponseKind::AlterClientQuotas(body), Some(message)) = (&mut response, &api_error.message) {
         for entry in body.entries.iter_mut() {
-            entry.error_message = Some(to_str_bytes(message));
+            entry.error_message = Some(str_bytes(message));
         }
     }
     response
@@ -41,7 +41,7 @@ fn send_shutdown_response(
     ctx: &mut Ctx<'_>,
 ) {
     let remaining =
-        |tp: &TopicPartition| RemainingPartition { topic_name: to_str_bytes(&tp.topic), partition_index: tp.partition };
+        |tp: &TopicPartition| RemainingPartition { topic_name: str_bytes(&tp.topic), partition_index: tp.partition };
     let response = ControlledShutdownResponse {
         error_code: error.0,
         remaining_partitions: still_led.iter().map(remaining).collect(),
@@ -66,7 +66,7 @@ impl KafkaController {
     pub(super) fn handle_request(&mut self, delegated: Delegated, io: &mut Io<'_, '_>) {
         let (request, image) = (delegated.request.clone(), &self.image);
         // Where KRaft sends a null error message, ZooKeeper mode sends an empty one.
-        let no_error = Some(to_str_bytes(""));
+        let no_error = Some(str_bytes(""));
         let result = match &request.body {
             RequestKind::AllocateProducerIds(body) => {
                 match image.brokers().check_epoch(body.broker_id.0, body.broker_epoch) {

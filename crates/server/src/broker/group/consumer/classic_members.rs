@@ -12,6 +12,7 @@ use super::heartbeat::{
 use super::member::{ConsumerMember, MemberState};
 use super::rejection::GroupRejection;
 use crate::base::{SortedSet, TopicPartition, uuid_text};
+use crate::broker::group::classic::CONSUMER;
 use crate::broker::group::effect::{Effect, GroupResponse, Removal, RequestContext, Turn};
 use crate::broker::group::member::ParkedRequest;
 use crate::broker::group::shard::GroupShard;
@@ -27,9 +28,6 @@ use crate::wire::messages::{
 };
 use crate::wire::{ErrorCode, StrBytes};
 use std::sync::Arc;
-
-/// The protocol type that consumers use.
-const CONSUMER: StrBytes = StrBytes::from_static_str("consumer");
 
 /// A JoinGroup or SyncGroup response that is waiting for its write to be committed.
 #[derive(Clone, Debug)]
@@ -117,7 +115,7 @@ impl GroupShard {
         let response = JoinGroupResponse::default()
             .with_member_id(updated.member_id.clone())
             .with_generation_id(updated.epoch)
-            .with_protocol_type(Some(CONSUMER))
+            .with_protocol_type(Some(StrBytes::from_static_str(CONSUMER)))
             .with_protocol_name(request.protocols.first().map(|protocol| protocol.name.clone()));
         let (records, replay) = draft.finish();
         let replay = if downgrades { Replay::Skip } else { replay };
@@ -180,7 +178,7 @@ impl GroupShard {
             return reject(ErrorCode::ILLEGAL_GENERATION);
         }
         let protocol = member.classic.iter().flat_map(|classic| &classic.supported_protocols).next();
-        let is_other_type = request.protocol_type.as_ref().is_some_and(|requested| *requested != CONSUMER);
+        let is_other_type = request.protocol_type.as_deref().is_some_and(|requested| requested != CONSUMER);
         let is_other_name = request
             .protocol_name
             .as_ref()
