@@ -10,8 +10,10 @@ const NOTES: &str = include_str!("simulated.txt");
 
 /// Returns the catalog's messages in a simulated line.
 pub fn messages_in(line: &LogLine) -> Vec<&'static Message> {
-    // Some fragments rely on a logger's prefix to tell Kafka's lines from those of other programs.
-    identify(&format!("[clientId=] [ZooKeeperClient] {}", line.message))
+    // "Session expired." and "Node 1 disconnected." are so generic that the catalog requires their logger's prefix,
+    // which a `LogLine` doesn't have.
+    let prefix = if line.message == "Session expired." { "[ZooKeeperClient]" } else { "[clientId=]" };
+    identify(&format!("{prefix} {}", line.message))
 }
 
 /// Explains a line with its most urgent message, or else with a note.
@@ -30,4 +32,24 @@ fn note(text: &str) -> Option<&'static str> {
     pairs
         .find(|(_, fragments)| fragments.trim().split('|').any(|fragment| text.contains(fragment)))
         .map(|(note, _)| note)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use terrarium_base::SimTime;
+    use terrarium_base::logs::Level;
+
+    #[test]
+    fn a_line_is_not_matched_with_another_loggers_prefix() {
+        for (message, id) in [
+            ("[GroupId billing] Member a fenced from the group because the member session expired.", "member-failed"),
+            ("Session expired.", "zookeeper-unavailable"),
+            ("Node 1 disconnected.", "disconnected"),
+        ] {
+            let line =
+                LogLine { at: SimTime::ZERO, process: "broker 1".into(), level: Level::Info, message: message.into() };
+            assert_eq!(Vec::from_iter(messages_in(&line).iter().map(|found| found.id)), [id], "{message}");
+        }
+    }
 }
