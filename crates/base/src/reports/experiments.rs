@@ -68,15 +68,16 @@ pub struct RunResult {
 }
 
 impl Parameter {
-    /// Formats one of its values for people: `Eager`, `30 s`, `1,200 records/s`.
+    /// Formats one of its values for people: `Eager`, `30 s`, `1,200 records/s`, `25%`.
     pub fn shown(&self, value: &str) -> String {
         if let Some((_, label)) = self.choices.iter().find(|(choice, _)| choice == value) {
             return label.clone();
         }
+        let space = if self.unit.starts_with('%') { "" } else { " " };
         match (value.parse::<u32>(), &*self.unit) {
             (Ok(ms @ 1_000..), "ms") if ms.is_multiple_of(100) => Unit::Time.format(u64::from(ms) * 1_000),
-            (Ok(number), unit) => format!("{} {unit}", Unit::Count.format(number.into())).trim_end().to_owned(),
-            (Err(_), unit) => format!("{value} {unit}").trim_end().to_owned(),
+            (Ok(number), unit) => format!("{}{space}{unit}", Unit::Count.format(number.into())).trim_end().to_owned(),
+            (Err(_), unit) => format!("{value}{space}{unit}").trim_end().to_owned(),
         }
     }
 }
@@ -169,5 +170,19 @@ impl Experiment {
     #[deprecated(note = "renamed to `to_script`")]
     pub fn written(&self) -> String {
         self.to_script()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_space_comes_before_every_unit_except_a_percent_sign() {
+        for (value, unit, expected) in
+            [("25", "%", "25%"), ("2.5", "%", "2.5%"), ("1200", "records/s", "1,200 records/s"), ("3", "", "3")]
+        {
+            assert_eq!(Parameter { unit: unit.into(), ..Parameter::default() }.shown(value), expected);
+        }
     }
 }
