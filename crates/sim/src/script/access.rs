@@ -18,18 +18,8 @@ pub enum Access {
 }
 
 /// The arguments that make a tool change the cluster's configuration.
-pub(crate) const CONFIG_CHANGING_ARGS: [&str; 10] = [
-    "--create",
-    "--alter",
-    "--delete",
-    "--execute",
-    "--add",
-    "--remove",
-    "upgrade",
-    "downgrade",
-    "add-controller",
-    "remove-controller",
-];
+const CONFIG_CHANGING_ARGS: [&str; 8] =
+    ["--create", "--alter", "--delete", "--execute", "--add", "--remove", "add-controller", "remove-controller"];
 
 /// The arguments that make a tool change anything else in the cluster.
 const STATE_CHANGING_ARGS: [&str; 8] = [
@@ -43,7 +33,7 @@ const STATE_CHANGING_ARGS: [&str; 8] = [
     "unregister",
 ];
 
-/// The subcommands of `kafka-features.sh` that change the cluster.
+/// The subcommands of `kafka-features.sh` that change the cluster. For other tools, these words can only be names.
 const FEATURE_CHANGES: [&str; 3] = ["upgrade", "downgrade", "disable"];
 
 pub fn access(statement: &Statement) -> Access {
@@ -82,21 +72,38 @@ fn changes_only_config(restart: &Restart) -> bool {
     }
 }
 
+/// Returns whether a statement runs a tool that changes the cluster's configuration.
+pub(crate) fn changes_cluster_config(statement: &Statement) -> bool {
+    match statement {
+        Statement::Tool(tool) => tool_changes_config(tool),
+        Statement::Shell(line) => shell_changes_config(line),
+        _ => false,
+    }
+}
+
+fn tool_changes_config(tool: &Invocation) -> bool {
+    let args: &[&str] = if tool.tool == "kafka-features" { &FEATURE_CHANGES } else { &CONFIG_CHANGING_ARGS };
+    args.iter().any(|name| has_arg(tool, name))
+}
+
+fn shell_changes_config(line: &[Pipeline]) -> bool {
+    line.iter().flat_map(|pipeline| &pipeline.parts).any(|part| match part {
+        Part::Tool(tool, _) => tool_changes_config(tool),
+        Part::Subshell(inner) => shell_changes_config(inner),
+        _ => false,
+    })
+}
+
+fn has_arg(tool: &Invocation, name: &str) -> bool {
+    tool.args.iter().any(|arg| arg.split('=').next() == Some(name))
+}
+
 fn tool_access(tool: &Invocation) -> Access {
-    let has_flag = |flag: &str| tool.args.iter().any(|arg| arg.split('=').next() == Some(flag));
-    let joins_group = tool.tool.ends_with("consumer") && has_flag("--group");
-    let has_mutating_arg = match &*tool.tool {
-        "kafka-features" => FEATURE_CHANGES.into_iter().any(has_flag),
-        // Elsewhere, these words can only be names.
-        _ => CONFIG_CHANGING_ARGS
-            .into_iter()
-            .chain(STATE_CHANGING_ARGS)
-            .filter(|arg| !FEATURE_CHANGES.contains(arg))
-            .any(has_flag),
-    };
+    let joins_group = tool.tool.ends_with("consumer") && has_arg(tool, "--group");
+    let has_mutating_arg = tool_changes_config(tool) || STATE_CHANGING_ARGS.iter().any(|name| has_arg(tool, name));
     let is_mutating = joins_group || tool.tool.contains("producer") || has_mutating_arg;
-    let is_dry_run = tool.tool == "kafka-features" && has_flag("--dry-run");
-    if is_mutating && !is_dry_run && !has_flag("--help") { Access::Changes } else { Access::Reads }
+    let is_dry_run = tool.tool == "kafka-features" && has_arg(tool, "--dry-run");
+    if is_mutating && !is_dry_run && !has_arg(tool, "--help") { Access::Changes } else { Access::Reads }
 }
 
 fn shell_access(line: &[Pipeline]) -> Access {
@@ -135,6 +142,19 @@ mod tests {
             ("kafka-features.sh disable --feature share.version", Access::Changes),
         ] {
             assert_eq!(access(&Line::parse(line).expect(line).kind), expected, "{line}");
+        }
+    }
+
+    #[test]
+    fn upgrade_is_only_a_subcommand_of_kafka_features() {
+        for (line, expected) in [
+            ("kafka-features.sh upgrade --feature share.version=1", true),
+            ("kafka-features.sh disable --feature share.version", true),
+            ("kafka-features.sh downgrade --feature share.version=0 | grep share", true),
+            ("kafka-topics.sh --describe --topic upgrade", false),
+            ("kafka-topics.sh --list | grep downgrade", false),
+        ] {
+            assert_eq!(changes_cluster_config(&Line::parse(line).expect(line).kind), expected, "{line}");
         }
     }
 }

@@ -51,7 +51,7 @@ mod zookeeper;
 
 use crate::base::syntax::{error, pasted, source};
 pub use crate::tools::ToolOutput;
-pub(crate) use access::CONFIG_CHANGING_ARGS;
+pub(crate) use access::changes_cluster_config;
 pub use access::{Access, access};
 pub use ast::{ExplicitSettings, Fault, Line, LocatedNode, Node, Pattern, Roll, Script, Statement};
 pub use breakpoints::{BREAKPOINTS, BreakCommand, Breakpoint, Breakpoints, Hit};

@@ -2,7 +2,7 @@
 
 use super::plan::{Plan, TimedCommand};
 use crate::base::SimTime;
-use crate::script::{CONFIG_CHANGING_ARGS, CommandResult, Line, Runner, Script, Statement};
+use crate::script::{CommandResult, Line, Runner, Script, Statement, changes_cluster_config};
 use crate::sim::Command;
 use crate::tools::{Invocation, ToolInput};
 
@@ -168,16 +168,11 @@ fn has_effect(statement: &Statement) -> bool {
 /// Returns whether a line configures the cluster or a client. Removing such a line would change the setup under test.
 pub(super) fn is_configuration(line: &str) -> bool {
     match Line::parse(line).map(|line| line.kind) {
-        Ok(Statement::Tool(tool)) => tool_changes_config(&tool),
         Ok(Statement::Change(Command::Restart(_))) => line.contains(" --"),
         Ok(kind) if crate::script::partition_set_by(&kind).is_some() => true,
-        Ok(Statement::Shell(_)) => line.contains('>') || CONFIG_CHANGING_ARGS.iter().any(|flag| line.contains(flag)),
+        Ok(Statement::Shell(_)) if line.contains('>') => true,
         // `cluster` doesn't parse as a typed command.
         Err(_) | Ok(Statement::Change(Command::Broker(_) | Command::Controller(_))) => true,
-        Ok(_) => false,
+        Ok(kind) => changes_cluster_config(&kind),
     }
-}
-
-fn tool_changes_config(tool: &Invocation) -> bool {
-    tool.args.iter().any(|word| CONFIG_CHANGING_ARGS.contains(&word.as_str()))
 }
