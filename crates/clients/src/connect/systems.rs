@@ -175,14 +175,16 @@ impl Systems {
         if self.changes.len() >= MAX_CHANGES {
             return Err(format!("the database is full: it takes {MAX_CHANGES} changes"));
         }
+        let mut bytes = self.bytes;
         if let Some(Json::Object(fields)) = after.as_deref() {
             let sizes = fields.iter().map(|(column, value)| 80 + column.len() + value.text().map_or(0, str::len));
-            self.bytes += sizes.sum::<usize>() as u64;
-            if self.bytes > MAX_MEGABYTES * 1_000_000 {
+            bytes += sizes.sum::<usize>() as u64;
+            if bytes > MAX_MEGABYTES * 1_000_000 {
                 return Err(format!("the database is full: it takes {MAX_MEGABYTES} MB"));
             }
         }
         let Some(table) = self.tables.get_mut(name) else { return self.table(name).map(drop) };
+        self.bytes = bytes;
         let before = match after.clone() {
             Some(row) => table.rows.insert(key, row),
             None => table.rows.remove(&key),
@@ -191,5 +193,23 @@ impl Systems {
             self.changes.push_back(RowChange { table: name.into(), before, after });
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A JDBC sink writes its rows like this, without a transaction to roll back.
+    #[test]
+    fn a_rejected_row_does_not_count_toward_the_size_limit() {
+        let mut systems = Systems::default();
+        systems.execute(&Sql::parse("CREATE TABLE t (id, name)").unwrap()).unwrap();
+        let nearly_full = MAX_MEGABYTES * 1_000_000 - 1_000;
+        systems.bytes = nearly_full;
+        let row = |length: usize| [("name".to_owned(), Json::from("x".repeat(length)))];
+        assert!(systems.insert_row("t", &row(1_000)).is_err());
+        assert_eq!(systems.bytes, nearly_full);
+        assert_eq!(systems.insert_row("t", &row(10)), Ok(()));
     }
 }
