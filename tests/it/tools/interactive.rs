@@ -63,3 +63,20 @@ fn a_tool_that_waits_for_a_cluster_can_be_interrupted() {
     terminal.type_line("interrupt");
     assert_eq!(terminal.final_output(&list), Some(ToolOutput { exit: 130, ..ToolOutput::default() }));
 }
+
+#[test]
+fn a_consumer_prints_the_type_of_each_timestamp() {
+    for kind in ["CreateTime", "LogAppendTime"] {
+        let create = format!("kafka-topics.sh --create --topic chat --config message.timestamp.type={kind}");
+        let mut terminal = Terminal::new(&format!("cluster --brokers 1\n{create}\n"));
+        terminal.type_line("kafka-console-producer.sh --topic chat");
+        terminal.type_line("input hello");
+        terminal.type_line("input --end");
+        let consumer = terminal.type_line(
+            "kafka-console-consumer.sh --topic chat --partition 0 --offset 0 --max-messages 1 \
+             --formatter-property print.timestamp=true",
+        );
+        let stdout = terminal.final_output(&consumer).expect("the consumer has exited").stdout;
+        assert!(stdout.starts_with(&format!("{kind}:")) && stdout.ends_with("\thello\n"), "{stdout}");
+    }
+}

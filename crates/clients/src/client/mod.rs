@@ -26,8 +26,8 @@ pub use avro::{AVRO_DESERIALIZER, AvroConfig, uses_avro};
 pub use config::{CommonClientConfigs, ConfigError};
 pub use consumer::{
     ApplicationConfig, Call, Commits, Consumer, ConsumerChanges, ConsumerConfig, ConsumerRecord, GroupProtocol,
-    OffsetReset, OnClose, OnFailure, PlannedCrash, Reads, RebalanceStep, SeekTo, ShareConfig, compile_pattern,
-    consumer_memory, has_paused_all,
+    OffsetReset, OnClose, OnFailure, PlannedCrash, Reads, RebalanceStep, SeekTo, ShareConfig, TimestampType,
+    compile_pattern, consumer_memory, has_paused_all, timestamp_types,
 };
 pub use copier::{Copier, CopierChanges, CopierConfig};
 pub use http::{HttpCall, HttpError};

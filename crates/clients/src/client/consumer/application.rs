@@ -12,7 +12,7 @@ use crate::client::config::ConfigError;
 use crate::machine::logging::log;
 use crate::machine::logging::loggers::APPLICATION;
 use crate::machine::{Ctx, Fact, Measurement};
-use crate::wire::records::Record;
+use crate::wire::records::{BatchHeader, Record};
 use crate::wire::share::AcknowledgeType;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
@@ -133,6 +133,7 @@ pub(super) struct PolledRecord {
     pub(super) offset: i64,
     pub(super) epoch: i32,
     pub(super) timestamp_ms: i64,
+    pub(super) timestamp_type: TimestampType,
     pub(super) is_poison: bool,
     pub(super) record: Option<Arc<Record>>,
     /// `None` outside a share group.
@@ -160,10 +161,36 @@ pub struct ConsumerRecord {
     pub record: Arc<Record>,
 }
 
+/// Whether a record's timestamp came from its producer or from the broker.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TimestampType {
+    CreateTime,
+    LogAppendTime,
+}
+
+impl TimestampType {
+    pub fn of(header: &BatchHeader) -> Self {
+        if header.append_time_ms().is_some() { Self::LogAppendTime } else { Self::CreateTime }
+    }
+
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::CreateTime => "CreateTime",
+            Self::LogAppendTime => "LogAppendTime",
+        }
+    }
+}
+
+/// Returns the timestamp type of each record that [`Consumer::take_records`] will return next. [`ConsumerRecord`] is
+/// released, so it can't gain a field.
+pub fn timestamp_types(consumer: &Consumer) -> Vec<TimestampType> {
+    consumer.collector.iter().flat_map(|collector| &collector.records).map(|(_, kind)| *kind).collect()
+}
+
 /// The records that the application has read, waiting for [`Consumer::take_records`].
 #[derive(Clone, Debug)]
 pub(super) struct RecordCollector {
-    records: Vec<ConsumerRecord>,
+    records: Vec<(ConsumerRecord, TimestampType)>,
     /// How many more records it wants before it closes the consumer.
     remaining: usize,
     /// Whether it also takes the rest of the poll that reaches the limit.
@@ -389,7 +416,8 @@ impl Consumer {
 
     /// Returns the records read since the last call.
     pub fn take_records(&mut self) -> Vec<ConsumerRecord> {
-        self.collector.as_mut().map(|collector| std::mem::take(&mut collector.records)).unwrap_or_default()
+        let Some(collector) = &mut self.collector else { return Vec::new() };
+        std::mem::take(&mut collector.records).into_iter().map(|(record, _)| record).collect()
     }
 
     /// Acknowledges the records that a share consumer's [`Consumer::take_records`] returned, in order, and then polls
@@ -423,7 +451,7 @@ impl Consumer {
         collector.remaining = collector.remaining.saturating_sub(count);
         let to_consumer_record = |polled: &PolledRecord| {
             let (partition, offset) = (polled.partition.clone(), polled.offset);
-            Some(ConsumerRecord { partition, offset, record: polled.record.clone()? })
+            Some((ConsumerRecord { partition, offset, record: polled.record.clone()? }, polled.timestamp_type))
         };
         collector.records.extend(records.iter().filter_map(to_consumer_record));
         self.delivered -= rest.len() as u64;

@@ -4,7 +4,7 @@
 //! from the buffer, then sends new fetches only to brokers that have no buffered records (KAFKA-17182).
 
 use super::aborted_transactions::AbortedTransactionFilter;
-use super::application::PolledRecord;
+use super::application::{PolledRecord, TimestampType};
 use super::logging::{fetch_position, log_fetch_error};
 use super::subscription::{BufferedRecord, FetchState};
 use super::unsent::UnsentRequest;
@@ -563,6 +563,7 @@ pub(super) fn decode_batch(
             offset,
             epoch: header.leader_epoch,
             timestamp_ms: record.timestamp_ms,
+            timestamp_type: TimestampType::of(header),
             poison,
             record: Some(Arc::new(record)),
         }
@@ -578,7 +579,7 @@ fn decode_batch_without_contents(
     poison: Option<&str>,
     fetch_offset: i64,
 ) -> Vec<BufferedRecord> {
-    let epoch = header.leader_epoch;
+    let (epoch, timestamp_type) = (header.leader_epoch, TimestampType::of(header));
     let is_poison = |value: Option<&[u8]>| poison.is_some_and(|poison| value == Some(poison.as_bytes()));
     let mut buffered = Vec::new();
     let result = records::for_each_record(bytes, |offset, record| {
@@ -587,6 +588,7 @@ fn decode_batch_without_contents(
                 offset,
                 epoch,
                 timestamp_ms: record.timestamp_ms,
+                timestamp_type,
                 poison: is_poison(record.value),
                 record: None,
             });
@@ -599,6 +601,7 @@ fn decode_batch_without_contents(
                 offset,
                 epoch,
                 timestamp_ms: header.base_timestamp_ms,
+                timestamp_type,
                 poison: false,
                 record: None,
             })

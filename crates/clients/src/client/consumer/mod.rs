@@ -38,7 +38,9 @@ mod unsent;
 mod validation;
 mod worker_thread;
 
-pub use application::{ApplicationConfig, Call, Commits, ConsumerRecord, OnClose, PlannedCrash, SeekTo};
+pub use application::{
+    ApplicationConfig, Call, Commits, ConsumerRecord, OnClose, PlannedCrash, SeekTo, TimestampType, timestamp_types,
+};
 pub use changes::ConsumerChanges;
 pub use config::{ConsumerConfig, GroupProtocol, OffsetReset};
 pub use failures::OnFailure;

@@ -1,6 +1,6 @@
 //! A consumer's subscription, and its position in each partition (`SubscriptionState`).
 
-use super::application::PolledRecord;
+use super::application::{PolledRecord, TimestampType};
 use super::{ConsumerConfig, OffsetReset};
 use crate::base::{SimTime, SortedMap, SortedSet, TopicPartition};
 use crate::client::metadata::Metadata;
@@ -45,6 +45,7 @@ pub(super) struct BufferedRecord {
     pub(super) offset: i64,
     pub(super) epoch: i32,
     pub(super) timestamp_ms: i64,
+    pub(super) timestamp_type: TimestampType,
     pub(super) poison: bool,
     /// The contents, if the application reads them.
     pub(super) record: Option<Arc<Record>>,
@@ -60,8 +61,18 @@ impl BufferedRecord {
     }
 
     pub(super) fn into_polled(self, partition: TopicPartition, topic_id: Uuid) -> PolledRecord {
-        let Self { offset, epoch, timestamp_ms, poison, record } = self;
-        PolledRecord { partition, topic_id, offset, epoch, timestamp_ms, is_poison: poison, record, lock: None }
+        let Self { offset, epoch, timestamp_ms, timestamp_type, poison, record } = self;
+        PolledRecord {
+            partition,
+            topic_id,
+            offset,
+            epoch,
+            timestamp_ms,
+            timestamp_type,
+            is_poison: poison,
+            record,
+            lock: None,
+        }
     }
 }
 

@@ -6,7 +6,7 @@ use super::formatter::Formatter;
 use super::{Properties, get_property, load_properties, parse_options, set_property, uncaught_exception};
 use crate::base::{Endpoint, SimDuration, TopicPartition};
 use crate::client::admin::Throwable;
-use crate::client::{Consumer, ConsumerRecord, Reads, SeekTo, compile_pattern};
+use crate::client::{Consumer, ConsumerRecord, Reads, SeekTo, TimestampType, compile_pattern, timestamp_types};
 use crate::machine::Ctx;
 use crate::tools::consumer_process::{ConsumerSetup, ConsumerTool};
 use crate::tools::dump_log::offsets::format_share_state;
@@ -131,6 +131,8 @@ struct ConsoleConsumer {
     warnings: String,
     /// A share consumer's delivery count for each record that it's about to read.
     delivery_counts: Vec<i16>,
+    /// The timestamp type of each record that it's about to read.
+    timestamp_types: Vec<TimestampType>,
     acknowledgments: Vec<AcknowledgeType>,
 }
 
@@ -324,6 +326,7 @@ impl ConsoleConsumer {
             is_share: false,
             warnings: String::new(),
             delivery_counts: Vec::new(),
+            timestamp_types: Vec::new(),
             acknowledgments: Vec::new(),
         })
     }
@@ -404,6 +407,7 @@ impl ConsumerTool for ConsoleConsumer {
     fn after_input(&mut self, consumer: &Consumer, _: &Ctx<'_>, out: &mut Out) {
         out.print(std::mem::take(&mut self.warnings));
         self.delivery_counts = consumer.held().map(|(.., count)| count).collect();
+        self.timestamp_types = timestamp_types(consumer);
     }
 
     fn take_acknowledgments(&mut self) -> Vec<AcknowledgeType> {
@@ -418,7 +422,7 @@ impl ConsumerTool for ConsoleConsumer {
             .unwrap_or_else(|| Formatter::new(&self.formatter_properties, ctx.wall_clock_ms(), out));
         let is_share_state = self.options.values_of("formatter").any(|class| class.ends_with(SHARE_STATE_FORMATTER));
         let mirror_formatter = self.options.values_of("formatter").find_map(mirror_records::formatter);
-        let print = |record: &ConsumerRecord, delivery, out: &mut Out| match mirror_formatter
+        let print = |record: &ConsumerRecord, timestamp_type, delivery, out: &mut Out| match mirror_formatter
             .map(|text| text(&record.record))
         {
             Some(Some(text)) => {
@@ -427,7 +431,7 @@ impl ConsumerTool for ConsoleConsumer {
             }
             Some(None) => Err(Throwable::bare("org.apache.kafka.common.protocol.types.SchemaException")),
             None if is_share_state => print_share_state(record, out),
-            None => formatter.print(record, delivery, out),
+            None => formatter.print(record, timestamp_type, delivery, out),
         };
         let mut result = Ok(());
         let kind = match () {
@@ -437,8 +441,9 @@ impl ConsumerTool for ConsoleConsumer {
         };
         for (index, record) in records.iter().enumerate() {
             self.processed += 1;
+            let timestamp_type = self.timestamp_types[index];
             let delivery = self.delivery_counts.get(index).copied();
-            let Err(thrown) = (if is_silent { Ok(()) } else { print(record, delivery, out) }) else {
+            let Err(thrown) = (if is_silent { Ok(()) } else { print(record, timestamp_type, delivery, out) }) else {
                 self.acknowledgments.extend(delivery.map(|_| kind));
                 continue;
             };

@@ -2,8 +2,8 @@
 
 use super::deserializer::Deserializer;
 use super::{Properties, get_property};
-use crate::client::ConsumerRecord;
 use crate::client::admin::Throwable;
+use crate::client::{ConsumerRecord, TimestampType};
 use crate::tools::out::Out;
 
 const LOGGER: &str = "org.apache.kafka.tools.consumer.DefaultMessageFormatter";
@@ -84,24 +84,36 @@ impl Formatter {
     ///
     /// # Errors
     /// Fails if a deserializer can't read the record. The parts before the failure are still printed.
-    pub(super) fn print(&self, record: &ConsumerRecord, delivery: Option<i16>, out: &mut Out) -> Result<(), Throwable> {
+    pub(super) fn print(
+        &self,
+        record: &ConsumerRecord,
+        timestamp_type: TimestampType,
+        delivery: Option<i16>,
+        out: &mut Out,
+    ) -> Result<(), Throwable> {
         for (index, part) in self.parts.iter().enumerate() {
             match (part, delivery) {
                 (Part::Delivery, Some(count)) => out.print(format_args!("Delivery:{count}")),
-                _ => self.print_part(*part, record, out)?,
+                _ => self.print_part(*part, record, timestamp_type, out)?,
             }
             out.print(if index + 1 < self.parts.len() { &self.key_separator } else { &self.line_separator });
         }
         Ok(())
     }
 
-    fn print_part(&self, part: Part, consumed: &ConsumerRecord, out: &mut Out) -> Result<(), Throwable> {
+    fn print_part(
+        &self,
+        part: Part,
+        consumed: &ConsumerRecord,
+        timestamp_type: TimestampType,
+        out: &mut Out,
+    ) -> Result<(), Throwable> {
         let record = &consumed.record;
         let text = |deserializer: Deserializer, bytes: &Option<bytes::Bytes>| {
             deserializer.deserialize(bytes.as_deref().unwrap_or(self.null_literal.as_bytes()))
         };
         match part {
-            Part::Timestamp => out.print(format_args!("CreateTime:{}", record.timestamp_ms)),
+            Part::Timestamp => out.print(format_args!("{}:{}", timestamp_type.name(), record.timestamp_ms)),
             Part::Partition => out.print(format_args!("Partition:{}", consumed.partition.partition)),
             Part::Offset => out.print(format_args!("Offset:{}", consumed.offset)),
             Part::Delivery => out.print("Delivery:NOT_PRESENT"),

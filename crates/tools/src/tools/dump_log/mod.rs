@@ -11,6 +11,7 @@ use super::out::Out;
 use super::topics::parse_failure;
 use super::{Rejection, UnsimulatedFeature};
 use crate::base::uuid_text;
+use crate::client::TimestampType;
 use crate::client::admin::Throwable;
 use crate::wire::control::{self, Control};
 use crate::wire::messages::leader_change_message::Voter;
@@ -135,7 +136,7 @@ impl DumpLog {
                 let names: Vec<&str> = record.headers.iter().map(|(name, _)| name.as_str()).collect();
                 line += &format!(
                     "{separator}offset: {offset} {}: {} keySize: {} valueSize: {} sequence: {sequence} headerKeys: [{}]",
-                    timestamp_type_name(header),
+                    TimestampType::of(header).name(),
                     record.timestamp_ms,
                     size(&record.key),
                     size(&record.value),
@@ -219,10 +220,6 @@ fn voters_json(record: &VotersRecord) -> String {
     format!("{{\"version\":{},\"voters\":[{}]}}", record.version, voters.join(","))
 }
 
-fn timestamp_type_name(header: &BatchHeader) -> &'static str {
-    if header.attributes & 1 << 3 == 0 { "CreateTime" } else { "LogAppendTime" }
-}
-
 fn batch_line(header: &BatchHeader, position: usize, is_valid: bool) -> String {
     let BatchHeader { base_offset, record_count, base_sequence, producer_id, producer_epoch, .. } = header;
     let horizon = header.delete_horizon_ms().map_or("OptionalLong.empty".into(), |ms| format!("OptionalLong[{ms}]"));
@@ -236,7 +233,7 @@ fn batch_line(header: &BatchHeader, position: usize, is_valid: bool) -> String {
         header.leader_epoch,
         header.is_transactional(),
         header.is_control(),
-        timestamp_type_name(header),
+        TimestampType::of(header).name(),
         header.max_timestamp_ms,
         header.size,
         header.compression().map_or("unknown", |codec| codec.name()),
