@@ -80,3 +80,14 @@ fn a_consumer_prints_the_type_of_each_timestamp() {
         assert!(stdout.starts_with(&format!("{kind}:")) && stdout.ends_with("\thello\n"), "{stdout}");
     }
 }
+
+#[test]
+fn a_consumer_prints_the_class_of_the_exception_that_poll_throws() {
+    let mut terminal = Terminal::new("cluster --brokers 1\nkafka-topics.sh --create --topic chat\n");
+    let consumer = terminal.type_line(
+        "kafka-console-consumer.sh --topic chat --command-property session.timeout.ms=1000 \
+         --command-property heartbeat.interval.ms=100",
+    );
+    let stderr = terminal.final_output(&consumer).expect("the consumer has exited").stderr;
+    assert!(stderr.contains("org.apache.kafka.common.errors.InvalidSessionTimeoutException: "), "{stderr}");
+}

@@ -53,7 +53,7 @@ impl AvroConfig {
         match (PARTS.iter().position(|known| *known == part).map(|n| &mut self.parts[n]), rest) {
             (Some(source), "schema") => {
                 let schema = Schema::parse(value)
-                    .map_err(|reason| ConfigError(format!("{name} is no Avro schema: {reason}")))?;
+                    .map_err(|reason| ConfigError(format!("invalid Avro schema in {name}: {reason}")))?;
                 *source = Some(Source::Text(schema.text().to_owned()));
             }
             (Some(source), "schema.id") => *source = Some(Source::Id(parse_int(name, value, 0, i32::MAX)?)),
@@ -115,7 +115,7 @@ enum RegistryLookup {
 pub(super) enum CodecError {
     /// Waiting for the registry.
     Pending,
-    /// A permanent failure, with the failing part and the reason.
+    /// A permanent failure, with the failing part (`Key` or `Value`) and the reason.
     Failed(&'static str, String),
 }
 
@@ -273,10 +273,10 @@ impl Codec {
     /// Applies `converter` to each non-null part that uses Avro.
     fn convert(&mut self, record: &Record, converter: &mut PartConverter<'_>) -> Result<Record, CodecError> {
         let mut record = record.clone();
-        for (part, bytes) in [&mut record.key, &mut record.value].into_iter().enumerate() {
+        for (part, (label, bytes)) in [("Key", &mut record.key), ("Value", &mut record.value)].into_iter().enumerate() {
             if let Some(bytes) = bytes.as_mut().filter(|_| self.config.parts[part].is_some()) {
                 let to_codec_error = |reason: FailureOrPending| {
-                    reason.map_or(CodecError::Pending, |reason| CodecError::Failed(PARTS[part], reason))
+                    reason.map_or(CodecError::Pending, |reason| CodecError::Failed(label, reason))
                 };
                 *bytes = converter(self, part, bytes).map_err(to_codec_error)?;
             }

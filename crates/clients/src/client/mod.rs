@@ -27,7 +27,7 @@ pub use config::{CommonClientConfigs, ConfigError};
 pub use consumer::{
     ApplicationConfig, Call, Commits, Consumer, ConsumerChanges, ConsumerConfig, ConsumerRecord, GroupProtocol,
     OffsetReset, OnClose, OnFailure, PlannedCrash, Reads, RebalanceStep, SeekTo, ShareConfig, TimestampType,
-    compile_pattern, consumer_memory, has_paused_all, timestamp_types,
+    compile_pattern, consumer_memory, has_paused_all, last_exception, timestamp_types,
 };
 pub use copier::{Copier, CopierChanges, CopierConfig};
 pub use http::{HttpCall, HttpError};

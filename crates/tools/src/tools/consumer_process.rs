@@ -4,7 +4,7 @@ use super::console::avro::SERIALIZATION_EXCEPTION;
 use super::out::Out;
 use crate::base::{Endpoint, SimDuration, SimTime, earlier};
 use crate::client::admin::Throwable;
-use crate::client::{Consumer, ConsumerConfig, ConsumerRecord, Reads, SeekTo};
+use crate::client::{Consumer, ConsumerConfig, ConsumerRecord, Reads, SeekTo, last_exception};
 use crate::machine::{Ctx, Input};
 use crate::wire::share::AcknowledgeType;
 use std::fmt;
@@ -12,21 +12,6 @@ use std::fmt;
 /// How long an unattended tool waits for a record before it gets a Ctrl+C. The second value applies if the tool is
 /// waiting for a specific number of records.
 const UNATTENDED_TIMEOUTS: (SimDuration, SimDuration) = (SimDuration::from_secs(10), SimDuration::from_secs(60));
-
-/// Maps message prefixes to the exception classes that `poll` throws.
-const POLL_EXCEPTIONS: [(&str, &str); 9] = [
-    ("Authentication failed", "org.apache.kafka.common.errors.SaslAuthenticationException"),
-    ("Client SASL mechanism", "org.apache.kafka.common.errors.UnsupportedSaslMechanismException"),
-    ("Unexpected handshake request", "org.apache.kafka.common.errors.IllegalSaslStateException"),
-    ("Error deserializing ", SERIALIZATION_EXCEPTION),
-    ("Invalid topics: ", "org.apache.kafka.common.errors.InvalidTopicException"),
-    ("Not authorized to access topics: ", "org.apache.kafka.common.errors.TopicAuthorizationException"),
-    ("Not authorized to access group: ", "org.apache.kafka.common.errors.GroupAuthorizationException"),
-    ("Undefined offset ", "org.apache.kafka.clients.consumer.NoOffsetForPartitionException"),
-    ("Fetch position ", "org.apache.kafka.clients.consumer.OffsetOutOfRangeException"),
-];
-
-const GROUP_NOT_FOUND: &str = "org.apache.kafka.common.errors.GroupIdNotFoundException";
 
 /// The tool-specific behavior of a tool that consumes records.
 pub(super) trait ConsumerTool: fmt::Debug + Send + Sync {
@@ -166,14 +151,9 @@ impl ConsumerToolProcess {
         }
         if self.exit.is_none() && self.consumer.is_closing() {
             let mut exit = 0;
-            if let Some(message) = self.consumer.last_error() {
-                let class = match POLL_EXCEPTIONS.iter().find(|(start, _)| message.starts_with(start)) {
-                    Some((_, class)) => class,
-                    None if message.ends_with(" is not a share group.") => GROUP_NOT_FOUND,
-                    None => Throwable::KAFKA,
-                };
-                self.tool.on_poll_error(&Throwable::new(class, message), ctx, out);
-                exit = i32::from(class == SERIALIZATION_EXCEPTION);
+            if let Some(thrown) = last_exception(&self.consumer) {
+                self.tool.on_poll_error(thrown, ctx, out);
+                exit = i32::from(thrown.class() == SERIALIZATION_EXCEPTION);
             }
             self.close(exit, ctx, out);
         }

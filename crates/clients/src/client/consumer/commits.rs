@@ -194,7 +194,7 @@ impl Consumer {
             self.report_commit_failure(CommitKind::Sync, failure, &sync.offsets, ctx);
             // Errors in `close` are only logged.
             if !self.is_closing() {
-                self.last_error = Some(failure.exception.message().into());
+                self.last_error = Some(failure.exception.clone());
             }
         }
         self.needs_another_round = true;
@@ -325,7 +325,7 @@ impl Consumer {
             (CommitKind::Auto, Err(failure)) if failure.is_retriable => self.commits.next_auto_commit_at = retry_at,
             (kind, Err(failure)) => {
                 if kind == CommitKind::Async {
-                    self.last_error = Some(failure.exception.message().into());
+                    self.last_error = Some(failure.exception.clone());
                 }
                 self.report_commit_failure(kind, &failure, offsets, ctx);
             }

@@ -71,11 +71,16 @@ impl Failures {
     }
 }
 
+/// Returns the last exception that a consumer's application saw.
+pub fn last_exception(consumer: &Consumer) -> Option<&Throwable> {
+    consumer.last_error.as_ref()
+}
+
 impl Consumer {
     /// Reports an exception that `poll` has thrown to the application.
     pub(super) fn report_exception(&mut self, exception: &Throwable, ctx: &mut Ctx<'_>) {
         log!(ctx, Error, APPLICATION, "Could not poll: {}", exception);
-        self.last_error = Some(exception.message().into());
+        self.last_error = Some(exception.clone());
         ctx.fact(Fact::ClientError { message: exception.message().into() });
     }
 
@@ -91,7 +96,7 @@ impl Consumer {
     pub(super) fn handle_processing_failure(&mut self, record: PolledRecord, ctx: &mut Ctx<'_>) {
         self.failures.count += 1;
         log!(ctx, Error, APPLICATION, "Could not process {} at offset {}", record.partition, record.offset);
-        self.last_error = Some(record.failure_message());
+        self.last_error = Some(Throwable::new(Throwable::RUNTIME, record.failure_message()));
         ctx.fact(Fact::ClientError { message: record.failure_message() });
         match self.config.application.on_failure {
             OnFailure::Retry => self.application.retry_at(record, ctx.now() + BACKOFF),

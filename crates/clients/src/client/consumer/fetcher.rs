@@ -113,7 +113,8 @@ impl Consumer {
         if let Some((exception, message, fact)) = failure.filter(|_| records.is_empty()) {
             log!(ctx, Error, APPLICATION, "Could not poll: {}", exception);
             ctx.fact(Fact::Registry(fact));
-            self.last_error = Some(message);
+            // Confluent's console consumer deserializes in its formatter, so it sees this class.
+            self.last_error = Some(Throwable::new(exceptions::SERIALIZATION, message));
             self.has_failed = true;
             self.needs_another_round = true;
         }
@@ -507,8 +508,7 @@ fn deserialize_buffered(
         match deserializer.deserialize(record, ctx) {
             Ok(deserialized) => *record = Arc::new(deserialized),
             Err(CodecError::Pending) => return n,
-            Err(CodecError::Failed(part, reason)) => {
-                let label = if part == "key" { "Key" } else { "Value" };
+            Err(CodecError::Failed(label, reason)) => {
                 log!(
                     ctx,
                     Error,
@@ -518,7 +518,7 @@ fn deserialize_buffered(
                     deserializer.deserializers()
                 );
                 let failure =
-                    format!("Error deserializing {} for partition {tp} at offset {offset}", part.to_uppercase());
+                    format!("Error deserializing {} for partition {tp} at offset {offset}", label.to_uppercase());
                 let advice = format!("{failure}. If needed, please seek past the record to continue consumption.");
                 let message = format!("{failure}: {reason}");
                 let fact = RegistryFact::NotDeserialized { partition: tp.clone(), offset: *offset, reason };

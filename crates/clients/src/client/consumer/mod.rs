@@ -43,7 +43,7 @@ pub use application::{
 };
 pub use changes::ConsumerChanges;
 pub use config::{ConsumerConfig, GroupProtocol, OffsetReset};
-pub use failures::OnFailure;
+pub use failures::{OnFailure, last_exception};
 pub use fetcher::{consumer_memory, has_paused_all};
 pub use low_level::RebalanceStep;
 pub use share::ShareConfig;
@@ -117,7 +117,7 @@ pub struct Consumer {
     /// `poll` threw an exception, so the application will close the consumer.
     has_failed: bool,
     /// The last exception that the application saw.
-    last_error: Option<String>,
+    last_error: Option<Throwable>,
     has_exited: bool,
     /// The state has changed, so `drive` should run another round at this instant.
     needs_another_round: bool,
@@ -310,7 +310,7 @@ impl Consumer {
 
     /// Returns the message of the last exception that the application saw.
     pub fn last_error(&self) -> Option<&str> {
-        self.last_error.as_deref()
+        self.last_error.as_ref().map(Throwable::message)
     }
 
     pub fn assigned(&self) -> Vec<TopicPartition> {

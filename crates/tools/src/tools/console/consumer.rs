@@ -483,7 +483,7 @@ impl ConsumerTool for ConsoleConsumer {
 
     fn on_startup_error(&mut self, thrown: &Throwable, ctx: &Ctx<'_>, out: &mut Out) {
         // Kafka's tool parses this option only after the rest of its setup.
-        if thrown.message().ends_with("option max-messages") {
+        if self.options.int("max-messages").is_err_and(|error| error == *thrown) {
             self.report_total(out);
         }
         log_unknown_error(thrown, self.logger(), ctx, out);

@@ -15,6 +15,7 @@ pub use config::ShareConfig;
 use super::Consumer;
 use super::application::PolledRecord;
 use crate::base::{SimTime, TopicPartition};
+use crate::client::admin::Throwable;
 use crate::machine::{Ctx, Fact, SharePartitionEvent, ShareRecordEvent};
 use crate::wire::ErrorCode;
 use crate::wire::share::{AcknowledgeType, ShareRecordState};
@@ -195,7 +196,7 @@ impl Consumer {
             let (Acknowledgment { partition, offset, lock, kind, .. }, error) = &run[0];
             // Kafka reports the error to a callback or in the result of `commitSync`, and the application continues.
             if !error.is_ok() && self.collector.is_none() {
-                self.last_error = Some(error.message().into());
+                self.last_error = Some(Throwable::of(*error, None));
             }
             let member = self.member().owner_name();
             let event = ShareRecordEvent::AcknowledgmentCompleted { member, kind: *kind, error: *error };
