@@ -21,6 +21,49 @@ impl fmt::Display for ConfigError {
 
 impl std::error::Error for ConfigError {}
 
+/// The parts of a [`ConfigError`]'s message that identify its kind.
+const INVALID_PREFIX: &str = "Invalid ";
+const UNKNOWN_PREFIX: &str = "Kafka 4.1 has no config ";
+const SUGGESTION_PREFIX: &str = "; did you mean ";
+const UNSIMULATED_SUFFIX: &str = " isn't simulated";
+
+/// A typed view of a [`ConfigError`], which is released and can only contain its message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ConfigErrorKind<'a> {
+    /// The value has the wrong type or format, or is out of range.
+    InvalidValue,
+    /// The client has no config with this name. Kafka's clients only log that.
+    Unknown { suggestion: Option<&'a str> },
+    /// Kafka accepts the setting, which is usually `name=value`, but it isn't simulated.
+    Unsimulated { setting: &'a str },
+    /// Any other problem, such as a conflict between configs.
+    Other,
+}
+
+impl<'a> ConfigErrorKind<'a> {
+    /// Classifies the message of a [`ConfigError`], or of the `ConfigException` that reports it.
+    pub fn of(message: &'a str) -> Self {
+        if message.starts_with(INVALID_PREFIX) {
+            Self::InvalidValue
+        } else if message.starts_with(UNKNOWN_PREFIX) {
+            let suggestion = message.split_once(SUGGESTION_PREFIX).map(|(_, name)| name.trim_end_matches('?'));
+            Self::Unknown { suggestion }
+        } else if let Some((setting, _)) = message.split_once(UNSIMULATED_SUFFIX) {
+            Self::Unsimulated { setting }
+        } else {
+            Self::Other
+        }
+    }
+
+    pub fn is_unknown(self) -> bool {
+        matches!(self, Self::Unknown { .. })
+    }
+
+    pub fn is_unsimulated(self) -> bool {
+        matches!(self, Self::Unsimulated { .. })
+    }
+}
+
 /// The configs shared by producers and consumers (`CommonClientConfigs`).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CommonClientConfigs {
@@ -182,8 +225,8 @@ impl CommonClientConfigs {
             return Err(unsimulated_error(name, value));
         }
         let suggestion =
-            nearest(name, &names().collect::<Vec<_>>()).map(|suggestion| format!("; did you mean {suggestion}?"));
-        Err(ConfigError(format!("Kafka 4.1 has no config {name} for this client{}", suggestion.unwrap_or_default())))
+            nearest(name, &names().collect::<Vec<_>>()).map(|suggestion| format!("{SUGGESTION_PREFIX}{suggestion}?"));
+        Err(ConfigError(format!("{UNKNOWN_PREFIX}{name} for this client{}", suggestion.unwrap_or_default())))
     }
 
     /// Sets one of this struct's configs and returns whether `name` was one. Fails if Kafka would reject the value.
@@ -221,7 +264,7 @@ impl CommonClientConfigs {
         let name = self.sasl_mechanism.as_deref().unwrap_or("GSSAPI");
         let mechanism = Mechanism::named(name).ok_or_else(|| {
             ConfigError(format!(
-                "{}; take PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512",
+                "{}: use PLAIN, SCRAM-SHA-256, or SCRAM-SHA-512",
                 unsimulated_error("sasl.mechanism", name)
             ))
         })?;
@@ -262,7 +305,7 @@ impl CommonClientConfigs {
 
 /// Builds Kafka's `ConfigException` message for an invalid value.
 pub(crate) fn invalid(name: &str, value: &str, reason: &str) -> ConfigError {
-    ConfigError(format!("Invalid value {value} for configuration {name}: {reason}"))
+    ConfigError(format!("{INVALID_PREFIX}value {value} for configuration {name}: {reason}"))
 }
 
 /// Rejects a config value that is sent in requests and is too long for the protocol.
@@ -279,7 +322,7 @@ pub(super) fn check_length(name: &str, value: Option<&str>) -> Result<(), Config
 
 /// Builds the error for a real Kafka config that isn't simulated.
 pub(super) fn unsimulated_error(name: &str, value: &str) -> ConfigError {
-    ConfigError(format!("{name}={value} isn't simulated"))
+    ConfigError(format!("{name}={value}{UNSIMULATED_SUFFIX}"))
 }
 
 /// Checks a config such as `key.serializer`. Accepts Kafka's serializers that leave text unchanged, and all of its
@@ -370,7 +413,28 @@ pub(super) fn parse_endpoints(name: &str, value: &str) -> Result<Vec<Endpoint>, 
         let parts = address.trim().rsplit_once(':');
         let parts = parts.map(|(host, port)| (if host.is_empty() { "localhost" } else { host }, port));
         let parsed = parts.and_then(|(host, port)| Some(Endpoint { host: host.into(), port: port.parse().ok()? }));
-        parsed.ok_or_else(|| ConfigError(format!("Invalid url in {name}: {}", url.trim())))
+        parsed.ok_or_else(|| ConfigError(format!("{INVALID_PREFIX}url in {name}: {}", url.trim())))
     };
     value.split(',').filter(|url| !url.trim().is_empty()).map(endpoint).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::ConfigErrorKind;
+    use crate::client::ConsumerConfig;
+
+    #[test]
+    fn errors_have_kinds() {
+        for (name, value, kind) in [
+            ("max.poll.records", "0", ConfigErrorKind::InvalidValue),
+            ("max.poll.records", "it isn't simulated", ConfigErrorKind::InvalidValue),
+            ("bootstrap.servers", "localhost", ConfigErrorKind::InvalidValue),
+            ("client.idd", "a", ConfigErrorKind::Unknown { suggestion: Some("client.id") }),
+            ("security.protocol", "SSL", ConfigErrorKind::Unsimulated { setting: "security.protocol=SSL" }),
+            ("group.instance.id", "..", ConfigErrorKind::Other),
+        ] {
+            let error = ConsumerConfig::default().set(name, value).unwrap_err();
+            assert_eq!(ConfigErrorKind::of(&error.0), kind, "{error}");
+        }
+    }
 }

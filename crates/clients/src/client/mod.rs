@@ -23,7 +23,7 @@ pub(crate) mod storage_topics;
 
 pub use application::{ApplicationKind, ApplicationProcess, ProcessReport, TaskHealth, TaskReport};
 pub use avro::{AVRO_DESERIALIZER, AvroConfig, uses_avro};
-pub use config::{CommonClientConfigs, ConfigError};
+pub use config::{CommonClientConfigs, ConfigError, ConfigErrorKind};
 pub use consumer::{
     ApplicationConfig, Call, Commits, Consumer, ConsumerChanges, ConsumerConfig, ConsumerRecord, GroupProtocol,
     OffsetReset, OnClose, OnFailure, PlannedCrash, Reads, RebalanceStep, SeekTo, ShareConfig, TimestampType,

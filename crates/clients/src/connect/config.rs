@@ -2,7 +2,7 @@
 
 use super::settings::invalid_value_message;
 use crate::base::{Json, OrdMap, SimDuration, nearest};
-use crate::client::{ConsumerConfig, ProducerConfig};
+use crate::client::{ConfigErrorKind, ConsumerConfig, ProducerConfig};
 use serde::{Deserialize, Serialize};
 
 /// Name-value pairs in insertion order.
@@ -89,7 +89,7 @@ pub(super) fn is_client_config(client: &str, name: &str, value: &str) -> Result<
         _ => ConsumerConfig::default().set(name, value),
     };
     match result {
-        Err(error) if error.0.starts_with("Invalid") => Err(error.0),
+        Err(error) if ConfigErrorKind::of(&error.0) == ConfigErrorKind::InvalidValue => Err(error.0),
         result => Ok(result.is_ok() && !OVERRIDDEN_CLIENT_CONFIGS.contains(&name) && !name.ends_with("serializer")),
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::base::SimDuration;
 use crate::client::config::invalid;
-use crate::client::{ConfigError, ConsumerConfig, OffsetReset, ProducerConfig, compile_pattern};
+use crate::client::{ConfigError, ConfigErrorKind, ConsumerConfig, OffsetReset, ProducerConfig, compile_pattern};
 use regex_lite::Regex;
 
 #[derive(Clone, Debug)]
@@ -150,7 +150,7 @@ impl<'a> PropertyReader<'a> {
         };
         for (name, value) in self.with_prefix(&format!("{source}.consumer.")) {
             match config.consumer.set(name, value) {
-                Err(error) if error.0.starts_with("Invalid") => return Err(error),
+                Err(error) if ConfigErrorKind::of(&error.0) == ConfigErrorKind::InvalidValue => return Err(error),
                 Ok(()) if name != "group.id" => self.used.push(format!("{source}.consumer.{name}")),
                 _ => {}
             }

@@ -2,7 +2,7 @@
 
 use super::Topology;
 use crate::base::{SimDuration, nearest};
-use crate::client::{ConfigError, ConsumerConfig, GroupProtocol, OffsetReset, ProducerConfig};
+use crate::client::{ConfigError, ConfigErrorKind, ConsumerConfig, GroupProtocol, OffsetReset, ProducerConfig};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -153,7 +153,7 @@ impl StreamsConfig {
                 (Err(consumer_error), Err(producer_error)) => {
                     let client_error = [consumer_error, producer_error]
                         .into_iter()
-                        .find(|error| !error.0.starts_with("Kafka 4.1 has no config"));
+                        .find(|error| !ConfigErrorKind::of(&error.0).is_unknown());
                     Err(client_error.unwrap_or_else(|| unknown_config_error(name)))
                 }
                 _ => Ok(()),

@@ -3,11 +3,9 @@
 use super::checks::{address_suggestion, bootstrap_problem, config_number, config_value, parse_endpoints};
 use super::node::{Node, Setting, parse_settings};
 use super::{Report, comma_separated, pluralize};
-use crate::client::{ConsumerConfig, ProducerConfig, ShareConfig};
+use crate::client::{ConfigErrorKind, ConsumerConfig, ProducerConfig, ShareConfig};
 use crate::sim::{ClusterSpec, NetworkLocation, is_loopback};
-
-/// The prefix of the error that a client returns for an unknown config.
-const UNKNOWN_CONFIG_PREFIX: &str = "Kafka 4.1 has no config ";
+use std::cmp::Ordering::{Greater, Less};
 
 /// Reports the problems that a client with these properties would have with the cluster in `spec`.
 pub fn check_client(text: &str, spec: &ClusterSpec) -> Report {
@@ -26,11 +24,11 @@ fn check_configs(client: &Node, report: &mut Report) {
     for Setting { name, value, line } in &client.settings {
         let results = [producer.set(name, value), consumer.set(name, value)];
         let errors: Vec<String> = results.into_iter().filter_map(|result| Some(result.err()?.0)).collect();
-        let rejection = errors.iter().find(|error| !error.starts_with(UNKNOWN_CONFIG_PREFIX));
+        let rejection = errors.iter().find(|error| !ConfigErrorKind::of(error).is_unknown());
         let is_class_config = name.ends_with("serializer") || name.ends_with(".class") || name.contains("schema");
         match rejection {
             _ if errors.len() < 2 => {}
-            _ if is_class_config || rejection.is_some_and(|error| error.contains("isn't simulated")) => {
+            _ if is_class_config || rejection.is_some_and(|error| ConfigErrorKind::of(error).is_unsimulated()) => {
                 report.note(
                     *line,
                     format!("{name} wasn't checked."),
@@ -46,9 +44,12 @@ fn check_configs(client: &Node, report: &mut Report) {
                 report.warn(*line, format!("{name} no longer exists."), "Use bootstrap.servers instead.", Some("8.3"));
             }
             None => {
-                let suggestion = errors.iter().find_map(|error| error.split_once("; did you mean "));
-                let reason = suggestion.map_or("They ignore it.".into(), |(_, suggestion)| {
-                    format!("They ignore it. Did you mean {suggestion}")
+                let suggestion = errors.iter().find_map(|error| match ConfigErrorKind::of(error) {
+                    ConfigErrorKind::Unknown { suggestion } => suggestion,
+                    _ => None,
+                });
+                let reason = suggestion.map_or("They ignore it.".into(), |suggestion| {
+                    format!("They ignore it. Did you mean {suggestion}?")
                 });
                 report.warn(*line, format!("{name} isn't a config of Kafka's Java clients."), &reason, None);
             }
@@ -64,7 +65,7 @@ fn check_configs(client: &Node, report: &mut Report) {
     {
         let line =
             client.settings.iter().find(|setting| error.0.contains(&setting.name)).map_or(1, |setting| setting.line);
-        if !error.0.contains("isn't simulated") {
+        if !ConfigErrorKind::of(&error.0).is_unsimulated() {
             report.warn(line, "These configs conflict.".into(), &error.0, None);
         }
     }
@@ -128,32 +129,33 @@ fn check_broker_limits(client: &Node, spec: &ClusterSpec, report: &mut Report) {
     let bounds = [
         (
             "session.timeout.ms",
-            "below",
+            Less,
             "group.min.session.timeout.ms",
             "The consumer won't be able to join its group.",
             "3.3",
         ),
         (
             "session.timeout.ms",
-            "above",
+            Greater,
             "group.max.session.timeout.ms",
             "The consumer won't be able to join its group.",
             "3.3",
         ),
-        ("transaction.timeout.ms", "above", "transaction.max.timeout.ms", "Transactions won't work.", "10.1"),
+        ("transaction.timeout.ms", Greater, "transaction.max.timeout.ms", "Transactions won't work.", "10.1"),
         (
             "max.request.size",
-            "above",
+            Greater,
             "message.max.bytes",
             "Brokers reject larger batches unless the topic has a higher limit.",
             "5.1",
         ),
     ];
-    for (name, side, bound_name, reason, lesson) in bounds {
+    for (name, forbidden, bound_name, reason, lesson) in bounds {
         let (Ok(configured), bound) = (client.value(name).parse::<i64>(), config_number(spec, bound_name)) else {
             continue;
         };
-        if (side == "below" && configured < bound) || (side == "above" && configured > bound) {
+        if configured.cmp(&bound) == forbidden {
+            let side = if configured < bound { "below" } else { "above" };
             let message = format!("{name} is {configured}, {side} the brokers' {bound_name} of {bound}.");
             report.warn(client.line_of(name), message, reason, Some(lesson));
         }

@@ -4,7 +4,7 @@ use super::UnsimulatedFeature;
 use super::java::split;
 use crate::base::Endpoint;
 use crate::client::admin::Throwable;
-use crate::client::{CommonClientConfigs, ConfigError, ConsumerConfig, ProducerConfig, ShareConfig};
+use crate::client::{CommonClientConfigs, ConfigError, ConfigErrorKind, ConsumerConfig, ProducerConfig, ShareConfig};
 
 const LOOPBACK_HOSTS: [&str; 4] = ["localhost", "127.0.0.1", "[::1]", "0.0.0.0"];
 
@@ -72,9 +72,9 @@ pub(super) fn resolve_for_admin(servers: &str, brokers: &[Endpoint]) -> Result<V
 
 /// Returns the unsupported config, if that's why a client couldn't be created.
 pub(super) fn unsimulated_config(thrown: &Throwable, args: &[String]) -> Option<UnsimulatedFeature> {
-    let (config, _) = thrown.message().split_once(" isn't simulated")?;
-    let name = config.split('=').next().unwrap_or(config);
-    Some(UnsimulatedFeature { argument: args.iter().position(|arg| arg.contains(name)), what: format!("`{config}`") })
+    let ConfigErrorKind::Unsimulated { setting } = ConfigErrorKind::of(thrown.message()) else { return None };
+    let name = setting.split('=').next().unwrap_or(setting);
+    Some(UnsimulatedFeature { argument: args.iter().position(|arg| arg.contains(name)), what: format!("`{setting}`") })
 }
 
 fn config_exception(error: ConfigError) -> Throwable {
@@ -99,7 +99,7 @@ fn apply_properties<T>(
     for (name, value) in others {
         match set(&mut config, name, value) {
             // Kafka's clients just log an unknown config.
-            Err(error) if error.0.starts_with("Kafka 4.1 has no config ") => {}
+            Err(error) if ConfigErrorKind::of(&error.0).is_unknown() => {}
             result => result.map_err(config_exception)?,
         }
     }
