@@ -13,6 +13,8 @@ pub(super) struct Argument {
     pub(super) is_required: bool,
     /// Whether the simulator supports this argument.
     pub(super) is_simulated: bool,
+    /// Whether it was added after Kafka 4.1. It then can't make an older argument's abbreviation ambiguous.
+    is_after_4_1: bool,
     /// The allowed values. If empty, any value is allowed.
     pub(super) choices: &'static [&'static str],
     pub(super) help: &'static str,
@@ -31,7 +33,7 @@ pub(super) enum ArgumentKind {
 }
 
 const fn argument(names: &'static [&'static str], kind: ArgumentKind, help: &'static str) -> Argument {
-    Argument { names, kind, is_required: false, is_simulated: true, choices: &[], help }
+    Argument { names, kind, is_required: false, is_simulated: true, is_after_4_1: false, choices: &[], help }
 }
 
 pub(super) const fn flag(names: &'static [&'static str], help: &'static str) -> Argument {
@@ -66,6 +68,11 @@ impl Argument {
     /// Marks an argument that Kafka has but the simulator doesn't support.
     pub(super) const fn unsimulated(self) -> Self {
         Self { is_simulated: false, ..self }
+    }
+
+    /// Marks an argument that Kafka 4.1's tool doesn't have.
+    pub(super) const fn added_after_4_1(self) -> Self {
+        Self { is_after_4_1: true, ..self }
     }
 
     pub(super) const fn with_choices(self, choices: &'static [&'static str]) -> Self {
@@ -208,9 +215,10 @@ impl Grammar {
     ) -> Result<Option<&'static str>, Rejection> {
         names.retain(|name| name.starts_with(word));
         names.order();
-        // An abbreviation that was unique in Kafka 4.1 keeps its meaning, although later releases added these flags.
-        let newer = ["--command-", "--random-seed", "--record-key-range", "--reporting-interval"];
-        let is_older = |name: &&str| !newer.iter().any(|start| name.starts_with(start));
+        // An abbreviation that was unique in Kafka 4.1 keeps its meaning.
+        let is_older = |name: &&str| {
+            !parser.arguments.iter().any(|argument| argument.is_after_4_1 && argument.names.contains(name))
+        };
         if names.iter().copied().filter(is_older).count() == 1 {
             names.retain(is_older);
         }

@@ -13,7 +13,8 @@ use std::sync::Arc;
 const SERVER: Argument = text(&["--bootstrap-server", "-b"], "Brokers to connect to. Optional in the simulator.");
 const CONTROLLER: Argument = text(&["--bootstrap-controller", "-C"], "Controllers to connect to.").unsimulated();
 const CONFIG: Argument =
-    text(&["--command-config", "-c"], "File of admin client configs. Use /dev/stdin with `<<END` for inline text.");
+    text(&["--command-config", "-c"], "File of admin client configs. Use /dev/stdin with `<<END` for inline text.")
+        .added_after_4_1();
 const OLD_CONFIG: Argument = text(&["--config"], "Old name of --command-config.");
 
 const GRAMMAR: Grammar = Grammar {

@@ -1,9 +1,9 @@
 //! Implements `kafka-topics.sh --create` and `--alter`.
 
-use super::super::COMMAND_FAILED_EXCEPTION;
 use super::super::java::{hash_order, hash_set_order, parse_int, split};
 use super::super::options::Options;
 use super::super::out::Out;
+use super::super::{COMMAND_FAILED_EXCEPTION, OPERATION_EXCEPTION};
 use super::{PARTITION_LIMIT, ensure_exists, matching_topics};
 use crate::base::Sort;
 use crate::client::admin::{Admin, NewTopic, Step, Throwable, caught};
@@ -106,7 +106,7 @@ fn parse_replica_assignment(text: &str) -> Result<Vec<Vec<i32>>, Throwable> {
         }
         if partitions.first().is_some_and(|first| first.len() != brokers.len()) {
             let message = format!("Partition {index} has different replication factor: {brokers:?}");
-            return Err(Throwable::new("org.apache.kafka.tools.AdminOperationException", message));
+            return Err(Throwable::new(OPERATION_EXCEPTION, message));
         }
         partitions.push(brokers);
     }

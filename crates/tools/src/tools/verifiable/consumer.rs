@@ -45,7 +45,7 @@ const GRAMMAR: Grammar = Grammar {
                 "Where to start without a committed offset (auto.offset.reset, default: earliest).",
             ),
             text(&["--assignment-strategy"], "Assignor class (default: the range assignor)."),
-            text(&["--command-config"], "File of consumer configs."),
+            text(&["--command-config"], "File of consumer configs.").added_after_4_1(),
             text(&["--consumer.config"], "Old name of --command-config."),
             text(&["--bootstrap-server"], "Brokers to connect to. Optional in the simulator."),
         ],

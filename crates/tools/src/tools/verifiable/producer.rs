@@ -32,7 +32,7 @@ const GRAMMAR: Grammar = Grammar {
             int(&["--max-messages"], "Number of records to send, or -1 for no limit (the default)."),
             int(&["--throughput"], "Maximum records per second, or -1 for no limit (the default)."),
             int(&["--acks"], "Acknowledgments to wait for: 0, 1, or -1 for all.").with_choices(&["0", "1", "-1"]),
-            text(&["--command-config"], "File of producer configs."),
+            text(&["--command-config"], "File of producer configs.").added_after_4_1(),
             text(&["--producer.config"], "Old name of --command-config."),
             long(&["--message-create-time"], "Timestamp of the first record, in milliseconds since the Unix epoch."),
             int(&["--value-prefix"], "Number to put in front of each value."),
