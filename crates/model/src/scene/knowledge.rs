@@ -106,6 +106,8 @@ pub struct ReplicaKnowledge {
     pub watermark: Option<Change>,
     /// The base offsets of the last eight segments, and when retention will delete each one. Only leaders have these.
     pub segments: Vec<(i64, Option<SimTime>)>,
+    /// On a leader, whether its log's effective `cleanup.policy` includes `compact`.
+    pub is_compacted: bool,
     /// Whether it won't fetch until the user heals it. `false` while its broker is down.
     pub is_stalled: bool,
     /// Whether its broker is down because the power failed.

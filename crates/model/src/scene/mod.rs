@@ -234,10 +234,15 @@ impl Scene {
         }
     }
 
-    /// Returns whether a partition's topic sets `cleanup.policy` to a value that includes `compact`.
+    /// Returns whether a partition's `cleanup.policy` includes `compact`. If its topic doesn't set one, the leader's
+    /// `log.cleanup.policy` applies.
     pub(crate) fn is_compacted(&self, tp: &TopicPartition) -> bool {
         let policy = self.topics.get(&tp.topic).and_then(|topic| topic.configs.get("cleanup.policy"));
-        policy.is_some_and(|policy| policy.value.contains("compact"))
+        if let Some(policy) = policy {
+            return policy.value.contains("compact");
+        }
+        let leader = self.partitions.get(tp).and_then(|partition| self.beliefs.get(&(tp.clone(), partition.leader?)));
+        leader.is_some_and(|leader| leader.is_compacted)
     }
 
     /// Returns the smallest ISR with which a partition accepts `acks=all` writes.

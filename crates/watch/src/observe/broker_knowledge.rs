@@ -47,6 +47,7 @@ impl Observer {
                     let in_sync = leader.followers.iter().filter(|(id, _)| metadata.isr.contains(id));
                     knowledge.followers = in_sync.map(|(id, it)| (*id, it.log_end_offset)).collect();
                     knowledge.segments = segment_deletion_times(world, broker, log);
+                    knowledge.is_compacted = log.config().compaction.is_some();
                     let is_current =
                         |(id, end): &(i32, i64)| world.replica(*id, tp).is_some_and(|it| it.log_end_offset() == *end);
                     is_settled &= knowledge.followers.iter().all(is_current)

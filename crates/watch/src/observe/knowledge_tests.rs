@@ -5,7 +5,9 @@ use crate::base::{SimDuration, SimTime, TopicPartition};
 use crate::session::Session;
 use crate::sim::TraceKind;
 use std::sync::Arc;
+use terrarium_model::inspector::sheet;
 use terrarium_model::scene::{Channel, ClientKnowledge, HeldRequestKind, PacketView, Scene, Signal};
+use terrarium_model::stage::Selection;
 
 /// A session that is played turn by turn, with every message that was sent after its script.
 struct Run {
@@ -343,4 +345,19 @@ run 2s
     run.command("send shop value=jam");
     run.until_sent(Channel::Data, Signal::Ack);
     assert_eq!(run.client("shop").unreachable, None);
+}
+
+#[test]
+fn the_inspector_does_not_count_records_if_the_brokers_enable_compaction() {
+    let run = Run::new(
+        "cluster --brokers 1 --controllers 1 --set log.cleanup.policy=compact
+kafka-topics.sh --create --topic orders
+producer shop --topic orders
+send shop key=alice value=tea
+send shop key=alice value=jam
+run 2s
+",
+    );
+    let summary = sheet(&Selection::Partition(orders(0)), run.scene(), run.now().0 as f64, &run.sent).lead;
+    assert_eq!(summary, "Broker 1 is the leader. All of its records are committed.");
 }
