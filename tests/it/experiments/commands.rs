@@ -35,6 +35,15 @@ fn a_count_starts_numbered_consumers_and_restart_group_changes_them_all() {
 }
 
 #[test]
+fn a_count_starts_no_consumers_if_a_later_name_is_taken() {
+    let mut session = Session::start(&format!("{ORDERS}consumer c-2 --topic orders"), 1).unwrap();
+    session.run_lines(u64::MAX);
+    let error = session.command("consumer c --count 3 --topic orders").unwrap_err();
+    assert_eq!(error.message, "client c-2 already exists");
+    assert!(session.world().consumer("c-1").is_none());
+}
+
+#[test]
 fn a_script_without_parameters_leaves_dollar_signs_alone() {
     let script = Script::parse("param a 1\nproducer p --topic t\nsend p value=${a}-${b}").unwrap();
     assert_eq!(&*script.lines[1].text, "send p value=1-${b}");

@@ -10,7 +10,7 @@ use crate::base::{Endpoint, EventId, HostId, TopicPartition};
 use crate::client::{
     Call, ConfigError, Consumer, Copier, GroupMetadata, Producer, ProducerRecord, SendError, TransactionOffset,
 };
-use crate::machine::Ctx;
+use crate::machine::{Ctx, Input, qualified};
 use crate::storage::{AbortedTransaction, Entry};
 use crate::tools::{Invocation, Tool, ToolInput};
 use crate::wire::records::Record;
@@ -105,6 +105,20 @@ impl World {
         let host = self.add_host_with_cause(Host::new(name, node, self.seed(), self.now()), Some(cause));
         self.run_process(host, cause);
         Applied::Done
+    }
+
+    /// Starts a host's process. If it's a consumer in a group, that group's revocations are counted from now on.
+    pub(super) fn run_process(&mut self, host: HostId, cause: EventId) {
+        self.host_mut(host).deploys.started_at = self.now();
+        if let (scale @ 2.., Node::Producer(producer)) = (self.traffic_scale(), &mut self.host_mut(host).node) {
+            crate::client::sample_workload(producer, scale as u32);
+        }
+        self.with_host(host, Some(cause), |host, ctx| host.handle(Input::Started, ctx));
+        self.meter_start(host);
+        if let Some(group) = self.consumer_on(host).and_then(Consumer::group) {
+            let group = qualified(self.prefix(self.cluster_of(host)), group);
+            self.guarantee_state_mut().consumer_started(&group);
+        }
     }
 
     fn start_tool(&mut self, line: &str, invocation: &Invocation) -> Applied {
@@ -346,7 +360,7 @@ impl World {
         }
     }
 
-    pub(super) fn check_new_client(&self, name: &str) -> Result<(), CommandError> {
+    pub(crate) fn check_new_client(&self, name: &str) -> Result<(), CommandError> {
         let is_program = self.programs().any(|(_, program)| program.name() == name);
         if is_program || self.producer(name).is_some() || self.consumer(name).is_some() {
             return Err(CommandError(format!("client {name} already exists")));

@@ -4,12 +4,12 @@ use super::clusters::Cluster;
 use super::host::Node;
 use super::world::World;
 pub use crate::base::reports::MemberInfo;
-use crate::base::{Countdown, EventId, HostId, SortedSet, TopicPartition};
+use crate::base::{Countdown, HostId, SortedSet, TopicPartition};
 use crate::broker::Broker;
 use crate::broker::group::consumer::{ConsumerGroup, ConsumerMember, Partitions};
 use crate::broker::group::{ClassicGroup, ClassicMember, GroupShard};
 use crate::client::Consumer;
-use crate::machine::{Input, qualified};
+use crate::machine::qualified;
 use crate::wire::StrBytes;
 use crate::wire::consumer_protocol::Assignment;
 use std::sync::Arc;
@@ -68,9 +68,7 @@ impl World {
     /// Returns a group's running consumers, in the order they were first started. Tools and copiers aren't included.
     pub fn group_consumers<'a>(&'a self, group: &'a str) -> impl Iterator<Item = (HostId, &'a Consumer)> {
         self.hosts().filter_map(move |(id, host)| match &host.node {
-            super::host::Node::Consumer(consumer) if host.is_running && consumer.group() == Some(group) => {
-                Some((id, consumer))
-            }
+            Node::Consumer(consumer) if host.is_running && consumer.group() == Some(group) => Some((id, consumer)),
             _ => None,
         })
     }
@@ -78,20 +76,6 @@ impl World {
     /// Returns how many partitions a group's members have revoked since its newest consumer started.
     pub fn revoked(&self, group: &str) -> u64 {
         self.guarantee_state().revoked(&self.trace_name(group))
-    }
-
-    /// Starts a host's process. If it's a consumer in a group, that group's revocations are counted from now on.
-    pub(super) fn run_process(&mut self, host: HostId, cause: EventId) {
-        self.host_mut(host).deploys.started_at = self.now();
-        if let (scale @ 2.., Node::Producer(producer)) = (self.traffic_scale(), &mut self.host_mut(host).node) {
-            crate::client::sample_workload(producer, scale as u32);
-        }
-        self.with_host(host, Some(cause), |host, ctx| host.handle(Input::Started, ctx));
-        self.meter_start(host);
-        if let Some(group) = self.consumer_on(host).and_then(Consumer::group) {
-            let group = qualified(self.prefix(self.cluster_of(host)), group);
-            self.guarantee_state_mut().consumer_started(&group);
-        }
     }
 
     /// Returns whether a coordinator has the group, or a consumer is configured to join it.

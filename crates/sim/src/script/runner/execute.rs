@@ -99,10 +99,9 @@ impl Runner {
                 }
             }
             Statement::Change(command @ (Command::Producer { .. } | Command::Consumer { .. })) => {
-                let mut command = command.clone();
-                return match self.overrides.iter().try_for_each(|change| change.apply(&mut command)) {
-                    Ok(()) => self.apply_command(&command, source).map(drop),
-                    Err(error) => self.reject(error.to_string(), &source),
+                return match self.with_overrides(command) {
+                    Ok(command) => self.apply_command(&command, source).map(drop),
+                    Err(message) => self.reject(message, &source),
                 };
             }
             Statement::Change(command) => {
@@ -168,15 +167,12 @@ impl Runner {
             Statement::Break(command) => return self.change_breakpoints(command, &source),
             Statement::Several(lines) => {
                 // Start all of the consumers or none of them.
-                let mut trial = self.clone();
-                for line in lines {
-                    if let Err(error) =
-                        trial.execute(&line.kind, CommandSource { text: line.text.clone(), ..source.clone() })
-                    {
-                        return self.reject(error.message, &source);
-                    }
+                if let Err(message) = lines.iter().try_for_each(|line| self.check_new_consumer(&line.kind)) {
+                    return self.reject(message, &source);
                 }
-                *self = trial;
+                for line in lines {
+                    self.execute(&line.kind, CommandSource { text: line.text.clone(), ..source.clone() })?;
+                }
             }
             Statement::RestartGroup { group, flags } => return self.restart_group(group, flags, &source),
             Statement::Roll(roll) => return self.start_roll(roll, source),
@@ -202,6 +198,22 @@ impl Runner {
             }
         }
         Ok(())
+    }
+
+    /// Returns a command that starts a client, with any `override` for that client applied.
+    fn with_overrides(&self, command: &Command) -> Result<Command, String> {
+        let mut command = command.clone();
+        for change in self.overrides.iter() {
+            change.apply(&mut command).map_err(|error| error.to_string())?;
+        }
+        Ok(command)
+    }
+
+    /// Checks whether a `consumer` command would succeed.
+    fn check_new_consumer(&self, statement: &Statement) -> Result<(), String> {
+        let Statement::Change(command @ Command::Consumer { name, .. }) = statement else { return Ok(()) };
+        let command = self.with_overrides(command)?;
+        self.world.addressed(&command).and_then(|_| self.world.check_new_client(name)).map_err(|error| error.0)
     }
 
     pub(super) fn run_script_command(&mut self, command: &ScriptCommand, source: CommandSource) -> Result<(), Error> {

@@ -116,7 +116,7 @@ struct CommandSource {
 }
 
 /// An independent sequence of commands. `expect output` and `expect error` refer to the previous command in the same
-/// strand.
+/// sequence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum CommandSequence {
     Script,
@@ -124,7 +124,7 @@ enum CommandSequence {
     Typed,
 }
 
-/// The results of a strand's previous commands.
+/// The results of a sequence's previous commands.
 #[derive(Clone, Debug, Default)]
 struct PreviousResults {
     /// The last tool's output.
