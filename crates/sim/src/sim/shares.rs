@@ -202,9 +202,14 @@ impl World {
 
     /// Returns a share group's state in a partition, if the leader has loaded it.
     pub fn share_partition(&self, group: &str, tp: &TopicPartition) -> Option<SharePartitionInfo> {
-        let (group, topic) = (self.trace_name(group), self.trace_name(&tp.topic));
-        let tp = TopicPartition::new(topic, tp.partition);
-        self.share_partitions().into_iter().find(|it| it.group == group && it.partition == tp)
+        let (cluster, local_group) = self.split_name(group);
+        let leader = self.host_of_node(self.partition(tp)?.leader?)?;
+        if !self.is_running(leader) || self.cluster_of(leader) != cluster {
+            return None;
+        }
+        let info = self.broker_on(leader)?.share_partition(local_group, &self.split_partition(tp).1)?;
+        let partition = TopicPartition::new(self.trace_name(&tp.topic), tp.partition);
+        Some(SharePartitionInfo { group: self.trace_name(group), partition, ..info })
     }
 
     /// Returns whether a group is a share group.

@@ -289,4 +289,11 @@ impl Broker {
         let loaded = self.shares.partitions.iter().filter(|partition| partition.state_epoch.is_some());
         loaded.map(|it| it.info(self.share_delivery_limit(&it.key.group_id))).collect()
     }
+
+    /// Like [`Broker::share_partitions`], but for one group and partition.
+    pub fn share_partition(&self, group: &str, tp: &TopicPartition) -> Option<SharePartitionInfo> {
+        let mut loaded = self.shares.partitions.iter().filter(|partition| partition.state_epoch.is_some());
+        let partition = loaded.find(|partition| partition.tp == *tp && partition.key.group_id.as_str() == group)?;
+        Some(partition.info(self.share_delivery_limit(group)))
+    }
 }
