@@ -53,11 +53,14 @@ fn worker(site: &Site, version: &str) -> String {
     WORKER.replacen("const VERSION = \"\";", &version, 1).replacen("const FILES = [];", &files, 1)
 }
 
-/// Hashes all the files, plus the scripts that this module adds (FNV-1a).
+/// Hashes all the files, plus the scripts that this module adds.
 fn version(site: &Site) -> u64 {
-    let added = [WORKER, REGISTER].into_iter().flat_map(str::bytes);
-    let bytes = site.iter().flat_map(|(name, content)| name.bytes().chain(content.iter().copied())).chain(added);
-    bytes.fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01b3))
+    let mut hasher = Sha256::new().chain_update(WORKER).chain_update(REGISTER);
+    for (name, content) in site {
+        hasher.update(name);
+        hasher.update(content);
+    }
+    u64::from_be_bytes(hasher.finalize()[..8].try_into().expect("the slice has 8 bytes"))
 }
 
 #[cfg(test)]
