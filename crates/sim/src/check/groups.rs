@@ -24,6 +24,9 @@ const MAX_CAUSES: usize = 20;
 /// processed offsets into one span per record.
 const SHARE_MEMBER: &str = "a share consumer";
 
+/// The reason for a skip that the consumer's reset policy chose, although the records were still there.
+const RESET_POLICY: &str = "auto.offset.reset";
+
 /// The state of all groups and their consumers.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Groups {
@@ -207,9 +210,9 @@ impl PartitionProgress {
                 return;
             }
             // If the position was deleted, no consumer could have read the skipped records.
-            PositionFrom::Policy => deleted
-                .filter(|(deleted_to, _)| *deleted_to > reached)
-                .map_or("auto.offset.reset", |(_, reason)| reason),
+            PositionFrom::Policy => {
+                deleted.filter(|(deleted_to, _)| *deleted_to > reached).map_or(RESET_POLICY, |(_, reason)| reason)
+            }
             PositionFrom::Seek => "seek",
             PositionFrom::Truncation => "truncation",
         };
@@ -486,10 +489,8 @@ impl Groups {
     /// Returns how many records a group skipped when it first started, because of `auto.offset.reset`.
     pub(super) fn skipped_at_start(&self, group: &str) -> u64 {
         let count = |progress: &PartitionProgress| {
-            let first = progress
-                .skipped
-                .front()
-                .filter(|it| it.reason == "auto.offset.reset" && Some(it.span.0) == progress.start);
+            let first =
+                progress.skipped.front().filter(|it| it.reason == RESET_POLICY && Some(it.span.0) == progress.start);
             first.map_or(0, |skipped| progress.count_unprocessed(skipped.span))
         };
         self.groups.get(group).map_or(0, |group| group.partitions.values().map(count).sum())

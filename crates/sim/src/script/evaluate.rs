@@ -246,9 +246,7 @@ impl<'a> Evaluator<'a> {
             return self.report_unknown(call.at, &call.text, &reason);
         }
         match (value, self.world.traffic_scale()) {
-            (Value::Number(records), scale @ 2..) if counts_records(&call.text) => {
-                Value::Number(records * scale as i64)
-            }
+            (Value::Number(records), scale @ 2..) if counts_records(query) => Value::Number(records * scale as i64),
             (value, _) => value,
         }
     }
@@ -670,10 +668,23 @@ fn number(n: i32) -> Value {
 }
 
 /// Returns whether a call's result is a number of records, which `scale traffic` scales back up. Offsets aren't.
-fn counts_records(call: &str) -> bool {
-    let functions = "lag acked failed lost duplicate-writes delivered worked duplicates unprocessed skipped acquired accepted archived redelivered";
-    let name = call.trim_start_matches(['(', ' ']).split_once('(');
-    name.is_some_and(|(name, _)| functions.split(' ').any(|known| known == name.trim()))
+fn counts_records(query: &Query) -> bool {
+    use ShareQuery::{Accepted, Acquired, Archived, Redelivered};
+    matches!(
+        query,
+        Query::Lag(..)
+            | Query::Acked(_)
+            | Query::Failed(_)
+            | Query::Lost(_)
+            | Query::LostIn(_)
+            | Query::Delivered(_)
+            | Query::Worked(_)
+            | Query::Duplicates(_)
+            | Query::Unprocessed(_)
+            | Query::Skipped(_)
+            | Query::Streams(ExtendedQuery::DuplicateWrites(_))
+            | Query::Share(Acquired | Accepted | Archived | Redelivered, ..)
+    )
 }
 
 fn count(n: u64) -> Value {

@@ -9,7 +9,7 @@ use super::run_input::{RunInput, merge_inputs};
 use super::save::{FORMAT_VERSION, ReplayInfo, Save};
 use super::{Difference, External, Session};
 use crate::base::{ConnId, SimDuration, SimTime, SortedMap};
-use crate::script::{self, Continuation, Turn};
+use crate::script::{self, Continuation, Line, Statement, Turn};
 use crate::sim::TraceEvent;
 use std::fmt;
 use std::sync::Arc;
@@ -348,10 +348,12 @@ impl SessionLoader {
         let (input, saved_conn) = match input {
             RunInput::Typed(typed) => {
                 let line = typed.line.clone();
-                let is_show = line.trim_start().starts_with("show ");
-                let had_succeeded = self.replay_info.is_some() && typed.refused.is_none() && !is_show;
+                let had_succeeded = self.replay_info.is_some() && typed.refused.is_none();
                 RunInput::Typed(typed).apply(session).expect("a rejected command is logged, not returned as an error");
-                if had_succeeded && session.log().last().is_some_and(|typed| typed.refused.is_some()) {
+                if had_succeeded
+                    && session.log().last().is_some_and(|typed| typed.refused.is_some())
+                    && !Line::parse(&line).is_ok_and(|line| matches!(line.kind, Statement::Show(_)))
+                {
                     self.difference.refused.push(line);
                 }
                 return;

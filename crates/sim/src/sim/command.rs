@@ -128,6 +128,11 @@ impl Restart {
         }
     }
 
+    /// Returns whether the client restarts with any new settings.
+    pub(crate) fn has_changes(&self) -> bool {
+        self.of_copier() != CopierChanges::default()
+    }
+
     /// Returns the script word for this kind of client.
     pub fn kind(&self) -> &'static str {
         match self {

@@ -153,16 +153,18 @@ pub fn run_while(
         return Err(error.clone());
     }
     let mut failures = Vec::new();
+    let mut previous: Option<(Position, &CommandResult)> = None;
     for output in runner.outputs().iter() {
-        match &output.said {
-            // Without its topic, for example, a run's numbers would mean nothing.
-            CommandResult::Failed(message) if message.starts_with("the tool failed") => {
-                let reason = message.split_once("): ").map_or(&**message, |(_, reason)| reason);
-                return Err(Error::new(output.at, reason));
+        match (&output.said, previous) {
+            // A tool's failure directly follows its output. Without its topic, for example, a run's numbers would mean
+            // nothing.
+            (CommandResult::Failed(_), Some((at, CommandResult::Tool(tool)))) if at == output.at => {
+                return Err(Error::new(at, tool.reason()));
             }
-            CommandResult::Failed(message) => failures.push(format!("line {}: {message}", output.at.line)),
+            (CommandResult::Failed(message), _) => failures.push(format!("line {}: {message}", output.at.line)),
             _ => {}
         }
+        previous = Some((output.at, &output.said));
     }
     Ok((RunResult { metrics: runner.world().metrics(), failures }, observer.finish(runner.world())))
 }

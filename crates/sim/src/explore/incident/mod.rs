@@ -10,8 +10,7 @@ mod shop;
 
 pub use causes::IncidentCause;
 
-use super::format_count;
-use crate::base::{Rng, SimDuration, Sort, TopicPartition};
+use crate::base::{Rng, SimDuration, Sort, TopicPartition, format};
 use crate::script::{Expression, Line, Statement};
 use crate::sim::World;
 use causes::Complaint;
@@ -123,7 +122,7 @@ impl IncidentCase {
     /// Grades a diagnosis. `choice` is an index into `causes`, and `commands` is the number of commands used.
     pub fn verdict(&self, choice: usize, commands: u32) -> Verdict {
         let is_right = choice == self.cause;
-        let used = format_count(commands as usize, "command", "commands");
+        let used = format::count(commands.into(), "command");
         let sentence = match (is_right, self.cause_of_option(choice)) {
             (true, _) => format!("Correct! You used {used}, and par is {}.", self.par.len()),
             (false, Some(other)) => format!("Not quite. {}", other.option_and_evidence().1),
@@ -206,7 +205,7 @@ impl IncidentCase {
             _ => format!("partition:{topic}-0"),
         };
         let (cause, repair) = (&self.causes[self.cause], self.repair.join("\n"));
-        let command_count = format_count(self.par.len(), "command", "commands");
+        let command_count = format::count(self.par.len() as i64, "command");
         format!(
             "lesson sick-{seed} \"Incident {seed}\" --minutes 5 --terms topic,broker --stage topic:{topic}\n\
              > A customer calls: “{complaint}”\n> {setting} The stage shows only partition 0.\n\

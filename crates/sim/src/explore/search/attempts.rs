@@ -3,10 +3,11 @@
 use super::faults::{self, Fault, FaultKind, MAX_TARGETS};
 use super::first_run::is_configuration;
 use super::plan::{Plan, SECOND, TimedCommand, run_until_failure, skip_to};
-use super::{Options, format_count, goal};
-use crate::base::{Rng, SimDuration, SimTime, SortedSet};
+use super::{Options, goal};
+use crate::base::{Rng, SimDuration, SimTime, SortedSet, format};
 use crate::explore::chance;
-use crate::script::{Expression, Line, Runner};
+use crate::script::{Expression, Line, Runner, Statement};
+use crate::sim::Command;
 
 /// The number of seeds to try. The seed determines replica placement, leadership, and message latency.
 const SEEDS: usize = 4;
@@ -48,21 +49,18 @@ pub(super) struct Attempts {
 
 impl Attempts {
     pub(super) fn new(plan: Plan, end: SimTime, options: Options) -> Self {
-        let (rng, attempts_by_fault_count) =
-            (Rng::stream(plan.seed, "search"), vec![0; options.max_faults as usize + 1]);
-        let (baselines, caveats, simulated_time) = (Vec::new(), Vec::new(), SimDuration::ZERO);
         Self {
+            rng: Rng::stream(plan.seed, "search"),
+            attempts_by_fault_count: vec![0; options.max_faults as usize + 1],
             plan,
             end,
             options,
-            rng,
-            baselines,
+            baselines: Vec::new(),
             seeds_tried: 0,
-            attempts_by_fault_count,
             aborted: 0,
-            caveats,
+            caveats: Vec::new(),
             kinds_tried: SortedSet::new(),
-            simulated_time,
+            simulated_time: SimDuration::ZERO,
         }
     }
 
@@ -199,7 +197,7 @@ impl Attempts {
     pub(super) fn report(&self, never: &Expression) -> String {
         let describe_level = |(faults, attempts): (usize, &u32)| match faults {
             0 => format!("{attempts} with no added faults"),
-            _ => format!("{attempts} with {}", format_count(faults, "fault", "faults")),
+            _ => format!("{attempts} with {}", format::count(faults as i64, "fault")),
         };
         let levels: Vec<String> = self
             .attempts_by_fault_count
@@ -208,8 +206,8 @@ impl Attempts {
             .filter(|(_, attempts)| **attempts > 0)
             .map(describe_level)
             .collect();
-        let (tries, seeds) =
-            (format_count(self.count() as usize, "try", "tries"), format_count(self.baselines.len(), "seed", "seeds"));
+        let tries = format::count_irregular(self.count().into(), "try", "tries");
+        let seeds = format::count(self.baselines.len() as i64, "seed");
         let mut sentences =
             vec![format!("Nothing made {} true in {tries} on {seeds}: {}.", never.text, levels.join(", "))];
         if self.current_fault_count() > 0 {
@@ -251,7 +249,8 @@ fn fault_start_times(plan: &Plan, runner: &Runner, end: SimTime) -> Vec<SimTime>
         plan.timed.iter().rfind(|command| is_configuration(&command.line)).map(|command| command.at.0 + SECOND);
     let from = runner.world().now().0.max(configured.unwrap_or(0));
     let mut command_times: Vec<u64> = plan.timed.iter().map(|command| command.at.0).filter(|at| *at >= from).collect();
-    if plan.setup.iter().any(|line| line.starts_with("send ")) {
+    let is_send = |line: Line| matches!(line.kind, Statement::Change(Command::Send { .. }));
+    if plan.setup.iter().any(|line| Line::parse(line).is_ok_and(is_send)) {
         command_times.push(from);
     }
     // Once the clients have settled, a steady load looks the same at any time.

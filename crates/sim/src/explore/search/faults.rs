@@ -5,7 +5,7 @@ pub use crate::base::reports::FaultKind;
 use crate::base::{Rng, SimDuration, SimTime, Sort};
 use crate::explore::{chance, client_hosts};
 use crate::script::{Expression, Query};
-use crate::sim::World;
+use crate::sim::{World, client_of};
 
 /// A fault, with the script lines that start and end it.
 #[derive(Clone, Debug)]
@@ -38,31 +38,31 @@ pub(super) fn possible_faults(world: &World, kinds: &[FaultKind], wanted: &str) 
     let mut nodes = brokers.clone();
     nodes.extend(controllers.iter().filter(|controller| !brokers.contains(controller)).cloned());
     let mut clients: Vec<String> = client_hosts(world).iter().map(|host| name(*host)).collect();
-    clients.retain(|client| ["producer ", "consumer ", "copier "].iter().any(|kind| client.starts_with(kind)));
+    clients.retain(|client| client_of(client).is_some());
     clients.truncate(MAX_TARGETS);
 
     let mut faults = Vec::new();
     for node in &nodes {
-        faults.extend(
-            [FaultKind::Stop, FaultKind::Crash, FaultKind::PowerLoss].map(|k| host_fault(k, k.name(), "start", node)),
-        );
-        faults.push(host_fault(FaultKind::Pause, "pause", "resume", node));
+        for kind in [FaultKind::Stop, FaultKind::Crash, FaultKind::PowerLoss] {
+            faults.push(host_fault(world, kind, kind.name(), "start", node));
+        }
+        faults.push(host_fault(world, FaultKind::Pause, "pause", "resume", node));
     }
     for client in &clients {
-        faults.push(host_fault(FaultKind::Client, "crash", "restart", client));
-        faults.push(host_fault(FaultKind::Client, "pause", "resume", client));
+        faults.push(host_fault(world, FaultKind::Client, "crash", "restart", client));
+        faults.push(host_fault(world, FaultKind::Client, "pause", "resume", client));
     }
     for (index, broker) in brokers.iter().enumerate() {
         for other in brokers[index + 1..].chunks(1).chain(clients.chunks(1)) {
-            faults.extend([FaultKind::Slow, FaultKind::Cut].map(|kind| link_fault(kind, broker, other)));
+            faults.extend([FaultKind::Slow, FaultKind::Cut].map(|kind| link_fault(world, kind, broker, other)));
         }
         // A controller's disk can't be replaced.
         let repair_verb = if controllers.contains(broker) { "repair disk" } else { "replace disk" };
-        let mut disk = host_fault(FaultKind::Disk, "fail disk", repair_verb, broker);
+        let mut disk = host_fault(world, FaultKind::Disk, "fail disk", repair_verb, broker);
         disk.end_lines.push(format!("start {broker}"));
         faults.push(disk);
         for others in [&brokers, &controllers, &nodes] {
-            let fault = link_fault(FaultKind::Cut, broker, others);
+            let fault = link_fault(world, FaultKind::Cut, broker, others);
             if !fault.start_lines.is_empty() && faults.iter().all(|known| known.start_lines != fault.start_lines) {
                 faults.push(fault);
             }
@@ -73,12 +73,16 @@ pub(super) fn possible_faults(world: &World, kinds: &[FaultKind], wanted: &str) 
     faults
 }
 
-fn host_fault(kind: FaultKind, start_verb: &str, end_verb: &str, host: &str) -> Fault {
-    let (start_lines, end_lines) = (vec![format!("{start_verb} {host}")], vec![format!("{end_verb} {host}")]);
-    Fault { kind, target: host.to_owned(), affects_broker: host.starts_with("broker"), start_lines, end_lines }
+fn is_broker(world: &World, name: &str) -> bool {
+    world.brokers().any(|(host, _)| world.host_name(host) == name)
 }
 
-fn link_fault(kind: FaultKind, broker: &str, others: &[String]) -> Fault {
+fn host_fault(world: &World, kind: FaultKind, start_verb: &str, end_verb: &str, host: &str) -> Fault {
+    let (start_lines, end_lines) = (vec![format!("{start_verb} {host}")], vec![format!("{end_verb} {host}")]);
+    Fault { kind, target: host.to_owned(), affects_broker: is_broker(world, host), start_lines, end_lines }
+}
+
+fn link_fault(world: &World, kind: FaultKind, broker: &str, others: &[String]) -> Fault {
     let others = others.iter().filter(|other| *other != broker);
     let start_lines = others.clone().map(|other| match kind {
         FaultKind::Slow => format!("slow link {broker} {other} --latency 2s"),
@@ -87,7 +91,7 @@ fn link_fault(kind: FaultKind, broker: &str, others: &[String]) -> Fault {
     Fault {
         kind,
         target: format!("links of {broker}"),
-        affects_broker: others.clone().any(|other| other.starts_with("broker")),
+        affects_broker: others.clone().any(|other| is_broker(world, other)),
         start_lines: start_lines.collect(),
         end_lines: others.map(|other| format!("heal {broker} {other}")).collect(),
     }

@@ -67,7 +67,7 @@ fn is_healthy(world: &World) -> bool {
     let is_in_sync = |tp: &_| world.partition(tp).is_some_and(|it| it.isr.len() == it.replicas.len());
     world.is_up()
         && world.unusual_links().next().is_none()
-        && world.servers().all(|(host, _)| world.host_state(host) == "running")
+        && world.servers().all(|(host, _)| world.is_running(host) && !world.is_paused(host))
         && world.all_partitions().iter().all(is_in_sync)
 }
 
@@ -154,7 +154,8 @@ pub(super) fn explain(never: &Expression, world: &World) -> String {
     let mut parts = vec![never.findings(world)];
     // The summary covers all losses, so skip it if the expression counts only some of them.
     let lost = |query: &Query| Expression { kind: ExpressionKind::Query(query.clone()), ..never.clone() };
-    let counts_all = |query: &&Query| lost(query).evaluate(world).value == Value::Number(world.lost() as i64);
+    let total = Value::Number((world.lost() * world.traffic_scale()) as i64);
+    let counts_all = |query: &&Query| lost(query).evaluate(world).value == total;
     if has_loss_query(never) && never.queries().iter().any(counts_all) {
         parts.extend(world.first_loss().map(|loss| loss.what.clone()));
     }
@@ -165,4 +166,32 @@ pub(super) fn explain(never: &Expression, world: &World) -> String {
         }
     }
     parts.join("; ").trim_end_matches('.').to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::script::Script;
+
+    #[test]
+    fn a_loss_is_explained_when_the_traffic_is_scaled() {
+        let script = "cluster --brokers 2 --controllers 1
+kafka-topics.sh --create --topic orders --replica-assignment 1:2
+producer p --topic orders --producer-property acks=1
+send p value=a
+run 2s
+cut broker 1 broker 2
+send p value=b
+run 1s
+crash broker 1
+run 20s
+send p value=c
+run until lost() > 0 within 30s";
+        let mut runner = Runner::new(Script::parse(script).unwrap(), 1);
+        runner.finish();
+        runner.world_mut().set_traffic_scale(10);
+        let loss = runner.world().first_loss().expect("a record was lost");
+        let explanation = explain(&parse("lost() > 0").unwrap(), runner.world());
+        assert!(explanation.ends_with(loss.what.trim_end_matches('.')), "{explanation}");
+    }
 }

@@ -16,8 +16,7 @@ pub use crate::base::reports::{Counterexample, Options, Outcome, Progress};
 pub use faults::FaultKind;
 pub use goal::{SearchGoal, suggested_goals};
 
-use super::format_count;
-use crate::base::SimTime;
+use crate::base::{SimTime, format};
 use crate::script::Expression;
 use attempts::Attempts;
 use first_run::FirstRun;
@@ -69,7 +68,7 @@ impl Search {
         }
         let (sentence, outcome) = match &self.phase {
             Phase::Trying(tries) if tries.current_fault_count() > 0 => {
-                (format!("Trying {} at a time.", format_count(tries.current_fault_count(), "fault", "faults")), None)
+                (format!("Trying {} at a time.", format::count(tries.current_fault_count() as i64, "fault")), None)
             }
             Phase::FirstRun(_) | Phase::Trying(_) => ("Running without added faults.".into(), None),
             Phase::Shrinking(shrinker) => {

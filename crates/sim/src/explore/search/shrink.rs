@@ -10,8 +10,9 @@ use super::first_run::is_configuration;
 use super::plan::{Plan, SECOND, skip_to};
 use super::{Counterexample, goal};
 use crate::base::{SimDuration, SimTime, Sort, SortedSet};
-use crate::script::{Expression, Line, Query, Runner, Statement};
+use crate::script::{Expression, Fault, Line, Query, Runner, Statement};
 use crate::sim::{Command, World};
+use crate::storage::DiskFault;
 
 /// The number of candidates to try before settling for the best so far.
 const MAX_TRIES: usize = 600;
@@ -118,6 +119,19 @@ impl Shrinker {
 
 fn is_fault(line: &str) -> bool {
     Line::parse(line).is_ok_and(|line| matches!(line.kind, Statement::Fault(_)))
+}
+
+/// Returns whether a line injects a fault, rather than ending one.
+fn starts_fault(line: &str) -> bool {
+    let Ok(Line { kind: Statement::Fault(fault), .. }) = Line::parse(line) else { return false };
+    !matches!(
+        fault,
+        Fault::Start(_)
+            | Fault::StartAll
+            | Fault::Resume(_)
+            | Fault::Heal(_)
+            | Fault::Disk(_, _, DiskFault::Repair | DiskFault::Replace)
+    )
 }
 
 /// Returns the measures that shrinking minimizes, most important first.
@@ -244,10 +258,8 @@ fn earlier_plans(plan: &Plan) -> Vec<Plan> {
 fn with_roles(plan: &Plan, context: &str) -> Option<Plan> {
     let mut runner = plan.start().ok()?;
     let mut named = plan.clone();
-    for command in
-        named.timed.iter_mut().filter(|command| is_fault(&command.line) && !command.line.contains(['(', '#']))
-    {
-        if ["start", "resume", "heal", "repair", "replace"].iter().any(|end| command.line.starts_with(end)) {
+    for command in named.timed.iter_mut() {
+        if !starts_fault(&command.line) || command.line.contains(['(', '#']) {
             continue;
         }
         skip_to(&mut runner, command.at - SimDuration(1));

@@ -183,6 +183,7 @@ fn scale_cluster(spec: &mut ClusterSpec, factor: u64) {
 }
 
 fn scale_line(line: &mut Line, factor: u64) -> Result<(), Error> {
+    const CHANGING_RESTART: &str = "a restart that changes a client's settings";
     let unsupported = |feature: &str| {
         Err(Error::new(line.at, format!("cannot scale a script with {feature}: use `scale traffic 1`")))
     };
@@ -209,9 +210,8 @@ fn scale_line(line: &mut Line, factor: u64) -> Result<(), Error> {
             scale_producer(config, workload.value_size.1 as u64 + RECORD_OVERHEAD, factor);
         }
         Statement::Change(Command::Consumer { config, .. }) => scale_consumer(config, factor),
-        Statement::Change(Command::Restart(_)) | Statement::RestartGroup { .. } if line.text.contains(" --") => {
-            return unsupported("a restart that changes a client's settings");
-        }
+        Statement::Change(Command::Restart(restart)) if restart.has_changes() => return unsupported(CHANGING_RESTART),
+        Statement::RestartGroup { flags, .. } if !flags.is_empty() => return unsupported(CHANGING_RESTART),
         Statement::Change(
             Command::Send { .. }
             | Command::Copier { .. }
