@@ -116,7 +116,7 @@ fn a_read_committed_consumer_gets_exactly_the_committed_records() {
 fn aborted_unread_breaks_when_a_consumer_returns_aborted_records() {
     let mutated = two_transactions(Some(Mutant::ConsumerTakesWhatWasAborted));
     assert_eq!(violated_guarantees(&mutated.runner), ["aborted-unread"]);
-    let expected = "a read_committed consumer of t-0 received 4 record(s) from offsets 0 to 3, but should have received only 2: the transaction at offset 0 was \
+    let expected = "a read_committed consumer of t-0 received 4 records from offsets 0 to 3, but should have received only 2: the transaction at offset 0 was \
                 aborted";
     assert_eq!(violation_text(&mutated.runner, "aborted-unread"), expected);
 }

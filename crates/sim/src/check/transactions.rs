@@ -4,8 +4,9 @@
 //! non-transactional records plus those in committed transactions. The check skips logs that may have lost committed
 //! records to an unclean election or a power loss.
 
+use super::groups::Span;
 use super::violations::{Guarantee, Violations};
-use crate::base::{OrdMap, TopicPartition};
+use crate::base::{OrdMap, TopicPartition, format};
 use crate::storage::{Log, StoredBatch};
 use crate::wire::control;
 use crate::wire::records::{self, BatchHeader};
@@ -24,9 +25,6 @@ struct TransactionOutcome {
     is_commit: bool,
     tp: TopicPartition,
 }
-
-/// An inclusive range of offsets.
-pub(super) type Span = (i64, i64);
 
 /// A summary of a log's contents between two offsets.
 #[derive(Debug, Default)]
@@ -118,8 +116,8 @@ impl TransactionCheck {
         violations: &mut Violations,
     ) {
         let (committed, records) = (summary.committed, u64::from(records));
-        let prefix =
-            format!("a read_committed consumer of {tp} received {records} record(s) from offsets {first} to {last}");
+        let received = format::count(records as i64, "record");
+        let prefix = format!("a read_committed consumer of {tp} received {received} from offsets {first} to {last}");
         if let Some(offset) = summary.first_undecided {
             let message = format!("{prefix}, but the transaction at offset {offset} was still open");
             violations.report(Guarantee::TransactionsWhole, message);

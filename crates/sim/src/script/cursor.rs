@@ -16,6 +16,16 @@ impl Word {
         Error::new(self.at, message)
     }
 
+    /// Splits a Docker flag from its attached value, as in `--tail=20`. The `short_flags` don't need the `=`: `-n20`.
+    pub(super) fn split_flag(&self, short_flags: &[&str]) -> (&str, Option<&str>) {
+        match self.text.split_at_checked(2) {
+            Some((flag, value)) if short_flags.contains(&flag) && !value.is_empty() => {
+                (flag, Some(value.trim_start_matches('=')))
+            }
+            _ => self.text.split_once('=').map_or((&*self.text, None), |(flag, value)| (flag, Some(value))),
+        }
+    }
+
     /// Returns the word without its first `skip` characters. The position is only accurate if they weren't quoted.
     pub(super) fn skip_chars(&self, skip: usize) -> Self {
         let text = self.text.chars().skip(skip).collect();

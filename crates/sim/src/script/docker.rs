@@ -109,10 +109,7 @@ impl Lifecycle {
         let mut lifecycle = Self { action, names: Vec::new(), is_compose, timeout: STOP_TIMEOUT };
         let mut words = words.iter();
         while let Some(word) = words.next() {
-            let (flag, attached) = match word.text.split_at_checked(2) {
-                Some((flag @ ("-t" | "-s"), value)) if !value.is_empty() => (flag, Some(value.trim_start_matches('='))),
-                _ => word.text.split_once('=').map_or((&*word.text, None), |(flag, value)| (flag, Some(value))),
-            };
+            let (flag, attached) = word.split_flag(&["-t", "-s"]);
             let mut value = || attached.or_else(|| words.next().map(|word| &*word.text)).unwrap_or_default();
             match (action, flag) {
                 _ if !flag.starts_with('-') => lifecycle.names.push(word.text.clone()),

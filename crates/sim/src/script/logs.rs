@@ -40,10 +40,7 @@ impl LogsRequest {
         };
         let mut words = words.iter();
         while let Some(word) = words.next() {
-            let (flag, attached) = match word.text.split_at_checked(2) {
-                Some(("-n", value)) if !value.is_empty() => ("-n", Some(value.trim_start_matches('='))),
-                _ => word.text.split_once('=').map_or((&*word.text, None), |(flag, value)| (flag, Some(value))),
-            };
+            let (flag, attached) = word.split_flag(&["-n"]);
             let mut value = || attached.or_else(|| words.next().map(|word| &*word.text)).unwrap_or_default();
             let invalid = |expected: &str| word.error(format!("invalid `{flag}`: expected {expected}"));
             match flag {
@@ -60,7 +57,10 @@ impl LogsRequest {
                 }
                 "-f" | "--follow" => request.follows = true,
                 "-t" | "--timestamps" => request.has_timestamps = true,
-                "-ft" | "-tf" => (request.follows, request.has_timestamps) = (true, true),
+                "-ft" | "-tf" => {
+                    request.follows = true;
+                    request.has_timestamps = true;
+                }
                 "--no-log-prefix" => request.hides_names = true,
                 "--no-color" | "--details" => {}
                 _ => return Err(word.error(format!("unknown option `{flag}`: try `--tail 20` or `--since 30s`"))),

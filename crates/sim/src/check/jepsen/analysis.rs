@@ -1,5 +1,6 @@
 //! Describes anomalies and summarizes a history.
 
+use super::lag::worst_lag;
 use super::{Anomaly, Lag, Op, Outcome, Step, anomalies, realtime_lags};
 use crate::base::reports::{AnomalyExample, AnomalyGroup, HistoryAnalysis};
 use crate::base::{Sort, SortedSet};
@@ -195,7 +196,6 @@ pub fn analyze_history(
     }
     analysis.kinds.order_by_key(|kind| kind.is_allowed);
     let lags = realtime_lags(history).into_iter().filter(|lag| lag.process >= 0 && lag.lag_us > 0);
-    let worst = lags.reduce(|worst, lag| if lag.lag_us > worst.lag_us { lag } else { worst });
-    analysis.worst_lag = worst.map(|lag| describe_lag(&lag, history, name));
+    analysis.worst_lag = worst_lag(lags).map(|lag| describe_lag(&lag, history, name));
     analysis
 }

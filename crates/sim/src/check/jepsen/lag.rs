@@ -53,7 +53,11 @@ pub fn realtime_lags(history: &[Op]) -> Vec<Lag> {
 
 /// Returns the worst lag in a history (the first, if there's a tie), or `None` if there are no polls.
 pub fn worst_realtime_lag(history: &[Op]) -> Option<Lag> {
-    realtime_lags(history).into_iter().reduce(|worst, lag| if lag.lag_us > worst.lag_us { lag } else { worst })
+    worst_lag(realtime_lags(history))
+}
+
+pub(super) fn worst_lag(lags: impl IntoIterator<Item = Lag>) -> Option<Lag> {
+    lags.into_iter().reduce(|worst, lag| if lag.lag_us > worst.lag_us { lag } else { worst })
 }
 
 /// Returns the highest offset of each key in an operation, or -1 if a poll returned nothing for the key.

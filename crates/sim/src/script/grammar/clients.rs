@@ -199,7 +199,7 @@ pub(super) fn send_offsets(cursor: &mut Cursor<'_>) -> Result<Statement, Error> 
     let mut next = Some(cursor.expect_word("PARTITION=OFFSET, such as `orders-0=5`")?);
     while let Some(word) = next {
         let (tp, offset) = flags::key_value(&word)?;
-        offsets.push((consumers::partition(&tp, &word)?, flags::number(&offset, 0, i64::MAX)?));
+        offsets.push((consumers::partition(&tp, word.at)?, flags::number(&offset, 0, i64::MAX)?));
         next = cursor.word();
     }
     Ok(Statement::Change(Command::SendOffsets { producer, group, offsets }))

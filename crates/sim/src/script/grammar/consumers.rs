@@ -10,7 +10,7 @@ use crate::client::{
 };
 use crate::script::ast::Statement;
 use crate::script::cursor::{Cursor, Word};
-use crate::script::error::Error;
+use crate::script::error::{Error, Position};
 use crate::sim::Command;
 
 const FLAGS: [&str; 24] = [
@@ -101,7 +101,7 @@ impl ConsumerFlags {
             }
             "--assign" => {
                 let list = flag.value(cursor, "partitions such as `orders-0,orders-1`")?;
-                let partitions = list.text.split(',').map(|text| partition(text, &list)).collect::<Result<_, _>>()?;
+                let partitions = list.text.split(',').map(|text| partition(text, list.at)).collect::<Result<_, _>>()?;
                 flags::set_once(&mut self.partitions, partitions, &name)
             }
             "--cluster" => flags::set_once(&mut changes.cluster, flag.value(cursor, "a cluster name")?.text, &name),
@@ -209,12 +209,15 @@ fn planned_crash(word: &Word) -> Result<PlannedCrash, Error> {
     }
 }
 
-pub(super) fn partition(text: &str, word: &Word) -> Result<TopicPartition, Error> {
+/// Parses a partition in Kafka's `topic-index` notation.
+pub(super) fn partition(text: &str, at: Position) -> Result<TopicPartition, Error> {
     let split = text.trim().rsplit_once('-').and_then(|(topic, index)| Some((topic, index.parse::<i32>().ok()?)));
     match split {
         Some((topic, index)) if !topic.is_empty() && index >= 0 => Ok(TopicPartition::new(topic, index)),
-        _ => Err(word
-            .error(format!("invalid partition `{text}`: expected a topic, a dash, and a number, such as `orders-0`"))),
+        _ => Err(Error::new(
+            at,
+            format!("invalid partition `{text}`: expected a topic, a dash, and a number, such as `orders-0`"),
+        )),
     }
 }
 
@@ -254,7 +257,7 @@ pub(super) fn commit(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
 pub(super) fn seek(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let name = consumer_name(cursor)?;
     let word = cursor.expect_word("a partition such as `orders-0`")?;
-    let tp = partition(&word.text, &word)?;
+    let tp = partition(&word.text, word.at)?;
     let to = cursor.expect_word("an offset, `beginning`, or `end`")?;
     let to = match to.text.as_str() {
         "beginning" => SeekTo::Beginning,
@@ -288,7 +291,7 @@ pub(super) fn pause_or_resume_partition(verb: &str, cursor: &mut Cursor<'_>) -> 
         return Ok(None);
     }
     let (Some(name), Some(word)) = (ahead.word(), ahead.word()) else { return Ok(None) };
-    let tp = partition(&word.text, &word)?;
+    let tp = partition(&word.text, word.at)?;
     *cursor = ahead;
     cursor.expect_end("the command")?;
     Ok(Some(call(name.text, if verb == "pause" { Call::Pause(tp) } else { Call::Resume(tp) })))

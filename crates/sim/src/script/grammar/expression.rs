@@ -477,17 +477,9 @@ pub(super) fn api(cursor: &mut Cursor<'_>) -> Result<ApiKey, Error> {
     Err(Error::new(at, format!("unknown Kafka API `{name}`; {hint}")))
 }
 
-/// Parses a partition in Kafka's `topic-index` notation.
 fn partition(cursor: &mut Cursor<'_>) -> Result<TopicPartition, Error> {
     let (text, at) = argument(cursor, "a partition such as `orders-0`")?;
-    let split = text.rsplit_once('-').and_then(|(topic, index)| Some((topic, index.parse().ok()?)));
-    match split {
-        Some((topic, index)) if !topic.is_empty() && index >= 0 => Ok(TopicPartition::new(topic, index)),
-        _ => Err(Error::new(
-            at,
-            format!("invalid partition `{text}`: expected a topic, a dash, and a number, such as `orders-0`"),
-        )),
-    }
+    super::consumers::partition(&text, at)
 }
 
 /// Parses an optional `, 2` or `, broker 2`, which selects a replica.

@@ -48,7 +48,7 @@ pub(super) fn heal(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
 
 fn partition(cursor: &mut Cursor<'_>) -> Result<TopicPartition, Error> {
     let word = cursor.expect_word("a partition such as `orders-0`")?;
-    consumers::partition(&word.text, &word)
+    consumers::partition(&word.text, word.at)
 }
 
 fn broker_ids(word: &Word) -> Result<Vec<i32>, Error> {
