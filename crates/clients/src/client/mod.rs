@@ -19,6 +19,7 @@ mod network;
 pub mod process;
 mod producer;
 pub mod registry;
+mod request_fields;
 pub(crate) mod storage_topics;
 
 pub use application::{ApplicationKind, ApplicationProcess, ProcessReport, TaskHealth, TaskReport};

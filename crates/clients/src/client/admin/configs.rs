@@ -113,12 +113,7 @@ impl Admin<'_, '_> {
         with_synonyms: bool,
         future_timeout: Option<SimDuration>,
     ) -> Step<Vec<Result<Vec<ConfigEntry>, Throwable>>> {
-        let mut routes: Vec<Route> = Vec::new();
-        for route in resources.iter().map(ConfigResource::route) {
-            if !routes.contains(&route) {
-                routes.push(route);
-            }
-        }
+        let routes = distinct_routes(resources.iter());
         let call = |route: &Route| {
             let routed = resources.iter().filter(|resource| resource.route() == *route);
             let call = Call::new("describeConfigs", *route, describe_request(routed, with_synonyms));
@@ -155,12 +150,7 @@ impl Admin<'_, '_> {
         resources: &[(ConfigResource, Vec<ConfigChange>)],
         timeout: Option<SimDuration>,
     ) -> Step<()> {
-        let mut routes: Vec<Route> = Vec::new();
-        for route in resources.iter().map(|(resource, _)| resource.route()) {
-            if !routes.contains(&route) {
-                routes.push(route);
-            }
-        }
+        let routes = distinct_routes(resources.iter().map(|(resource, _)| resource));
         let call = |route: &Route| {
             let routed = resources.iter().filter(|(resource, _)| resource.route() == *route);
             let request = IncrementalAlterConfigsRequest::default()
@@ -193,6 +183,17 @@ impl Admin<'_, '_> {
         let matching = response.config_resources.iter().filter(|resource| resource.resource_type == kind);
         Ok(matching.map(|resource| resource.resource_name.to_string()).collect())
     }
+}
+
+/// Returns one route for each call that the resources need.
+fn distinct_routes<'a>(resources: impl Iterator<Item = &'a ConfigResource>) -> Vec<Route> {
+    let mut routes = Vec::new();
+    for route in resources.map(ConfigResource::route) {
+        if !routes.contains(&route) {
+            routes.push(route);
+        }
+    }
+    routes
 }
 
 fn to_alter_configs_resource((resource, changes): &(ConfigResource, Vec<ConfigChange>)) -> AlterConfigsResource {

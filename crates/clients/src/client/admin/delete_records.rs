@@ -1,8 +1,8 @@
 //! The `deleteRecords` operation, which is sent to partition leaders.
 
-use super::driver::{BrokerResult, Handler, LookupStrategy, Results, named_call};
-use super::leaders::{PartitionLeaders, fail_missing_partitions};
-use super::{Admin, Call, Route, Step, Throwable, body, topic_name};
+use super::driver::{BrokerResult, Handler, KeyOutcome, LookupStrategy, named_call};
+use super::leaders::{PartitionLeaders, leader_result};
+use super::{Admin, Call, Route, Step, Throwable, body, request_topics};
 use crate::base::{SortedMap, SortedSet, TopicPartition};
 use crate::network::NodeId;
 use crate::wire::messages::DeleteRecordsRequest;
@@ -35,18 +35,12 @@ impl Handler for DeleteRecords<'_> {
     const LOOKUP: &'static dyn LookupStrategy<TopicPartition> = &PartitionLeaders;
 
     fn build_call(&self, broker: NodeId, keys: &SortedSet<TopicPartition>) -> (Call, SortedSet<TopicPartition>) {
-        let mut topics: Vec<DeleteRecordsTopic> = Vec::new();
-        for tp in keys {
-            let partition = DeleteRecordsPartition::default()
-                .with_partition_index(tp.partition)
-                .with_offset(self.before_offsets[tp]);
-            match topics.last_mut().filter(|topic| **topic.name == *tp.topic) {
-                Some(topic) => topic.partitions.push(partition),
-                None => topics.push(
-                    DeleteRecordsTopic::default().with_name(topic_name(&tp.topic)).with_partitions(vec![partition]),
-                ),
-            }
-        }
+        let partition = |tp: &TopicPartition| {
+            DeleteRecordsPartition::default().with_partition_index(tp.partition).with_offset(self.before_offsets[tp])
+        };
+        let topics = request_topics(keys, partition, |name, partitions| {
+            DeleteRecordsTopic::default().with_name(name).with_partitions(partitions)
+        });
         let request = DeleteRecordsRequest::default().with_topics(topics).with_timeout_ms(self.timeout_ms);
         (named_call(Self::NAME, Route::Broker(broker), request), keys.clone())
     }
@@ -57,31 +51,19 @@ impl Handler for DeleteRecords<'_> {
         keys: &SortedSet<TopicPartition>,
         response: &ResponseKind,
     ) -> BrokerResult<Self> {
-        let mut done: Results<Self> = SortedMap::new();
-        let (mut unmapped, mut retriable) = (SortedSet::new(), SortedSet::new());
+        let mut outcomes = Vec::new();
         for topic in &body!(DeleteRecords, response).topics {
-            for result in &topic.partitions {
-                let tp = TopicPartition::new(&**topic.name, result.partition_index);
-                let error = ErrorCode(result.error_code);
-                match error.treatment() {
-                    _ if error.is_ok() => {
-                        done.insert(tp, Ok(result.low_watermark));
-                    }
-                    ErrorHandling::RefreshAndRetry => {
-                        unmapped.insert(tp);
-                    }
-                    ErrorHandling::Retry => {
-                        retriable.insert(tp);
-                    }
-                    ErrorHandling::Fatal => {
-                        done.insert(tp, Err(Throwable::of(error, None)));
-                    }
-                }
+            for partition in &topic.partitions {
+                let error = ErrorCode(partition.error_code);
+                let outcome = match error.treatment() {
+                    _ if error.is_ok() => KeyOutcome::Done(Ok(partition.low_watermark)),
+                    ErrorHandling::RefreshAndRetry => KeyOutcome::LookUpAgain,
+                    ErrorHandling::Retry => KeyOutcome::Retry,
+                    ErrorHandling::Fatal => KeyOutcome::Done(Err(Throwable::of(error, None))),
+                };
+                outcomes.push((TopicPartition::new(&**topic.name, partition.partition_index), outcome));
             }
         }
-        if unmapped.is_empty() {
-            fail_missing_partitions(broker, keys, &retriable, &mut done);
-        }
-        BrokerResult { done, unmapped }
+        leader_result::<Self>(broker, keys, outcomes)
     }
 }

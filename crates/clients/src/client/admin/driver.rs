@@ -78,6 +78,27 @@ impl<H: Handler> BrokerResult<H> {
     pub(super) fn empty() -> Self {
         Self { done: SortedMap::new(), unmapped: SortedSet::new() }
     }
+
+    pub(super) fn record(&mut self, key: H::Key, outcome: KeyOutcome<H::Value>) {
+        match outcome {
+            KeyOutcome::Done(result) => {
+                self.done.insert(key, result);
+            }
+            KeyOutcome::Retry => {}
+            KeyOutcome::LookUpAgain => {
+                self.unmapped.insert(key);
+            }
+        }
+    }
+}
+
+/// What a broker's response means for one key.
+pub(super) enum KeyOutcome<V> {
+    Done(Result<V, Throwable>),
+    /// The broker isn't ready, so the request is sent to it again.
+    Retry,
+    /// The key has moved to another broker.
+    LookUpAgain,
 }
 
 struct Progress<H: Handler> {

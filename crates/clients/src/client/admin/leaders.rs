@@ -1,6 +1,6 @@
 //! Finds the leaders of partitions (`PartitionLeaderStrategy`).
 
-use super::driver::{KeyLookupResult, LookupStrategy, named_call};
+use super::driver::{BrokerResult, Handler, KeyLookupResult, KeyOutcome, LookupStrategy, named_call};
 use super::{Call, Route, Throwable, body, topic_name};
 use crate::base::{SortedMap, SortedSet, TopicPartition};
 use crate::network::NodeId;
@@ -57,20 +57,26 @@ impl LookupStrategy<TopicPartition> for PartitionLeaders {
     }
 }
 
-/// Fails the requested partitions that a leader's response left out.
-pub(super) fn fail_missing_partitions<V>(
+/// Collects the outcomes in a leader's response. Unless a partition has moved, any partition that's missing fails.
+pub(super) fn leader_result<H: Handler<Key = TopicPartition>>(
     broker: NodeId,
     requested: &SortedSet<TopicPartition>,
-    retriable: &SortedSet<TopicPartition>,
-    done: &mut SortedMap<TopicPartition, Result<V, Throwable>>,
-) {
-    for tp in requested {
-        if !done.contains_key(tp) && !retriable.contains(tp) {
+    outcomes: Vec<(TopicPartition, KeyOutcome<H::Value>)>,
+) -> BrokerResult<H> {
+    let mut result = BrokerResult::<H>::empty();
+    let mut missing = requested.clone();
+    for (tp, outcome) in outcomes {
+        missing.remove(&tp);
+        result.record(tp, outcome);
+    }
+    if result.unmapped.is_empty() {
+        for tp in missing {
             let message =
                 format!("The response from broker {broker} did not contain a result for topic partition {tp}");
-            done.insert(tp.clone(), Err(Throwable::new("org.apache.kafka.common.errors.ApiException", message)));
+            result.done.insert(tp, Err(Throwable::new("org.apache.kafka.common.errors.ApiException", message)));
         }
     }
+    result
 }
 
 /// Returns whether a partition error is transient, so the lookup should be retried.

@@ -63,10 +63,11 @@ pub use throwable::Throwable;
 pub use topics::{NewPartitions, NewTopic, TopicDescription, TopicListing, TopicPartitionInfo};
 pub use transactions::{TransactionDescription, TransactionFilter, TransactionListing};
 
+use super::request_fields::{request_topics, str_bytes, topic_name};
 use crate::base::{Endpoint, Rng, SimDuration, SimTime, SortedMap, TopicPartition};
 use crate::machine::Ctx;
 use crate::network::NodeId;
-use crate::wire::{BrokerId, ErrorCode, Response, StrBytes, TopicName};
+use crate::wire::{BrokerId, ErrorCode, Response, StrBytes};
 use call::CallPhase;
 use engine::Step as EngineStep;
 use std::sync::Arc;
@@ -190,14 +191,6 @@ macro_rules! body {
     };
 }
 use body;
-
-fn str_bytes(value: &str) -> StrBytes {
-    StrBytes::from_string(value.to_owned())
-}
-
-fn topic_name(name: &str) -> TopicName {
-    TopicName(str_bytes(name))
-}
 
 /// Converts an error code and message to an exception, or `None` for success.
 fn exception_for(code: i16, message: Option<&StrBytes>) -> Option<Throwable> {

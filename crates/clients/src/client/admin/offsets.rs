@@ -1,8 +1,8 @@
 //! The `listOffsets` operation, which is sent to partition leaders.
 
-use super::driver::{BrokerResult, Handler, LookupStrategy, Results, named_call};
-use super::leaders::{PartitionLeaders, fail_missing_partitions};
-use super::{Admin, Call, Route, Step, Throwable, body, topic_name};
+use super::driver::{BrokerResult, Handler, KeyOutcome, LookupStrategy, named_call};
+use super::leaders::{PartitionLeaders, leader_result};
+use super::{Admin, Call, Route, Step, Throwable, body, request_topics};
 use crate::base::{SimDuration, SortedMap, SortedSet, TopicPartition};
 use crate::network::NodeId;
 use crate::wire::messages::ListOffsetsRequest;
@@ -73,19 +73,15 @@ impl Handler for ListOffsets<'_> {
     }
 
     fn build_call(&self, broker: NodeId, keys: &SortedSet<TopicPartition>) -> (Call, SortedSet<TopicPartition>) {
-        let mut topics: Vec<ListOffsetsTopic> = Vec::new();
-        for tp in keys {
-            let partition = ListOffsetsPartition::default()
+        let partition = |tp: &TopicPartition| {
+            ListOffsetsPartition::default()
                 .with_partition_index(tp.partition)
                 .with_current_leader_epoch(-1)
-                .with_timestamp(self.timestamps[tp]);
-            match topics.last_mut().filter(|topic| **topic.name == *tp.topic) {
-                Some(topic) => topic.partitions.push(partition),
-                None => topics.push(
-                    ListOffsetsTopic::default().with_name(topic_name(&tp.topic)).with_partitions(vec![partition]),
-                ),
-            }
-        }
+                .with_timestamp(self.timestamps[tp])
+        };
+        let topics = request_topics(keys, partition, |name, partitions| {
+            ListOffsetsTopic::default().with_name(name).with_partitions(partitions)
+        });
         let request = ListOffsetsRequest::default()
             .with_replica_id(BrokerId(-1))
             .with_topics(topics)
@@ -107,35 +103,23 @@ impl Handler for ListOffsets<'_> {
         keys: &SortedSet<TopicPartition>,
         response: &ResponseKind,
     ) -> BrokerResult<Self> {
-        let mut done: Results<Self> = SortedMap::new();
-        let (mut unmapped, mut retriable) = (SortedSet::new(), SortedSet::new());
+        let mut outcomes = Vec::new();
         for topic in &body!(ListOffsets, response).topics {
             for partition in &topic.partitions {
-                let tp = TopicPartition::new(&**topic.name, partition.partition_index);
-                match ErrorCode(partition.error_code) {
-                    ErrorCode::NONE => {
-                        let leader_epoch = Some(partition.leader_epoch).filter(|epoch| *epoch >= 0);
-                        done.insert(
-                            tp,
-                            Ok(ListedOffset { offset: partition.offset, timestamp: partition.timestamp, leader_epoch }),
-                        );
-                    }
-                    ErrorCode::NOT_LEADER_OR_FOLLOWER | ErrorCode::LEADER_NOT_AVAILABLE => {
-                        unmapped.insert(tp);
-                    }
-                    error if error.treatment() != ErrorHandling::Fatal => {
-                        retriable.insert(tp);
-                    }
-                    error => {
-                        done.insert(tp, Err(Throwable::of(error, None)));
-                    }
-                }
+                let outcome = match ErrorCode(partition.error_code) {
+                    ErrorCode::NONE => KeyOutcome::Done(Ok(ListedOffset {
+                        offset: partition.offset,
+                        timestamp: partition.timestamp,
+                        leader_epoch: Some(partition.leader_epoch).filter(|epoch| *epoch >= 0),
+                    })),
+                    ErrorCode::NOT_LEADER_OR_FOLLOWER | ErrorCode::LEADER_NOT_AVAILABLE => KeyOutcome::LookUpAgain,
+                    error if error.treatment() != ErrorHandling::Fatal => KeyOutcome::Retry,
+                    error => KeyOutcome::Done(Err(Throwable::of(error, None))),
+                };
+                outcomes.push((TopicPartition::new(&**topic.name, partition.partition_index), outcome));
             }
         }
-        if unmapped.is_empty() {
-            fail_missing_partitions(broker, keys, &retriable, &mut done);
-        }
-        BrokerResult { done, unmapped }
+        leader_result::<Self>(broker, keys, outcomes)
     }
 
     fn handle_unsupported_version(&mut self, keys: &SortedSet<TopicPartition>) -> SortedSet<TopicPartition> {

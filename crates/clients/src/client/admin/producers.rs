@@ -1,8 +1,8 @@
 //! Producer state operations: `describeProducers` and `abortTransaction`.
 
-use super::driver::{BrokerResult, Handler, LookupStrategy, Results, named_call, single_result};
+use super::driver::{BrokerResult, Handler, KeyOutcome, LookupStrategy, Results, named_call, single_result};
 use super::leaders::PartitionLeaders;
-use super::{Admin, Call, Route, Step, Throwable, body, topic_name};
+use super::{Admin, Call, Route, Step, Throwable, body, request_topics, topic_name};
 use crate::base::{SortedMap, SortedSet, TopicPartition};
 use crate::network::NodeId;
 use crate::wire::messages::describe_producers_request::TopicRequest;
@@ -67,15 +67,8 @@ impl Handler for DescribeProducers {
     const LOOKUP: &'static dyn LookupStrategy<TopicPartition> = &PartitionLeaders;
 
     fn build_call(&self, broker: NodeId, keys: &SortedSet<TopicPartition>) -> (Call, SortedSet<TopicPartition>) {
-        let mut topics: Vec<TopicRequest> = Vec::new();
-        for tp in keys {
-            match topics.last_mut().filter(|topic| **topic.name == *tp.topic) {
-                Some(topic) => topic.partition_indexes.push(tp.partition),
-                None => topics.push(
-                    TopicRequest::default().with_name(topic_name(&tp.topic)).with_partition_indexes(vec![tp.partition]),
-                ),
-            }
-        }
+        let topic = |name, indexes| TopicRequest::default().with_name(name).with_partition_indexes(indexes);
+        let topics = request_topics(keys, |tp| tp.partition, topic);
         let request = DescribeProducersRequest::default().with_topics(topics);
         (named_call(Self::NAME, Route::Broker(broker), request), keys.clone())
     }
@@ -90,21 +83,15 @@ impl Handler for DescribeProducers {
         for topic in &body!(DescribeProducers, response).topics {
             for partition in &topic.partitions {
                 let tp = TopicPartition::new(&**topic.name, partition.partition_index);
-                match ErrorCode(partition.error_code) {
+                let outcome = match ErrorCode(partition.error_code) {
                     ErrorCode::NONE => {
-                        let producers = partition.active_producers.iter().map(active_producer).collect();
-                        broker_result.done.insert(tp, Ok(producers));
+                        KeyOutcome::Done(Ok(partition.active_producers.iter().map(active_producer).collect()))
                     }
-                    ErrorCode::NOT_LEADER_OR_FOLLOWER if self.broker.is_none() => {
-                        broker_result.unmapped.insert(tp);
-                    }
-                    // The driver retries this partition.
-                    ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => {}
-                    error => {
-                        let exception = self.failure(error, &tp, partition);
-                        broker_result.done.insert(tp, Err(exception));
-                    }
-                }
+                    ErrorCode::NOT_LEADER_OR_FOLLOWER if self.broker.is_none() => KeyOutcome::LookUpAgain,
+                    ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => KeyOutcome::Retry,
+                    error => KeyOutcome::Done(Err(self.failure(error, &tp, partition))),
+                };
+                broker_result.record(tp, outcome);
             }
         }
         broker_result

@@ -1,10 +1,10 @@
 //! Partition reassignment operations (KIP-455): `alterPartitionReassignments` and `listPartitionReassignments`.
 
 use super::{
-    Admin, Call, Route, Step, Throwable, body, check_error, check_not_controller_error, exception_for, to_node_ids,
-    topic_name, unrepresentable_topic_error,
+    Admin, Call, Route, Step, Throwable, body, check_error, check_not_controller_error, exception_for, request_topics,
+    to_node_ids, unrepresentable_topic_error,
 };
-use crate::base::{SortedMap, TopicPartition, by_topic};
+use crate::base::{SortedMap, TopicPartition};
 use crate::wire::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
 use crate::wire::messages::list_partition_reassignments_request::ListPartitionReassignmentsTopics;
 use crate::wire::messages::{
@@ -32,10 +32,10 @@ impl Admin<'_, '_> {
         partitions: Option<&[TopicPartition]>,
     ) -> Step<SortedMap<TopicPartition, Reassignment>> {
         let topics = partitions.map(|partitions| {
-            let topic = |(name, indexes): (std::sync::Arc<str>, Vec<i32>)| {
-                ListPartitionReassignmentsTopics::default().with_name(topic_name(&name)).with_partition_indexes(indexes)
+            let topic = |name, indexes| {
+                ListPartitionReassignmentsTopics::default().with_name(name).with_partition_indexes(indexes)
             };
-            by_topic(partitions).into_iter().map(topic).collect()
+            request_topics(partitions, |tp| tp.partition, topic)
         });
         let request = ListPartitionReassignmentsRequest::default().with_topics(topics);
         let call = Call::new("listPartitionReassignments", Route::Controller, request)
@@ -68,22 +68,16 @@ impl Admin<'_, '_> {
         reassignments: &NewReassignments,
         allow_replication_factor_change: bool,
     ) -> Step<SortedMap<TopicPartition, Throwable>> {
-        let mut failed: SortedMap<TopicPartition, Throwable> = SortedMap::new();
-        let mut topics: Vec<ReassignableTopic> = Vec::new();
-        for (tp, replicas) in reassignments {
-            if let Some(exception) = invalid_partition_error(tp) {
-                failed.insert(tp.clone(), exception);
-                continue;
-            }
-            let ids = replicas.as_ref().map(|replicas| replicas.iter().copied().map(BrokerId).collect());
-            let partition = ReassignablePartition::default().with_partition_index(tp.partition).with_replicas(ids);
-            match topics.last_mut().filter(|topic| **topic.name == *tp.topic) {
-                Some(topic) => topic.partitions.push(partition),
-                None => topics.push(
-                    ReassignableTopic::default().with_name(topic_name(&tp.topic)).with_partitions(vec![partition]),
-                ),
-            }
-        }
+        let mut failed: SortedMap<TopicPartition, Throwable> =
+            reassignments.keys().filter_map(|tp| Some((tp.clone(), invalid_partition_error(tp)?))).collect();
+        let requested: Vec<&TopicPartition> = reassignments.keys().filter(|tp| !failed.contains_key(*tp)).collect();
+        let partition = |tp: &TopicPartition| {
+            let ids = reassignments[tp].as_ref().map(|replicas| replicas.iter().copied().map(BrokerId).collect());
+            ReassignablePartition::default().with_partition_index(tp.partition).with_replicas(ids)
+        };
+        let topics = request_topics(requested.iter().copied(), partition, |name, partitions| {
+            ReassignableTopic::default().with_name(name).with_partitions(partitions)
+        });
         if topics.is_empty() {
             return Ok(failed);
         }
@@ -99,10 +93,7 @@ impl Admin<'_, '_> {
             .checked(|response| check_not_controller_error([body!(AlterPartitionReassignments, response).error_code]));
         match super::caught(self.call(call))? {
             Ok(response) => failed.extend(partition_errors(body!(AlterPartitionReassignments, &response.body))),
-            Err(exception) => {
-                let requested = reassignments.keys().filter(|tp| invalid_partition_error(tp).is_none());
-                failed.extend(requested.map(|tp| (tp.clone(), exception.clone())));
-            }
+            Err(exception) => failed.extend(requested.into_iter().map(|tp| (tp.clone(), exception.clone()))),
         }
         Ok(failed)
     }

@@ -1,6 +1,6 @@
 //! Transaction coordinator operations: `listTransactions`, `describeTransactions`, and `forceTerminateTransaction`.
 
-use super::driver::{BrokerResult, Handler, KeyLookupResult, LookupStrategy, named_call, single_result};
+use super::driver::{BrokerResult, Handler, KeyLookupResult, KeyOutcome, LookupStrategy, named_call, single_result};
 use super::{Admin, Call, Route, Step, Throwable, body, str_bytes};
 use crate::base::{SortedMap, SortedSet, TopicPartition};
 use crate::client::find_coordinator::CoordinatorType;
@@ -199,8 +199,9 @@ impl Handler for DescribeTransactions {
         let mut broker_result = BrokerResult::<Self>::empty();
         for described in &body!(DescribeTransactions, response).transaction_states {
             let id = described.transactional_id.to_string();
-            let outcome = classify_coordinator_error("DescribeTransactions", &id, ErrorCode(described.error_code));
-            outcome.record_in(&mut broker_result, id, || description(broker, described));
+            let error = ErrorCode(described.error_code);
+            let outcome = coordinator_outcome("DescribeTransactions", &id, error, || description(broker, described));
+            broker_result.record(id, outcome);
         }
         broker_result
     }
@@ -249,59 +250,22 @@ impl Handler for FenceProducer {
         let mut broker_result = BrokerResult::<Self>::empty();
         let error = ErrorCode(body!(InitProducerId, response).error_code);
         for id in keys {
-            classify_coordinator_error("InitProducerId", id, error).record_in(&mut broker_result, id.clone(), || ());
+            broker_result.record(id.clone(), coordinator_outcome("InitProducerId", id, error, || ()));
         }
         broker_result
     }
 }
 
-/// How to handle a coordinator's response for a transactional ID.
-enum CoordinatorOutcome {
-    Done,
-    /// The coordinator is loading or is still aborting the open transaction, so retry.
-    Retry,
-    /// The broker isn't the coordinator, so look it up again.
-    FindCoordinator,
-    Failed(Throwable),
-}
-
-impl CoordinatorOutcome {
-    fn record_in<H: Handler<Key = String>>(
-        self,
-        broker_result: &mut BrokerResult<H>,
-        id: String,
-        value: impl FnOnce() -> H::Value,
-    ) {
-        match self {
-            Self::Done => {
-                broker_result.done.insert(id, Ok(value()));
-            }
-            Self::Retry => {}
-            Self::FindCoordinator => {
-                broker_result.unmapped.insert(id);
-            }
-            Self::Failed(exception) => {
-                broker_result.done.insert(id, Err(exception));
-            }
-        }
-    }
-}
-
-fn classify_coordinator_error(api: &str, id: &str, error: ErrorCode) -> CoordinatorOutcome {
+/// Interprets a coordinator's error code for a transactional ID. `value` builds the result if there's no error.
+fn coordinator_outcome<V>(api: &str, id: &str, error: ErrorCode, value: impl FnOnce() -> V) -> KeyOutcome<V> {
     let reason = match error {
-        ErrorCode::NONE => return CoordinatorOutcome::Done,
-        ErrorCode::COORDINATOR_LOAD_IN_PROGRESS | ErrorCode::CONCURRENT_TRANSACTIONS => {
-            return CoordinatorOutcome::Retry;
-        }
-        ErrorCode::NOT_COORDINATOR | ErrorCode::COORDINATOR_NOT_AVAILABLE => {
-            return CoordinatorOutcome::FindCoordinator;
-        }
+        ErrorCode::NONE => return KeyOutcome::Done(Ok(value())),
+        ErrorCode::COORDINATOR_LOAD_IN_PROGRESS | ErrorCode::CONCURRENT_TRANSACTIONS => return KeyOutcome::Retry,
+        ErrorCode::NOT_COORDINATOR | ErrorCode::COORDINATOR_NOT_AVAILABLE => return KeyOutcome::LookUpAgain,
         ErrorCode::TRANSACTIONAL_ID_NOT_FOUND => "because the ID could not be found",
         ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED => "due to authorization failure",
         _ => "due to unexpected error",
     };
-    CoordinatorOutcome::Failed(Throwable::of(
-        error,
-        Some(&format!("{api} request for transactionalId `{id}` failed {reason}")),
-    ))
+    let message = format!("{api} request for transactionalId `{id}` failed {reason}");
+    KeyOutcome::Done(Err(Throwable::of(error, Some(&message))))
 }

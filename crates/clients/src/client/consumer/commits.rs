@@ -12,6 +12,7 @@ use super::{Consumer, ConsumerRequestContext, OffsetReset};
 use crate::base::{SimDuration, SimTime, SortedMap, SortedSet, TopicPartition, by_topic, exponential_backoff};
 use crate::client::admin::Throwable;
 use crate::client::exceptions;
+use crate::client::request_fields::{request_topics, topic_name};
 use crate::machine::logging::loggers::{CONSUMER_COORDINATOR, CONSUMER_UTILS};
 use crate::machine::logging::{Value, log};
 use crate::machine::{Ctx, Fact, Mutant, PositionFrom};
@@ -21,7 +22,7 @@ use crate::wire::messages::offset_fetch_request::{
     OffsetFetchRequestGroup, OffsetFetchRequestTopic, OffsetFetchRequestTopics,
 };
 use crate::wire::messages::{OffsetCommitRequest, OffsetCommitResponse, OffsetFetchRequest, OffsetFetchResponse};
-use crate::wire::{ApiKey, ErrorCode, ErrorHandling, RequestKind, StrBytes, TopicName};
+use crate::wire::{ApiKey, ErrorCode, ErrorHandling, RequestKind, StrBytes};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -394,10 +395,11 @@ impl Consumer {
             |version| {
                 let request = OffsetFetchRequest::default();
                 let request = if version >= 7 { request.with_require_stable(true) } else { request };
-                let name = |topic: &Arc<str>| TopicName(StrBytes::from_string(topic.to_string()));
                 RequestKind::OffsetFetch(if version >= 8 {
                     let topic = |(topic, partitions): (Arc<str>, Vec<i32>)| {
-                        OffsetFetchRequestTopics::default().with_name(name(&topic)).with_partition_indexes(partitions)
+                        OffsetFetchRequestTopics::default()
+                            .with_name(topic_name(&topic))
+                            .with_partition_indexes(partitions)
                     };
                     let topics = Some(topics.into_iter().map(topic).collect());
                     let group = OffsetFetchRequestGroup::default().with_group_id(group).with_topics(topics);
@@ -407,7 +409,9 @@ impl Consumer {
                     }])
                 } else {
                     let topic = |(topic, partitions): (Arc<str>, Vec<i32>)| {
-                        OffsetFetchRequestTopic::default().with_name(name(&topic)).with_partition_indexes(partitions)
+                        OffsetFetchRequestTopic::default()
+                            .with_name(topic_name(&topic))
+                            .with_partition_indexes(partitions)
                     };
                     request.with_group_id(group).with_topics(Some(topics.into_iter().map(topic).collect()))
                 })
@@ -515,20 +519,17 @@ impl Consumer {
 }
 
 fn commit_topics(offsets: &Offsets) -> Vec<OffsetCommitRequestTopic> {
-    let mut topics: SortedMap<&str, Vec<OffsetCommitRequestPartition>> = SortedMap::new();
-    for (tp, (offset, epoch)) in offsets {
-        let partition = OffsetCommitRequestPartition::default()
+    let partition = |tp: &TopicPartition| {
+        let (offset, epoch) = offsets[tp];
+        OffsetCommitRequestPartition::default()
             .with_partition_index(tp.partition)
-            .with_committed_offset(*offset)
+            .with_committed_offset(offset)
             .with_committed_leader_epoch(epoch.unwrap_or(-1))
-            .with_committed_metadata(Some(StrBytes::from_static_str("")));
-        topics.entry(&tp.topic).or_default().push(partition);
-    }
-    let topic = |(name, partitions): (&str, Vec<OffsetCommitRequestPartition>)| {
-        let name = TopicName(StrBytes::from_string(name.to_owned()));
-        OffsetCommitRequestTopic::default().with_name(name).with_partitions(partitions)
+            .with_committed_metadata(Some(StrBytes::from_static_str("")))
     };
-    topics.into_iter().map(topic).collect()
+    request_topics(offsets.keys(), partition, |name, partitions| {
+        OffsetCommitRequestTopic::default().with_name(name).with_partitions(partitions)
+    })
 }
 
 /// Returns an OffsetFetch response's top-level error, and each partition's offset, leader epoch, and error.

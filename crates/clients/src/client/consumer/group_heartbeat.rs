@@ -6,7 +6,7 @@
 use super::consumer_member::{LocalAssignment, MemberState, PartitionsByTopicId};
 use super::logging::CoordinatorLoss;
 use super::subscription::Reads;
-use super::{Consumer, ConsumerRequestContext};
+use super::{Consumer, ConsumerRequestContext, topic_name};
 use crate::base::{SimDuration, SimTime, SortedSet};
 use crate::client::admin::Throwable;
 use crate::machine::reasons::POLL_TIMEOUT;
@@ -14,7 +14,7 @@ use crate::machine::{Ctx, Fact};
 use crate::wire::messages::consumer_group_heartbeat_request::TopicPartitions;
 use crate::wire::messages::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse};
 use crate::wire::share::{ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse};
-use crate::wire::{ApiKey, ErrorCode, RequestKind, StrBytes, TopicName};
+use crate::wire::{ApiKey, ErrorCode, RequestKind, StrBytes};
 use std::sync::Arc;
 
 /// The network thread's longest sleep (`ConsumerNetworkThread.MAX_POLL_TIMEOUT_MS`). The thread only checks whether the
@@ -165,8 +165,7 @@ impl Consumer {
             sent.rebalance_timeout = Some(timeout);
         }
         if send_all_fields || sent.topics.as_ref() != Some(&topics) {
-            let name = |topic: &Arc<str>| TopicName(StrBytes::from_string(topic.to_string()));
-            request.subscribed_topic_names = Some(topics.iter().map(name).collect());
+            request.subscribed_topic_names = Some(topics.iter().map(|topic| topic_name(topic)).collect());
             sent.topics = Some(topics);
         }
         if send_all_fields && regex.is_some() || sent.regex != regex {

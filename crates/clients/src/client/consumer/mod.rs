@@ -52,6 +52,7 @@ pub use subscription::{Reads, compile_pattern};
 use super::avro::Codec;
 use super::metadata::{CachedLeaders, RequestedTopics};
 use super::network::{NetEvent, NetworkClient, NetworkConfig};
+use super::request_fields::topic_name;
 use super::{earlier, process};
 use crate::base::{ConnId, Countdown, Endpoint, OrdMap, SimTime, SortedMap, SortedSet, TopicPartition, Vector};
 use crate::client::admin::Throwable;
@@ -60,7 +61,7 @@ use crate::machine::logging::WithLogger;
 use crate::machine::logging::loggers::CONSUMER_NETWORK;
 use crate::machine::{Ctx, Input};
 use crate::network::{FetchSession, NodeId};
-use crate::wire::{ErrorCode, ErrorHandling, MAX_STRING_BYTES, Response, ResponseKind, StrBytes, TopicName};
+use crate::wire::{ErrorCode, ErrorHandling, MAX_STRING_BYTES, Response, ResponseKind};
 use application::Application;
 use classic_member::Generation;
 use commits::{CommitKind, Offsets};
@@ -689,8 +690,4 @@ impl Consumer {
     pub fn worked(&self) -> u64 {
         self.processed()
     }
-}
-
-fn topic_name(topic: &str) -> TopicName {
-    TopicName(StrBytes::from_string(topic.to_owned()))
 }

@@ -2,7 +2,7 @@
 //! `deleteConsumerGroupOffsets`.
 
 use super::super::driver::{BrokerResult, Handler, LookupStrategy, named_call, single_result};
-use super::super::{Admin, Call, Route, Step, Throwable, body, topic_name};
+use super::super::{Admin, Call, Route, Step, Throwable, body, request_topics};
 use super::{GroupError, classify_group_error, group_id, handle_group_error};
 use crate::base::{SimDuration, SortedMap, SortedSet, TopicPartition};
 use crate::client::find_coordinator::CoordinatorType;
@@ -118,22 +118,16 @@ impl Handler for CommitOffsets<'_> {
 
     fn build_call(&self, broker: NodeId, keys: &SortedSet<String>) -> (Call, SortedSet<String>) {
         let group = keys.first().expect("every request has a group");
-        let mut topics: Vec<OffsetCommitRequestTopic> = Vec::new();
-        for (tp, offset) in self.offsets {
-            let partition = OffsetCommitRequestPartition::default()
+        let partition = |tp: &TopicPartition| {
+            OffsetCommitRequestPartition::default()
                 .with_partition_index(tp.partition)
-                .with_committed_offset(*offset)
+                .with_committed_offset(self.offsets[tp])
                 .with_committed_leader_epoch(-1)
-                .with_committed_metadata(Some("".into()));
-            match topics.last_mut().filter(|topic| **topic.name == *tp.topic) {
-                Some(topic) => topic.partitions.push(partition),
-                None => topics.push(
-                    OffsetCommitRequestTopic::default()
-                        .with_name(topic_name(&tp.topic))
-                        .with_partitions(vec![partition]),
-                ),
-            }
-        }
+                .with_committed_metadata(Some("".into()))
+        };
+        let topics = request_topics(self.offsets.keys(), partition, |name, partitions| {
+            OffsetCommitRequestTopic::default().with_name(name).with_partitions(partitions)
+        });
         let request = OffsetCommitRequest::default()
             .with_group_id(group_id(group))
             .with_generation_id_or_member_epoch(-1)
@@ -181,18 +175,11 @@ impl Handler for DeleteOffsets<'_> {
 
     fn build_call(&self, broker: NodeId, keys: &SortedSet<String>) -> (Call, SortedSet<String>) {
         let group = keys.first().expect("every request has a group");
-        let mut topics: Vec<OffsetDeleteRequestTopic> = Vec::new();
-        for tp in self.partitions {
-            let partition = OffsetDeleteRequestPartition::default().with_partition_index(tp.partition);
-            match topics.last_mut().filter(|topic| **topic.name == *tp.topic) {
-                Some(topic) => topic.partitions.push(partition),
-                None => topics.push(
-                    OffsetDeleteRequestTopic::default()
-                        .with_name(topic_name(&tp.topic))
-                        .with_partitions(vec![partition]),
-                ),
-            }
-        }
+        let topics = request_topics(
+            self.partitions,
+            |tp| OffsetDeleteRequestPartition::default().with_partition_index(tp.partition),
+            |name, partitions| OffsetDeleteRequestTopic::default().with_name(name).with_partitions(partitions),
+        );
         let request = OffsetDeleteRequest::default().with_group_id(group_id(group)).with_topics(topics);
         (named_call(Self::NAME, Route::Broker(broker), request), keys.clone())
     }

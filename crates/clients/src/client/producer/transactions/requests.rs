@@ -7,6 +7,7 @@ use super::super::transaction_manager::{ProducerState, TransactionManager};
 use super::{CallNumber, GroupMetadata, TransactionOffset};
 use crate::base::{SimDuration, SortedMap, SortedSet, TopicPartition, by_topic};
 use crate::client::find_coordinator::CoordinatorType;
+use crate::client::request_fields::{str_bytes, topic_name};
 use crate::network::NodeId;
 use crate::wire::messages::add_partitions_to_txn_request::AddPartitionsToTxnTopic;
 use crate::wire::messages::txn_offset_commit_request::{TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic};
@@ -14,7 +15,7 @@ use crate::wire::messages::{
     AddOffsetsToTxnRequest, AddPartitionsToTxnRequest, EndTxnRequest, GroupId, InitProducerIdRequest, ProducerId,
     TransactionalId, TxnOffsetCommitRequest,
 };
-use crate::wire::{ApiKey, RequestKind, StrBytes, TopicName};
+use crate::wire::{ApiKey, RequestKind};
 use std::sync::Arc;
 
 /// The last request versions before `transaction.version` 2.
@@ -155,14 +156,6 @@ impl TransactionalRequest {
             ),
         }
     }
-}
-
-fn str_bytes(text: &str) -> StrBytes {
-    StrBytes::from_string(text.to_owned())
-}
-
-fn topic_name(name: &str) -> TopicName {
-    TopicName(str_bytes(name))
 }
 
 fn topics_to_add(partitions: &[TopicPartition]) -> Vec<AddPartitionsToTxnTopic> {
