@@ -1,6 +1,7 @@
 //! Extracts a session's commands and their times from its trace, whether they came from a script, `at`, or the user.
 
 use crate::base::{HostId, SimTime};
+use crate::history::replay_from_start;
 use crate::script::{Line, Statement};
 use crate::session::Session;
 use crate::sim::{TraceEvent, TraceKind};
@@ -20,8 +21,7 @@ pub(super) struct ExecutedCommand {
 }
 
 pub(super) fn executed_commands(original: &Session) -> Vec<ExecutedCommand> {
-    let mut session = Session::start(original.source(), original.seed()).expect("the session has already run once");
-    session.follow(original);
+    let mut session = replay_from_start(original);
     let (mut commands, mut arrived) = (Vec::new(), false);
     while !arrived {
         arrived = session.advance_within(original.world().now(), TURNS_PER_SLICE);

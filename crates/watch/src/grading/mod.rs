@@ -5,7 +5,7 @@
 mod counts;
 
 use crate::base::{Rng, SimTime};
-use crate::lesson::{Text, run_to_completion};
+use crate::lesson::{Text, run_successfully, run_to_completion};
 use crate::script::{CommandResult, Position};
 use crate::session::{Session, link_of};
 use counts::PrintedLines;
@@ -93,11 +93,7 @@ impl Grading {
         let deployment = self.program.as_ref().zip(line.strip_prefix("deploy"));
         let command =
             deployment.map(|((name, source), flags)| format!("program {name}{flags} <<SOURCE\n{source}SOURCE"));
-        match run_to_completion(&mut self.session, command.as_deref().unwrap_or(line)).map_err(|error| error.message)? {
-            Some(CommandResult::Failed(reason) | CommandResult::Refused(reason)) => Err(reason),
-            Some(CommandResult::Tool(tool)) if tool.exit != 0 => Err(tool.reason().to_owned()),
-            _ => Ok(()),
-        }
+        run_successfully(&mut self.session, command.as_deref().unwrap_or(line))
     }
 
     /// Returns a requirement's message, with its values, if its predicate is false.

@@ -22,9 +22,7 @@ impl Watch {
     /// Starts checking the history up to the current moment.
     pub fn history_analyzer(&self) -> HistoryAnalyzer {
         let original = self.session().clone();
-        let mut replay =
-            Session::start(original.source(), original.seed()).expect("the script already started successfully once");
-        replay.follow(&original);
+        let replay = super::replay_from_start(&original);
         HistoryAnalyzer { original, replay, history: Some(History::default()), reordered: 0 }
     }
 

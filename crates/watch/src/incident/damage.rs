@@ -1,7 +1,7 @@
 //! Measures what one history has lost or given up, compared with another.
 
 use crate::base::TopicPartition;
-use crate::base::format::serial_list;
+use crate::base::format::{count_irregular, plural, serial_list};
 use crate::base::reports::Unit;
 use crate::queries::effective_setting;
 use crate::sim::{World, deployments, monitoring};
@@ -48,8 +48,7 @@ pub(super) fn damage(baseline: &World, world: &World) -> Vec<Damage> {
     let groups = groups(baseline);
     let extra_records = |count: &dyn Fn(&World) -> u64| match count(world).saturating_sub(count(baseline)) {
         0 => None,
-        1 => Some("1 record".to_owned()),
-        count => Some(format!("{} records", Unit::Count.format(count))),
+        extra => Some(format!("{} {}", Unit::Count.format(extra), plural(extra as i64, "record", "records"))),
     };
     let mut damages = Vec::from_iter(
         extra_records(&World::lost).map(|it| (Cost::Lost, format!("lost {it} that Kafka had acknowledged"))),
@@ -147,10 +146,8 @@ pub(super) fn remaining_problems(world: &World) -> Option<String> {
     for (count, state) in
         [(world.offline_partitions(), "offline"), (world.under_replicated_partitions(), "under-replicated")]
     {
-        match count {
-            0 => {}
-            1 => parts.push(format!("1 partition is {state}")),
-            _ => parts.push(format!("{count} partitions are {state}")),
+        if count > 0 {
+            parts.push(format!("{} {state}", count_irregular(count as i64, "partition is", "partitions are")));
         }
     }
     (!parts.is_empty()).then(|| format!("To follow up: {}.", serial_list(&parts, "and")))

@@ -88,11 +88,7 @@ impl Task {
 impl Trial<'_> {
     fn run(&mut self, line: &str) -> Result<(), String> {
         let mut end = self.session.clone();
-        match run_to_completion(&mut end, line).map_err(|error| error.message)? {
-            Some(CommandResult::Failed(message) | CommandResult::Refused(message)) => return Err(message),
-            Some(CommandResult::Tool(tool)) if tool.exit != 0 => return Err(tool.reason().to_string()),
-            _ => {}
-        }
+        run_successfully(&mut end, line)?;
         if TimeCommand::parse(line).is_some() {
             for at in sample_times(self.session.world().now(), end.world().now()) {
                 limits::skip_to(&mut self.session, at);
@@ -148,6 +144,15 @@ pub fn run_to_completion(session: &mut Session, line: &str) -> Result<Option<Com
     }
     session.command("interrupt")?;
     Ok(wait(session))
+}
+
+/// Like [`run_to_completion`], but a command that fails is an error too.
+pub(crate) fn run_successfully(session: &mut Session, line: &str) -> Result<(), String> {
+    match run_to_completion(session, line).map_err(|error| error.message)? {
+        Some(CommandResult::Failed(message) | CommandResult::Refused(message)) => Err(message),
+        Some(CommandResult::Tool(tool)) if tool.exit != 0 => Err(tool.reason().to_owned()),
+        _ => Ok(()),
+    }
 }
 
 #[cfg(test)]

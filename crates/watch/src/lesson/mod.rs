@@ -34,6 +34,7 @@ mod tests;
 mod text;
 mod variants;
 
+pub(crate) use challenge::run_successfully;
 pub use challenge::run_to_completion;
 pub use check::{LessonCheck, check};
 pub use draft_runs::DraftRuns;

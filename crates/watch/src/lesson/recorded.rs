@@ -5,6 +5,7 @@
 //! commands, and the script's notes and expectations are left out.
 
 use crate::base::{SimDuration, SimTime};
+use crate::history::replay_from_start;
 use crate::script::{Continuation, Fault, Line, Origin, Statement};
 use crate::session::Session;
 use crate::tools::ToolInput;
@@ -132,8 +133,7 @@ fn stage_of(session: &Session) -> String {
 /// script line ran.
 fn recorded_commands(original: &Session, with_checks: bool) -> Vec<RecordedCommand> {
     let end = original.world().now();
-    let mut session = Session::start(original.source(), original.seed()).expect("the session has already run once");
-    session.follow(original);
+    let mut session = replay_from_start(original);
     let lines = session.script().lines.clone();
     let source: Vec<&str> = original.source().lines().collect();
     let (mut commands, mut script_index, mut typed_index): (Vec<RecordedCommand>, usize, usize) = (Vec::new(), 0, 0);

@@ -1,6 +1,7 @@
 //! Builds the lesson maker's menus from a run: statements about its final state, each with a predicate.
 
 use super::text::predicate_at;
+use crate::base::format::count;
 use crate::base::{Sort, TopicPartition};
 use crate::script::Position;
 use crate::sim::World;
@@ -57,8 +58,7 @@ fn add_count_facts(out: &mut DraftSuggestions, words: &str, expression: &str, n:
     let records = |qualifier: &str, n: u64| match n {
         0 if qualifier.is_empty() => words.replace("{}", "no records"),
         0 => words.replace("{}", "at least 1 record"),
-        1 => words.replace("{}", &format!("{qualifier}1 record")),
-        n => words.replace("{}", &format!("{qualifier}{n} records")),
+        n => words.replace("{}", &format!("{qualifier}{}", count(n as i64, "record"))),
     };
     add_fact(out, records("", n), format!("{expression} = {n}"));
     if n > 0 {

@@ -28,10 +28,13 @@ pub(crate) use mirroring::describe_mirror_command;
 pub(crate) use request_faults::{fired_fault, fired_text};
 pub(crate) use retention::retention_text;
 pub(crate) use streams::{describe_streams_command, streams_text};
+pub(crate) use zookeeper::broker_of;
 
+use crate::base::format::plural;
 use crate::base::{HostId, SortedMap, TopicPartition};
 use crate::machine::Fact;
 use crate::sim::{Packet, TraceEvent, TraceKind};
+use crate::wire::{ApiKey, api_name};
 use members::member_text;
 use std::cmp::Ordering;
 use terrarium_model::scene::{PartitionView, ReassignmentStep, Role, Scene, acks_label, records_text};
@@ -89,25 +92,27 @@ fn request_text(scene: &Scene, actor: &str, packet: &Packet) -> Option<String> {
         return None;
     }
     let recipient = host_name(scene, packet.to);
-    Some(match packet.api {
-        2 => format!("{actor} asks {recipient} for offsets (ListOffsets)."),
-        3 => format!("{actor} asks {recipient} for partition leaders (Metadata)."),
-        8 => format!("{actor} sends its offsets to {recipient} (OffsetCommit)."),
-        9 => format!("{actor} asks {recipient} for its group’s committed offsets (OffsetFetch)."),
-        10 => format!("{actor} asks {recipient} for its coordinator (FindCoordinator)."),
-        11 => format!("{actor} asks {recipient} to add it to the group (JoinGroup)."),
-        13 => format!("{actor} tells {recipient} that it’s leaving the group (LeaveGroup)."),
-        14 => format!("{actor} asks {recipient} for its assignment (SyncGroup)."),
-        18 => format!("{actor} asks {recipient} which API versions it supports (ApiVersions)."),
-        19 => format!("{actor} asks {recipient} to create a topic (CreateTopics)."),
-        22 => format!("{actor} asks {recipient} for a producer ID (InitProducerId)."),
-        52 => format!("{actor} asks {recipient} for its vote (Vote)."),
-        54 => format!("{actor} tells {recipient} that it’s resigning as the leader (EndQuorumEpoch)."),
-        56 => format!("{actor} asks {recipient} to change an ISR (AlterPartition)."),
-        62 => format!("{actor} registers with {recipient} (BrokerRegistration)."),
-        67 => format!("{actor} asks {recipient} for a block of producer IDs (AllocateProducerIds)."),
+    let api = ApiKey::try_from(packet.api).ok()?;
+    let action = match api {
+        ApiKey::ListOffsets => format!("asks {recipient} for offsets"),
+        ApiKey::Metadata => format!("asks {recipient} for partition leaders"),
+        ApiKey::OffsetCommit => format!("sends its offsets to {recipient}"),
+        ApiKey::OffsetFetch => format!("asks {recipient} for its group’s committed offsets"),
+        ApiKey::FindCoordinator => format!("asks {recipient} for its coordinator"),
+        ApiKey::JoinGroup => format!("asks {recipient} to add it to the group"),
+        ApiKey::LeaveGroup => format!("tells {recipient} that it’s leaving the group"),
+        ApiKey::SyncGroup => format!("asks {recipient} for its assignment"),
+        ApiKey::ApiVersions => format!("asks {recipient} which API versions it supports"),
+        ApiKey::CreateTopics => format!("asks {recipient} to create a topic"),
+        ApiKey::InitProducerId => format!("asks {recipient} for a producer ID"),
+        ApiKey::Vote => format!("asks {recipient} for its vote"),
+        ApiKey::EndQuorumEpoch => format!("tells {recipient} that it’s resigning as the leader"),
+        ApiKey::AlterPartition => format!("asks {recipient} to change an ISR"),
+        ApiKey::BrokerRegistration => format!("registers with {recipient}"),
+        ApiKey::AllocateProducerIds => format!("asks {recipient} for a block of producer IDs"),
         _ => return None,
-    })
+    };
+    Some(format!("{actor} {action} ({}).", api_name(api)))
 }
 
 /// Describes authentication and throttling.
@@ -115,10 +120,7 @@ fn access_text(fact: &Fact, actor: &str) -> Option<(Weight, String)> {
     Some(match fact {
         Fact::Throttled { client_id, quota, set_for, wait, again } => {
             let client = if client_id.is_empty() { "a client with no ID" } else { client_id };
-            let wait = match wait.as_millis() {
-                ms @ ..1_000 => format!("{ms} ms"),
-                ms => format!("{}.{} s", ms / 1_000, ms % 1_000 / 100),
-            };
+            let wait = wait.rounded();
             let text =
                 format!("{actor} throttles {client} for {wait} because it exceeded the quota {quota} for {set_for}.");
             (if *again { Routine } else { Notable }, text)
@@ -325,7 +327,7 @@ fn partition_text(fact: &Fact, actor: &str, scene: &Scene, before: Option<&Parti
 
 /// Describes a step of a partition reassignment.
 fn reassignment_text(tp: &TopicPartition, step: ReassignmentStep, current: &PartitionView, actor: &str) -> String {
-    let brokers = |ids: &[i32]| format!("{} {}", if ids.len() == 1 { "broker" } else { "brokers" }, format_ids(ids));
+    let brokers = |ids: &[i32]| format!("{} {}", plural(ids.len() as i64, "broker", "brokers"), format_ids(ids));
     let leader = current.leader.map_or_else(String::new, |id| format!(", with broker {id} as the leader"));
     match (step, &current.adding[..], &current.removing[..]) {
         (ReassignmentStep::Begins, [], from) => format!("{actor} starts removing {tp} from {}.", brokers(from)),
@@ -490,9 +492,7 @@ fn started_name(scene: &Scene, host: Option<HostId>, fallback: &str) -> String {
     let Some((host, view)) = known else { return fallback.to_string() };
     match view.role {
         _ if view.program.is_some() => format!("Application {}", view.name),
-        Role::Broker(id) => format!("Broker {id}"),
-        Role::Controller(id) => format!("Controller {id}"),
-        Role::ZooKeeper(id) => format!("ZooKeeper {id}"),
+        Role::Broker(_) | Role::Controller(_) | Role::ZooKeeper(_) => actor_name(scene, host),
         Role::Registry => "The schema registry".into(),
         Role::Producer => {
             let acks = scene.producers.values().find(|p| p.host == host.0).map_or(-1, |p| p.acks);

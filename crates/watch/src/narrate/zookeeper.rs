@@ -97,6 +97,11 @@ pub(crate) fn zk_mode_text(fact: &ZkModeFact, actor: &str) -> (Weight, String) {
     }
 }
 
+/// Returns the ID of the broker that owns a session, if a broker does.
+pub(crate) fn broker_of(session: &SessionName) -> Option<i32> {
+    session.client.as_deref()?.strip_prefix("broker ")?.parse().ok()
+}
+
 fn client_name(session: &SessionName) -> &str {
     session.client.as_deref().unwrap_or("a client")
 }

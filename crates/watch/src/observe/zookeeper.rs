@@ -2,7 +2,8 @@
 
 use super::Observer;
 use crate::base::{HostId, SimDuration, SimTime, Sort, SortedMap};
-use crate::machine::{SessionName, ZooKeeperFact};
+use crate::machine::ZooKeeperFact;
+use crate::narrate::broker_of;
 use crate::sim::World;
 use crate::zookeeper::{Role, SessionInfo, TICK, Tree, ZooKeeperServer};
 use std::sync::Arc;
@@ -62,10 +63,6 @@ impl ZooKeeperHistory {
             self.leader = Some((host, Some(at)));
         }
     }
-}
-
-fn broker_of(session: &SessionName) -> Option<i32> {
-    session.client.as_deref()?.strip_prefix("broker ")?.parse().ok()
 }
 
 impl Observer {

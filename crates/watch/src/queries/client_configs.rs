@@ -279,12 +279,12 @@ pub fn producer_configs(config: &ProducerConfig) -> Vec<(&'static str, String)> 
     let mut configs = vec![
         ("acks", acks),
         ("enable.idempotence", config.is_idempotent().to_string()),
-        ("linger.ms", millis_text(config.linger)),
+        ("linger.ms", config.linger.as_millis().to_string()),
         ("batch.size", config.batch_size.to_string()),
         ("buffer.memory", config.buffer_memory.to_string()),
-        ("max.block.ms", millis_text(config.max_block)),
+        ("max.block.ms", config.max_block.as_millis().to_string()),
         ("max.request.size", config.max_request_size.to_string()),
-        ("delivery.timeout.ms", millis_text(config.delivery_timeout())),
+        ("delivery.timeout.ms", config.delivery_timeout().as_millis().to_string()),
         ("retries", config.retries.to_string()),
         ("max.in.flight.requests.per.connection", config.max_in_flight.to_string()),
         ("compression.type", config.compression.name().into()),
@@ -292,9 +292,9 @@ pub fn producer_configs(config: &ProducerConfig) -> Vec<(&'static str, String)> 
         ("compression.lz4.level", config.lz4_level.to_string()),
         ("compression.zstd.level", config.zstd_level.to_string()),
         ("partitioner.adaptive.partitioning.enable", config.adaptive_partitioning.to_string()),
-        ("partitioner.availability.timeout.ms", millis_text(config.availability_timeout)),
+        ("partitioner.availability.timeout.ms", config.availability_timeout.as_millis().to_string()),
         ("partitioner.ignore.keys", config.ignore_keys.to_string()),
-        ("metadata.max.idle.ms", millis_text(config.metadata_max_idle)),
+        ("metadata.max.idle.ms", config.metadata_max_idle.as_millis().to_string()),
         ("transaction.timeout.ms", config.transaction_timeout_ms.to_string()),
     ];
     configs.extend(config.transactional_id.clone().map(|id| ("transactional.id", id)));
@@ -306,22 +306,18 @@ pub fn producer_configs(config: &ProducerConfig) -> Vec<(&'static str, String)> 
     configs
 }
 
-fn millis_text(duration: SimDuration) -> String {
-    (duration.0 / 1_000).to_string()
-}
-
 /// Returns the effective configs that producers and consumers share.
 fn common_configs(config: &CommonClientConfigs) -> Vec<(&'static str, String)> {
     let recovery = if config.rebootstrap { "rebootstrap" } else { "none" };
     let mut configs = vec![
-        ("request.timeout.ms", millis_text(config.request_timeout)),
-        ("retry.backoff.ms", millis_text(config.retry_backoff)),
-        ("retry.backoff.max.ms", millis_text(config.retry_backoff_max)),
-        ("reconnect.backoff.ms", millis_text(config.reconnect_backoff)),
-        ("reconnect.backoff.max.ms", millis_text(config.reconnect_backoff_max())),
-        ("metadata.max.age.ms", millis_text(config.metadata_max_age)),
+        ("request.timeout.ms", config.request_timeout.as_millis().to_string()),
+        ("retry.backoff.ms", config.retry_backoff.as_millis().to_string()),
+        ("retry.backoff.max.ms", config.retry_backoff_max.as_millis().to_string()),
+        ("reconnect.backoff.ms", config.reconnect_backoff.as_millis().to_string()),
+        ("reconnect.backoff.max.ms", config.reconnect_backoff_max().as_millis().to_string()),
+        ("metadata.max.age.ms", config.metadata_max_age.as_millis().to_string()),
         ("metadata.recovery.strategy", recovery.into()),
-        ("metadata.recovery.rebootstrap.trigger.ms", millis_text(config.rebootstrap_trigger)),
+        ("metadata.recovery.rebootstrap.trigger.ms", config.rebootstrap_trigger.as_millis().to_string()),
     ];
     configs.extend(config.client_id.clone().map(|id| ("client.id", id)));
     configs.extend(config.uses_sasl.then(|| ("security.protocol", "SASL_PLAINTEXT".into())));
@@ -341,28 +337,28 @@ pub fn consumer_configs(config: &ConsumerConfig) -> Vec<(&'static str, String)> 
     let mut configs = match config.group_protocol {
         GroupProtocol::Classic => vec![
             ("group.protocol", "classic".into()),
-            ("session.timeout.ms", millis_text(config.session_timeout)),
-            ("heartbeat.interval.ms", millis_text(config.heartbeat_interval)),
+            ("session.timeout.ms", config.session_timeout.as_millis().to_string()),
+            ("heartbeat.interval.ms", config.heartbeat_interval.as_millis().to_string()),
             ("partition.assignment.strategy", classes.join(",")),
         ],
         GroupProtocol::Consumer => vec![("group.protocol", "consumer".into())],
     };
     configs.extend([
-        ("max.poll.interval.ms", millis_text(config.max_poll_interval)),
+        ("max.poll.interval.ms", config.max_poll_interval.as_millis().to_string()),
         ("enable.auto.commit", config.is_auto_commit_enabled().to_string()),
-        ("auto.commit.interval.ms", millis_text(config.auto_commit_interval)),
+        ("auto.commit.interval.ms", config.auto_commit_interval.as_millis().to_string()),
         ("auto.offset.reset", reset_text(config.auto_offset_reset)),
         ("isolation.level", isolation.into()),
         ("fetch.min.bytes", config.fetch_min_bytes.to_string()),
         ("fetch.max.bytes", config.fetch_max_bytes.to_string()),
         ("max.partition.fetch.bytes", config.max_partition_fetch_bytes.to_string()),
-        ("fetch.max.wait.ms", millis_text(config.fetch_max_wait)),
+        ("fetch.max.wait.ms", config.fetch_max_wait.as_millis().to_string()),
         ("max.poll.records", config.max_poll_records.to_string()),
         ("check.crcs", config.check_crcs.to_string()),
         ("exclude.internal.topics", config.exclude_internal_topics.to_string()),
         ("allow.auto.create.topics", config.allow_auto_create_topics.to_string()),
         ("client.rack", config.client_rack.clone()),
-        ("default.api.timeout.ms", millis_text(config.default_api_timeout)),
+        ("default.api.timeout.ms", config.default_api_timeout.as_millis().to_string()),
     ]);
     configs.extend(common_configs(&config.common));
     let optional = [

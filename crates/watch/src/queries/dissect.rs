@@ -4,7 +4,7 @@
 use crate::base::format::count;
 use crate::sim::{TraceEvent, TraceKind, World};
 use crate::wire::inspect::{Field, Value};
-use crate::wire::{ErrorCode, Message, inspect, records};
+use crate::wire::{Compression, ErrorCode, Message, inspect, records};
 use std::ops::Range;
 use terrarium_model::inspector::{Dissection, Row};
 use terrarium_model::text::printable_text;
@@ -87,9 +87,9 @@ impl RowBuilder<'_> {
             self.add(depth, name, value, batch.start + at..batch.start + at + width);
         }
         let records_start = batch.start + BATCH_HEADER_LEN;
-        let compression = read_int(21, 2) & 7;
-        if compression != 0 {
-            let name = ["none", "gzip", "snappy", "lz4", "zstd"].get(compression as usize).unwrap_or(&"unknown");
+        let compression = Compression::of_attributes(read_int(21, 2) as i16);
+        if compression != Some(Compression::None) {
+            let name = compression.map_or("unknown", Compression::name);
             return self.add(depth, "records", format!("compressed: {name}"), records_start..batch.end);
         }
         let mut at = records_start;

@@ -4,12 +4,9 @@ use super::browse::decode_avro;
 use crate::base::TopicPartition;
 use crate::sim::World;
 use crate::storage::StoredBatch;
-use crate::wire::records;
 use crate::wire::records::Record;
+use crate::wire::{Compression, records};
 use terrarium_model::inspector::{Format, RecordView, format_bytes};
-
-/// Codec names, indexed by the compression bits of a batch's attributes.
-const CODECS: [&str; 8] = ["none", "gzip", "snappy", "lz4", "zstd", "5", "6", "7"];
 
 /// The status of a replica where compaction has removed the record.
 const COMPACTED_STATUS: &str = "no longer has it: compaction kept a newer record with the same key";
@@ -21,9 +18,14 @@ fn record_at(batch: &StoredBatch, offset: i64) -> Option<Record> {
 
 /// Describes the record at `offset` of a partition.
 pub(crate) fn record_view(world: &World, tp: &TopicPartition, offset: i64) -> RecordView {
-    let empty = (Vec::new(), Vec::new(), Vec::new());
-    let (rows, replicas, groups) = empty;
-    let mut view = RecordView { tp: tp.clone(), offset, rows, replicas, groups, written: None };
+    let mut view = RecordView {
+        tp: tp.clone(),
+        offset,
+        rows: Vec::new(),
+        replicas: Vec::new(),
+        groups: Vec::new(),
+        written: None,
+    };
     let Some(info) = world.partition(tp) else { return view };
     let Some((leader, log)) = info.leader.and_then(|id| Some((id, world.replica(id, tp)?))) else { return view };
     let contains_offset = |batch: &&StoredBatch| (batch.base_offset..=batch.last_offset).contains(&offset);
@@ -95,7 +97,7 @@ fn add_rows(view: &mut RecordView, world: &World, batch: &StoredBatch, hw: i64) 
     }
     add_row("Leader epoch", header.leader_epoch.to_string());
     add_row("Batch", format!("offsets {} to {}, {} bytes", batch.base_offset, batch.last_offset, batch.bytes.len()));
-    add_row("Compression", CODECS[usize::from(header.attributes as u16 & 7)].into());
+    add_row("Compression", Compression::of_attributes(header.attributes).map_or("unknown", Compression::name).into());
     add_row("CRC", format!("{:08x}", header.crc));
     if header.producer_id >= 0 {
         add_row("Producer ID", format!("{}, epoch {}", header.producer_id, header.producer_epoch));

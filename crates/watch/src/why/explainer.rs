@@ -41,6 +41,11 @@ impl PastEvent {
         let PastEventKind::Command(line) = &self.kind else { return None };
         Line::parse(line).ok().map(|line| line.kind)
     }
+
+    /// Returns whether a host reported both events while it handled one input.
+    pub(super) fn is_in_same_step(&self, other: &Self) -> bool {
+        (self.at, self.host, self.cause) == (other.at, other.host, other.cause)
+    }
 }
 
 #[derive(Clone, Debug)]

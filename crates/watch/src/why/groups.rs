@@ -132,9 +132,7 @@ impl Explainer<'_> {
 
     /// Explains the membership change that triggered a rebalance.
     fn explain_membership_change(&self, event: &PastEvent, reason: &str) -> Vec<Cause> {
-        let is_same_step =
-            |other: &&PastEvent| (other.at, other.host, other.cause) == (event.at, event.host, event.cause);
-        for other in self.before(event.id).take_while(is_same_step) {
+        for other in self.before(event.id).take_while(|other| other.is_in_same_step(event)) {
             let PastEventKind::Fact(fact) = &other.kind else { break };
             match &**fact {
                 Fact::MemberJoined { member, .. } => return self.explain_join(other, member),

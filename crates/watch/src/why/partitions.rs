@@ -254,9 +254,7 @@ impl Explainer<'_> {
     /// Returns the broker whose fencing changed a partition, if there is one.
     fn triggering_fencing(&self, event: &PastEvent, before: &PartitionState<'_>) -> Option<(&PastEvent, i32)> {
         // The controller changes a broker's partitions first and fences it afterward.
-        let is_same_step =
-            |other: &&PastEvent| (other.at, other.host, other.cause) == (event.at, event.host, event.cause);
-        self.after(event.id).take_while(is_same_step).find_map(|other| match &other.kind {
+        self.after(event.id).take_while(|other| other.is_in_same_step(event)).find_map(|other| match &other.kind {
             PastEventKind::Fact(fact) => match **fact {
                 Fact::PartitionChanged { .. } => None,
                 Fact::BrokerFenced { broker } => Some(before.isr.contains(&broker).then_some((other, broker))),
@@ -287,8 +285,6 @@ impl Explainer<'_> {
         if let Some(causes) = self.explain_offline_replica(event, before.isr) {
             return causes;
         }
-        let is_same_step =
-            |other: &&PastEvent| (other.at, other.host, other.cause) == (event.at, event.host, event.cause);
         let other_fact = |other_fact: &PastEvent| match &other_fact.kind {
             PastEventKind::Fact(fact) if !matches!(**fact, Fact::PartitionChanged { .. }) => {
                 Some((other_fact.id, fact.clone()))
@@ -296,7 +292,7 @@ impl Explainer<'_> {
             _ => None,
         };
         // An unfencing or a shutdown request comes before the partition changes.
-        let preceding = self.before(event.id).take_while(is_same_step).find_map(other_fact);
+        let preceding = self.before(event.id).take_while(|other| other.is_in_same_step(event)).find_map(other_fact);
         match preceding.and_then(|(id, fact)| Some((self.event(id)?, fact))) {
             Some((trigger, fact)) => match *fact {
                 Fact::ControlledShutdown { broker } if before.isr.contains(&broker) => {
@@ -369,10 +365,10 @@ impl Explainer<'_> {
     fn explain_follower_lag(&self, event: &PastEvent, broker: i32, leader: HostId) -> Vec<Cause> {
         let Some(host) = self.broker_host(broker) else { return Vec::new() };
         let mut causes = self.explain_silence(host, leader, event.id);
-        let setting = self.node_setting("replica.lag.time.max.ms", self.node_id_of_host(Some(leader)), event.id);
+        let leader_id = self.node_id_of_host(Some(leader));
+        let setting = self.node_setting("replica.lag.time.max.ms", leader_id, event.id);
         let allowed = SimDuration::from_millis(setting.number().unwrap_or(0).unsigned_abs());
         let last_fetch = self.messages.last_received((host, leader), Some(ApiKey::Fetch), (EventId(0), event.id));
-        let name = self.host_name(Some(leader));
         let cause = match last_fetch {
             Some(last_fetch) if event.at.since(last_fetch.1) >= allowed => {
                 let span = format_duration(event.at.since(last_fetch.1));
@@ -380,13 +376,12 @@ impl Explainer<'_> {
                     last_fetch,
                     event,
                     &causes,
-                    format!("Leader {} got no fetch from broker {broker} for {span}.", id_from_name(&name)),
+                    format!("Leader {leader_id} got no fetch from broker {broker} for {span}."),
                 )
             }
             _ => {
                 let text = format!(
-                    "Broker {broker} didn’t catch up with leader {} for {}.",
-                    id_from_name(&name),
+                    "Broker {broker} didn’t catch up with leader {leader_id} for {}.",
                     format_duration(allowed)
                 );
                 Cause::new(event.id, event.at, CauseKind::Missing(allowed), text)
@@ -411,24 +406,21 @@ impl Explainer<'_> {
         if let Some(healed) = healed.filter(|healed| causes.iter().all(|cause| cause.at <= healed.at)) {
             causes = vec![healed];
         }
-        let text = format!("Broker {broker} caught up with leader {}.", id_from_name(&self.host_name(leader)));
+        let text = format!("Broker {broker} caught up with leader {}.", self.node_id_of_host(leader));
         causes.push(Cause::new(event.id, event.at, CauseKind::Event, text));
         causes
     }
 
     pub(super) fn node_id_of_host(&self, host: Option<HostId>) -> i32 {
-        id_from_name(&self.host_name(host)).parse().unwrap_or(0)
+        let kafka = self.world.servers().map(|(host, server)| (host, server.id()));
+        let zookeeper = self.world.zookeeper_servers().map(|(host, server)| (host, server.id()));
+        kafka.chain(zookeeper).find(|(other, _)| Some(*other) == host).map_or(0, |(_, id)| id)
     }
 }
 
 fn changed_partition(event: &PastEvent) -> Option<&TopicPartition> {
     let PastEventKind::Fact(fact) = &event.kind else { return None };
     if let Fact::PartitionChanged { partition, .. } = &**fact { Some(partition) } else { None }
-}
-
-/// Extracts the ID from a node's name.
-fn id_from_name(name: &str) -> &str {
-    name.rsplit(' ').next().unwrap_or(name)
 }
 
 /// Returns the IDs in `all` that aren't in `present`.

@@ -6,7 +6,7 @@ use super::cluster::format_brokers;
 use super::explainer::{Explainer, PartitionState, PastEvent, PastEventKind};
 use crate::base::{EventId, HostId, SimTime, Sort};
 use crate::machine::{Fact, ZooKeeperFact};
-use crate::narrate::registration;
+use crate::narrate::{broker_of, registration};
 use crate::wire::zookeeper::WatchKind;
 use terrarium_model::inspector::{Cause, CauseKind, Setting};
 use terrarium_model::scene::{BROKERS_ZNODE, CONTROLLER_ZNODE, ZnodeChange};
@@ -137,7 +137,7 @@ impl<'a> Explainer<'a> {
                 ZooKeeperFact::WatchFired { session, event }
                     if event.path == CONTROLLER_ZNODE && event.kind == WatchKind::NodeDeleted =>
                 {
-                    Some((past_event, session.client.as_deref()?.strip_prefix("broker ")?.parse().ok()?))
+                    Some((past_event, broker_of(session)?))
                 }
                 _ => None,
             })
