@@ -2,6 +2,14 @@
 
 use super::admin::{Admin, ConfigResource, Step, Throwable};
 
+/// One of a worker's three topics, in the order of `WorkerConfig::topics`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum StorageTopic {
+    Config,
+    Offset,
+    Status,
+}
+
 /// Returns a topic's `cleanup.policy`. The inner error is the broker's reason for not describing the topic.
 pub(crate) fn describe_cleanup_policy(
     topic: &str,
@@ -17,19 +25,19 @@ pub(crate) fn cleanup_policy(topic: &str, admin: &mut Admin<'_, '_>) -> Step<Opt
     Ok(describe_cleanup_policy(topic, admin)?.ok().flatten())
 }
 
-/// Checks the `cleanup.policy` of a worker's `config`, `offset`, or `status` topic, and fails with Kafka's message.
-pub(crate) fn check_compacted(kind: &str, topic: &str, policy: &str) -> Result<(), String> {
+/// Checks the `cleanup.policy` of a worker's topic, and fails with Kafka's message.
+pub(crate) fn check_compacted(kind: StorageTopic, topic: &str, policy: &str) -> Result<(), String> {
     if policy.split(',').all(|part| part.trim() == "compact") {
         return Ok(());
     }
-    let purpose = match kind {
-        "config" => "connector configurations",
-        "offset" => "source connector offsets",
-        _ => "connector and task statuses",
+    let (prefix, purpose) = match kind {
+        StorageTopic::Config => ("config", "connector configurations"),
+        StorageTopic::Offset => ("offset", "source connector offsets"),
+        StorageTopic::Status => ("status", "connector and task statuses"),
     };
     Err(format!(
-        "Topic '{topic}' supplied via the '{kind}.storage.topic' property is required to have 'cleanup.policy=compact' \
-         to guarantee consistency and durability of {purpose}, but found the topic currently has \
-         'cleanup.policy={policy}'."
+        "Topic '{topic}' supplied via the '{prefix}.storage.topic' property is required to have \
+         'cleanup.policy=compact' to guarantee consistency and durability of {purpose}, but found the topic currently \
+         has 'cleanup.policy={policy}'."
     ))
 }

@@ -5,7 +5,7 @@ use super::config::{Properties, WorkerConfig};
 use super::protocol::JobId;
 use super::stores::{Change, Stores};
 use crate::base::{Endpoint, Json, SimDuration, SimTime, TopicPartition, earlier};
-use crate::client::storage_topics::check_compacted;
+use crate::client::storage_topics::{StorageTopic, check_compacted};
 use crate::client::{
     Consumer, ConsumerConfig, ConsumerRecord, OffsetReset, Producer, ProducerConfig, ProducerRecord, Reads,
     consumer_memory, process, producer_memory,
@@ -18,9 +18,22 @@ use std::sync::Arc;
 /// The delay before retrying a request for the end offsets.
 const BACKOFF: SimDuration = SimDuration::from_millis(100);
 
-/// The prefixes of a worker's fatal errors. They are part of the trace hash.
-const CANNOT_CREATE_PREFIX: &str = "cannot create its topics and ends: ";
-const EXITS_PREFIX: &str = "exits: ";
+/// Why a worker has to exit.
+pub(super) struct FatalError {
+    /// What the worker does, as it follows the worker's name in a sentence. It's part of the trace hash.
+    pub(super) action: &'static str,
+    pub(super) reason: String,
+}
+
+impl FatalError {
+    fn cannot_create_topics(reason: String) -> Self {
+        Self { action: "cannot create its topics and ends", reason }
+    }
+
+    fn unsuitable_topic(reason: String) -> Self {
+        Self { action: "exits", reason }
+    }
+}
 
 /// Identifies a request to read to the end. See [`Logs::has_read`].
 pub(super) type ReadTicket = u64;
@@ -56,18 +69,6 @@ enum Stage {
     ReadingToEnd(ReadTicket, Vec<(TopicPartition, i64)>),
 }
 
-/// Returns the config for Connect's producers, which retry forever and never reorder records.
-pub(super) fn connect_producer_config() -> ProducerConfig {
-    let forever = SimDuration::from_millis(i32::MAX as u64);
-    ProducerConfig {
-        enable_idempotence: Some(false),
-        max_in_flight: 1,
-        max_block: forever,
-        given_delivery_timeout: Some(forever),
-        ..ProducerConfig::default()
-    }
-}
-
 impl Logs {
     pub(super) fn new(worker: &str, config: &WorkerConfig, bootstrap: Vec<Endpoint>) -> Self {
         let (topics, id) = (config.topics(), format!("{}-{worker}", config.string("group.id")));
@@ -95,7 +96,7 @@ impl Logs {
             admin_id,
             topics: topics.map(Into::into),
             consumer: consumer.reading(usize::MAX, true),
-            producer: Producer::new(&id, topics[0], connect_producer_config(), None, bootstrap.clone()).reporting(),
+            producer: Producer::new(&id, topics[0], ProducerConfig::for_connect(), None, bootstrap.clone()).reporting(),
             bootstrap,
             requested_ticket: 1,
             completed_ticket: 0,
@@ -135,7 +136,7 @@ impl Logs {
 
     pub(super) fn write_config(&mut self, key: String, value: Option<Json>, ctx: &mut Ctx<'_>) {
         self.unacked_config_writes += 1;
-        self.write(0, key, value, ctx);
+        self.write(StorageTopic::Config, key, value, ctx);
     }
 
     pub(super) fn write_tasks(&mut self, connector: &str, tasks: &[Properties], ctx: &mut Ctx<'_>) {
@@ -151,18 +152,18 @@ impl Logs {
     }
 
     pub(super) fn write_offset(&mut self, connector: &str, partition: &str, value: Option<Json>, ctx: &mut Ctx<'_>) {
-        self.write(1, format!("[{},{partition}]", Json::from(connector)), value, ctx);
+        self.write(StorageTopic::Offset, format!("[{},{partition}]", Json::from(connector)), value, ctx);
     }
 
     pub(super) fn write_status(&mut self, job: &JobId, value: Option<Json>, ctx: &mut Ctx<'_>) {
         let kind = if job.task.is_some() { "task" } else { "connector" };
-        self.write(2, format!("status-{kind}-{job}"), value, ctx);
+        self.write(StorageTopic::Status, format!("status-{kind}-{job}"), value, ctx);
     }
 
-    fn write(&mut self, topic: usize, key: String, value: Option<Json>, ctx: &mut Ctx<'_>) {
+    fn write(&mut self, kind: StorageTopic, key: String, value: Option<Json>, ctx: &mut Ctx<'_>) {
         let (key, value) = (Some(key.into()), value.map(|value| value.to_string().into()));
         let record = Record { key, value, ..Record::default() };
-        let record = ProducerRecord { topic: Some(self.topics[topic].clone()), record, ..ProducerRecord::default() };
+        let record = ProducerRecord { topic: Some(self.topic(kind).clone()), record, ..ProducerRecord::default() };
         // An immediate failure is also reported as an outcome.
         let _ = self.producer.send(record, ctx);
     }
@@ -189,7 +190,8 @@ impl Logs {
 
     /// Processes new records and acknowledgments, and returns the changes that the worker must act on.
     pub(super) fn take_changes(&mut self, ctx: &mut Ctx<'_>) -> Vec<Change> {
-        for outcome in self.producer.take_outcomes().into_iter().filter(|outcome| outcome.topic == self.topics[0]) {
+        let configs = self.topic(StorageTopic::Config).clone();
+        for outcome in self.producer.take_outcomes().into_iter().filter(|outcome| outcome.topic == configs) {
             self.unacked_config_writes = self.unacked_config_writes.saturating_sub(outcome.records.len());
             match outcome.result {
                 Ok((_, base_offset)) => self.config_write_offset = base_offset + outcome.records.len() as i64,
@@ -205,32 +207,33 @@ impl Logs {
         let text = |bytes: &Bytes| String::from_utf8_lossy(bytes).into_owned();
         let key = record.key.as_ref().map(text).unwrap_or_default();
         let value = record.value.as_ref().map(|value| Json::parse(&text(value)).unwrap_or(Json::Null));
-        match self.topics.iter().position(|topic| *topic == partition.topic) {
-            Some(0) => return self.stores.apply_config_record(*offset, &key, value),
-            Some(1) => self.stores.apply_offset_record(&key, value),
-            _ => self.stores.apply_status_record(&key, value),
+        match self.kind_of(&partition.topic) {
+            StorageTopic::Config => return self.stores.apply_config_record(*offset, &key, value),
+            StorageTopic::Offset => self.stores.apply_offset_record(&key, value),
+            StorageTopic::Status => self.stores.apply_status_record(&key, value),
         }
         None
     }
 
-    fn check_policy(&self, topic: &str, policy: &str) -> Result<(), String> {
-        let kind = match self.topics.iter().position(|known| **known == *topic) {
-            Some(0) => "config",
-            Some(1) => "offset",
-            _ => "status",
-        };
-        check_compacted(kind, topic, policy).map_err(|reason| format!("{EXITS_PREFIX}{reason}"))
+    fn topic(&self, kind: StorageTopic) -> &Arc<str> {
+        &self.topics[kind as usize]
+    }
+
+    fn kind_of(&self, topic: &str) -> StorageTopic {
+        let is_match = |kind: &StorageTopic| **self.topic(*kind) == *topic;
+        [StorageTopic::Config, StorageTopic::Offset].into_iter().find(is_match).unwrap_or(StorageTopic::Status)
     }
 
     /// Continues creating the topics or reading to their end, and returns whether it made progress. Fails if the topics
-    /// can't be created or aren't suitable, which is fatal to the worker. The error follows the worker's name in a
-    /// sentence.
-    pub(super) fn drive(&mut self, ctx: &mut Ctx<'_>) -> Result<bool, String> {
+    /// can't be created or aren't suitable.
+    pub(super) fn drive(&mut self, ctx: &mut Ctx<'_>) -> Result<bool, FatalError> {
         self.stage = match &mut self.stage {
             Stage::Creating(call) => {
                 let Some(result) = call.drive(ctx) else { return Ok(false) };
-                let result = result.map_err(|reason| format!("{CANNOT_CREATE_PREFIX}{reason}"))?;
-                result.policies.iter().try_for_each(|(topic, policy)| self.check_policy(topic, policy))?;
+                let result = result.map_err(FatalError::cannot_create_topics)?;
+                for (topic, policy) in &result.policies {
+                    check_compacted(self.kind_of(topic), topic, policy).map_err(FatalError::unsuitable_topic)?;
+                }
                 self.cluster_id = result.cluster_id.unwrap_or_default();
                 ctx.without_facts(|ctx| {
                     process::route_input(&mut [&mut self.consumer, &mut self.producer], &Input::Started, ctx)
@@ -243,14 +246,14 @@ impl Logs {
             }
             Stage::ListingEndOffsets(ticket, call) => match call.drive(ctx) {
                 Some(Ok(result)) => {
-                    let configs = &self.topics[0];
+                    let configs = &self.topics[StorageTopic::Config as usize];
                     let count = result.offsets.iter().filter(|(partition, _)| partition.topic == *configs).count();
                     if count > 1 && self.completed_ticket == 0 {
-                        return Err(format!(
-                            "{EXITS_PREFIX}Topic '{configs}' supplied via the 'config.storage.topic' property is required to \
+                        return Err(FatalError::unsuitable_topic(format!(
+                            "Topic '{configs}' supplied via the 'config.storage.topic' property is required to \
                              have a single partition in order to guarantee consistency of connector configurations, \
                              but found {count} partitions."
-                        ));
+                        )));
                     }
                     Stage::ReadingToEnd(*ticket, result.offsets)
                 }

@@ -8,14 +8,14 @@ use super::admin::{AdminCall, AdminOperation, new_topic};
 use super::config::WorkerConfig;
 use super::converters::{ConnectRecord, DataError};
 use super::job::CONNECT_EXCEPTION;
-use super::logs::{Logs, connect_producer_config};
+use super::logs::Logs;
 use super::setup::Setup;
 use super::sinks;
 use super::systems::Systems;
 use crate::base::{SimDuration, SimTime, SortedMap, TopicPartition};
 use crate::client::{
-    Call, Consumer, ConsumerConfig, ConsumerRecord, OffsetReset, Producer, ProducerRecord, Reads, SeekTo, TaskHealth,
-    consumer_memory, process, producer_memory,
+    Call, Consumer, ConsumerConfig, ConsumerRecord, OffsetReset, Producer, ProducerConfig, ProducerRecord, Reads,
+    SeekTo, TaskHealth, consumer_memory, process, producer_memory,
 };
 use crate::machine::{ConnectFact, Ctx, Input, Mutant};
 use std::sync::Arc;
@@ -67,7 +67,7 @@ impl SinkTask {
         let producer = Producer::new(
             &name,
             dlq_topic.unwrap_or_default(),
-            connect_producer_config(),
+            ProducerConfig::for_connect(),
             None,
             logs.bootstrap.clone(),
         );

@@ -5,13 +5,13 @@
 
 use super::config::WorkerConfig;
 use super::job::CONNECT_EXCEPTION;
-use super::logs::{Logs, ReadTicket, connect_producer_config};
+use super::logs::{Logs, ReadTicket};
 use super::plugins::Plugin;
 use super::setup::Setup;
 use super::sources::{self, MAX_POLL_ITEMS, SourceItem};
 use super::systems::Systems;
 use crate::base::{Json, SimDuration, SimTime, earlier};
-use crate::client::{Producer, ProducerRecord, TaskHealth, process, producer_memory};
+use crate::client::{Producer, ProducerConfig, ProducerRecord, TaskHealth, process, producer_memory};
 use crate::machine::{ConnectFact, Ctx, Input, Mutant};
 use crate::wire::records::Record;
 use std::sync::Arc;
@@ -56,7 +56,7 @@ impl SourceTask {
         logs: &mut Logs,
         ctx: &mut Ctx<'_>,
     ) -> Result<Self, String> {
-        let mut config = connect_producer_config();
+        let mut config = ProducerConfig::for_connect();
         for (name, value) in &setup.client_configs {
             config.set(name, value).map_err(|error| error.to_string())?;
         }

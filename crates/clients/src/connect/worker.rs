@@ -7,7 +7,7 @@
 use super::VERSION;
 use super::config::WorkerConfig;
 use super::job::Job;
-use super::logs::Logs;
+use super::logs::{FatalError, Logs};
 use super::member::Member;
 use super::plugins::Plugin;
 use super::protocol::JobId;
@@ -119,7 +119,7 @@ impl Worker {
         is_caught_up && self.stop_deadline.is_none()
     }
 
-    fn drive(&mut self, ctx: &mut Ctx<'_>) -> Result<(), String> {
+    fn drive(&mut self, ctx: &mut Ctx<'_>) -> Result<(), FatalError> {
         self.now = ctx.now();
         self.systems.catch_up(ctx.now());
         self.apply_config_changes(ctx);
@@ -287,9 +287,9 @@ impl Worker {
     }
 
     fn drive_or_exit(&mut self, ctx: &mut Ctx<'_>) {
-        if let Err(message) = self.drive(ctx) {
-            self.error = message.split_once(": ").map(|(_, reason)| reason.into());
-            ctx.fact(ConnectFact::Trouble { message }.into());
+        if let Err(FatalError { action, reason }) = self.drive(ctx) {
+            ctx.fact(ConnectFact::Trouble { message: format!("{action}: {reason}") }.into());
+            self.error = Some(reason);
             self.has_ended = true;
         }
         ctx.cancel_exit();

@@ -4,7 +4,7 @@ use super::config::ReplicationFactor;
 use crate::base::{Endpoint, SimDuration, SimTime, SortedMap, TopicPartition, earlier};
 use crate::client::admin::{Admin, AdminClient, AdminConfig, NewTopic, Step, Stop};
 use crate::client::process::{self, Client};
-use crate::client::storage_topics::{check_compacted, cleanup_policy};
+use crate::client::storage_topics::{StorageTopic, check_compacted, cleanup_policy};
 use crate::client::{
     Call, Consumer, ConsumerConfig, ConsumerRecord, Producer, ProducerConfig, ProducerRecord, Reads, SeekTo,
 };
@@ -242,7 +242,7 @@ pub(super) fn open_offsets_log(admin: &mut Admin<'_, '_>, topic: &NewTopic) -> S
         return Ok(Ok(Offsets::new()));
     }
     if let Some(Err(reason)) =
-        cleanup_policy(&topic.name, admin)?.map(|policy| check_compacted("offset", &topic.name, &policy))
+        cleanup_policy(&topic.name, admin)?.map(|policy| check_compacted(StorageTopic::Offset, &topic.name, &policy))
     {
         return Ok(Err(reason));
     }

@@ -146,7 +146,7 @@ impl<'a> PropertyReader<'a> {
             offset_syncs_replication_factor: self.replication_factor("offset-syncs.topic.", 3)?,
             offsets_replication_factor: self.replication_factor("offset.storage.", 3)?,
             consumer: consumer_config(),
-            producer: connect_producer_config(),
+            producer: ProducerConfig::for_connect(),
         };
         for (name, value) in self.with_prefix(&format!("{source}.consumer.")) {
             match config.consumer.set(name, value) {
@@ -244,18 +244,4 @@ pub(super) fn consumer_config() -> ConsumerConfig {
         allow_auto_create_topics: false,
         ..ConsumerConfig::default()
     }
-}
-
-/// Returns the config for a Connect source task's producer, which preserves ordering and retries forever.
-fn connect_producer_config() -> ProducerConfig {
-    let mut config = ProducerConfig::default();
-    for (name, value) in [
-        ("enable.idempotence", "false"),
-        ("max.in.flight.requests.per.connection", "1"),
-        ("max.block.ms", "2147483647"),
-        ("delivery.timeout.ms", "2147483647"),
-    ] {
-        config.set(name, value).expect("the value is valid");
-    }
-    config
 }

@@ -61,6 +61,10 @@ pub(super) fn prepare_internal_topics(
     let wanted = internal_topics(config, counts);
     let names: SortedSet<String> = wanted.iter().map(|topic| topic.name.clone()).collect();
     let described = admin.describe_topics(&names, PARTITION_LIMIT)?;
+    let is_changelog = |name: &str| {
+        let mut stores = config.topology.subtopologies.iter().flat_map(|subtopology| &subtopology.stores);
+        stores.any(|store| *store.changelog == *name)
+    };
     let mut changelogs = Vec::new();
     for topic in &wanted {
         let expected = topic.partitions.unwrap_or(0);
@@ -72,7 +76,7 @@ pub(super) fn prepare_internal_topics(
                 );
                 return Err(Throwable::new("org.apache.kafka.streams.errors.StreamsException", message).into());
             }
-            Some(Ok(_)) if topic.name.ends_with("-changelog") => {
+            Some(Ok(_)) if is_changelog(&topic.name) => {
                 changelogs.extend((0..expected).map(|partition| TopicPartition::new(&*topic.name, partition)));
             }
             Some(Ok(_)) => {}

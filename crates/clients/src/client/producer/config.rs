@@ -97,6 +97,18 @@ impl Default for ProducerConfig {
 }
 
 impl ProducerConfig {
+    /// Returns the config for Connect's and MirrorMaker's producers, which retry forever and never reorder records.
+    pub(crate) fn for_connect() -> Self {
+        let forever = SimDuration::from_millis(i32::MAX as u64);
+        Self {
+            enable_idempotence: Some(false),
+            max_in_flight: 1,
+            max_block: forever,
+            given_delivery_timeout: Some(forever),
+            ..Self::default()
+        }
+    }
+
     /// Sets a config by its Kafka name.
     ///
     /// # Errors
