@@ -14,38 +14,62 @@ const SETUP_CONFIGS: &str = "node.id broker.id broker.rack process.roles listene
     inter.broker.listener.name security.inter.broker.protocol listener.security.protocol.map controller.listener.names \
     controller.quorum.voters controller.quorum.bootstrap.servers zookeeper.connect";
 
-/// Configs that Kafka has removed: the version that removed them, advice, and their names or prefixes.
-const REMOVED: [(&str, &str, &str); 7] = [
-    (
-        "4.0",
-        "It only applied to ZooKeeper mode.",
-        "zookeeper. broker.id.generation.enable reserved.broker.max.id password.encoder.",
-    ),
-    (
-        "4.0",
-        "It only applied to ZooKeeper mode.",
-        "control.plane.listener.name controlled.shutdown.max.retries controlled.shutdown.retry. leader.imbalance.per.broker.percentage",
-    ),
-    ("4.0", "Use the metadata.version feature instead.", "inter.broker.protocol.version"),
-    ("4.0", "There is only one record format now.", "log.message.format.version log.message.downconversion.enable"),
-    (
-        "4.0",
-        "Use log.message.timestamp.before.max.ms and log.message.timestamp.after.max.ms instead.",
-        "log.message.timestamp.difference.max.ms",
-    ),
-    (
-        "4.0",
-        "Delete this setting.",
-        "offsets.commit.required.acks auto.include.jmx.reporter delegation.token.master.key",
-    ),
-    ("3.0", "Use listeners and advertised.listeners instead.", "advertised.host.name advertised.port host.name port"),
+/// Configs that Kafka has removed.
+struct Removal {
+    /// The major release that removed them.
+    version: u32,
+    /// Their names or prefixes.
+    names: &'static str,
+    advice: &'static str,
+    lesson: Option<&'static str>,
+}
+
+const REMOVED: [Removal; 6] = [
+    Removal {
+        version: KAFKA_4,
+        names: "zookeeper. broker.id.generation.enable reserved.broker.max.id password.encoder. \
+            control.plane.listener.name controlled.shutdown.max.retries controlled.shutdown.retry. \
+            leader.imbalance.per.broker.percentage",
+        advice: "It only applied to ZooKeeper mode.",
+        lesson: Some("8.3"),
+    },
+    Removal {
+        version: KAFKA_4,
+        names: "inter.broker.protocol.version",
+        advice: "Use the metadata.version feature instead.",
+        lesson: None,
+    },
+    Removal {
+        version: KAFKA_4,
+        names: "log.message.format.version log.message.downconversion.enable",
+        advice: "There is only one record format now.",
+        lesson: None,
+    },
+    Removal {
+        version: KAFKA_4,
+        names: "log.message.timestamp.difference.max.ms",
+        advice: "Use log.message.timestamp.before.max.ms and log.message.timestamp.after.max.ms instead.",
+        lesson: None,
+    },
+    Removal {
+        version: KAFKA_4,
+        names: "offsets.commit.required.acks auto.include.jmx.reporter delegation.token.master.key",
+        advice: "Delete this setting.",
+        lesson: None,
+    },
+    Removal {
+        version: KAFKA_3,
+        names: "advertised.host.name advertised.port host.name port",
+        advice: "Use listeners and advertised.listeners instead.",
+        lesson: None,
+    },
 ];
 
 const PLAIN_JAAS_CONFIG: &str = "listener.name.sasl_plaintext.plain.sasl.jaas.config";
 
-fn find_removal(name: &str) -> Option<(&'static str, &'static str)> {
+fn find_removal(name: &str) -> Option<Removal> {
     let matches = |known: &str| known == name || (known.ends_with('.') && name.starts_with(known));
-    REMOVED.iter().find(|(_, _, names)| names.split(' ').any(matches)).map(|(version, help, _)| (*version, *help))
+    REMOVED.into_iter().find(|removal| removal.names.split(' ').any(matches))
 }
 
 /// Returns `true` if `name` is a current or former broker config.
@@ -65,10 +89,10 @@ pub(super) fn applied_configs(
     let mut ignored: Vec<&Setting> = Vec::new();
     for setting @ Setting { name, value, line } in &node.settings {
         let is_security = ["sasl.", "ssl.", "listener.name."].iter().any(|start| name.starts_with(start));
-        let predates = |version: &str| (1..if version == "4.0" { KAFKA_4 } else { KAFKA_3 }).contains(&node.version);
+        let predates = |version: u32| (1..version).contains(&node.version);
         if let Some(winner) = node.get(name).filter(|winner| *winner != setting) {
             report.note(*line, format!("{name} is also set on line {}.", winner.line), "That value wins.", None);
-        } else if name == "zookeeper.connect" && !has_zookeeper && predates("4.0") {
+        } else if name == "zookeeper.connect" && !has_zookeeper && predates(KAFKA_4) {
             ignored.push(setting);
         } else if name == "zookeeper.connect" && !has_zookeeper {
             let reason = "process.roles makes this a KRaft cluster, and KRaft doesn't use ZooKeeper.";
@@ -81,7 +105,7 @@ pub(super) fn applied_configs(
                 Err(error) => report_invalid_value(setting, "3.9", &error, report),
             }
         } else if find_removal(name)
-            .is_some_and(|(version, _)| predates(version) || (has_zookeeper && version == "4.0"))
+            .is_some_and(|Removal { version, .. }| predates(version) || (has_zookeeper && version == KAFKA_4))
         {
             ignored.push(setting);
         } else if has_zookeeper && name == "authorizer.class.name" {
@@ -91,14 +115,9 @@ pub(super) fn applied_configs(
                 "They're only simulated in KRaft mode.",
                 None,
             );
-        } else if let Some((version, help)) = find_removal(name) {
-            let lesson = help.contains("ZooKeeper").then_some("8.3");
-            report.warn(
-                *line,
-                format!("{name} no longer exists."),
-                &format!("Kafka {version} removed it. {help}"),
-                lesson,
-            );
+        } else if let Some(Removal { version, advice, lesson, .. }) = find_removal(name) {
+            let reason = format!("Kafka {}.0 removed it. {advice}", version / 10_000);
+            report.warn(*line, format!("{name} no longer exists."), &reason, lesson);
         } else if name == "authorizer.class.name" && value.starts_with("kafka.security.") {
             let reason = "It stored its ACLs in ZooKeeper. With KRaft, use \
              org.apache.kafka.metadata.authorizer.StandardAuthorizer. ACLs are disabled in the simulation.";

@@ -4,6 +4,7 @@ use super::fields::Partition;
 use super::topics::{OFFSETS_TOPIC, Topic, Topics, fill_replicas};
 use super::{Report, pluralize};
 use crate::base::SortedSet;
+use crate::base::format::plural;
 use crate::cluster::PartitionState;
 use crate::import::comma_separated;
 
@@ -216,9 +217,9 @@ fn report_fragile(topics: &[DescribedTopic<'_>], report: &mut Report) {
         min_isr(topic) >= fewest.unwrap_or_else(|| topic.replication_factor())
     };
     for topics in group_for_warnings(&topics.iter().filter(is_fragile).collect::<Vec<_>>()) {
-        let (plural, names) =
-            (if topics.len() > 1 { "s" } else { "" }, comma_separated(topics.iter().map(|topic| topic.name)));
-        let message = format!("Topic{plural} {names} can't accept acks=all writes while a replica is down.");
+        let noun = plural(topics.len() as i64, "Topic", "Topics");
+        let names = comma_separated(topics.iter().map(|topic| topic.name));
+        let message = format!("{noun} {names} can't accept acks=all writes while a replica is down.");
         let mut reason = "The replication factor isn't higher than min.insync.replicas.".to_owned();
         if topics.iter().any(|topic| topic.name == OFFSETS_TOPIC) {
             reason += " With a broker down, some consumer groups can't rebalance or commit offsets.";
