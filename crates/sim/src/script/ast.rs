@@ -256,6 +256,30 @@ pub enum Fault {
 }
 
 impl Fault {
+    /// Returns the hosts that the fault refers to.
+    pub(super) fn nodes_mut(&mut self) -> impl Iterator<Item = &mut LocatedNode> {
+        let (first, second) = match self {
+            Self::Crash(node)
+            | Self::PowerLoss(node)
+            | Self::Stop(node)
+            | Self::Start(node)
+            | Self::Restart(node)
+            | Self::Pause(node)
+            | Self::Resume(node)
+            | Self::Skew(node, _)
+            | Self::SlowDisk(node, _)
+            | Self::Disk(node, ..)
+            | Self::SlowCpu(node, _) => (Some(node), None),
+            Self::Cut { from: a, to: b, .. }
+            | Self::SlowLink { from: a, to: b, .. }
+            | Self::LimitLink { from: a, to: b, .. }
+            | Self::Reset(a, b)
+            | Self::Heal(Some((a, b))) => (Some(a), Some(b)),
+            Self::StartAll | Self::Heal(None) | Self::Drop(_) | Self::Delay(..) => (None, None),
+        };
+        first.into_iter().chain(second)
+    }
+
     /// Resolves the fault's hosts against the current state of `world`.
     ///
     /// # Errors

@@ -18,12 +18,14 @@
 //! | `functions` | Lists the functions that expressions can call |
 //! | `evaluate` | Evaluates expressions |
 //! | `coverage` | Reports what can't be measured, such as a real consumer's work |
+//! | `classify` | Tells other crates what a statement does |
 //! | `breakpoints` | Defines breakpoints and detects hits |
 //! | `runner` | Runs a script and its simulation, one turn at a time |
 
 mod access;
 mod ast;
 mod breakpoints;
+mod classify;
 mod coverage;
 mod cursor;
 mod date;
@@ -55,6 +57,7 @@ pub(crate) use access::changes_cluster_config;
 pub use access::{Access, access};
 pub use ast::{ExplicitSettings, Fault, Line, LocatedNode, Node, Pattern, Roll, Script, Statement};
 pub use breakpoints::{BREAKPOINTS, BreakCommand, Breakpoint, Breakpoints, Hit};
+pub use classify::{BandwidthChange, Target, bandwidth_change, is_metrics, is_override, targets};
 pub use coverage::{coverage_notes, loss_note};
 pub use date::format_utc;
 pub use error::{Error, Position};

@@ -25,10 +25,14 @@ const MAX_QUOTED_CHARS: usize = 60;
 pub fn activity(track: &Track, now: SimTime) -> Activity {
     let (session, mut activity) = (track.watch.full_session(), Activity::default());
     let mut newest_consumer = None;
+    let mut crash_times = Vec::new();
     for (nth, typed) in session.log().iter().enumerate().skip(session.log().len().saturating_sub(MAX_REPORTED_COMMANDS))
     {
         let (None, Ok(line)) = (&typed.refused, Line::parse(&typed.line)) else { continue };
         activity.actions.extend(action(session, nth, typed, &line.kind));
+        if typed.at <= now && command_kind(&line.kind) == MarkKind::Crash {
+            crash_times.push(typed.at);
+        }
         if let Statement::Change(Command::Consumer { name, config, reads }) = line.kind
             && !matches!(reads, Reads::All(_) | Reads::Partitions(_))
             && let Some(group) = config.group_id.filter(|_| typed.at <= now)
@@ -36,8 +40,7 @@ pub fn activity(track: &Track, now: SimTime) -> Activity {
             newest_consumer = Some((name, group, typed.at));
         }
     }
-    let crashes = activity.actions.iter().filter(|it| it.at <= now && command_kind(&it.line) == MarkKind::Crash);
-    activity.takeover = crashes.rev().find_map(|crash| answers::takeover(track, crash.at, now));
+    activity.takeover = crash_times.into_iter().rev().find_map(|at| answers::takeover(track, at, now));
     if let Some((name, group, at)) = newest_consumer {
         (activity.rebalance, activity.joining) = answers::rebalance(track, &name, &group, at, now);
     }
@@ -93,6 +96,6 @@ fn action(session: &Session, nth: usize, typed: &TypedCommand, statement: &State
         line: typed.line.clone(),
         label: format!("You {}", description.unwrap_or_else(|| format!("ran {quoted}"))),
         question,
-        is_fault: matches!(command_kind(&typed.line), MarkKind::Crash | MarkKind::Fault),
+        is_fault: matches!(command_kind(statement), MarkKind::Crash | MarkKind::Fault),
     })
 }

@@ -3,7 +3,7 @@
 use super::track::Track;
 use crate::base::{SimDuration, SimTime};
 use crate::queries::{check_line, effective_setting};
-use crate::script::{CommandResult, Origin};
+use crate::script::{CommandResult, Line, Origin, Target, is_override, targets};
 use crate::session::{ChangedSetting, Fork, TypedCommand};
 use std::collections::VecDeque;
 use terrarium_model::activity::WITHOUT_PREFIX;
@@ -18,7 +18,12 @@ pub(crate) const UNSET: &str = "no value";
 /// Returns the minimum time to simulate after a change. By default, Kafka detects a dead broker after 9 s and a dead
 /// consumer after 45 s.
 pub(crate) fn settling_time(line: &str) -> SimDuration {
-    SimDuration::from_secs(if line.contains(" consumer ") || line.contains(" group ") { 60 } else { 20 })
+    let affects_consumers = Line::parse(line).is_ok_and(|line| targets(&line.kind).contains(&Target::Consumers));
+    SimDuration::from_secs(if affects_consumers { 60 } else { 20 })
+}
+
+fn is_override_line(line: &str) -> bool {
+    Line::parse(line).is_ok_and(|line| is_override(&line.kind))
 }
 
 /// Returns a moment just before a client or a group's first consumer started, and one just after.
@@ -62,7 +67,7 @@ impl Rerun {
             return Err(verdict.wrong.unwrap_or_else(|| "this command changes nothing in the cluster".into()));
         }
         let mut track = parent.clone();
-        let client = what_if.setting.as_ref().filter(|_| what_if.line.starts_with("override "));
+        let client = what_if.setting.as_ref().filter(|_| is_override_line(&what_if.line));
         let (fork_at, started) =
             client.map_or((what_if.at, what_if.at), |(owner, ..)| bisect_start_time(&mut track, owner));
         track.seek_to(started);
@@ -111,7 +116,8 @@ impl Rerun {
     fn continuing(parent: &Track, track: Track, fork: Fork, next: usize) -> Self {
         let session = parent.watch.full_session();
         // An override starts to matter only when something goes wrong.
-        let mut marks = parent.chronicle.marks().iter().filter(|_| fork.line.starts_with("override "));
+        let waits_for_fault = is_override_line(&fork.line);
+        let mut marks = parent.chronicle.marks().iter().filter(|_| waits_for_fault);
         let fault = marks.rfind(|mark| mark.at > fork.at && matches!(mark.kind, MarkKind::Fault | MarkKind::Crash));
         Self {
             track,

@@ -14,7 +14,9 @@ mod survey;
 use crate::base::reports::ChangedSetting;
 use crate::base::{SimDuration, SimTime};
 use crate::branches::{Branches, Track, UNSET, settling_time};
+use crate::script::{Line, Statement, Target, targets};
 use crate::session::{Fork, TypedCommand};
+use crate::sim::Command;
 use measures::{Measure, Run};
 use reruns::Rerun;
 use std::sync::Arc;
@@ -205,7 +207,7 @@ fn command_name(line: &str) -> String {
         "start" => "restart",
         "stop" | "close" => "shutdown",
         "power-loss" => "power loss",
-        "cut" | "isolate" => return "the network fault".into(),
+        "cut" => return "the network fault".into(),
         "producer" | "consumer" => return format!("the new {verb}"),
         _ if line.len() > 30 => return "the command".into(),
         _ => return format!("the command `{line}`"),
@@ -242,8 +244,14 @@ fn before_loss(track: &Track, to: SimTime) -> SimTime {
 /// Returns the producer that the what-if changed, or else the one that lost the most records.
 fn main_producer(tracks: &[Track; 2]) -> Option<Arc<str>> {
     let names = || tracks.iter().flat_map(|track| track.watch.scene().producers.keys());
-    let words: Vec<&str> = tracks[1].branch.fork.iter().flat_map(|fork| fork.line.split_whitespace()).collect();
-    let changed = names().find(|name| words.windows(2).any(|pair| pair == ["producer", &***name]));
+    let fork = tracks[1].branch.fork.as_ref();
+    let change = fork.and_then(|fork| Line::parse(fork.line.trim_start_matches(WITHOUT_PREFIX)).ok());
+    let changed_clients = match change.map(|line| line.kind) {
+        Some(Statement::Change(Command::Producer { name, .. })) => vec![Target::Producer(name)],
+        Some(statement) => targets(&statement),
+        None => Vec::new(),
+    };
+    let changed = names().find(|name| changed_clients.contains(&Target::Producer(name.to_string())));
     let lost = |name: &&Arc<str>| -> u64 {
         tracks.iter().map(|track| measures::lost_by(track.watch.scene(), track.watch.session().world(), name)).sum()
     };

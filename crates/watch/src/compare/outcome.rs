@@ -8,7 +8,9 @@ use super::reruns::{RERUNS, is_timing_noise};
 use super::survey::user_partitions;
 use crate::branches::Track;
 use crate::client::Producer;
+use crate::script::{Line, Statement, Target, targets};
 use crate::session::External;
+use crate::sim::Command;
 use terrarium_model::compare::Comparison;
 use terrarium_model::scene::Tone;
 use terrarium_model::text::capitalize;
@@ -189,20 +191,24 @@ impl<'a> Summary<'a> {
         }
     }
 
-    /// Returns whether the what-if changed a setting with a command that starts in one of these ways.
-    fn was_set_by(&self, prefixes: &[&str]) -> bool {
-        let fork = self.runs[1].track.branch.fork.as_ref().filter(|fork| fork.setting.is_some());
-        fork.is_some_and(|fork| prefixes.iter().any(|prefix| fork.line.starts_with(prefix)))
+    /// Returns what the what-if restarted to change a setting, if anything.
+    fn restarted_clients(&self) -> Option<Target> {
+        let fork = self.runs[1].track.branch.fork.as_ref().filter(|fork| fork.setting.is_some())?;
+        let statement = Line::parse(&fork.line).ok()?.kind;
+        let is_restart = matches!(statement, Statement::Change(Command::Restart(_)) | Statement::RestartGroup { .. });
+        targets(&statement).pop().filter(|_| is_restart)
     }
 
     /// Returns whether a client was restarted to change a setting, and the sides differ in a way that a restart causes.
     fn restart_may_explain(&self, measure: Measure<'_>) -> bool {
         match measure {
             Measure::Stalled(_) | Measure::Rebalances | Measure::Lag => {
-                measure.worse_side(self.runs) == 1 && self.was_set_by(&["restart consumer ", "restart group "])
+                measure.worse_side(self.runs) == 1 && self.restarted_clients() == Some(Target::Consumers)
             }
             // A new producer has no metadata, so a fault can stop it before it has sent anything.
-            Measure::WrittenTwice | Measure::Reordered | Measure::Readable => self.was_set_by(&["restart producer "]),
+            Measure::WrittenTwice | Measure::Reordered | Measure::Readable => {
+                matches!(self.restarted_clients(), Some(Target::Producer(_)))
+            }
             _ => false,
         }
     }
@@ -291,7 +297,7 @@ impl<'a> Summary<'a> {
         let is_on_both_sides = |measure: Measure<'_>| self.runs.iter().all(|run| measure.value(*run) > 0);
         if self.runs.iter().any(|run| terrarium_model::scene::has_real_clients(run.scene())) {
             "This comparison can’t see how long real clients waited, or what they processed."
-        } else if self.was_set_by(&["restart "]) {
+        } else if self.restarted_clients().is_some() {
             FROM_START_HINT
         } else if idempotence_differs && is_on_both_sides(Measure::WrittenTwice) {
             "Both counts include another producer’s duplicates."

@@ -7,11 +7,13 @@ use super::shares::share_detail;
 use super::{actor_name, reasons};
 use crate::base::{SimTime, TopicPartition};
 use crate::check::{GuaranteeReport, LOSS_GUARANTEE};
+use crate::client::Call;
 use crate::machine::LogStartMove;
 use crate::machine::reasons::Halt;
 use crate::machine::{Assigned, Fact, RegistryFact, TransactionCall, ZooKeeperFact};
-use crate::script::{self, Fault, LocatedNode, Node, Statement};
-use crate::sim::{TraceEvent, TraceKind, World};
+use crate::script::{self, BandwidthChange, Fault, LocatedNode, Node, Statement, bandwidth_change, request_fault_of};
+use crate::sim::{ClusterCommand, Command, LinkFault, NodesFault, RackFault, TraceEvent, TraceKind, World};
+use crate::storage::DiskFault;
 use std::sync::Arc;
 use terrarium_model::scene::{BROKERS_ZNODE, PartitionView, ReassignmentStep, Role, Scene, ZnodeChange};
 use terrarium_model::stage::Selection;
@@ -140,9 +142,12 @@ pub(crate) fn changed_partition(fact: &Fact) -> Option<PartitionView> {
 
 fn mark_kind(event: &TraceEvent, before: &PreviousPartitions) -> Option<MarkKind> {
     Some(match &event.kind {
-        // A request fault is marked as a fault when it fires.
-        TraceKind::Commanded { line } if event.cause.is_none() && is_request_fault(line) => MarkKind::Command,
-        TraceKind::Commanded { line } => command_kind(line),
+        TraceKind::Commanded { line } => match script::Line::parse(line).map(|line| line.kind) {
+            // A request fault is marked as a fault when it fires.
+            Ok(statement) if event.cause.is_none() && request_fault_of(&statement).is_some() => MarkKind::Command,
+            Ok(statement) => command_kind(&statement),
+            Err(_) => MarkKind::Command,
+        },
         TraceKind::Fact(Fact::BrokerFenced { .. }) => MarkKind::Fenced,
         TraceKind::Fact(Fact::BrokerUnfenced { .. }) => MarkKind::Unfenced,
         TraceKind::Fact(Fact::ControllerActive { .. }) => MarkKind::Controller,
@@ -240,30 +245,40 @@ fn assignment(event: &TraceEvent, fact: &Fact) -> Option<(Arc<str>, Assignment)>
     Some((group.clone(), Assignment { id: event.id, at: event.at, assigned }))
 }
 
-fn is_request_fault(line: &str) -> bool {
-    script::Line::parse(line).is_ok_and(|line| script::request_fault_of(&line.kind).is_some())
-}
-
-/// Classifies a command by its verb.
-pub(crate) fn command_kind(line: &str) -> MarkKind {
-    match line.split_whitespace().next().unwrap_or_default() {
-        "crash" | "power-loss" => MarkKind::Crash,
-        "start" | "heal" | "resume" | "repair" | "replace" => MarkKind::Repair,
-        "stop" | "pause" | "cut" | "slow" | "reset" | "drop" | "delay" | "skew" | "fail" | "fill" => MarkKind::Fault,
-        "limit" if limits_bandwidth(line) => MarkKind::Fault,
-        "limit" if line.split_whitespace().nth(1) == Some("bandwidth") => MarkKind::Repair,
-        _ => MarkKind::Command,
-    }
-}
-
-/// Returns whether a line sets a bandwidth limit, rather than removing one.
-fn limits_bandwidth(line: &str) -> bool {
-    let words: Vec<&str> = line.split_whitespace().collect();
-    match words[..] {
-        ["limit", "bandwidth", "brokers", limit, ..] | ["limit", "bandwidth", "broker", _, limit, ..] => {
-            limit != "none"
-        }
-        _ => false,
+/// Classifies a command as a crash, another fault, a repair, or none of those.
+pub(crate) fn command_kind(statement: &Statement) -> MarkKind {
+    match statement {
+        Statement::Fault(fault) => match fault {
+            Fault::Crash(_) | Fault::PowerLoss(_) => MarkKind::Crash,
+            Fault::Start(_)
+            | Fault::StartAll
+            | Fault::Heal(_)
+            | Fault::Resume(_)
+            | Fault::Disk(_, _, DiskFault::Repair | DiskFault::Replace) => MarkKind::Repair,
+            Fault::Restart(_) => MarkKind::Command,
+            _ => MarkKind::Fault,
+        },
+        Statement::Change(Command::Rack(_, fault)) => match fault {
+            RackFault::Crash | RackFault::PowerLoss => MarkKind::Crash,
+            RackFault::Start | RackFault::Heal | RackFault::Resume => MarkKind::Repair,
+            RackFault::Restart => MarkKind::Command,
+            RackFault::Stop | RackFault::Pause | RackFault::Cut | RackFault::LimitLink(_) => MarkKind::Fault,
+        },
+        Statement::Change(Command::Clusters(command)) => match command {
+            ClusterCommand::Nodes(_, NodesFault::Crash | NodesFault::PowerLoss) => MarkKind::Crash,
+            ClusterCommand::Nodes(_, NodesFault::Start) | ClusterCommand::Link(_, LinkFault::Heal) => MarkKind::Repair,
+            ClusterCommand::Link(..) => MarkKind::Fault,
+            ClusterCommand::Mirror(..) | ClusterCommand::MirrorFile(_) => MarkKind::Command,
+        },
+        Statement::Change(Command::Call { call: Call::Pause(_), .. }) => MarkKind::Fault,
+        Statement::Change(Command::Call { call: Call::Resume(_), .. }) => MarkKind::Repair,
+        _ if request_fault_of(statement).is_some() => MarkKind::Fault,
+        _ if script::partition_healed_by(statement).is_some() => MarkKind::Repair,
+        _ => match bandwidth_change(statement) {
+            Some(BandwidthChange::Limit) => MarkKind::Fault,
+            Some(BandwidthChange::RemoveLimit) => MarkKind::Repair,
+            None => MarkKind::Command,
+        },
     }
 }
 
@@ -321,10 +336,11 @@ fn mark_detail(event: &TraceEvent, scene: &Scene) -> Option<MarkDetail> {
 }
 
 fn fault_detail(line: &str) -> Option<MarkDetail> {
-    if limits_bandwidth(line) {
+    let statement = script::Line::parse(line).ok()?.kind;
+    if bandwidth_change(&statement) == Some(BandwidthChange::Limit) {
         return Some(MarkDetail::Fault { slows: true, broker: None });
     }
-    let Statement::Fault(fault) = script::Line::parse(line).ok()?.kind else { return None };
+    let Statement::Fault(fault) = statement else { return None };
     let slows =
         matches!(fault, Fault::SlowLink { .. } | Fault::LimitLink { .. } | Fault::SlowDisk(..) | Fault::SlowCpu(..));
     let broker = match fault_target(&fault) {
@@ -351,14 +367,30 @@ fn fault_target(fault: &Fault) -> Option<&LocatedNode> {
 mod tests {
     use super::*;
 
+    fn kind_of(line: &str) -> MarkKind {
+        command_kind(&script::Line::parse(line).expect(line).kind)
+    }
+
+    #[test]
+    fn commands_are_classified_by_what_they_do() {
+        for (kind, lines) in [
+            (MarkKind::Crash, ["$ crash broker 1", "power-loss rack a", "crash cluster B"]),
+            (MarkKind::Fault, ["fill disk broker 1", "pause consumer c orders-0", "drop next Produce"]),
+            (MarkKind::Repair, ["replace disk broker 1", "heal cluster A cluster B", "heal partition orders-0"]),
+            (MarkKind::Command, ["restart broker 1", "restart rack a", "reset metrics"]),
+        ] {
+            assert_eq!(lines.map(kind_of), [kind; 3], "{lines:?}");
+        }
+    }
+
     #[test]
     fn a_bandwidth_limit_is_a_fault_that_slows() {
         for line in ["limit bandwidth broker 1 1Mbit", "limit bandwidth brokers 1Mbit"] {
-            assert_eq!(command_kind(line), MarkKind::Fault, "{line}");
+            assert_eq!(kind_of(line), MarkKind::Fault, "{line}");
             assert!(matches!(fault_detail(line), Some(MarkDetail::Fault { slows: true, .. })), "{line}");
         }
-        assert_eq!(command_kind("limit bandwidth broker 1 none"), MarkKind::Repair);
-        assert_eq!(command_kind("limit bandwidth brokers none"), MarkKind::Repair);
-        assert_eq!(command_kind("limit memory 4GB"), MarkKind::Command);
+        assert_eq!(kind_of("limit bandwidth broker 1 none"), MarkKind::Repair);
+        assert_eq!(kind_of("limit bandwidth brokers none"), MarkKind::Repair);
+        assert_eq!(kind_of("limit memory 4GB"), MarkKind::Command);
     }
 }

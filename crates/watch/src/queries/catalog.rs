@@ -9,7 +9,7 @@ use crate::cluster::config_defs::Scope;
 use crate::script::{Line, Statement};
 use crate::sim::{Command, World};
 use terrarium_model::forms::{ConfigCatalog, KnownConfig, Owner, Verdict};
-use terrarium_sim::script::only_reads_text;
+use terrarium_sim::script::{is_metrics, only_reads_text};
 
 fn read_only_reason(scope: Scope, owner: &Owner) -> Option<&'static str> {
     match (scope, owner) {
@@ -79,9 +79,10 @@ pub fn check_line(line: &str) -> Verdict {
     let is_read_only = |kind: &Statement| {
         matches!(kind, Statement::Run(_) | Statement::RunUntil { .. } | Statement::Show(_) | Statement::Status)
             || only_reads_text(kind)
+            || is_metrics(kind)
     };
     let (error, changes) = match Line::parse(line) {
-        Ok(parsed) => (None, !is_read_only(&parsed.kind) && line.trim() != "metrics"),
+        Ok(parsed) => (None, !is_read_only(&parsed.kind)),
         Err(error) => (Some(error.message), false),
     };
     Verdict { text: line.to_owned(), wrong: error, changes }
@@ -141,6 +142,7 @@ mod tests {
         let crash = check_line("crash broker 1");
         assert_eq!((crash.wrong, crash.changes), (None, true));
         assert!(!check_line("show leader(orders-0)").changes && !check_line("run 1s").changes);
+        assert!(!check_line("metrics # just looking").changes);
         let nonsense = check_line("crush broker 1");
         assert!(nonsense.wrong.is_some() && !nonsense.changes);
     }

@@ -68,7 +68,7 @@ impl Runner {
             Origin::Typed(nth) => Some(nth),
             Origin::Script | Origin::At => None,
         };
-        for LocatedNode { node, at } in referenced_nodes(&mut fault) {
+        for LocatedNode { node, at } in fault.nodes_mut() {
             if let Node::Producer(id) | Node::Consumer(id) = node {
                 self.world.add_client_handle(id);
             }
@@ -160,28 +160,4 @@ impl Runner {
     pub fn refuse_typed(&mut self, message: &str) {
         self.reject_typed(message)
     }
-}
-
-/// Returns the hosts that a fault refers to.
-fn referenced_nodes(fault: &mut Fault) -> impl Iterator<Item = &mut LocatedNode> {
-    let (first, second) = match fault {
-        Fault::Crash(node)
-        | Fault::PowerLoss(node)
-        | Fault::Stop(node)
-        | Fault::Start(node)
-        | Fault::Restart(node)
-        | Fault::Pause(node)
-        | Fault::Resume(node)
-        | Fault::Skew(node, _)
-        | Fault::SlowDisk(node, _)
-        | Fault::Disk(node, ..)
-        | Fault::SlowCpu(node, _) => (Some(node), None),
-        Fault::Cut { from: a, to: b, .. }
-        | Fault::SlowLink { from: a, to: b, .. }
-        | Fault::LimitLink { from: a, to: b, .. }
-        | Fault::Reset(a, b)
-        | Fault::Heal(Some((a, b))) => (Some(a), Some(b)),
-        Fault::StartAll | Fault::Heal(None) | Fault::Drop(_) | Fault::Delay(..) => (None, None),
-    };
-    first.into_iter().chain(second)
 }
