@@ -4,7 +4,7 @@ use super::arguments::CompareArguments;
 use super::{Console, Status};
 use crate::base::SimDuration;
 use crate::session::{MemberChange, PartitionOutcome, Rebalancing, TrialResult};
-use terrarium_model::text::count;
+use terrarium_base::format::{count, format_seconds};
 
 pub(super) fn run(arguments: &CompareArguments, console: &mut Console<'_>) -> Status {
     let trial = &arguments.trial;
@@ -31,14 +31,14 @@ pub(super) fn run(arguments: &CompareArguments, console: &mut Console<'_>) -> St
 
 fn format_result(protocol: Rebalancing, result: &TrialResult) -> String {
     let settled =
-        result.settled().map_or("did not settle".into(), |span| format!("settled after {}", format_seconds(span)));
+        result.settled().map_or("did not settle".into(), |span| format!("settled after {}", format_seconds(span.0, 1)));
     let mut text = format!("\n{}: {settled}\n", protocol.name());
     for outcome in &result.partitions {
         let readers: Vec<&str> = outcome.readings.iter().map(|reading| &*reading.consumer).collect();
         let readers = if readers.is_empty() { "no consumer".into() } else { readers.join(" → ") };
         let mut line = format!("  {}  {readers}", outcome.partition);
         if outcome.unread > SimDuration::ZERO {
-            line += &format!(", {} without a consumer", format_seconds(outcome.unread));
+            line += &format!(", {} without a consumer", format_seconds(outcome.unread.0, 1));
         }
         if outcome.again > 0 {
             line += &format!(", {} processed twice", outcome.again);
@@ -47,10 +47,6 @@ fn format_result(protocol: Rebalancing, result: &TrialResult) -> String {
         text.push('\n');
     }
     text
-}
-
-fn format_seconds(span: SimDuration) -> String {
-    format!("{:.1} s", span.0 as f64 / 1e6)
 }
 
 fn result_json(protocol: Rebalancing, result: &TrialResult) -> serde_json::Value {

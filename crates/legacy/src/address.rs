@@ -2,10 +2,11 @@
 //! lists the parameters.
 
 use terrarium_base::SimTime;
+use terrarium_base::format::format_exact_seconds;
 use terrarium_base::reports::MemberChange;
 use terrarium_model::compare::Sides;
 use terrarium_model::forms::Owner;
-use terrarium_model::url::{STEPS, format_time, parse_time, percent_decode, percent_encode};
+use terrarium_model::url::{STEPS, parse_time, percent_decode, percent_encode};
 
 /// The page's main view.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -329,7 +330,7 @@ impl Address {
             parts.push(format!("tab={}", self.tab.word()));
         }
         parts.extend(self.dialog.as_ref().map(|dialog| format!("dialog={}", percent_encode(&dialog.keyword()))));
-        parts.extend(self.moment.map(|at| format!("t={}", format_time(at))));
+        parts.extend(self.moment.map(|at| format!("t={}", format_exact_seconds(at.0))));
         parts.extend(self.present.then(|| "present".to_owned()));
         parts.extend(self.embed.then(|| "embed".to_owned()));
         parts.extend(self.notes.then(|| "notes".to_owned()));

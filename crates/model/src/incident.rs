@@ -1,5 +1,6 @@
 //! What the page and the worker exchange during an incident. Times are whole seconds since the cluster started.
 
+use crate::base::format::format_time_of_day;
 use crate::base::reports::Unit;
 use crate::logs::{LogFilter, LogPage};
 use serde::{Deserialize, Serialize};
@@ -67,12 +68,8 @@ pub struct Briefing {
 
 impl Briefing {
     pub fn clock(&self, at: u32) -> String {
-        time_of_day(self.start_of_day + at)
+        format_time_of_day(self.start_of_day + at)
     }
-}
-
-pub fn time_of_day(seconds: u32) -> String {
-    format!("{:02}:{:02}:{:02}", seconds / 3_600 % 24, seconds / 60 % 60, seconds % 60)
 }
 
 /// Finds the first word of a menu's command that the player still has to replace.
@@ -105,11 +102,6 @@ pub fn as_list(output: &str) -> Option<String> {
         format!("{name}: {value}\n")
     };
     (starts.len() > 3 && !rest.contains("  ")).then(|| starts.windows(2).map(line).collect::<String>() + rest)
-}
-
-/// Formats a duration as minutes and seconds.
-pub fn format_stopwatch(seconds: u32) -> String {
-    format!("{}:{:02}", seconds / 60, seconds % 60)
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

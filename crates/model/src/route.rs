@@ -34,10 +34,11 @@
 //! Unknown parameters are preserved.
 
 use crate::base::SimTime;
+use crate::base::format::format_exact_seconds;
 use crate::base::reports::MemberChange;
 use crate::compare::Sides;
 use crate::forms::Owner;
-use crate::url::{STEPS, format_time, parse_time, percent_decode, percent_encode};
+use crate::url::{STEPS, parse_time, percent_decode, percent_encode};
 
 /// Starts the name that an incident has in a playlist, and in [`View::Lesson`].
 pub const INCIDENT_PREFIX: &str = "incident-";
@@ -398,7 +399,7 @@ impl Route {
             parts.push(format!("tab={}", self.tab.keyword()));
         }
         parts.extend(self.dialog.as_ref().map(|dialog| format!("dialog={}", percent_encode(&dialog.keyword()))));
-        parts.extend(self.moment.map(|at| format!("t={}", format_time(at))));
+        parts.extend(self.moment.map(|at| format!("t={}", format_exact_seconds(at.0))));
         parts.extend(self.present.then(|| "present".to_owned()));
         parts.extend(self.detour.then(|| "detour".to_owned()));
         parts.extend(self.embed.then(|| "embed".to_owned()));

@@ -13,11 +13,6 @@ pub fn parse_time(text: &str) -> Option<SimTime> {
     (0.0..=MAX_SECONDS).contains(&seconds).then(|| SimTime((seconds * 1e6).round() as u64))
 }
 
-pub fn format_time(at: SimTime) -> String {
-    let text = format!("{}.{:06}", at.0 / 1_000_000, at.0 % 1_000_000);
-    text.trim_end_matches('0').trim_end_matches('.').to_owned()
-}
-
 pub fn percent_encode(text: &str) -> String {
     let mut out = String::new();
     for byte in text.bytes() {

@@ -5,6 +5,7 @@
 
 use super::commands::TerminalEntry;
 use super::{Event, Session};
+use crate::base::format::{count, format_seconds};
 use crate::base::{SimTime, SortedSet};
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -64,11 +65,8 @@ impl Prompt {
     /// Stops the paste because line `id` failed. Returns a sentence for the error if that skips any lines.
     pub(super) fn stop_paste(&self, id: u32) -> Option<String> {
         let skipped = if id >= self.pasted_from.get() { self.waiting.take().len() } else { 0 };
-        match skipped {
-            0 => None,
-            1 => Some("\nThe paste stopped here, so 1 more command didn’t run.".into()),
-            _ => Some(format!("\nThe paste stopped here, so {skipped} more commands didn’t run.")),
-        }
+        (skipped > 0)
+            .then(|| format!("\nThe paste stopped here, so {} didn’t run.", count(skipped as i64, "more command")))
     }
 
     /// Sets or clears the command that's fast-forwarding.
@@ -242,7 +240,7 @@ impl Session {
         self.prompt.clear_waiting();
         self.rewind_to_playhead();
         let now = SimTime(self.with_player(Player::now).unwrap_or_default() as u64);
-        self.record_result(id, Ok(format!("stopped at {:.1} s", now.0 as f64 / 1e6)));
+        self.record_result(id, Ok(format!("stopped at {}", format_seconds(now.0, 1))));
         self.emit(&Event::Changed);
     }
 }

@@ -3,6 +3,7 @@
 //! A scenario or an incident in a playlist has the view [`View::Lesson`], with its name.
 
 use super::{classes, custom_lessons, incidents};
+use crate::base::format::serial_list;
 use crate::browser::{tab_storage, url};
 use terrarium_course::{Playlist, encode_lessons_link, incident_id, short_link, stable_lesson_id};
 use terrarium_model::route::{Route, View};
@@ -144,11 +145,7 @@ pub(crate) fn describe_size(list: &Playlist) -> String {
     let (lessons, incidents) = (count(is_lesson), count(|item| incident_id(item).is_some()));
     let kinds = [(lessons, "lesson"), (list.items.len() - lessons - incidents, "scenario"), (incidents, "incident")];
     let parts: Vec<_> = kinds.iter().filter(|(n, _)| *n > 0).map(|(n, noun)| text::count(*n as i64, noun)).collect();
-    match &parts[..] {
-        [] => "0 lessons".into(),
-        [first, second, third] => format!("{first}, {second}, and {third}"),
-        _ => parts.join(" and "),
-    }
+    if parts.is_empty() { "0 lessons".into() } else { serial_list(parts.as_slice(), "and") }
 }
 
 /// Returns `false` for a scenario or an incident, which has no prediction to hand in.

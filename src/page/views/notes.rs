@@ -6,7 +6,7 @@
 pub(crate) mod lesson;
 
 use crate::base::SimTime;
-use crate::base::format::count;
+use crate::base::format::{count, format_seconds, format_stopwatch};
 use crate::browser::icons::icon;
 use crate::browser::url;
 use crate::session::actions::PlaybackAction;
@@ -292,7 +292,7 @@ impl Notes {
             <footer>
                 <button class="btn big line" onclick={press("PageUp")}>{ icon("left", 18) }{ "Back" }</button>
                 <button class={classes!("clock", is_late.then_some("late"))} onclick={restart} title="Restart the timer">
-                    <b role="timer" aria-live="off">{ format!("{}:{:02}", seconds / 60, seconds % 60) }</b>
+                    <b role="timer" aria-live="off">{ format_stopwatch(seconds) }</b>
                     if let Some(minutes) = minutes { <small>{ format!("of {}", count(i64::from(minutes), "minute")) }</small> }
                 </button>
                 <button class="btn big primary" onclick={press("PageDown")}>{ "Next" }{ icon("right", 18) }</button>
@@ -304,15 +304,14 @@ impl Notes {
 /// Renders a scenario's notes: the current caption, and what comes next.
 fn scenario_notes(cues: &Cues, teacher_notes: Html) -> Html {
     let description = Scenario::titled(&cues.title).map(Scenario::text);
-    let seconds = |at: SimTime| at.0 as f64 / 1e6;
     let next = |(at, text): &(SimTime, String)| {
-        let wait = seconds(*at) - seconds(cues.now);
-        html! { <li><span class="mono">{ format!("{:.1} s", seconds(*at)) }<small>{ format!("in {wait:.1} s") }</small></span><p>{ render_caption(text) }</p></li> }
+        let wait = format_seconds(at.since(cues.now).0, 1);
+        html! { <li><span class="mono">{ format_seconds(at.0, 1) }<small>{ format!("in {wait}") }</small></span><p>{ render_caption(text) }</p></li> }
     };
     html! {
         <>
             <section class="now">
-                <h2>{ "On screen" }if cues.now > SimTime::ZERO { <span class="mono">{ format!("{:.1} s", seconds(cues.now)) }</span> }</h2>
+                <h2>{ "On screen" }if cues.now > SimTime::ZERO { <span class="mono">{ format_seconds(cues.now.0, 1) }</span> }</h2>
                 <h1>{ render_caption(&cues.said.0) }</h1>
                 <p>{ render_caption(&cues.said.1) }</p>
                 { teacher_notes }

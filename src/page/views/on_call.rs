@@ -7,6 +7,7 @@ mod paste;
 pub(crate) use errors::ErrorPage;
 pub(crate) use paste::PasteView;
 
+use crate::base::format::format_stopwatch;
 use crate::browser::icons::icon;
 use crate::browser::url;
 use crate::store::incidents::{self, Outcome};
@@ -14,7 +15,7 @@ use crate::widgets::links::{incident_chooser, random_seed};
 use crate::widgets::shell::{Shell, ViewProps};
 use crate::widgets::text::plain_prose;
 use terrarium_course::INCIDENTS;
-use terrarium_model::incident::{DIFFICULTIES, format_stopwatch};
+use terrarium_model::incident::DIFFICULTIES;
 use terrarium_model::route::{Route, View};
 use terrarium_model::text::{capitalize, count};
 use yew::prelude::*;

@@ -6,6 +6,7 @@ use super::cluster::{Action, Cluster};
 use super::rail::Tool;
 use super::shell::{Shell, ShellAction};
 use crate::base::SimTime;
+use crate::base::format::format_seconds;
 use crate::browser::icons::icon;
 use crate::browser::tab_storage;
 use crate::session::{Phase, Session};
@@ -179,7 +180,7 @@ impl Cluster {
         let title = format!("Detour from {}", place.replace(['“', '”'], ""));
         let cast = self.session.with_player(|player| widen_cast(self.stage_options().cast(player)));
         self.session.fork(title.clone(), move |copy| {
-            let description = format!("A copy of {place} at {:.2} s. Try anything.", copy.at.0 as f64 / 1e6);
+            let description = format!("A copy of {place} at {}. Try anything.", format_seconds(copy.at.0, 2));
             let detour = Detour::new(&origin, title, description, back, Start::Fork(copy.link));
             shell.send(ShellAction::Detour(Detour { cast, pending: pending.into(), ..detour }));
         });

@@ -15,6 +15,7 @@ pub(crate) mod timeline;
 pub(crate) mod transport;
 pub(crate) mod znodes;
 
+use crate::base::format::format_log_time;
 use crate::session::actions::PlaybackAction;
 use crate::widgets::cluster::{Action, Cluster, Sender};
 use crate::widgets::dialog::add_form::input_value;
@@ -48,7 +49,7 @@ pub(crate) fn event_log(cluster: &Cluster) -> Html {
                 };
                 let at = line.at;
                 let seek = cluster.sender.callback(move |_| PlaybackAction::Seek(at));
-                html! { <li key={*n} {class}><button class="link" onclick={seek} title="Go to this moment"><time>{ format_seconds(line.at.0) }</time></button>{ &line.text }</li> }
+                html! { <li key={*n} {class}><button class="link" onclick={seek} title="Go to this moment"><time>{ format_log_time(line.at.0) }</time></button>{ &line.text }</li> }
             })
             .collect()
     };
@@ -81,7 +82,7 @@ pub(crate) fn messages(cluster: &Cluster) -> Html {
         };
         html! {
             <tr key={packet.id.0} class={packet.is_rejection().then_some("alarm")}>
-                <td class="mono">{ format_seconds(packet.sent.0) }</td>
+                <td class="mono">{ format_log_time(packet.sent.0) }</td>
                 <td>{ scene.host_name(packet.from).to_string() }{ " to " }{ scene.host_name(packet.to).to_string() }</td>
                 <td><button class="link" onclick={inspect}><b>{ &*packet.api }</b>{ format!(" {protocol} {kind}") }</button></td>
                 <td>{ packet.summary() }</td>
@@ -288,9 +289,4 @@ fn clients(sender: &Sender, scene: &Scene, filter: &Filter) -> Option<Html> {
 
 fn caption(title: &str, rows: usize) -> String {
     if rows > MAX_TABLE_ROWS { format!("{title} (first {MAX_TABLE_ROWS} of {rows})") } else { title.to_owned() }
-}
-
-/// Formats microseconds as seconds with three decimals.
-pub(crate) fn format_seconds(us: u64) -> String {
-    format!("{}.{:03}", us / 1_000_000, us / 1_000 % 1_000)
 }

@@ -5,13 +5,14 @@ pub(crate) mod command_history;
 pub(crate) mod prompt;
 
 use crate::base::SimTime;
+use crate::base::format::{format_elapsed, format_seconds};
 use crate::base::syntax::Continuation;
 use crate::browser::clipboard;
 use crate::browser::icons::icon;
 use crate::session::commands::{TerminalEntry, format_rejection};
 use crate::widgets::cluster::{Action, Cluster, OpenRequest, Sender};
 use crate::widgets::dialog::script::{ScriptSource, starts_cluster};
-use block::{Block, format_time};
+use block::Block;
 use std::rc::Rc;
 use terrarium_model::playback::Player;
 use terrarium_model::route::Tab;
@@ -208,22 +209,9 @@ fn fast_forward_progress(sender: &Sender, entry: &TerminalEntry, fraction: f64) 
     html! {
         <div class="passing">
             <progress max="100" value={format!("{:.0}", fraction * 100.0)} aria-label="Time elapsed"></progress>
-            <span class="mono">{ format!("{} of {}", format_duration(total_seconds * fraction), format_duration(total_seconds)) }</span>
+            <span class="mono">{ format!("{} of {}", format_elapsed((total_seconds * fraction) as u64), format_elapsed(total_seconds as u64)) }</span>
             <button class="btn line" onclick={stop}>{ "Stop" }</button>
         </div>
-    }
-}
-
-/// Formats a duration, such as `3 min 20 s`.
-fn format_duration(seconds: f64) -> String {
-    let seconds = seconds as u64;
-    let (hours, minutes, rest) = (seconds / 3_600, seconds / 60 % 60, seconds % 60);
-    match (hours, minutes) {
-        (0, 0) => format!("{rest} s"),
-        (0, _) if rest == 0 => format!("{minutes} min"),
-        (0, _) => format!("{minutes} min {rest} s"),
-        (_, 0) => format!("{hours} h"),
-        _ => format!("{hours} h {minutes} min"),
     }
 }
 
@@ -268,7 +256,7 @@ fn prompt_line(cluster: &Cluster) -> Html {
         .then(|| format!("offer-{}", cluster.prompt.selected_completion.unwrap_or(0)));
     html! {
         <form class="cmd now" onsubmit={submit}>
-            <span class="mono" aria-hidden="true">{ format_time(now) }</span>
+            <span class="mono" aria-hidden="true">{ format_seconds(now.0, 1) }</span>
             <label for="line"><i aria-hidden="true">{ symbol }</i><span class="vh">{ "Command line" }</span></label>
             <input id="line" ref={cluster.prompt.input.clone()} class="mono" autocomplete="off" autocapitalize="off" autocorrect="off"
                 spellcheck="false" enterkeyhint="go" aria-autocomplete="list" aria-controls="offers" aria-activedescendant={chosen}

@@ -1,5 +1,7 @@
-//! Renders a lesson's text.
+//! Renders a lesson's text, and links to moments.
 
+use crate::base::SimTime;
+use crate::base::format::format_seconds;
 use crate::widgets::terms::link_lesson_terms;
 use terrarium_course::{Outline, quoted_title, split_at_references};
 use terrarium_model::caption::{CaptionSpan, names};
@@ -52,4 +54,9 @@ fn styled(text: &str, render_text: &dyn Fn(&str) -> Html) -> Html {
 fn code_word(word: &str) -> Html {
     let (name, space) = word.split_at(word.trim_end().len());
     html! { if name.contains('-') && name.len() <= 28 { <span class="unbroken">{ name }</span>{ space } } else { { word } } }
+}
+
+/// A button that shows a moment in seconds, and goes to it.
+pub(crate) fn moment_button(at: SimTime, decimals: usize, onclick: Callback<MouseEvent>) -> Html {
+    html! { <button class="link mono" {onclick} title="Go to this moment">{ format_seconds(at.0, decimals) }</button> }
 }

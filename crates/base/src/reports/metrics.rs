@@ -2,6 +2,7 @@
 //!
 //! Every value is a whole number, so native and wasm builds agree exactly. [`Unit`] says what the number means.
 
+use crate::format::format_exact_seconds;
 use crate::{SimDuration, SimTime};
 use serde::{Deserialize, Serialize};
 
@@ -163,11 +164,13 @@ impl Unit {
 
     /// Formats a value for a file, exactly. Times are in seconds, and [`NEVER`] is empty.
     pub fn exact(self, value: u64) -> String {
-        let trim_zeros = |text: String| text.trim_end_matches('0').trim_end_matches('.').to_owned();
         match self {
             Self::Time if value == NEVER => String::new(),
-            Self::Time => trim_zeros(format!("{}.{:06}", value / 1_000_000, value % 1_000_000)),
-            Self::Rate => trim_zeros(format!("{}.{:03}", value / 1_000, value % 1_000)),
+            Self::Time => format_exact_seconds(value),
+            Self::Rate => {
+                let text = format!("{}.{:03}", value / 1_000, value % 1_000);
+                text.trim_end_matches('0').trim_end_matches('.').to_owned()
+            }
             Self::Records | Self::Count => value.to_string(),
         }
     }

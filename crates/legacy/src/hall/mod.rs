@@ -9,8 +9,8 @@ mod pair;
 mod topic;
 
 use std::sync::Arc;
+use terrarium_base::format::format_short_seconds;
 use terrarium_base::{SimDuration, SimTime, Sort, TopicPartition};
-use terrarium_model::caption::format_seconds;
 use terrarium_model::presentation::{FALLING, Subject};
 use terrarium_model::scene::{
     Cell, PacketView, PartitionView, Process, ProducerView, ReplicaStatus, Scene, Tone, Wait, WaitKind,
@@ -430,7 +430,7 @@ fn partition_outages(tp: &TopicPartition, scene: &Scene, chronicle: &TimelineLog
     let known = chronicle.outages(tp).iter().map(|outage| {
         let (from, to) = (outage.from.0 as f64, outage.to.0 as f64);
         let words = if outage.broker_down { "writes unavailable" } else { "no writes" };
-        let text = format!("{words}: {}", format_seconds(outage.to.since(outage.from)));
+        let text = format!("{words}: {}", format_short_seconds(outage.to.since(outage.from)));
         (from, to, if to <= now { text } else { String::new() })
     });
     let mut all: Vec<(f64, f64, String)> = known.collect();
@@ -455,7 +455,7 @@ fn rebalances(id: &Arc<str>, chronicle: &TimelineLog, now: f64) -> Vec<(f64, f64
         let (from, to) = (it.at.0 as f64, end.map_or(now, |end| end.at.0 as f64));
         let text = end
             .filter(|end| end.at.0 as f64 <= now)
-            .map(|end| format!("rebalanced: {}", format_seconds(end.at.since(it.at))));
+            .map(|end| format!("rebalanced: {}", format_short_seconds(end.at.since(it.at))));
         (from, to, text.unwrap_or_default())
     };
     begins.map(span).collect()

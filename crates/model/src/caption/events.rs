@@ -1,8 +1,9 @@
 //! Captions for recent events. If there are several, the most important one wins.
 
-use super::phrases::{brokers, brokers_are, format_partitions, format_seconds, name, selection_for_broker};
+use super::phrases::{brokers, brokers_are, format_partitions, name, selection_for_broker};
 use super::steady_state::{REASSIGNMENT_DETAIL, reassignment_headline};
 use super::{Caption, CaptionContext, CaptionWeight, zookeeper};
+use crate::base::format::format_short_seconds;
 use crate::base::reports::{Allowance, ApplicationKind, Loss, MemberInfo};
 use crate::base::{SimDuration, Sort, TopicPartition};
 use crate::inspector::{deletion_reason, oldest_segments_text};
@@ -360,7 +361,7 @@ fn writes_resumed(context: &CaptionContext<'_>, tps: &[TopicPartition]) -> Optio
         let caption = Caption::new(CaptionWeight::News, "Writes with `acks=1` have *resumed*.", detail);
         return Some(caption.about(Some(Selection::Partition(held.clone()))));
     }
-    let span = format_seconds(outage.to.since(outage.from));
+    let span = format_short_seconds(outage.to.since(outage.from));
     // A producer can keep waiting for a dead broker's response long after other producers could write again.
     let leadership = context.timeline.leaderships(&tp).iter().rfind(|it| it.at <= outage.to);
     let detail = match outage.broker_down && leadership.is_some_and(|it| outage.to.since(it.at) < RESUME_WINDOW) {

@@ -14,7 +14,7 @@ mod zookeeper;
 pub use captioner::Captioner;
 pub use challenge::latest_event;
 pub(crate) use phrases::is_internal;
-pub use phrases::{format_seconds, name};
+pub use phrases::name;
 
 use crate::base::SimTime;
 use crate::scene::{Scene, Wait};

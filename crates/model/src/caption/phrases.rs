@@ -1,7 +1,7 @@
 //! Phrases and helpers that the captions share.
 
 use crate::base::format::{list, plural};
-use crate::base::{SimDuration, Sort, TopicPartition};
+use crate::base::{Sort, TopicPartition};
 use crate::scene::Scene;
 use crate::stage::Selection;
 use crate::text::format_ids;
@@ -57,14 +57,6 @@ pub(super) fn spelled_count(n: usize, noun: &str) -> String {
     const WORDS: [&str; 10] = ["no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine"];
     let n_text = WORDS.get(n).map_or_else(|| n.to_string(), |word| (*word).to_owned());
     format!("{n_text} {noun}{}", plural(n as i64, "", "s"))
-}
-
-/// `9 s`, `2.5 s`.
-pub fn format_seconds(span: SimDuration) -> String {
-    match (span.0 + 50_000) / 100_000 {
-        tenths if tenths % 10 == 0 => format!("{} s", tenths / 10),
-        tenths => format!("{}.{} s", tenths / 10, tenths % 10),
-    }
 }
 
 /// Returns the headline for a group that is rebalancing. Connect workers share tasks instead of partitions.

@@ -1,10 +1,10 @@
 //! Captions for waits: who is waiting for what, and what happens on a timeout.
 
 use super::phrases::{
-    any_broker, brokers_are, format_partitions, format_seconds, is_internal, name, rebalancing_headline,
-    selection_for_broker,
+    any_broker, brokers_are, format_partitions, is_internal, name, rebalancing_headline, selection_for_broker,
 };
 use super::{Caption, CaptionContext, CaptionWeight, zookeeper};
+use crate::base::format::format_short_seconds;
 use crate::base::{SimDuration, TopicPartition};
 use crate::scene::{Process, Wait, WaitKind};
 use crate::stage::Selection;
@@ -20,7 +20,7 @@ pub(super) fn wait_caption(context: &CaptionContext<'_>) -> Option<Caption> {
 }
 
 fn describe_wait(context: &CaptionContext<'_>, wait: &Wait) -> Option<Caption> {
-    let span = wait.until.map_or(String::new(), |until| format_seconds(until.since(wait.since)));
+    let span = wait.until.map_or(String::new(), |until| format_short_seconds(until.since(wait.since)));
     let (about, headline, detail) = match &wait.kind {
         WaitKind::Election { next } => {
             let detail = match next {

@@ -16,9 +16,7 @@ pub use programs::{ConsoleEntry, Instance};
 pub use rebalances::{Note, Rebalances, Round};
 pub use record::RecordView;
 pub use records::{BrowsedRecord, Format, From, Query, Records, format_bytes, send_line};
-pub use segments::{
-    SegmentView, deletion_reason, format_approx_duration, format_config_duration, format_size, oldest_segments_text,
-};
+pub use segments::{SegmentView, deletion_reason, format_size, oldest_segments_text};
 pub use sheet::shares::records as share_records;
 pub use sheet::{Sheet, Table, sheet};
 pub use znodes::{ZnodeRow, watched_absent, znode_rows};

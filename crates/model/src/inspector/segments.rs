@@ -1,6 +1,7 @@
 //! A segment of a partition's log: its age, and when retention will delete it.
 
 use crate::base::SimDuration;
+use crate::base::format::{format_approx_duration, format_config_duration};
 use crate::base::reports::SegmentDeletion;
 use crate::text::count;
 use serde::{Deserialize, Serialize};
@@ -82,17 +83,6 @@ pub fn format_size(bytes: u64) -> String {
     if value < 10.0 { format!("{value:.1} {unit}") } else { format!("{value:.0} {unit}") }
 }
 
-/// Formats an approximate duration: `8 s`, `4 min`, `3 h`, `6 days`.
-pub fn format_approx_duration(span: SimDuration) -> String {
-    let s = span.as_millis().div_ceil(1_000);
-    match s {
-        0..120 => format!("{s} s"),
-        120..7_200 => format!("{} min", s / 60),
-        7_200..172_800 => format!("{} h", s / 3_600),
-        _ => format!("{} days", s / 86_400),
-    }
-}
-
 /// Explains why retention deletes this many segments.
 pub fn deletion_reason(segments: u32, cause: SegmentDeletion) -> String {
     let (their, subject) = if segments == 1 { ("its", "it is") } else { ("their", "they are") };
@@ -105,17 +95,6 @@ pub fn deletion_reason(segments: u32, cause: SegmentDeletion) -> String {
             format!("the log is larger than retention.bytes ({})", count(retention_bytes, "byte"))
         }
         SegmentDeletion::LogStart => format!("{subject} below the log start offset"),
-    }
-}
-
-/// Formats a configured duration in the largest unit that divides it: `1 day`, `36 h`, `5 min`, `90 s`, `300 ms`.
-pub fn format_config_duration(span: SimDuration) -> String {
-    const UNITS: [(u64, &str); 4] = [(86_400_000, "day"), (3_600_000, "h"), (60_000, "min"), (1_000, "s")];
-    let ms = span.as_millis();
-    match UNITS.iter().find(|(unit, _)| ms >= *unit && ms.is_multiple_of(*unit)) {
-        Some((unit, "day")) => count((ms / unit) as i64, "day"),
-        Some((unit, name)) => format!("{} {name}", ms / unit),
-        None => format!("{ms} ms"),
     }
 }
 

@@ -3,6 +3,7 @@
 pub(super) mod shares;
 mod zookeeper;
 
+use crate::base::format::format_seconds;
 use crate::base::reports::MemberInfo;
 use crate::base::{Sort, TopicPartition};
 use crate::scene::{
@@ -311,13 +312,13 @@ fn committed_offsets_table(scene: &Scene, view: &GroupView) -> Option<Table> {
 /// Adds a process's state to the sheet's header, and a row that says how long it has been in that state.
 fn add_process_state(out: &mut Sheet, scene: &Scene, host: u32, now: f64) {
     let Some(view) = scene.hosts.get(&host) else { return };
-    let age = ((now - view.since.0 as f64) / 1e6).max(0.0);
+    let age = format_seconds((now as u64).saturating_sub(view.since.0), 1);
     if let Some(word) = process_word(view.process) {
         let tone = if view.process == Process::Paused { Tone::Warn } else { Tone::Bad };
         out.state = Some((capitalize(word), tone));
-        out.add_row_with_tone("Process", format!("{word} for {age:.1} s"), tone);
+        out.add_row_with_tone("Process", format!("{word} for {age}"), tone);
     } else {
-        out.add_row("Process", format!("running for {age:.1} s"));
+        out.add_row("Process", format!("running for {age}"));
     }
     for impairment in view.impairments() {
         out.add_row_with_tone("Impaired", impairment, Tone::Warn);
@@ -353,7 +354,7 @@ fn broker_sheet(scene: &Scene, id: i32, now: f64) -> Sheet {
     } else if view.fenced {
         out.state.get_or_insert(("Fenced".into(), Tone::Warn));
         out.add_row_with_tone("Registration", "fenced", Tone::Warn);
-        out.add_row("Fenced at", format!("{:.3} s", view.fenced_since.0 as f64 / 1e6));
+        out.add_row("Fenced at", format_seconds(view.fenced_since.0, 3));
     } else {
         out.add_row("Registration", "in service");
     }
@@ -552,8 +553,8 @@ fn packet_sheet(scene: &Scene, packet: &PacketView) -> Sheet {
         out.add_row("Correlation ID", packet.correlation_id);
     }
     out.add_row("Bytes", packet.size);
-    out.add_row("Sent at", format!("{:.3} s", packet.sent.0 as f64 / 1e6));
-    let arrival = packet.until.map_or("waiting".into(), |at| format!("{:.3} s", at.0 as f64 / 1e6));
+    out.add_row("Sent at", format_seconds(packet.sent.0, 3));
+    let arrival = packet.until.map_or("waiting".into(), |at| format_seconds(at.0, 3));
     out.add_row("Arrives at", arrival);
     out.add_row("Message", packet.id.0);
     out

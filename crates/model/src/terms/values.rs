@@ -1,6 +1,7 @@
 //! Fills in the `{…}` placeholders on glossary cards with values from the running cluster.
 
 use super::{Term, figure};
+use crate::base::format::{count_or_no, format_seconds};
 use crate::base::{SimTime, TopicPartition};
 use crate::scene::{ConsumerView, GroupView, PartitionView, ProducerView, ReplicaView, Scene, WaitKind, waits};
 use crate::stage::{Selection, group_word};
@@ -62,11 +63,6 @@ fn format_setting(name: &str, value: &str) -> String {
         Some("bytes" | "size") => format!("{value} bytes"),
         _ => value.to_owned(),
     }
-}
-
-/// Formats a count with its noun: `no records`, `1 record`, `3 records`.
-fn count(n: i64, noun: &str) -> String {
-    if n == 0 { format!("no {noun}s") } else { crate::text::count(n, noun) }
 }
 
 /// `broker 1`, `brokers 1, 2 and 3`, or `none`.
@@ -191,8 +187,10 @@ impl<'a> Moment<'a> {
             return is_known.then(|| "This cluster doesn't use ZooKeeper".into());
         };
         Some(match name {
-            "zookeeper" => format!("This cluster has {}", count(ensemble.servers.len() as i64, "ZooKeeper server")),
-            "znodes" => format!("ZooKeeper has {}", count(scene.znodes.len() as i64, "znode")),
+            "zookeeper" => {
+                format!("This cluster has {}", count_or_no(ensemble.servers.len() as i64, "ZooKeeper server"))
+            }
+            "znodes" => format!("ZooKeeper has {}", count_or_no(scene.znodes.len() as i64, "znode")),
             "zookeeper controller" => ensemble
                 .controller
                 .map_or("There is no controller".into(), |id| format!("Broker {id} is the controller")),
@@ -208,7 +206,7 @@ impl<'a> Moment<'a> {
             "zookeeper watches" => {
                 format!(
                     "Watching /controller: {}",
-                    count(ensemble.watches.get("/controller").map_or(0, Vec::len) as i64, "broker")
+                    count_or_no(ensemble.watches.get("/controller").map_or(0, Vec::len) as i64, "broker")
                 )
             }
             _ => return None,
@@ -226,7 +224,9 @@ impl<'a> Moment<'a> {
         Some(match name {
             "brokers" => crate::text::count(scene.brokers.len() as i64, "broker"),
             "schemas" => match &scene.registry {
-                Some(registry) => format!("The registry has {}", count(registry.latest().count() as i64, "subject")),
+                Some(registry) => {
+                    format!("The registry has {}", count_or_no(registry.latest().count() as i64, "subject"))
+                }
                 None => "This cluster has no schema registry".into(),
             },
             "running brokers" => count_true(&mut scene.brokers.keys().map(|id| scene.broker_process(*id).is_up())),
@@ -265,7 +265,7 @@ impl<'a> Moment<'a> {
         let view = self.partition_view()?;
         Some(match name {
             "topic" => tp.topic.to_string(),
-            "partitions" => count(topic.partitions.into(), "partition"),
+            "partitions" => count_or_no(topic.partitions.into(), "partition"),
             "replication factor" => topic.replication_factor.to_string(),
             "partition" => tp.to_string(),
             "replicas" => format_brokers(&view.replicas),
@@ -291,7 +291,7 @@ impl<'a> Moment<'a> {
             "leader epoch" => view.leader_epoch.to_string(),
             "partition epoch" => view.partition_epoch.to_string(),
             "last election" => {
-                view.election.map_or("none yet".into(), |last| format!("at {:.1} s", last.at.0 as f64 / 1e6))
+                view.election.map_or("none yet".into(), |last| format!("at {}", format_seconds(last.at.0, 1)))
             }
             "last cut" => {
                 let last = scene
@@ -301,7 +301,7 @@ impl<'a> Moment<'a> {
                     .map(|(_, cut)| cut)
                     .max_by_key(|cut| cut.at);
                 last.map_or("none yet".into(), |cut| {
-                    format!("{}, starting at offset {}", count(cut.to - cut.from, "record"), cut.from)
+                    format!("{}, starting at offset {}", count_or_no(cut.to - cut.from, "record"), cut.from)
                 })
             }
             "lost records" => {
@@ -317,14 +317,14 @@ impl<'a> Moment<'a> {
     fn log_value(&self, name: &str) -> Option<String> {
         let log = self.leader_log()?;
         Some(match name {
-            "records" => count(log.leo - log.start, "record"),
+            "records" => count_or_no(log.leo - log.start, "record"),
             "last offset" => log.tail.last()?.offset.to_string(),
             "last key" => log.tail.last()?.key.as_ref().map_or("no key".into(), |key| format!("the key {key}")),
             "high watermark" => log.hw.to_string(),
             "stable offset" => log.lso.to_string(),
-            "held records" => count(log.hw - log.lso, "record"),
-            "open records" => count((log.leo - log.hw).max(0), "record"),
-            "committed records" => count((log.hw - log.start).max(0), "committed record"),
+            "held records" => count_or_no(log.hw - log.lso, "record"),
+            "open records" => count_or_no((log.leo - log.hw).max(0), "record"),
+            "committed records" => count_or_no((log.hw - log.start).max(0), "committed record"),
             "log end" => log.leo.to_string(),
             "log start" => log.start.to_string(),
             _ => return None,
@@ -333,7 +333,7 @@ impl<'a> Moment<'a> {
 
     /// Returns a value about producers, consumers, or groups.
     fn client_value(&self, name: &str) -> Option<String> {
-        let records = |n: u64| count(n as i64, "record");
+        let records = |n: u64| count_or_no(n as i64, "record");
         Some(match name {
             "producer" => self.producer()?.0.to_string(),
             "acknowledged records" => records(self.producer()?.1.acked),
@@ -353,10 +353,10 @@ impl<'a> Moment<'a> {
         let (id, group) = self.group()?;
         Some(match name {
             "group" => id.to_string(),
-            "members" => count(group.members.len() as i64, "member"),
+            "members" => count_or_no(group.members.len() as i64, "member"),
             "static members" => {
                 let static_members = group.members.iter().filter(|member| member.instance.is_some()).count();
-                count(static_members as i64, "static member")
+                count_or_no(static_members as i64, "static member")
             }
             "group state" => group_word(group.state).into(),
             "generation" => group.generation.to_string(),

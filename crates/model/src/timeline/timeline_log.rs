@@ -3,6 +3,7 @@
 
 use super::MarkDetail;
 use super::writes::{Write, Writes};
+use crate::base::format::format_seconds;
 use crate::base::{EventId, SimDuration, SimTime, Sort, SortedMap, TopicPartition};
 use crate::scene::Health;
 use crate::stage::Selection;
@@ -225,8 +226,7 @@ impl TimelineLog {
     fn record_write(&mut self, tp: TopicPartition, write: Write) {
         if let Some((from, broker_down)) = self.detect_outage(&tp, write.at) {
             let (id, at) = (write.id, write.at);
-            let seconds = at.since(from).0 as f64 / 1e6;
-            let text = format!("Writes to {tp} resumed after {seconds:.1} s.");
+            let text = format!("Writes to {tp} resumed after {}.", format_seconds(at.since(from).0, 1));
             let about = Some(Selection::Partition(tp.clone()));
             self.marks.push(Mark { id, at, kind: MarkKind::Resumed, text, about, detail: MarkDetail::None });
             self.outages.entry(tp.clone()).or_default().push(Outage { id, from, to: at, broker_down });

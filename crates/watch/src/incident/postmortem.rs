@@ -4,9 +4,9 @@ use super::OnCall;
 use super::chart::chart;
 use super::damage::{Cost, Damage, damage, duplicates, remaining_problems};
 use super::run::Run;
-use crate::base::format::serial_list;
+use crate::base::format::{format_stopwatch, serial_list};
 use crate::script::{Error, Statement};
-use terrarium_model::incident::{Marker, MarkerKind, Postmortem, format_reading, format_stopwatch};
+use terrarium_model::incident::{Marker, MarkerKind, Postmortem, format_reading};
 use terrarium_model::text::{capitalize, count};
 
 /// The seconds within which the best fix has to clear the alert.

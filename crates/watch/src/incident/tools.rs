@@ -1,13 +1,13 @@
 //! The commands that simulate an operator's other tools, such as `kubectl` and `iostat`.
 
 use super::run::Run;
+use crate::base::format::format_stopwatch;
 use crate::base::reports::Unit;
 use crate::base::{HostId, SimDuration};
 use crate::queries::{settings, vocabulary};
 use crate::sim::deployments::{Instance, instances, status_since};
 use crate::sim::{World, monitoring};
 use terrarium_model::forms::Owner;
-use terrarium_model::incident::format_stopwatch;
 
 pub(super) const UNAVAILABLE: &str =
     "cannot use that on call: only a simulator could do it. Type `help` to see what you can use";

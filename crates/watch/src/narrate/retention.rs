@@ -30,9 +30,7 @@ pub(crate) fn retention_text(fact: &Fact) -> Option<(Weight, String)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::SimDuration;
     use crate::base::TopicPartition;
-    use terrarium_model::inspector::format_config_duration;
 
     #[test]
     fn deletions_name_the_setting_that_caused_them() {
@@ -54,8 +52,5 @@ mod tests {
             sentence(2, SegmentDeletion::LogStart),
             "orders-0 dropped its 2 oldest segments because they are below the log start offset."
         );
-        let ages = [1, 1_000, 90_000, 300_000, 129_600_000, 604_800_000];
-        let ages = ages.map(|ms| format_config_duration(SimDuration::from_millis(ms)));
-        assert_eq!(ages, ["1 ms", "1 s", "90 s", "5 min", "36 h", "7 days"]);
     }
 }

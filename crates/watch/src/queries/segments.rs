@@ -51,7 +51,7 @@ mod tests {
     use crate::base::TopicPartition;
     use crate::machine::SegmentDeletion;
     use crate::session::Session;
-    use terrarium_model::inspector::{format_approx_duration, format_size};
+    use terrarium_model::inspector::format_size;
 
     const SCRIPT: &str = "cluster --brokers 1 --controllers combined --set log.retention.check.interval.ms=10000 --set \
                           log.initial.task.delay.ms=1000\nkafka-topics.sh --create --topic orders --config segment.ms=5000 \
@@ -85,10 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn sizes_and_durations_are_rounded() {
+    fn sizes_are_rounded() {
         assert_eq!([812, 2_140, 14_000_000].map(format_size), ["812 B", "2.1 kB", "14 MB"]);
-        let spans =
-            [7_400, 300_000, 10_800_000, 604_800_000].map(|ms| format_approx_duration(SimDuration::from_millis(ms)));
-        assert_eq!(spans, ["8 s", "5 min", "3 h", "7 days"]);
     }
 }

@@ -69,10 +69,3 @@ pub(super) fn select(label: &str, options: &[(String, String)], current: &str, e
     };
     html! { <select class="field" aria-label={label.to_owned()} {onchange}>{ for options.iter().map(option) }</select> }
 }
-
-pub(super) fn format_estimate(seconds: u64) -> String {
-    match seconds {
-        ..100 => count(seconds.next_multiple_of(5) as i64, "second"),
-        _ => count(seconds.div_ceil(60) as i64, "minute"),
-    }
-}

@@ -1,9 +1,10 @@
 //! The form: the user's numbers, the settings to vary, and the seeds.
 
-use super::controls::{button, format_estimate, input, run_button, select, toggle};
+use super::controls::{button, input, run_button, select, toggle};
 use super::editing::Edit;
 use super::workspace::{Editor, Workspace};
 use super::{Action, pool};
+use crate::base::format::format_estimate;
 use crate::base::reports::{Experiment, Parameter, required_choice};
 use crate::browser::icons::icon;
 use terrarium_model::experiment::Field;

@@ -1,11 +1,12 @@
 //! The pane next to the form: the finding or the run's state, the results, and the assumptions.
 
-use super::controls::{button, format_estimate, run_button};
+use super::controls::{button, run_button};
 use super::opening::Link;
 use super::outcome::Outcome;
 use super::pool::{self, Pool};
 use super::workspace::{Defaults, Editor, Workspace};
 use super::{Action, Experiments, charts, tables};
+use crate::base::format::format_estimate;
 use crate::base::reports::{Experiment, SIMULATED};
 use crate::browser::icons::icon;
 use crate::widgets::notices::reload_button;

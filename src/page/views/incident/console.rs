@@ -2,11 +2,12 @@
 
 use super::chart::{badge, chart};
 use super::{Ctx, IncidentView, Msg, Pane, logs, presenting, terminal, toggle};
+use crate::base::format::format_stopwatch;
 use crate::browser::icons::icon;
 use crate::widgets::links::playlist_bar;
 use crate::widgets::rail::tools_button;
 use crate::widgets::text::plain_prose;
-use terrarium_model::incident::{AlertState, Console, Marker, format_stopwatch};
+use terrarium_model::incident::{AlertState, Console, Marker};
 use terrarium_model::route::Dialog;
 use yew::prelude::*;
 

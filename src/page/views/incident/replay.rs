@@ -3,6 +3,7 @@
 use super::postmortem::layout;
 use super::{CAUSE_STEP, REVIEW_STEP};
 use crate::base::SimTime;
+use crate::base::format::format_time_of_day;
 use crate::browser::{dom, tab_storage};
 use crate::session::Session;
 use crate::session::actions::PlaybackAction;
@@ -13,7 +14,7 @@ use crate::widgets::stage::caption;
 use crate::widgets::stage::lesson::stage;
 use crate::widgets::text::plain_prose;
 use std::rc::Rc;
-use terrarium_model::incident::{Postmortem, time_of_day};
+use terrarium_model::incident::Postmortem;
 use terrarium_model::tour::TourStep;
 use yew::prelude::*;
 
@@ -106,7 +107,7 @@ impl Component for Replay {
             let (key, current) = (step.key, (cluster.session.current_step() == Some(n)).then_some("step"));
             html! {
                 <li><button aria-current={current} onclick={cluster.sender.callback(move |_| PlaybackAction::Seek(key))}>
-                    <i>{ n + 1 }</i><time>{ time_of_day(props.start_of_day + (key.0 / 1_000_000) as u32) }</time>
+                    <i>{ n + 1 }</i><time>{ format_time_of_day(props.start_of_day + (key.0 / 1_000_000) as u32) }</time>
                     <span>{ plain_prose(&step.title) }</span>
                 </button></li>
             }

@@ -4,6 +4,7 @@ use super::panel::action_callback;
 use super::panel::tool_outputs;
 use super::{LearnerAction, challenge};
 use super::{LessonView, Msg};
+use crate::base::format::format_seconds;
 use crate::browser::icons::icon;
 use crate::browser::{clipboard, local_storage};
 use crate::widgets::cluster::Action;
@@ -96,8 +97,7 @@ fn requirements(lesson: &ResolvedLesson) -> Html {
 
 /// The causes, in order. Selecting one shows that moment.
 fn causes(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
-    let time =
-        |at: u64| html! { <span class="mono">{ icon("play", 10) }{ format!("{:.1} s", at as f64 / 1e6) }</span> };
+    let time = |at: u64| html! { <span class="mono">{ icon("play", 10) }{ format_seconds(at, 1) }</span> };
     let step = |(n, step): (usize, &TourStep)| {
         let current = (view.cluster.session.current_step() == Some(n)).then_some("step");
         html! { <li><button onclick={action_callback(ctx, LearnerAction::ReplayStep(n))} aria-current={current}><i>{ n + 1 }</i><span>{ &step.title }</span>{ time(step.from.0) }</button></li> }

@@ -3,6 +3,7 @@
 use super::connect::note;
 use super::{Connection, Live, LiveMsg, button, click_callback, toggle};
 use crate::base::SimTime;
+use crate::base::format::{format_ago, format_clock, plural};
 use crate::widgets::panels::metrics::by_source;
 use crate::widgets::stage::guarantees::guarantee_item;
 use crate::widgets::text::plain_prose;
@@ -106,20 +107,16 @@ impl Live {
             let name = scene.host_name(*host);
             let brokers: Vec<String> = client.brokers.iter().map(i32::to_string).collect();
             let has_rate = scene.producers.contains_key(&name) || scene.consumers.contains_key(&name);
+            let noun = plural(brokers.len() as i64, "Broker", "Brokers");
+            let error =
+                client.error.as_ref().map(|(error, at)| format!("`{error}` {}", format_ago(SimTime(now).since(*at))));
             let cells = [
                 Some(scene.real_role(*host)),
                 Some(client.library.clone()).filter(|it| !it.is_empty()),
-                brokers
-                    .first()
-                    .map(|_| format!("Broker{} {}", if brokers.len() > 1 { "s" } else { "" }, brokers.join(", "))),
+                brokers.first().map(|_| format!("{noun} {}", brokers.join(", "))),
                 has_rate.then(|| client.rate()),
                 scene.real_lag(*host).map(|lag| lag.to_string()),
-                Some(
-                    client
-                        .error
-                        .as_ref()
-                        .map_or("None".into(), |(error, at)| format!("`{error}` {}", format_ago(now, *at))),
-                ),
+                Some(error.unwrap_or_else(|| "None".into())),
             ];
             let cell = |text: Option<String>| html! { <td title={text.clone().map(|it| it.replace('`', ""))}>{ plain_prose(text.as_deref().unwrap_or("–")) }</td> };
             let is_expanded = self.expanded == Some(*host);
@@ -176,19 +173,4 @@ fn lines(log_lines: &[Line], has_times: bool) -> Html {
         html! { <li {class}>if has_times { <time>{ format_clock(line.at.0) }</time> }{ &line.text }</li> }
     };
     html! { <ol class="log">{ for log_lines.iter().rev().map(line) }</ol> }
-}
-
-/// Formats microseconds as `04:12` or `1:04:12`.
-fn format_clock(us: u64) -> String {
-    let seconds = us / 1_000_000;
-    let hours = if seconds < 3_600 { String::new() } else { format!("{}:", seconds / 3_600) };
-    format!("{hours}{:02}:{:02}", seconds / 60 % 60, seconds % 60)
-}
-
-fn format_ago(now: u64, at: SimTime) -> String {
-    match now.saturating_sub(at.0) / 1_000_000 {
-        seconds @ ..60 => format!("{seconds} s ago"),
-        seconds @ ..3_600 => format!("{} min ago", seconds / 60),
-        seconds => format!("{} h ago", seconds / 3_600),
-    }
 }

@@ -5,6 +5,7 @@ use super::controls::{button, card, group, note, paragraph};
 use super::guide::STARTERS;
 use super::managing::ClassAction;
 use super::{Field, Msg, Teach};
+use crate::base::format::format_stopwatch;
 use crate::browser::dom;
 use crate::browser::icons::icon;
 use crate::store::custom_lessons;
@@ -15,10 +16,6 @@ use yew::prelude::*;
 
 /// The time to plan for a text slide.
 const SLIDE_MINUTES: u32 = 1;
-
-fn format_minutes(minutes: u32) -> String {
-    format!("{}:{:02}", minutes / 60, minutes % 60)
-}
 
 fn row_selector(index: usize) -> String {
     format!(".t-item:nth-child({})", index + 1)
@@ -62,7 +59,7 @@ impl Teach {
         if !items.is_empty() {
             let pause = schedule
                 .break_at
-                .map(|at| format!(", a {}-minute break at {},", Schedule::BREAK_MINUTES, format_minutes(at)));
+                .map(|at| format!(", a {}-minute break at {},", Schedule::BREAK_MINUTES, format_stopwatch(at)));
             plan = format!(
                 "Includes {0} minutes to join{1} and {0} minutes to wrap up.",
                 Schedule::MARGIN_MINUTES,
@@ -122,7 +119,7 @@ impl Teach {
             () => "Edit notes",
         };
         let mut details = vec![
-            note(&format!("{kind} · {minutes} min · Starts at {}", format_minutes(start))),
+            note(&format!("{kind} · {minutes} min · Starts at {}", format_stopwatch(start))),
             self.button("link", action, Msg::Expand(item.clone())),
         ];
         if is_custom {

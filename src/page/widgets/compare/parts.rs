@@ -2,6 +2,7 @@
 
 use super::{Compare, CompareMsg};
 use crate::base::SimTime;
+use crate::base::format::format_seconds;
 use crate::browser::icons::icon;
 use crate::widgets::cluster::parts::memoized;
 use crate::widgets::dialog::add_form::input_value;
@@ -55,7 +56,7 @@ impl CachedMarkup {
             };
             html! {
                 <li><button aria-current={(current == Some(n)).then_some("time")} onclick={ctx.link().callback(move |_| CompareMsg::Seek(moment))}>
-                    <span class="both"><b class="mono">{ format!("{:.1} s", moment.0 as f64 / 1e6) }</b>{ " " }{ plain_prose(&row.both) }</span>
+                    <span class="both"><b class="mono">{ format_seconds(moment.0, 1) }</b>{ " " }{ plain_prose(&row.both) }</span>
                     { side(0) }{ side(1) }
                 </button></li>
             }
@@ -110,7 +111,7 @@ fn lane(ctx: &Context<Compare>, pair: &PairPlayer, n: usize, width: f64) -> Html
     let (comparison, lane) = (&pair.comparison, pair.lane(n, width));
     let mark = |group: &MarkGroup| {
         let ((name, class), moment) = (icon_and_shape(group.kind), group.at);
-        let title = format!("{}, {:.1} s: {}", comparison.sides[n].name, moment.0 as f64 / 1e6, group.text);
+        let title = format!("{}, {}: {}", comparison.sides[n].name, format_seconds(moment.0, 1), group.text);
         let onclick = ctx.link().callback(move |_| CompareMsg::Seek(moment));
         html! { <button class={classes!("knot", class)} style={position_style(group.x)} {onclick} aria-label={title.clone()} {title}>{ icon(name, 12) }</button> }
     };

@@ -2,6 +2,7 @@
 //! time axis.
 
 use crate::base::SortedSet;
+use crate::base::format::format_seconds;
 use crate::base::reports::{MemberChange, PartitionOutcome, Rebalancing, Trial, TrialResult};
 use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::dialog;
@@ -127,8 +128,8 @@ fn summary(result: &TrialResult) -> String {
     match stopped {
         0 => text.push_str("Every partition always had a consumer"),
         _ => {
-            let longest = result.longest_unread().0 as f64 / 1e6;
-            write!(text, "{stopped} had no consumer for up to {longest:.1} s").expect("writing to a String can't fail");
+            let longest = format_seconds(result.longest_unread().0, 1);
+            write!(text, "{stopped} had no consumer for up to {longest}").expect("writing to a String can't fail");
         }
     }
     match duplicates {

@@ -1,6 +1,6 @@
 //! The Sessions dialog: saves, opens, renames, removes, imports, and exports sessions.
 
-use crate::base::format::count;
+use crate::base::format::{count, format_seconds};
 use crate::session::host::persistent_storage;
 use crate::widgets::cluster::{Action, Cluster, OpenRequest, Sender};
 use crate::widgets::dialog;
@@ -82,9 +82,9 @@ fn save_row(sender: &Sender, save: &SavedSessionEntry) -> Html {
     };
     let description = match save.at {
         Some(at) => {
-            let (seconds, size) = (at.0 as f64 / 1e6, format_bytes(save.size));
+            let (time, size) = (format_seconds(at.0, 1), format_bytes(save.size));
             let commands = count(i64::from(save.commands), "command");
-            format!("{seconds:.1} s, {commands}, {size}{origin}")
+            format!("{time}, {commands}, {size}{origin}")
         }
         None => format!("this version can’t read it, {}", format_bytes(save.size)),
     };

@@ -1,6 +1,7 @@
 //! The Share dialog. Its link opens the same session at the same moment, or the same lesson.
 
 use crate::base::SimTime;
+use crate::base::format::format_seconds;
 use crate::base::link::MAX_LINK_LEN;
 use crate::browser::url;
 use crate::browser::{clipboard, download};
@@ -89,7 +90,7 @@ fn share_frame(cluster: &Cluster, link: Html) -> Html {
 }
 
 fn describe_session_link(title: &str, at: SimTime) -> String {
-    format!("It opens “{title}” at {:.1} s, paused, with its full history.", at.0 as f64 / 1e6)
+    format!("It opens “{title}” at {}, paused, with its full history.", format_seconds(at.0, 1))
 }
 
 fn describe_lesson_link(step: Step) -> String {

@@ -2,9 +2,9 @@
 
 use super::add_form::input_value;
 use crate::base::SimTime;
+use crate::base::format::{format_log_time, format_seconds};
 use crate::session::Session;
 use crate::widgets::dialog;
-use crate::widgets::panels::format_seconds;
 use crate::widgets::text::plain_prose;
 use std::rc::Rc;
 use terrarium_model::activity::suggested_what_ifs;
@@ -74,7 +74,7 @@ impl Component for Form {
     fn create(ctx: &Context<Self>) -> Self {
         let choices = ctx.props().session.with_player(WhatIfChoices::of).unwrap_or_default();
         let fault = choices.faults.first().map(|(_, line)| line.clone()).unwrap_or_default();
-        let seconds = choices.moments.first().map(|(_, at)| format_seconds(at.0)).unwrap_or_default();
+        let seconds = choices.moments.first().map(|(_, at)| format_log_time(at.0)).unwrap_or_default();
         ctx.link().send_message(Edit::Owner("0".into()));
         Self { choices, fault, seconds, ..Self::default() }
     }
@@ -139,7 +139,7 @@ impl Component for Form {
         });
         let (what_if, is_running) = (self.to_what_if(), session.is_computing_what_if());
         let error = match self.time() {
-            None => Some(format!("Enter a time from 0 to {} seconds.", format_seconds(self.choices.end.0))),
+            None => Some(format!("Enter a time from 0 to {} seconds.", format_log_time(self.choices.end.0))),
             Some(_) => session.branches().refused.filter(|_| self.is_submitted && !is_running),
         };
         let body = html! {
@@ -185,7 +185,7 @@ impl Form {
             let note = match what_if.at {
                 _ if is_clicked => "Running…".into(),
                 SimTime::ZERO => "from its start".into(),
-                at => format!("at {:.1} s", at.0 as f64 / 1e6),
+                at => format!("at {}", format_seconds(at.0, 1)),
             };
             let text = plain_prose(&question);
             let onclick = ctx
@@ -214,12 +214,12 @@ impl Form {
     /// The suggested times, with their labels. A client needs a restart at any time but the first.
     fn moments(&self) -> Vec<(String, String)> {
         let start = self.is_for_client().then(|| ("from its start".to_owned(), SimTime::ZERO));
-        start.iter().chain(&self.choices.moments).map(|(text, at)| (text.clone(), format_seconds(at.0))).collect()
+        start.iter().chain(&self.choices.moments).map(|(text, at)| (text.clone(), format_log_time(at.0))).collect()
     }
 
     fn time(&self) -> Option<SimTime> {
         // The field is rounded to milliseconds, so use a preset's exact time if one matches.
-        let preset = self.choices.moments.iter().map(|(_, at)| *at).find(|at| format_seconds(at.0) == self.seconds);
+        let preset = self.choices.moments.iter().map(|(_, at)| *at).find(|at| format_log_time(at.0) == self.seconds);
         let typed = terrarium_model::text::parse_decimal(self.seconds.trim()).filter(|it| *it >= 0.0);
         preset.or(typed.map(|it| SimTime((it * 1e6) as u64)).filter(|at| *at <= self.choices.end))
     }

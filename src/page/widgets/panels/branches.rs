@@ -1,6 +1,7 @@
 //! The sandbox's branch controls: the buttons, the lines on the timeline, and the Branches dialog.
 
 use super::timeline::{TimelineLayout, span_style};
+use crate::base::format::format_seconds;
 use crate::base::reports::Branch;
 use crate::browser::icons::icon;
 use crate::session::actions::PlaybackAction;
@@ -43,7 +44,7 @@ pub(crate) fn bar(cluster: &Cluster) -> Html {
     let has_script = session.has_hidden_script();
     let detail = match has_script {
         true => "The scenario’s remaining faults and restarts will still happen.".to_owned(),
-        false => format!("It split from {parent_name} at {:.1} s, and {parent_name} is unchanged.", at.0 as f64 / 1e6),
+        false => format!("It split from {parent_name} at {}, and {parent_name} is unchanged.", format_seconds(at.0, 1)),
     };
     html! {
         <div class="branch-bar" role="status">
@@ -67,7 +68,7 @@ pub(crate) fn has_zookeeper(cluster: &Cluster) -> bool {
 fn origin(branch: &Branch, list: &BranchList) -> String {
     let Some(fork) = &branch.fork else { return "the original history".into() };
     let parent = list.get(fork.parent).map_or("", |parent| &parent.name);
-    format!("from {parent} at {:.1} s: {}", fork.at.0 as f64 / 1e6, fork.change())
+    format!("from {parent} at {}: {}", format_seconds(fork.at.0, 1), fork.change())
 }
 
 /// Renders a line for each branch, from its fork to its end. Clicking one opens the branch.

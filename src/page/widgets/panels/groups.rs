@@ -1,7 +1,7 @@
 //! The Groups tab: members and their assignments, lag, and each rebalance request by request.
 
-use super::format_seconds;
 use super::metrics::step_line_path;
+use crate::base::format::{format_log_time, format_seconds};
 use crate::base::reports::{MemberChange, MemberInfo};
 use crate::base::{Sort, TopicPartition};
 use crate::session::actions::PlaybackAction;
@@ -185,7 +185,7 @@ fn chart(history: &[LagSample], now: f64, end: f64) -> Html {
     let band = format!("{ends}{return_path}Z");
     let label = |value: i64, y: f64| html! { <text x="30" y={format!("{y:.1}")} text-anchor="end">{ value }</text> };
     let time = |at: f64, x: f64, anchor: &'static str| {
-        html! { <text x={format!("{x:.1}")} y={HEIGHT.to_string()} text-anchor={anchor}>{ format!("{:.0} s", at / 1e6) }</text> }
+        html! { <text x={format!("{x:.1}")} y={HEIGHT.to_string()} text-anchor={anchor}>{ format_seconds(at as u64, 0) }</text> }
     };
     html! {
         <svg class="lagchart" width={WIDTH.to_string()} height={HEIGHT.to_string()} aria-hidden="true">
@@ -433,13 +433,13 @@ fn round(sender: &Sender, n: usize, round: &Round, is_open: bool) -> Html {
     let duration_text = match round.to {
         Some(to) => {
             format!(
-                "{} s to {} s, {:.3} s",
-                format_seconds(round.from.0),
-                format_seconds(to.0),
-                (to.0 - round.from.0) as f64 / 1e6
+                "{} s to {} s, {}",
+                format_log_time(round.from.0),
+                format_log_time(to.0),
+                format_seconds(to.0 - round.from.0, 3)
             )
         }
-        None => format!("since {} s", format_seconds(round.from.0)),
+        None => format!("since {} s", format_log_time(round.from.0)),
     };
     let reason =
         round.reason.as_deref().map(|reason| format!(": {}", reason.trim_end_matches('.'))).unwrap_or_default();
@@ -457,7 +457,7 @@ fn note_item(sender: &Sender, note: &Note) -> Html {
     let inspect = sender.callback(move |_| SelectAction::GoToMessage(id, at));
     html! {
         <li key={id.0} class={(!note.is_message).then_some("notable")}>
-            <button class="link" onclick={seek} title="Go to this moment"><time>{ format_seconds(at.0) }</time></button>
+            <button class="link" onclick={seek} title="Go to this moment"><time>{ format_log_time(at.0) }</time></button>
             if note.is_message { <button class="link" onclick={inspect} title="Go to this message and inspect it">{ &note.text }</button> } else { { &note.text } }
         </li>
     }

@@ -1,12 +1,14 @@
 //! The inspector: the selection's details and actions.
 
 use super::bytes::Bytes;
+use crate::base::format::format_seconds;
 use crate::base::{EventId, SimTime, TopicPartition};
 use crate::browser::icons::icon;
 use crate::session::actions::PlaybackAction;
 use crate::widgets::cluster::{Action, Cluster, Sender};
 use crate::widgets::stage::selection::SelectAction;
 use crate::widgets::terms::link_terms;
+use crate::widgets::text::moment_button;
 use terrarium_model::activity::event_to_explain;
 use terrarium_model::forms::Owner;
 use terrarium_model::inspector::{Cause, Link, Sheet, Table, Why, sheet};
@@ -153,8 +155,7 @@ fn causes_section(cluster: &Cluster, id: EventId) -> Html {
 
 /// Renders a link to a moment.
 fn moment_link(sender: &Sender, at: SimTime) -> Html {
-    let seek = sender.callback(move |_| PlaybackAction::Seek(at));
-    html! { <button class="link mono" onclick={seek} title="Go to this moment">{ format!("{:.3} s", at.0 as f64 / 1e6) }</button> }
+    moment_button(at, 3, sender.callback(move |_| PlaybackAction::Seek(at)))
 }
 
 fn cause(sender: &Sender, cause: &Cause) -> Html {
@@ -172,10 +173,10 @@ fn chain(sender: &Sender, explanation: &Why) -> Html {
         let seek = sender.callback(move |_| {
             if is_message { Action::from(SelectAction::GoToMessage(id, at)) } else { PlaybackAction::Seek(at).into() }
         });
-        let waited = (link.waited.0 >= 1_000).then(|| format!("after {:.3} s", link.waited.0 as f64 / 1e6));
+        let waited = (link.waited.0 >= 1_000).then(|| format!("after {}", format_seconds(link.waited.0, 3)));
         html! {
             <li key={id.0} class={classes!(link.is_command.then_some("command"))}>
-                <button class="link mono" onclick={seek} title="Go to this moment">{ format!("{:.3} s", at.0 as f64 / 1e6) }</button>{ " " }
+                { moment_button(at, 3, seek) }{ " " }
                 if link.is_command { <code>{ &link.text }</code> } else { { &link.text } }
                 if let Some(waited) = waited { <small>{ format!(" {waited}") }</small> }
             </li>

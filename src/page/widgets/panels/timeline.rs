@@ -1,5 +1,6 @@
 //! The timeline: a scrubber for the whole session, markers for notable events, and a lane for each partition.
 
+use crate::base::format::format_seconds;
 use crate::base::{SimTime, TopicPartition};
 use crate::browser::icons::icon;
 use crate::session::actions::PlaybackAction;
@@ -78,7 +79,7 @@ fn marks(sender: &Sender, marks: &MarkGroup, now: f64) -> Html {
     let seek = sender.callback(move |_| PlaybackAction::Seek(moment));
     let count_prefix =
         if marks.count > 1 { format!("{} events, the most serious at ", marks.count) } else { String::new() };
-    let label = format!("{count_prefix}{:.3} s: {}", moment.0 as f64 / 1e6, marks.text);
+    let label = format!("{count_prefix}{}: {}", format_seconds(moment.0, 3), marks.text);
     let ahead = (marks.x > now).then_some("ahead");
     html! {
         <button class={classes!("knot", class, ahead)} style={position_style(marks.x)} onclick={seek} title={label.clone()} aria-label={label}>

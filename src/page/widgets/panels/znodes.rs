@@ -1,6 +1,6 @@
 //! The ZooKeeper tab: the controller, the brokers' sessions, the latest writes, and the znode tree.
 
-use super::format_seconds;
+use crate::base::format::{format_log_time, format_seconds};
 use crate::widgets::cluster::Cluster;
 use crate::widgets::terms::{link_terms, term_link};
 use terrarium_model::inspector::{ZnodeRow, watched_absent, znode_rows};
@@ -32,11 +32,11 @@ fn controller(ensemble: &EnsembleView) -> Html {
     let race = ensemble.race.as_ref().filter(|race| ensemble.controller == Some(race.winner));
     let text =
         race.map_or("No broker holds /controller. The first one to create it becomes the controller.".into(), |race| {
-            let (winner, at, epoch) = (race.winner, race.at.0 as f64 / 1e6, ensemble.controller_epoch);
+            let (winner, at, epoch) = (race.winner, format_seconds(race.at.0, 1), ensemble.controller_epoch);
             let rejected: Vec<String> = race.refused.iter().map(|id| format!("broker {id}")).collect();
             let rejected =
                 if rejected.is_empty() { String::new() } else { format!(" Rejected: {}.", rejected.join(", ")) };
-            format!("Broker {winner} created /controller first, at {at:.1} s, with controller epoch {epoch}.{rejected}")
+            format!("Broker {winner} created /controller first, at {at}, with controller epoch {epoch}.{rejected}")
         });
     html! { <><h3>{ link_terms("Controller") }</h3><p class="race">{ text }</p></> }
 }
@@ -47,7 +47,7 @@ fn sessions(scene: &Scene, now: f64) -> Html {
         let text = match remaining {
             _ if view.fenced => "none".into(),
             None => "frozen".into(),
-            Some((remaining, _)) => format!("{:.1} s left", remaining / 1e6),
+            Some((remaining, _)) => format!("{} left", format_seconds(remaining as u64, 1)),
         };
         let width =
             format!("width: {:.0}%", remaining.map_or(0.0, |(remaining, all)| 100.0 * remaining / all.max(1.0)));
@@ -68,7 +68,7 @@ fn writes(ensemble: &EnsembleView, now: f64) -> Html {
         let more =
             if write.changes.len() > 2 { format!(" and {} more", write.changes.len() - 2) } else { String::new() };
         html! {
-            <li class={is_recent(write.at, now).then_some("fresh")}><time>{ format_seconds(write.at.0) }</time>
+            <li class={is_recent(write.at, now).then_some("fresh")}><time>{ format_log_time(write.at.0) }</time>
                 <span>{ changes.collect::<Vec<_>>().join(", ") + &more }</span></li>
         }
     };

@@ -1,6 +1,7 @@
 //! The caption above the stage: a tour's current step, or else what matters in the cluster right now.
 
 use super::selection::SelectAction;
+use crate::base::format::count_or_no;
 use crate::widgets::cluster::panels::Panel;
 use crate::widgets::cluster::{Action, Cluster};
 use std::f64::consts::TAU;
@@ -114,10 +115,6 @@ pub(crate) fn tone_class(tone: Tone) -> &'static str {
 
 /// Describes a lesson's subject while nothing is happening.
 fn summary(subject: &Subject, scene: &Scene) -> String {
-    let count = |n: i64, noun: &str| match n {
-        0 => format!("no {noun}s"),
-        n => crate::base::format::count(n, noun),
-    };
     match subject {
         Subject::Partition(tp) => match scene.partitions.get(tp).and_then(|partition| partition.leader) {
             Some(leader) => format!("Broker {leader} leads `{tp}`."),
@@ -125,13 +122,13 @@ fn summary(subject: &Subject, scene: &Scene) -> String {
         },
         Subject::Group(id) => {
             let members = scene.groups.get(id).map_or(0, |group| group.members.len());
-            format!("The group `{id}` has {}.", count(members as i64, "consumer"))
+            format!("The group `{id}` has {}.", count_or_no(members as i64, "consumer"))
         }
         Subject::Topic(topic) if !scene.topics.contains_key(topic) => format!("The topic `{topic}` doesn't exist yet."),
         Subject::Topic(topic) => {
             let logs =
                 scene.partitions.keys().filter(|tp| tp.topic == *topic).filter_map(|tp| scene.foremost_replica(tp));
-            format!("The topic `{topic}` has received {}.", count(logs.map(|log| log.leo).sum(), "record"))
+            format!("The topic `{topic}` has received {}.", count_or_no(logs.map(|log| log.leo).sum(), "record"))
         }
     }
 }

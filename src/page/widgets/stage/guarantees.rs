@@ -8,6 +8,7 @@ use crate::session::actions::PlaybackAction;
 use crate::widgets::cluster::{Action, Cluster, Sender};
 use crate::widgets::dialog;
 use crate::widgets::terms;
+use crate::widgets::text::moment_button;
 use terrarium_model::route::Dialog;
 use terrarium_model::scene::{GuaranteeView, has_real_clients};
 use yew::prelude::*;
@@ -135,7 +136,7 @@ fn anomaly(sender: &Sender, example: &AnomalyExample) -> Html {
     let link = |us: &u64| {
         let at = SimTime(*us);
         let seek = sender.batch_callback(move |_: MouseEvent| vec![Action::Close, PlaybackAction::Seek(at).into()]);
-        html! { <>{ " " }<button class="link mono" onclick={seek} title="Go to this moment">{ format!("{:.3} s", at.0 as f64 / 1e6) }</button></> }
+        html! { <>{ " " }{ moment_button(at, 3, seek) }</> }
     };
     html! { <li>{ &example.text }{ for example.times_us.iter().map(link) }</li> }
 }

@@ -2,12 +2,12 @@
 
 use super::caption::tone_class;
 use crate::base::SimTime;
+use crate::base::format::{format_seconds, format_time_of_day};
 use crate::browser::icons::icon;
 use crate::session::actions::PlaybackAction;
 use crate::widgets::cluster::Cluster;
 use crate::widgets::rail::tools_button;
 use terrarium_model::activity::UserAction;
-use terrarium_model::incident::time_of_day;
 use terrarium_model::lesson::Step;
 use terrarium_model::playback::Player;
 use terrarium_model::tour::Tour;
@@ -28,8 +28,9 @@ pub(crate) fn playbar(cluster: &Cluster, extra: Html) -> Html {
     let (name, label) = if is_playing { ("pause", "Pause") } else { ("play", "Play") };
     let (now, rate) =
         cluster.session.with_player(|player| (player.now(), player.seconds_per_second())).unwrap_or_default();
-    let time =
-        cluster.start_of_day.map_or(format!("{:.2} s", now / 1e6), |start| time_of_day(start + (now / 1e6) as u32));
+    let time = cluster
+        .start_of_day
+        .map_or(format_seconds(now as u64, 2), |start| format_time_of_day(start + (now / 1e6) as u32));
     // Before the prediction, scrubbing would give the answer away.
     let has_scrubber = !cluster.session.is_for_lessons() || cluster.lesson.step >= Step::Run;
     html! {
@@ -109,7 +110,7 @@ fn action_marks(cluster: &Cluster, edges: &[f64], now: f64) -> Html {
     let mark = |(x, group): &(f64, Vec<&UserAction>)| {
         let UserAction { at, label, .. } = group.iter().find(|action| action.at.0 as f64 > now).unwrap_or(&group[0]);
         let more = if group.len() > 1 { format!(" (1 of {} actions here)", group.len()) } else { String::new() };
-        let (at, title) = (*at, format!("{label} at {:.2} s{more}", at.0 as f64 / 1e6));
+        let (at, title) = (*at, format!("{label} at {}{more}", format_seconds(at.0, 2)));
         let class = classes!("action-mark", group.iter().any(|action| action.is_fault).then_some("is-fault"));
         html! {
             <button {class} style={format!("left: {:.2}%", x * 100.0)} aria-label={title.clone()} {title}

@@ -1,10 +1,11 @@
 //! One command in the terminal, with its output.
 
-use crate::base::SimTime;
+use crate::base::format::format_seconds;
 use crate::browser::clipboard;
 use crate::browser::icons::icon;
 use crate::session::actions::PlaybackAction;
 use crate::session::commands::{TerminalEntry, format_rejection};
+use crate::widgets::text::moment_button;
 use std::rc::Rc;
 use terrarium_model::link::CommandRejection;
 use yew::prelude::*;
@@ -47,7 +48,7 @@ pub(super) fn block(props: &Props) -> Html {
     html! {
         <>
             <div class="cmd">
-                <button class="link mono" onclick={seek} title="Go to this moment">{ format_time(at) }</button>
+                { moment_button(at, 1, seek) }
                 <pre><i>{ "$ " }</i>{ entry.line.strip_prefix("$ ").unwrap_or(&entry.line) }</pre>
                 if !output.trim().is_empty() { <button class="copy" aria-label="Copy output" onclick={copy}>{ icon("copy", 15) }</button> }
             </div>
@@ -55,11 +56,6 @@ pub(super) fn block(props: &Props) -> Html {
             { render_output(entry, output) }
         </>
     }
-}
-
-/// Formats a simulated time for the terminal.
-pub(super) fn format_time(at: SimTime) -> String {
-    format!("{:.1} s", at.0 as f64 / 1e6)
 }
 
 fn render_output(entry: &TerminalEntry, output: String) -> Html {
@@ -71,7 +67,7 @@ fn render_output(entry: &TerminalEntry, output: String) -> Html {
         return html! {
             <>
                 { output_block(&output, html! { { for pieces.iter().map(piece) } }) }
-                <p class="since">{ format!("Changes since {} are highlighted.", format_time(*since)) }</p>
+                <p class="since">{ format!("Changes since {} are highlighted.", format_seconds(since.0, 1)) }</p>
             </>
         };
     }

@@ -1,6 +1,7 @@
 //! The inspector in ZooKeeper mode: the sheet for a ZooKeeper server, and the session rows of a broker's sheet.
 
 use super::{Sheet, Table, add_process_state};
+use crate::base::format::format_seconds;
 use crate::scene::{BROKERS_ZNODE, BrokerPhase, BrokerView, EnsembleView, Scene, Tone, ZooKeeperRole};
 use crate::stage::process_word;
 
@@ -79,10 +80,10 @@ pub(super) fn add_broker_session(out: &mut Sheet, scene: &Scene, (id, view): (i3
     out.add_row("Znode", format!("{BROKERS_ZNODE}/{id}"));
     match view.session {
         Some(session) => {
-            let seconds_left = (session.until.0 as f64 - now).max(0.0) / 1e6;
+            let remaining = format_seconds(session.until.0.saturating_sub(now as u64), 1);
             out.add_row_with_tone(
                 "ZooKeeper session",
-                format!("{seconds_left:.1} s left"),
+                format!("{remaining} left"),
                 if is_up { Tone::Plain } else { Tone::Warn },
             );
         }
