@@ -52,6 +52,8 @@ pub(crate) enum Msg {
 /// The speaker notes window.
 pub(crate) struct Notes {
     view: View,
+    /// Why the lesson in the URL couldn't be opened.
+    link_error: Option<String>,
     /// Runs the lesson to get its result, or holds the session from a link.
     session: Rc<Session>,
     slide: Slide,
@@ -76,9 +78,7 @@ impl Component for Notes {
 
     fn create(ctx: &Context<Self>) -> Self {
         let mut route = Route::parse(&window().location().search().unwrap_or_default());
-        if let Err(message) = custom_lessons::import_from_url(&mut route) {
-            gloo::dialogs::alert(&message);
-        }
+        let link_error = custom_lessons::import_from_url(&mut route).err();
         let link = ctx.link().clone();
         let channel = NotesChannel::open(move |message| link.send_message(Msg::Received(message)));
         let refresh = ctx.link().clone();
@@ -86,6 +86,7 @@ impl Component for Notes {
         let now = Date::now();
         let mut notes = Self {
             view: View::Sandbox,
+            link_error,
             session: Session::for_lessons(),
             slide: Slide { step: step.map_or(Step::SetUp, |(step, _)| *step), reasons: 0 },
             marked: None,
@@ -144,7 +145,7 @@ impl Component for Notes {
                         (View::Lesson(_), Some(lesson), _) => lesson::notes(self, ctx, lesson),
                         (View::Lesson(_), None, _) => html! { <p class="waits" role="status">{ self.loading_status() }</p> },
                         (_, _, Some(cues)) => scenario_notes(cues, self.teacher_notes()),
-                        _ => empty_state(),
+                        _ => self.link_error.as_ref().map_or_else(empty_state, |error| html! { <p class="waits" role="alert">{ error }</p> }),
                     } }
                 </main>
                 { self.footer(ctx, lesson.as_deref()) }

@@ -15,6 +15,7 @@ use crate::browser::url;
 use crate::session::Phase;
 use crate::store::{classes, playlist};
 use channel::PresentedContent;
+use std::cell::Cell;
 use terrarium_course::{SLIDE_PREFIX, short_link};
 use terrarium_model::lesson::Step;
 use terrarium_model::route::{Route, Tab, View};
@@ -171,6 +172,11 @@ pub(crate) fn neighbor(route: &Route, is_forward: bool) -> Option<Route> {
     Some(parts.swap_remove(if is_forward { (index + 1).min(parts.len() - 1) } else { index.saturating_sub(1) }))
 }
 
+thread_local! {
+    /// Why the last address that was entered in [`local_warning`] was rejected.
+    static ADDRESS_ERROR: Cell<Option<&'static str>> = const { Cell::new(None) };
+}
+
 /// Says that phones can't open this page's QR codes, and asks for an address that they can. Calls `on_change` after that.
 pub(crate) fn local_warning(on_change: Callback<()>) -> Html {
     let onclick = move |event: MouseEvent| {
@@ -179,15 +185,14 @@ pub(crate) fn local_warning(on_change: Callback<()>) -> Html {
             "Enter the address of a hosted copy, or the one that “terrarium serve --lan” prints",
             None,
         );
-        match typed.map(|typed| url::set_public_page(&typed)) {
-            Some(Err(message)) => gloo::dialogs::alert(message),
-            _ => on_change.emit(()),
-        }
+        ADDRESS_ERROR.set(typed.and_then(|typed| url::set_public_page(&typed).err()));
+        on_change.emit(());
     };
     html! {
         <p class="local-warning">
             { "Phones can’t open QR codes from this page, because it’s running on your computer. " }
             <button class="link" {onclick}>{ "Enter a public address" }</button>
+            if let Some(error) = ADDRESS_ERROR.get() { <span role="alert">{ " " }{ error }</span> }
         </p>
     }
 }
