@@ -28,6 +28,11 @@ pub fn parse_decimal(text: &str) -> Option<f64> {
     Some(if shift < 0 { digits as f64 / scale } else { digits as f64 * scale })
 }
 
+/// Returns the first unused name of `prefix1`, `prefix2`, and so on.
+pub(crate) fn unused_name(prefix: &str, is_taken: impl Fn(&str) -> bool) -> String {
+    (1..).map(|n| format!("{prefix}{n}")).find(|name| !is_taken(name)).expect("the range is unbounded")
+}
+
 /// Quotes a command argument.
 pub(crate) fn in_quotes(text: &str) -> String {
     format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""))

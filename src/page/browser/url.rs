@@ -113,10 +113,14 @@ pub(crate) fn page_route() -> Route {
 
 /// Returns the URL of the manual, if this build has one.
 pub(crate) fn manual() -> Option<String> {
-    gloo::utils::document().query_selector("link[rel=help]").ok()??.get_attribute("href")
+    href("link[rel=help]")
 }
 
 /// Returns the URL of the single-file page, if this build has one.
 pub(crate) fn single_file() -> Option<String> {
-    super::dom::find("link[rel=alternate]")?.get_attribute("href")
+    href("link[rel=alternate]")
+}
+
+fn href(selector: &str) -> Option<String> {
+    super::dom::find(selector)?.get_attribute("href")
 }

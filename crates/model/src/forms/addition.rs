@@ -3,7 +3,7 @@
 use crate::base::SortedMap;
 use crate::base::names::topic_name_error;
 use crate::scene::{Role, Scene};
-use crate::text::quoted;
+use crate::text::{quoted, unused_name};
 use std::sync::Arc;
 
 /// Something that the user can add.
@@ -282,10 +282,6 @@ pub fn member_line(scene: &Scene, group: &str, topic: Option<&str>) -> Option<St
         name.value = unused_name(stem, |name| is_client(scene, name));
     }
     Some(draft.line())
-}
-
-fn unused_name(stem: &str, is_taken: impl Fn(&str) -> bool) -> String {
-    (1..).map(|n| format!("{stem}{n}")).find(|name| !is_taken(name)).expect("the range is unbounded")
 }
 
 /// Returns `name`, with a number appended if a client already has that name.

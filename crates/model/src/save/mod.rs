@@ -54,8 +54,7 @@ pub struct Condition<'a> {
 
 /// Returns the first unused name of `stem-1`, `stem-2`, and so on.
 pub fn free_name(stem: &str, taken: impl Fn(&str) -> bool) -> String {
-    let free = (1..).map(|n| format!("{stem}-{n}")).find(|name| !taken(name));
-    free.expect("the range is unbounded")
+    crate::text::unused_name(&format!("{stem}-"), taken)
 }
 
 /// Why a store operation failed, as a sentence fragment.

@@ -34,7 +34,7 @@ pub(super) fn challenge(
         let shown: Vec<&str> = commands.lines().filter(|line| !line.starts_with("run ")).collect();
         // A button that became `disabled` would lose the focus.
         let onclick = (!is_busy).then(|| action_callback(ctx, LearnerAction::RunCommand(commands.clone())));
-        let is_latest = (*commands == learner.moves.latest).then_some("true");
+        let is_latest = learner.moves.is_latest(commands).then_some("true");
         html! {
             <button class="offer" {onclick} aria-disabled={is_busy.then_some("true")} aria-current={is_latest} title={shown.join("\n")}>
                 <b>{ plain_prose(label) }</b>if lesson.format == 1 { <code translate="no">{ commands }</code> }

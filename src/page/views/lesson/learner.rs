@@ -620,7 +620,7 @@ impl Learner {
         let result =
             session.terminal_entries().last().filter(|entry| entry.line == line).and_then(|entry| entry.result.clone());
         let mut offers = lesson.tasks.iter().flat_map(|task| &task.offers);
-        Some(match (result, offers.find(|(_, commands)| *commands == self.moves.latest)) {
+        Some(match (result, offers.find(|(_, commands)| self.moves.is_latest(commands))) {
             (Some(Err(error)), _) => {
                 format!("That didn’t work: {}", error.message.trim().lines().next().unwrap_or_default())
             }

@@ -125,6 +125,11 @@ impl Moves {
         !self.log.is_empty() || self.is_busy()
     }
 
+    /// Whether these are the commands of the learner's latest move.
+    pub(super) fn is_latest(&self, commands: &str) -> bool {
+        self.latest == commands
+    }
+
     /// Whether a move is still playing.
     pub(super) fn is_busy(&self) -> bool {
         !self.lines.is_empty() || !self.to_repeat.is_empty() || self.waiting != Waiting::Nothing
