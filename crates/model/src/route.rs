@@ -249,7 +249,22 @@ impl Dialog {
             Self::Configs(Owner::Producer(name)) => format!("configs:producer:{name}"),
             Self::Configs(Owner::Consumer(name)) => format!("configs:consumer:{name}"),
             Self::Configs(Owner::Group(name)) => format!("configs:group:{name}"),
-            _ => DIALOGS.iter().find(|(_, dialog)| dialog == self).expect("`DIALOGS` lists it").0.to_owned(),
+            Self::Keys
+            | Self::Terms
+            | Self::Sessions
+            | Self::Share
+            | Self::Guarantees
+            | Self::HistoryCheck
+            | Self::Breakpoints
+            | Self::Explorer
+            | Self::Rebalancing(_)
+            | Self::Branches
+            | Self::WhatIf
+            | Self::Compare(Sides::Modes)
+            | Self::Add
+            | Self::NewCluster
+            | Self::Configs(Owner::Brokers)
+            | Self::Task => DIALOGS.iter().find(|(_, dialog)| dialog == self).expect("`DIALOGS` lists it").0.to_owned(),
         }
     }
 
