@@ -346,7 +346,7 @@ impl Results {
     /// Names what blocked writes or, if nothing did, reads, unless the `reported` problem already does.
     fn cause_bullet(&self, all_variants: &[usize], reported: Option<Problem>) -> Option<(Blocker, String)> {
         let winners = self.winners();
-        let explain = |operation: &str, blocked: fn(&Diagnosis) -> Option<(Blocker, SimDuration)>| {
+        let explain = |operation: &str, can_fail: bool, blocked: fn(&Diagnosis) -> Option<(Blocker, SimDuration)>| {
             let blockers = |variant: &usize| self.diagnoses_of(*variant).filter_map(blocked);
             // A winner's own outage explains its cost, so that comes before a longer one elsewhere.
             let ranked = all_variants.iter().flat_map(|variant| {
@@ -360,7 +360,7 @@ impl Results {
                 .filter(|variant| blockers(variant).any(|(other, _)| other == blocker))
                 .collect();
             let all_fail = variants.iter().all(|variant| self.range(*variant, Measure::Failed).max > 0);
-            let failures = if all_fail && operation == "writes" { ", and some failed," } else { "" };
+            let failures = if can_fail && all_fail { ", and some failed," } else { "" };
             Some((
                 blocker,
                 self.scoped(
@@ -370,7 +370,8 @@ impl Results {
                 ),
             ))
         };
-        let (blocker, bullet) = explain("writes", |run| run.writes).or_else(|| explain("reads", |run| run.reads))?;
+        let (blocker, bullet) =
+            explain("writes", true, |run| run.writes).or_else(|| explain("reads", false, |run| run.reads))?;
         let mentions = [Problem::WritesBlocked(blocker), Problem::ReadsBlocked(blocker)];
         let is_mentioned = reported.is_some_and(|problem| mentions.contains(&problem));
         (!is_mentioned).then_some((blocker, bullet))

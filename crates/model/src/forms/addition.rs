@@ -90,6 +90,8 @@ enum Rule {
     NewTopic(Vec<String>),
     /// A whole number from 1 to this limit.
     UpTo(usize),
+    /// A whole number from 1 to this number of brokers.
+    UpToBrokers(usize),
     TopicConfigs,
 }
 
@@ -118,7 +120,7 @@ impl Draft {
                     "--replication-factor",
                     &scene.brokers.len().clamp(1, 3).to_string(),
                 )
-                .with_rule(Rule::UpTo(scene.brokers.len())),
+                .with_rule(Rule::UpToBrokers(scene.brokers.len())),
                 FormField::configs("--config").with_rule(Rule::TopicConfigs),
             ],
             Addition::Producer => vec![
@@ -194,11 +196,11 @@ impl FormField {
             Rule::NewName(_) | Rule::NewTopic(_) if value.is_empty() => Some(format!("{label}: enter a value.")),
             Rule::NewName(names) => duplicate_error(names),
             Rule::NewTopic(names) => topic_name_error(value).or_else(|| duplicate_error(names)),
-            Rule::UpTo(_) if value.is_empty() => None,
-            Rule::UpTo(max) => match value.parse::<usize>() {
+            Rule::UpTo(_) | Rule::UpToBrokers(_) if value.is_empty() => None,
+            Rule::UpTo(max) | Rule::UpToBrokers(max) => match value.parse::<usize>() {
                 Ok(number) if (1..=*max).contains(&number) => None,
                 _ if *max == 0 => Some("There are no brokers yet. Add one first.".into()),
-                _ if label == "replication factor" => {
+                _ if matches!(self.rule, Rule::UpToBrokers(_)) => {
                     Some(format!("{label}: expected 1 to {max} (the number of brokers), found “{value}”."))
                 }
                 _ => Some(format!("{label}: expected a whole number from 1 to {max}, found “{value}”.")),

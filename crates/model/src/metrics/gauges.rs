@@ -295,7 +295,7 @@ mod tests {
         let mut gauges = Gauges::default();
         gauges.observe(&scene, 10e6);
         gauges.observe(&scene, 10.1e6);
-        assert!(gauges.all().all(|gauge| gauge.samples.len() == 1), "too soon is no sample");
+        assert!(gauges.all().all(|gauge| gauge.samples.len() == 1), "a sample that comes too soon is skipped");
         for producer in scene.producers.values_mut() {
             producer.acked += 10;
         }

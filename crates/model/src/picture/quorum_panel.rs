@@ -15,6 +15,9 @@ use crate::text::{capitalize, format_ids};
 /// A voter's card that is narrower than this has no room for its icon.
 const MIN_WIDTH_FOR_ICON: f64 = 92.0;
 
+/// The role of a controller that is running for election.
+const CANDIDATE: &str = "Candidate";
+
 /// A controller or a ZooKeeper server.
 pub(super) struct Voter {
     pub(super) id: i32,
@@ -267,7 +270,7 @@ impl QuorumPanel {
         let role = Text::new(super::clients::process_state_text(process).unwrap_or(voter.role), Rank::Status);
         let role = if !is_up {
             role.bold("bad")
-        } else if voter.role == "Candidate" {
+        } else if voter.role == CANDIDATE {
             role.bold("warn")
         } else {
             role
@@ -326,7 +329,7 @@ fn voters(view: &View, side: usize) -> Vec<Voter> {
         let role = match controller.role {
             RaftRole::Leader => "Active",
             RaftRole::Follower => "Follower",
-            RaftRole::Prospective | RaftRole::Candidate => "Candidate",
+            RaftRole::Prospective | RaftRole::Candidate => CANDIDATE,
             RaftRole::Unattached | RaftRole::Resigned => "Waiting",
         };
         let is_leader = scene.quorum_of(*id).active == Some(*id) && view.process(controller.host).is_up();

@@ -3,7 +3,7 @@
 use super::caption::Narration;
 use crate::session::Session;
 use gloo::timers::callback::Timeout;
-use terrarium_model::caption::{Caption, Captioner};
+use terrarium_model::caption::{Caption, CaptionWeight, Captioner};
 use yew::prelude::*;
 
 /// The minimum time between caption updates during playback, in milliseconds.
@@ -48,7 +48,7 @@ impl Announcer {
             self.polite_text.clear();
             self.assertive_text.clear();
         } else if caption != self.announced {
-            let region = if caption.is_live && caption.class == "tone-bad" {
+            let region = if caption.is_live && self.caption().weight == CaptionWeight::Loss {
                 &mut self.assertive_text
             } else {
                 &mut self.polite_text
