@@ -67,13 +67,14 @@ fn a_tool_that_waits_for_a_cluster_can_be_interrupted() {
 #[test]
 fn a_consumer_prints_the_type_of_each_timestamp() {
     for kind in ["CreateTime", "LogAppendTime"] {
-        let create = format!("kafka-topics.sh --create --topic chat --config message.timestamp.type={kind}");
+        let create =
+            format!("kafka-topics.sh --create --topic t --partitions 1 --config message.timestamp.type={kind}");
         let mut terminal = Terminal::new(&format!("cluster --brokers 1\n{create}\n"));
-        terminal.type_line("kafka-console-producer.sh --topic chat");
+        terminal.type_line("kafka-console-producer.sh --topic t");
         terminal.type_line("input hello");
         terminal.type_line("input --end");
         let consumer = terminal.type_line(
-            "kafka-console-consumer.sh --topic chat --partition 0 --offset 0 --max-messages 1 \
+            "kafka-console-consumer.sh --topic t --partition 0 --offset 0 --max-messages 1 \
              --formatter-property print.timestamp=true",
         );
         let stdout = terminal.final_output(&consumer).expect("the consumer has exited").stdout;
