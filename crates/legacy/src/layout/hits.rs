@@ -6,8 +6,8 @@ use terrarium_base::{Sort, TopicPartition};
 use terrarium_model::scene::{Role, Scene};
 use terrarium_model::stage::Rect;
 use terrarium_model::stage::Route;
-use terrarium_model::stage::Selection;
 use terrarium_model::stage::Station;
+use terrarium_model::stage::{Selection, quorum_node_selection};
 
 /// How close a click must be to a line to select it.
 const NEAR: f64 = 5.0;
@@ -17,7 +17,7 @@ impl Layout {
     pub fn hit(&self, scene: &Scene, x: f64, y: f64) -> Option<Selection> {
         let quorum = self.quorums().flat_map(|q| &q.nodes).find(|(_, r)| r.grown(2.0).holds(x, y));
         quorum
-            .map(|(id, _)| super::quorum_node_selection(scene, *id))
+            .map(|(id, _)| quorum_node_selection(scene, *id))
             .or_else(|| self.clients.iter().find(|c| c.card.holds(x, y)).map(|c| Selection::Client(c.host)))
             .or_else(|| self.groups.iter().find(|g| g.frame.holds(x, y)).map(|g| Selection::Group(g.id.clone())))
             .or_else(|| self.on_a_column(scene, x, y))

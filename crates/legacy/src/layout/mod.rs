@@ -33,7 +33,7 @@ pub use grid::{INFO, Shelf};
 pub use navigation::rows;
 pub use panes::Pane;
 pub use sides::{ClientBox, Density, GroupBox};
-use terrarium_model::stage::{Rect, Selection};
+use terrarium_model::stage::Rect;
 pub use ways::Way;
 
 use std::sync::Arc;
@@ -165,8 +165,4 @@ fn quorum_node_ids(scene: &Scene) -> Vec<i32> {
         Some(ensemble) => ensemble.servers.keys().copied().collect(),
         None => scene.controllers.keys().copied().collect(),
     }
-}
-
-fn quorum_node_selection(scene: &Scene, id: i32) -> Selection {
-    if scene.ensemble.is_some() { Selection::ZooKeeper(id) } else { Selection::Controller(id) }
 }

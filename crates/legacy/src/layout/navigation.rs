@@ -3,14 +3,14 @@
 use super::{ClientBox, GroupBox, Layout};
 use terrarium_base::Sort;
 use terrarium_model::scene::Scene;
-use terrarium_model::stage::Selection;
+use terrarium_model::stage::{Selection, quorum_node_selection};
 
 /// Returns everything that the arrow keys reach, row by row: the controllers, and then each broker with its replicas
 /// and the clients next to it.
 pub fn rows(scene: &Scene, layout: &Layout) -> Vec<Vec<Selection>> {
     let mut rows: Vec<Vec<Selection>> = Vec::new();
     for quorum in layout.quorums() {
-        rows.push(quorum.nodes.iter().map(|(id, _)| super::quorum_node_selection(scene, *id)).collect());
+        rows.push(quorum.nodes.iter().map(|(id, _)| quorum_node_selection(scene, *id)).collect());
     }
     let first = rows.len();
     for column in layout.columns.iter().filter(|c| c.panel.is_some()) {

@@ -9,7 +9,7 @@ use super::sketch::{Rank, Sketch, Text, rounded};
 use super::view::View;
 use crate::base::SimTime;
 use crate::scene::{Process, RaftRole, ZooKeeperRole, is_recent};
-use crate::stage::{Rect, Selection};
+use crate::stage::{Rect, Selection, quorum_node_selection};
 use crate::text::{capitalize, format_ids};
 
 /// A voter's card that is narrower than this has no room for its icon.
@@ -101,7 +101,7 @@ impl QuorumPanel {
             marks::draw_down_overlay(sketch, card, card.h / 2.0, true);
         }
         if let Some(voter) = leader.or(self.voters.first()) {
-            sketch.add_actor(scene.quorum_node_selection(voter.id), card);
+            sketch.add_actor(quorum_node_selection(scene, voter.id), card);
         }
         for (id, at) in &self.rings {
             marks::draw_ring(sketch, broker_session_ring(view, *id), *at, self.radius, &id.to_string());
@@ -209,7 +209,7 @@ impl QuorumPanel {
         let (area, process) = (voter.area, view.process(voter.host));
         let is_up = process == Process::Running;
         let kind = if view.scene.ensemble.is_some() { "zookeeper" } else { "controller" };
-        sketch.add_actor(view.scene.quorum_node_selection(voter.id), area);
+        sketch.add_actor(quorum_node_selection(view.scene, voter.id), area);
         sketch.add_name(format!("{kind} {}", voter.id));
         sketch.add_readable(&["state"], &format!("{kind} {}", voter.id));
         if !view.cast.voters {
@@ -340,5 +340,5 @@ fn voters(view: &View, side: usize) -> Vec<Voter> {
 
 /// The selection of a voter, for the arrow keys.
 pub(super) fn voter_selections(view: &View, quorum_panel: &QuorumPanel) -> Vec<Selection> {
-    quorum_panel.voters.iter().map(|voter| view.scene.quorum_node_selection(voter.id)).collect()
+    quorum_panel.voters.iter().map(|voter| quorum_node_selection(view.scene, voter.id)).collect()
 }

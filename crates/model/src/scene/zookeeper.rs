@@ -6,7 +6,6 @@
 use super::Scene;
 use super::hosts::Process;
 use crate::base::{SimDuration, SimTime, SortedMap};
-use crate::stage::Selection;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -162,11 +161,6 @@ impl Scene {
     /// Returns the label for a broker that's out of service. Only KRaft has fencing.
     pub fn out_of_service(&self) -> &'static str {
         if self.ensemble.is_some() { "no znode" } else { "fenced" }
-    }
-
-    /// Returns the selection for a controller or, in ZooKeeper mode, a ZooKeeper server.
-    pub(crate) fn quorum_node_selection(&self, id: i32) -> Selection {
-        if self.ensemble.is_some() { Selection::ZooKeeper(id) } else { Selection::Controller(id) }
     }
 
     #[deprecated(note = "renamed to `max_connected_zookeepers`")]

@@ -8,4 +8,4 @@ mod selection;
 pub use actions::{StageAction, Tool, available_actions, node_words, tool_action};
 pub use rect::Rect;
 pub use route::{Place, Route, Station};
-pub use selection::{NavDirection, Selection, group_word, process_word};
+pub use selection::{NavDirection, Selection, group_word, process_word, quorum_node_selection};

@@ -277,6 +277,11 @@ fn describe_broker(scene: &Scene, id: i32) -> String {
     )
 }
 
+/// Returns the selection for a controller or, in ZooKeeper mode, a ZooKeeper server.
+pub fn quorum_node_selection(scene: &Scene, id: i32) -> Selection {
+    if scene.ensemble.is_some() { Selection::ZooKeeper(id) } else { Selection::Controller(id) }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
