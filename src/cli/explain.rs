@@ -21,10 +21,7 @@ pub(super) fn run(parser: Parser, console: &mut Console<'_>) -> Status {
             console.out(&text);
             Status::Good
         }
-        Err(error) => {
-            console.err(&format!("terrarium: {error}\n"));
-            Status::Wrong
-        }
+        Err(error) => console.reject(&format!("terrarium: {error}")),
     }
 }
 

@@ -28,10 +28,7 @@ pub(super) fn run(arguments: &ServeArguments, lan: Option<&str>, console: &mut C
                 wait();
             }
         }
-        Err(message) => {
-            console.err(&format!("terrarium: {message}\n"));
-            Status::Wrong
-        }
+        Err(message) => console.reject(&format!("terrarium: {message}")),
     }
 }
 
