@@ -514,7 +514,7 @@ pub mod tools {
     };
 }
 
-/// Continuously checks Kafka's guarantees, which the code calls laws.
+/// Continuously checks Kafka's guarantees. The script language calls them laws.
 pub mod check {
     pub use terrarium_legacy::renamed::check::{
         CONNECT_LAW, LAWS, LOSS_LAW, LawReport, Laws, METADATA_LAW, MIRROR_LAW, SHARE_LAWS, STREAMS_LAW,
