@@ -33,10 +33,12 @@ fn scripts() -> Vec<PathBuf> {
     scripts
 }
 
-fn run(path: &Path, seed: u64) -> Runner {
-    let text = fs::read_to_string(path).expect("a golden script");
-    let name = path.file_name().expect("a file name").to_string_lossy();
-    let script = Script::parse(&text).unwrap_or_else(|error| panic!("{}", error.in_file(&name)));
+fn read_script(path: &Path) -> String {
+    fs::read_to_string(path).expect("a golden script")
+}
+
+fn run(name: &str, text: &str, seed: u64) -> Runner {
+    let script = Script::parse(text).unwrap_or_else(|error| panic!("{}", error.in_file(name)));
     let mut runner = Runner::new(script, seed);
     runner.finish();
     runner
@@ -70,12 +72,12 @@ fn format_notable_events(delta: &TimelineDelta) -> String {
 fn summary_line(summary: &Summary) -> String {
     let violated = if summary.laws_broken.is_empty() { "none".to_owned() } else { summary.laws_broken.join(", ") };
     let total = summary.met + summary.failed;
-    format!("{} of {total} expectations met · laws broken: {violated}\n", summary.met)
+    format!("{} of {total} expectations met · guarantees broken: {violated}\n", summary.met)
 }
 
 /// Runs a script. Returns its output and cluster events, and its trace hash.
 fn record(path: &Path) -> (String, String) {
-    let text = fs::read_to_string(path).expect("a golden script");
+    let text = read_script(path);
     let (watch, delta) = Watch::start(Session::start(&text, SEED).expect("a script that can be read"));
     let (session, summary) = (watch.session(), watch.session().summary());
     let stopped = session.stopped().map(|error| format!("{error}\n")).unwrap_or_default();
@@ -122,7 +124,7 @@ fn golden_scripts_match_their_recorded_output() {
         if fs::read_to_string(&out).ok().as_ref() != Some(&found) {
             mismatches.push(format!("{} is not what it was; now it is:\n{found}", out.display()));
         } else if hashes.get(&name) != Some(&hash) {
-            mismatches.push(format!("{name} tells the same, but in detail its history is another: {hash}"));
+            mismatches.push(format!("{name} has the same output, but its trace is different: {hash}"));
         }
     }
     if update {
@@ -133,23 +135,27 @@ fn golden_scripts_match_their_recorded_output() {
     assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
 }
 
+fn assert_passes(name: &str, text: &str, seeds: &[u64]) {
+    for seed in seeds {
+        let runner = run(name, text, *seed);
+        assert!(is_good(&runner), "{name} with seed {seed}:\n{}", printed_text(runner.outputs()));
+    }
+}
+
 fn check_scenarios(seeds: &[u64]) {
     for scenario in &SCENARIOS {
-        assert!(!scenario.title().is_empty() && !scenario.text().is_empty(), "{} says what it shows", scenario.name);
-        for seed in seeds {
-            let mut runner = Runner::new(Script::parse(scenario.script).expect("a script that can be read"), *seed);
-            runner.finish();
-            assert!(is_good(&runner), "{} with seed {seed}:\n{}", scenario.name, printed_text(runner.outputs()));
-        }
+        assert!(
+            !scenario.title().is_empty() && !scenario.text().is_empty(),
+            "{} needs a title and a description",
+            scenario.name
+        );
+        assert_passes(scenario.name, scenario.script, seeds);
     }
 }
 
 fn check_scripts(seeds: &[u64]) {
     for path in scripts() {
-        for seed in seeds {
-            let runner = run(&path, *seed);
-            assert!(is_good(&runner), "{} with seed {seed}:\n{}", path.display(), printed_text(runner.outputs()));
-        }
+        assert_passes(&path.display().to_string(), &read_script(&path), seeds);
     }
 }
 
@@ -179,7 +185,8 @@ mod full_tier {
     #[test]
     fn golden_scripts_are_deterministic() {
         for path in scripts() {
-            let (first, second) = (run(&path, SEED), run(&path, SEED));
+            let (name, text) = (path.display().to_string(), read_script(&path));
+            let (first, second) = (run(&name, &text, SEED), run(&name, &text, SEED));
             assert_eq!(first.summary(), second.summary(), "{}", path.display());
             assert_eq!(first.outputs(), second.outputs(), "{}", path.display());
         }
