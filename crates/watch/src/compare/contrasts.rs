@@ -4,6 +4,7 @@
 //! cancel out, so the text must not include numbers that vary at random. The remaining events are the differences, and
 //! those that happen together share a row.
 
+use crate::base::format::format_seconds;
 use crate::base::{SimTime, Sort};
 use crate::branches::Track;
 use crate::script::CommandResult;
@@ -72,8 +73,8 @@ fn contrast(row: &[Event], differences: &[Event], shared: &[Event], tracks: &[Tr
                 });
                 match matching.min_by_key(|it| it.at.0.abs_diff(at.0)) {
                     Some(nearest) => format!(
-                        "Same, {:.1} s {}",
-                        nearest.at.0.abs_diff(at.0) as f64 / 1e6,
+                        "Same, {} {}",
+                        format_seconds(nearest.at.0.abs_diff(at.0), 1),
                         if nearest.at < at { "earlier" } else { "later" }
                     ),
                     None => describe_other_side(&tracks[describe_side], most_severe),
