@@ -175,6 +175,28 @@ GROUP_FAULTS = {
 }
 
 
+def write_through(fault, writing, read, seconds, is_idempotent=False):
+    """Produces during a fault. Acknowledged records must survive, without duplicates if the producer is idempotent."""
+    with writing("faulty", is_idempotent) as acknowledged:
+        time.sleep(seconds / 3)
+        FAULTS[fault](Control())
+        time.sleep(seconds)
+    check = each_once if is_idempotent else nothing_is_lost
+    check(acknowledged, read("faulty"))
+
+
+def producer_faults(writing, read, seconds=1.5):
+    """Returns the producer scenarios, given a client's functions for producing continuously and reading all values."""
+    through = functools.partial(write_through, writing=writing, read=read, seconds=seconds)
+    faults = {fault: functools.partial(through, fault) for fault in FAULTS}
+    return {"idempotence": lambda: through("leader-crash", is_idempotent=True), **faults}
+
+
+def named(*scenarios):
+    """Returns scenarios by the names of their functions, with hyphens."""
+    return {scenario.__name__.replace("_", "-"): scenario for scenario in scenarios}
+
+
 class Reader(threading.Thread):
     """A group member that consumes the topic `ready` and commits until it's stopped.
 

@@ -8,17 +8,15 @@ import time
 from common import (
     BOOTSTRAP,
     COPIER,
-    FAULTS,
     GROUP,
-    Control,
     Reader,
     consumer_groups,
     copy,
-    each_once,
     groups,
     login,
     main,
-    nothing_is_lost,
+    named,
+    producer_faults,
     record,
     same,
     transactions,
@@ -179,9 +177,9 @@ def large():
 
 
 @contextlib.contextmanager
-def writing(topic, **config):
+def writing(topic, is_idempotent=False):
     """Produces consecutive numbers in the background and yields the acknowledged values."""
-    ours = producer(message_timeout_ms=50_000, retries=1000, **config)
+    ours = producer(message_timeout_ms=50_000, retries=1000, enable_idempotence=is_idempotent)
     acknowledged, failed, over = [], [], threading.Event()
 
     def delivered(error, message):
@@ -206,16 +204,6 @@ def writing(topic, **config):
         writer.join()
     assert ours.flush(TIMEOUT) == 0, "some records have no answer"
     assert not failed, failed[0]
-
-
-def through(fault, is_idempotent=False, seconds=1.5):
-    """Produces during a fault. Acknowledged records must survive, without duplicates if the producer is idempotent."""
-    with writing("faulty", enable_idempotence=is_idempotent) as acknowledged:
-        time.sleep(seconds / 3)
-        FAULTS[fault](Control())
-        time.sleep(seconds)
-    check = each_once if is_idempotent else nothing_is_lost
-    check(acknowledged, [message.value() for message in read_all("faulty", 1)])
 
 
 class Member:
@@ -353,16 +341,8 @@ def write_as(mechanism, user, password):
 
 main(
     {
-        "metadata": metadata,
-        "create-topics": create_topics,
-        "auto-create": auto_create,
-        "produce-fetch": produce_fetch,
-        "acks": acks,
-        "list-offsets": list_offsets,
-        "compression": compression,
-        "large": large,
-        "idempotence": lambda: through("leader-crash", is_idempotent=True),
-        **{fault: functools.partial(through, fault) for fault in FAULTS},
+        **named(metadata, create_topics, auto_create, produce_fetch, acks, list_offsets, compression, large),
+        **producer_faults(writing, lambda topic: [message.value() for message in read_all(topic, 1)]),
         **groups(lambda: Reader(Member), send_values, writing),
         "transactions": lambda: transactions(write_transaction, read_values),
         "copy": lambda: copy(Copier, send_values, read_values),

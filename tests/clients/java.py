@@ -18,11 +18,11 @@ from common import (
     Control,
     consumer_groups,
     crash_transactions,
-    each_once,
     groups,
     login,
     main,
-    nothing_is_lost,
+    named,
+    producer_faults,
     record,
     same,
     wait,
@@ -205,15 +205,6 @@ def writing(topic, is_idempotent=False):
     assert not failed, failed[0]
 
 
-def through(fault, is_idempotent=False, seconds=3):
-    """Produces during a fault. Acknowledged records must survive, without duplicates if the producer is idempotent."""
-    with writing("faulty", is_idempotent) as acknowledged:
-        FAULTS[fault](Control())
-        time.sleep(seconds)
-    check = each_once if is_idempotent else nothing_is_lost
-    check(acknowledged, [value.encode() for value in consume("faulty")])
-
-
 class Member:
     """A group member that runs one of Kafka's verifiable consumers, which report their records and partitions."""
 
@@ -364,16 +355,8 @@ def write_as(mechanism, user, password):
 
 main(
     {
-        "metadata": metadata,
-        "create-topics": create_topics,
-        "auto-create": auto_create,
-        "produce-fetch": produce_fetch,
-        "acks": acks,
-        "list-offsets": list_offsets,
-        "compression": compression,
-        "large": large,
-        "idempotence": lambda: through("leader-crash", is_idempotent=True),
-        **{fault: functools.partial(through, fault) for fault in FAULTS},
+        **named(metadata, create_topics, auto_create, produce_fetch, acks, list_offsets, compression, large),
+        **producer_faults(writing, lambda topic: [value.encode() for value in consume(topic)], seconds=3),
         **groups(consumer, send_values, writing),
         "transactions": lambda: copy(None, "--enable-random-aborts"),
         "copy": lambda: copy(crash_transactions),

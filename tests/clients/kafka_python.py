@@ -10,16 +10,14 @@ import time
 from common import (
     BOOTSTRAP,
     COPIER,
-    FAULTS,
     GROUP,
-    Control,
     Reader,
     copy,
-    each_once,
     groups,
     login,
     main,
-    nothing_is_lost,
+    named,
+    producer_faults,
     record,
     refuses,
     same,
@@ -154,10 +152,10 @@ def large():
 
 
 @contextlib.contextmanager
-def writing(topic, **config):
+def writing(topic, is_idempotent=False):
     """Produces consecutive numbers in the background and yields the acknowledged values."""
     patience = {"retries": 1000, "delivery_timeout_ms": 60_000, "request_timeout_ms": 10_000}
-    ours = producer(**patience, **config)
+    ours = producer(**patience, enable_idempotence=is_idempotent)
     over, sent, acknowledged = threading.Event(), [], []
 
     def write():
@@ -176,16 +174,6 @@ def writing(topic, **config):
     ours.flush(TIMEOUT)
     acknowledged += [value for value, future in sent if future.get(TIMEOUT)]
     ours.close()
-
-
-def through(fault, is_idempotent=False, seconds=1.5):
-    """Produces during a fault. Acknowledged records must survive, without duplicates if the producer is idempotent."""
-    with writing("faulty", enable_idempotence=is_idempotent) as acknowledged:
-        time.sleep(seconds / 3)
-        FAULTS[fault](Control())
-        time.sleep(seconds)
-    check = each_once if is_idempotent else nothing_is_lost
-    check(acknowledged, [message.value for message in read("faulty", 1)])
 
 
 def finish_joining(consumer):
@@ -339,16 +327,8 @@ def write_as(mechanism, user, password):
 
 main(
     {
-        "metadata": metadata,
-        "create-topics": create_topics,
-        "auto-create": auto_create,
-        "produce-fetch": produce_fetch,
-        "acks": acks,
-        "list-offsets": list_offsets,
-        "compression": compression,
-        "large": large,
-        "idempotence": lambda: through("leader-crash", is_idempotent=True),
-        **{fault: functools.partial(through, fault) for fault in FAULTS},
+        **named(metadata, create_topics, auto_create, produce_fetch, acks, list_offsets, compression, large),
+        **producer_faults(writing, lambda topic: [message.value for message in read(topic, 1)]),
         **groups(lambda: Reader(Member), send_values, writing),
         "transactions": lambda: transactions(write_transaction, read_committed),
         "copy": lambda: copy(Copier, send_values, read_committed),

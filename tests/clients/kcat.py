@@ -1,7 +1,6 @@
 """Tests kcat, librdkafka's command-line client. It can't create topics or report individual acknowledgments."""
 
 import contextlib
-import functools
 import json
 import re
 import subprocess
@@ -10,15 +9,13 @@ import time
 
 from common import (
     BOOTSTRAP,
-    FAULTS,
     GROUP,
     PATIENCE,
-    Control,
-    each_once,
     groups,
     login,
     main,
-    nothing_is_lost,
+    named,
+    producer_faults,
     record,
     same,
 )
@@ -131,16 +128,6 @@ def writing(topic, is_idempotent=False):
     assert writer.returncode == 0, f"status {writer.returncode}: {errors.decode()}"
 
 
-def through(fault, is_idempotent=False, seconds=1.5):
-    """Produces during a fault. Acknowledged records must survive, without duplicates if the producer is idempotent."""
-    with writing("faulty", is_idempotent) as written:
-        time.sleep(seconds / 3)
-        FAULTS[fault](Control())
-        time.sleep(seconds)
-    check = each_once if is_idempotent else nothing_is_lost
-    check(written, [message["payload"].encode() for message in consume("faulty")])
-
-
 class Member:
     """A group member that runs kcat. It prints its records and partitions, and commits on exit at the latest."""
 
@@ -185,15 +172,8 @@ def write_as(mechanism, user, password):
 
 main(
     {
-        "metadata": metadata,
-        "auto-create": auto_create,
-        "produce-fetch": produce_fetch,
-        "acks": acks,
-        "list-offsets": list_offsets,
-        "compression": compression,
-        "large": large,
-        "idempotence": lambda: through("leader-crash", is_idempotent=True),
-        **{fault: functools.partial(through, fault) for fault in FAULTS},
+        **named(metadata, auto_create, produce_fetch, acks, list_offsets, compression, large),
+        **producer_faults(writing, lambda topic: [message["payload"].encode() for message in consume(topic)]),
         **groups(Member, send_values, writing),
         # Kafka 4 rejects SCRAM logins from librdkafka before 2.6.1.
         "login": lambda: login(write_as, ["PLAIN"]),
