@@ -141,16 +141,14 @@ test("a session that's dropped while the engine downloads opens once it has arri
     const release = await holdBack(page, /engine_bg/);
     await visit("");
     await appStarted(page);
-    await page.evaluate((bytes) => {
+    await page.evaluate(() => {
       const { postMessage } = Worker.prototype;
       Worker.prototype.postMessage = function (...parts) {
         window.hasPosted = true;
         postMessage.apply(this, parts);
       };
-      const dataTransfer = new DataTransfer();
-      dataTransfer.items.add(new File([new Uint8Array(bytes)], "early.save"));
-      document.body.dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true, cancelable: true }));
-    }, [...readFileSync(new URL("../released/current.save", import.meta.url))]);
+    });
+    await drop(page, "early.save", readFileSync(new URL("../released/current.save", import.meta.url)));
     await page.waitForFunction(() => window.hasPosted);
     release();
     await page.getByRole("dialog", { name: "Sessions" }).getByRole("button", { name: "Open A leader fails over" }).click();

@@ -73,15 +73,16 @@ export async function begun(page, script) {
   return paused(page);
 }
 
-/** Drops a file on the page. */
-export const drop = (page, name, text) =>
+/** Drops a file on the page. `content` is text or bytes. */
+export const drop = (page, name, content) =>
   page.evaluate(
-    ([named, content]) => {
+    ([named, base64]) => {
+      const bytes = Uint8Array.from(atob(base64), (letter) => letter.charCodeAt(0));
       const dataTransfer = new DataTransfer();
-      dataTransfer.items.add(new File([content], named));
+      dataTransfer.items.add(new File([bytes], named));
       document.body.dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true, cancelable: true }));
     },
-    [name, text],
+    [name, Buffer.from(content).toString("base64")],
   );
 
 /** Pastes text into whatever has the focus. */
