@@ -67,9 +67,9 @@ test("a link opens the same session at the same moment, in the past too", () =>
       const there = await state(other);
       assert.deepEqual([there.time, there.steps, there.traceHash], [before.time, before.steps, before.traceHash]);
       await other.waitForTimeout(600);
-      assert.equal((await state(other)).time, before.time, "it stands");
+      assert.equal((await state(other)).time, before.time, "the session stays paused");
       await other.evaluate((at) => window.terrarium.seek(at), end.time);
-      assert.equal((await state(other)).traceHash, end.traceHash, "what came later is in it, too");
+      assert.equal((await state(other)).traceHash, end.traceHash, "the link includes the later history");
       await other.evaluate((at) => window.terrarium.seek(at), before.time);
       await other.evaluate(() => window.terrarium.save());
       await other.reload();
@@ -77,6 +77,29 @@ test("a link opens the same session at the same moment, in the past too", () =>
     },
     { permissions: ["clipboard-read", "clipboard-write"] },
   ));
+
+/** Runs in a worker. Its messages reach the page 100 ms apart, as if the page were busy. */
+function sendSlowly() {
+  const post = self.postMessage.bind(self);
+  let queue = Promise.resolve();
+  self.postMessage = (...parts) => {
+    queue = queue.then(() => new Promise((done) => setTimeout(done, 100))).then(() => post(...parts));
+  };
+}
+
+// A new visitor gets the first scenario until the link has opened. That scenario starts later than this session ends.
+test("playback of the session that a link replaces doesn't advance the link's session", () =>
+  withPage(async (page) => {
+    const before = await begun(page, SCRIPT);
+    const link = await shared(page);
+    const other = await (await page.context().browser().newContext()).newPage();
+    await workerWith(other, `(${sendSlowly})()`);
+    await other.goto(link);
+    await other.waitForFunction(() => !location.hash);
+    // The worker responds to every earlier request first.
+    await other.evaluate(() => window.terrarium.save());
+    assert.equal((await state(other)).time, before.time);
+  }));
 
 fullTier("pasting a link into the open page keeps the previous session", () =>
   withPage(async (page) => {
