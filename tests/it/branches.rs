@@ -80,8 +80,10 @@ fn end_positions(branches: &Branches) -> Vec<Position> {
 
 pub(crate) fn assert_loads_unchanged(branches: &Branches, save: &[u8]) {
     let mut loader = BranchesLoader::new(save).expect("a save");
-    let loaded =
-        std::iter::repeat_with(|| loader.advance(500).expect("it is whole")).flatten().next().expect("it ends");
+    let loaded = std::iter::repeat_with(|| loader.advance(500).expect("the save is complete"))
+        .flatten()
+        .next()
+        .expect("it finishes");
     assert_eq!((loaded.list(), end_positions(&loaded)), (branches.list(), end_positions(branches)));
 }
 
@@ -109,7 +111,7 @@ fn a_command_in_the_past_starts_a_branch_and_keeps_the_original() {
     let before = end_positions(&branches);
     seek_to(&mut branches, Goal::Time(second(9)));
     assert!(branches.command("crash broker 3", false).is_err() && branches.command("crash broker 9", true).is_err());
-    branches.command("show time()", true).expect("it only looks");
+    branches.command("show time()", true).expect("the command is read-only");
     assert_eq!(end_positions(&branches), before, "none of these starts a branch");
     fork(&mut branches, 9, "crash broker 3");
     assert_eq!((branches.open().branch.name.as_str(), branches.open().end()), ("what if", second(12)));
@@ -242,10 +244,7 @@ fn a_what_if_reruns_later_commands_and_the_comparison_shows_the_effect() {
             .eq(end_positions(&branches).iter().map(|end| end.hash))
     );
     fork(&mut branches, 35, "crash broker 2");
-    assert!(
-        compare(&branches).1.comparison.sentence.contains(" in “main” and "),
-        "the setting is not all that differs"
-    );
+    assert!(compare(&branches).1.comparison.sentence.contains(" in “main” and "), "more than the setting differs");
 }
 
 #[test]
@@ -306,7 +305,7 @@ fn an_invalid_what_if_creates_no_branch() {
         (WhatIf::command(second(8), "crash broker 9"), "no broker 9"),
         (WhatIf::command(second(8), "run 1s"), "changes nothing"),
     ] {
-        let rejection = what_if(&mut branches, &change).expect("it is refused");
+        let rejection = what_if(&mut branches, &change).expect("the change is rejected");
         assert!(rejection.contains(reason), "{rejection}");
         assert_eq!(end_positions(&branches), before);
     }

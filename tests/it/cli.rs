@@ -30,7 +30,7 @@ pub(crate) fn terrarium(arguments: &[&str], stdin: &str) -> CliOutput {
         .expect("the program starts");
     // With invalid arguments, the process exits without reading its input.
     let _ = child.stdin.take().expect("a pipe").write_all(stdin.as_bytes());
-    let output = child.wait_with_output().expect("it ends");
+    let output = child.wait_with_output().expect("it finishes");
     let text = |bytes: Vec<u8>| String::from_utf8(bytes).expect("text");
     CliOutput { out: text(output.stdout), err: text(output.stderr), status: output.status.code().expect("a status") }
 }
@@ -155,7 +155,7 @@ fn check_finds_anomalies_in_the_history() {
     assert_eq!(bad.status, 1);
     let json = terrarium(&["check", "-", "--json"], &script(false));
     assert!(json.out.contains(r#""anomalies":[{"allowed":false,"count":1,"name":"duplicate"}]"#), "{}", json.out);
-    assert_eq!(run(&script(false)).status, 0, "`run` does not judge");
+    assert_eq!(run(&script(false)).status, 0, "`run` doesn't check the history");
 }
 
 #[test]
@@ -597,14 +597,14 @@ fn the_trace_has_one_json_object_per_line() {
     let text = fs::read_to_string(&file).expect("the trace");
     let events: Vec<serde_json::Value> = text.lines().map(|line| serde_json::from_str(line).expect("JSON")).collect();
     for (index, event) in events.iter().enumerate() {
-        assert_eq!(event["id"], index, "ids count up");
+        assert_eq!(event["id"], index, "IDs increase");
         assert!(event["t"].is_u64() && event["kind"].is_string(), "{event}");
         assert!(event["cause"].as_u64().is_none_or(|cause| cause < index as u64), "a cause comes before: {event}");
         assert!(event.get("host").is_some() && event.get("name").is_some(), "{event}");
     }
     let kinds: Vec<&str> = events.iter().filter_map(|event| event["kind"].as_str()).collect();
     for kind in ["started", "commanded", "connecting", "connected", "sent", "received", "appended", "acknowledged"] {
-        assert!(kinds.contains(&kind), "{kind} is missing of {kinds:?}");
+        assert!(kinds.contains(&kind), "{kind} is missing from {kinds:?}");
     }
 }
 
@@ -634,8 +634,8 @@ fn a_closed_output_pipe_does_not_affect_the_run() {
     child.stdout.take().expect("a pipe").read_exact(&mut first).expect("its first line");
     // The pipe is closed here.
     assert_eq!(&first, b"status\n");
-    let output = child.wait_with_output().expect("it ends");
-    assert_eq!(output.status.code(), Some(1), "the status still tells of the failed expectation");
+    let output = child.wait_with_output().expect("it finishes");
+    assert_eq!(output.status.code(), Some(1), "the exit status still reports the failed expectation");
     let err = String::from_utf8(output.stderr).expect("text");
     assert_eq!(err, "stdin:20001:1: expected time() = 1s, but time() is 3.000 s\n");
 }

@@ -64,7 +64,7 @@ fn format_notable_events(delta: &TimelineDelta) -> String {
     let mut text = String::new();
     for mark in delta.marks[start..].iter().filter(|mark| !mark.kind.is_command()) {
         writeln!(text, "{:>5} s  {}", mark.at.0 / 1_000_000, id.replace_all(&mark.text, ""))
-            .expect("a string takes all");
+            .expect("writing to a string can't fail");
     }
     text
 }
@@ -78,7 +78,7 @@ fn summary_line(summary: &Summary) -> String {
 /// Runs a script. Returns its output and cluster events, and its trace hash.
 fn record(path: &Path) -> (String, String) {
     let text = read_script(path);
-    let (watch, delta) = Watch::start(Session::start(&text, SEED).expect("a script that can be read"));
+    let (watch, delta) = Watch::start(Session::start(&text, SEED).expect("a valid script"));
     let (session, summary) = (watch.session(), watch.session().summary());
     let stopped = session.stopped().map(|error| format!("{error}\n")).unwrap_or_default();
     let recording = printed_text(session.outputs())

@@ -72,7 +72,7 @@ fn run(script: &str, flags: &[&str]) -> (i32, String) {
     program.args(["run", "-"]).args(flags).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
     let mut child = program.spawn().expect("the program starts");
     child.stdin.take().expect("a pipe").write_all(script.as_bytes()).expect("it reads");
-    let output = child.wait_with_output().expect("it ends");
+    let output = child.wait_with_output().expect("it finishes");
     (output.status.code().expect("a status"), String::from_utf8(output.stdout).expect("text"))
 }
 
@@ -130,7 +130,7 @@ fn the_embedded_gateway_api_still_works() -> Result<(), GatewayError> {
     let line = format!("{{\"ok\":{{\"t\":{:?},\"value\":1}}}}\n", response.time.as_secs_f64());
     assert_eq!(answer_line(&Ok(response.clone())), line);
     assert_eq!((response.value, response.out, response.exit), (Some(Value::Number(1)), None, None));
-    let listed = gateway.command("kafka-topics.sh --list").expect("the cluster is well");
+    let listed = gateway.command("kafka-topics.sh --list").expect("the cluster is healthy");
     assert_eq!((listed.out.as_deref(), listed.err, listed.exit), (Some("orders\n"), None, Some(0)));
     let Refusal { message, column } = gateway.command("crash broker 9").expect_err("there is no such broker");
     assert_eq!((message.contains("no broker 9"), column), (true, 14));

@@ -163,9 +163,9 @@ fn check_parse(text: &str) {
     for error in [Script::parse(text).err(), Line::parse(text).err()].into_iter().flatten() {
         let text = text.replace("\r\n", "\n").replace('\r', "\n");
         let lines: Vec<&str> = text.split('\n').collect();
-        let line = lines.get(error.line as usize - 1).unwrap_or_else(|| panic!("{error} is no line of {text:?}"));
+        let line = lines.get(error.line as usize - 1).unwrap_or_else(|| panic!("{error} is not a line of {text:?}"));
         let width = line.chars().count() as u32;
-        assert!((1..=width + 2).contains(&error.column), "{error} is no column of {line:?} in {text:?}");
+        assert!((1..=width + 2).contains(&error.column), "{error} is not a column of {line:?} in {text:?}");
         assert!(!error.message.is_empty() && !error.message.contains('\n'), "{error:?}");
     }
 }
@@ -385,7 +385,7 @@ fn the_setup_lines_define_the_cluster_spec() {
     let text = "cluster --brokers 1 --controllers combined --racks east --network latency=5ms,jitter=1ms,bandwidth=1Gbit \
                 --date 2026-02-03T04:05:06Z --set num.partitions=3 --first-id 0\n\
                 broker 0 --host kafka --port 19092 --set message.max.bytes=2000";
-    let spec = Script::parse(text).expect("a set-up").spec;
+    let spec = Script::parse(text).expect("a valid setup").spec;
     let [broker] = &spec.brokers[..] else { panic!("one broker: {spec:?}") };
     assert_eq!(
         (broker.id, broker.rack.as_deref(), broker.listener.to_string().as_str()),

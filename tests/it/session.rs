@@ -78,10 +78,10 @@ fn chunking_does_not_change_the_run() {
     let golden = scripts.filter(|path| path.extension().is_some_and(|extension| extension == "terra"));
     let texts = golden.map(|path| fs::read_to_string(path).expect("a golden script"));
     for text in texts.chain([SCRIPT.to_owned()]) {
-        let mut whole = Session::start(&text, 5).expect("a golden script is right");
+        let mut whole = Session::start(&text, 5).expect("a valid golden script");
         whole.advance_to(at(10.0));
         for _ in 0..3 {
-            let mut chunked = Session::start(&text, 5).expect("a golden script is right");
+            let mut chunked = Session::start(&text, 5).expect("a valid golden script");
             advance_in_chunks(&mut chunked, at(10.0), &mut rng);
             assert_same(&whole, &chunked);
         }
@@ -112,7 +112,7 @@ fn a_typed_command_replies_immediately_or_later() {
     assert_eq!(session.command("run 500ms"), Ok(Reply::Done));
     assert_eq!(session.world().now(), at(3.0));
     let Some(CommandResult::Tool(tool)) = find_output(&session).map(|output| output.said) else {
-        panic!("it has its answer")
+        panic!("the tool has printed its output")
     };
     assert_eq!(tool.stdout, "orders\n");
     assert_eq!(session.command("expect output matches \"orders\""), Ok(Reply::Said(CommandResult::Met)));
@@ -142,7 +142,7 @@ fn an_invalid_command_changes_nothing() {
     }
     let rejected = session.command("send nobody value=x").map_err(|error| error.to_string());
     assert_eq!(rejected, Err("1:1: producer nobody is not running".to_owned()));
-    assert_eq!(session.summary(), before.summary(), "the world is as it was");
+    assert_eq!(session.summary(), before.summary(), "the world is unchanged");
 }
 
 /// Makes an external client connect, send a request, produce, send garbage, or disconnect.
@@ -292,7 +292,7 @@ fn a_session_loads_in_slices() {
 fn a_save_truncated_anywhere_is_rejected() {
     let save = busy_session(1).to_save();
     for length in 0..save.len() {
-        let error = Session::from_save(&save[..length]).expect_err("it is not whole");
+        let error = Session::from_save(&save[..length]).expect_err("the save is truncated");
         let expected = if length == 0 { LoadError::NotASave } else { LoadError::Truncated };
         assert_eq!(error, expected, "{length} bytes");
     }
@@ -307,7 +307,7 @@ fn a_save_with_any_bit_flipped_is_rejected() {
         for bit in 0..8 {
             let mut changed = save.clone();
             changed[index] ^= 1 << bit;
-            let error = Session::from_save(&changed).expect_err("it is not what was saved");
+            let error = Session::from_save(&changed).expect_err("the save is corrupt");
             let is_expected = match index {
                 0..8 => error == LoadError::NotASave,
                 8..10 => matches!(error, LoadError::NewerFormat { .. } | LoadError::Corrupted),
@@ -347,11 +347,11 @@ fn load_errors_are_plain_sentences() {
 fn the_simulation_keeps_running_after_its_script_fails() {
     let script = "at 4s send nobody value=x\nat 5s status\nrun 10s\nstatus\n";
     let mut session = Session::start(script, 1).expect("a script");
-    session.command("at 6s show time()").expect("it is put off");
+    session.command("at 6s show time()").expect("the command is scheduled");
     session.advance_to(at(20.0));
     let error = session.stopped().map(ToString::to_string);
     assert_eq!(error.as_deref(), Some("1:7: producer nobody is not running"));
     let origins: Vec<_> = session.outputs().iter().map(|output| output.origin).collect();
-    assert_eq!(origins, [Origin::Typed(0)], "what the script had put off is gone, what was typed is not");
+    assert_eq!(origins, [Origin::Typed(0)], "only the script's scheduled commands are canceled");
     assert_eq!(session.world().now(), at(20.0));
 }

@@ -37,7 +37,7 @@ fn seconds(n: u64) -> SimTime {
 /// Builds a simulation with a topic, two producers, and a consumer, stopped at 5 s.
 fn busy_world(seed: u64) -> World {
     let mut world = World::new(ClusterSpec::single(), seed);
-    assert!(world.boot(seconds(0)), "a broker alone is in service at once");
+    assert!(world.boot(seconds(0)), "a single broker is ready immediately");
     world.run_until(seconds(0));
     world.apply("", &create_topic("orders", 3)).unwrap();
     world.run_until(seconds(1));
@@ -54,7 +54,7 @@ fn busy_world(seed: u64) -> World {
 fn records_flow_from_producers_to_the_consumer() {
     let mut world = busy_world(7);
     let acked: u64 = world.producers().map(|(_, p)| p.acked()).sum();
-    assert!(acked > 180, "80 records of p1 and 133 of p2 are under way: {acked} acknowledged");
+    assert!(acked > 180, "p1 sent 80 records and p2 sent 133: {acked} acknowledged");
     for client in ["p1", "p2"] {
         world.apply("", &Command::Close { client: client.into() }).unwrap();
     }
@@ -105,7 +105,7 @@ fn every_effect_has_a_cause_and_every_message_an_outcome() {
             _ => {}
         }
     }
-    assert!(sent.values().all(|(arrives, _)| *arrives > world.now()), "what did not arrive is still under way");
+    assert!(sent.values().all(|(arrives, _)| *arrives > world.now()), "every other message is still in flight");
 }
 
 fn facts(trace: &[TraceEvent]) -> impl Iterator<Item = &Fact> {
@@ -154,7 +154,7 @@ fn an_invalid_frame_closes_only_its_own_connection() {
     assert_eq!(rejected.len(), 1, "{rejected:?}");
     let before = world.consumer("c1").unwrap().delivered();
     world.run_until(seconds(8));
-    assert!(world.consumer("c1").unwrap().delivered() > before, "the others live on");
+    assert!(world.consumer("c1").unwrap().delivered() > before, "the others keep running");
 }
 
 /// Runs a script. Returns its trace and the host of `node`.

@@ -224,7 +224,7 @@ fn every_api_responds_in_an_unhealthy_cluster() {
             let is_closed = !world.external_is_open(conn);
             match &world.external_take(conn)[..] {
                 [frame] => assert!(Response::decode(&frame.slice(4..), range.api, range.max).is_ok()),
-                _ => assert!(may_close && is_closed, "no answer to {:?} after {state:?}", range.api),
+                _ => assert!(may_close && is_closed, "no response to {:?} after {state:?}", range.api),
             }
         }
     }

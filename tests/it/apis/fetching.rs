@@ -24,7 +24,7 @@ impl FetchSession {
             let args = format!("--create --topic {name} --partitions 1 --replication-factor 1");
             client.world.apply("", &Command::Tool(Invocation::new("kafka-topics", args.split(' ')))).unwrap();
             client.wait(1_000);
-            client.world.topics().iter().find(|topic| &*topic.name == name).expect("it was made").id
+            client.world.topics().iter().find(|topic| &*topic.name == name).expect("the topic was created").id
         });
         let record = Record { timestamp_ms: 5, value: Some(vec![b'v'; 100].into()), ..Record::default() };
         for (id, batches, records) in [(topics[0], 12, 1), (topics[1], 3, 30)] {
@@ -57,13 +57,13 @@ impl FetchSession {
             self.client.wait(450);
             frames = self.client.world.external_take(self.client.conn);
         }
-        let response = Response::decode(&frames[0].slice(4..), ApiKey::Fetch, 18).expect("it is an answer");
+        let response = Response::decode(&frames[0].slice(4..), ApiKey::Fetch, 18).expect("a valid response");
         let ResponseKind::Fetch(response) = response.body else { panic!("Fetch") };
         self.session_id = response.session_id;
         self.epoch += 1;
         let mut fetched = [Vec::new(), Vec::new()];
         for topic in &response.responses {
-            let index = self.topics.iter().position(|id| *id == topic.topic_id).expect("it was asked for");
+            let index = self.topics.iter().position(|id| *id == topic.topic_id).expect("the partition was requested");
             let bytes = topic.partitions[0].records.clone().unwrap_or_default();
             for (header, _) in records::split(bytes).expect("whole batches, and a part of one") {
                 fetched[index].push(header.base_offset);

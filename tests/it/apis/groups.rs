@@ -466,7 +466,7 @@ fn a_new_coordinator_reports_load_in_progress() {
     client.response_wait_ms = 1;
     let mut seen = [Vec::new(), Vec::new()];
     while !seen.iter().any(|of| of.last() == Some(&ErrorCode::NONE)) {
-        assert!(client.world.now() < SimTime(60_000_000), "another coordinates: {seen:?}");
+        assert!(client.world.now() < SimTime(60_000_000), "no broker became the coordinator: {seen:?}");
         for (conn, errors) in conns.iter().zip(&mut seen) {
             client.conn = *conn;
             let error = client.fetch_offsets(8, "g", false, true).0;

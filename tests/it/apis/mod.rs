@@ -356,13 +356,13 @@ fn a_fetch_waits_for_data() {
     let body = produce_body(13, 1, client.topic_id(), batch(10));
     client.world.external_send(other, frame(body));
     client.wait(200);
-    assert_eq!(client.world.external_take(client.conn).len(), 1, "the record answers the fetch");
+    assert_eq!(client.world.external_take(client.conn).len(), 1, "the record completes the fetch");
     let at_the_end = fetch_body(18, client.topic_id(), 1, 0);
     let RequestKind::Fetch(request) = at_the_end else { panic!() };
     client.send(ApiKey::Fetch, 18, RequestKind::Fetch(request.with_max_wait_ms(1_000)));
     assert_eq!(client.world.external_take(client.conn).len(), 0);
     client.wait(1_000);
-    assert_eq!(client.world.external_take(client.conn).len(), 1, "and so does its time");
+    assert_eq!(client.world.external_take(client.conn).len(), 1, "the fetch completes when its wait expires");
 }
 
 #[test]
@@ -425,9 +425,13 @@ fn produce_rejects_what_kafka_rejects() {
     let error = response.responses[0].partition_responses[0].error_code;
     assert_eq!(ErrorCode(error), ErrorCode::UNKNOWN_TOPIC_ID);
     client.send(ApiKey::Produce, 13, produce_body(13, 0, client.topic_id(), good));
-    assert_eq!((client.world.external_take(client.conn).len(), client.log_end_offset()), (0, 1), "acks=0 is silent");
+    assert_eq!(
+        (client.world.external_take(client.conn).len(), client.log_end_offset()),
+        (0, 1),
+        "acks=0 gets no response"
+    );
     client.send(ApiKey::Produce, 13, produce_body(13, 0, client.topic_id(), batch(1_000)));
-    assert!(!client.world.external_is_open(client.conn), "and its error ends the connection");
+    assert!(!client.world.external_is_open(client.conn), "an error with acks=0 closes the connection");
 }
 
 #[test]
@@ -546,7 +550,7 @@ fn arbitrary_bytes_never_panic_the_listener() {
             }
         }
     }
-    assert!(decoded > 1_000 && rejected > 1_000, "{decoded} read, {rejected} refused");
+    assert!(decoded > 1_000 && rejected > 1_000, "{decoded} decoded, {rejected} rejected");
 }
 
 #[test]

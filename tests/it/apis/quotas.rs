@@ -33,7 +33,7 @@ fn a_producer_is_throttled_until_its_average_rate_meets_the_quota() {
     let body = produce_body(9, 1, client.topic_id(), batch(500));
     let (api, client_id) = (ApiKey::Produce, "outside".into());
     let bytes = Request { api, version: 9, correlation_id: 0, client_id, body: body.clone() }.size() as u64 - 4;
-    assert_eq!(client.request(api, 9, body.clone()).throttle_time(), None, "ten seconds' worth may come at once");
+    assert_eq!(client.request(api, 9, body.clone()).throttle_time(), None, "a burst of ten seconds' quota is allowed");
     // Each byte costs 10 ms. Subtract the ten empty windows and the half second since the first request.
     let wait = 2 * bytes * 10 - 10_500;
     assert_eq!(client.request(api, 9, body.clone()).throttle_time(), Some(SimDuration::from_millis(wait)));
@@ -119,5 +119,5 @@ fn creating_too_many_partitions_throttles_the_next_topic() {
     // The bucket holds 11 tokens, and the requests are one second apart.
     assert_eq!(create(6, "a", 15), (ErrorCode::NONE, 0, true));
     assert_eq!(create(6, "b", 1), (ErrorCode::THROTTLING_QUOTA_EXCEEDED, 3, false));
-    assert_eq!(create(5, "b", 2), (ErrorCode::NONE, 4, false), "an older client is served, and waits afterwards");
+    assert_eq!(create(5, "b", 2), (ErrorCode::NONE, 4, false), "an older client is served, and waits afterward");
 }

@@ -114,7 +114,7 @@ fn scram_checks_the_proof_and_a_recorded_proof_replays_in_another_history() {
     };
     let challenge = Challenge::parse(Scram::Sha256, first.clone(), &start(&mut client).unwrap()).unwrap();
     let proof = |password| challenge.prove(&Scram::Sha256.salted(password, &challenge.salt, challenge.iterations));
-    let signature = client.authenticate(&proof("secret")).expect("it is right");
+    let signature = client.authenticate(&proof("secret")).expect("the credentials are valid");
     let rejection =
         "Authentication failed during authentication due to invalid credentials with SASL mechanism SCRAM-SHA-256";
     for (last, response) in [

@@ -71,7 +71,7 @@ fn fetch(client: &mut Client, offset: i64) -> PartitionData {
 
 /// Returns the producer ID and first offset of each aborted transaction in a response.
 fn aborted(response: &PartitionData) -> Vec<(i64, i64)> {
-    let transactions = response.aborted_transactions.as_ref().expect("a reader of committed transactions is told");
+    let transactions = response.aborted_transactions.as_ref().expect("read_committed gets the aborted transactions");
     transactions.iter().map(|it| (it.producer_id.0, it.first_offset)).collect()
 }
 

@@ -27,7 +27,7 @@ fn terrarium(folder: &Path, arguments: &str, input: &str) -> Output {
     let mut child =
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("it starts");
     child.stdin.take().expect("a pipe").write_all(input.as_bytes()).expect("it reads");
-    child.wait_with_output().expect("it ends")
+    child.wait_with_output().expect("it finishes")
 }
 
 fn first_line(output: &Output) -> Value {
@@ -60,7 +60,7 @@ fn an_external_client_gets_the_gateways_listener() {
     session.external_send(conn, vec![0, 3, 0, 0, 0, 0, 0, 1, 255, 255, 0, 0, 0, 0].into());
     session.advance_to(session.world().now() + kafka_terrarium::base::SimDuration::from_secs(1));
     let mut frame = session.external_take(conn).remove(0).slice(8..);
-    let broker = MetadataResponse::decode(&mut frame, 0).expect("an answer").brokers.remove(0);
+    let broker = MetadataResponse::decode(&mut frame, 0).expect("a response").brokers.remove(0);
     assert_eq!((broker.host.as_str(), broker.port), ("127.0.0.1", 40_001));
 }
 

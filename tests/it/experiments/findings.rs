@@ -125,7 +125,7 @@ fn a_note_names_a_loser_with_far_more_duplicates() {
         |duplicates: [u64; 3]| with_values(lags.clone(), Measure::Duplicates, &duplicates.map(|it| [it; 3])).notes();
     assert_eq!(notes([2_000, 50, 300]), ["Eager has the most duplicates: 2,000, compared with 300 for static."]);
     assert_eq!(notes([310, 50, 300]), [""; 0]);
-    assert_eq!(notes([50, 50, 300]), [""; 0], "the winner's cost says so already");
+    assert_eq!(notes([50, 50, 300]), [""; 0], "the winner's cost already covers it");
 }
 
 #[test]

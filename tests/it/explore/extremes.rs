@@ -68,7 +68,7 @@ fn try_run_script(text: &str) -> bool {
         runner.turn(SimTime(u64::MAX));
         halfway = if turn == MAX_TURNS / 2 { runner.world().now() } else { halfway };
     }
-    assert!(runner.world().now() > halfway, "the clock stands still");
+    assert!(runner.world().now() > halfway, "the clock stopped advancing");
     true
 }
 

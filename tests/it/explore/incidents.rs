@@ -40,7 +40,7 @@ fn verify_incident(case: &IncidentCase) {
             "{name}: {clue:?}\n{printed}"
         );
     }
-    assert!(!case.check(session.world()).is_right, "{name} heals by itself");
+    assert!(!case.check(session.world()).is_right, "{name} recovers without a fix");
     for line in &case.repair {
         command_output(&mut session, line);
     }

@@ -22,7 +22,7 @@ fn options_with(faults: &[FaultKind], tries: u32) -> Options {
 
 fn finish(search: Result<Search, String>) -> Outcome {
     let mut search = search.expect("a search");
-    std::iter::repeat_with(|| search.step().outcome).flatten().next().expect("it ends")
+    std::iter::repeat_with(|| search.step().outcome).flatten().next().expect("it finishes")
 }
 
 fn search(script: &str, never: &str, options: Options) -> Outcome {
@@ -62,7 +62,7 @@ fn known_failures_shrink_to_at_most_8_lines() {
         let script = setup_script(topic, rest);
         let found = expect_counterexample(search(&script, never, options_with(kinds, 150)));
         assert!(found.needs_faults && found.script.contains(fault) && found.sentence.contains(cause), "{found:?}");
-        assert!(script.lines().all(|line| found.script.contains(line.trim())), "the set-up stays: {found:?}");
+        assert!(script.lines().all(|line| found.script.contains(line.trim())), "the setup is kept: {found:?}");
     }
 }
 

@@ -24,7 +24,7 @@ pub(crate) struct Client {
 
 impl Client {
     pub(crate) fn connect(address: &str) -> Self {
-        let stream = TcpStream::connect(address).expect("somebody listens");
+        let stream = TcpStream::connect(address).expect("the gateway is listening");
         stream.set_read_timeout(Some(IO_TIMEOUT)).expect("a timeout");
         stream.set_write_timeout(Some(IO_TIMEOUT)).expect("a timeout");
         Self { stream, id: "test", correlation_id: 0 }
@@ -39,7 +39,7 @@ impl Client {
 
     pub(crate) fn send(&mut self, api: ApiKey, version: i16, body: RequestKind) {
         let frame = self.frame(api, version, body);
-        self.stream.write_all(&frame).expect("the connection stands");
+        self.stream.write_all(&frame).expect("the connection is open");
     }
 
     /// Reads the next frame, without its length prefix. Returns `None` if the connection is closed.
@@ -47,7 +47,9 @@ impl Client {
         let mut length = [0; 4];
         match self.stream.read_exact(&mut length) {
             Ok(()) => {}
-            Err(error) if error.kind() == std::io::ErrorKind::WouldBlock => panic!("nothing came in {IO_TIMEOUT:?}"),
+            Err(error) if error.kind() == std::io::ErrorKind::WouldBlock => {
+                panic!("nothing arrived within {IO_TIMEOUT:?}")
+            }
             Err(_) => return None,
         }
         let mut frame = vec![0; u32::from_be_bytes(length) as usize];
@@ -57,7 +59,7 @@ impl Client {
 
     pub(crate) fn request(&mut self, api: ApiKey, version: i16, body: RequestKind) -> ResponseKind {
         self.send(api, version, body);
-        let frame = self.receive().expect("an answer");
+        let frame = self.receive().expect("a response");
         let response = Response::decode(&frame, api, version).expect("a response");
         assert_eq!(response.correlation_id, self.correlation_id);
         response.body
@@ -133,6 +135,6 @@ pub(crate) fn values(response: &FetchResponse) -> Vec<String> {
     assert_eq!(partition.error_code, 0);
     let batches = records::split(partition.records.clone().unwrap_or_default()).expect("batches");
     let records = batches.iter().flat_map(|(_, batch)| records::decode(batch).expect("records"));
-    let text = |record: Record| String::from_utf8(record.value.expect("a value").to_vec()).expect("a text");
+    let text = |record: Record| String::from_utf8(record.value.expect("a value").to_vec()).expect("a string");
     records.map(|(_, record)| text(record)).collect()
 }

@@ -26,7 +26,7 @@ fn connect(gateway: &Gateway, id: i32) -> Client {
 }
 
 fn leader(gateway: &Gateway) -> i32 {
-    let shown = gateway.command("show leader(orders-0)").expect("an answer").value;
+    let shown = gateway.command("show leader(orders-0)").expect("a response").value;
     shown.expect("a value").to_string().parse().expect("a broker's id")
 }
 
@@ -39,7 +39,7 @@ fn advertised_brokers(metadata: &MetadataResponse) -> Vec<(i32, String)> {
 
 /// Stops the gateway, and checks that the run succeeded and that its recording replays.
 fn stop_and_verify(gateway: Gateway) {
-    let stopped = gateway.stop().expect("it ran well");
+    let stopped = gateway.stop().expect("the gateway ran without errors");
     assert!(stopped.summary.is_good(), "{}", stopped.summary);
     let session = Session::from_save(&stopped.save.expect("a record")).expect("the same history");
     assert_eq!(session.summary(), stopped.summary);
@@ -68,7 +68,7 @@ fn brokers_use_the_configs_from_the_script() {
     let configs = "--set num.partitions=4 --set default.replication.factor=2";
     let gateway = Gateway::start(GatewaySpec::new(format!("cluster --brokers 3 {configs}\n"))).expect("free ports");
     let mut client = connect(&gateway, 1);
-    assert_eq!(client.topic("asked-for"), (UNKNOWN_TOPIC_OR_PARTITION, vec![]), "it is only being created");
+    assert_eq!(client.topic("asked-for"), (UNKNOWN_TOPIC_OR_PARTITION, vec![]), "the topic is still being created");
     gateway.command("run 1s").expect("time passes");
     assert_eq!(client.topic("asked-for"), (0, vec![2; 4]));
     let no_auto_create = "cluster --brokers 3 --set auto.create.topics.enable=false\n";
@@ -100,7 +100,7 @@ fn a_client_sees_a_leader_crash_and_recovers() {
     assert_eq!(client.fetch(0, 0), ["before", "after"]);
     gateway.command(&format!("start broker {first}")).expect("it is down");
     gateway.command("run until isr(orders-0) = {1,2,3} within 60s").expect("it comes back");
-    gateway.command("run 1s").expect("its socket server starts once it is not fenced any more");
+    gateway.command("run 1s").expect("its socket server starts once it's unfenced");
     assert_eq!(advertised_brokers(&connect(&gateway, first).metadata()).len(), 3);
     stop_and_verify(gateway);
 }
@@ -176,7 +176,7 @@ fn a_machine_without_power_never_responds() {
         client.send(ApiKey::Metadata, 9, all_topics());
         client.stream.set_read_timeout(Some(Duration::from_millis(50))).expect("a timeout");
         let result = client.stream.read(&mut [0; 1]).map_err(|error| error.kind());
-        assert_eq!(result, Err(ErrorKind::WouldBlock), "neither an answer nor an end");
+        assert_eq!(result, Err(ErrorKind::WouldBlock), "the connection stays open, without a response");
     }
     gateway.command("run until epoch(orders-0) > 0 within 30s").expect("a new leader");
     stop_and_verify(gateway);

@@ -18,7 +18,7 @@ impl Control {
     }
 
     fn send(&mut self, text: &str) {
-        self.lines.get_mut().write_all(text.as_bytes()).expect("it takes commands");
+        self.lines.get_mut().write_all(text.as_bytes()).expect("the control port accepts commands");
     }
 
     fn response(&mut self) -> Value {
@@ -74,7 +74,7 @@ fn every_command_gets_one_response() {
         again["error"]["message"].as_str().is_some_and(|m| m.contains("while the simulation is running")),
         "{again}"
     );
-    let stopped = gateway.stop().expect("it ran well");
+    let stopped = gateway.stop().expect("the gateway ran without errors");
     assert_eq!((stopped.summary.met, stopped.summary.failed), (1, 1));
 }
 
@@ -113,7 +113,7 @@ fn every_command_works_while_a_client_is_connected() {
         assert_eq!(control.request(command)["error"]["message"], message, "{command}");
     }
     assert!(control.request("expect error \"no broker 9\"")["ok"].is_object());
-    assert!(gateway.stop().expect("it ran well").summary.is_good());
+    assert!(gateway.stop().expect("the gateway ran without errors").summary.is_good());
 }
 
 #[test]
@@ -131,7 +131,7 @@ fn responses_arrive_in_command_order() {
     assert!(control.response()["ok"]["out"].is_string());
     control.send("show leader(orders-0)");
     control.lines.get_ref().shutdown(std::net::Shutdown::Write).expect("it was open");
-    assert_eq!(control.response()["ok"]["value"], 1, "the last line needs no end");
+    assert_eq!(control.response()["ok"]["value"], 1, "the last line needs no newline");
 }
 
 #[test]
@@ -163,9 +163,9 @@ fn faults_affect_external_clients() {
     let mut client = connect(&gateway);
     client.metadata();
     assert!(control.request("slow link outside broker 1 --latency 40ms")["ok"].is_object());
-    let before = gateway.command("show time()").expect("an answer").time;
+    let before = gateway.command("show time()").expect("a response").time;
     client.metadata();
-    let after = gateway.command("show time()").expect("an answer").time;
+    let after = gateway.command("show time()").expect("a response").time;
     assert!(after.since(before).as_millis() >= 80, "there and back: {before} to {after}");
     assert!(control.request("heal")["ok"].is_object());
     client.metadata();
@@ -184,7 +184,7 @@ fn faults_affect_external_clients() {
 fn quit_stops_the_gateway() {
     let (gateway, address) = gateway();
     assert!(Control::connect(address).request("quit")["ok"].is_object());
-    gateway.wait().expect("it ran well");
+    gateway.wait().expect("the gateway ran without errors");
 }
 
 #[test]

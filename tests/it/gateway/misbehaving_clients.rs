@@ -54,11 +54,11 @@ fn garbage_closes_only_its_own_connection() {
         framed(&[&header(3, 1)[..], b"\x7f\xff\xff\xff"].concat()),
     ] {
         let mut client = connect(&gateway);
-        client.stream.write_all(&bytes).expect("it takes bytes");
+        client.stream.write_all(&bytes).expect("the write succeeds");
         assert_eq!(client.receive(), None, "{bytes:02x?}");
         healthy.assert_served();
     }
-    assert!(gateway.stop().expect("it ran well").summary.is_good());
+    assert!(gateway.stop().expect("the gateway ran without errors").summary.is_good());
 }
 
 #[test]
@@ -66,8 +66,8 @@ fn a_maximum_size_frame_is_read_and_rejected_for_its_content() {
     let gateway = gateway();
     let mut client = connect(&gateway);
     let body = [&b"\0\x03\0\x01\0\0\0\x01\xff\xff\x7f\xff\xff\xff"[..], &vec![0; 104_857_600 - 14]].concat();
-    client.stream.write_all(&(body.len() as u32).to_be_bytes()).expect("it takes bytes");
-    client.stream.write_all(&body).expect("it takes bytes");
+    client.stream.write_all(&(body.len() as u32).to_be_bytes()).expect("the write succeeds");
+    client.stream.write_all(&body).expect("the write succeeds");
     assert_eq!(client.receive(), None);
     HealthyClient::new(&gateway).assert_served();
 }
@@ -80,7 +80,7 @@ fn a_request_can_have_a_hundred_thousand_entries_but_no_more() {
         let body =
             [&b"\0\x03\0\x01\0\0\0\x01\xff\xff"[..], &topics.to_be_bytes(), &name.repeat(topics as usize)].concat();
         let mut client = connect(&gateway);
-        client.stream.write_all(&[&(body.len() as u32).to_be_bytes()[..], &body].concat()).expect("it takes bytes");
+        client.stream.write_all(&[&(body.len() as u32).to_be_bytes()[..], &body].concat()).expect("the write succeeds");
         client.receive()
     };
     let response =
@@ -117,20 +117,20 @@ fn an_idle_connection_is_closed() {
     let frame = slow.frame(ApiKey::Metadata, 9, all_topics());
     for n in 0..5 {
         // Even a single byte from a slow client counts as activity.
-        slow.stream.write_all(&frame[n..=n]).expect("the connection stands");
+        slow.stream.write_all(&frame[n..=n]).expect("the connection is open");
         busy.metadata();
         gateway.command("run 20s").expect("time passes");
     }
     assert_eq!(idle.receive(), None);
-    slow.stream.write_all(&frame[5..]).expect("the connection stands");
+    slow.stream.write_all(&frame[5..]).expect("the connection is open");
     assert!(slow.receive().is_some());
     gateway.command("pause broker 1").expect("it runs");
     gateway.command("run 2m").expect("time passes");
     busy.send(ApiKey::Metadata, 9, all_topics());
     gateway.command("resume broker 1").expect("it is paused");
-    assert!(busy.receive().is_some(), "who stood still has not looked");
-    assert_eq!(slow.receive(), None, "and now it does");
-    assert!(gateway.stop().expect("it ran well").summary.is_good());
+    assert!(busy.receive().is_some(), "a pending request counts as activity");
+    assert_eq!(slow.receive(), None, "the connection that stayed idle is closed");
+    assert!(gateway.stop().expect("the gateway ran without errors").summary.is_good());
 }
 
 #[test]
@@ -139,18 +139,18 @@ fn partial_frames_wait_until_they_are_complete() {
     let mut healthy = HealthyClient::new(&gateway);
     let (mut half, mut slow) = (connect(&gateway), connect(&gateway));
     let frame = half.frame(ApiKey::Metadata, 9, all_topics());
-    half.stream.write_all(&frame[..frame.len() - 1]).expect("it takes bytes");
+    half.stream.write_all(&frame[..frame.len() - 1]).expect("the write succeeds");
     let mut announced = connect(&gateway);
-    announced.stream.write_all(&100_000_000u32.to_be_bytes()).expect("it takes bytes");
+    announced.stream.write_all(&100_000_000u32.to_be_bytes()).expect("the write succeeds");
     let frame = slow.frame(ApiKey::Metadata, 9, all_topics());
     for byte in &frame[..] {
-        slow.stream.write_all(&[*byte]).expect("it takes a byte");
+        slow.stream.write_all(&[*byte]).expect("the write succeeds");
         healthy.assert_served();
     }
-    assert!(slow.receive().is_some(), "byte by byte it is a request all the same");
+    assert!(slow.receive().is_some(), "a request that arrives byte by byte gets a response");
     half.stream.set_read_timeout(Some(Duration::from_millis(1))).expect("a timeout");
     let result = half.stream.read(&mut [0; 1]).map_err(|error| error.kind());
-    assert_eq!(result, Err(ErrorKind::WouldBlock), "half a request is no request");
+    assert_eq!(result, Err(ErrorKind::WouldBlock), "half a request gets no response");
 }
 
 #[test]
@@ -231,12 +231,12 @@ fn a_paused_broker_reads_no_more_than_one_request() {
             pending.extend_from_slice(rest);
             break kind;
         }
-        assert!(sent < 200, "100 MB were taken for a broker that stands still");
+        assert!(sent < 200, "the gateway accepted 100 MB for a paused broker");
     };
     assert_eq!(blocked, ErrorKind::WouldBlock);
     gateway.command("resume broker 1").expect("it is paused");
     client.stream.set_write_timeout(Some(Duration::from_secs(20))).expect("a timeout");
-    client.stream.write_all(&pending).expect("now it reads on");
+    client.stream.write_all(&pending).expect("the broker resumes reading");
     for _ in 0..sent {
         assert!(client.receive().is_some());
     }
@@ -259,10 +259,10 @@ fn a_client_that_never_reads_gets_backpressure() {
             break;
         }
         sent += 1;
-        assert!(sent < 1_000_000, "requests are taken whose answers nobody reads");
+        assert!(sent < 1_000_000, "the gateway keeps reading although the client doesn't");
     }
     HealthyClient { client: connect(&gateway), written: 50 }.assert_served();
     for _ in 0..20 {
-        assert!(client.receive().expect("an answer").len() > 900_000);
+        assert!(client.receive().expect("a response").len() > 900_000);
     }
 }

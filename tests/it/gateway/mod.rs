@@ -45,19 +45,23 @@ fn a_client_finds_the_broker_writes_and_reads() {
     assert!(versions.api_keys.len() > 3);
     let metadata = client.metadata();
     let broker = &metadata.brokers[0];
-    assert_eq!(format!("{}:{}", broker.host, broker.port), gateway.ready().bootstrap, "clients are told where it is");
+    assert_eq!(
+        format!("{}:{}", broker.host, broker.port),
+        gateway.ready().bootstrap,
+        "the metadata has the gateway's address"
+    );
     assert_eq!(metadata.topics.len(), 1);
     assert_eq!(client.produce("first"), 0);
     assert_eq!(client.produce("second"), 1);
     assert_eq!(client.fetch(0, 0), ["first", "second"]);
-    let stopped = gateway.stop().expect("it ran well");
+    let stopped = gateway.stop().expect("the gateway ran without errors");
     assert!(stopped.summary.is_good() && stopped.save.is_none());
     assert_eq!(client.receive(), None, "a stopped gateway closes its connections");
 }
 
 #[test]
 fn the_example_runs() {
-    example::main().expect("it runs well");
+    example::main().expect("the gateway runs without errors");
 }
 
 #[test]
@@ -70,11 +74,11 @@ fn responses_on_a_connection_arrive_in_request_order() {
         client.frame(ApiKey::Metadata, 9, all_topics()),
         client.frame(ApiKey::Produce, 9, produce("mine", -1)),
     ];
-    client.stream.write_all(&frames.concat()).expect("it takes them");
+    client.stream.write_all(&frames.concat()).expect("the write succeeds");
     let mut other = connect(&gateway);
     assert_eq!(other.produce("wakes it"), 0);
     for (api, version, correlation_id) in [(ApiKey::Fetch, 11, 1), (ApiKey::Metadata, 9, 2), (ApiKey::Produce, 9, 3)] {
-        let response = Response::decode(&client.receive().expect("an answer"), api, version).expect("a response");
+        let response = Response::decode(&client.receive().expect("a response"), api, version).expect("a response");
         assert_eq!(response.correlation_id, correlation_id);
         if let ResponseKind::Fetch(fetch_response) = response.body {
             assert_eq!(values(&fetch_response), ["wakes it"]);
@@ -86,7 +90,7 @@ fn responses_on_a_connection_arrive_in_request_order() {
 #[test]
 fn time_follows_the_wall_clock_and_jumps_on_command() {
     let gateway = gateway();
-    let time = || gateway.command("show time()").expect("an answer").time;
+    let time = || gateway.command("show time()").expect("a response").time;
     let before = time();
     std::thread::sleep(Duration::from_millis(30));
     let after = time();
@@ -97,8 +101,8 @@ fn time_follows_the_wall_clock_and_jumps_on_command() {
     connect(&gateway).metadata();
     let jumped = gateway.command("run 1h").expect("time passes").time;
     assert!(jumped.since(after).as_millis() >= 3_600_000, "{after} to {jumped}");
-    client.receive().expect("an hour is over, and the fetch with it");
-    assert!(gateway.command("show time()").expect("an answer").time >= jumped, "and goes on from there");
+    client.receive().expect("the fetch completes when the hour has passed");
+    assert!(gateway.command("show time()").expect("a response").time >= jumped, "the clock continues from there");
 }
 
 #[test]
@@ -120,16 +124,16 @@ fn a_recorded_run_replays_to_the_same_trace_hash() {
         }
         if round == 10 {
             gateway.command("run 700ms").expect("time passes");
-            gateway.command("at 1h status").expect("it is put off");
+            gateway.command("at 1h status").expect("the command is scheduled");
             assert_eq!(gateway.command("kafka-topics.sh --list").expect("it lists").out.as_deref(), Some("orders\n"));
         }
         if round == 15 {
-            clients[1].stream.write_all(b"nonsense that is no frame").expect("it takes it");
+            clients[1].stream.write_all(b"nonsense that is no frame").expect("the write succeeds");
             assert_eq!(clients.remove(1).receive(), None);
             clients.push(connect(&gateway));
         }
     }
-    let stopped = gateway.stop().expect("it ran well");
+    let stopped = gateway.stop().expect("the gateway ran without errors");
     let session = Session::from_save(&stopped.save.expect("it was recorded")).expect("the same history");
     assert_eq!(session.summary(), stopped.summary);
     assert!(session.world().now() > SimTime(1_700_000));
@@ -142,21 +146,23 @@ fn a_recorded_run_replays_to_the_same_trace_hash() {
 #[test]
 fn startup_failures_are_reported() {
     let start = |spec| Gateway::start(spec).err();
-    let Some(GatewayError::Script(error)) = start(GatewaySpec::new("> x\nstatsu")) else { panic!("a wrong script") };
+    let Some(GatewayError::Script(error)) = start(GatewaySpec::new("> x\nstatsu")) else {
+        panic!("an invalid script must be rejected")
+    };
     assert_eq!((error.line, error.column), (2, 1));
     let Some(GatewayError::Script(error)) = start(GatewaySpec::new("> x\nstatus\nsend p value=x")) else {
-        panic!("a script that cannot go on")
+        panic!("a script that can't continue must be rejected")
     };
-    assert_eq!((error.line, error.column), (3, 1), "by the lines of the script that was given");
+    assert_eq!((error.line, error.column), (3, 1), "line numbers refer to the original script");
     let first = gateway();
     let listen = first.ready().bootstrap.parse().expect("an address");
     let Some(GatewayError::Address(message)) = start(GatewaySpec { listen, ..GatewaySpec::new("") }) else {
-        panic!("a port that is taken")
+        panic!("a port that's in use must be rejected")
     };
     assert!(message.starts_with(&format!("cannot listen on {listen}: ")), "{message}");
     let listen = "0.0.0.0:0".parse().expect("an address");
     let Some(GatewayError::Address(message)) = start(GatewaySpec { listen, ..GatewaySpec::new("") }) else {
-        panic!("an address to which nobody can connect")
+        panic!("an unreachable address must be rejected")
     };
     assert!(message.starts_with("cannot advertise 0.0.0.0"), "{message}");
 }
@@ -171,7 +177,7 @@ fn the_script_sets_ports_host_names_and_ids() {
             let script = format!("{cluster}\nbroker 7 --host localhost --port {port} --rack r1\n");
             match Gateway::start(GatewaySpec::new(script)) {
                 Err(GatewayError::Address(_)) => None,
-                started => Some((port, started.expect("a script that can be played"))),
+                started => Some((port, started.expect("a replayable script"))),
             }
         })
         .expect("one port of twenty is free again");

@@ -73,7 +73,7 @@ impl GatewayProcess {
     fn wait(&mut self) -> (Option<i32>, String) {
         let mut err = String::new();
         self.child.stderr.take().expect("a pipe").read_to_string(&mut err).expect("text");
-        (self.child.wait().expect("it ends").code(), err)
+        (self.child.wait().expect("it finishes").code(), err)
     }
 }
 
@@ -197,7 +197,7 @@ fn the_wire_log_shows_requests_from_external_clients() {
         GatewayProcess::with_script("wires", super::ORDERS, &["--wire", wire.to_str().expect("a path")]);
     let mut client = Client::connect(&bootstrap);
     client.produce("x");
-    client.stream.write_all(b"\0\0\0\x05no!!!").expect("it takes bytes");
+    client.stream.write_all(b"\0\0\0\x05no!!!").expect("the write succeeds");
     assert_eq!(client.receive(), None);
     assert_eq!(process.finish().1, Some(0));
     let text = fs::read_to_string(wire).expect("the wire log");
@@ -210,7 +210,7 @@ fn the_wire_log_shows_requests_from_external_clients() {
     assert_eq!((&request["from"], &request["to"]), (&"client".into(), &"1".into()));
     let response = find_message("response", "Produce").expect("the response is there");
     assert_eq!(response["corr"], request["corr"]);
-    assert!(lines.iter().any(|line| line["kind"] == "frame" && line["size"] == 9), "bytes that are no request");
+    assert!(lines.iter().any(|line| line["kind"] == "frame" && line["size"] == 9), "the invalid bytes are logged");
 }
 
 #[test]
@@ -264,7 +264,7 @@ fn tools_run_from_a_shell_without_java() {
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("a shell")
     };
     let run = |line: &str| {
-        let output = shell(line).wait_with_output().expect("it ends");
+        let output = shell(line).wait_with_output().expect("it finishes");
         let text = |bytes| String::from_utf8(bytes).expect("text");
         (text(output.stdout), text(output.stderr), output.status.code())
     };
@@ -281,7 +281,7 @@ fn tools_run_from_a_shell_without_java() {
     let mut next = || lines.next().expect("a line").expect("text");
     assert_eq!([next(), next()], ["one", "two # 2"], "it comes while the consumer runs");
     consumer.kill().expect("it runs");
-    consumer.wait().expect("it ends");
+    consumer.wait().expect("it finishes");
 
     let described = run("echo max.message.bytes=2000 > my.properties && bin/kafka-configs.sh --alter --topic orders \
                          --add-config-file my.properties --bootstrap-server $BS && bin/kafka-configs.sh --describe \

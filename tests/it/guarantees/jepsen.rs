@@ -84,7 +84,7 @@ fn idempotent_producers_have_no_anomalies_when_leaders_crash() {
     assert!(count_sends(&history, Outcome::Ok) > 2_000, "{} sends", count_sends(&history, Outcome::Ok));
     assert_eq!(disallowed_anomalies(&history), []);
     assert!(runner.world().guarantees_hold());
-    assert!(worst_lag_ms(&history) < 1_000, "nobody is asked to wait while a leader is missed");
+    assert!(worst_lag_ms(&history) < 1_000, "a failover causes no consumer lag");
 }
 
 /// Returns a script in which a leader pauses, then resumes while it can't learn about its successor.
@@ -116,14 +116,14 @@ fn writes_acknowledged_by_a_zombie_leader_are_lost() {
     };
     let lost = runner.world().lost();
     assert!(lost > 50, "{lost} records");
-    assert_eq!(count_named("unseen") as u64, lost, "what nobody reads in the end is what the laws call lost");
+    assert_eq!(count_named("unseen") as u64, lost, "the unseen records are the lost ones");
     // The lost records' offsets are reused, so later records appear to come before them and are read at the same
     // offsets.
     let [offsets, lost, back] = ["offsets", "lost", "back"].map(count_named);
     assert!(offsets > 0 && lost > 0 && back > 0, "{offsets}, {lost} and {back}");
     // The producer's send order contradicts the log order.
     assert!(count_named("G0-process") > 0);
-    assert!(worst_lag_ms(&history) > 19_000, "{} ms: while it stands still nobody reads", worst_lag_ms(&history));
+    assert!(worst_lag_ms(&history) > 19_000, "{} ms: the fault must cause consumer lag", worst_lag_ms(&history));
 }
 
 /// A paused leader resumes and acknowledges the queued writes: a few records or hundreds, depending on the seed.

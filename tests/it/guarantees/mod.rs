@@ -37,7 +37,8 @@ fn violated_guarantees(runner: &Runner) -> Vec<String> {
 }
 
 fn violation_text(runner: &Runner, name: &str) -> String {
-    let guarantee = runner.world().guarantees().into_iter().find(|guarantee| guarantee.name == name).expect("a law");
+    let guarantee =
+        runner.world().guarantees().into_iter().find(|guarantee| guarantee.name == name).expect("a known guarantee");
     guarantee.breach.map(|violation| violation.what).unwrap_or_default()
 }
 

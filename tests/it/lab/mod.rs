@@ -42,7 +42,7 @@ fn pinger(transcript: &Transcript) -> Option<Reply> {
 }
 
 fn cluster() -> Session {
-    let mut session = Session::start(CLUSTER, 1).expect("the script is right");
+    let mut session = Session::start(CLUSTER, 1).expect("the script is valid");
     while !session.run_lines(1_000) {}
     session.set_runtime(Some(pinger));
     session
@@ -81,7 +81,7 @@ fn an_application_has_its_own_host_and_its_packets_show_their_api() {
         TraceKind::Sent { packet, .. } if packet.from == app => Some((event.at, packet)),
         _ => None,
     });
-    let (at, packet) = sent.expect("it has asked");
+    let (at, packet) = sent.expect("the program has sent its request");
     assert_eq!((packet.to, packet.api, packet.correlation_id), (broker, 18, 7));
     assert!(packet.arrives.since(at) >= session.world().spec().network.latency);
 }
@@ -125,7 +125,7 @@ fn faults_affect_an_application() {
     run(&mut session, &[&deploy("app", "localhost:9092"), "run 500ms", "cut program app broker 1", "run 2s"]);
     assert_eq!(response_count(&session), 1);
     run(&mut session, &["heal", "run 300ms"]);
-    assert_eq!(response_count(&session), 3, "what waited at the cut is answered");
+    assert_eq!(response_count(&session), 3, "the delayed request gets a response");
     run(&mut session, &["pause program app", "run 3s"]);
     assert_eq!((response_count(&session), states(&session)), (3, vec!["app paused".into()]));
     run(&mut session, &["resume program app", "run 150ms"]);
@@ -204,7 +204,7 @@ fn the_past_is_replayed_and_only_new_history_runs_the_application() {
     let end = watch.position();
     assert_eq!(console(watch.session()).last().expect("a line"), "closed");
 
-    watch.set_runtime(|_| panic!("the past runs no program"));
+    watch.set_runtime(|_| panic!("replaying the past must not run the program"));
     seek(&mut watch, Goal::Time(SimTime(middle.at.0 - 1_000_000)));
     assert_eq!(response_count(watch.session()), 1);
     play(&mut watch, second * 3);

@@ -7,7 +7,7 @@ use kafka_terrarium::view::{Room, STORY_SEED, Scenario, Watch, layout};
 #[test]
 fn each_cluster_has_a_pane_with_the_mirror_between_them() {
     let script = Scenario::named("cluster-failover").expect("it is in the gallery").script;
-    let (watch, _) = Watch::start(Session::start(script, STORY_SEED).expect("the script is right"));
+    let (watch, _) = Watch::start(Session::start(script, STORY_SEED).expect("the script is valid"));
     let scene = watch.scene();
     assert_eq!(scene.dead_cluster().map(|name| &**name), Some("A"));
     assert_eq!((scene.quorum_of(1).active, scene.quorum_of(11).active), (None, Some(11)));

@@ -133,7 +133,7 @@ fn the_failover_lesson_shows_its_causes_in_order() {
     });
     assert_eq!(expected, [""; 0]);
     assert!(heartbeats > 0);
-    assert!(shows_elected, "a new leader that hasn't heard about its election isn't called a follower");
+    assert!(shows_elected, "a leader that doesn't know it was elected isn't called a follower");
 }
 
 #[test]

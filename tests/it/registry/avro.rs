@@ -21,7 +21,7 @@ fn bytes(line: &Json) -> Option<Vec<u8>> {
 fn schemas_are_printed_or_rejected_as_in_java() {
     for line in recorded() {
         let java = line.field("text").map(Json::to_string);
-        let java = java.ok_or_else(|| line.field("error").and_then(Json::text).expect("why not").to_owned());
+        let java = java.ok_or_else(|| line.field("error").and_then(Json::text).expect("an error message").to_owned());
         assert_eq!(schema(&line, "reader").expect("a schema").map(|it| it.text().to_owned()), java, "{line}");
     }
 }
@@ -77,7 +77,7 @@ fn a_framed_value_has_its_schema_id_and_decodes_to_plain_json() {
     let bytes = framed(258, &order.encode(&value).expect("it fits"));
     assert_eq!(&bytes[..], b"\0\0\0\x01\x02\x06tea\x03\x02\x06hot");
     let (id, rest) = unframed(&bytes).expect("it is framed");
-    let plain = order.decode(rest, Unions::Bare).expect("it is whole").0.to_string();
+    let plain = order.decode(rest, Unions::Bare).expect("the record is complete").0.to_string();
     assert_eq!((id, plain.as_str()), (258, r#"{"item":"tea","count":-2,"note":"hot"}"#));
     assert_eq!((unframed(b"{\"item\":1}"), unframed(b"\0\0\0")), (None, None));
     assert_eq!(order.fields(), ["item: string", "count: int", "note: null | string = null"]);

@@ -103,7 +103,7 @@ impl Replay {
                 args.extend(["--replica-assignment", text(&step["assignment"])]);
                 assert_eq!(self.run(Invocation::new("kafka-topics", args)).exit, 0);
             }
-            other => panic!("what is {other}?"),
+            other => panic!("unexpected {other}"),
         }
     }
 
@@ -116,7 +116,7 @@ impl Replay {
     fn run(&mut self, invocation: Invocation) -> ToolOutput {
         let Ok(Applied::Tool(host)) = self.world.apply("", &Command::Tool(invocation)) else { panic!("a tool runs") };
         while self.world.tool_output(host).is_none() {
-            assert!(self.world.step(), "the tool waits for ever");
+            assert!(self.world.step(), "the tool never exits");
         }
         let output = self.world.tool_output(host).expect("it has ended").clone();
         self.advance_ms(1_000);
@@ -145,7 +145,7 @@ impl Replay {
 }
 
 fn text(value: &Value) -> &str {
-    value.as_str().unwrap_or_else(|| panic!("not a text: {value}"))
+    value.as_str().unwrap_or_else(|| panic!("expected a string, found {value}"))
 }
 
 fn strings(value: &Value) -> impl Iterator<Item = &str> {
@@ -310,6 +310,6 @@ fn tool_output_matches_the_recorded_kafka_session() {
     }
     assert!(mismatches.is_empty(), "{} differ:\n{}", mismatches.len(), mismatches.join("\n"));
     for (index, (reason, _)) in KNOWN_DIFFERENCES.iter().enumerate() {
-        assert!(used_exceptions.contains(&index), "nothing differs any more where: {reason}");
+        assert!(used_exceptions.contains(&index), "this exception is no longer needed: {reason}");
     }
 }

@@ -113,5 +113,5 @@ fn all_servers_converge_on_a_tree_with_every_acknowledged_write() {
         let created = tree.znodes().filter(|(_, znode)| znode.stat.czxid > 0);
         assert_eq!(reported, created.map(|(path, znode)| (path.to_owned(), znode.stat.czxid)).collect(), "seed {seed}");
     }
-    assert!(acknowledged > 10_000 && epochs > 600, "the storms are real: {acknowledged} writes, {epochs} epochs");
+    assert!(acknowledged > 10_000 && epochs > 600, "too little happened: {acknowledged} writes, {epochs} epochs");
 }

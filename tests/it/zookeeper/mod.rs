@@ -128,7 +128,7 @@ impl Harness {
     }
 
     fn fault(&mut self, fault: Fault) {
-        self.world.apply("a fault", &Command::Fault(fault)).expect("the fault makes sense");
+        self.world.apply("a fault", &Command::Fault(fault)).expect("the fault is valid");
     }
 
     fn cut(&mut self, from: HostId, others: &[HostId]) {
@@ -176,7 +176,7 @@ impl Harness {
     fn call(&mut self, host: HostId, op: Op) -> Reply {
         let ticket = self.send(host, op);
         self.run_until(secs(30), |bench| bench.reply(host, ticket).is_some());
-        self.reply(host, ticket).expect("it has come")
+        self.reply(host, ticket).expect("the response has arrived")
     }
 
     #[track_caller]

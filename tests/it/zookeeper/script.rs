@@ -180,12 +180,12 @@ run until znode(/e) = none within 3s"
 fn the_shell_accepts_typed_input() {
     let mut session = run(ONE_SERVER);
     for line in ["zookeeper-shell.sh localhost:2181", "input create -e /e", "input ls /"] {
-        session.command(line).expect("it is taken");
+        session.command(line).expect("the command is accepted");
         session.advance_to(session.world().now() + SimDuration::from_secs(40));
     }
     let (origin, output) = session.printing().next().expect("it runs");
     assert!(session.reads_input(origin) && output.stdout.ends_with("[e, zookeeper]\n"), "{output:?}");
-    session.command("input quit").expect("it is taken");
+    session.command("input quit").expect("the command is accepted");
     session.advance_to(session.world().now() + SimDuration::from_secs(1));
     assert_eq!(session.printing().count(), 0);
     assert_eq!(session.world().znodes().map(|tree| tree.children("/")), Some(vec!["zookeeper".to_owned()]));

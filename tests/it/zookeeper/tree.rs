@@ -69,7 +69,7 @@ fn writes_update_versions_and_can_be_conditional() {
     assert_eq!(bench.call_err(c, delete("/a", 2)), ZkError::NotEmpty);
     assert_eq!(bench.call_err(c, delete("/a/b", 1)), ZkError::BadVersion);
     bench.call_ok(c, delete("/a/b", 0));
-    let ZkOpResult::Data(data, stat) = bench.call_ok(c, get("/a", false)) else { panic!("getData gives data") };
+    let ZkOpResult::Data(data, stat) = bench.call_ok(c, get("/a", false)) else { panic!("getData returns data") };
     assert_eq!(data.as_deref(), Some("three"));
     assert_eq!((stat.czxid, stat.mzxid, stat.pzxid), (2, 5, 9));
     assert_eq!((stat.version, stat.cversion, stat.num_children, stat.data_length), (2, 2, 0, 5));
@@ -103,7 +103,7 @@ fn a_multi_is_all_or_nothing_and_takes_one_zxid() {
     assert_eq!(rejected, Err(ZkOpFailure { error: ZkError::BadVersion, at: 1 }));
     assert_eq!((bench.stat("/a"), bench.watch_events(c).len()), (None, 0));
     bench.call_ok(c, Op::Multi(vec![create("/a"), set("/a", "x", 0), create("/b")]));
-    let (a, b) = (bench.stat("/a").expect("it is made"), bench.stat("/b").expect("it is made"));
+    let (a, b) = (bench.stat("/a").expect("the znode is created"), bench.stat("/b").expect("the znode is created"));
     assert_eq!((a.czxid, a.mzxid, a.version, b.czxid), (3, 3, 1, 3));
 }
 

@@ -25,7 +25,7 @@ fn start() -> Watch {
 
 /// Types a line, advances by `seconds`, and returns the resulting frames.
 fn run_command(watch: &mut Watch, line: &str, seconds: u64) -> Vec<Frame> {
-    let mut frames: Vec<Frame> = watch.command(line, false).expect("it can be done").1.into_iter().collect();
+    let mut frames: Vec<Frame> = watch.command(line, false).expect("the command succeeds").1.into_iter().collect();
     let to = watch.position().at + SimDuration::from_secs(seconds);
     loop {
         let (frame, arrived) = watch.play_toward(to);
@@ -92,7 +92,7 @@ fn the_cluster_waits_for_a_dead_brokers_session_to_expire() {
         (&wait.kind, wait.setting),
         (&WaitKind::BrokerSilent { broker: id }, Some("zookeeper.session.timeout.ms"))
     );
-    let until = wait.until.expect("a session ends");
+    let until = wait.until.expect("a session expires");
     assert!((18_000..=20_000).contains(&until.since(wait.since).as_millis()), "{wait:?}");
     let frames = run_command(&mut watch, "show time()", 20);
     let view = &watch.scene().brokers[&id];
@@ -163,7 +163,7 @@ fn every_action_offered_for_a_server_works() {
 fn crash_captions_are_short_and_use_no_kraft_terms() {
     let mut playback = Playback::open(&CLUSTER.replace("datacenter", "teaching"), 1).expect("a script");
     let dead = controller(playback.player().scene());
-    playback.command("crash controller()").expect("it can be done");
+    playback.command("crash controller()").expect("the command succeeds");
     let (mut storyteller, mut captions) = (Storyteller::default(), Vec::new());
     // Ten seconds of screen time.
     for _ in 0..600 {
@@ -201,7 +201,7 @@ fn cards_and_sheets_use_zookeeper_terms() {
         include_str!("../../../crates/model/src/terms/zookeeper.txt").matches("\nterm: ").count()
     );
     for term in changed {
-        assert_no_kraft(&term.now(&moment).unwrap_or_else(|| panic!("{} says how it is", term.name)));
+        assert_no_kraft(&term.now(&moment).unwrap_or_else(|| panic!("{} has no current value", term.name)));
         assert_no_kraft(term.effect);
     }
 }

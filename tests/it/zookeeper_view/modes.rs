@@ -10,7 +10,7 @@ use kafka_terrarium::view::{Branches, Comparison, MarkKind, Pair, PairResponse, 
 fn compare_modes(script: &str, typed: &[&str]) -> Result<(Comparison, Vec<u64>), String> {
     let mut branches = Branches::new(Watch::start(Session::start(script, 1).expect("a script")));
     for line in typed.iter() {
-        branches.command(line, false).expect("it can be done");
+        branches.command(line, false).expect("the command succeeds");
     }
     let mut pair = Pair::of_modes(branches.open())?;
     let response = std::iter::repeat_with(|| pair.prepare()).flatten().next();
