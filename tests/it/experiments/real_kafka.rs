@@ -1,7 +1,8 @@
 //! Compares a rolling deploy and a broker roll with the same runs on Kafka 4.1.1 (`tests/recordings/experiments`).
 //!
 //! Each real figure comes from a single run. So each range follows from Kafka's timers, or from a delay that was
-//! measured in the real run. It must contain the real figure, and the median of several seeds. Durations are in seconds.
+//! measured in the real run. It must contain the real figure, and the median of several seeds.
+//! Durations are in seconds.
 
 use kafka_terrarium::base::reports::{Measure, Unit};
 use kafka_terrarium::explore::experiment::{measure, read};
