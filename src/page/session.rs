@@ -316,7 +316,7 @@ impl Session {
     }
 
     fn open(&self, opened: Opened) {
-        self.lifecycle.stage.set(lifecycle::WorkerStage::Opened);
+        let is_first = self.lifecycle.stage.replace(lifecycle::WorkerStage::Opened) != lifecycle::WorkerStage::Opened;
         self.metadata.reset(&opened);
         // A recording would run on without its clients.
         let starts_paused =
@@ -330,6 +330,10 @@ impl Session {
         self.programs.reset();
         if let Some(switch) = self.switch.take() {
             self.commands.leave_session(switch.last_line);
+        }
+        // A link that was sent early is about to replace this session.
+        if is_first && self.lifecycle.is_opening_link.get() {
+            self.expect_replay();
         }
         self.stepping.clear();
         let mut player = Player::new(opened.scene, opened.position, opened.hop);

@@ -28,7 +28,7 @@ impl Session {
         }
     }
 
-    /// Starts a switch if the worker is replaying a link that was sent before its first session had opened.
+    /// Starts a switch for a link or a file that was sent before the worker's first session had opened.
     pub(super) fn expect_replay(&self) {
         if self.switch.get().is_none() && self.lifecycle.stage.get() == WorkerStage::Opened {
             self.switch.set(Some(Switch { last_line: self.next_request_id(), since_ms: now_ms(), is_slow: false }));

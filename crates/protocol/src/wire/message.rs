@@ -213,7 +213,7 @@ impl Message {
         }
     }
 
-    /// Returns the same value as [`Self::size`].
+    #[deprecated(note = "renamed to `size`")]
     pub fn timed_size(&self) -> usize {
         self.size()
     }

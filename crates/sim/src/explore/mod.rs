@@ -63,6 +63,7 @@ pub(crate) struct Explorer<'a> {
     /// The clients' requests and results, used as an independent check on the loss count.
     history: History,
     topic_changes: TopicChanges,
+    /// Whether the walk has limited the bandwidth. `heal` doesn't remove that limit.
     has_limited_bandwidth: bool,
     /// The exemptions that this run has needed.
     exemptions: SortedSet<Exemption>,
@@ -187,11 +188,6 @@ fn node_hosts(world: &World) -> impl Iterator<Item = HostId> {
 /// Returns the hosts of all running clients.
 fn client_hosts(world: &World) -> SortedSet<HostId> {
     world.producers().map(|(host, _)| host).chain(world.consumers().map(|(host, _)| host)).collect()
-}
-
-/// Formats a count with its noun: `1 try`, `2 tries`.
-fn format_count(count: usize, singular: &str, plural: &str) -> String {
-    format!("{count} {}", if count == 1 { singular } else { plural })
 }
 
 fn pick_random<'a, T: ?Sized>(rng: &mut Rng, choices: &[&'a T]) -> &'a T {

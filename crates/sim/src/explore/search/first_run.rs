@@ -168,7 +168,7 @@ fn has_effect(statement: &Statement) -> bool {
 /// Returns whether a line configures the cluster or a client. Removing such a line would change the setup under test.
 pub(super) fn is_configuration(line: &str) -> bool {
     match Line::parse(line).map(|line| line.kind) {
-        Ok(Statement::Change(Command::Restart(_))) => line.contains(" --"),
+        Ok(Statement::Change(Command::Restart(restart))) => restart.has_changes(),
         Ok(kind) if crate::script::partition_set_by(&kind).is_some() => true,
         Ok(Statement::Shell(_)) if line.contains('>') => true,
         // `cluster` doesn't parse as a typed command.
