@@ -361,12 +361,12 @@ fn check_rebuilt_batch(header: &BatchHeader, records: Vec<Record>, bytes: &Bytes
     let compression = header.compression().map_err(|e| e.to_string())?;
     let rebuilt = records::build_with(records.iter(), compression, compression.default_level(), stamp);
     if compression == Compression::None {
-        check_eq("bytes built anew", &rebuilt[..], &bytes[..])?;
+        check_eq("rebuilt bytes", &rebuilt[..], &bytes[..])?;
     }
     let end_of_framing = HEADER_LEN + if compression == Compression::Zstd { 4 } else { 7 };
     check_eq("framing", &rebuilt[HEADER_LEN..end_of_framing], &bytes[HEADER_LEN..end_of_framing])?;
     let decoded = records::decode(&rebuilt).map_err(|e| e.to_string())?;
-    check_eq("records built anew", decoded.into_iter().map(|(_, record)| record).collect::<Vec<_>>(), records)
+    check_eq("rebuilt records", decoded.into_iter().map(|(_, record)| record).collect::<Vec<_>>(), records)
 }
 
 fn check_headers(record: &Record, expected: &Value) -> Result<(), String> {

@@ -6,6 +6,7 @@
 //     TERRARIUM_URL=http://127.0.0.1:8080/ CHROME_PATH=/usr/bin/chromium node --test tests/browser/smoke.test.mjs
 
 import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
 import { test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import { chromium } from "playwright-core";
@@ -15,6 +16,12 @@ assert.ok(url && executablePath, "run this through `cargo xtask test --only brow
 
 /** Declares a test that the default tier skips. The test runs with `--full`, and whenever you run its file by hand. */
 export const fullTier = process.env.TERRARIUM_TIER === "default" ? test.skip : test;
+
+/** The lessons for the tests that go through the whole course. Set LESSONS to a regular expression to take only some. */
+export const LESSON_IDS = readdirSync(new URL("../../www/lessons", import.meta.url))
+  .flatMap((file) => file.match(/^\d+\.\d+(?=\.lesson$)/) ?? [])
+  .filter((id) => new RegExp(process.env.LESSONS ?? "").test(id));
+assert.ok(LESSON_IDS.length > 0, "LESSONS doesn't match any lesson");
 
 const DISABLED_FEATURES = [
   // Chromium loads these pages for every new window, which takes as long as loading ours.

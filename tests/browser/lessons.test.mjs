@@ -1,9 +1,9 @@
 // Lessons as a newcomer takes them, with mouse, finger, and keyboard.
 
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { becomes, fullTier, withPage } from "./harness.mjs";
+import { LESSON_IDS, becomes, fullTier, withPage } from "./harness.mjs";
 import { goTo, makeMoves, select, showMoves, skipRun, SOLVES_1_1, toExplanation } from "./terrarium.mjs";
 
 const button = (page, name) => page.getByRole("button", { name }).filter({ visible: true });
@@ -258,12 +258,6 @@ fullTier("one switch gives the samples the flags of an older Kafka, and is remem
     assert.match(await page.locator(".sample pre").textContent(), /--property parse\.key/);
   }, { path: "?lesson=2.2", reducedMotion: "reduce" }));
 
-// Set LESSONS to a regular expression to take only some of them.
-const ALL = readdirSync(new URL("../../www/lessons", import.meta.url))
-  .filter((name) => /^[\d.]+lesson$/.test(name))
-  .map((name) => name.replace(".lesson", ""))
-  .filter((id) => new RegExp(process.env.LESSONS ?? "").test(id));
-
 const titleOf = (id) => readFileSync(new URL(`../../www/lessons/${id}.lesson`, import.meta.url), "utf8").split('"')[1].replaceAll("`", "");
 
 /** Runs in the page. Makes playback six times as fast, by reporting the frame times of a device that draws ten per second. */
@@ -277,7 +271,7 @@ fullTier("every lesson works on small phones, and its solution solves its challe
   withPage(
     async (page) => {
       await page.evaluate(speedUpClocks);
-      for (const [n, id] of ALL.entries()) {
+      for (const [n, id] of LESSON_IDS.entries()) {
         const viewport = n % 2 === 0 ? { width: 360, height: 640 } : { width: 390, height: 664 };
         await page.setViewportSize(viewport);
         await page.evaluate((id) => {

@@ -1,9 +1,9 @@
 // What `lesson check` can't see of the pictures: their size on the page, the legend, and the narration.
 
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { becomes, fullTier, withPage } from "./harness.mjs";
+import { LESSON_IDS, becomes, fullTier, withPage } from "./harness.mjs";
 import { hardToRead, makeMoves, shown, skipRun, toExplanation, useTool } from "./terrarium.mjs";
 
 /** The size of the smallest text, in the picture's units. */
@@ -69,9 +69,8 @@ fullTier("a presented challenge leaves the stage the room that lesson check assu
 
 fullTier("no slide of any lesson has text under 22 pixels", () =>
   withPage(async (page) => {
-    const files = readdirSync(new URL("../../www/lessons", import.meta.url));
     const found = new Set();
-    for (const id of files.flatMap((file) => file.match(/^\d+\.\d+(?=\.lesson)/) ?? [])) {
+    for (const id of LESSON_IDS) {
       await page.evaluate((to) => history.pushState(0, "", to) ?? dispatchEvent(new PopStateEvent("popstate")), `?lesson=${id}&present`);
       await page.locator(".slide.set-up").waitFor();
       const check = async (slide) => {

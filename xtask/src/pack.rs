@@ -46,6 +46,16 @@ const PAGE_FLAGS: [&str; 2] = ["-Cllvm-args=-inline-max-stacksize=16", "-Cllvm-a
 /// The crates that the `web` profile optimizes for speed, but that only the engine needs to be fast.
 const SMALL_IN_PAGE: [&str; 5] = ["terrarium-base", "terrarium-errors", "bytes", "crc32c", "xxhash-rust"];
 
+/// Changes to the `dev` profile for wasm. The native tests run our debug assertions, and here they would only add
+/// megabytes and minutes. Yew keeps its own, which catch duplicate keys. Build scripts keep the settings of xtask's
+/// build, so that the two can share them.
+const DEVELOPMENT_CONFIG: [&str; 4] = [
+    "--config=profile.dev.debug=false",
+    "--config=profile.dev.debug-assertions=false",
+    "--config=profile.dev.package.yew.debug-assertions=true",
+    "--config=profile.dev.build-override.debug-assertions=true",
+];
+
 /// Build options for the page.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct BuildOptions {
@@ -68,8 +78,7 @@ pub fn build_site(project: &Project, options: BuildOptions, cargo: CargoOutput) 
         setup::npm_packages(project)?;
     }
     let built = compile(project, options, cargo)?;
-    let html = fs::read_to_string(project.root.join("index.html")).context("reading index.html")?;
-    let mut site = step("assembling the page", || assemble(project, &html, &built, options))?;
+    let mut site = step("assembling the page", || assemble(project, &built, &[PAGE_BIN, ENGINE_BIN], options))?;
     if !options.without_node {
         lab::add(project, &mut site)?;
     }
@@ -78,6 +87,13 @@ pub fn build_site(project: &Project, options: BuildOptions, cargo: CargoOutput) 
         manual::add(project, &mut site)?;
     }
     Ok(site)
+}
+
+/// Builds only what the home page needs for a development build. It has no engine, code lab, or manual.
+pub fn build_without_engine(project: &Project, options: BuildOptions, cargo: CargoOutput) -> Result<Site> {
+    setup::wasm_target(project)?;
+    let built = compile_bins(project, options, cargo, &[PAGE_BIN])?;
+    step("assembling the page", || assemble(project, &built, &[PAGE_BIN], options))
 }
 
 /// Compiles the page and the engine, and returns their output directory.
@@ -92,11 +108,7 @@ pub fn compile(project: &Project, options: BuildOptions, cargo: CargoOutput) -> 
 /// Compiles some of the wasm binaries, and returns their output directory.
 pub fn compile_bins(project: &Project, options: BuildOptions, cargo: CargoOutput, bins: &[&str]) -> Result<PathBuf> {
     let BuildOptions { release, gallery, .. } = options;
-    // The native tests run the engine's debug assertions. In wasm, they would only add megabytes.
-    let engine = ["base", "protocol", "server", "clients", "tools", "sim", "import", "watch"];
-    let unchecked = engine.map(|name| format!("--config=profile.dev.package.terrarium-{name}.debug-assertions=false"));
-    let development = unchecked.into_iter().chain(["--config=profile.dev.debug=false".into()]);
-    let profile: Vec<String> = if release { vec!["--profile=web".into()] } else { development.collect() };
+    let profile: &[&str] = if release { &["--profile=web"] } else { &DEVELOPMENT_CONFIG };
     step(&format!("compiling the {} to WebAssembly", bins.join(" and the ")), || {
         let mut build = project.cargo(&["build"]);
         build.args(WASM_PACKAGES).args(gallery.then_some("--features=terrarium-page/gallery")).args(profile);
@@ -122,10 +134,13 @@ pub fn wasm_dir(project: &Project, release: bool) -> PathBuf {
     project.target.join(WASM_TARGET).join(if release { "web" } else { "debug" })
 }
 
-fn assemble(project: &Project, html: &str, built: &Path, options: BuildOptions) -> Result<Site> {
+/// Collects the files that index.html lists. Of its binaries, only `bins` are included.
+fn assemble(project: &Project, built: &Path, bins: &[&str], options: BuildOptions) -> Result<Site> {
+    let html = fs::read_to_string(project.root.join("index.html")).context("reading index.html")?;
     let mut site = Site::new();
-    for (_, directive) in html::directives(html)? {
+    for (_, directive) in html::directives(&html)? {
         match directive {
+            Directive::Rust { bin, .. } if !bins.contains(&bin.as_str()) => {}
             Directive::Rust { bin, wasm_opt } => {
                 let wasm = built.join(format!("{bin}.wasm"));
                 let wasm_opt_args = options.release.then_some(if options.without_node { &[][..] } else { &wasm_opt });
@@ -149,7 +164,7 @@ fn assemble(project: &Project, html: &str, built: &Path, options: BuildOptions) 
         let sheet = std::str::from_utf8(bytes).with_context(|| format!("invalid UTF-8 in {name}"))?;
         *bytes = css::minify(sheet).into_bytes();
     }
-    let template = html::transform(html, &site)?;
+    let template = html::transform(&html, &site)?;
     prerender::add(&mut site, &template, &prerender::lessons(project)?)?;
     prerender::add_sitemap(&mut site, "http://127.0.0.1:8080");
     site.retain(|name, _| !COMPILED_IN.iter().any(|folder| name.starts_with(folder)));

@@ -2,7 +2,7 @@
 
 use crate::http;
 use crate::pack::{self, BuildOptions, CargoOutput, Site};
-use crate::project::Project;
+use crate::project::{ENGINE_BIN, Project};
 use crate::server::{self, LiveSite};
 use crate::watch::Sources;
 use anyhow::{Context, Result};
@@ -46,11 +46,23 @@ pub fn run(project: &Project, options: Options) -> Result<()> {
     let start = Instant::now();
     let listener = server::listen(options.port)?;
     let sources = Sources::watch(&project.root)?;
-    let (site, failure) = match build(project, options.build) {
+    // Compiling the engine for the first time takes minutes, and the home page doesn't need it.
+    let engine = pack::wasm_dir(project, false).join(format!("{ENGINE_BIN}.wasm"));
+    let is_page_first = !options.build.release && !engine.exists();
+    let first_build = if is_page_first {
+        pack::build_without_engine(project, options.build, CargoOutput::Capture)
+    } else {
+        build(project, options.build)
+    };
+    let (site, failure) = match first_build {
         Ok(site) => (site, None),
         Err(error) => (placeholder(), Some(error)),
     };
+    let is_engine_pending = is_page_first && failure.is_none();
     let live = LiveSite::new(site, true);
+    if is_engine_pending {
+        live.expect_engine();
+    }
     let address = server::start(listener, live.clone())?;
     match failure {
         None => {
@@ -66,14 +78,20 @@ pub fn run(project: &Project, options: Options) -> Result<()> {
     {
         eprintln!("{message}");
     }
+    let rebuild = |start: Instant| {
+        let built = build(project, options.build);
+        let status = if built.is_ok() { "built" } else { "build failed" };
+        report(&live, built);
+        println!("{status} after {:.1} s; serving on {address}", start.elapsed().as_secs_f64());
+    };
+    if is_engine_pending {
+        println!("=> the simulator is still compiling, so lessons and the sandbox can't start yet");
+        rebuild(start);
+    }
     loop {
         sources.wait()?;
         println!("=> sources changed");
-        let start = Instant::now();
-        let built = build(project, options.build);
-        let status = if built.is_ok() { "rebuilt" } else { "build failed" };
-        report(&live, built);
-        println!("{status} after {:.1} s; serving on {address}", start.elapsed().as_secs_f64());
+        rebuild(Instant::now());
     }
 }
 

@@ -3,6 +3,8 @@
 use crate::html;
 use crate::http::{self, HttpResponse};
 use crate::pack::Site;
+use crate::prerender;
+use crate::project::ENGINE_BIN;
 use anyhow::{Error, Result};
 use std::net::TcpListener;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
@@ -21,6 +23,8 @@ struct State {
     version: u64,
     /// The latest build's error. The previous build is still served in the meantime.
     error: String,
+    /// Whether the engine's files are missing because they're still being built.
+    is_engine_pending: bool,
 }
 
 /// A page that can be replaced while it's being served.
@@ -35,16 +39,25 @@ impl LiveSite {
     pub fn new(site: Site, reload: bool) -> Arc<Self> {
         let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         let version = u64::try_from(since.as_millis()).unwrap_or_default();
-        let state = State { site: Arc::new(site), version, error: String::new() };
+        let state = State { site: Arc::new(site), version, error: String::new(), is_engine_pending: false };
         Arc::new(Self { state: Mutex::new(state), changed: Condvar::new(), reload })
+    }
+
+    /// Makes requests for the engine wait for the next build, and makes the pages say so.
+    pub fn expect_engine(&self) {
+        self.state().is_engine_pending = true;
     }
 
     /// Applies the result of a new build.
     pub fn replace(&self, built: Result<Site>) {
         let mut state = self.state();
         state.version += 1;
+        state.is_engine_pending = false;
         match built {
-            Ok(site) => (state.site, state.error) = (Arc::new(site), String::new()),
+            Ok(site) => {
+                state.site = Arc::new(site);
+                state.error.clear();
+            }
             Err(error) => state.error = format!("{error:#}"),
         }
         self.changed.notify_all();
@@ -69,16 +82,18 @@ impl LiveSite {
         if let Some(seen) = url.strip_prefix(CHANGED).and_then(|query| query.strip_prefix("?seen="))
             && self.reload
         {
-            return HttpResponse::file("news.txt", self.wait_for_change(seen).into_bytes());
+            return HttpResponse::file("changed.txt", self.wait_for_change(seen).into_bytes());
         }
-        let state = self.state();
-        let Some((name, bytes)) = http::file_name(url).and_then(|name| state.site.get_key_value(&name)) else {
-            return HttpResponse::not_found();
-        };
-        if name != "index.html" || !self.reload {
+        let Some(name) = http::file_name(url) else { return HttpResponse::not_found() };
+        let must_wait = |state: &mut State| state.is_engine_pending && name.starts_with(ENGINE_BIN);
+        let state = self.changed.wait_while(self.state(), must_wait).unwrap_or_else(PoisonError::into_inner);
+        let Some((name, bytes)) = state.site.get_key_value(&name) else { return HttpResponse::not_found() };
+        if !prerender::is_page(name) || !self.reload {
             return HttpResponse::file(name, bytes.clone());
         }
-        let script = include_str!("reload.js").replace("VERSION", &state.version.to_string());
+        let script = include_str!("reload.js")
+            .replace("VERSION", &state.version.to_string())
+            .replace("isEnginePending = false", &format!("isEnginePending = {}", state.is_engine_pending));
         HttpResponse::file(name, html::append_script(&String::from_utf8_lossy(bytes), &script).into_bytes())
     }
 }
@@ -116,6 +131,23 @@ mod tests {
         let text = |reload| String::from_utf8(LiveSite::new(site(), reload).respond("/").body).unwrap();
         assert!(text(true).contains(CHANGED));
         assert_eq!(text(false), "<body></body>");
+    }
+
+    #[test]
+    fn a_request_for_the_engine_waits_until_it_is_built() {
+        let live = LiveSite::new(site(), true);
+        let says_so = || String::from_utf8(live.respond("/").body).unwrap().contains("isEnginePending = true");
+        live.expect_engine();
+        std::thread::scope(|scope| {
+            let engine = scope.spawn(|| live.respond("/engine.js").body);
+            assert!(says_so());
+            assert!(live.respond("/missing.js").status.starts_with("404"));
+            let mut complete = site();
+            complete.insert("engine.js".into(), b"engine".into());
+            live.replace(Ok(complete));
+            assert_eq!(engine.join().unwrap(), b"engine");
+        });
+        assert!(!says_so());
     }
 
     #[test]

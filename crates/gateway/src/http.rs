@@ -96,13 +96,15 @@ impl Exchange {
 
 /// Returns whether a request could be from a page whose DNS name now points to this machine.
 ///
-/// Such a page sends a `GET` without `Origin` or `Sec-Fetch-*`, but it can't leave out `Accept-Language`. Other clients
-/// can use any host name.
+/// Such a page sends a `GET` without `Origin` or `Sec-Fetch-*`, but it can't leave out `Accept-Language`. A headless
+/// browser may have no language, so its `User-Agent` counts too. Other clients can use any host name.
 fn may_be_dns_rebinding(request: &HttpRequest) -> bool {
     let host = request.header("Host").unwrap_or("");
     let name = host.split_once(':').map_or(host, |(name, _)| name);
     let is_dns_name = name.contains('.') && name.parse::<Ipv4Addr>().is_err();
-    is_dns_name && request.header("Accept-Language").is_some() && request.header("Sec-Fetch-Mode").is_none()
+    let has_browser_agent = request.header("User-Agent").is_some_and(|agent| agent.contains("Gecko"));
+    let is_browser = has_browser_agent || request.header("Accept-Language").is_some();
+    is_dns_name && is_browser && request.header("Sec-Fetch-Mode").is_none()
 }
 
 /// Parses a request's head. Also returns whether it's HTTP/1.0, and its size.
@@ -236,7 +238,9 @@ mod tests {
         for (headers, is_accepted) in [
             ("Host: page.example:8081\r\nAccept-Language: en", false),
             ("Host: page.example\r\nAccept-Language: *", false),
+            ("Host: page.example\r\nUser-Agent: Mozilla/5.0 (KHTML, like Gecko) HeadlessChrome/156.0", false),
             ("Host: registry.example:8081", true),
+            ("Host: registry.example:8081\r\nUser-Agent: Mozilla/5.0 (Windows NT 10.0) PowerShell/7.4", true),
             ("Host: registry.example:8081\r\nAccept-Language: *\r\nSec-Fetch-Mode: cors", true),
             ("Host: 192.0.2.1:8081\r\nAccept-Language: en", true),
             ("Host: [::1]:8081\r\nAccept-Language: en", true),

@@ -51,7 +51,7 @@ impl ExternalTxnClient {
         let conn = self.conn;
         self.world().external_send(conn, frame.slice(4..));
         self.wait();
-        assert_eq!(self.world().external_take(conn).len(), 1, "{api:?} is answered");
+        assert_eq!(self.world().external_take(conn).len(), 1, "{api:?} should get a response");
     }
 
     /// Writes two records, in the transaction of `epoch` if one is given.

@@ -16,7 +16,7 @@ impl Terminal {
     /// Types a line, then advances the simulation by a few seconds.
     fn type_line(&mut self, line: &str) -> Reply {
         let line = Line::parse(line).expect("a command");
-        let reply = self.0.type_line(&line).expect("it can be done");
+        let reply = self.0.type_line(&line).expect("the command should succeed");
         let until = self.0.world().now() + SimDuration::from_secs(8);
         self.0.advance_to(until);
         reply
@@ -26,7 +26,7 @@ impl Terminal {
         let Reply::Waits(origin) = reply else { panic!("a tool runs: {reply:?}") };
         self.0.outputs().iter().find(|output| output.origin == *origin).map(|output| match &output.said {
             CommandResult::Tool(output) => output.clone(),
-            other => panic!("a tool's output, and not {other:?}"),
+            other => panic!("expected a tool's output, found {other:?}"),
         })
     }
 }
@@ -51,7 +51,8 @@ fn a_running_consumer_prints_what_is_typed_into_a_producer() {
     let stdout = "it's  # no comment, \"and\n\n".to_owned();
     let stderr = "Processed a total of 2 messages\n".to_owned();
     assert_eq!(terminal.final_output(&consumer), Some(ToolOutput { stdout, stderr, exit: 130 }));
-    let error = terminal.0.type_line(&Line::parse("input x").expect("a command")).expect_err("nobody reads it");
+    let error =
+        terminal.0.type_line(&Line::parse("input x").expect("a command")).expect_err("no tool is reading input");
     assert_eq!(error.message, "cannot send input: no tool is running");
 }
 
