@@ -11,8 +11,3 @@ pub mod zookeeper;
 
 use terrarium_base as base;
 use terrarium_protocol::{machine, network, wire};
-
-/// Converts a string to the protocol's string type.
-fn str_bytes(text: &str) -> wire::StrBytes {
-    wire::StrBytes::from_string(text.to_owned())
-}

@@ -1,11 +1,7 @@
 //! Builds the fields that many requests have.
 
 use crate::base::{SortedMap, TopicPartition};
-use crate::wire::{StrBytes, TopicName};
-
-pub(super) fn str_bytes(text: &str) -> StrBytes {
-    StrBytes::from_string(text.to_owned())
-}
+use crate::wire::{TopicName, str_bytes};
 
 pub(super) fn topic_name(name: &str) -> TopicName {
     TopicName(str_bytes(name))

@@ -20,18 +20,18 @@ const BACKOFF: SimDuration = SimDuration::from_millis(100);
 
 /// Why a worker has to exit.
 pub(super) struct FatalError {
-    /// What the worker does, as it follows the worker's name in a sentence. It's part of the trace hash.
-    pub(super) action: &'static str,
+    /// The text between the worker's name and the reason. It's part of the trace hash.
+    pub(super) prefix: &'static str,
     pub(super) reason: String,
 }
 
 impl FatalError {
     fn cannot_create_topics(reason: String) -> Self {
-        Self { action: "cannot create its topics and ends", reason }
+        Self { prefix: "cannot create its topics and ends: ", reason }
     }
 
     fn unsuitable_topic(reason: String) -> Self {
-        Self { action: "exits", reason }
+        Self { prefix: "exits: ", reason }
     }
 }
 

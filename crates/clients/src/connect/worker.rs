@@ -287,8 +287,8 @@ impl Worker {
     }
 
     fn drive_or_exit(&mut self, ctx: &mut Ctx<'_>) {
-        if let Err(FatalError { action, reason }) = self.drive(ctx) {
-            ctx.fact(ConnectFact::Trouble { message: format!("{action}: {reason}") }.into());
+        if let Err(FatalError { prefix, reason }) = self.drive(ctx) {
+            ctx.fact(ConnectFact::Trouble { message: format!("{prefix}{reason}") }.into());
             self.error = Some(reason);
             self.has_ended = true;
         }

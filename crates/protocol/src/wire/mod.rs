@@ -67,3 +67,8 @@ pub use metadata_records::MetadataRecord;
 pub use record_codec::RecordError;
 pub(crate) use record_codec::{get_varint, put_varint};
 pub use transaction_log::TransactionRecord;
+
+/// Converts a string to the protocol's string type.
+pub fn str_bytes(text: &str) -> StrBytes {
+    StrBytes::from_string(text.to_owned())
+}

@@ -13,7 +13,6 @@ use super::names::check_topic_name;
 use super::result::{ApiError, v0};
 use super::{ConfigMap, Controller, Outcome, ResourceType};
 use crate::base::{SortedMap, SortedSet};
-use crate::str_bytes;
 use crate::wire::messages::incremental_alter_configs_request::AlterConfigsResource;
 use crate::wire::messages::incremental_alter_configs_response::AlterConfigsResourceResponse;
 use crate::wire::messages::{
@@ -21,7 +20,7 @@ use crate::wire::messages::{
     alter_configs_request as legacy_request, alter_configs_response as legacy_response,
 };
 use crate::wire::metadata_records::{ClearElrRecord, ConfigRecord};
-use crate::wire::{ErrorCode, VersionedRecord};
+use crate::wire::{ErrorCode, VersionedRecord, str_bytes};
 use std::sync::Arc;
 
 const MAX_VALUE_LEN: usize = i16::MAX as usize;

@@ -167,7 +167,7 @@ impl Controller {
             responses.push(match found {
                 Ok(found) => {
                     records.push(v0(RemoveTopicRecord { topic_id: found.id }));
-                    let name = TopicName(crate::str_bytes(&found.name));
+                    let name = TopicName(crate::wire::str_bytes(&found.name));
                     result.with_name(Some(name)).with_topic_id(found.id)
                 }
                 Err(rejection) => {

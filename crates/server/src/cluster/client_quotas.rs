@@ -6,7 +6,6 @@ use super::result::{ApiError, v0};
 use super::{Controller, Outcome};
 use crate::base::{OrdMap, SimDuration, SortedMap, SortedSet};
 use crate::machine::Fact;
-use crate::str_bytes;
 use crate::wire::acl::Caller;
 use crate::wire::messages::alter_client_quotas_request::{EntryData, OpData};
 use crate::wire::messages::describe_client_quotas_request::ComponentData;
@@ -19,7 +18,7 @@ use crate::wire::quota::{
     CLIENT_ID, CLIENT_QUOTAS, CONNECTION_CREATION_RATE, CONSUMER_BYTE_RATE, IP, MATCH_ANY, MATCH_DEFAULT, MATCH_EXACT,
     PRODUCER_BYTE_RATE, QuotaEntity, USER, is_address,
 };
-use crate::wire::{ErrorCode, StrBytes, VersionedRecord};
+use crate::wire::{ErrorCode, StrBytes, VersionedRecord, str_bytes};
 
 /// The configured quotas, keyed by entity.
 #[derive(Clone, Debug, Default)]

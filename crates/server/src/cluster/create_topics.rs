@@ -8,12 +8,11 @@ use super::names::{check_new_topic_name, duplicates};
 use super::result::{ApiError, v0};
 use super::{Controller, ControllerRandom, MutationQuota, Outcome, PartitionRegistration, place_replicas};
 use crate::base::{Sort, SortedMap};
-use crate::str_bytes;
 use crate::wire::messages::create_topics_request::{CreatableReplicaAssignment, CreatableTopic};
 use crate::wire::messages::create_topics_response::{CreatableTopicConfigs, CreatableTopicResult};
 use crate::wire::messages::{BrokerId, CreateTopicsRequest, CreateTopicsResponse};
 use crate::wire::metadata_records::TopicRecord;
-use crate::wire::{ErrorCode, VersionedRecord};
+use crate::wire::{ErrorCode, VersionedRecord, str_bytes};
 use std::sync::Arc;
 
 /// The maximum total number of partitions in one request (`ReplicationControlManager.MAX_PARTITIONS_PER_BATCH`).

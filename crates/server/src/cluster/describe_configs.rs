@@ -11,13 +11,13 @@ use super::names::check_topic_name;
 use super::result::ApiError;
 use super::{ConfigMap, Controller, ResourceType};
 use crate::base::SortedSet;
-use crate::str_bytes;
 use crate::wire::ErrorCode;
 use crate::wire::messages::describe_configs_request::DescribeConfigsResource;
 use crate::wire::messages::describe_configs_response::{
     DescribeConfigsResourceResult, DescribeConfigsResult, DescribeConfigsSynonym,
 };
 use crate::wire::messages::{DescribeConfigsRequest, DescribeConfigsResponse};
+use crate::wire::str_bytes;
 use std::sync::Arc;
 
 /// Groups of broker configs that express one setting in different units. The first one that's set wins.

@@ -9,10 +9,9 @@
 
 use super::result::ApiError;
 use super::{Controller, Election, Outcome, TopicInfo};
-use crate::str_bytes;
 use crate::wire::messages::elect_leaders_response::{PartitionResult, ReplicaElectionResult};
 use crate::wire::messages::{ElectLeadersRequest, ElectLeadersResponse, TopicName};
-use crate::wire::{ErrorCode, VersionedRecord};
+use crate::wire::{ErrorCode, VersionedRecord, str_bytes};
 
 /// The maximum number of partitions that one round of periodic elections changes
 /// (`ReplicationControlManager.MAX_ELECTIONS_PER_…`).

@@ -6,7 +6,6 @@
 use super::result::{ApiError, v0};
 use super::{Controller, MetadataVersion, Outcome};
 use crate::base::OrdMap;
-use crate::str_bytes;
 use crate::wire::messages::api_versions_response::{FinalizedFeatureKey, SupportedFeatureKey};
 use crate::wire::messages::update_features_request::FeatureUpdateKey;
 use crate::wire::messages::{ApiVersionsRequest, ApiVersionsResponse, UpdateFeaturesRequest, UpdateFeaturesResponse};
@@ -14,7 +13,7 @@ use crate::wire::metadata_records::{
     BeginTransactionRecord, ConfigRecord, EndTransactionRecord, FeatureLevelRecord, MetadataRecord,
 };
 use crate::wire::share::SHARE_FEATURE;
-use crate::wire::{ApiRange, ErrorCode, StrBytes, VersionedRecord, api_versions};
+use crate::wire::{ApiRange, ErrorCode, StrBytes, VersionedRecord, api_versions, str_bytes};
 use std::sync::Arc;
 
 /// `eligible.leader.replicas.version` (KIP-966).

@@ -8,7 +8,6 @@ use super::create_topics::{broker_ids, invalid_assignment};
 use super::result::ApiError;
 use super::{Controller, Election, Outcome, PartitionRegistration, TopicInfo};
 use crate::base::SortedSet;
-use crate::str_bytes;
 use crate::wire::messages::alter_partition_reassignments_request::ReassignablePartition;
 use crate::wire::messages::alter_partition_reassignments_response::{
     ReassignablePartitionResponse, ReassignableTopicResponse,
@@ -20,7 +19,7 @@ use crate::wire::messages::{
     AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse, BrokerId,
     ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse, TopicName,
 };
-use crate::wire::{ErrorCode, VersionedRecord};
+use crate::wire::{ErrorCode, VersionedRecord, str_bytes};
 
 impl Controller {
     /// Handles AlterPartitionReassignments.

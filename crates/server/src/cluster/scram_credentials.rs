@@ -4,7 +4,6 @@
 use super::result::{ApiError, v0};
 use super::{Controller, Outcome};
 use crate::base::{OrdMap, SortedMap};
-use crate::str_bytes;
 use crate::wire::messages::alter_user_scram_credentials_request::{ScramCredentialDeletion, ScramCredentialUpsertion};
 use crate::wire::messages::alter_user_scram_credentials_response::AlterUserScramCredentialsResult;
 use crate::wire::messages::describe_user_scram_credentials_response::{
@@ -16,7 +15,7 @@ use crate::wire::messages::{
 };
 use crate::wire::metadata_records::{RemoveUserScramCredentialRecord, UserScramCredentialRecord};
 use crate::wire::sasl::scram::{Credential, MAX_ITERATIONS, MIN_ITERATIONS, Scram};
-use crate::wire::{ErrorCode, StrBytes, VersionedRecord};
+use crate::wire::{ErrorCode, StrBytes, VersionedRecord, str_bytes};
 
 /// The credentials, keyed by user and mechanism code.
 #[derive(Clone, Debug, Default)]

@@ -6,13 +6,12 @@
 use super::features::KRAFT_FEATURE;
 use super::result::v0;
 use super::{BrokerRegistration, Controller, ControllerSettings, MetadataVersion};
-use crate::str_bytes;
 use crate::wire::messages::VotersRecord;
 use crate::wire::metadata_records::{
     ConfigRecord, FeatureLevelRecord, ProducerIdsRecord, RegisterBrokerRecord, TopicRecord,
 };
 use crate::wire::records::{self, Record};
-use crate::wire::{StrBytes, VersionedRecord, control};
+use crate::wire::{StrBytes, VersionedRecord, control, str_bytes};
 use bytes::{Bytes, BytesMut};
 
 const RECORDS_PER_BATCH: usize = 1_024;

@@ -8,9 +8,9 @@ use super::{
     ConfigMap, Controller, ControllerSettings, DIRECTORY_LOST, DIRECTORY_MIGRATING, Election, MetadataVersion,
     PartitionChangeBuilder, PartitionRegistration, ResourceType, TopicInfo,
 };
-use crate::str_bytes;
 use crate::wire::MetadataRecord;
 use crate::wire::metadata_records::{ConfigRecord, FeatureLevelRecord};
+use crate::wire::str_bytes;
 use uuid::Uuid;
 
 /// The `metadata.version` at which KRaft behaves like ZooKeeper mode: shrinking the ISR doesn't bump the leader epoch,

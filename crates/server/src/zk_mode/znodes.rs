@@ -8,8 +8,8 @@ use crate::cluster::{
     ConfigMap, LEADER_NONE, LeaderRecoveryState, PRODUCER_ID_BLOCK_SIZE, PartitionRegistration, ResourceType,
     check_dynamic_broker_configs, config_defs,
 };
-use crate::str_bytes;
 use crate::wire::metadata_records::{BrokerEndpoint, RegisterBrokerRecord};
+use crate::wire::str_bytes;
 use std::sync::Arc;
 use uuid::Uuid;
 

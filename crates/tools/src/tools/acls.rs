@@ -7,7 +7,6 @@ use super::topics::parse_failure;
 use super::{AdminTool, Rejection, future_get};
 use crate::base::{SortedMap, SortedSet};
 use crate::client::admin::{Admin, AdminConfig, Step, Throwable};
-use crate::wire::StrBytes;
 use crate::wire::acl::{Acl, AclFilter, AclOperation, AclPermission, AclResource, CLUSTER_NAME, PatternType, WILDCARD};
 use std::fmt;
 use std::sync::Arc;
@@ -441,10 +440,6 @@ impl Acls {
 
 fn cluster_pattern() -> Pattern {
     Pattern { resource: AclResource::Cluster, name: CLUSTER_NAME.to_owned(), pattern: PatternType::Literal }
-}
-
-fn str_bytes(text: &str) -> StrBytes {
-    StrBytes::from_string(text.to_owned())
 }
 
 fn acl_filter(pattern: &Pattern) -> AclFilter {

@@ -63,11 +63,11 @@ pub use throwable::Throwable;
 pub use topics::{NewPartitions, NewTopic, TopicDescription, TopicListing, TopicPartitionInfo};
 pub use transactions::{TransactionDescription, TransactionFilter, TransactionListing};
 
-use super::request_fields::{request_topics, str_bytes, topic_name};
+use super::request_fields::{request_topics, topic_name};
 use crate::base::{Endpoint, Rng, SimDuration, SimTime, SortedMap, TopicPartition};
 use crate::machine::Ctx;
 use crate::network::NodeId;
-use crate::wire::{BrokerId, ErrorCode, Response, StrBytes};
+use crate::wire::{BrokerId, ErrorCode, Response, StrBytes, str_bytes};
 use call::CallPhase;
 use engine::Step as EngineStep;
 use std::sync::Arc;

@@ -7,7 +7,6 @@ use super::{Change, KafkaController, Repair, Task};
 use crate::base::{SortedMap, SortedSet, TopicPartition, by_topic};
 use crate::cluster::{BrokerRegistration, PartitionRegistration, TopicInfo};
 use crate::machine::Ctx;
-use crate::str_bytes;
 use crate::wire::ErrorCode;
 use crate::wire::controller_requests::{
     ControlBody, LeaderAndIsrPartition, LeaderAndIsrRequest, LeaderAndIsrResponse, LeaderAndIsrTopic, LiveBroker,
@@ -15,6 +14,7 @@ use crate::wire::controller_requests::{
     UpdateMetadataRequest, UpdateMetadataTopic,
 };
 use crate::wire::metadata_records::BrokerEndpoint;
+use crate::wire::str_bytes;
 use std::sync::Arc;
 
 impl KafkaController {

@@ -9,11 +9,11 @@ use super::super::znodes::{self, Assignment};
 use super::{Io, KafkaController, PendingZkCall, Task};
 use crate::base::{SortedSet, TopicPartition};
 use crate::machine::{Ctx, Fact};
-use crate::str_bytes;
 use crate::wire::controller_requests::{
     DURING_DELETE, StopReplicaRequest, UpdateMetadataPartition, UpdateMetadataTopic,
 };
 use crate::wire::metadata_records::RemoveTopicRecord;
+use crate::wire::str_bytes;
 use std::sync::Arc;
 
 /// A topic that is being deleted.

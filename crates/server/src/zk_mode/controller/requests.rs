@@ -9,11 +9,10 @@ use crate::cluster::{ApiError, Controller, Outcome, PRODUCER_ID_BLOCK_SIZE, Part
 use crate::machine::logging::log;
 use crate::machine::logging::loggers::KAFKA_CONTROLLER;
 use crate::machine::{Ctx, Fact};
-use crate::str_bytes;
 use crate::wire::controller_requests::{ControlBody, ControlMessage, ControlledShutdownResponse, RemainingPartition};
 use crate::wire::messages::{AllocateProducerIdsResponse, AlterPartitionRequest};
 use crate::wire::metadata_records::BrokerRegistrationChangeRecord;
-use crate::wire::{ErrorCode, Message, Request, RequestKind, ResponseKind, error_response};
+use crate::wire::{ErrorCode, Message, Request, RequestKind, ResponseKind, error_response, str_bytes};
 use std::sync::Arc;
 
 /// Builds an error response for a whole request.

@@ -7,7 +7,7 @@ use super::super::transaction_manager::{ProducerState, TransactionManager};
 use super::{CallNumber, GroupMetadata, TransactionOffset};
 use crate::base::{SimDuration, SortedMap, SortedSet, TopicPartition, by_topic};
 use crate::client::find_coordinator::CoordinatorType;
-use crate::client::request_fields::{str_bytes, topic_name};
+use crate::client::request_fields::topic_name;
 use crate::network::NodeId;
 use crate::wire::messages::add_partitions_to_txn_request::AddPartitionsToTxnTopic;
 use crate::wire::messages::txn_offset_commit_request::{TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic};
@@ -15,7 +15,7 @@ use crate::wire::messages::{
     AddOffsetsToTxnRequest, AddPartitionsToTxnRequest, EndTxnRequest, GroupId, InitProducerIdRequest, ProducerId,
     TransactionalId, TxnOffsetCommitRequest,
 };
-use crate::wire::{ApiKey, RequestKind};
+use crate::wire::{ApiKey, RequestKind, str_bytes};
 use std::sync::Arc;
 
 /// The last request versions before `transaction.version` 2.
