@@ -8,6 +8,7 @@ use super::{AdminTool, Rejection, future_get};
 use crate::base::{SortedMap, SortedSet};
 use crate::client::admin::{Admin, AdminConfig, Step, Throwable};
 use crate::wire::acl::{Acl, AclFilter, AclOperation, AclPermission, AclResource, CLUSTER_NAME, PatternType, WILDCARD};
+use crate::wire::str_bytes;
 use std::fmt;
 use std::sync::Arc;
 
