@@ -48,8 +48,10 @@ fn seeds_that_used_to_be_false_positives_pass() {
 /// With seed 620, members join a share group while its offsets are being deleted, and both changes commit together.
 #[test]
 fn a_share_group_that_starts_during_an_offset_deletion_gets_its_state() {
-    let (finding, script) = explore_seed(620);
+    let mut script = String::new();
+    let (finding, exemptions) = terrarium_sim::explore::explore_with_exemptions(620, &mut script);
     assert_eq!(finding.problems, [""; 0]);
+    assert_eq!(exemptions.first(), None);
     assert!(script.contains("kafka-share-groups.sh --delete-offsets"), "{script}");
 }
 

@@ -25,6 +25,7 @@ pub enum Exemption {
     PrunedShareState,
     MissedTombstone,
     DamagedShareState,
+    LateShareDeletion,
 }
 
 /// Something that hasn't recovered.

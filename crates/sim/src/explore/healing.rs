@@ -299,6 +299,7 @@ fn close_producers(explorer: &mut Explorer<'_>) {
 #[cfg(test)]
 mod tests {
     use super::super::recovery_checks::{group_problems, replica_problems};
+    use super::super::shares::lag_problems;
     use super::*;
     use crate::script::{Runner, Script};
     use crate::wire::share::SHARE_STATE_TOPIC;
@@ -336,6 +337,31 @@ run 10s",
         assert!(world.replica(2, &tp).unwrap().log_start_offset() > 0);
         let exemptions = Vec::from_iter(replica_problems(world).into_iter().map(|problem| problem.exemption));
         assert_eq!(exemptions, [Some(Exemption::PrunedShareState)]);
+    }
+
+    #[test]
+    fn a_retried_deletion_can_remove_the_state_of_a_new_share_consumer() {
+        let mut script = String::from(
+            "cluster --brokers 2 --controllers 1 --network datacenter --set offsets.topic.num.partitions=1 \
+--set share.coordinator.state.topic.num.partitions=1 --set share.coordinator.state.topic.min.isr=1
+kafka-topics.sh --create --topic __consumer_offsets --replica-assignment 1
+kafka-topics.sh --create --topic __share_group_state --replica-assignment 1:2
+kafka-topics.sh --create --topic jobs --replica-assignment 1
+consumer a --topic jobs --group g --share
+run 10s
+crash consumer a
+run 50s
+cut broker 1 broker 2
+at 64s consumer b --topic jobs --group g --share
+at 68s heal
+at 62s kafka-share-groups.sh --delete-offsets --group g --topic jobs
+run 12s",
+        );
+        let mut explorer = explorer_after(&mut script, 1);
+        explorer.take_trace();
+        let problems = lag_problems(explorer.world(), &explorer.topic_changes, &explorer.late_share_deletions);
+        let exemptions = Vec::from_iter(problems.into_iter().map(|problem| problem.exemption));
+        assert_eq!(exemptions, [Some(Exemption::LateShareDeletion)]);
     }
 
     #[test]

@@ -63,6 +63,7 @@ pub(crate) struct Explorer<'a> {
     /// The clients' requests and results, used as an independent check on the loss count.
     history: History,
     topic_changes: TopicChanges,
+    late_share_deletions: shares::LateDeletions,
     /// Whether the walk has limited the bandwidth. `heal` doesn't remove that limit.
     has_limited_bandwidth: bool,
     /// The exemptions that this run has needed.
@@ -103,6 +104,7 @@ impl<'a> Explorer<'a> {
             script,
             history: History::default(),
             topic_changes: TopicChanges::default(),
+            late_share_deletions: shares::LateDeletions::default(),
             has_limited_bandwidth: false,
             exemptions: SortedSet::new(),
         }
@@ -118,6 +120,7 @@ impl<'a> Explorer<'a> {
         for event in trace.iter() {
             self.history.read(event);
             self.topic_changes.on_event(event);
+            self.late_share_deletions.on_event(event);
         }
         trace
     }

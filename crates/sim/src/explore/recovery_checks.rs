@@ -15,7 +15,7 @@ pub(super) fn recovery_problems(explorer: &Explorer<'_>) -> Vec<Problem> {
     let world = explorer.world();
     let mut problems: Vec<Problem> = cluster_problems(world).into_iter().map(Problem::from).collect();
     problems.extend(client_problems(world));
-    problems.extend(shares::lag_problems(world, &explorer.topic_changes));
+    problems.extend(shares::lag_problems(world, &explorer.topic_changes, &explorer.late_share_deletions));
     // Comparing logs is slow, and they keep changing until everything else has recovered.
     if problems.iter().all(|problem| problem.exemption.is_some()) {
         problems.extend(replica_problems(world));

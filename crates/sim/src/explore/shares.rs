@@ -3,9 +3,11 @@
 use super::exemptions::{Exemption, Problem, TopicChanges};
 use super::recovery_checks::leader_log;
 use super::{chance, pick_random};
-use crate::base::{Rng, SimDuration};
-use crate::sim::World;
+use crate::base::{Rng, SimDuration, SortedSet, TopicPartition};
+use crate::machine::{Fact, SharePartitionEvent};
+use crate::sim::{TraceEvent, TraceKind, World};
 use crate::storage::Log;
+use std::sync::Arc;
 
 /// The maximum number of hops from one ShareFetch to the next, which waits for the share coordinator's followers.
 const HOPS_PER_FETCH: u64 = 10;
@@ -84,30 +86,71 @@ pub(super) fn random_admin_command(rng: &mut Rng) -> String {
     command.to_owned()
 }
 
+/// Tracks the share partitions whose state was deleted while their group had members, and hasn't been initialized since.
+///
+/// Only an empty group's state can be deleted, but a member can join and initialize it before the deletion arrives or is
+/// retried (`PersisterStateManager.DeleteStateHandler`). `ShareCoordinatorShard.deleteState` checks no epoch, and the
+/// group coordinator still lists the partition as initialized, so Kafka 4.4 never creates the state again.
+#[derive(Default)]
+pub(super) struct LateDeletions {
+    /// Each member's group and name.
+    members: SortedSet<(Arc<str>, Arc<str>)>,
+    partitions: SortedSet<(Arc<str>, TopicPartition)>,
+}
+
+impl LateDeletions {
+    pub(super) fn on_event(&mut self, event: &TraceEvent) {
+        let TraceKind::Fact(fact) = &event.kind else { return };
+        match fact {
+            Fact::MemberJoined { group, member, .. } => {
+                self.members.insert((group.clone(), member.clone()));
+            }
+            Fact::MemberRemoved { group, member, .. } => {
+                self.members.remove(&(group.clone(), member.clone()));
+            }
+            Fact::SharePartition { group, partition, event: SharePartitionEvent::Deleted }
+                if self.members.iter().any(|it| it.0 == *group) =>
+            {
+                self.partitions.insert((group.clone(), partition.clone()));
+            }
+            Fact::SharePartition { group, partition, event: SharePartitionEvent::Initialized { .. } } => {
+                self.partitions.remove(&(group.clone(), partition.clone()));
+            }
+            _ => {}
+        }
+    }
+
+    fn contains(&self, group: &str, tp: &TopicPartition) -> bool {
+        self.partitions.iter().any(|it| &*it.0 == group && it.1 == *tp)
+    }
+}
+
 /// Reports the partitions that a share group has no member for, or hasn't finished.
 ///
 /// A group can be stuck permanently if a coordinator's topic lost records, was deleted, or got more partitions, which
 /// moves keys away from their state. As in Kafka, the group coordinator never initializes a partition twice, and a share
 /// coordinator rejects a group whose epoch has started over.
-pub(super) fn lag_problems(world: &World, changes: &TopicChanges) -> Vec<Problem> {
+pub(super) fn lag_problems(world: &World, changes: &TopicChanges, late_deletions: &LateDeletions) -> Vec<Problem> {
     let is_damaged = ["__consumer_offsets", "__share_group_state"].into_iter().any(|topic| {
         world.guarantee_state().may_have_lost(topic)
             || changes.deleted.contains(topic)
             || changes.expanded.contains(topic)
     });
-    let mut problems = Vec::new();
+    let mut problems: Vec<Problem> = Vec::new();
     for (_, consumer) in world.consumers().filter(|(_, consumer)| consumer.is_share()) {
         let group = consumer.group().unwrap_or_default();
         for tp in world.all_partitions().into_iter().filter(|tp| consumer.topics().any(|topic| *topic == tp.topic)) {
             let start = world.share_partition(group, &tp).map(|info| info.start_offset);
             let end = leader_log(world, &tp).map(Log::high_watermark);
-            let problem = format!("share group {group} is at {start:?} in {tp}, which ends at {end:?}");
-            if start < end && !problems.contains(&problem) {
-                problems.push(problem);
+            let text = format!("share group {group} is at {start:?} in {tp}, which ends at {end:?}");
+            if start < end && problems.iter().all(|problem| problem.text != text) {
+                let is_deleted = start.is_none() && late_deletions.contains(group, &tp);
+                let problem = Problem::from(text).exempt_if(is_damaged, Exemption::DamagedShareState);
+                problems.push(problem.exempt_if(is_deleted, Exemption::LateShareDeletion));
             }
         }
     }
-    problems.into_iter().map(|text| Problem::from(text).exempt_if(is_damaged, Exemption::DamagedShareState)).collect()
+    problems
 }
 
 /// Returns the time that share groups need to finish their records, if each takes its own fetch.
