@@ -12,7 +12,7 @@ use crate::machine::logging::loggers::{FETCHER_NETWORK, REPLICA_FETCHER, UNIFIED
 use crate::machine::logging::{Value, WithLogger, log};
 use crate::machine::{Ctx, Fact, Input, LogStartMove};
 use crate::network::{FetchSession, NetEvent, NetworkClient, NetworkConfig, NextFetch};
-use crate::storage::{EpochEnd, Log, LogId};
+use crate::storage::{AppendError, EpochEnd, Log, LogId};
 use crate::wire::messages::fetch_request::{FetchPartition, FetchTopic, ForgottenTopic, ReplicaState};
 use crate::wire::messages::fetch_response::PartitionData;
 use crate::wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
@@ -37,6 +37,23 @@ struct FetchParams {
     max_bytes: i32,
 }
 
+/// Why a fetcher has given up on a partition until its next leader epoch (`markPartitionFailed`).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Failure {
+    /// The leader fenced this epoch.
+    Fenced,
+    /// The leader's batches don't continue from the end of the follower's log.
+    OffsetMismatch,
+}
+
+/// The result of appending fetched records.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum AppendOutcome {
+    Done,
+    Retry,
+    OffsetMismatch,
+}
+
 /// A partition assigned to a fetcher.
 #[derive(Clone, Debug)]
 struct PartitionFetchState {
@@ -46,8 +63,7 @@ struct PartitionFetchState {
     leader_epoch: i32,
     /// The end of the backoff after an error.
     not_before: SimTime,
-    /// Whether the leader fenced this epoch. Fetching pauses until the metadata log names the new leader.
-    fenced: bool,
+    failure: Option<Failure>,
     /// Whether the fetch offset is out of range, so the fetcher is looking up the leader's end and start offsets.
     out_of_range: bool,
     /// How far the replica was behind the high watermark in the last response. Unless that's 0, it can be throttled.
@@ -90,6 +106,13 @@ pub fn max_follower_lag(broker: &Broker) -> u64 {
     fetchers.flat_map(|fetcher| fetcher.partitions.values()).filter_map(|it| it.lag).max().unwrap_or(0)
 }
 
+/// Returns whether a follower has stopped fetching a partition because the leader's batches don't line up with its log.
+pub fn has_offset_mismatch(broker: &Broker, tp: &TopicPartition) -> bool {
+    let fetchers = broker.fetchers.sources().filter_map(|source| broker.fetchers.get(source));
+    let mut states = fetchers.flat_map(|fetcher| fetcher.partitions.values());
+    states.any(|state| state.tp == *tp && state.failure == Some(Failure::OffsetMismatch))
+}
+
 impl ReplicaFetcher {
     fn new(broker: i32, source: i32, endpoint: Endpoint, timeout: crate::base::SimDuration) -> Self {
         let config = NetworkConfig {
@@ -128,7 +151,8 @@ impl ReplicaFetcher {
         if self.in_flight {
             return deadline;
         }
-        let ready = self.partitions.values().filter(|state| !state.fenced).map(|state| state.not_before).min();
+        let ready =
+            self.partitions.values().filter(|state| state.failure.is_none()).map(|state| state.not_before).min();
         if let Some(ready) = ready
             && !self.net.is_waiting(self.source)
         {
@@ -178,7 +202,7 @@ impl Broker {
             log,
             leader_epoch,
             not_before: SimTime::ZERO,
-            fenced: false,
+            failure: None,
             out_of_range: false,
             lag: None,
         };
@@ -241,7 +265,7 @@ impl Broker {
             let partitions = plan.insert(self.fetch_plan(fetcher, now, serving));
             // Even with nothing to fetch, there may be partitions to remove from the session.
             if partitions.is_empty() && !(fetcher.session.is_established() && fetcher.session.has_partitions()) {
-                let is_ready = |state: &PartitionFetchState| !state.fenced && state.not_before <= now;
+                let is_ready = |state: &PartitionFetchState| state.failure.is_none() && state.not_before <= now;
                 if fetcher.partitions.values().any(is_ready) {
                     fetcher.throttled_until = now + self.config.replica_fetch_backoff;
                 }
@@ -279,7 +303,7 @@ impl Broker {
         let ready = fetcher
             .partitions
             .iter()
-            .filter(|(_, state)| !state.fenced && state.not_before <= now && !is_throttled(state));
+            .filter(|(_, state)| state.failure.is_none() && state.not_before <= now && !is_throttled(state));
         let ready = ready.filter(|(key, _)| !serving.disk.stalled.contains_key(*key));
         ready.filter_map(|(key, state)| Some((*key, self.fetch_params(state, serving)?))).collect()
     }
@@ -469,7 +493,11 @@ impl Broker {
             }
             ErrorCode::NONE => {
                 let lag_before = state.lag;
-                let is_appended = self.append_fetched((&tp, id), params, data, serving);
+                let outcome = self.append_fetched((&tp, id), params, data, serving);
+                if outcome == AppendOutcome::OffsetMismatch {
+                    return self.handle_offset_mismatch(source, key, params.offset, serving);
+                }
+                let is_appended = outcome == AppendOutcome::Done;
                 let end = serving.disk.get(id).map_or(0, Log::log_end_offset);
                 let lag = Some((data.high_watermark - end).max(0) as u64);
                 if !is_appended || lag != lag_before {
@@ -483,7 +511,7 @@ impl Broker {
             ErrorCode::OFFSET_OUT_OF_RANGE => state.out_of_range = true,
             // This epoch has ended. Wait for the metadata log to name the new leader.
             ErrorCode::FENCED_LEADER_EPOCH => {
-                state.fenced = true;
+                state.failure = Some(Failure::Fenced);
                 log!(
                     serving.ctx,
                     Info,
@@ -496,6 +524,24 @@ impl Broker {
             }
             _ => state.not_before = retry_at,
         }
+    }
+
+    /// Stops fetching a partition whose records can't be appended, so the follower drops out of the ISR.
+    fn handle_offset_mismatch(&mut self, source: i32, key: Key, offset: i64, serving: &mut Serving<'_, '_>) {
+        let fetcher = self.fetcher_mut(source);
+        fetcher.can_reuse_last_fetch = false;
+        let Some(state) = fetcher.partitions.get_mut(&key) else { return };
+        state.failure = Some(Failure::OffsetMismatch);
+        state.lag = None;
+        log!(
+            serving.ctx,
+            Error,
+            REPLICA_FETCHER.with_subject(&source),
+            "Unexpected error occurred while processing data for partition {} at offset {}",
+            state.tp,
+            offset
+        );
+        log!(serving.ctx, Warn, REPLICA_FETCHER.with_subject(&source), "Partition {} marked as failed", state.tp);
     }
 
     /// Truncates the log where it diverges from the leader's (`truncateOnFetchResponse`).
@@ -546,19 +592,19 @@ impl Broker {
         }
     }
 
-    /// Appends the fetched records and follows the leader's high watermark. Returns `false` if the append fails.
+    /// Appends the fetched records and follows the leader's high watermark.
     fn append_fetched(
         &mut self,
         (tp, id): (&TopicPartition, LogId),
         params: &FetchParams,
         data: &PartitionData,
         serving: &mut Serving<'_, '_>,
-    ) -> bool {
+    ) -> AppendOutcome {
         if let Some(records) = data.records.as_ref().filter(|records| !records.is_empty()) {
             if !serving.disk.try_write(serving.disk.dir_of(tp), records.len()) {
-                return false;
+                return AppendOutcome::Retry;
             }
-            let Some(log) = serving.disk.get_mut(id) else { return true };
+            let Some(log) = serving.disk.get_mut(id) else { return AppendOutcome::Done };
             match log.append_as_follower(records, params.leader_epoch) {
                 Ok(Some(appended)) => {
                     serving.disk.record_work(&appended.work);
@@ -572,10 +618,13 @@ impl Broker {
                     });
                 }
                 Ok(None) => {}
-                Err(_) => return false,
+                Err(AppendError::Corrupt(_)) => return AppendOutcome::Retry,
+                Err(AppendError::OutOfOrder { .. } | AppendError::Unexpected { .. }) => {
+                    return AppendOutcome::OffsetMismatch;
+                }
             }
         }
-        let Some(log) = serving.disk.get_mut(id) else { return true };
+        let Some(log) = serving.disk.get_mut(id) else { return AppendOutcome::Done };
         let before = log.high_watermark();
         let moved = log.update_high_watermark(data.high_watermark);
         let start = log.log_start_offset();
@@ -589,7 +638,7 @@ impl Broker {
             let cause = LogStartMove::Leader;
             serving.ctx.fact(Fact::LogStartMoved { partition: tp.clone(), from: start, to: new_start, cause });
         }
-        true
+        AppendOutcome::Done
     }
 
     fn handle_list_offsets_response(

@@ -25,6 +25,7 @@ pub enum Exemption {
     PrunedShareState,
     MissedTombstone,
     DamagedShareState,
+    DivergedWithinEpoch,
     LateShareDeletion,
 }
 

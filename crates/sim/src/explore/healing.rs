@@ -6,8 +6,8 @@ use super::exemptions::{Exemption, failures};
 use super::recovery_checks::{cluster_problems, guarantee_problems, leader_log, recovery_problems};
 use super::{Explorer, client_hosts, has_disk, node_hosts, recovery_time};
 use crate::base::{HostId, SimDuration, SortedMap, SortedSet, TopicPartition};
-use crate::broker::Broker;
 use crate::broker::group::GroupShard;
+use crate::broker::{Broker, has_offset_mismatch};
 use crate::client::Producer;
 use crate::machine::Fact;
 use crate::sim::{PartitionInfo, TraceEvent, TraceKind, World};
@@ -28,6 +28,8 @@ const EXTRA_HEALTH_CHECKS: u64 = 4;
 const LAST_TRANSACTION_TIMEOUT: SimDuration = SimDuration::from_secs(60);
 /// More rejected batches than this in one producer epoch means that every transaction is failing.
 const MAX_REJECTIONS: u32 = 20;
+/// The time to allow for reassigning one partition.
+const REASSIGNMENT_TIME: SimDuration = SimDuration::from_secs(10);
 
 /// Ends all faults, waits for the cluster to recover, and returns the problems that remain.
 pub(super) fn heal(explorer: &mut Explorer<'_>) -> Vec<String> {
@@ -89,6 +91,7 @@ fn wait_until(explorer: &mut Explorer<'_>, max_checks: u64, is_healthy: impl Fn(
             // The broker that handled the earlier request may not have known about a quota yet.
             remove_quotas(explorer);
             force_unclean_elections(explorer);
+            rebuild_diverged_followers(explorer);
             abort_hanging_transactions(explorer, &mut open, check);
             restart_copiers_without_a_coordinator(explorer);
             restart_copiers_of_deleted_partitions(explorer);
@@ -174,6 +177,35 @@ fn force_unclean_elections(explorer: &mut Explorer<'_>) {
         let election = "kafka-leader-election.sh --election-type unclean";
         explorer.exemptions.insert(Exemption::ForcedElection);
         explorer.run_command(&format!("{election} --topic {topic} --partition {index}"));
+    }
+}
+
+/// Removes and re-adds, as an operator would, any follower whose log ends in the middle of one of its leader's batches.
+/// On ZooKeeper, a leader that loses records keeps its epoch if no controller notices that it restarted. It then reuses
+/// their offsets, and the follower has no epoch to truncate by. Kafka's follower gives up on the partition
+/// (`UnexpectedAppendOffsetException` in `AbstractFetcherThread.processFetchRequest`), and does so again after a restart.
+fn rebuild_diverged_followers(explorer: &mut Explorer<'_>) {
+    if !explorer.world().spec().has_zookeeper() {
+        return;
+    }
+    for tp in explorer.world().all_partitions() {
+        let world = explorer.world();
+        let Some(info) = world.partition(&tp) else { continue };
+        let mut intact = info.replicas.clone();
+        intact.retain(|id| world.broker(*id).is_none_or(|broker| !has_offset_mismatch(broker, &tp)));
+        if intact == info.replicas || !world.guarantee_state().may_have_lost(&tp.topic) {
+            continue;
+        }
+        explorer.exemptions.insert(Exemption::DivergedWithinEpoch);
+        let (topic, index) = (&tp.topic, tp.partition);
+        for replicas in [intact, info.replicas] {
+            let plan =
+                format!(r#"{{"partitions":[{{"topic":"{topic}","partition":{index},"replicas":{replicas:?}}}]}}"#);
+            explorer.run_command(&format!("echo '{plan}' > plan.json"));
+            let reassign = "kafka-reassign-partitions.sh --execute --additional";
+            explorer.run_command(&format!("{reassign} --reassignment-json-file plan.json"));
+            explorer.advance_by(REASSIGNMENT_TIME);
+        }
     }
 }
 
@@ -385,6 +417,40 @@ run 60s",
         assert_eq!(heal(&mut explorer), [""; 0]);
         assert_eq!(Vec::from_iter(explorer.exemptions.iter()), [&Exemption::MemberWithoutSession]);
         assert_eq!(script.matches("restart broker").count(), 1);
+    }
+
+    #[test]
+    fn a_follower_that_ends_inside_a_batch_stays_out_of_the_isr_until_it_is_rebuilt() {
+        // Broker 3 is the controller, and it's down while broker 1's session expires and broker 1 registers again.
+        let mut script = String::from(
+            "cluster --brokers 3 --zookeeper 1 --network datacenter
+kafka-topics.sh --create --topic t --replica-assignment 1:2 --config min.insync.replicas=2
+producer a --topic t --rate 5/s
+run 2s
+close a
+run 1s
+power-loss broker 1
+run 10s
+crash broker 3
+run 12s
+start broker 1
+run 3s
+pause broker 2
+run 5s
+producer b --topic t --rate 50/s --producer-property acks=1 --producer-property linger.ms=1000
+run 2s
+close b
+run 1s
+resume broker 2
+run 90s",
+        );
+        let mut explorer = explorer_after(&mut script, 1);
+        let tp = TopicPartition::new("t", 0);
+        let info = explorer.world().partition(&tp).unwrap();
+        assert_eq!((info.leader_epoch, info.partition_epoch, info.isr), (0, 1, vec![1]));
+        assert_eq!(heal(&mut explorer), [""; 0]);
+        assert_eq!(Vec::from_iter(explorer.exemptions.iter()), [&Exemption::DivergedWithinEpoch]);
+        assert_eq!(explorer.world().partition(&tp).unwrap().isr, [1, 2]);
     }
 
     #[test]
