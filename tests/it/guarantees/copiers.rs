@@ -1,6 +1,6 @@
 //! Tests the guarantees that transactions give copiers, using mutants that violate them.
 
-use super::{assert_violates, run};
+use super::{assert_violates, run, violated_guarantees};
 use kafka_terrarium::machine::{Fact, Mutant};
 use kafka_terrarium::sim::{TraceEvent, TraceKind};
 
@@ -20,6 +20,32 @@ fn copied_once_breaks_when_a_group_keeps_aborted_offsets() {
                 run until requests(TxnOffsetCommit, c) = 2 within 5s\nrun 60ms\ncrash copier c\nrestart copier c\n\
                 run 12s\nsend p value=c\nrun 5s\n";
     assert_violates("copied-once", Mutant::GroupKeepsAbortedOffsets, &format!("{CLUSTER}{rest}"));
+}
+
+/// The coordinator crashes just after it appends `CompleteCommit`, so no broker reports that state. The copier's next
+/// transaction aborts before it asks to commit.
+#[test]
+fn copied_once_holds_when_an_abort_follows_an_unreported_commit() {
+    let script = "cluster --brokers 3 --controllers 1 --network latency=20ms \
+                  --set offsets.topic.num.partitions=1 --set transaction.state.log.num.partitions=1 \
+                  --set group.initial.rebalance.delay.ms=0\n\
+                  kafka-topics.sh --create --topic in --replication-factor 3\n\
+                  kafka-topics.sh --create --topic out --replication-factor 3\n\
+                  producer p --topic in\ncopier c --from in --to out --group g --transactional-id t\n\
+                  run 8s\nsend p value=a\nrun 2s\nsend p value=b\nrun until committed(g, in-0) = 2 within 5s\n\
+                  run until leo(__transaction_state-0) > hw(__transaction_state-0) within 1s\n\
+                  crash leader(__transaction_state-0)\nrun 15s\n\
+                  fail next TxnOffsetCommit ILLEGAL_GENERATION\nsend p value=c\nrun 10s\n";
+    let mut runner = run(script, 1, None);
+    assert_eq!(violated_guarantees(&runner), [""; 0]);
+    let outcome = |event: TraceEvent| match event.kind {
+        TraceKind::Fact(Fact::TransactionChanged { state, .. }) if state.starts_with("Complete") => {
+            Some(state.to_string())
+        }
+        _ => None,
+    };
+    let outcomes: Vec<String> = runner.world_mut().take_trace().into_iter().filter_map(outcome).collect();
+    assert_eq!(outcomes, ["CompleteCommit", "CompleteAbort", "CompleteCommit"]);
 }
 
 #[test]

@@ -8,7 +8,7 @@
 use super::transactions::RangeSummary;
 use super::violations::{Guarantee, Violations};
 use crate::base::{HostId, OrdMap, OrdSet, TopicPartition};
-use crate::machine::{Fact, PositionFrom};
+use crate::machine::{Fact, PositionFrom, TransactionCall};
 use crate::storage::Log;
 use crate::wire::records;
 use std::sync::Arc;
@@ -19,6 +19,8 @@ pub(super) struct CopierCheck {
     /// Transactions whose outcome is still unknown, by transactional ID. A coordinator can crash before it reports the
     /// outcome.
     pending_commits: OrdMap<Arc<str>, Vec<Arc<CopierTransaction>>>,
+    /// Transactions that committed, but whose coordinator moved before it could report that they were complete.
+    unreported_commits: Vec<Arc<CopierTransaction>>,
     /// The offset up to which each group has copied each partition.
     copied_offsets: OrdMap<(Arc<str>, TopicPartition), i64>,
     /// The group of each copier.
@@ -47,6 +49,16 @@ pub(super) struct CopierTransaction {
     pub(super) output_topic: Arc<str>,
     /// The number of records written.
     written: u64,
+    /// Whether the coordinator has decided to commit it, after which it can't be aborted.
+    is_decided: bool,
+}
+
+impl CopierTransaction {
+    /// Returns `true` if a fact with this producer ID and epoch may refer to this transaction. Depending on the
+    /// transaction version, ending a transaction may bump the epoch.
+    fn matches(&self, producer_id: i64, epoch: i16) -> bool {
+        self.producer.0 == producer_id && self.producer.1 <= epoch
+    }
 }
 
 /// Looks up the leader's log for a partition. Returns `None` if committed records after the offset may have been lost.
@@ -73,20 +85,27 @@ impl CopierCheck {
                     read: read.clone(),
                     output_topic: to.clone(),
                     written: *written,
+                    is_decided: false,
                 };
                 self.pending_commits.entry(id.clone()).or_default().push(Arc::new(transaction));
             }
+            Fact::TransactionChanged { id, producer_id, epoch, state, .. } if &**state == "PrepareCommit" => {
+                self.mark_decided(id, *producer_id, *epoch);
+            }
+            Fact::TransactionCalled { id, call: TransactionCall::Commit, producer_id, epoch } => {
+                self.mark_decided(id, *producer_id, *epoch);
+            }
             Fact::TransactionChanged { id, producer_id, epoch, state, .. } if state.starts_with("Complete") => {
                 let pending = self.pending_commits.get_mut(id)?;
-                // Depending on the transaction version, ending a transaction may bump the epoch.
-                let is_match = |transaction: &CopierTransaction| {
-                    transaction.producer.0 == *producer_id && transaction.producer.1 <= *epoch
-                };
+                let is_match = |transaction: &CopierTransaction| transaction.matches(*producer_id, *epoch);
                 let newest = pending.iter().rposition(|copy| is_match(copy))?;
                 let transaction = pending.remove(newest);
                 if &**state == "CompleteCommit" {
                     return Some(transaction);
                 }
+                // An abort never applies to a transaction that was already decided. It belongs to a later one.
+                let ended = pending.iter().filter(|copy| is_match(copy)).chain([&transaction]);
+                self.unreported_commits.extend(ended.filter(|copy| copy.is_decided).cloned());
                 pending.retain(|copy| !is_match(copy));
             }
             // The copier was moved to a new position, so its previous progress no longer applies.
@@ -102,6 +121,14 @@ impl CopierCheck {
             _ => {}
         }
         None
+    }
+
+    /// Records that the coordinator has decided to commit a producer's newest transaction.
+    fn mark_decided(&mut self, id: &Arc<str>, producer_id: i64, epoch: i16) {
+        let Some(pending) = self.pending_commits.get_mut(id) else { return };
+        if let Some(transaction) = pending.iter_mut().rfind(|copy| copy.matches(producer_id, epoch)) {
+            Arc::make_mut(transaction).is_decided = true;
+        }
     }
 
     /// Checks that a committed transaction copied each record exactly once. `partitions` are the output topic's
@@ -173,7 +200,8 @@ impl CopierCheck {
         let reads_past = |transaction: &CopierTransaction| {
             transaction.read.iter().any(|(partition, _, end)| partition == tp && *end > from)
         };
-        self.pending_commits.values().flatten().any(|copy| &*copy.group == group && reads_past(copy))
+        let mut unreported = self.pending_commits.values().flatten().chain(&self.unreported_commits);
+        unreported.any(|copy| &*copy.group == group && reads_past(copy))
     }
 }
 
