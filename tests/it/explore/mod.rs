@@ -77,9 +77,10 @@ fn a_copier_that_stays_out_of_sequence_is_restarted() {
 /// - 8946: A copier that was evicted from its group sends offsets before it polls again.
 /// - 9756: Lost records remain on a broker that no longer hosts a replica.
 /// - 666492810216: A leader loses records but keeps its epoch, so its follower can't append the next batch.
+/// - 666492801436: A leader loses records but keeps its epoch, and its follower keeps the lost records.
 #[test]
 fn seeds_that_used_to_fail_on_zookeeper_pass() {
-    for seed in [36, 8946, 9756, 666_492_810_216] {
+    for seed in [36, 8946, 9756, 666_492_810_216, 666_492_801_436] {
         let (finding, script) = explore_seed(seed);
         assert!(script.contains("--zookeeper"), "{script}");
         assert_eq!(finding.problems, [""; 0], "seed {seed}");

@@ -70,6 +70,7 @@ pub use evidence::Evidence;
 pub use loss::{Allowance, Loss};
 pub use mirrors::Failover;
 pub(crate) use offset_set::OffsetSet;
+pub(crate) use violations::DIVERGENCE_GUARANTEE;
 pub use violations::{
     Breach, GUARANTEES, LOSS_GUARANTEE, METADATA_GUARANTEE, MIRROR_GUARANTEE, SHARE_GUARANTEE_PREFIX, STREAMS_GUARANTEE,
 };
@@ -358,6 +359,16 @@ impl Guarantees {
     /// Returns the first loss of acknowledged records that no setting allowed.
     pub fn unexplained_loss(&self) -> Option<&Breach> {
         self.violations.unexplained_loss.as_deref()
+    }
+
+    /// Returns the first difference between replicas that reused offsets don't explain.
+    pub(crate) fn unexplained_divergence(&self) -> Option<&Breach> {
+        self.violations.unexplained_divergence.as_deref()
+    }
+
+    /// Returns `true` if a batch's offset may have been assigned twice, by a leader that lost records but kept its epoch.
+    pub(crate) fn may_be_reused(&self, tp: &TopicPartition, base_offset: i64, epoch: i32) -> bool {
+        self.partitions.get(tp).is_some_and(|check| check.may_be_reused(base_offset, epoch))
     }
 
     /// Returns `true` if no guarantee has been violated.

@@ -45,6 +45,8 @@ pub(super) struct PartitionCheck {
     truncations: Vec<Truncation>,
     unclean_elections: Vec<(i32, Allowance)>,
     lost_tails: Vec<LostTail>,
+    /// Each leader epoch that its leader resumed after losing the tail of its log, and the offset that it resumed from.
+    resumed_epochs: Vec<(i32, i64)>,
     /// ELR members whose replica was deleted by a reassignment.
     emptied_elr_members: Vec<i32>,
     pub(super) in_doubt: BatchesInDoubt,
@@ -115,6 +117,7 @@ impl PartitionCheck {
             truncations: Vec::new(),
             unclean_elections: Vec::new(),
             lost_tails: Vec::new(),
+            resumed_epochs: Vec::new(),
             emptied_elr_members: Vec::new(),
             in_doubt: BatchesInDoubt::default(),
             has_real_writes: false,
@@ -168,6 +171,10 @@ impl PartitionCheck {
 
     /// Handles a broker becoming the leader.
     pub(super) fn on_became_leader(&mut self, broker: i32, epoch: i32, start_offset: i64, ctx: &mut CheckContext<'_>) {
+        let has_lost_tail = self.lost_tails.iter().any(|tail| tail.broker == broker && tail.epoch >= epoch);
+        if has_lost_tail && self.leaders.contains(&(epoch, broker)) && !self.may_be_reused(start_offset, epoch) {
+            push_bounded(&mut self.resumed_epochs, (epoch, start_offset));
+        }
         self.check_single_leader(broker, epoch, ctx);
         self.set_view(ReplicaView {
             broker,
@@ -238,6 +245,11 @@ impl PartitionCheck {
     /// Returns `true` if an unclean election, a power loss, or a disk replacement may have removed committed records.
     pub(super) fn may_have_lost(&self) -> bool {
         !self.unclean_elections.is_empty() || !self.lost_tails.is_empty()
+    }
+
+    /// Returns `true` if a batch's offset may have been assigned twice, by a leader that lost records but kept its epoch.
+    pub(super) fn may_be_reused(&self, base_offset: i64, epoch: i32) -> bool {
+        self.resumed_epochs.iter().any(|(resumed, from)| epoch <= *resumed && base_offset >= *from)
     }
 
     /// Returns the leader's log, unless committed records at or after `from` may have been removed.
@@ -386,7 +398,9 @@ impl PartitionCheck {
                 "{tp} differs below the high watermark: broker {broker}'s batch at offset {base} doesn't \
                  match leader {leader}'s at offset {leader_base}"
             );
-            ctx.report_violation(Guarantee::NoDivergence, message);
+            let is_explained =
+                self.may_be_reused(base, follower_span.epoch) && self.may_be_reused(leader_base, leader_span.epoch);
+            ctx.violations.report_divergence(message, is_explained);
         }
     }
 

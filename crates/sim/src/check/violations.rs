@@ -38,6 +38,9 @@ pub(super) const GUARANTEE_COUNT: usize = 23;
 /// The ID of the guarantee that no acknowledged record is lost.
 pub const LOSS_GUARANTEE: &str = "acked-lost";
 
+/// The ID of the guarantee that replicas match below the high watermark.
+pub(crate) const DIVERGENCE_GUARANTEE: &str = "no-divergence";
+
 /// Applies only in KRaft mode.
 pub const METADATA_GUARANTEE: &str = "metadata-agrees";
 
@@ -56,7 +59,7 @@ pub const GUARANTEES: [(&str, &str); GUARANTEE_COUNT] = [
     (LOSS_GUARANTEE, "No acknowledged record lost"),
     ("committed-stable", "Committed records never change"),
     ("hw-monotonic", "High watermark never drops"),
-    ("no-divergence", "Replicas match below the HW"),
+    (DIVERGENCE_GUARANTEE, "Replicas match below the HW"),
     ("one-leader-per-epoch", "One leader per epoch"),
     ("isr-within-replicas", "ISR members are replicas"),
     (METADATA_GUARANTEE, "All nodes agree on metadata"),
@@ -99,6 +102,7 @@ pub(super) struct Violations {
     /// Every loss, oldest first. Each one takes a leader election, so the list stays short.
     pub(super) losses: Arc<Vec<Loss>>,
     pub(super) unexplained_loss: Option<Box<Breach>>,
+    pub(super) unexplained_divergence: Option<Box<Breach>>,
 }
 
 impl Default for Violations {
@@ -111,6 +115,7 @@ impl Default for Violations {
             lost_by_topic: OrdMap::new(),
             losses: Arc::default(),
             unexplained_loss: None,
+            unexplained_divergence: None,
         }
     }
 }
@@ -119,6 +124,14 @@ impl Violations {
     /// Records a violation. Only the first one is kept for each guarantee.
     pub(super) fn report(&mut self, guarantee: Guarantee, message: String) {
         self.breaches[guarantee as usize].get_or_insert_with(|| Box::new(Breach { event: self.event, what: message }));
+    }
+
+    /// Records that two replicas differ. That violates the guarantee even if reused offsets explain it.
+    pub(super) fn report_divergence(&mut self, message: String, is_explained: bool) {
+        if !is_explained && self.unexplained_divergence.is_none() {
+            self.unexplained_divergence = Some(Box::new(Breach { event: self.event, what: message.clone() }));
+        }
+        self.report(Guarantee::NoDivergence, message);
     }
 
     /// Counts the acknowledged records in `counts` as lost. Returns the index of the loss that they were added to.

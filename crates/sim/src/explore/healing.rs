@@ -46,9 +46,10 @@ pub(super) fn heal(explorer: &mut Explorer<'_>) -> Vec<String> {
     }
     close_producers(explorer);
     wait_for_full_recovery(explorer);
-    let problems = recovery_problems(explorer);
+    let mut problems = recovery_problems(explorer);
+    problems.extend(guarantee_problems(explorer.world()));
     explorer.exemptions.extend(problems.iter().filter_map(|problem| problem.exemption));
-    [failures(problems), guarantee_problems(explorer.world())].concat()
+    failures(problems)
 }
 
 /// Waits for a full recovery, allowing extra time if the clients' settings call for it.
@@ -454,6 +455,42 @@ run 90s",
     }
 
     #[test]
+    fn a_follower_keeps_lost_records_if_its_leader_reuses_their_offsets_in_the_same_epoch() {
+        // `no-divergence` only compares batches as the follower's high watermark passes them. In the second case, it has
+        // passed all of them before the power loss, so only the final comparison finds the difference.
+        let cases = [("power-loss broker 1\nclose a", 1), ("close a\nrun 1s\npower-loss broker 1", 0)];
+        for (power_loss, violations) in cases {
+            let mut script = format!(
+                "cluster --brokers 3 --zookeeper 1 --network datacenter
+kafka-topics.sh --create --topic t --replica-assignment 1:2
+producer a --topic t --rate 5/s
+run 2s
+{power_loss}
+run 10s
+crash broker 3
+run 12s
+start broker 1
+run 3s
+pause broker 2
+run 5s
+producer b --topic t --rate 5/s --producer-property acks=1
+run 5s
+close b
+run 1s
+resume broker 2
+run 40s"
+            );
+            let mut explorer = explorer_after(&mut script, 1);
+            let info = explorer.world().partition(&TopicPartition::new("t", 0)).unwrap();
+            assert_eq!((info.leader_epoch, info.isr), (0, vec![1, 2]));
+            assert_eq!(guarantee_problems(explorer.world()).len(), violations);
+            assert_eq!(replica_problems(explorer.world()).len(), 1);
+            assert_eq!(heal(&mut explorer), [""; 0]);
+            assert_eq!(Vec::from_iter(explorer.exemptions.iter()), [&Exemption::DivergedWithinEpoch]);
+        }
+    }
+
+    #[test]
     fn only_a_command_that_succeeds_changes_a_topic() {
         let mut script = String::from("cluster --brokers 1\n");
         for topic in ["grown", "gone", "same"] {
@@ -508,7 +545,7 @@ run 15s";
             });
             // Depending on a random backoff, `c` gets the partition in epoch 4 before `a` applies epoch 3.
             overlaps += usize::from(epochs.collect::<Vec<_>>().ends_with(&[4, 3]));
-            assert_eq!(guarantee_problems(explorer.world()), [""; 0], "seed {seed}");
+            assert_eq!(failures(guarantee_problems(explorer.world())), [""; 0], "seed {seed}");
         }
         assert!(overlaps > 0);
     }

@@ -4,7 +4,7 @@ use super::exemptions::{Exemption, Problem};
 use super::{Explorer, shares};
 use crate::base::{HostId, Sort, SortedSet, TopicPartition};
 use crate::broker::{Broker, BrokerProcess};
-use crate::check::{LOSS_GUARANTEE, newest_committed};
+use crate::check::{DIVERGENCE_GUARANTEE, LOSS_GUARANTEE, newest_committed};
 use crate::client::Consumer;
 use crate::sim::World;
 use crate::storage::Log;
@@ -167,15 +167,34 @@ pub(super) fn replica_problems(world: &World) -> Vec<Problem> {
                 continue;
             }
             let end = log.map(Log::log_end_offset);
+            let has_reused_offsets = log.is_some_and(|log| differs_only_at_reused_offsets(world, &tp, log, leader));
             let problem =
                 Problem::from(format!("{tp} on broker {replica} (log end offset {end:?}) differs from its leader"))
                     .exempt_if(may_differ && end == Some(leader.log_end_offset()), Exemption::CompactedAfterLoss)
+                    .exempt_if(has_reused_offsets, Exemption::DivergedWithinEpoch)
                     .exempt_if(log.is_some_and(was_pruned), Exemption::PrunedShareState)
                     .exempt_if(log.is_some_and(|log| missed_a_tombstone(log, leader)), Exemption::MissedTombstone);
             problems.push(problem);
         }
     }
     problems
+}
+
+/// Returns whether reused offsets explain the difference. On ZooKeeper, a new controller keeps the epoch of any leader
+/// that is registered (`PartitionStateMachine.initializePartitionState`), even one that has restarted and lost records.
+/// If that leader's log grows past a follower's before the next fetch, the follower keeps the lost records for good,
+/// because `Partition.readRecords` only compares epochs and end offsets.
+fn differs_only_at_reused_offsets(world: &World, tp: &TopicPartition, log: &Log, leader: &Log) -> bool {
+    let other_batches = |log: &Log| -> Vec<(i64, u32, i32)> {
+        log.batches_from(log.log_start_offset())
+            .filter(|batch| !world.guarantee_state().may_be_reused(tp, batch.base_offset, batch.leader_epoch))
+            .map(|batch| (batch.base_offset, batch.crc, batch.leader_epoch))
+            .collect()
+    };
+    world.spec().has_zookeeper()
+        && leader.config().compaction.is_none()
+        && log.log_end_offset() == leader.log_end_offset()
+        && other_batches(log) == other_batches(leader)
 }
 
 /// Returns whether missed tombstones explain the difference. A replica that is offline for longer than
@@ -204,15 +223,21 @@ fn comparable_content(log: &Log, from: i64) -> impl PartialEq + use<> {
     (end, fingerprints, newest)
 }
 
-/// Reports violated guarantees. Lost records only count if no setting explains the loss.
-pub(super) fn guarantee_problems(world: &World) -> Vec<String> {
-    let broken = world.guarantees().into_iter().filter(|guarantee| guarantee.name != LOSS_GUARANTEE);
-    let broken = broken.filter_map(|guarantee| Some((guarantee.name, guarantee.breach?)));
-    let mut problems: Vec<String> = broken
-        .map(|(name, breach)| format!("{name} has been violated since event {}: {}", breach.event.0, breach.what))
-        .collect();
+/// Reports violated guarantees. Lost records only count if no setting explains the loss. On ZooKeeper, replicas may
+/// differ at reused offsets (see [`differs_only_at_reused_offsets`]).
+pub(super) fn guarantee_problems(world: &World) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    for guarantee in world.guarantees().into_iter().filter(|guarantee| guarantee.name != LOSS_GUARANTEE) {
+        let (name, Some(first)) = (guarantee.name, guarantee.breach) else { continue };
+        let may_be_exempt = name == DIVERGENCE_GUARANTEE && world.spec().has_zookeeper();
+        let unexplained = world.guarantee_state().unexplained_divergence().filter(|_| may_be_exempt);
+        let breach = unexplained.unwrap_or(&first);
+        let problem =
+            Problem::from(format!("{name} has been violated since event {}: {}", breach.event.0, breach.what));
+        problems.push(problem.exempt_if(may_be_exempt && unexplained.is_none(), Exemption::DivergedWithinEpoch));
+    }
     if let Some(loss) = world.unexplained_loss() {
-        problems.push(format!("acked-lost was violated at event {}: {}", loss.event.0, loss.what));
+        problems.push(Problem::from(format!("acked-lost was violated at event {}: {}", loss.event.0, loss.what)));
     }
     problems
 }
