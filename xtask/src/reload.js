@@ -9,9 +9,11 @@
     // The app replaces everything in the body.
     const bar = document.documentElement.appendChild(document.createElement("pre"));
     bar.setAttribute("role", role);
+    // A status stays clear of a lesson's buttons.
+    const look = role === "alert" ? "left:0;background:#300" : "max-width:55vw;background:#123";
     bar.style.cssText =
-      "position:fixed;inset:auto 0 0 0;z-index:9999;max-height:60vh;overflow:auto;margin:0;padding:1em;" +
-      `background:${role === "alert" ? "#300" : "#123"};color:#fff;font:13px/1.4 monospace;white-space:pre-wrap`;
+      "position:fixed;right:0;bottom:0;z-index:9999;max-height:60vh;overflow:auto;margin:0;padding:1em;" +
+      `color:#fff;font:13px/1.4 monospace;white-space:pre-wrap;${look}`;
     bar.textContent = text;
     return bar;
   }
