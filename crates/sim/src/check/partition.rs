@@ -330,9 +330,11 @@ impl PartitionCheck {
         let Some(log) = ctx.log(broker, self.topic_id) else { return };
         match self.active_leader() {
             Some(leader) if leader != broker => self.on_stale_leader_commit(log, leader, from, to, ctx),
-            Some(_) => self.commit(log, to, ctx),
-            None if is_latest => self.commit(log, to, ctx),
-            None => {}
+            None if !is_latest => {}
+            _ => {
+                self.check_reused_offsets(broker, log, from..to, ctx);
+                self.commit(log, to, ctx);
+            }
         }
     }
 
@@ -393,15 +395,47 @@ impl PartitionCheck {
             batches.filter(|batch| batch.base_offset >= self.cleaned_offset).map(Span::from_batch)
         });
         if let Some((follower_span, leader_span)) = follower_spans.zip(leader_spans).find(|(a, b)| a != b) {
-            let (base, leader_base, tp) = (follower_span.base, leader_span.base, ctx.tp);
-            let message = format!(
-                "{tp} differs below the high watermark: broker {broker}'s batch at offset {base} doesn't \
-                 match leader {leader}'s at offset {leader_base}"
-            );
-            let is_explained =
-                self.may_be_reused(base, follower_span.epoch) && self.may_be_reused(leader_base, leader_span.epoch);
-            ctx.violations.report_divergence(message, is_explained);
+            self.report_divergence((broker, &follower_span), (leader, &leader_span), ctx);
         }
+    }
+
+    /// Checks a leader's newly committed batches at reused offsets, which a follower's high watermark may have passed
+    /// already. Only batches from the same epoch count, because a follower can still truncate the others.
+    fn check_reused_offsets(&self, leader: i32, leader_log: &Log, offsets: Range<i64>, ctx: &mut CheckContext<'_>) {
+        if self.resumed_epochs.is_empty() {
+            return;
+        }
+        for follower in self.metadata.replicas.iter().copied().filter(|replica| *replica != leader) {
+            let Some(log) = ctx.log(follower, self.topic_id) else { continue };
+            let end = offsets.end.min(log.high_watermark());
+            for batch in leader_log.batches_from(offsets.start).take_while(|batch| batch.base_offset < end) {
+                let Some(other) = log.batch_at(batch.base_offset) else { break };
+                let is_comparable = self.may_be_reused(batch.base_offset, batch.leader_epoch)
+                    && other.leader_epoch == batch.leader_epoch
+                    && (self.cleaned_offset..=batch.base_offset).contains(&other.base_offset);
+                let (follower_span, leader_span) = (Span::from_batch(other), Span::from_batch(batch));
+                if is_comparable && follower_span != leader_span {
+                    self.report_divergence((follower, &follower_span), (leader, &leader_span), ctx);
+                    break;
+                }
+            }
+        }
+    }
+
+    fn report_divergence(
+        &self,
+        (follower, follower_span): (i32, &Span),
+        (leader, leader_span): (i32, &Span),
+        ctx: &mut CheckContext<'_>,
+    ) {
+        let (base, leader_base, tp) = (follower_span.base, leader_span.base, ctx.tp);
+        let message = format!(
+            "{tp} differs below the high watermark: broker {follower}'s batch at offset {base} doesn't \
+             match leader {leader}'s at offset {leader_base}"
+        );
+        let is_explained =
+            self.may_be_reused(base, follower_span.epoch) && self.may_be_reused(leader_base, leader_span.epoch);
+        ctx.violations.report_divergence(message, is_explained);
     }
 
     /// Handles a follower truncating its log.

@@ -456,10 +456,8 @@ run 90s",
 
     #[test]
     fn a_follower_keeps_lost_records_if_its_leader_reuses_their_offsets_in_the_same_epoch() {
-        // `no-divergence` only compares batches as the follower's high watermark passes them. In the second case, it has
-        // passed all of them before the power loss, so only the final comparison finds the difference.
-        let cases = [("power-loss broker 1\nclose a", 1), ("close a\nrun 1s\npower-loss broker 1", 0)];
-        for (power_loss, violations) in cases {
+        // In the second case, the follower's high watermark passes all the lost records before the power loss.
+        for power_loss in ["power-loss broker 1\nclose a", "close a\nrun 1s\npower-loss broker 1"] {
             let mut script = format!(
                 "cluster --brokers 3 --zookeeper 1 --network datacenter
 kafka-topics.sh --create --topic t --replica-assignment 1:2
@@ -483,7 +481,9 @@ run 40s"
             let mut explorer = explorer_after(&mut script, 1);
             let info = explorer.world().partition(&TopicPartition::new("t", 0)).unwrap();
             assert_eq!((info.leader_epoch, info.isr), (0, vec![1, 2]));
-            assert_eq!(guarantee_problems(explorer.world()).len(), violations);
+            let violations = guarantee_problems(explorer.world());
+            assert_eq!(violations.len(), 1, "{power_loss}");
+            assert!(violations[0].text.starts_with("no-divergence"), "{}", violations[0].text);
             assert_eq!(replica_problems(explorer.world()).len(), 1);
             assert_eq!(heal(&mut explorer), [""; 0]);
             assert_eq!(Vec::from_iter(explorer.exemptions.iter()), [&Exemption::DivergedWithinEpoch]);

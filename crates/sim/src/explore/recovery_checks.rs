@@ -183,7 +183,7 @@ pub(super) fn replica_problems(world: &World) -> Vec<Problem> {
 /// Returns whether reused offsets explain the difference. On ZooKeeper, a new controller keeps the epoch of any leader
 /// that is registered (`PartitionStateMachine.initializePartitionState`), even one that has restarted and lost records.
 /// If that leader's log grows past a follower's before the next fetch, the follower keeps the lost records for good,
-/// because `Partition.readRecords` only compares epochs and end offsets.
+/// because `Partition.readRecords` only compares epochs and end offsets. `no-divergence` must have reported it.
 fn differs_only_at_reused_offsets(world: &World, tp: &TopicPartition, log: &Log, leader: &Log) -> bool {
     let other_batches = |log: &Log| -> Vec<(i64, u32, i32)> {
         log.batches_from(log.log_start_offset())
@@ -194,6 +194,7 @@ fn differs_only_at_reused_offsets(world: &World, tp: &TopicPartition, log: &Log,
     world.spec().has_zookeeper()
         && leader.config().compaction.is_none()
         && log.log_end_offset() == leader.log_end_offset()
+        && world.guarantees().iter().any(|it| it.name == DIVERGENCE_GUARANTEE && it.breach.is_some())
         && other_batches(log) == other_batches(leader)
 }
 
