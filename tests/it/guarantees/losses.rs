@@ -71,6 +71,16 @@ fn old_records_are_counted_one_by_one() {
 }
 
 #[test]
+fn a_retried_record_that_both_leaders_stored_at_the_same_offset_is_not_lost() {
+    // Broker 1 stores the record in epoch 0. Broker 2 stores the retry in epoch 1, and acknowledges it.
+    let retry = "cut broker 1 broker 2\nsend p value=retried\nrun until leo(t-0, 1) = 2 within 1s\ncrash broker 1\n\
+                 run until leo(t-0, 2) = 2 within 20s\nheal\n";
+    let rest = format!("{}{retry}{}{}start broker 2\nrun 10s\n", send(1), send(600), hand_over(2, 1));
+    let script = cluster("1ms", "1:2", &rest).replace("acks=1", "acks=all");
+    assert_eq!(run_and_count_lost(&script), (600, false));
+}
+
+#[test]
 fn a_record_in_flight_to_a_follower_survives_a_power_loss() {
     // The acknowledgment reaches the producer after the leader has lost the record, and before the follower has
     // received it.

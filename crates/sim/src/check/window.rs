@@ -7,6 +7,9 @@
 //! Old batches are merged into spans by summing their digests. Acknowledged records are never merged with others, such
 //! as markers, and neither are different leader epochs. That keeps the count exact when a loss starts in the middle of
 //! a span. The window therefore has about [`MAX_SPANS`] spans, or more if the log has more such boundaries.
+//!
+//! Batches near an epoch change aren't merged at all. When a producer retries across a failover, both leaders can store
+//! the same batch at the same offset, in different epochs. Only its own digest shows that either log has it.
 
 use super::acked_counts::AckedCounts;
 use super::evidence::Evidence;
@@ -15,6 +18,9 @@ use crate::storage::{Log, StoredBatch};
 
 /// How many spans a window can have before it merges old ones.
 const MAX_SPANS: usize = 256;
+/// How many spans stay unmerged on each side of an epoch change. By default, a producer has up to five batches in
+/// flight.
+const UNMERGED_SPANS: usize = 32;
 
 /// Consecutive batches in a log.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -159,17 +165,33 @@ impl CommittedWindow {
         let floor = replicas.iter().map(start).min().unwrap_or(0);
         let deleted_count = self.spans.iter().take_while(|span| span.last < floor).count();
         self.spans = self.spans.split_off(deleted_count);
+        let near_epoch_change = self.near_epoch_change();
         let recent = self.spans.split_off(self.spans.len().saturating_sub(MAX_SPANS / 2));
-        let mut old = std::mem::take(&mut self.spans).into_iter().peekable();
-        while let Some(span) = old.next() {
-            let can_merge = |next: &Span| {
-                next.last < cleaned_offset
-                    || (next.epoch, next.is_acknowledged()) == (span.epoch, span.is_acknowledged())
+        let mut old = std::mem::take(&mut self.spans).into_iter().zip(near_epoch_change).peekable();
+        while let Some((span, is_near)) = old.next() {
+            let can_merge = |(next, is_next_near): &(Span, bool)| {
+                let is_alike = (next.epoch, next.is_acknowledged()) == (span.epoch, span.is_acknowledged());
+                next.last < cleaned_offset || (is_alike && !is_near && !*is_next_near)
             };
-            self.spans.push_back(old.next_if(can_merge).map_or_else(|| span.clone(), |next| span.merge(&next)));
+            self.spans.push_back(old.next_if(can_merge).map_or_else(|| span.clone(), |(next, _)| span.merge(&next)));
         }
         self.spans.append(recent);
         self.len_after_shrink = self.spans.len();
+    }
+
+    /// Returns whether each span is within [`UNMERGED_SPANS`] of an epoch change.
+    fn near_epoch_change(&self) -> Vec<bool> {
+        let len = self.spans.len();
+        let mut is_near = vec![false; len];
+        // The first leader may have been replaced before it committed anything.
+        let mut epoch = 0;
+        for (index, span) in self.spans.iter().enumerate() {
+            if span.epoch != epoch {
+                is_near[index.saturating_sub(UNMERGED_SPANS)..len.min(index + UNMERGED_SPANS)].fill(true);
+                epoch = span.epoch;
+            }
+        }
+        is_near
     }
 
     /// Removes and returns the first span that `log` doesn't have, and all spans after it.
@@ -208,6 +230,29 @@ mod tests {
     use crate::base::SimTime;
     use crate::wire::records::{self, Record};
 
+    struct NoEvidence;
+
+    impl Evidence for NoEvidence {
+        fn now(&self) -> SimTime {
+            SimTime::ZERO
+        }
+        fn node(&self, _: crate::base::HostId) -> Option<i32> {
+            None
+        }
+        fn reads_committed(&self, _: crate::base::HostId) -> bool {
+            false
+        }
+        fn log(&self, _: i32, _: &TopicPartition) -> Option<&Log> {
+            None
+        }
+        fn logs(&self, _: &TopicPartition) -> Vec<&Log> {
+            Vec::new()
+        }
+        fn allows_unclean_election(&self, _: &str) -> bool {
+            false
+        }
+    }
+
     fn log(values: &[&str]) -> Log {
         let mut log = Log::new(1 << 20);
         for value in values {
@@ -235,27 +280,6 @@ mod tests {
         let values: Vec<String> = (0..1_000).map(|n| n.to_string()).collect();
         let values: Vec<&str> = values.iter().map(String::as_str).collect();
         let full_log = log(&values);
-        struct NoEvidence;
-        impl Evidence for NoEvidence {
-            fn now(&self) -> SimTime {
-                SimTime::ZERO
-            }
-            fn node(&self, _: crate::base::HostId) -> Option<i32> {
-                None
-            }
-            fn reads_committed(&self, _: crate::base::HostId) -> bool {
-                false
-            }
-            fn log(&self, _: i32, _: &TopicPartition) -> Option<&Log> {
-                None
-            }
-            fn logs(&self, _: &TopicPartition) -> Vec<&Log> {
-                Vec::new()
-            }
-            fn allows_unclean_election(&self, _: &str) -> bool {
-                false
-            }
-        }
         for batch in full_log.batches_from(0) {
             window.push(Span::from_batch(batch));
             if window.is_full() {
@@ -269,5 +293,22 @@ mod tests {
         assert!(window.span_at(0).is_some_and(|span| span.last > 1), "old batches are merged");
         let missing = window.split_off_missing(&log(&values[..990]), 0);
         assert_eq!((missing[0].base, missing.last().unwrap().last, window.end()), (990, 999, 990));
+    }
+
+    #[test]
+    fn batches_on_both_sides_of_an_epoch_change_are_not_merged() {
+        let mut window = CommittedWindow::default();
+        for offset in 0..2_000_i64 {
+            window.push(Span::new(offset, offset, 0, if offset < 1_000 { 1 } else { 2 }));
+            if window.is_full() {
+                window.shrink(&TopicPartition::new("t", 0), &[1], 0, &NoEvidence);
+            }
+        }
+        let mut is_merged = |offset: i64| window.span_at(offset).is_some_and(|span| span.base < span.last);
+        let unmerged = UNMERGED_SPANS as i64;
+        for offset in (0..unmerged).chain(1_000 - unmerged..1_000 + unmerged) {
+            assert!(!is_merged(offset), "offset {offset} was merged");
+        }
+        assert!(is_merged(100) && is_merged(1_100), "other old batches are merged");
     }
 }
