@@ -27,8 +27,8 @@ const LESSON_BUDGET: (&str, usize) = ("www/lessons/", 16_000);
 const PAGE_WASM_BUDGET: (&str, usize) = ("page_bg.wasm", 1_060_000);
 
 /// The budget for both wasm files together in a development build, uncompressed and without names. The default test tier
-/// doesn't build a release, so this is where it notices growth. It's the release budget times 6.05, the ratio of the two builds.
-const DEVELOPMENT_BUDGET: usize = 23_600_000;
+/// doesn't build a release, so this is where it notices growth. It's the release budget times 5.83, the ratio of the two builds.
+const DEVELOPMENT_BUDGET: usize = 22_700_000;
 
 /// The same budget when `.ci/rustc` wraps the compiler, which makes the ratio 5.03.
 const DEVELOPMENT_BUDGET_IN_CI: usize = 19_600_000;
