@@ -182,7 +182,7 @@ pub(super) fn replica_problems(world: &World) -> Vec<Problem> {
 
 /// Returns whether reused offsets explain the difference. On ZooKeeper, a new controller keeps the epoch of any leader
 /// that is registered (`PartitionStateMachine.initializePartitionState`), even one that has restarted and lost records.
-/// If that leader's log grows past a follower's before the next fetch, the follower keeps the lost records for good,
+/// If that leader's log grows past a follower's before the next fetch, the follower keeps the lost records forever,
 /// because `Partition.readRecords` only compares epochs and end offsets. `no-divergence` must have reported it.
 fn differs_only_at_reused_offsets(world: &World, tp: &TopicPartition, log: &Log, leader: &Log) -> bool {
     let other_batches = |log: &Log| -> Vec<(i64, u32, i32)> {
