@@ -95,7 +95,7 @@ export const paste = (page, text) =>
 
 /** Runs `lines` of JavaScript in every worker that starts from now on, before the engine does. */
 export const workerWith = (page, lines) =>
-  page.route("**/www/worker.js*", async (route) => {
+  page.route("**/www/worker.js", async (route) => {
     const body = `${lines};\n${await (await route.fetch()).text()}`;
     await route.fulfill({ contentType: "text/javascript", body });
   });
