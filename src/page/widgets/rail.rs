@@ -156,6 +156,8 @@ pub(crate) fn rail(props: &Props) -> Html {
             </div>
         }
     };
+    // Without keys, a tool that appears would replace the buttons around it, and a click in progress would be lost.
+    let tools: Html = props.tools.iter().map(|tool| html! { <key={tool.label}>{ entry(tool) }</> }).collect();
     html! {
         <>
             { backdrop }
@@ -166,7 +168,7 @@ pub(crate) fn rail(props: &Props) -> Html {
                         <button class="btn" onclick={close.reform(drop)}>{ "Close" }</button>
                     </header>
                 }
-                { for props.tools.iter().map(entry) }
+                { tools }
                 { props.detail.map(|detail| entry(&Tool::detail(&props.shell, detail))) }
                 if !props.footer.is_empty() { <footer>{ for props.footer.iter().map(entry) }</footer> }
             </aside>
