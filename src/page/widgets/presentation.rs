@@ -192,7 +192,7 @@ pub(crate) fn local_warning(on_change: Callback<()>) -> Html {
         <p class="local-warning">
             { "Phones can’t open QR codes from this page, because it’s running on your computer. " }
             <button class="link" {onclick}>{ "Enter a public address" }</button>
-            if let Some(error) = ADDRESS_ERROR.get() { <span role="alert">{ " " }{ error }</span> }
+            if let Some(error) = ADDRESS_ERROR.get() { <span role="alert"><br />{ error }</span> }
         </p>
     }
 }
