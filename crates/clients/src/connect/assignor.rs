@@ -40,8 +40,8 @@ impl WorkerLoad {
 }
 
 impl Assignor {
-    /// Fills in each member's assignment. `completed` is the last generation that this worker completed, and
-    /// `generation` is the new one.
+    /// Assigns connectors and tasks to workers in an incremental cooperative rebalance. `completed` is the last
+    /// generation that this worker completed, and `generation` is the new one.
     pub(super) fn assign(
         &mut self,
         loads: &mut [WorkerLoad],
@@ -78,7 +78,8 @@ impl Assignor {
         self.generation = generation;
     }
 
-    /// Leaves the jobs that must keep waiting in `lost`, and returns the remaining delay.
+    /// Delays reassigning a departed worker's jobs for up to `scheduled.rebalance.max.delay.ms`. Leaves the jobs that
+    /// must keep waiting in `lost`, and returns the remaining delay.
     fn handle_lost_assignments(
         &mut self,
         lost: &mut Vec<JobId>,

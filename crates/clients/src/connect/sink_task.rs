@@ -190,6 +190,7 @@ impl SinkTask {
         }
     }
 
+    /// Puts polled records into the sink, and rewinds the consumer on failure so that their offsets aren't committed.
     fn deliver(&mut self, records: &[ConsumerRecord], systems: &mut Systems, ctx: &mut Ctx<'_>) -> Result<(), String> {
         let result = self.convert_and_put(records, systems, ctx);
         for (tp, offsets) in offsets_by_partition(records) {

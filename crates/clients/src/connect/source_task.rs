@@ -129,7 +129,7 @@ impl SourceTask {
         }
         match self.stage {
             Stage::Closing if self.producer.has_ended() => {
-                self.flush(logs, ctx);
+                self.commit_source_offsets(logs, ctx);
                 self.stage = Stage::Ended;
             }
             Stage::Running if has_send_failure => {
@@ -140,7 +140,7 @@ impl SourceTask {
             }
             Stage::Running => {
                 if self.flush_at <= ctx.now() {
-                    self.flush(logs, ctx);
+                    self.commit_source_offsets(logs, ctx);
                 }
                 if !is_paused && self.producer.pending() == 0 && self.poll_at <= ctx.now() {
                     self.poll(systems, ctx)?;
@@ -152,6 +152,7 @@ impl SourceTask {
         Ok(())
     }
 
+    /// Polls the source system for new records and produces them to Kafka.
     fn poll(&mut self, systems: &Systems, ctx: &mut Ctx<'_>) -> Result<(), String> {
         self.poll_at = ctx.after(self.setup.source.poll_interval);
         for n in 0..self.inputs.len() {
@@ -198,7 +199,8 @@ impl SourceTask {
         }
     }
 
-    fn flush(&mut self, logs: &mut Logs, ctx: &mut Ctx<'_>) {
+    /// Flushes the source offsets of acknowledged records to the offsets topic (`offset.flush.interval.ms`).
+    fn commit_source_offsets(&mut self, logs: &mut Logs, ctx: &mut Ctx<'_>) {
         self.flush_at = ctx.after(self.flush_interval);
         for progress in &mut self.inputs {
             let committable =

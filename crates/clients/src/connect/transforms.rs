@@ -109,7 +109,7 @@ impl Transforms {
         Self(transforms)
     }
 
-    /// Applies the chain. Returns `None` if a transform drops the record.
+    /// Applies the chain of single message transforms (SMTs). Returns `None` if a transform drops the record.
     pub(super) fn apply(&self, mut record: ConnectRecord) -> Result<Option<ConnectRecord>, DataError> {
         for transform in &self.0 {
             let is_match = |predicate: &Predicate| match predicate {

@@ -133,7 +133,7 @@ impl Worker {
         if self.logs.is_loaded() && self.stop_deadline.is_none() {
             self.start_jobs(ctx);
             self.do_leader_housekeeping(ctx);
-            self.reconfigure(ctx);
+            self.update_task_configs(ctx);
         }
         self.write_statuses(ctx);
         while self.logs.drive(ctx)? {}
@@ -254,7 +254,7 @@ impl Worker {
     }
 
     /// Finds a connector whose task configs are outdated, and writes new ones or asks the leader to.
-    fn reconfigure(&mut self, ctx: &mut Ctx<'_>) {
+    fn update_task_configs(&mut self, ctx: &mut Ctx<'_>) {
         let is_busy = self.reconfigure_call.is_some() || self.logs.is_writing_configs();
         if is_busy || self.reconfigure_at > ctx.now() || !self.is_ready(ctx.now()) {
             return;

@@ -161,7 +161,7 @@ impl CheckpointTask {
         Some(TargetAdminStage::Idle)
     }
 
-    /// Translates a committed offset, and writes a checkpoint if the result has changed.
+    /// Translates a group's committed offset to the target cluster, and writes a checkpoint if the result has changed.
     fn emit_checkpoint(&mut self, group: &str, tp: &TopicPartition, upstream: i64, ctx: &mut Ctx<'_>) {
         let Some(translated) = self.syncs.translate(tp, upstream) else { return };
         let downstream = if ctx.is_mutant(Mutant::MirrorKeepsOffsets) { upstream } else { translated };

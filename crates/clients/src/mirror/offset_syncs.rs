@@ -27,7 +27,7 @@ struct PartitionState {
 }
 
 impl OffsetSyncWriter {
-    /// Records a copied record. Returns its sync if that must be written before the next flush.
+    /// Records a mirrored record's offsets. Returns an offset sync if one is due before the next flush.
     pub fn copied(
         &mut self,
         tp: &TopicPartition,

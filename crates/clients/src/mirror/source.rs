@@ -195,6 +195,7 @@ impl SourceTask {
         self.assigned = partitions;
     }
 
+    /// Replicates a record to the same partition of the remote topic on the target cluster.
     fn mirror_record(&mut self, consumed: &ConsumerRecord, ctx: &mut Ctx<'_>) -> Result<(), String> {
         let ConsumerRecord { partition: from, offset, record } = consumed;
         let to = TopicPartition::new(self.flow.remote_topic(&from.topic), from.partition);

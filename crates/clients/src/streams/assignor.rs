@@ -58,7 +58,7 @@ pub fn assign(clients: &mut [Client], stateful: &[TaskId], stateless: &[TaskId],
     }
     while balance_one_standby(clients) {}
     let mut mover = TaskMover { clients, limits, warmups: Vec::new() };
-    let needs_probing = mover.move_actives() | mover.move_standbys();
+    let needs_probing = mover.move_active_tasks() | mover.move_standby_tasks();
     for task in stateless {
         let least_loaded = clients.iter_mut().min_by_key(|client| client.active.len());
         least_loaded.expect("there is at least one client").active.insert(*task);
@@ -113,7 +113,8 @@ impl TaskMover<'_> {
         candidates.min_by_key(|at| self.clients[*at].load())
     }
 
-    fn move_actives(&mut self) -> bool {
+    /// Moves active tasks to caught-up clients, and adds warmup replicas. Returns whether any task moved.
+    fn move_active_tasks(&mut self) -> bool {
         let misplaced = self.misplaced(|client| &client.active);
         for &(target, task) in &misplaced {
             let source = self.least_loaded_caught_up(task, |client| client.standby.contains(&task));
@@ -132,7 +133,7 @@ impl TaskMover<'_> {
         !misplaced.is_empty()
     }
 
-    fn move_standbys(&mut self) -> bool {
+    fn move_standby_tasks(&mut self) -> bool {
         let mut moved = false;
         for (target, task) in self.misplaced(|client| &client.standby) {
             let Some(source) = self.least_loaded_caught_up(task, |client| !client.has_task(task)) else { continue };

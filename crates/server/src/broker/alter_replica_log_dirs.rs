@@ -125,6 +125,7 @@ impl Broker {
         Served::Now(ResponseKind::AlterReplicaLogDirs(response))
     }
 
+    /// Starts moving a replica to another log directory on this broker.
     fn move_log(&mut self, tp: &TopicPartition, path: &str, serving: &mut Serving<'_, '_>) -> Result<(), ErrorCode> {
         let to = serving.disk.dirs().iter().position(|dir| **dir == *path).ok_or(ErrorCode::LOG_DIR_NOT_FOUND)?;
         if serving.disk.is_offline(to) || self.log_dirs.offline.contains(tp) {

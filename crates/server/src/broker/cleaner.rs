@@ -127,7 +127,7 @@ fn is_dirty(log: &Log) -> bool {
 }
 
 impl Broker {
-    /// Runs the cleaner threads that are due.
+    /// Runs log compaction on the log cleaner threads that are due.
     pub(super) fn run_cleaner(&mut self, serving: &mut Serving<'_, '_>) {
         let now = serving.ctx.now();
         for index in 0..self.cleaner.threads.len() {

@@ -51,7 +51,7 @@ impl Broker {
         self.quota(CONSUMER_BYTE_RATE, conn).map(|quota| (quota.limit * seconds) as usize)
     }
 
-    /// Records a completed produce against its quota and returns the throttle time, if any.
+    /// Throttles a producer that exceeds its `producer_byte_rate` quota. Returns the throttle time, if any.
     pub(super) fn throttle_produce(&mut self, pending: &Pending, ctx: &mut Ctx<'_>) -> Option<SimDuration> {
         if pending.api != ApiKey::Produce {
             return None;
@@ -62,7 +62,7 @@ impl Broker {
         self.throttle(&quota, bytes, ctx)
     }
 
-    /// Records `bytes` against a quota and returns the throttle time, if any.
+    /// Records `bytes` against a client quota, and returns the throttle time if the quota is exceeded.
     pub(super) fn throttle(&mut self, quota: &Quota, bytes: usize, ctx: &mut Ctx<'_>) -> Option<SimDuration> {
         let (windows, now) = (self.config.quota_windows, ctx.now());
         let key = (quota.key, quota.shared_by.clone());

@@ -63,6 +63,7 @@ impl DelayedDelete {
 }
 
 impl Broker {
+    /// Handles DeleteRecords: advances the log start offset, and waits for the followers to do the same.
     pub(super) fn delete_records(
         &mut self,
         pending: &Pending,
@@ -94,7 +95,7 @@ impl Broker {
             self.purgatory.park(Parked { pending: pending.clone(), request, deadline });
             Served::Parked
         };
-        self.complete_touched(serving);
+        self.complete_delayed_requests(serving);
         served
     }
 

@@ -163,6 +163,7 @@ impl Fetch {
 }
 
 impl Broker {
+    /// Handles a Fetch request from a consumer or a follower. It waits in the purgatory if there's too little data.
     pub(super) fn fetch(
         &mut self,
         pending: &Pending,
@@ -241,7 +242,7 @@ impl Broker {
             || can_complete
         {
             let response = self.build_fetch_response(&fetch, serving);
-            self.complete_touched(serving);
+            self.complete_delayed_requests(serving);
             return Served::Now(response);
         }
         let deadline = serving.ctx.after(SimDuration::from_millis(body.max_wait_ms as u64));
@@ -251,7 +252,7 @@ impl Broker {
         if let Some(session) = session {
             self.sessions.set_waiting_fetch(session, purgatory_id);
         }
-        self.complete_touched(serving);
+        self.complete_delayed_requests(serving);
         Served::Parked
     }
 
@@ -292,7 +293,7 @@ impl Broker {
             let moved = partition.follower_fetched(id, (start, offset), epoch, end, now);
             if moved.start {
                 // DeleteRecords requests may be waiting for this.
-                self.purgatory.touch(&requested.tp, NEW_RECORDS);
+                self.purgatory.wake_watchers(&requested.tp, NEW_RECORDS);
             }
             if !partition.metadata.isr.contains(&id) {
                 let partition = &self.partitions[&requested.tp];
@@ -302,7 +303,7 @@ impl Broker {
                 }
             }
             if moved.end {
-                self.advance_log_high_watermark((&requested.tp, log_id), serving);
+                self.advance_leader_high_watermark((&requested.tp, log_id), serving);
             }
         }
         must_respond || missing_bytes == 0
@@ -331,12 +332,12 @@ impl Broker {
         self.sessions.wake_partition(tp, &mut record_skipped_fetch(&mut self.partitions), &mut |_| {});
     }
 
-    /// Flags the requests waiting on a partition that has changed or is about to. See
-    /// [`Purgatory::touch`](super::purgatory::Purgatory::touch).
-    pub(super) fn touch_partition(&mut self, tp: &TopicPartition, high_watermark: i64) {
-        self.purgatory.touch(tp, high_watermark);
+    /// Wakes the delayed requests, such as produces and fetches, on a partition that has changed or is about to.
+    /// [`Broker::complete_delayed_requests`] then responds to them.
+    pub(super) fn wake_delayed_requests(&mut self, tp: &TopicPartition, high_watermark: i64) {
+        self.purgatory.wake_watchers(tp, high_watermark);
         self.sessions.wake_partition(tp, &mut record_skipped_fetch(&mut self.partitions), &mut |id| {
-            self.purgatory.touch_request(id)
+            self.purgatory.wake_request(id)
         });
     }
 
@@ -427,6 +428,7 @@ impl Broker {
         self.validate_replica(self.partitions.get(tp), tp, epoch, only_leader)
     }
 
+    /// Fences a request with a stale leader epoch (FENCED_LEADER_EPOCH), and checks that this replica can serve it.
     fn validate_replica<'p>(
         &self,
         partition: Option<&'p Partition>,
@@ -558,6 +560,7 @@ impl Broker {
             .into()
     }
 
+    /// Reads records from each partition's log into a fetch response.
     fn read_partitions(&mut self, fetch: &Fetch, serving: &mut Serving<'_, '_>) -> ResponseKind {
         let (mut bytes_read, mut throttled_bytes) = (0, 0);
         let mut leaders = Vec::new();

@@ -251,6 +251,7 @@ impl Broker {
         }
     }
 
+    /// Sends a follower's next fetch to the leader, which is how it replicates the log (`ReplicaFetcherThread`).
     fn poll_fetcher(&self, fetcher: &mut ReplicaFetcher, serving: &mut Serving<'_, '_>) {
         let now = serving.ctx.now();
         if fetcher.not_before.max(fetcher.throttled_until) > now {
@@ -464,7 +465,7 @@ impl Broker {
             }
         }
         // Consumers that fetch from this follower are also waiting for the high watermark.
-        self.complete_touched(serving);
+        self.complete_delayed_requests(serving);
     }
 
     /// Processes a partition's fetch response, unless it's stale.
@@ -544,7 +545,7 @@ impl Broker {
         log!(serving.ctx, Warn, REPLICA_FETCHER.with_subject(&source), "Partition {} marked as failed", state.tp);
     }
 
-    /// Truncates the log where it diverges from the leader's (`truncateOnFetchResponse`).
+    /// Truncates a follower's log where it diverges from the leader's, by leader epoch (`truncateOnFetchResponse`).
     fn truncate_on_divergence(
         &mut self,
         source: i32,
@@ -632,7 +633,7 @@ impl Broker {
         let new_start = log.log_start_offset();
         if let Some(to) = moved {
             serving.ctx.fact(Fact::HighWatermark { partition: tp.clone(), from: before, to });
-            self.touch_partition(tp, to);
+            self.wake_delayed_requests(tp, to);
         }
         if new_start > start {
             let cause = LogStartMove::Leader;
@@ -641,6 +642,7 @@ impl Broker {
         AppendOutcome::Done
     }
 
+    /// Truncates a follower's log if its fetch offset is outside the leader's log (`fetchOffsetAndTruncate`).
     fn handle_list_offsets_response(
         &mut self,
         source: i32,

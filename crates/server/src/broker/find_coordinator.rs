@@ -83,6 +83,7 @@ impl Broker {
         Served::Now(ResponseKind::FindCoordinator(response))
     }
 
+    /// Finds the group, transaction, or share coordinator: the leader of the key's partition in an internal topic.
     fn look_up_coordinator(
         &mut self,
         key_type: i8,

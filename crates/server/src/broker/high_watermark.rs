@@ -23,14 +23,15 @@ impl Broker {
         f(&LeaderContext { broker: self.id, now, lag_time_max, is_eligible: &is_eligible })
     }
 
-    /// Advances a leader's high watermark as far as possible.
+    /// Like `advance_leader_high_watermark`, but looks up the partition's log.
     pub(super) fn advance_high_watermark(&mut self, tp: &TopicPartition, serving: &mut Serving<'_, '_>) {
         if let Some(id) = self.partitions.log(tp) {
-            self.advance_log_high_watermark((tp, id), serving);
+            self.advance_leader_high_watermark((tp, id), serving);
         }
     }
 
-    pub(super) fn advance_log_high_watermark(
+    /// Advances the leader's high watermark to the offset that the whole ISR has replicated, which commits the records.
+    pub(super) fn advance_leader_high_watermark(
         &mut self,
         (tp, id): (&TopicPartition, LogId),
         serving: &mut Serving<'_, '_>,
@@ -75,7 +76,7 @@ impl Broker {
 
     fn on_high_watermark_moved(&mut self, tp: &TopicPartition, from: i64, to: i64, serving: &mut Serving<'_, '_>) {
         serving.ctx.fact(Fact::HighWatermark { partition: tp.clone(), from, to });
-        self.touch_partition(tp, to);
+        self.wake_delayed_requests(tp, to);
         self.on_coordinator_high_watermark(tp);
         self.shares.on_high_watermark_moved(tp, to);
     }

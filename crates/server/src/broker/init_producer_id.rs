@@ -124,6 +124,7 @@ impl ProducerIds {
 }
 
 impl Broker {
+    /// Handles InitProducerId. An idempotent producer gets a new producer ID without involving a coordinator.
     pub(super) fn init_producer_id(
         &mut self,
         pending: &Pending,

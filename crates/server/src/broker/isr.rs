@@ -88,7 +88,7 @@ impl AlterPartitions {
 }
 
 impl Broker {
-    /// Proposes a new ISR for a partition that this broker leads.
+    /// Asks the controller to expand or shrink the ISR of a partition that this broker leads, with AlterPartition.
     pub(super) fn alter_isr(&mut self, tp: &TopicPartition, isr: Vec<i32>, serving: &mut Serving<'_, '_>) {
         let Some(broker_epoch) = self.lifecycle.epoch() else { return };
         let Some(partition) = self.partitions.get_mut(tp) else { return };
@@ -215,7 +215,7 @@ impl Broker {
                 partition.set_pending_isr(None);
                 self.wake_partition(tp);
                 self.advance_high_watermark(tp, serving);
-                self.complete_touched(serving);
+                self.complete_delayed_requests(serving);
             }
             ErrorCode::OPERATION_NOT_ATTEMPTED | ErrorCode::INELIGIBLE_REPLICA => partition.set_pending_isr(None),
             // Wait for the metadata log to deliver the current state.
@@ -235,10 +235,10 @@ impl Broker {
         Arc::make_mut(&mut partition.metadata).isr = isr;
         self.wake_partition(tp);
         self.advance_high_watermark(tp, serving);
-        self.complete_touched(serving);
+        self.complete_delayed_requests(serving);
     }
 
-    /// Proposes removing lagging followers from the ISR of every partition that this broker leads (`maybeShrinkIsr`).
+    /// Shrinks the ISRs by proposing to remove followers that lag for `replica.lag.time.max.ms` (`maybeShrinkIsr`).
     pub(super) fn shrink_isrs(&mut self, serving: &mut Serving<'_, '_>) {
         let mut shrunk = Vec::new();
         for (tp, partition) in self.partitions.iter() {

@@ -318,6 +318,7 @@ impl Lifecycle {
         self.next_at = ctx.now() + self.heartbeat_interval;
     }
 
+    /// Advances the broker's state when the controller says that it's caught up, unfenced, or free to shut down.
     fn handle_heartbeat_response(
         &mut self,
         body: &BrokerHeartbeatResponse,

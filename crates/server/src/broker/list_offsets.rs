@@ -31,6 +31,7 @@ enum Requester {
 }
 
 impl Broker {
+    /// Handles ListOffsets, which looks up a partition's earliest or latest offset, or an offset by timestamp.
     pub(super) fn list_offsets(&mut self, pending: &Pending, request: &ListOffsetsRequest, disk: &Disk) -> Served {
         let requester = match request.replica_id.0 {
             0.. => Requester::Replica,

@@ -11,8 +11,8 @@ use crate::machine::Fact;
 use crate::wire::ErrorCode;
 
 impl Broker {
-    /// Stops serving the replicas in any directory where a write just failed.
-    pub(super) fn handle_failed_dirs(&mut self, serving: &mut Serving<'_, '_>) {
+    /// Takes the replicas offline in any log directory where a disk write just failed.
+    pub(super) fn handle_log_dir_failures(&mut self, serving: &mut Serving<'_, '_>) {
         while let Some(dir) = serving.disk.take_failed_dir() {
             let (info, logs) = (serving.disk.dir_info(dir), serving.disk.logs_in(dir));
             serving.ctx.fact(Fact::LogDirFailed { path: info.path, full: !info.failed, partitions: logs.clone() });
@@ -32,7 +32,7 @@ impl Broker {
                 None => self.lifecycle.report_offline_dir(self.log_dirs.id(dir), serving.ctx.now()),
             }
             self.last_poll = None;
-            self.complete_touched(serving);
+            self.complete_delayed_requests(serving);
         }
     }
 

@@ -25,6 +25,7 @@ pub(super) fn is_internal(topic: &str) -> bool {
 }
 
 impl Broker {
+    /// Handles a Metadata request, which can also auto-create topics (`auto.create.topics.enable`).
     pub(super) fn metadata(
         &mut self,
         pending: &Pending,

@@ -13,6 +13,7 @@ use crate::storage::Log;
 use uuid::Uuid;
 
 impl Broker {
+    /// Replays newly committed records from the metadata log, and publishes the changes to the broker.
     pub(super) fn apply_committed_metadata(&mut self, replica: &Replica, serving: &mut Serving<'_, '_>) {
         let committed = match serving.ctx.is_mutant(Mutant::MetadataAppliedBeforeCommit) {
             true => Some(replica.log().end_offset()),

@@ -469,7 +469,7 @@ impl Broker {
 
     /// Sends any pending outbound requests.
     fn poll(&mut self, serving: &mut Serving<'_, '_>) -> bool {
-        self.handle_failed_dirs(serving);
+        self.handle_log_dir_failures(serving);
         self.run_shares(serving);
         let is_due = |polled: &ChannelPoll| polled.deadline.is_some_and(|at| at <= serving.ctx.now());
         let may_stop = match self.cached_poll(serving.leader) {
@@ -604,6 +604,7 @@ impl Broker {
         self.shares.on_disconnected(conn);
     }
 
+    /// Dispatches a request to the handler for its API (`KafkaApis.handle`).
     fn serve(&mut self, conn: ConnId, request: &Arc<Request>, serving: &mut Serving<'_, '_>) {
         let pending = Pending::new(conn, request);
         if !matches!(request.body, RequestKind::Fetch(_) | RequestKind::Produce(_)) {

@@ -15,6 +15,7 @@ use crate::wire::messages::{OffsetForLeaderEpochRequest, OffsetForLeaderEpochRes
 use crate::wire::{ErrorCode, ResponseKind};
 
 impl Broker {
+    /// Handles OffsetForLeaderEpoch, which returns a leader epoch's end offset so that clients can detect truncation.
     pub(super) fn offset_for_leader_epoch(
         &self,
         pending: &Pending,

@@ -272,8 +272,8 @@ impl Partition {
         }
     }
 
-    /// Returns the ISR with `replica` added, if it should join (`maybeExpandIsr`). It must be eligible, outside the
-    /// ISR, and caught up to both the high watermark and the start of the leader's epoch.
+    /// Expands the ISR: returns it with `replica` added, if that follower has caught up (`maybeExpandIsr`). It must be
+    /// eligible and outside the ISR, and have reached both the high watermark and the start of the leader's epoch.
     pub fn expanded_isr(&self, replica: i32, log: &Log, context: &LeaderContext<'_>) -> Option<Vec<i32>> {
         let leader = self.leader().filter(|leader| leader.pending_isr.is_none())?;
         let follower = leader.followers.get(&replica)?;

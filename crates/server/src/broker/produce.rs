@@ -67,6 +67,7 @@ impl DelayedProduce {
 }
 
 impl Broker {
+    /// Handles a Produce request: appends each batch to the leader's log, and responds as `acks` requires.
     pub(super) fn produce(
         &mut self,
         pending: &Pending,
@@ -121,7 +122,7 @@ impl Broker {
             (-1, _) => self.wait_for_followers(pending, DelayedProduce { response, waiting }, request, serving),
             _ => Served::Now(self.finish_produce_response(pending, response)),
         };
-        self.complete_touched(serving);
+        self.complete_delayed_requests(serving);
         served
     }
 
@@ -170,6 +171,7 @@ impl Broker {
         result
     }
 
+    /// Appends a producer's batch unless it's invalid, a duplicate, or `acks=all` below `min.insync.replicas`.
     fn try_append(
         &mut self,
         tp: &TopicPartition,
@@ -238,7 +240,7 @@ impl Broker {
         Ok(info.last_offset + 1)
     }
 
-    /// Appends a validated batch. Returns the append result and the log start offset.
+    /// Appends a validated batch to the leader's log. Returns the append result and the log start offset.
     fn append_as_leader(
         &mut self,
         (tp, id): (&TopicPartition, LogId),
@@ -268,8 +270,8 @@ impl Broker {
             size: info.size as u32,
         });
         // Followers are waiting for new records, even if the high watermark doesn't move.
-        self.touch_partition(tp, NEW_RECORDS);
-        self.advance_log_high_watermark((tp, id), serving);
+        self.wake_delayed_requests(tp, NEW_RECORDS);
+        self.advance_leader_high_watermark((tp, id), serving);
         Ok((info, log_start_offset))
     }
 
@@ -296,7 +298,7 @@ impl Broker {
         topic.is_some_and(|topic| topic.partitions.contains_key(&tp.partition))
     }
 
-    /// Parks a produce until the high watermark passes its records, or responds now if it already has.
+    /// Delays an `acks=all` produce until the high watermark passes its records, or responds now if it already has.
     fn wait_for_followers(
         &mut self,
         pending: &Pending,

@@ -90,7 +90,7 @@ impl Broker {
         }
     }
 
-    /// Opens the logs. From this point on, the broker acts on metadata changes.
+    /// Loads and recovers the logs on startup. From this point on, the broker acts on metadata changes.
     pub(super) fn recover_logs(&mut self, serving: &mut Serving<'_, '_>) {
         let recovery = serving.disk.recover();
         if !recovery.logs.is_empty() {
@@ -102,21 +102,21 @@ impl Broker {
         }
         self.published = true;
         self.in_service_since = serving.ctx.now();
-        self.reconfigure(serving);
+        self.apply_broker_configs(serving);
     }
 
-    fn reconfigure(&mut self, serving: &Serving<'_, '_>) {
+    fn apply_broker_configs(&mut self, serving: &Serving<'_, '_>) {
         self.config = BrokerConfig::new(&ConfigLayers::with_dynamic(&self.metadata, &self.static_configs));
         self.cleaner.configure(&self.config.cleaner, serving.ctx.now());
     }
 
-    /// Acts on the replayed changes, provided that the logs are open.
+    /// Applies metadata changes to the replicas, coordinators, and configs, provided that the logs are open.
     pub(super) fn publish(&mut self, delta: &MetadataDelta, serving: &mut Serving<'_, '_>) {
         if !self.published {
             return;
         }
         if delta.broker_configs {
-            self.reconfigure(serving);
+            self.apply_broker_configs(serving);
         }
         if !delta.topics.is_empty() || delta.group_configs {
             self.notify_group_coordinators(&delta.topics, delta.has_new_topics, serving);
@@ -136,7 +136,7 @@ impl Broker {
         if !deleted.is_empty() {
             self.delete_group_offsets(&deleted, serving);
         }
-        self.complete_touched(serving);
+        self.complete_delayed_requests(serving);
     }
 
     fn apply_partitions(&mut self, delta: &MetadataDelta, serving: &mut Serving<'_, '_>) {
@@ -210,6 +210,7 @@ impl Broker {
         is_online
     }
 
+    /// Makes this broker a partition's leader, and stops its replica fetcher (`applyLocalLeadersDelta`).
     fn become_leader(
         &mut self,
         tp: &TopicPartition,
@@ -241,6 +242,7 @@ impl Broker {
         self.on_coordinator_election(tp, leader_epoch, serving);
     }
 
+    /// Makes this broker a partition's follower, and starts fetching from the new leader (`applyLocalFollowersDelta`).
     fn become_follower(
         &mut self,
         tp: &TopicPartition,
@@ -251,7 +253,7 @@ impl Broker {
     ) {
         self.alter_partitions.cancel(tp);
         self.verifications.remove_partition(tp);
-        self.touch_partition(tp, LEADER_CHANGED);
+        self.wake_delayed_requests(tp, LEADER_CHANGED);
         let (leader, leader_epoch) = (registration.leader, registration.leader_epoch);
         let partition = self.partitions.get_mut(tp).expect("the partition exists");
         let in_isr = registration.isr.contains(&self.id);
@@ -294,7 +296,7 @@ impl Broker {
         self.alter_partitions.cancel(tp);
         self.partitions.remove(tp);
         self.verifications.remove_partition(tp);
-        self.touch_partition(tp, LEADER_CHANGED);
+        self.wake_delayed_requests(tp, LEADER_CHANGED);
         self.on_coordinator_resignation(tp, serving);
     }
 

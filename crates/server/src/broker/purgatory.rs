@@ -10,7 +10,7 @@ use crate::base::{ConnId, OrdMap, OrdSet, SimTime, SortedSet, TopicPartition};
 use crate::network::Pending;
 use std::sync::Arc;
 
-/// A sentinel high watermark that means the partition has new records. A request that waits for it is touched by every
+/// A sentinel high watermark that means the partition has new records. A request that waits for it is woken by every
 /// change to the partition.
 pub(super) const NEW_RECORDS: i64 = -1;
 /// A sentinel high watermark that means the partition changed leaders or was removed.
@@ -61,6 +61,7 @@ pub(super) struct Purgatory {
     deadlines: OrdSet<(SimTime, u64)>,
     /// Each entry is a partition, the awaited high watermark, and a request ID.
     watchers: OrdSet<(TopicPartition, i64, u64)>,
+    /// The requests that were woken and must be rechecked.
     touched: SortedSet<u64>,
 }
 
@@ -122,8 +123,8 @@ impl Purgatory {
         Some(parked)
     }
 
-    /// Flags the requests waiting for a partition's high watermark to reach `high_watermark` or less.
-    pub(super) fn touch(&mut self, tp: &TopicPartition, high_watermark: i64) {
+    /// Wakes the requests that are waiting for a partition's high watermark to reach `high_watermark` or less.
+    pub(super) fn wake_watchers(&mut self, tp: &TopicPartition, high_watermark: i64) {
         if self.watchers.is_empty() {
             return;
         }
@@ -135,8 +136,8 @@ impl Purgatory {
         }
     }
 
-    /// Flags a specific request to be rechecked.
-    pub(super) fn touch_request(&mut self, id: u64) {
+    /// Wakes one request, so that it's rechecked.
+    pub(super) fn wake_request(&mut self, id: u64) {
         self.touched.insert(id);
     }
 
@@ -146,8 +147,8 @@ impl Purgatory {
         self.watchers.len()
     }
 
-    /// Takes the flagged requests, oldest first.
-    pub(super) fn take_touched(&mut self) -> SortedSet<u64> {
+    /// Takes the woken requests, oldest first.
+    pub(super) fn take_woken(&mut self) -> SortedSet<u64> {
         std::mem::take(&mut self.touched)
     }
 
@@ -167,9 +168,9 @@ impl Purgatory {
 }
 
 impl Broker {
-    /// Completes the parked requests that a touched partition has satisfied.
-    pub(super) fn complete_touched(&mut self, serving: &mut Serving<'_, '_>) {
-        for id in self.purgatory.take_touched() {
+    /// Rechecks the woken requests in the purgatory, and completes those that are satisfied (`checkAndComplete`).
+    pub(super) fn complete_delayed_requests(&mut self, serving: &mut Serving<'_, '_>) {
+        for id in self.purgatory.take_woken() {
             let Some(parked) = self.purgatory.get(id) else { continue };
             match &parked.request {
                 DelayedOperation::Fetch(fetch) => {
@@ -261,17 +262,17 @@ mod tests {
     }
 
     #[test]
-    fn a_produce_is_touched_by_its_high_watermark_or_a_leader_change() {
+    fn a_produce_is_woken_by_its_high_watermark_or_a_leader_change() {
         let mut purgatory = Purgatory::default();
         purgatory.park(parked(produce(&[(0, 10)])));
-        purgatory.touch(&orders(0), NEW_RECORDS);
-        purgatory.touch(&orders(0), 9);
-        purgatory.touch(&orders(1), LEADER_CHANGED);
-        assert!(purgatory.take_touched().is_empty());
-        purgatory.touch(&orders(0), 10);
-        assert_eq!(purgatory.take_touched(), [0].into());
-        purgatory.touch(&orders(0), LEADER_CHANGED);
-        assert_eq!(purgatory.take_touched(), [0].into());
+        purgatory.wake_watchers(&orders(0), NEW_RECORDS);
+        purgatory.wake_watchers(&orders(0), 9);
+        purgatory.wake_watchers(&orders(1), LEADER_CHANGED);
+        assert!(purgatory.take_woken().is_empty());
+        purgatory.wake_watchers(&orders(0), 10);
+        assert_eq!(purgatory.take_woken(), [0].into());
+        purgatory.wake_watchers(&orders(0), LEADER_CHANGED);
+        assert_eq!(purgatory.take_woken(), [0].into());
     }
 
     #[test]
@@ -291,11 +292,11 @@ mod tests {
         let partitions = in_request_order(vec![RequestedPartition::by_name(orders(0))]);
         let fetch = Fetch::for_session(SessionUse::Incremental(1));
         let id = purgatory.park(parked(DelayedOperation::Fetch(Arc::new(fetch))));
-        purgatory.touch(&orders(0), NEW_RECORDS);
-        assert!(purgatory.take_touched().is_empty() && purgatory.watchers() == 0);
+        purgatory.wake_watchers(&orders(0), NEW_RECORDS);
+        assert!(purgatory.take_woken().is_empty() && purgatory.watchers() == 0);
         purgatory.leave_session(id, partitions);
-        purgatory.touch(&orders(0), NEW_RECORDS);
-        assert_eq!(purgatory.take_touched(), [id].into());
+        purgatory.wake_watchers(&orders(0), NEW_RECORDS);
+        assert_eq!(purgatory.take_woken(), [id].into());
         purgatory.remove(id);
         assert_eq!((purgatory.watchers(), purgatory.len()), (0, 0));
     }

@@ -64,6 +64,7 @@ impl DelayedMarkers {
 }
 
 impl Broker {
+    /// Handles WriteTxnMarkers: appends a commit or abort marker to each partition, and waits for it to replicate.
     pub(super) fn handle_write_txn_markers(
         &mut self,
         pending: &Pending,
@@ -98,7 +99,7 @@ impl Broker {
             self.purgatory.park(Parked { pending: pending.clone(), request, deadline });
             Served::Parked
         };
-        self.complete_touched(serving);
+        self.complete_delayed_requests(serving);
         served
     }
 

@@ -142,7 +142,7 @@ impl Broker {
     /// Sends the responses and requests that became ready while the enclosing process was updating the broker.
     pub fn resume(&mut self, serving: &mut Serving<'_, '_>) {
         self.last_poll = None;
-        self.complete_touched(serving);
+        self.complete_delayed_requests(serving);
         self.poll(serving);
     }
 

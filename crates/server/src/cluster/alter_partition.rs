@@ -38,6 +38,7 @@ impl Controller {
         Ok(Outcome { records, response })
     }
 
+    /// Validates and applies a leader's request to shrink or expand the ISR, on the controller.
     fn alter_single_partition(
         &self,
         broker: i32,

@@ -97,7 +97,7 @@ impl Controller {
         self.authorizer.is_some()
     }
 
-    /// Returns `true` if the caller may perform the operation on the resource.
+    /// Authorizes an operation by checking the ACLs. A super user is always allowed, and otherwise a deny ACL wins.
     pub fn allows(&self, caller: &Caller, operation: AclOperation, resource: Resource<'_>) -> bool {
         let Some(authorizer) = &self.authorizer else { return true };
         if authorizer.is_super_user(caller) {

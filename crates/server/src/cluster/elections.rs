@@ -75,6 +75,7 @@ impl Controller {
         }
     }
 
+    /// Runs a preferred or unclean leader election that an admin requested for one partition.
     fn try_election(&self, name: &str, index: i32, election: Election) -> Result<VersionedRecord, ApiError> {
         let unknown = |message: String| ApiError::new(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, message);
         let topic = self.topics.by_name(name).ok_or_else(|| unknown(format!("No such topic as {name}")))?;
@@ -98,7 +99,7 @@ impl Controller {
         builder.build(topic.id, index, |id| self.brokers.default_directory(id))
     }
 
-    /// Moves leadership back to preferred replicas. The response is `true` if another round is needed.
+    /// Runs preferred leader elections (`auto.leader.rebalance.enable`). The response is `true` if there may be more.
     pub fn maybe_balance_partition_leaders(&self) -> Outcome<bool> {
         self.elect_all(Election::Preferred, |_, partition| !partition.has_preferred_leader())
     }

@@ -95,7 +95,7 @@ impl Controller {
         Outcome { records, response: true }
     }
 
-    /// Generates the records that fence a broker.
+    /// Fences a broker: removes it from the ISRs and elects new leaders for its partitions.
     pub(super) fn handle_broker_fenced(&self, id: i32, records: &mut Vec<VersionedRecord>) {
         let epoch = self.brokers.registration(id).expect("the broker is registered").epoch;
         self.generate_leader_and_isr_updates(
@@ -109,6 +109,7 @@ impl Controller {
         records.push(if has_change_record { v0(record) } else { v0(FenceBrokerRecord { id, epoch }) });
     }
 
+    /// Unfences a broker, and elects it as the leader of any offline partitions that it can lead.
     fn handle_broker_unfenced(&self, id: i32, epoch: i64, records: &mut Vec<VersionedRecord>) {
         let record =
             BrokerRegistrationChangeRecord { broker_id: id, broker_epoch: epoch, fenced: -1, ..Default::default() };
@@ -121,6 +122,7 @@ impl Controller {
         );
     }
 
+    /// Starts a broker's controlled shutdown: moves its leaderships to other replicas and removes it from the ISRs.
     fn handle_controlled_shutdown(&self, id: i32, epoch: i64, records: &mut Vec<VersionedRecord>) {
         let is_already_recorded = self.brokers.registration(id).is_some_and(|broker| broker.in_controlled_shutdown);
         if self.features.metadata_version().has_controlled_shutdown_state() && !is_already_recorded {

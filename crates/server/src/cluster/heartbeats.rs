@@ -96,7 +96,7 @@ impl Heartbeats {
         self.brokers.insert(id, Heartbeat { fenced, metadata_offset, shutdown_offset });
     }
 
-    /// Records a heartbeat.
+    /// Records a broker's heartbeat, which extends its session.
     pub fn touch(&mut self, id: i32, epoch: i64, fenced: bool, metadata_offset: i64, now: SimTime) {
         let shutdown_offset = match self.brokers.get(&id) {
             Some(broker) if !fenced => broker.shutdown_offset,

@@ -31,7 +31,7 @@ impl MutationQuota {
         Self { rate: Some(rate), tokens, refilled_at: now, is_strict, is_exceeded: false }
     }
 
-    /// Charges the quota for one topic's partitions.
+    /// Charges one topic's partitions to the controller mutation quota (`controller_mutation_rate`).
     pub(super) fn charge(&mut self, partitions: usize) -> Result<(), ApiError> {
         if self.is_strict && self.tokens < 0.0 {
             self.is_exceeded = true;

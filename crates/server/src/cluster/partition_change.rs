@@ -104,7 +104,8 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
         }
     }
 
-    /// Returns the result of the election without applying it.
+    /// Elects a partition leader from the ISR, then the ELR, and then by unclean leader election if that's allowed.
+    /// Returns the result without applying it.
     pub fn elect_leader(&self) -> ElectionResult {
         let clean = |node| ElectionResult { node, unclean: false };
         let preferred = self.target_replicas.first().filter(|_| self.election == Election::Preferred);
@@ -226,6 +227,7 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
         self.target_adding = Vec::new();
     }
 
+    /// Updates the eligible leader replicas (ELR, KIP-966): those that leave an ISR that ends up below its minimum.
     fn populate_target_elr(&mut self) {
         if !self.elr_enabled {
             return;
@@ -246,6 +248,7 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
         self.target_last_known_elr = candidates;
     }
 
+    /// Records a new leader, if one is elected. An unclean election resets the ISR to just that leader.
     fn try_election(&mut self, record: &mut PartitionChangeRecord) {
         let ElectionResult { node, unclean } = self.elect_leader();
         debug_assert!(node == LEADER_NONE || (self.is_acceptable_leader)(node), "the elected broker can't lead");

@@ -35,7 +35,8 @@ pub struct UsableBroker {
     pub fenced: bool,
 }
 
-/// Returns the replica lists for `partitions` new partitions, each with its preferred leader first.
+/// Assigns the replicas of new partitions to brokers (rack-aware placement). Each list starts with the preferred
+/// leader.
 ///
 /// # Errors
 /// Returns Kafka's message if there aren't enough brokers or the replication factor isn't positive.

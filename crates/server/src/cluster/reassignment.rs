@@ -65,13 +65,14 @@ impl Controller {
         let partition = partition.ok_or_else(|| unknown(format!("Unable to find partition {name}:{index}.")))?;
         match &requested.replicas {
             Some(replicas) => {
-                self.change_reassignment(topic, index, partition, &broker_ids(replicas), may_change_factor)
+                self.start_reassignment(topic, index, partition, &broker_ids(replicas), may_change_factor)
             }
             None => self.cancel_reassignment(topic, index, partition),
         }
     }
 
-    fn change_reassignment(
+    /// Starts a partition reassignment. The old replicas stay until the new ones have joined the ISR.
+    fn start_reassignment(
         &self,
         topic: &TopicInfo,
         index: i32,
@@ -100,6 +101,7 @@ impl Controller {
         Ok(builder.build(topic.id, index, |id| self.brokers.default_directory(id)))
     }
 
+    /// Cancels a partition reassignment by dropping the replicas that were being added.
     fn cancel_reassignment(
         &self,
         topic: &TopicInfo,

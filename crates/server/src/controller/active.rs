@@ -37,7 +37,7 @@ impl ActiveState {
 impl QuorumController {
     /// Becomes the active controller once this node is the Raft leader and has applied all records from earlier epochs
     /// (`QuorumController.claim`).
-    pub(super) fn maybe_claim(&mut self, node: &mut Node<'_, '_>) {
+    pub(super) fn maybe_become_active_controller(&mut self, node: &mut Node<'_, '_>) {
         let replica = node.raft.replica();
         let Some(epoch_start) = replica.epoch_start().filter(|_| replica.role() == Role::Leader) else { return };
         if self.active.is_some() || self.next_offset <= epoch_start {
@@ -73,8 +73,8 @@ impl QuorumController {
         }
     }
 
-    /// Steps down as the active controller, discarding uncommitted state and failing all deferred responses.
-    pub(super) fn renounce(&mut self, node: &mut Node<'_, '_>) {
+    /// Steps down, discarding uncommitted state and failing all deferred responses (`QuorumController.renounce`).
+    pub(super) fn resign_as_active_controller(&mut self, node: &mut Node<'_, '_>) {
         let Some(active) = self.active.take() else { return };
         log!(
             node.ctx,

@@ -187,10 +187,10 @@ impl QuorumController {
         let replica = node.raft.replica();
         let is_leader_in = |epoch: i32| replica.role() == Role::Leader && replica.epoch() == epoch;
         if self.active.as_ref().is_some_and(|active| !is_leader_in(active.epoch)) {
-            self.renounce(node);
+            self.resign_as_active_controller(node);
         }
         self.apply_committed(node);
-        self.maybe_claim(node);
+        self.maybe_become_active_controller(node);
         self.maybe_register(node);
     }
 

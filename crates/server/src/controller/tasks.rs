@@ -43,6 +43,7 @@ impl QuorumController {
         }
     }
 
+    /// Fences the brokers that have sent no heartbeat within their session timeout (`broker.session.timeout.ms`).
     fn fence_stale_brokers(&mut self, node: &mut Node<'_, '_>) {
         let now = node.ctx.now();
         loop {

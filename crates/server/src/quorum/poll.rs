@@ -110,6 +110,7 @@ impl Replica {
         PollOutcome::At(self.fetch_from_any(turn).min(deadline))
     }
 
+    /// Requests votes or pre-votes in a Raft election, and handles the election timeout.
     fn poll_election(&mut self, turn: &mut Turn<'_>) -> PollOutcome {
         let (State::Prospective { tally, election_deadline, .. } | State::Candidate { tally, election_deadline }) =
             &self.state
@@ -139,6 +140,7 @@ impl Replica {
         PollOutcome::At(wake_at)
     }
 
+    /// Writes the Raft leader's batches, or resigns if a majority has stopped fetching (check quorum).
     fn poll_leader(&mut self, turn: &mut Turn<'_>) -> PollOutcome {
         let State::Leader(leader) = &mut self.state else { unreachable!("expected the Leader state") };
         let check_quorum = leader.check_quorum_deadline().unwrap_or(NEVER);
@@ -210,6 +212,7 @@ impl Replica {
         PollOutcome::At(wake_at)
     }
 
+    /// Fetches from the Raft leader. A voter starts an election after `controller.quorum.fetch.timeout.ms` without it.
     fn poll_follower(&mut self, turn: &mut Turn<'_>) -> PollOutcome {
         let State::Follower { leader, fetch_deadline, update_voter_at, .. } = self.state else {
             unreachable!("expected the Follower state")

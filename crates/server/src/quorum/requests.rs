@@ -119,7 +119,7 @@ impl Replica {
         self.config.vote_response(&self.leader_info(), version, error, granted)
     }
 
-    /// Decides whether to vote for `candidate`. `voter` is the key that the request was addressed to.
+    /// Grants or rejects `candidate`'s vote request in a Raft election. `voter` is the key that it was addressed to.
     fn decide_vote(
         &mut self,
         candidate: ReplicaKey,

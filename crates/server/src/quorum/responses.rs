@@ -123,6 +123,7 @@ impl Replica {
         }
     }
 
+    /// Counts a vote. With a majority, a pre-vote starts the Raft election, and a candidate becomes the leader.
     fn handle_vote_response(&mut self, from: i32, body: &VoteResponse, turn: &mut Turn<'_>) -> ResponseOutcome {
         let (partition, error) = partition_or_return!(self, body, turn);
         if error != ErrorCode::NONE {
@@ -238,8 +239,8 @@ impl Replica {
         self.follow_high_watermark(partition.high_watermark, turn)
     }
 
-    /// Truncates the log to where it diverges from the leader's. `end` is the leader's diverging epoch and its end
-    /// offset.
+    /// Truncates the metadata log to where it diverges from the Raft leader's. `end` is the leader's diverging epoch
+    /// and its end offset.
     fn truncate(&mut self, end: OffsetAndEpoch, turn: &mut Turn<'_>) -> ResponseOutcome {
         let (offset, committed) = (self.log.truncation_offset(end), self.log.high_watermark());
         if offset < committed {

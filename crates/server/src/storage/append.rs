@@ -82,8 +82,8 @@ impl Log {
         self.epochs.assign(epoch, self.log_end_offset);
     }
 
-    /// Validates a batch's producer epoch and sequence numbers before an append. For a duplicate, returns the result of
-    /// the original append, and the caller must not append the batch again.
+    /// Deduplicates an idempotent producer's batch, and validates its epoch and sequence numbers before an append.
+    /// For a duplicate, returns the result of the original append, and the caller must not append the batch again.
     ///
     /// # Errors
     /// `INVALID_PRODUCER_EPOCH`, `OUT_OF_ORDER_SEQUENCE_NUMBER`, `INVALID_TXN_STATE`, or
@@ -161,7 +161,7 @@ impl Log {
         Ok(Some(FollowerAppend { first_offset, last_offset, batches: count, left_out: records.len() - bytes, work }))
     }
 
-    /// Adds a batch that already has its offsets and has been validated.
+    /// Appends a batch to the active segment. It already has its offsets and has been validated.
     fn push(&mut self, header: &BatchHeader, bytes: Bytes, work: &mut IoWork) {
         if header.leader_epoch >= 0 && self.epochs.assign(header.leader_epoch, header.base_offset) {
             work.syncs += 1;
@@ -187,7 +187,7 @@ impl Log {
         }
     }
 
-    /// Starts a new segment at `offset` or the log end offset, whichever is greater, and flushes the old one. (Kafka
+    /// Rolls a new log segment at `offset` or the log end offset, whichever is greater, and flushes the old one. (Kafka
     /// starts that flush immediately, but in the background.)
     pub fn roll(&mut self, offset: i64) -> IoWork {
         let base_offset = offset.max(self.log_end_offset);

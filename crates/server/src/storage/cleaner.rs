@@ -64,8 +64,8 @@ pub struct CleanerResult {
 }
 
 impl Log {
-    /// Cleans the log up to the end of the dirty section, or until the offset map is full. Records how far it got in
-    /// `cleaner-offset-checkpoint`.
+    /// Compacts the log, keeping the latest record for each key, up to the end of the dirty section or until the offset
+    /// map is full. Records how far it got in `cleaner-offset-checkpoint`.
     ///
     /// # Errors
     /// Fails if a batch can't be decoded, leaving the log unchanged.
@@ -225,7 +225,7 @@ impl CopyPass<'_> {
         Ok(cleaned)
     }
 
-    /// Returns the retained part of a batch, if any.
+    /// Compacts a batch and returns what's left, if anything. Removes tombstones after `delete.retention.ms`.
     fn clean_batch(
         &mut self,
         batch: &StoredBatch,

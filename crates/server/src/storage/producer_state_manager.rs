@@ -221,7 +221,7 @@ impl Producers {
         self.snapshots.retain(|snapshot| snapshot.is_flushed);
     }
 
-    /// Removes the producers that have no open transaction and have been idle for `expiration_ms`
+    /// Expires the producer IDs that have no open transaction and have been idle for `expiration_ms`
     /// (`producer.id.expiration.ms`, 1 day). The broker checks on startup and every
     /// `producer.id.expiration.check.interval.ms` (10 min).
     pub fn expire(&mut self, now_ms: i64, expiration_ms: i64) {

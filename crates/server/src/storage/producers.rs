@@ -263,11 +263,13 @@ impl ProducerAppend {
         }
     }
 
+    /// Rejects a write from a fenced producer, which has an old producer epoch.
     fn check_epoch(&self, epoch: i16) -> Result<(), ErrorCode> {
         let is_fenced = epoch < self.new.epoch && self.origin != Origin::Replication;
         if is_fenced { Err(ErrorCode::INVALID_PRODUCER_EPOCH) } else { Ok(()) }
     }
 
+    /// Rejects an idempotent producer's batch if its sequence number is out of order.
     fn check_sequence(&self, epoch: i16, first_sequence: i32) -> Result<(), ErrorCode> {
         let is_in_order = match self.verification {
             Some(verification) if !verification.admits(first_sequence, Some(&self.known)) => false,

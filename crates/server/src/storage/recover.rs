@@ -25,7 +25,7 @@ pub struct LogRecovery {
 }
 
 impl Log {
-    /// Loads the log as a broker does on startup. `had_clean_shutdown` is `true` if the last shutdown was clean.
+    /// Loads the log on startup, and runs log recovery after an unclean shutdown (`had_clean_shutdown` is `false`).
     pub fn recover(&mut self, had_clean_shutdown: bool) -> LogRecovery {
         let checkpointed = self.checkpointed;
         let log_start = checkpointed.log_start_offset.unwrap_or(0).max(self.segments[0].base_offset());
@@ -67,6 +67,7 @@ impl Log {
         (self.segments[0].base_offset(), self.active_segment().next_offset())
     }
 
+    /// Rereads the segments from the recovery point on, and truncates the log at the first corrupt batch.
     fn recover_unflushed_segments(&mut self, recovery_point: i64, log_start: i64, recovery: &mut LogRecovery) {
         let (config, now) = (self.config.clone(), self.clock);
         for index in self.segment_index(recovery_point)..self.segments.len() {
@@ -103,6 +104,7 @@ impl Log {
         self.rebuild_producers_from(self.log_start_offset, end, had_clean_shutdown);
     }
 
+    /// Rebuilds the producer state from the latest snapshot, and by replaying the log from there up to `end`.
     fn rebuild_producers_from(&mut self, log_start: i64, end: i64, had_clean_shutdown: bool) {
         let base_offsets: Vec<i64> = self.segments().map(Segment::base_offset).collect();
         let last_two = &base_offsets[base_offsets.len().saturating_sub(2)..];

@@ -49,7 +49,7 @@ impl Log {
     pub fn segment_expiries(&self, now: SimTime, now_ms: i64) -> Vec<SegmentExpiry> {
         let rules: Vec<SegmentDeletion> = self.deletion_rules().collect();
         let deletable_counts: Vec<(usize, SegmentDeletion)> =
-            rules.iter().map(|rule| (self.count_deletable(*rule, now, now_ms), *rule)).collect();
+            rules.iter().map(|rule| (self.count_deletable_segments(*rule, now, now_ms), *rule)).collect();
         let mut newest_ms = i64::MIN;
         let expiry = |(n, segment): (usize, &Arc<Segment>)| {
             newest_ms = newest_ms.max(segment.newest_ms(now, now_ms));
@@ -71,7 +71,7 @@ impl Log {
     /// Returns `true` if [`Log::delete_old_segments`] would change anything.
     pub(super) fn has_old_segments(&self, now: SimTime, now_ms: i64) -> bool {
         self.deleted.first().is_some_and(|deleted| deleted.remove_at <= now)
-            || self.deletion_rules().any(|rule| self.count_deletable(rule, now, now_ms) > 0)
+            || self.deletion_rules().any(|rule| self.count_deletable_segments(rule, now, now_ms) > 0)
     }
 
     /// Deletes the segments that breach the retention rules, using the host's wall clock. Returns what each rule
@@ -80,7 +80,7 @@ impl Log {
         let now = self.clock;
         self.deleted.retain(|deleted| deleted.remove_at > now);
         let rules: Vec<SegmentDeletion> = self.deletion_rules().collect();
-        let delete = |rule| self.delete_oldest(self.count_deletable(rule, now, now_ms), rule);
+        let delete = |rule| self.delete_oldest_segments(self.count_deletable_segments(rule, now, now_ms), rule);
         rules.into_iter().filter_map(delete).collect()
     }
 
@@ -96,8 +96,8 @@ impl Log {
         std::iter::once(SegmentDeletion::LogStart).chain(by_retention)
     }
 
-    /// Returns how many of the oldest segments `rule` would delete.
-    fn count_deletable(&self, rule: SegmentDeletion, now: SimTime, now_ms: i64) -> usize {
+    /// Counts the oldest segments that breach `rule`: `retention.ms`, `retention.bytes`, or the log start offset.
+    fn count_deletable_segments(&self, rule: SegmentDeletion, now: SimTime, now_ms: i64) -> usize {
         let mut excess_bytes = match rule {
             SegmentDeletion::RetentionBytes(retention_bytes) => self.size() as i64 - retention_bytes,
             _ => 0,
@@ -120,7 +120,8 @@ impl Log {
         self.segments.iter().take_while(is_deletable).count()
     }
 
-    fn delete_oldest(&mut self, count: usize, cause: SegmentDeletion) -> Option<SegmentsDeleted> {
+    /// Deletes `count` segments and advances the log start offset. Their files remain for `file.delete.delay.ms`.
+    fn delete_oldest_segments(&mut self, count: usize, cause: SegmentDeletion) -> Option<SegmentsDeleted> {
         if count == 0 {
             return None;
         }

@@ -156,8 +156,8 @@ impl Segment {
         self.batches.get(self.index_of(offset)).map_or(self.size, |batch| batch.position as usize)
     }
 
-    /// Returns `true` if the incoming batches need a new segment. That happens if this one would get too large, its
-    /// first batch is too old, an index is full, or the relative offset wouldn't fit in four bytes.
+    /// Returns `true` if the segment must roll because of its size (`segment.bytes`) or age (`segment.ms`), or because
+    /// an index is full or the incoming batches' relative offset wouldn't fit in four bytes.
     pub(super) fn should_roll(
         &self,
         config: &LogConfig,

@@ -121,8 +121,8 @@ impl Transactions {
 }
 
 impl Log {
-    /// Returns the offset below which all records are committed and all transactions are decided. `read_committed`
-    /// consumers stop here.
+    /// Returns the last stable offset (LSO), below which all records are committed and all transactions are decided.
+    /// `read_committed` consumers stop here.
     pub fn last_stable_offset(&self) -> i64 {
         self.last_stable_offset_at(self.high_watermark)
     }

@@ -42,8 +42,8 @@ impl Log {
         }
     }
 
-    /// Removes all records at or after `offset`. Returns `false` if there are none, although epochs may still be
-    /// removed.
+    /// Truncates the log, removing all records at or after `offset`. Returns `false` if there are none, although epochs
+    /// may still be removed.
     ///
     /// Only whole batches are removed. If `offset` is inside a batch, the log still ends at `offset`, with a gap before
     /// it.

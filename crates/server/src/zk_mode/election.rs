@@ -38,6 +38,7 @@ impl KafkaServer {
         );
     }
 
+    /// Runs the next step of the controller election in ZooKeeper mode.
     pub(super) fn resume_election(&mut self, step: Step, calls: &[Call], turn: &mut Turn<'_, '_>) {
         let call = calls.last().expect("every election step should make at least one call");
         let is_own_znode = call.znode().is_some_and(|(_, stat)| self.zk_client.owns_znode(stat));
@@ -88,6 +89,7 @@ impl KafkaServer {
         self.send_election_ops(Step::ReadEpoch, vec![get_data(znodes::CONTROLLER_EPOCH)], ctx);
     }
 
+    /// Races to become the controller by creating the ephemeral `/controller` znode and bumping the controller epoch.
     fn try_register_controller(&mut self, epoch: ControllerEpoch, ctx: &mut Ctx<'_>) {
         let data = Some(znodes::encode_controller(self.broker.id(), ctx.wall_clock_ms()));
         let ops = vec![

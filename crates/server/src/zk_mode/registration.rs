@@ -51,7 +51,8 @@ impl KafkaServer {
         }
     }
 
-    /// Opens the logs if needed and registers the broker. The configs must already be loaded.
+    /// Registers the broker in ZooKeeper with an ephemeral znode, after opening the logs if needed. The configs must
+    /// already be loaded.
     pub(super) fn register(&mut self, turn: &mut Turn<'_, '_>) {
         self.with_broker(turn, |broker, serving| broker.open_logs(serving));
         self.zk_client.send_batch(zk_client::Continuation::Ignore, vec![watch_exists(znodes::FEATURE)], turn.ctx);

@@ -85,6 +85,7 @@ impl Election {
         self.peers.retain(|_, link| link.conn != conn);
     }
 
+    /// Counts a peer's vote in ZooKeeper's leader election, and adopts it if it's better.
     pub(super) fn handle_notification(
         &mut self,
         conn: ConnId,

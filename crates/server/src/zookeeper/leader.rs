@@ -92,6 +92,7 @@ impl Leader {
         self.sessions.values().map(|session| session.countdown.until).chain(self.next_check_at).min()
     }
 
+    /// Expires ZooKeeper sessions and pings the followers. Steps down if the leader has lost its majority.
     pub(super) fn handle_timeout(&mut self, replica: &mut Replica, ctx: &mut Ctx<'_>) -> Option<NextRole> {
         let now = ctx.now();
         if self.next_check_at.is_some_and(|at| at <= now) {

@@ -28,7 +28,8 @@ impl AbortedTransactionFilter {
         Self { upcoming, aborted_producers: SortedSet::new() }
     }
 
-    /// Returns whether a batch belongs to an aborted transaction. Call it for each batch of the response, in order.
+    /// Returns whether a `read_committed` consumer must skip a batch because it's in an aborted transaction. Call it
+    /// for each batch of the response, in order.
     pub(super) fn is_aborted(&mut self, header: &BatchHeader, batch: &Bytes) -> bool {
         if header.producer_id < 0 || (self.upcoming.is_empty() && self.aborted_producers.is_empty()) {
             return false;

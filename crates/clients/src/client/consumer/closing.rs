@@ -52,6 +52,7 @@ impl Consumer {
         }
     }
 
+    /// Advances the consumer's close: it commits, revokes its partitions, leaves the group, and closes its sessions.
     pub(super) fn continue_closing(&mut self, ctx: &mut Ctx<'_>) {
         let Some(Closing { stage, deadline, pending_session_closes }) = self.closing else { return };
         let has_timed_out = deadline <= ctx.now();

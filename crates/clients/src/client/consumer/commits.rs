@@ -97,6 +97,7 @@ impl Consumer {
         valid.filter_map(position).collect()
     }
 
+    /// Auto-commits the consumer's offsets every `auto.commit.interval.ms`, if `enable.auto.commit` is set.
     pub(super) fn maybe_auto_commit(&mut self, ctx: &mut Ctx<'_>) {
         if !self.config.is_auto_commit_enabled() {
             return;
@@ -204,7 +205,7 @@ impl Consumer {
         }
     }
 
-    /// Sends a commit, or queues it until the coordinator is found.
+    /// Commits offsets, or queues the commit until the group coordinator is found.
     pub(super) fn commit(&mut self, kind: CommitKind, offsets: Offsets, ctx: &mut Ctx<'_>) {
         if offsets.is_empty() {
             return self.complete_commit(kind, &offsets, Ok(()), ctx);

@@ -54,7 +54,7 @@ pub(super) struct GroupHeartbeat {
 }
 
 impl Consumer {
-    /// Runs the group-related part of one iteration of the network thread.
+    /// Sends a consumer or share group heartbeat when it's due, as Kafka's network thread does.
     pub(super) fn drive_group_heartbeat(&mut self, ctx: &mut Ctx<'_>) {
         let Some(node) = self.last_known_coordinator() else { return self.find_coordinator(ctx) };
         if !self.consumer_member().is_in_group() {
@@ -304,6 +304,7 @@ impl Consumer {
         heartbeat.sent_fields = SentHeartbeatFields::default();
     }
 
+    /// Leaves the group because the application exceeded `max.poll.interval.ms` between polls.
     fn leave_on_poll_timeout(&mut self, ctx: &mut Ctx<'_>) {
         self.log_poll_timeout(ctx);
         let (topics, regex) = self.subscribed_topics_or_regex();

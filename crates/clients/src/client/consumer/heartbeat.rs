@@ -36,7 +36,7 @@ impl Consumer {
         self.member().polled_at = now;
     }
 
-    /// Runs one iteration of the heartbeat thread.
+    /// Runs the heartbeat thread once: sends a heartbeat, or leaves the group if `max.poll.interval.ms` has passed.
     pub(super) fn drive_classic_heartbeat(&mut self, ctx: &mut Ctx<'_>) {
         if !self.classic().is_heartbeating() {
             return;
@@ -85,6 +85,7 @@ impl Consumer {
         self.needs_another_round = true;
     }
 
+    /// Rejoins the group if a heartbeat says that it's rebalancing, or that this member is no longer in it.
     pub(super) fn handle_heartbeat_response(
         &mut self,
         sent_generation: &Generation,

@@ -160,6 +160,7 @@ impl Consumer {
         !self.is_closing()
     }
 
+    /// Returns whether the consumer must rejoin. A changed subscription or topic metadata triggers a rebalance.
     fn rejoin_needed_or_pending(&mut self, ctx: &mut Ctx<'_>) -> bool {
         if !self.subscription.has_auto_assigned_partitions() {
             return false;
@@ -197,8 +198,8 @@ impl Consumer {
         }
     }
 
-    /// Commits and then revokes partitions as needed before a join (`onJoinPrepare`). Returns `false` while it's
-    /// waiting.
+    /// Commits offsets and revokes partitions before a join (`onJoinPrepare`). An eager rebalance revokes all of them.
+    /// Returns `false` while it's waiting.
     fn prepare_to_join(&mut self, ctx: &mut Ctx<'_>) -> bool {
         let deadline = ctx.now() + self.config.max_poll_interval;
         let deadline = *self.classic().join_prepare_deadline.get_or_insert(deadline);
@@ -555,7 +556,7 @@ impl Consumer {
         }
     }
 
-    /// Applies the assignment (`onJoinComplete`).
+    /// Applies the assignment (`onJoinComplete`). A cooperative rebalance revokes the moved partitions and rejoins.
     fn on_join_complete(&mut self, assignment: &Bytes, ctx: &mut Ctx<'_>) {
         let member = self.classic();
         member.needs_join_prepare = true;

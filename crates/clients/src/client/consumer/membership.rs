@@ -246,6 +246,7 @@ impl Consumer {
         ctx.fact(Fact::PartitionsRevoked { group: member.group.clone(), member: member.owner_name(), partitions });
     }
 
+    /// Calls the rebalance listener's `onPartitionsLost`.
     pub(super) fn notify_partitions_lost(&mut self, partitions: Vec<TopicPartition>, ctx: &mut Ctx<'_>) {
         if self.is_share() {
             return self.report_share_assignment(Vec::new(), ctx);

@@ -37,7 +37,7 @@ impl Consumer {
         }
     }
 
-    /// Looks up the starting offsets of the partitions that are waiting for a reset.
+    /// Resets offsets for `auto.offset.reset` or a seek, by sending ListOffsets to the partitions' leaders.
     pub(super) fn reset_positions_if_needed(&mut self, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
         let awaits_reset = |position: &Position| {

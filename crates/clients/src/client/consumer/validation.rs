@@ -147,7 +147,7 @@ impl Consumer {
         }
     }
 
-    /// Resumes at the old position, or where the logs diverge (`maybeCompleteValidation`).
+    /// Detects log truncation, and resumes at the old position or where the logs diverge (`maybeCompleteValidation`).
     fn complete_validation(&mut self, tp: &TopicPartition, offset: i64, end: &EpochEndOffset, ctx: &mut Ctx<'_>) {
         let reset = self.config.auto_offset_reset;
         let is_unknown = end.end_offset < 0 || end.leader_epoch < 0;

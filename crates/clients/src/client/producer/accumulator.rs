@@ -191,8 +191,8 @@ impl Accumulator {
         id
     }
 
-    /// Finds the brokers that have data ready. `exhausted` means that a `send` is waiting for memory. Also updates the
-    /// queue sizes for the partitioner.
+    /// Finds the brokers with a batch that's ready to send, such as one that is full or has waited for `linger.ms`.
+    /// `exhausted` means that a `send` is waiting for memory. Also updates the queue sizes for the partitioner.
     pub(super) fn ready(&mut self, metadata: &Metadata, exhausted: bool, now: SimTime) -> ReadyCheckResult {
         let mut ready = ReadyCheckResult::default();
         for (name, topic) in &self.topics {
@@ -407,7 +407,7 @@ impl Accumulator {
         Some(batch)
     }
 
-    /// Dequeues and returns the expired batches, along with the next expiration time.
+    /// Dequeues and returns the batches that have reached `delivery.timeout.ms`, along with the next expiration time.
     pub(super) fn expire(&mut self, now: SimTime) -> (Vec<BatchId>, Option<SimTime>) {
         let timeout = self.config.delivery_timeout();
         let (mut expired, mut next, mut expired_counts) = (Vec::new(), None, Vec::new());

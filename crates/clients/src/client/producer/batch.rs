@@ -130,7 +130,7 @@ impl Batch {
         self.records.len() as u32
     }
 
-    /// Closes and encodes the batch. Returns the compression ratio, on the first call only.
+    /// Closes, encodes, and compresses the batch. Returns the compression ratio, on the first call only.
     pub(super) fn close(&mut self) -> Option<f32> {
         self.closed = true;
         self.reopened = false;

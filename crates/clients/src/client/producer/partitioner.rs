@@ -15,7 +15,7 @@ use crate::base::{OrdSet, Rng, Sort, SortedMap, murmur2};
 use crate::client::metadata::Metadata;
 use std::sync::Arc;
 
-/// Returns the partition for a key, or `None` if the record can go anywhere.
+/// Hashes a key to choose its partition (murmur2 by default). Returns `None` if the record can go anywhere.
 pub(super) fn partition_for_key(librdkafka: Option<&str>, key: Option<&[u8]>, partitions: u32) -> Option<i32> {
     key_hash(librdkafka, key).map(|(_, hash)| (hash % partitions) as i32)
 }
@@ -144,6 +144,7 @@ impl Partitioner {
         self.queues = queues;
     }
 
+    /// Picks the sticky partitioner's next partition at random. Adaptive partitioning favors shorter queues.
     fn switch_partition(&mut self, topic: &str, metadata: &Metadata, rng: &mut Rng) {
         let random = rng.below(1 << 31) as u32;
         let count = metadata.topic(topic).map_or(1, |topic| topic.partitions.len()) as i32;

@@ -285,6 +285,7 @@ impl Producer {
         }
     }
 
+    /// Serializes, partitions, and batches a record, unless `send` must block for metadata or `buffer.memory`.
     fn try_send(&mut self, send: &mut SendCall, may_allocate: bool, ctx: &mut Ctx<'_>) -> SendAttempt {
         let Some(partitions) = self.net.metadata().topic(&send.topic).map(|topic| topic.partitions.len()) else {
             return match self.net.metadata().error(&send.topic) {

@@ -377,7 +377,7 @@ impl TransactionManager {
 
     /// Performs an idempotent producer's requested epoch bump, and returns whether there was one. At the maximum epoch,
     /// the producer drops its ID and requests a new one.
-    pub(super) fn bump_if_required(&mut self, batches: &mut Batches) -> bool {
+    pub(super) fn maybe_bump_epoch(&mut self, batches: &mut Batches) -> bool {
         if self.is_transactional() || !std::mem::take(&mut self.bump_required) {
             return false;
         }

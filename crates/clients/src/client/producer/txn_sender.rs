@@ -46,7 +46,7 @@ impl Producer {
             _ => {}
         }
         let manager = self.manager.as_mut().expect("the producer is idempotent");
-        if manager.bump_if_required(&mut self.accumulator.batches) {
+        if manager.maybe_bump_epoch(&mut self.accumulator.batches) {
             log!(
                 ctx,
                 Info,

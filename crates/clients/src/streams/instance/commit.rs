@@ -46,7 +46,7 @@ impl Instance {
         }
     }
 
-    /// Starts a commit.
+    /// Starts committing the Streams tasks, by flushing their state stores and the producer.
     pub(super) fn commit(&mut self, ctx: &mut Ctx<'_>) {
         self.consumer.wake_up();
         if !self.tasks().any(Task::needs_commit) {
@@ -88,6 +88,7 @@ impl Instance {
         true
     }
 
+    /// Commits the tasks' input offsets. With exactly-once, it sends them to the transaction instead.
     fn send_offsets(&mut self, ctx: &mut Ctx<'_>) {
         self.stage = StreamThreadStage::Committing;
         let dirty_tasks: Vec<&Task> = self.tasks().filter(|task| task.needs_commit()).collect();

@@ -41,7 +41,7 @@ impl Instance {
         }
     }
 
-    /// Applies the restore consumer's records to the stores.
+    /// Restores state stores from their changelogs, for both restoring and standby tasks.
     pub(super) fn apply_changelog_records(&mut self) {
         let records = self.restore_consumer.take_records();
         for task in self.tasks.values_mut().filter(|task| task.state != TaskState::Running) {

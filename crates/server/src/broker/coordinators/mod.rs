@@ -287,6 +287,7 @@ impl Broker {
         self.commit_writes::<TransactionShard>(serving);
     }
 
+    /// Starts a coordinator failover: the new leader of the internal topic's partition has to load its log first.
     fn schedule_coordinator_load<S: Shard>(
         &mut self,
         tp: &TopicPartition,
@@ -496,7 +497,7 @@ impl Broker {
         match self.append_from_coordinator(&tp, &bytes, needs_min_isr, serving) {
             Ok(end) => {
                 S::coordinators_mut(self).record_append(partition, last, end);
-                self.complete_touched(serving);
+                self.complete_delayed_requests(serving);
             }
             Err(error) => self.run_on_shard(partition, serving, |shard: &mut S, turn| shard.failed(turn, first, error)),
         }

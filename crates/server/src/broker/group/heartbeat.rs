@@ -22,6 +22,7 @@ impl GroupShard {
         }
     }
 
+    /// Extends a classic member's session, and returns REBALANCE_IN_PROGRESS if it has to rejoin the group.
     fn heartbeat_error(&mut self, turn: &Turn<'_>, request: &HeartbeatRequest) -> Result<ErrorCode, ErrorCode> {
         if request.group_id.is_empty() {
             return Err(ErrorCode::INVALID_GROUP_ID);

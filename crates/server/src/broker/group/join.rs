@@ -179,6 +179,7 @@ impl GroupShard {
         }
     }
 
+    /// Handles a JoinGroup with no member ID. A dynamic member usually has to retry with one (MEMBER_ID_REQUIRED).
     fn join_new_member(&mut self, turn: &mut Turn<'_>, group: Incarnation, attempt: &JoinAttempt<'_>) -> Option<Write> {
         if !self.timeline.group(group).supports(&attempt.request.protocol_type, &attempt.protocols) {
             return self.respond_now(turn, attempt, error_response("", ErrorCode::INCONSISTENT_GROUP_PROTOCOL));
@@ -255,6 +256,7 @@ impl GroupShard {
         self.prepare_rebalance_or_complete_join(turn, group, attempt.reason(&reason))
     }
 
+    /// Adds a new member to a classic group, which triggers a rebalance.
     fn add_member(
         &mut self,
         turn: &mut Turn<'_>,

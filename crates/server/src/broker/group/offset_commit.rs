@@ -56,6 +56,7 @@ impl GroupShard {
         }
     }
 
+    /// Writes committed offsets to `__consumer_offsets`, and responds once they're replicated.
     fn append_offsets(
         &mut self,
         turn: &mut Turn<'_>,
@@ -154,6 +155,7 @@ impl GroupShard {
 }
 
 impl ClassicGroup {
+    /// Rejects an offset commit from an unknown member, from another generation, or while assignments are pending.
     fn validate_offset_commit(&self, request: &OffsetCommitRequest, in_transaction: bool) -> Result<(), ErrorCode> {
         let (member_id, instance) = (&request.member_id, request.group_instance_id.as_ref());
         let generation = request.generation_id_or_member_epoch;

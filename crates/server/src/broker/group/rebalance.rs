@@ -197,8 +197,9 @@ impl GroupShard {
         self.append(turn, write);
     }
 
-    /// Handles a session timeout, either for a member or for a pending member that never joined with its ID.
-    pub(super) fn expire_heartbeat(&mut self, turn: &mut Turn<'_>, group_id: &StrBytes, member_id: &StrBytes) {
+    /// Removes a classic member that sent no heartbeat within its session timeout (`session.timeout.ms`), and
+    /// rebalances. Also removes a pending member that never joined with its ID.
+    pub(super) fn expire_member_session(&mut self, turn: &mut Turn<'_>, group_id: &StrBytes, member_id: &StrBytes) {
         let Some(group) = self.timeline.current().group(group_id) else { return };
         let classic = self.timeline.group_mut(group);
         let write = match classic.member(member_id) {

@@ -141,7 +141,7 @@ impl GroupShard {
     pub fn poll(&mut self, turn: &mut Turn<'_>) {
         while let Some((key, task)) = self.timers.pop_due(turn.now) {
             match key {
-                TimerKey::Heartbeat(group, member) => self.expire_heartbeat(turn, &group, &member),
+                TimerKey::Heartbeat(group, member) => self.expire_member_session(turn, &group, &member),
                 TimerKey::Join(group) => self.expire_join(turn, &group, task),
                 TimerKey::Sync(group) => self.expire_sync(turn, &group, task),
                 TimerKey::Session(group, member) => {

@@ -55,6 +55,7 @@ impl GroupShard {
         }
     }
 
+    /// Stores the group leader's assignment. Each member's SyncGroup waits for it, and returns that member's part.
     fn sync_classic_group(
         &mut self,
         turn: &mut Turn<'_>,

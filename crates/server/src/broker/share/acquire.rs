@@ -41,7 +41,7 @@ fn is_aborted(log: &Log, batch: &StoredBatch) -> bool {
 }
 
 impl SharePartition {
-    /// Acquires records into `data`, and returns how many.
+    /// Acquires records for a share consumer by locking them. Adds them to `data`, and returns how many.
     pub(super) fn acquire(
         &mut self,
         log: &Log,

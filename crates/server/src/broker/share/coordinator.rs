@@ -252,7 +252,7 @@ impl Broker {
             "`awaited` has one entry for each partition in the response"
         );
         self.shares.commits.push(commit);
-        self.complete_touched(serving);
+        self.complete_delayed_requests(serving);
         Served::Parked
     }
 

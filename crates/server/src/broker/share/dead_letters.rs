@@ -23,7 +23,7 @@ pub(super) const TOPIC_CONFIG: &str = "errors.deadletterqueue.topic.name";
 const ENABLE_CONFIG: &str = "errors.deadletterqueue.group.enable";
 
 impl Broker {
-    /// Starts producing the records in `batch` that are being archived.
+    /// Starts sending the records in `batch` that are being archived to the share group's dead letter queue.
     pub(super) fn start_dead_letters(&mut self, index: usize, batch: &StateBatch, serving: &mut Serving<'_, '_>) {
         if batch.delivery_state != ShareRecordState::Archiving as i8 {
             return;

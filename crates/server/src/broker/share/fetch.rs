@@ -110,6 +110,7 @@ fn are_well_formed(batches: &[AcknowledgementBatch], is_renew_ack: bool) -> bool
 }
 
 impl Broker {
+    /// Handles ShareFetch and ShareAcknowledge: applies the acknowledgments, and parks the request until it's done.
     pub(super) fn handle_share_fetch(
         &mut self,
         pending: &Pending,

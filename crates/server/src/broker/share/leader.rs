@@ -153,7 +153,7 @@ impl Broker {
             let partition = &self.shares.partitions[index];
             if partition.next_lock_expiry.is_some_and(|expiry| expiry <= ctx.now()) {
                 let (rules, tp) = (self.share_rules(&partition.key.group_id), partition.tp.clone());
-                let changes = self.shares.partitions[index].expire(&rules, ctx);
+                let changes = self.shares.partitions[index].release_expired_locks(&rules, ctx);
                 if !changes.is_empty() {
                     self.shares.wake_fetches(&tp);
                 }

@@ -199,7 +199,8 @@ impl SharePartition {
         self.next_lock_expiry = earlier(self.next_lock_expiry, Some(until));
     }
 
-    /// Ends a run's delivery according to `kind`, and returns the change to save.
+    /// Acknowledges, releases, or archives a run according to `kind`, and returns the change to save.
+    /// A released run that has reached the delivery count limit is archived instead of redelivered.
     fn end_delivery(
         &mut self,
         index: usize,
@@ -315,9 +316,9 @@ impl SharePartition {
         changes
     }
 
-    /// Releases the records whose locks have expired, and returns the changes to save. Unlike an acknowledgment, this
-    /// takes effect immediately and is never rolled back.
-    pub(super) fn expire(&mut self, config: &ShareGroupConfig, ctx: &mut Ctx<'_>) -> Vec<StateBatch> {
+    /// Releases the records whose acquisition locks have timed out, and returns the changes to save. Unlike an
+    /// acknowledgment, this takes effect immediately and is never rolled back.
+    pub(super) fn release_expired_locks(&mut self, config: &ShareGroupConfig, ctx: &mut Ctx<'_>) -> Vec<StateBatch> {
         let mut changes = Vec::new();
         self.next_lock_expiry = None;
         for index in 0..self.runs.len() {

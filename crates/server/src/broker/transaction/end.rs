@@ -26,8 +26,8 @@ fn client_version(api_version: i16) -> i16 {
 }
 
 impl TransactionShard {
-    /// Handles an EndTxn request. Pass a producer ID in `new_id` if [`TransactionShard::end_needs_producer_id`] returns
-    /// `true`.
+    /// Commits or aborts a transaction (EndTxn). Pass a producer ID in `new_id` if
+    /// [`TransactionShard::end_needs_producer_id`] returns `true`.
     pub fn end_transaction(
         &mut self,
         turn: &mut Turn<'_>,
@@ -83,9 +83,14 @@ impl TransactionShard {
         }
     }
 
-    /// Aborts an ID's open transaction and fences its producer. The requester gets CONCURRENT_TRANSACTIONS and retries
-    /// until the abort completes.
-    pub(super) fn fence(&mut self, turn: &mut Turn<'_>, id: &StrBytes, requester: Option<RequestToken>) {
+    /// Aborts an open transaction and fences its (zombie) producer by bumping the producer epoch. The requester gets
+    /// CONCURRENT_TRANSACTIONS and retries until the abort completes.
+    pub(super) fn abort_and_fence_producer(
+        &mut self,
+        turn: &mut Turn<'_>,
+        id: &StrBytes,
+        requester: Option<RequestToken>,
+    ) {
         let Entry { metadata: txn, has_failed_fence, .. } = &self.entries[id];
         debug_assert!(txn.state == TransactionState::Ongoing, "fencing aborts an open transaction");
         let prepared = match self.version >= TXN_VERSION_WITH_EPOCH_BUMP {

@@ -49,19 +49,20 @@ impl TransactionShard {
     ) {
         let id =
             request.transactional_id.as_deref().expect("the broker handles requests with no transactional ID").clone();
-        match self.prepare_init(turn, request, new_id) {
+        match self.prepare_init_producer_id(turn, request, new_id) {
             Ok(InitDecision::TakeOver(next)) => {
                 let response = TxnShardResponse::Initialised(Ok((next.producer_id, next.epoch)));
                 self.start_transition(turn, &id, next, AfterCommit::Respond(token, response));
             }
-            Ok(InitDecision::AbortFirst) => self.fence(turn, &id, Some(token)),
+            Ok(InitDecision::AbortFirst) => self.abort_and_fence_producer(turn, &id, Some(token)),
             Err(error) => {
                 turn.push(Effect::Respond { request: token, response: TxnShardResponse::Initialised(Err(error)) })
             }
         }
     }
 
-    fn prepare_init(
+    /// Bumps the producer epoch, which fences the previous producer, unless an open transaction must abort first.
+    fn prepare_init_producer_id(
         &mut self,
         turn: &Turn<'_>,
         request: &InitProducerIdRequest,

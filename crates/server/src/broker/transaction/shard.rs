@@ -370,6 +370,7 @@ impl TransactionShard {
         earlier(earlier(self.pending_writes.front().map(|first| first.deadline), next_retry), checks)
     }
 
+    /// Aborts the transactions that have been open for longer than `transaction.timeout.ms`.
     fn abort_timed_out_transactions(&mut self, turn: &mut Turn<'_>) {
         let now_ms = turn.now_ms();
         let is_timed_out = |id: &StrBytes| {
@@ -378,7 +379,7 @@ impl TransactionShard {
         };
         for id in self.open_transactions.iter().filter(|id| is_timed_out(id)).cloned().collect::<Vec<_>>() {
             turn.push(Effect::Event(Event::TimedOut(id.clone())));
-            self.fence(turn, &id, None);
+            self.abort_and_fence_producer(turn, &id, None);
         }
     }
 

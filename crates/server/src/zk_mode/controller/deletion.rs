@@ -33,6 +33,7 @@ impl Deletion {
 }
 
 impl KafkaController {
+    /// Starts deleting the topics that are marked for deletion in ZooKeeper, if `delete.topic.enable` allows it.
     pub(super) fn process_topic_deletions(&mut self, marked: &[String], ctx: &mut Ctx<'_>) {
         let mut ignored_markers = Vec::new();
         for topic in marked.iter().map(|name| Arc::<str>::from(name.as_str())) {

@@ -223,7 +223,7 @@ impl KafkaController {
             Task::BecomeReady => self.become_ready(io.ctx),
             Task::AddBrokers(brokers) => self.on_broker_startup(brokers, io.ctx),
             Task::CreatePartitions => self.create_partitions(io),
-            Task::Repair(repair) => self.repair(repair, io),
+            Task::Repair(repair) => self.repair_leaders_and_isrs(repair, io),
             Task::ResendState(brokers) => self.resend_state(&brokers, io.ctx),
             Task::ResumeReassignments => self.resume_reassignments(io),
             Task::MoveReassignedLeaders => self.move_reassigned_leaders(io),
@@ -274,7 +274,8 @@ impl KafkaController {
         }
     }
 
-    /// Sends the full state to all brokers, because they may have missed any update, and then handles dead brokers.
+    /// Finishes a controller failover: sends the full state to all brokers, because they may have missed any update,
+    /// and then handles dead brokers.
     fn become_ready(&mut self, ctx: &mut Ctx<'_>) {
         self.is_ready = true;
         let partitions = self.partitions_where(|_| true);

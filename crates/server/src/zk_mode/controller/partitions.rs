@@ -228,7 +228,8 @@ impl KafkaController {
         self.write_changes(changes, io);
     }
 
-    pub(super) fn repair(&mut self, repair: Repair, io: &mut Io<'_, '_>) {
+    /// Elects new leaders or shrinks the ISRs after a broker failure or restart, in ZooKeeper mode.
+    pub(super) fn repair_leaders_and_isrs(&mut self, repair: Repair, io: &mut Io<'_, '_>) {
         let changes = self.changes_where(|topic, from| {
             let offline = self.image.brokers().offline_replicas(from);
             let has_live_leader = from.has_leader() && !offline.contains(&from.leader);
@@ -251,8 +252,8 @@ impl KafkaController {
         self.write_changes(changes, io);
     }
 
-    /// Moves leadership back to each broker that has lost more than `leader.imbalance.per.broker.percentage` of its
-    /// preferred partitions.
+    /// Runs a preferred leader election for each broker that has lost more than
+    /// `leader.imbalance.per.broker.percentage` of its preferred partitions.
     pub(super) fn rebalance_leaders(&mut self, io: &mut Io<'_, '_>) {
         let percentage: usize = self.config_layers().number("leader.imbalance.per.broker.percentage");
         let is_imbalanced = |broker: &i32| {

@@ -77,7 +77,7 @@ fn a_batch_that_overtakes_another_waits_for_it() {
     let ids = [lab.send(2), lab.send(3), lab.send(1)];
     assert_eq!(ids.map(|id| lab.stamp(id)), [(0, 0), (0, 2), (0, 5)]);
     assert!(lab.can_retry(ids[1], ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER));
-    assert!(!lab.manager.bump_if_required(&mut lab.batches), "no gap: the first was only slow");
+    assert!(!lab.manager.maybe_bump_epoch(&mut lab.batches), "no gap: the first was only slow");
     assert!(lab.manager.should_stop_drain(&tp(), lab.batches.get(ids[1])), "retries go one by one");
     assert!(!lab.manager.should_stop_drain(&tp(), lab.batches.get(ids[0])));
     lab.complete(ids[0]);
@@ -91,7 +91,7 @@ fn a_gap_in_the_log_bumps_the_epoch() {
     lab.complete(first);
     let ids = [lab.send(3), lab.send(1)];
     assert!(lab.can_retry(ids[0], ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER));
-    assert!(lab.manager.bump_if_required(&mut lab.batches));
+    assert!(lab.manager.maybe_bump_epoch(&mut lab.batches));
     assert_eq!(ids.map(|id| lab.stamp(id)), [(1, 0), (1, 3)]);
     assert_eq!(lab.manager.epoch(), 1);
     let (bytes, crc) = lab.batches.get(ids[1]).encoded();
@@ -99,7 +99,7 @@ fn a_gap_in_the_log_bumps_the_epoch() {
     assert_eq!((header.producer_epoch, header.base_sequence, header.crc), (1, 3, crc));
     // The second batch was sent before the bump, so its error doesn't trigger another one.
     assert!(lab.can_retry(ids[1], ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER));
-    assert!(!lab.manager.bump_if_required(&mut lab.batches));
+    assert!(!lab.manager.maybe_bump_epoch(&mut lab.batches));
 }
 
 #[test]
@@ -114,7 +114,7 @@ fn an_expired_retry_blocks_the_partition_until_it_is_resolved() {
     assert!(lab.manager.should_stop_drain(&tp(), &fresh), "the second is still in flight");
     lab.complete(ids[1]);
     lab.manager.resolve_sequences();
-    assert!(!lab.manager.bump_if_required(&mut lab.batches), "both batches were appended");
+    assert!(!lab.manager.maybe_bump_epoch(&mut lab.batches), "both batches were appended");
     assert!(!lab.manager.should_stop_drain(&tp(), &fresh));
 }
 
@@ -126,7 +126,7 @@ fn an_unresolved_batch_bumps_the_epoch() {
     lab.fail(&batch, ErrorCode::REQUEST_TIMED_OUT, false);
     lab.manager.mark_unresolved(&batch);
     lab.manager.resolve_sequences();
-    assert!(lab.manager.bump_if_required(&mut lab.batches));
+    assert!(lab.manager.maybe_bump_epoch(&mut lab.batches));
     let next = lab.send(1);
     assert_eq!(lab.stamp(next), (1, 0));
 }
@@ -137,7 +137,7 @@ fn a_new_epoch_does_not_overtake_the_old_one() {
     let other = TopicPartition::new("t", 1);
     let id = lab.send(1);
     lab.manager.request_bump(&other);
-    assert!(lab.manager.bump_if_required(&mut lab.batches));
+    assert!(lab.manager.maybe_bump_epoch(&mut lab.batches));
     assert_eq!(lab.stamp(id), (0, 0), "only the partition that asked is renumbered");
     let fresh = Batch::new(tp(), Codec { compression: Compression::None, level: 0 }, 1.0, 100, SimTime::ZERO);
     assert!(lab.manager.should_stop_drain(&tp(), &fresh));
@@ -151,7 +151,7 @@ fn bumping_the_maximum_epoch_resets_the_producer_id() {
     let mut lab = Lab::new();
     lab.manager.identity.1 = i16::MAX;
     lab.manager.request_bump(&tp());
-    assert!(lab.manager.bump_if_required(&mut lab.batches));
+    assert!(lab.manager.maybe_bump_epoch(&mut lab.batches));
     assert!(!lab.manager.has_producer_id());
     assert_eq!(lab.manager.state(), ProducerState::Uninitialized);
 }
@@ -176,7 +176,7 @@ fn a_gap_in_the_log_is_not_retried_in_a_transaction() {
     let ids = [lab.send(2), lab.send(3)];
     assert!(lab.can_retry(ids[1], ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER), "it overtook the first");
     assert!(!lab.can_retry(ids[0], ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER));
-    assert!(!lab.manager.bump_if_required(&mut lab.batches), "only the coordinator can bump the epoch");
+    assert!(!lab.manager.maybe_bump_epoch(&mut lab.batches), "only the coordinator can bump the epoch");
 }
 
 #[test]

@@ -97,7 +97,7 @@ impl GroupShard {
         });
         let (updated, subscription) = updated_member(&member, context, request)?;
         let bump_epoch = self.update_subscription(turn, &mut draft, &member, &updated)?;
-        self.update_epoch(turn, &mut draft, bump_epoch);
+        self.maybe_bump_group_epoch(turn, &mut draft, bump_epoch);
         let owned = self.owned_by_topic_id(&subscription.owned_partitions);
         let mut target_event = None;
         let updated = if downgrades {
@@ -106,7 +106,7 @@ impl GroupShard {
             self.downgrade_after_replacement(turn, &mut draft, bump_epoch);
             updated
         } else {
-            target_event = self.update_target(&mut draft)?;
+            target_event = self.update_target_assignment(&mut draft)?;
             self.reconcile(turn, &mut draft, &updated, Some(&owned))?
         };
         for event in join_event.into_iter().chain(target_event) {

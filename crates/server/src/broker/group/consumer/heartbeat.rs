@@ -96,6 +96,7 @@ impl GroupShard {
         }
     }
 
+    /// Handles a consumer group heartbeat (KIP-848): adds or updates the member, and reconciles its assignment.
     fn join_or_heartbeat(
         &mut self,
         turn: &mut Turn<'_>,
@@ -118,8 +119,8 @@ impl GroupShard {
         check_epoch(&member, request.member_epoch, owned)?;
         let updated = updated_member(&member, context, request);
         let bump_epoch = self.update_subscription(turn, &mut draft, &member, &updated)?;
-        self.update_epoch(turn, &mut draft, bump_epoch);
-        let target_event = self.update_target(&mut draft)?;
+        self.maybe_bump_group_epoch(turn, &mut draft, bump_epoch);
+        let target_event = self.update_target_assignment(&mut draft)?;
         let updated = self.reconcile(turn, &mut draft, &updated, owned)?;
         if let Some(GroupEvent::Joined { group, instance: None, .. }) = &joined_event {
             log!(
@@ -162,6 +163,7 @@ impl GroupShard {
         Ok(())
     }
 
+    /// Removes a member that leaves the group. A static member can keep its partitions until its session expires.
     fn leave_consumer_group(
         &mut self,
         turn: &mut Turn<'_>,
@@ -214,7 +216,7 @@ impl GroupShard {
             return Ok(Draft::new(ConsumerGroup::clone(group)));
         }
         match snapshot.group(group_id) {
-            Some(classic) if is_joining => self.upgrade(turn, classic),
+            Some(classic) if is_joining => self.upgrade_to_consumer_group(turn, classic),
             None if is_joining && !snapshot.has_group(group_id) => Ok(Draft::new(ConsumerGroup::new(group_id.clone()))),
             _ if snapshot.has_group(group_id) => {
                 let message = format!("Group {group_id} is not a consumer group.");

@@ -22,7 +22,11 @@ use std::sync::Arc;
 
 impl GroupShard {
     /// Upgrades a classic group to a consumer group. Its members keep their assignments.
-    pub(super) fn upgrade(&mut self, turn: &mut Turn<'_>, classic: Incarnation) -> Result<Draft, GroupRejection> {
+    pub(super) fn upgrade_to_consumer_group(
+        &mut self,
+        turn: &mut Turn<'_>,
+        classic: Incarnation,
+    ) -> Result<Draft, GroupRejection> {
         let classic_group = self.timeline.group(classic).clone();
         let mut draft = Draft::new(ConsumerGroup::new(classic_group.group_id().clone()));
         if classic_group.state() == ClassicState::Empty {
@@ -138,7 +142,7 @@ impl GroupShard {
         leaving: &[StrBytes],
     ) -> Vec<GroupRecord> {
         let mut records = group.tombstones();
-        records.push(self.downgrade(turn, group, leaving, Some("member leaving")));
+        records.push(self.downgrade_to_classic_group(turn, group, leaving, Some("member leaving")));
         records
     }
 
@@ -147,11 +151,12 @@ impl GroupShard {
     pub(super) fn downgrade_after_replacement(&mut self, turn: &mut Turn<'_>, draft: &mut Draft, rebalances: bool) {
         let rebalance_cause = rebalances.then_some("static member replacement with different subscription");
         draft.records.extend(draft.group.tombstones());
-        let record = self.downgrade(turn, &draft.group.clone(), &[], rebalance_cause);
+        let record = self.downgrade_to_classic_group(turn, &draft.group.clone(), &[], rebalance_cause);
         draft.records.push(record);
     }
 
-    fn downgrade(
+    /// Replaces a consumer group with a classic group, and returns its record. Members get their target assignments.
+    fn downgrade_to_classic_group(
         &mut self,
         turn: &mut Turn<'_>,
         group: &ConsumerGroup,

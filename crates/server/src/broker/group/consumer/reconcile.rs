@@ -49,6 +49,7 @@ impl Target<'_> {
         owned.iter().any(|topic| topic.partitions.iter().any(|index| revoking.contains(topic.topic_id, *index)))
     }
 
+    /// Makes a member revoke the partitions it's losing, or else assigns it the target partitions that are free.
     fn next_assignment(&self, member: &ConsumerMember, epoch: i32) -> ConsumerMember {
         let kept = member.assigned.filter(|topic, index| self.partitions.contains(topic, index));
         let revoked = member.assigned.filter(|topic, index| !self.partitions.contains(topic, index));

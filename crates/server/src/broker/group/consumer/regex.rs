@@ -85,7 +85,7 @@ impl GroupShard {
             draft.write(GroupRecord::ConsumerGroupRegularExpression(key, Some(value)));
         }
         self.metadata_refresh_deadlines.remove(group_id);
-        self.update_epoch(turn, &mut draft, bump_epoch);
+        self.maybe_bump_group_epoch(turn, &mut draft, bump_epoch);
         let (records, replay) = draft.finish();
         self.append_records(turn, records, replay, true, Completion::Nothing);
     }

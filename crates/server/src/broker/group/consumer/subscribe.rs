@@ -43,7 +43,7 @@ impl GroupShard {
     }
 
     /// Bumps the group epoch if `bump_epoch` is set or the group's topics have changed.
-    pub(super) fn update_epoch(&mut self, turn: &Turn<'_>, draft: &mut Draft, bump_epoch: bool) {
+    pub(super) fn maybe_bump_group_epoch(&mut self, turn: &Turn<'_>, draft: &mut Draft, bump_epoch: bool) {
         let now_ms = turn.now_ms();
         let group_id = draft.group.group_id.clone();
         // Ignore a deadline that was set for an epoch that never made it into the log.
@@ -62,7 +62,7 @@ impl GroupShard {
     }
 
     /// Computes a new target assignment if the current one is older than the group epoch. Returns the event to report.
-    pub(super) fn update_target(&mut self, draft: &mut Draft) -> Result<Option<GroupEvent>, GroupRejection> {
+    pub(super) fn update_target_assignment(&mut self, draft: &mut Draft) -> Result<Option<GroupEvent>, GroupRejection> {
         let epoch = draft.group.epoch;
         if epoch <= draft.group.assignment_epoch {
             return Ok(None);

@@ -93,6 +93,7 @@ impl GroupShard {
         }
     }
 
+    /// Handles a share group heartbeat (KIP-932): adds or updates the member, and sends it any new assignment.
     fn share_join_or_heartbeat(
         &mut self,
         turn: &mut Turn<'_>,

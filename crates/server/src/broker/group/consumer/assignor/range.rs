@@ -17,6 +17,7 @@ struct Topic {
     extra: i32,
 }
 
+/// Runs the server-side range assignor, which gives each member a contiguous range of each topic's partitions.
 pub(super) fn assign(members: &[MemberSpec<'_>], counts: PartitionCounts<'_>) -> Result<Vec<Partitions>, String> {
     let mut topics = SortedMap::<Uuid, Topic>::new();
     for member in members {

@@ -7,6 +7,7 @@ use crate::base::{Sort, SortedMap, SortedSet};
 use crate::broker::group::consumer::partitions::Partitions;
 use uuid::Uuid;
 
+/// Runs the server-side uniform assignor for identical subscriptions. Members keep partitions up to an even share.
 pub(super) fn assign(members: &[MemberSpec<'_>], counts: PartitionCounts<'_>) -> Result<Vec<Partitions>, String> {
     let Some(first) = members.first() else { return Ok(Vec::new()) };
     let topics = &first.topics;
