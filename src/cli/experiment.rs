@@ -127,6 +127,7 @@ fn select_required_choices(experiment: &mut Experiment, arguments: &ExperimentAr
     }
 }
 
+/// Runs an experiment's simulations in parallel, on every core.
 #[expect(clippy::disallowed_methods, reason = "runs are independent, so they can use every core")]
 fn run_all(experiment: Experiment, console: &mut Console<'_>) -> Result<Results, String> {
     let runs = experiment.runs();

@@ -45,6 +45,7 @@ struct Run<'a, 'b> {
     console: &'a mut Console<'b>,
 }
 
+/// Runs a script or a save for `terrarium run`.
 fn try_run(arguments: &RunArguments, console: &mut Console<'_>) -> Result<Status, String> {
     let name = display_name(&arguments.file);
     for expression in &arguments.show {

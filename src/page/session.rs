@@ -221,6 +221,7 @@ impl Session {
         self.emit(&Event::Changed);
     }
 
+    /// Handles a message from the worker.
     fn on_message(&self, message: ToPage) {
         self.lifecycle.on_response();
         match message {

@@ -8,7 +8,7 @@ use terrarium_model::open_task::{Grade, OpenTask};
 use terrarium_watch::grading::{Grading, submitted_source};
 
 impl Worker {
-    /// Tests the session as it is at the playhead, and sends the page its grade.
+    /// Grades an open task: tests the session as it is at the playhead, and sends the page its grade.
     pub(super) async fn grade(self: Rc<Self>, file: String, seed: u64) {
         match self.start_grading(&file, seed).await {
             Ok(mut grading) => {

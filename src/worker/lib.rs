@@ -193,6 +193,7 @@ impl Worker {
         }
     }
 
+    /// Passes a message from the page to its handler in the worker.
     fn dispatch(self: Rc<Self>, message: ToWorker) {
         match message {
             ToWorker::Journal { last, left: unsaved } => {
@@ -271,7 +272,7 @@ impl Worker {
             ToWorker::Import { bytes } => wasm_bindgen_futures::spawn_local(self.import(bytes)),
             ToWorker::ExportCurrent => self.export_current(),
             ToWorker::ExportAs(format) => self.export_as(format),
-            ToWorker::Share => self.share(),
+            ToWorker::Share => self.send_share_link(),
             ToWorker::Follow { link } => wasm_bindgen_futures::spawn_local(self.open_link(link)),
             ToWorker::Export { key } => wasm_bindgen_futures::spawn_local(self.export(key)),
         }

@@ -10,8 +10,8 @@ use terrarium_model::save::{FOLLOWED, Mark, when_followed};
 use terrarium_watch::detour::fork;
 
 impl Worker {
-    /// Sends the page a link that opens the session at the current time.
-    pub(super) fn share(&self) {
+    /// Sends the page a share link that opens the session at the current time.
+    pub(super) fn send_share_link(&self) {
         self.send_link(|run| run.to_save().2);
     }
 

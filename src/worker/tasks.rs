@@ -190,6 +190,7 @@ impl Worker {
     }
 }
 
+/// Runs the simulation for one slice of a task. Returns the new frames, and whether the task is done.
 fn compute(run: &mut crate::run::Run, task: Task, worker: &Worker) -> (Vec<Frame>, bool) {
     let mut frames = Vec::new();
     let to = match task {

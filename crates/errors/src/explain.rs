@@ -33,7 +33,7 @@ const BYTES_AFTER_MATCH: usize = 80;
 /// Bounds the time to find an excerpt in a huge line.
 const MAX_SEARCH_BYTES: usize = 20_000;
 
-/// Explains a log of at most [`MAX_BYTES`].
+/// Explains a log of at most [`MAX_BYTES`]: matches its lines to known errors, and ranks them.
 ///
 /// # Errors
 /// Says why the text isn't a log that can be read.

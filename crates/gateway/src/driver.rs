@@ -249,7 +249,7 @@ impl<S: System> Driver<S> {
         self.dispatch_events();
     }
 
-    /// Adds a client's connection to a port.
+    /// Accepts a real client's connection to a port, and connects it to the simulated server.
     pub fn accept(&mut self, port: usize, token: usize, stream: S::Stream) {
         if self.skip.is_some() {
             return self.deferred.push_back(Deferred::Accept { port, token, stream });
@@ -426,6 +426,7 @@ impl<S: System> Driver<S> {
         }
     }
 
+    /// Serves a real client's connection: writes pending responses, and forwards its requests to the world.
     fn serve_peer(&mut self, token: usize) {
         self.waiting.remove(&token);
         let mut bytes = 0;

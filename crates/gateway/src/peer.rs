@@ -186,6 +186,7 @@ fn missing_bytes(buffer: &[u8]) -> Option<usize> {
     Some((LENGTH_PREFIX_BYTES + length).saturating_sub(buffer.len()))
 }
 
+/// Takes one length-prefixed Kafka request from the buffer, if all of it has arrived.
 fn take_frame(buffer: &mut BytesMut, max_bytes: usize) -> Incoming {
     let Some(length) = frame_length(buffer) else { return Incoming::Incomplete };
     let size = match usize::try_from(length) {

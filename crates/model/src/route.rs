@@ -322,7 +322,7 @@ impl From<View> for Route {
 }
 
 impl Route {
-    /// Parses a URL query, with or without its `?`.
+    /// Parses a URL query into a route, with or without its `?`.
     pub fn parse(query: &str) -> Self {
         let (mut route, mut view, mut implies_sandbox) = (Self::default(), None, false);
         for part in query.strip_prefix('?').unwrap_or(query).split('&').filter(|part| !part.is_empty()) {

@@ -33,6 +33,7 @@ fn on_drag_over(event: &Event, _: &Shell) {
     }
 }
 
+/// Opens a dropped file by its type, such as a lesson, a config, a script, or a save.
 fn on_drop(event: &Event, shell: &Shell) {
     let file = drag_data(event, "files").and_then(|files| files.dyn_into::<FileList>().ok()?.get(0));
     let Some(file) = file else { return };
@@ -75,6 +76,7 @@ fn reject(name: &str, shell: &Shell) {
     shell.show_error(format!("Cannot open {name}: expected {expected}."));
 }
 
+/// Handles text pasted outside a field: a script, a config, a log, or terminal commands.
 fn on_paste(event: &Event, shell: &Shell) {
     let Some(text) = clipboard::pasted_text(event).filter(|_| !dom::is_in_field(event)) else { return };
     if is_error_view_open() {

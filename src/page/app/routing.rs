@@ -152,6 +152,7 @@ impl Router {
         [Route::default(), sandbox, self.experiments.view.clone().into(), View::OnCall.into(), View::Teach.into()]
     }
 
+    /// Navigates to a route, and scrolls to the top if the view changes.
     pub(super) fn visit(&mut self, route: Route) {
         let is_new_view = route.view != self.route.view;
         // Scroll afterward, because the previous history entry keeps the position that it was left at.

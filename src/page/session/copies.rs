@@ -98,8 +98,8 @@ impl Session {
         self.tab.as_ref().is_some_and(|tab| tab.is_fork)
     }
 
-    /// Requests a link that opens the session at the playhead.
-    pub(crate) fn share(&self) {
+    /// Requests a share link that opens the session at the playhead.
+    pub(crate) fn request_share_link(&self) {
         self.copies.shared.take();
         if self.is_playing() {
             self.rewind_to_playhead();

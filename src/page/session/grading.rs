@@ -25,7 +25,7 @@ impl Grading {
 }
 
 impl Session {
-    /// Starts the tests with this seed.
+    /// Asks the worker to grade an open task, by running its tests with this seed.
     pub(crate) async fn grade(self: Rc<Self>, file: String, seed: u64) {
         self.grading.reset();
         self.grading.file.replace(Some(file.clone()));

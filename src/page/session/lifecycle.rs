@@ -79,6 +79,7 @@ impl Session {
         }
     }
 
+    /// Starts the session's worker.
     pub(crate) fn start(self: &Rc<Self>) {
         #[cfg(feature = "gallery")]
         if self.show_gallery_scene() {

@@ -199,7 +199,8 @@ impl Session {
         self.send(&ToWorker::Seek { goal: Goal::Unseen(at) });
     }
 
-    /// Pauses and seeks. If a seek is already in progress, the latest request runs after it.
+    /// Pauses and seeks, as when the user scrubs the timeline.
+    /// If a seek is already in progress, the latest request runs after it.
     pub(crate) fn seek(&self, goal: Goal) {
         self.pause_if_playing();
         self.stepping.clear();

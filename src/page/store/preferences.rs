@@ -54,7 +54,7 @@ impl Preferences {
         }
     }
 
-    /// Applies a change and stores it.
+    /// Switches the dark or light theme, or changes another preference, and stores it.
     pub(crate) fn update(&mut self, change: Preference) {
         match change {
             Preference::Letters => {

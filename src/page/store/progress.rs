@@ -43,12 +43,14 @@ pub(crate) fn storage_key(homework: Option<u32>, key: &str) -> String {
     homework.map_or_else(|| key.to_owned(), |class| format!("{key}-homework-{class}"))
 }
 
+/// Loads the learner's progress from `localStorage`, or from memory if it couldn't be stored.
 pub(crate) fn load(homework: Option<u32>) -> Progress {
     let unstored = UNSTORED_PROGRESS.with_borrow(|all| Some(all.iter().find(|it| it.0 == homework)?.1.clone()));
     unstored.or_else(|| local_storage::get(&storage_key(homework, PROGRESS_KEY))).unwrap_or_default()
 }
 
-/// Changes a fresh read of the progress, because another tab may have added to it. Returns the result.
+/// Stores a change to the learner's progress in `localStorage`, and returns the result.
+/// It reads the progress again first, because another tab may have added to it.
 pub(crate) fn update(homework: Option<u32>, change: &dyn Fn(&mut Progress)) -> Progress {
     let mut progress = load(homework);
     change(&mut progress);

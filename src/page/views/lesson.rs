@@ -130,7 +130,7 @@ impl Component for LessonView {
             true => presentation::slide(cluster, || slides::slide(self, ctx), || slides::buttons(self, ctx)),
             false => html! {
                 <>
-                    { panel::lesson(self, ctx, &self.id) }
+                    { panel::render_lesson_page(self, ctx, &self.id) }
                     if !cluster.route.embed { { cluster.part(Part::Rail, || self.rail()) } }
                 </>
             },
@@ -146,6 +146,7 @@ impl Component for LessonView {
 }
 
 impl LessonView {
+    /// Returns the learner's action for a keyboard shortcut in a lesson.
     fn action_for_key(&self, key: LessonKey) -> LearnerAction {
         let is_presented = self.cluster.route.present;
         match key {

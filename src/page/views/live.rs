@@ -196,6 +196,7 @@ impl Component for Live {
 }
 
 impl Live {
+    /// Applies an update from the gateway's WebSocket to the live view.
     fn on_update(&mut self, ctx: &Context<Self>, bytes: Vec<u8>) {
         let last_printed = self.player.printed.last().cloned();
         if !self.player.handle_update(bytes.into()) {

@@ -179,7 +179,7 @@ impl Component for Compare {
             }
             (CompareMsg::Share, _) => {
                 self.shows_link = !self.shows_link;
-                session.share();
+                session.request_share_link();
             }
             (CompareMsg::ToggleOverview, _) => self.is_overview ^= true,
             (CompareMsg::Leave, _) if !settings.is_presenting || self.in_presentation => send.emit(Action::Close),

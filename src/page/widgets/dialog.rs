@@ -84,7 +84,7 @@ pub(crate) fn request_data(dialog: &Dialog, cluster: &Cluster) {
                 session.check_lesson(text);
             }
         }
-        Dialog::Share => session.share(),
+        Dialog::Share => session.request_share_link(),
         Dialog::HistoryCheck => session.request_analysis(),
         Dialog::Rebalancing(change) => session.run_trial(rebalancing::trial(*change), rebalancing::user_group(cluster)),
         Dialog::Add => session.clear_verdict(),
@@ -127,6 +127,7 @@ fn clusters_switch(sender: &Sender, open: &Dialog) -> Html {
     html! { <div class="seg clusters" role="group" aria-label="Clusters">{ for choices.map(button) }</div> }
 }
 
+/// Chooses which dialog to render.
 fn dialog(dialog: &Dialog, cluster: &Cluster) -> Html {
     let (run, query) = (cluster.sender.callback(Action::RunCommand), cluster.sender.callback(Action::Query));
     let close = cluster.sender.callback(|()| Action::Close);

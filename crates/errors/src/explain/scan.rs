@@ -38,6 +38,7 @@ pub(super) struct Scan {
 }
 
 impl Scan {
+    /// Matches each log line to the error messages in the catalog.
     pub(super) fn new(log: &str) -> Self {
         let (mut lines, text) = read_lines(log);
         let mut first = 0;

@@ -150,6 +150,7 @@ impl<S: System> Driver<S> {
         self.enqueue(token);
     }
 
+    /// Handles a request from a control connection. During a skip, most requests wait until it's over.
     pub(super) fn handle_request(&mut self, text: &str, token: usize) {
         let request = Request::parse(text);
         match &request {

@@ -113,7 +113,7 @@ pub fn names(text: &str) -> impl Iterator<Item = CaptionSpan<'_>> {
     parts.map(|(n, part)| if n % 2 == 1 { CaptionSpan::Name(part) } else { CaptionSpan::Plain(part) })
 }
 
-/// Returns the caption for the current moment.
+/// Chooses the caption for the current moment: a recent event, or else a wait, or else the steady state.
 pub fn caption(context: &CaptionContext<'_>) -> Caption {
     let steady_state =
         || steady_state::ongoing_problem(context).unwrap_or_else(|| steady_state::healthy_summary(context));

@@ -29,7 +29,8 @@ impl Case {
 }
 
 impl Results {
-    /// Returns the finding's bullets, with `*` around the parts to emphasize. It's empty until a run has finished.
+    /// Writes an experiment's finding as bullets, with `*` around the parts to emphasize.
+    /// It's empty until a run has finished.
     pub fn finding(&self) -> Vec<String> {
         self.claims().into_iter().take(MAX_BULLETS).collect()
     }

@@ -136,6 +136,7 @@ impl Results {
         !self.is_distorted(measure) && low.max < high.min && is_significant(measure, low.median, high.median)
     }
 
+    /// Decides what an experiment's results prove about one set of variants, such as which one wins.
     pub(super) fn verdict(&self, case: &[usize], measure: Measure) -> Verdict {
         let healthy = self.healthy_variants(case);
         if healthy.is_empty() {
@@ -147,7 +148,7 @@ impl Results {
             !healthy.contains(variant) && healthy.iter().all(|winner| self.beats(measure, *winner, *variant))
         };
         let failing = case.iter().filter(|variant| always_fails(variant) || always_loses(variant)).count();
-        let verdict = match self.compare(&healthy, measure) {
+        let verdict = match self.compare_variants(&healthy, measure) {
             Verdict::Tie | Verdict::Overlap if failing > 0 && failing + healthy.len() == case.len() => {
                 Verdict::OnlyHealthy(healthy)
             }
@@ -161,7 +162,7 @@ impl Results {
         verdict
     }
 
-    fn compare(&self, variants: &[usize], measure: Measure) -> Verdict {
+    fn compare_variants(&self, variants: &[usize], measure: Measure) -> Verdict {
         let range = |variant: &usize| self.range(*variant, measure);
         let (mut zeros, others): (Vec<usize>, Vec<usize>) =
             variants.iter().partition(|variant| range(variant).max == 0);

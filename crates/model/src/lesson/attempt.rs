@@ -28,7 +28,8 @@ pub fn sample_times(from: SimTime, until: SimTime) -> impl Iterator<Item = SimTi
 }
 
 impl Attempt {
-    /// Updates the attempt with the cluster's state at `now`. `is_true` says whether a predicate is true.
+    /// Grades a challenge: checks its goals against the cluster's state at `now`, and marks it solved or failed.
+    /// `is_true` says whether a predicate is true.
     pub fn observe(&mut self, task: &ResolvedTask, now: SimTime, is_true: impl Fn(&str) -> bool) {
         if self.solved {
             return;

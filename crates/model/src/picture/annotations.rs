@@ -48,7 +48,8 @@ pub(super) fn is_unread(view: &View, tp: &TopicPartition) -> bool {
     })
 }
 
-pub(super) fn annotate(
+/// Draws a replica's annotations around its log bar, such as its offsets and its waiting fetches.
+pub(super) fn draw_replica_annotations(
     sketch: &mut Sketch,
     view: &View,
     bar: &LogBar,
@@ -61,7 +62,7 @@ pub(super) fn annotate(
     if is_up {
         draw_held_requests(sketch, view, bar, replica, knowledge);
     }
-    super::shares::draw(sketch, view, bar, replica);
+    super::shares::draw_share_locks(sketch, view, bar, replica);
     if is_leader && is_up && view.is_single_partition && view.cast.followers && bar.partition.replicas.len() > 1 {
         draw_replication_progress(sketch, bar, replica, knowledge, hw_x);
     }
@@ -69,7 +70,7 @@ pub(super) fn annotate(
         if replica.is_held() {
             draw_last_stable_offset(sketch, view, bar, replica);
         }
-        super::offsets::draw(sketch, view, bar, replica);
+        super::offsets::draw_offsets_and_lag(sketch, view, bar, replica);
         if view.cast.segments && view.is_single_partition {
             draw_segments(sketch, view, bar, replica, knowledge);
         }
@@ -146,7 +147,7 @@ fn draw_held_requests(
     }
 }
 
-/// The high watermark, and each in-sync follower's progress as the leader knows it.
+/// Draws the high watermark, and each in-sync follower's progress as the leader knows it.
 fn draw_replication_progress(
     sketch: &mut Sketch,
     bar: &LogBar,
@@ -342,7 +343,7 @@ fn draw_replica_problem(sketch: &mut Sketch, view: &View, bar: &LogBar, replica:
     }
 }
 
-/// Records that were truncated or lost tip out of their log bar.
+/// Draws truncated or lost records as they tip out of their log bar.
 fn draw_truncation(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &ReplicaView) {
     let (tp, body) = (bar.partition.tp, bar.body);
     let truncation = view.scene.cuts.get(&(tp.clone(), bar.broker));

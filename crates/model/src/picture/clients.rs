@@ -24,6 +24,7 @@ pub(super) fn process_state_text(process: Process) -> Option<&'static str> {
     }
 }
 
+/// Draws the frame around each consumer group's members.
 pub(super) fn draw_group_frames(sketch: &mut Sketch, view: &View, layout: &Layout) {
     for (client_group, area) in &layout.group_frames {
         let client_group = &view.client_groups[*client_group];
@@ -95,7 +96,8 @@ pub(super) fn partition_ports<'a>(view: &View<'a>, card: &Card) -> (Vec<(&'a Top
     (partitions.into_iter().enumerate().map(port).collect(), has_chips)
 }
 
-pub(super) fn draw_card(sketch: &mut Sketch, view: &View, card: &Card) {
+/// Draws a producer, a consumer, or another client as a card.
+pub(super) fn draw_client_card(sketch: &mut Sketch, view: &View, card: &Card) {
     let (client, area) = (&card.client, card.area);
     let r = (area.h * 0.3).min(15.0);
     let process = client.host.map(|host| view.process(host));

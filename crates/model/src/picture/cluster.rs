@@ -280,7 +280,7 @@ fn corner_radius(broker_panel: &BrokerPanel) -> f64 {
     (broker_panel.area.h * 0.3).min(if broker_panel.id_strip_width < 30.0 { 11.0 } else { 15.0 })
 }
 
-/// A broker panel's contents, and what has happened to its broker.
+/// Draws a broker: its panel's contents, and what has happened to it, such as a crash.
 pub(super) fn draw_broker_panel(sketch: &mut Sketch, view: &View, layout: &Layout, broker_panel: &BrokerPanel) {
     let (id, area, r) = (broker_panel.broker, broker_panel.area, corner_radius(broker_panel));
     let host = view.scene.brokers[&id].host;
@@ -305,7 +305,7 @@ pub(super) fn draw_broker_panel(sketch: &mut Sketch, view: &View, layout: &Layou
             Item::Header => draw_broker_header(sketch, view, id, *row),
             Item::Bar(partition, ..) => {
                 if let Some(bar) = layout.bar(partition.tp, id) {
-                    log_bars::draw_bar(sketch, view, bar);
+                    log_bars::draw_log_bar(sketch, view, bar);
                 }
             }
             Item::Chips(partitions) => {

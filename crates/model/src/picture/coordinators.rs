@@ -110,6 +110,7 @@ fn draw_panel(sketch: &mut Sketch, row: Rect, title: Text, status: Text, is_busy
     );
 }
 
+/// Draws a group coordinator, with its group's state and members.
 pub(super) fn draw_group_panel(sketch: &mut Sketch, view: &View, id: &Arc<str>, row: Rect) {
     let group = &view.scene.groups[id];
     let slots = member_slots(view, id, row);

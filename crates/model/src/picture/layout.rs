@@ -162,7 +162,7 @@ impl<'a> Layout<'a> {
         self.cards.iter().find(|card| card.client.host == Some(host))
     }
 
-    /// Places everything, and returns how much more height it needs.
+    /// Lays out the stage: places the brokers and clients, and returns how much more height they need.
     fn arrange(&mut self, view: &View<'a>) -> f64 {
         let (width, is_short) = (view.setup.width, self.height < 560.0);
         self.readouts_top = self.height - super::readouts::height(view);

@@ -39,7 +39,8 @@ pub(super) fn log_end(view: &View, tp: &TopicPartition, broker: i32) -> f64 {
     view.scene.replicas.get(&key).map_or(0.0, |replica| eased(view, replica.leo, appended, 0.4))
 }
 
-pub(super) fn draw_bar(sketch: &mut Sketch, view: &View, bar: &LogBar) {
+/// Draws one replica of a partition as a log bar with its records.
+pub(super) fn draw_log_bar(sketch: &mut Sketch, view: &View, bar: &LogBar) {
     let (tp, body) = (bar.partition.tp, bar.body);
     let key = (tp.clone(), bar.broker);
     let (empty, unknown) = (ReplicaView::default(), ReplicaKnowledge::default());
@@ -86,7 +87,7 @@ pub(super) fn draw_bar(sketch: &mut Sketch, view: &View, bar: &LogBar) {
     sketch.add_readable(&["topics", "time"], &"");
     if !view.cast.from_outside {
         sketch.add_readable(&["leader", "hw", "lso"], tp);
-        annotations::annotate(sketch, view, bar, replica, knowledge, hw_x);
+        annotations::draw_replica_annotations(sketch, view, bar, replica, knowledge, hw_x);
     }
 }
 

@@ -57,7 +57,7 @@ pub(super) fn key_path(token: Token) -> &'static str {
     }
 }
 
-/// A record. It's outlined until the high watermark passes it, and solid afterward.
+/// Draws a record. It's outlined until the high watermark passes it, and solid afterward.
 pub(super) fn draw_tile(sketch: &mut Sketch, token: Token, at: Point, size: f64, solid: bool) {
     let (color, path) = (key_color(token), key_path(token));
     sketch.picture.tiles += 1;

@@ -44,6 +44,7 @@ struct MessagePath<'a> {
     has_wire: bool,
 }
 
+/// Returns the paths that a message in flight travels along.
 fn message_paths<'a>(wires: &Wires, packet: &'a PacketView) -> Vec<MessagePath<'a>> {
     let (view, layout) = (wires.view, wires.layout);
     let (client, server) = if packet.response { (packet.to, packet.from) } else { (packet.from, packet.to) };
@@ -77,19 +78,21 @@ fn message_paths<'a>(wires: &Wires, packet: &'a PacketView) -> Vec<MessagePath<'
         let offset = if part.value < 0 || packet.signal == Signal::Leaders { end } else { part.value + rest } as f64;
         match packet.channel {
             Channel::Data if &*packet.api == "Produce" && source_broker.is_some() => {
-                wires.dead_letter(source_broker?, bar, offset)
+                wires.dead_letter_path(source_broker?, bar, offset)
             }
-            Channel::Data if &*packet.api == "Produce" => wires.produce(card?, tp, target, is_open.then_some(offset)),
-            Channel::Data => wires.consume(card?, tp, target, is_open.then_some(offset)),
+            Channel::Data if &*packet.api == "Produce" => {
+                wires.produce_path(card?, tp, target, is_open.then_some(offset))
+            }
+            Channel::Data => wires.consume_path(card?, tp, target, is_open.then_some(offset)),
             Channel::Replication => {
                 let follower = layout.bar(tp, source_broker?)?;
                 let slots = (
                     Vec::from_iter(is_open.then(|| follower.slot_center(offset))),
                     Vec::from_iter(is_open.then(|| bar.slot_center(offset))),
                 );
-                Some([slots.0, wires.replicate(follower, bar), slots.1].concat())
+                Some([slots.0, wires.replication_path(follower, bar), slots.1].concat())
             }
-            _ if &*packet.api == "WriteTxnMarkers" => wires.marker(source_broker?, bar, end as f64),
+            _ if &*packet.api == "WriteTxnMarkers" => wires.transaction_marker_path(source_broker?, bar, end as f64),
             _ => None,
         }
     };
@@ -127,24 +130,25 @@ fn message_paths<'a>(wires: &Wires, packet: &'a PacketView) -> Vec<MessagePath<'
         }),
         Channel::Replication => None,
         Channel::Data if !packet.parts.is_empty() && !packet.parts.iter().any(is_shown) => None,
-        Channel::Group => {
-            card.zip(target).and_then(|(card, id)| wires.membership(card, id).or_else(|| wires.to_broker(card, id)))
-        }
-        Channel::Transactions => {
-            card.zip(target).and_then(|(card, id)| wires.transaction(card, id).or_else(|| wires.to_broker(card, id)))
-        }
+        Channel::Group => card
+            .zip(target)
+            .and_then(|(card, id)| wires.membership_path(card, id).or_else(|| wires.path_to_broker(card, id))),
+        Channel::Transactions => card
+            .zip(target)
+            .and_then(|(card, id)| wires.transaction_path(card, id).or_else(|| wires.path_to_broker(card, id))),
         Channel::Controller if view.scene.ensemble.is_none() || target.is_none() => {
-            source_broker.and_then(|id| wires.heartbeat(id))
+            source_broker.and_then(|id| wires.heartbeat_path(id))
         }
-        Channel::Quorum => wires.vote(client, server),
+        Channel::Quorum => wires.vote_path(client, server),
         _ if client == server => None,
-        _ => wires.between(client, server),
+        _ => wires.path_between_hosts(client, server),
     };
     let has_wire =
         has_wire && (packet.channel != Channel::Controller || target.is_none() || view.scene.ensemble.is_none());
     points.map(|points| path(packet.parts.iter().find(|it| is_shown(it)), has_wire, points)).into_iter().collect()
 }
 
+/// Draws the messages in flight. Each message's dot is animated along its wire, by simulated time.
 pub(super) fn draw_messages(sketch: &mut Sketch, wires: &Wires) {
     let (view, is_streaming) = (wires.view, has_streams(wires.view));
     let is_drawn = |packet: &&PacketView| {
@@ -293,7 +297,7 @@ impl MessagePath<'_> {
         placement
     }
 
-    /// How much of its wire is behind it.
+    /// How far a message's dot has moved along its wire, from 0 to 1. This is what animates the message.
     fn progress(&self, view: &View) -> f64 {
         let (packet, raw) = (self.packet, self.packet.progress(view.now));
         let along = if view.setup.has_reduced_motion { 0.5 } else { lerp(raw, smoothstep(raw), 0.6) };
@@ -346,6 +350,7 @@ fn draw_trail(sketch: &mut Sketch, view: &View, path: &MessagePath, along: f64) 
     }
 }
 
+/// Draws one message in flight, as its records or as an icon.
 fn draw_message(sketch: &mut Sketch, view: &View, path: &MessagePath, placement: &Placement) {
     let (packet, keys) = (path.packet, path.keys());
     let is_committed = packet.channel == Channel::Data && packet.response;

@@ -199,7 +199,7 @@ impl Detail {
     }
 }
 
-/// Draws one moment.
+/// Draws the stage's picture of one moment: brokers, partitions, clients, wires, and messages.
 pub fn draw(moment: Moment<'_>, setup: &Setup) -> Picture {
     let setup = &Setup { width: setup.width.max(MIN_SIZE.0), height: setup.height.max(MIN_SIZE.1), ..setup.clone() };
     let view = &View::new(moment, setup);
@@ -219,24 +219,24 @@ pub fn draw(moment: Moment<'_>, setup: &Setup) -> Picture {
     for broker_panel in &layout.broker_panels {
         cluster::draw_coordinator_panels(s, view, broker_panel);
     }
-    let breaks = wires.draw(s);
+    let breaks = wires.draw_wires(s);
     let background = s.picture.ops.len();
     for broker_panel in &layout.broker_panels {
         cluster::draw_broker_panel(s, view, layout, broker_panel);
     }
     for quorum_panel in quorum_panels.iter().flatten() {
-        quorum_panel.draw(s, view);
+        quorum_panel.draw_controller_quorum(s, view);
     }
     for card in &layout.cards {
-        clients::draw_card(s, view, card);
+        clients::draw_client_card(s, view, card);
     }
     if let Some(area) = layout.database {
         clients::draw_database(s, view, layout, area);
     }
     if let Some(area) = layout.history_area {
-        processing_history::draw(s, view, area);
+        processing_history::draw_processing_history(s, view, area);
     }
-    readouts::draw(s, view, layout.readouts_top);
+    readouts::draw_readouts(s, view, layout.readouts_top);
     for at in breaks {
         marks::draw_broken_badge(s, at, if view.is_phone { 7.0 } else { 9.0 });
     }

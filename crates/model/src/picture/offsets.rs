@@ -81,8 +81,8 @@ fn is_stacked(view: &View, bar: &LogBar) -> bool {
     bar.body.h >= 29.0 && (!view.has_numbers() || view.is_phone)
 }
 
-/// Draws the numbers and marks of the replica that clients use.
-pub(super) fn draw(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &ReplicaView) {
+/// Draws the log end offset, the lag, and the consumers' offsets on the replica that clients use.
+pub(super) fn draw_offsets_and_lag(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &ReplicaView) {
     let (tp, body) = (bar.partition.tp, bar.body);
     draw_positions(sketch, view, bar);
     draw_committed_offsets(sketch, view, bar);
@@ -187,7 +187,7 @@ fn lag_text(view: &View, bar: &LogBar, replica: &ReplicaView, has_room: bool) ->
     Some(if backlog.is_some() { text.bold("warn") } else { text })
 }
 
-/// Consumers' positions.
+/// Draws each consumer's position on a log bar.
 fn draw_positions(sketch: &mut Sketch, view: &View, bar: &LogBar) {
     let (tp, body) = (bar.partition.tp, bar.body);
     let has_line =
@@ -216,7 +216,7 @@ fn draw_positions(sketch: &mut Sketch, view: &View, bar: &LogBar) {
     }
 }
 
-/// Committed offsets.
+/// Draws a flag at each group's committed offset.
 fn draw_committed_offsets(sketch: &mut Sketch, view: &View, bar: &LogBar) {
     let (tp, body, y) = (bar.partition.tp, bar.body, bar.body.y - 9.0);
     let label =

@@ -72,7 +72,8 @@ pub(super) fn height(view: &View, is_roomy: bool) -> f64 {
     }
 }
 
-pub(super) fn draw(sketch: &mut Sketch, view: &View, area: Rect) {
+/// Draws the history of what was sent, and what each consumer processed.
+pub(super) fn draw_processing_history(sketch: &mut Sketch, view: &View, area: Rect) {
     sketch.faded(0.7, |sketch| sketch.paint(rounded(area, 12.0), "bg", "line-2", 1.2));
     let rows = rows(view);
     let names = rows.iter().map(|row| name_text(row.name).width()).fold(76.0, f64::max).min(120.0);

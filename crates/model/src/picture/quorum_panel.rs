@@ -89,7 +89,8 @@ impl QuorumPanel {
         })
     }
 
-    pub(super) fn draw(&self, sketch: &mut Sketch, view: &View) {
+    /// Draws the controller's card, with the quorum's voters.
+    pub(super) fn draw_controller_quorum(&self, sketch: &mut Sketch, view: &View) {
         let (card, scene) = (self.card, view.scene);
         let leader = self.voters.iter().find(|voter| voter.is_leader);
         let is_up = self.voters.iter().any(|voter| view.process(voter.host) == Process::Running);

@@ -72,7 +72,8 @@ pub(super) fn height(view: &View) -> f64 {
     LINE_HEIGHT * lines(view).len().max(usize::from(visible_readouts(view).next().is_some())) as f64
 }
 
-pub(super) fn draw(sketch: &mut Sketch, view: &View, top: f64) {
+/// Draws the readouts below the cluster.
+pub(super) fn draw_readouts(sketch: &mut Sketch, view: &View, top: f64) {
     for (n, line) in lines(view).into_iter().enumerate() {
         let mut x = (view.setup.width + GAP - line.iter().map(|text| text.width() + GAP).sum::<f64>()) / 2.0;
         for text in line {

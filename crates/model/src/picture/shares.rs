@@ -51,7 +51,8 @@ pub(super) fn first_offset(view: &View, tp: &TopicPartition, slots: f64) -> f64 
     share.map_or(f64::MAX, |(_, share)| share.window(slots as i64) as f64)
 }
 
-pub(super) fn draw(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &ReplicaView) {
+/// Draws a share group's record locks and delivery states on a log bar.
+pub(super) fn draw_share_locks(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &ReplicaView) {
     let (tp, body, lane) = (bar.partition.tp, bar.body, bar.lock_lane);
     let Some((id, share)) = shown_share_group(view, tp).filter(|_| lane.h > 0.0) else { return };
     let (y, has_labels) = (lane.y + 3.0 + LOCK_HEIGHT / 2.0, lane.h >= 35.0);

@@ -35,6 +35,7 @@ pub(super) fn subtitle(view: &View, client: &Client) -> Text {
     }
 }
 
+/// Returns the status text on a client's card, and its color.
 pub(super) fn status(view: &View, client: &Client) -> (String, Color) {
     let Some(host) = client.host else { return ("Not running".into(), "ink-2") };
     let process = view.process(host);

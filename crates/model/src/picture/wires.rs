@@ -135,7 +135,7 @@ impl Wires<'_> {
     }
 
     /// From a client's card to the side of a broker panel, at a y coordinate.
-    pub(super) fn to_broker_panel(
+    pub(super) fn path_to_broker_panel(
         &self,
         card: &Card,
         broker: i32,
@@ -198,19 +198,19 @@ impl Wires<'_> {
         )
     }
 
-    /// From a producer to a partition's leader. With an offset, the wire continues into that slot.
-    pub(super) fn produce(
+    /// The path from a producer to a partition's leader. With an offset, the wire continues into that slot.
+    pub(super) fn produce_path(
         &self,
         card: &Card,
         tp: &TopicPartition,
         broker: i32,
         offset: Option<f64>,
     ) -> Option<Vec<Point>> {
-        let Some(bar) = self.layout.bar(tp, broker) else { return self.to_broker(card, broker) };
+        let Some(bar) = self.layout.bar(tp, broker) else { return self.path_to_broker(card, broker) };
         if card.client_group.is_some() {
-            return self.consume(card, tp, broker, offset);
+            return self.consume_path(card, tp, broker, offset);
         }
-        let mut points = self.to_broker_panel(card, broker, Some(tp), bar.produce_lane_y())?;
+        let mut points = self.path_to_broker_panel(card, broker, Some(tp), bar.produce_lane_y())?;
         if let (Some(offset), Some(from)) = (offset, points.last().copied()) {
             let slot = bar.slot_center(offset);
             points.extend(rounded_path(from, &[((slot.0, from.1), 16.0)], slot));
@@ -218,19 +218,19 @@ impl Wires<'_> {
         Some(points)
     }
 
-    /// From a consumer to a replica. With an offset, the wire continues into that slot.
-    pub(super) fn consume(
+    /// The path from a consumer to a replica. With an offset, the wire continues into that slot.
+    pub(super) fn consume_path(
         &self,
         card: &Card,
         tp: &TopicPartition,
         broker: i32,
         offset: Option<f64>,
     ) -> Option<Vec<Point>> {
-        let Some(bar) = self.layout.bar(tp, broker) else { return self.to_broker(card, broker) };
+        let Some(bar) = self.layout.bar(tp, broker) else { return self.path_to_broker(card, broker) };
         if card.client_group.is_none() {
-            return self.produce(card, tp, broker, offset);
+            return self.produce_path(card, tp, broker, offset);
         }
-        let mut points = self.to_broker_panel(card, broker, Some(tp), bar.fetch_point().1)?;
+        let mut points = self.path_to_broker_panel(card, broker, Some(tp), bar.fetch_point().1)?;
         points.extend([bar.fetch_point()].into_iter().chain(offset.map(|offset| bar.slot_center(offset))));
         Some(points)
     }
@@ -244,7 +244,7 @@ impl Wires<'_> {
     }
 
     /// From a client to a broker as a whole.
-    pub(super) fn to_broker(&self, card: &Card, broker: i32) -> Option<Vec<Point>> {
+    pub(super) fn path_to_broker(&self, card: &Card, broker: i32) -> Option<Vec<Point>> {
         let broker_panel = self.layout.broker_panel(broker)?;
         let frame = self.large_frame(card).map(|area| Card {
             client: card.client.clone(),
@@ -254,7 +254,7 @@ impl Wires<'_> {
         let card = frame.as_ref().unwrap_or(card);
         let chips =
             broker_panel.items.iter().find(|(item, _)| matches!(item, Item::Chips(_))).map(|(_, row)| row.middle());
-        self.to_broker_panel(
+        self.path_to_broker_panel(
             card,
             broker,
             None,
@@ -263,7 +263,7 @@ impl Wires<'_> {
     }
 
     /// From a follower's log bar to its leader's.
-    pub(super) fn replicate(&self, follower: &LogBar, leader: &LogBar) -> Vec<Point> {
+    pub(super) fn replication_path(&self, follower: &LogBar, leader: &LogBar) -> Vec<Point> {
         let (from, to) = (follower.fetch_point(), leader.fetch_point());
         let broker_panel = self.layout.broker_panel(leader.broker).map_or(to.0, |it| it.area.right());
         let (low, high) = (from.1.min(to.1), from.1.max(to.1));
@@ -278,7 +278,7 @@ impl Wires<'_> {
     }
 
     /// From a broker to its ring on the controller's card.
-    pub(super) fn heartbeat(&self, broker: i32) -> Option<Vec<Point>> {
+    pub(super) fn heartbeat_path(&self, broker: i32) -> Option<Vec<Point>> {
         let broker_panel = self.layout.broker_panel(broker).filter(|broker_panel| broker_panel.id_strip_width > 0.0)?;
         let (cluster_box, quorum_panel) =
             (&self.layout.cluster_boxes[broker_panel.side], self.quorum_panels[broker_panel.side].as_ref()?);
@@ -302,15 +302,15 @@ impl Wires<'_> {
     }
 
     /// From one broker to another, along the left side of their panels.
-    pub(super) fn between_brokers(&self, from: i32, to: i32) -> Option<Vec<Point>> {
+    pub(super) fn path_between_brokers(&self, from: i32, to: i32) -> Option<Vec<Point>> {
         let (a, b) = (self.layout.broker_panel(from)?, self.layout.broker_panel(to)?);
         let (from, to) = ((a.area.x, a.area.middle() - 8.0), (b.area.x, b.area.middle() - 8.0));
         let x = lerp(self.layout.cluster_boxes[a.side].inside.x, self.layout.cluster_boxes[a.side].area.x, 0.85);
         Some(rounded_path(from, &[((x, from.1), 9.0), ((x, to.1), 9.0)], to))
     }
 
-    /// An arc between two voters.
-    pub(super) fn vote(&self, from: u32, to: u32) -> Option<Vec<Point>> {
+    /// The path of a vote or another quorum message: an arc between two voters.
+    pub(super) fn vote_path(&self, from: u32, to: u32) -> Option<Vec<Point>> {
         let voters = || {
             self.quorum_panels
                 .iter()
@@ -325,7 +325,7 @@ impl Wires<'_> {
     }
 
     /// From a member to its slot in its coordinator's panel.
-    pub(super) fn membership(&self, card: &Card, broker: i32) -> Option<Vec<Point>> {
+    pub(super) fn membership_path(&self, card: &Card, broker: i32) -> Option<Vec<Point>> {
         let (view, area) = (self.view, card.area);
         let id = view.client_groups[card.client_group?].id.as_ref()?;
         let is_own = |(item, _): &&(Item, Rect)| matches!(item, Item::Coordinator(group) if group == id);
@@ -365,22 +365,22 @@ impl Wires<'_> {
     }
 
     /// From a producer to its transaction coordinator.
-    pub(super) fn transaction(&self, card: &Card, broker: i32) -> Option<Vec<Point>> {
+    pub(super) fn transaction_path(&self, card: &Card, broker: i32) -> Option<Vec<Point>> {
         let panel = self.transaction_panel(broker)?;
-        let mut points = self.to_broker_panel(card, broker, None, panel.middle())?;
+        let mut points = self.path_to_broker_panel(card, broker, None, panel.middle())?;
         points.push((if card.client_group.is_some() { panel.right() } else { panel.x }, panel.middle()));
         Some(points)
     }
 
     /// From a transaction coordinator to the end of a log.
-    pub(super) fn marker(&self, broker: i32, bar: &LogBar, offset: f64) -> Option<Vec<Point>> {
+    pub(super) fn transaction_marker_path(&self, broker: i32, bar: &LogBar, offset: f64) -> Option<Vec<Point>> {
         let (from, to) = (transaction_ring(self.transaction_panel(broker)?).0, bar.slot_center(offset));
         let y = (from.1 + to.1) / 2.0;
         Some(cubic([from, (from.0, y), (to.0, y), to], 16))
     }
 
     /// From the record that a broker is archiving to a slot in the dead-letter queue.
-    pub(super) fn dead_letter(&self, broker: i32, queue: &LogBar, offset: f64) -> Option<Vec<Point>> {
+    pub(super) fn dead_letter_path(&self, broker: i32, queue: &LogBar, offset: f64) -> Option<Vec<Point>> {
         let from = self.layout.bars.iter().filter(|bar| bar.broker == broker).find_map(|bar| {
             let runs = &super::shares::shown_share_group(self.view, bar.partition.tp)?.1.runs;
             Some(bar.slot_center(runs.iter().find(|run| run.state == ShareState::Archiving)?.first as f64))
@@ -391,11 +391,11 @@ impl Wires<'_> {
     }
 
     /// A line between any two hosts on the stage.
-    pub(super) fn between(&self, from: u32, to: u32) -> Option<Vec<Point>> {
+    pub(super) fn path_between_hosts(&self, from: u32, to: u32) -> Option<Vec<Point>> {
         let broker = |host: u32| if let Some(Role::Broker(id)) = self.view.scene.role(host) { Some(id) } else { None };
         let forward =
             |from: u32, to: u32| match (self.layout.card(from), broker(from), self.layout.card(to), broker(to)) {
-                (Some(card), _, _, Some(broker)) => self.to_broker(card, broker),
+                (Some(card), _, _, Some(broker)) => self.path_to_broker(card, broker),
                 (Some(a), _, Some(b), _)
                     if a.client_group.is_none() && b.client_group.is_none() && !self.view.is_phone =>
                 {
@@ -407,9 +407,9 @@ impl Wires<'_> {
                     let y = (from.1.min(to.1) - 60.0).max(0.0);
                     Some(cubic([from, (from.0, y), (to.0, y), to], 18))
                 }
-                (_, Some(a), _, Some(b)) => self.between_brokers(a, b),
-                (_, Some(broker), None, None) if self.view.scene.role(to)?.is_server() => self.heartbeat(broker),
-                _ => self.vote(from, to),
+                (_, Some(a), _, Some(b)) => self.path_between_brokers(a, b),
+                (_, Some(broker), None, None) if self.view.scene.role(to)?.is_server() => self.heartbeat_path(broker),
+                _ => self.vote_path(from, to),
             };
         forward(from, to).or_else(|| Some(forward(to, from)?.into_iter().rev().collect()))
     }
@@ -443,7 +443,7 @@ impl Wires<'_> {
             sketch.faded(0.75, |sketch| sketch.dash(Shape::Line(points), "bad", 1.8, [5.0, 6.0]));
             return at;
         }
-        let flowing = self.flowing(&points, ends.0);
+        let flowing = self.flowing_line(&points, ends.0);
         let line = Shape::Line(if progress < 1.0 { subpath(&points, 0.0, progress) } else { points });
         if super::messages::has_streams(view) {
             sketch.add_to_legend(super::Mark::Traffic);
@@ -457,7 +457,7 @@ impl Wires<'_> {
 
     /// Shortens a busy real client's wire over time, so that the dots on it move in the direction of its records. Its
     /// messages take no simulated time, so they are never in flight.
-    fn flowing(&self, points: &[Point], host: u32) -> Option<Shape> {
+    fn flowing_line(&self, points: &[Point], host: u32) -> Option<Shape> {
         self.view.scene.real.get(&host).filter(|client| client.recent > 0 && !self.view.setup.has_reduced_motion)?;
         let mut points = points.to_vec();
         if self.view.scene.role(host)?.reads() {
@@ -476,7 +476,7 @@ impl Wires<'_> {
     }
 
     /// Draws the wires that stay visible between messages, and returns where they are broken.
-    pub(super) fn draw(&self, sketch: &mut Sketch) -> Vec<Point> {
+    pub(super) fn draw_wires(&self, sketch: &mut Sketch) -> Vec<Point> {
         let (view, layout) = (self.view, self.layout);
         let mut breaks = Vec::new();
         for broker_panel in &layout.broker_panels {
@@ -485,7 +485,7 @@ impl Wires<'_> {
             let is_alive = is_running
                 && (view.scene.ensemble.is_some()
                     || view.scene.quorum_of(broker_panel.broker).leaderless_since.is_none());
-            if let Some(points) = self.heartbeat(broker_panel.broker) {
+            if let Some(points) = self.heartbeat_path(broker_panel.broker) {
                 self.draw_control_wire(sketch, points, is_alive);
             }
         }
@@ -496,7 +496,7 @@ impl Wires<'_> {
             let progress = view.ease(knowledge.and_then(|it| it.switched), 0.3);
             breaks.extend(self.draw_data_wire(
                 sketch,
-                self.replicate(bar, leader),
+                self.replication_path(bar, leader),
                 self.color(bar.partition.tp),
                 ends,
                 progress,
@@ -514,7 +514,9 @@ impl Wires<'_> {
             if !is_shared {
                 folded.clear();
             }
-            if let Some(points) = coordinator.filter(|_| !is_shared).and_then(|broker| self.membership(card, broker)) {
+            if let Some(points) =
+                coordinator.filter(|_| !is_shared).and_then(|broker| self.membership_path(card, broker))
+            {
                 self.draw_control_wire(
                     sketch,
                     points,
@@ -564,8 +566,11 @@ impl Wires<'_> {
             let is_open =
                 view.is_broker_up(broker) && !view.scene.link(host, server).cut && card.client_group.is_none();
             let end = is_open.then(|| super::log_bars::log_end(view, tp, broker));
-            let points =
-                if writes { self.produce(card, tp, broker, end) } else { self.consume(card, tp, broker, None) };
+            let points = if writes {
+                self.produce_path(card, tp, broker, end)
+            } else {
+                self.consume_path(card, tp, broker, None)
+            };
             let color = if bar.is_some() { self.color(tp) } else { "line-2" };
             let Some(points) = points else { continue };
             if !writes && view.is_stale(client, tp) {
@@ -592,7 +597,7 @@ impl Wires<'_> {
             let is_own = tp.topic.starts_with(&*report.application) && tp.topic.ends_with("-changelog");
             if is_own
                 && report.tasks.iter().any(|task| task.label.ends_with(&format!("_{}", tp.partition)))
-                && let Some(points) = self.consume(card, tp, bar.broker, None)
+                && let Some(points) = self.consume_path(card, tp, bar.broker, None)
             {
                 sketch.stroke(Shape::Line(points), "hw", 1.8);
             }
@@ -619,7 +624,7 @@ impl Wires<'_> {
         let is_live =
             |(a, b): &(u32, u32)| view.process(*a).is_up() && view.process(*b).is_up() && !view.cast.from_outside;
         for (&(a, b), _) in links.filter(|(ends, _)| is_live(ends)).take(24) {
-            let (link, Some(points)) = (view.scene.link(a, b), self.link(a, b)) else { continue };
+            let (link, Some(points)) = (view.scene.link(a, b), self.link_path(a, b)) else { continue };
             let Some(at) = subpath(&points, 0.5, 0.5).pop() else { continue };
             if self.looks_cut(a, b) {
                 sketch.faded(0.75, |sketch| sketch.dash(Shape::Line(points), "bad", 1.8, [5.0, 6.0]));
@@ -638,20 +643,20 @@ impl Wires<'_> {
     }
 
     /// The wire that stands for the link between two hosts: their first data wire, if they have one.
-    fn link(&self, a: u32, b: u32) -> Option<Vec<Point>> {
+    fn link_path(&self, a: u32, b: u32) -> Option<Vec<Point>> {
         let (view, layout) = (self.view, self.layout);
         let data = |from: u32, to: u32| {
             layout.bars.iter().filter(|bar| view.broker_host(bar.broker) == Some(to)).find_map(|bar| {
                 let tp = bar.partition.tp;
                 if let Some(card) = layout.card(from) {
                     let is_used = view.believed_leader(&card.client, tp) == Some(bar.broker);
-                    return self.produce(card, tp, bar.broker, None).filter(|_| is_used);
+                    return self.produce_path(card, tp, bar.broker, None).filter(|_| is_used);
                 }
                 let follower =
                     layout.bars.iter().find(|it| it.partition.tp == tp && view.broker_host(it.broker) == Some(from))?;
-                view.leads(tp, bar.broker).then(|| self.replicate(follower, bar))
+                view.leads(tp, bar.broker).then(|| self.replication_path(follower, bar))
             })
         };
-        data(a, b).or_else(|| data(b, a)).or_else(|| self.between(a, b))
+        data(a, b).or_else(|| data(b, a)).or_else(|| self.path_between_hosts(a, b))
     }
 }

@@ -121,6 +121,7 @@ impl Transport {
         }
     }
 
+    /// Moves playback to the moment that the worker reached in a seek, an undo, or a branch switch.
     pub(super) fn finish_seek(&mut self, result: SeekResult) {
         let SeekResult { frame, tip, undone, branch, tour } = result;
         let now = SimInstant::from(frame.position.at);

@@ -29,7 +29,7 @@ pub struct Completions {
 const NODE_VERBS: [&str; 12] =
     ["crash", "power-loss", "start", "stop", "restart", "pause", "resume", "cut", "heal", "skew", "link", "disk"];
 
-/// Returns the completions for the end of `line`.
+/// Returns the terminal's tab completions for the end of `line`.
 pub fn complete(line: &str, scene: &Scene, vocabulary: &Vocabulary) -> Completions {
     let start = line.rfind([';', '|', '&']).map_or(0, |at| at + 1);
     let from = line.rfind(char::is_whitespace).map_or(0, |at| at + line[at..].chars().next().map_or(1, char::len_utf8));

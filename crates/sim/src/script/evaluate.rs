@@ -182,6 +182,7 @@ impl<'a> Evaluator<'a> {
         Self { world, missing: Vec::new(), is_unknown: false }
     }
 
+    /// Evaluates a script expression.
     fn value(&mut self, expression: &Expression) -> Value {
         match &expression.kind {
             ExpressionKind::Literal(value) => value.clone(),

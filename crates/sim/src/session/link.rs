@@ -34,8 +34,8 @@ impl fmt::Display for LinkError {
 
 impl std::error::Error for LinkError {}
 
-/// Returns the part of a save's URL that follows `#session=`. If it is longer than [`MAX_LINK_LEN`], a file is the
-/// better way to share.
+/// Encodes a save as a share link, and returns the part of the URL that follows `#session=`.
+/// If it is longer than [`MAX_LINK_LEN`], a file is the better way to share.
 ///
 /// # Errors
 /// Fails if the bytes aren't a save that this version can read.
@@ -55,7 +55,7 @@ fn with_fewer_checkpoints(save: &[u8]) -> Result<Save, LoadError> {
     Ok(save)
 }
 
-/// Returns the save in a link.
+/// Decodes a share link, and returns the save in it.
 ///
 /// # Errors
 /// Fails if the link can't be opened. The error displays as one sentence for the user.

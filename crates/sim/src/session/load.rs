@@ -100,7 +100,7 @@ const SCRIPT_CATCH_UP_TIMEOUT: SimDuration = SimDuration::from_secs(3);
 const MAX_SKIPPED_LINES: usize = 1_000;
 
 impl Session {
-    /// Loads a session in one call.
+    /// Loads a saved session in one call, by replaying it.
     ///
     /// # Errors
     /// Fails if the save can't be loaded.

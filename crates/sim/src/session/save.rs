@@ -69,7 +69,7 @@ pub(super) struct ReplayInfo {
 }
 
 impl Session {
-    /// Serializes the session.
+    /// Saves the session as bytes.
     ///
     /// # Panics
     /// Panics after [`Session::forget_outside`], because the run couldn't be replayed.
@@ -162,6 +162,7 @@ impl Save {
         with_header(&body, FORMAT_VERSION)
     }
 
+    /// Decodes a save, after checking its header, its format version, and its checksum.
     pub(super) fn from_bytes(bytes: &[u8]) -> Result<Self, LoadError> {
         let magic_seen = &bytes[..bytes.len().min(MAGIC.len())];
         if bytes.is_empty() || !MAGIC.starts_with(magic_seen) {

@@ -28,6 +28,7 @@ impl World {
         applied
     }
 
+    /// Applies a command to the world, such as adding a producer or a consumer.
     fn apply_command(&mut self, line: &str, command: &Command) -> Result<Applied, CommandError> {
         match command {
             Command::Producer { name, topic, config, workload } => {
@@ -335,7 +336,7 @@ impl World {
         if let Some(next) = host.next_node.take() {
             host.node = *next;
         }
-        self.start(id, cause);
+        self.start_stopped_process(id, cause);
     }
 
     /// Checks that a client is driven by commands, not by a copier or a tool.

@@ -120,7 +120,7 @@ impl World {
         Ok(Applied::Done)
     }
 
-    /// Applies a fault that has passed `check_fault`.
+    /// Injects a fault, such as a broker crash, a pause, or a network partition. It must have passed `check_fault`.
     pub(super) fn inject_fault(&mut self, fault: &Fault, cause: EventId) {
         self.mark_fault(fault);
         match *fault {
@@ -134,7 +134,7 @@ impl World {
                 self.host_mut(host).restarts_on_exit = true;
                 self.stop_process(host, cause);
             }
-            Fault::Start(host) | Fault::Restart(host) => self.start(host, cause),
+            Fault::Start(host) | Fault::Restart(host) => self.start_stopped_process(host, cause),
             Fault::StartAll => {
                 let down: Vec<HostId> = self
                     .zookeeper_servers()
@@ -144,11 +144,11 @@ impl World {
                     .filter(|host| !self.is_running(*host))
                     .collect();
                 for host in down {
-                    self.start(host, cause);
+                    self.start_stopped_process(host, cause);
                 }
             }
-            Fault::Pause(host) => self.pause(host),
-            Fault::Resume(host) => self.resume(host, cause),
+            Fault::Pause(host) => self.pause_process(host),
+            Fault::Resume(host) => self.resume_process(host, cause),
             Fault::Cut { from, to, one_way } => {
                 self.link_mut(from, to).is_cut = true;
                 if !one_way {
@@ -303,7 +303,7 @@ impl World {
         self.links.entry((from, to)).or_default()
     }
 
-    /// Kills a process without giving it a chance to shut down.
+    /// Crashes a broker or any other process, without giving it a chance to shut down.
     pub(super) fn kill_process(&mut self, id: HostId, end_kind: End, cause: EventId) {
         let now = self.now();
         let host = self.host_mut(id);
@@ -389,7 +389,7 @@ impl World {
     }
 
     /// Starts a process that is down. A node recovers from what's on its disk.
-    pub(super) fn start(&mut self, id: HostId, cause: EventId) {
+    pub(super) fn start_stopped_process(&mut self, id: HostId, cause: EventId) {
         let now = self.now();
         let host = self.host_mut(id);
         host.is_running = true;
@@ -403,7 +403,8 @@ impl World {
         self.run_process(id, started);
     }
 
-    fn pause(&mut self, id: HostId) {
+    /// Freezes a process, as a long GC pause does.
+    fn pause_process(&mut self, id: HostId) {
         let now = self.now();
         let host = self.host_mut(id);
         host.is_paused = true;
@@ -413,7 +414,7 @@ impl World {
     }
 
     /// Resumes a frozen process, which then handles its buffered input in order, and any overdue alarm.
-    fn resume(&mut self, id: HostId, cause: EventId) {
+    fn resume_process(&mut self, id: HostId, cause: EventId) {
         let now = self.now();
         let host = self.host_mut(id);
         host.is_paused = false;
@@ -455,7 +456,8 @@ impl World {
         }
     }
 
-    /// Holds an arrival if its link is cut or its host is paused. Returns `true` if it has to wait.
+    /// Holds a packet during a network partition (a cut link) or a pause, instead of dropping it.
+    /// Returns `true` if the arrival has to wait.
     pub(super) fn hold_if_blocked(&mut self, conn: ConnId, side: Side) -> bool {
         let Some(connection) = self.connections.get(conn) else { return true };
         let Some(to) = connection.host(side) else { return false };
@@ -491,6 +493,7 @@ impl World {
         true
     }
 
+    /// Resets every connection between two hosts, and drops their messages in flight.
     fn reset_connections(&mut self, a: HostId, b: HostId, cause: EventId) {
         let is_between = |client: HostId, server: Option<HostId>| {
             (client, server) == (a, Some(b)) || (client, server) == (b, Some(a))

@@ -171,6 +171,7 @@ impl Host {
         }
     }
 
+    /// Passes an input to the host's machine: a broker, a client, a tool, or another process.
     pub(super) fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>) {
         match &mut self.node {
             Node::Server(server) => {

@@ -186,7 +186,8 @@ impl Connection {
         self.to_client.in_flight.is_empty() && self.to_server.in_flight.is_empty()
     }
 
-    /// Returns the arrival time, with random jitter, for `size` bytes sent toward `side` now.
+    /// Chooses the network latency, with random jitter, for `size` bytes sent toward `side` now.
+    /// Returns their arrival time.
     pub(super) fn reserve_arrival(
         &mut self,
         side: Side,
@@ -202,8 +203,8 @@ impl Connection {
         lane.last_arrival
     }
 
-    /// Delays the message that was just sent toward `side` if any of its packets are lost, and returns its arrival
-    /// time. Lost packets are resent after a timeout that doubles with each attempt.
+    /// Simulates packet loss: delays the message that was just sent toward `side` if any of its packets are dropped.
+    /// Returns its arrival time. Lost packets are resent after a timeout that doubles with each attempt.
     pub(super) fn retransmit(&mut self, side: Side, size: usize, loss_per_million: u32) -> SimTime {
         let lane = self.lane_to_mut(side);
         let (mut packets, mut timeout) = (size.div_ceil(PACKET_BYTES).max(1), RETRANSMISSION_TIMEOUT);

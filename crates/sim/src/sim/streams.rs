@@ -95,7 +95,7 @@ impl World {
         let state = self.instance(host).map(Instance::state);
         let is_terminating = matches!(state, Some(InstanceState::Error | InstanceState::PendingShutdown));
         match (self.is_running(host), should_run) {
-            (false, true) => self.start(host, cause),
+            (false, true) => self.start_stopped_process(host, cause),
             (true, _) if !should_run || should_restart || is_terminating => {
                 self.host_mut(host).restarts_on_exit = should_run;
                 self.stop_process(host, cause);

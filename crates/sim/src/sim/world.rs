@@ -413,6 +413,7 @@ impl World {
         }
     }
 
+    /// Schedules a host's timer for its machine's next deadline.
     pub(super) fn set_alarm(&mut self, id: HostId, cause: Option<EventId>) {
         let host = self.host(id);
         let deadline = if host.is_running && !host.is_paused {
@@ -436,6 +437,7 @@ impl World {
         }
     }
 
+    /// Fires a host's timer.
     fn wake(&mut self, id: HostId) {
         let now = self.now;
         let host = self.host_mut(id);
@@ -454,6 +456,7 @@ impl World {
         }
     }
 
+    /// Passes a machine's fact to the metrics, the guarantee checks, and the trace.
     fn report_fact(&mut self, host: HostId, mut fact: Fact, cause: Option<EventId>) {
         let cluster = self.cluster_of(host);
         if self.reported_metadata[cluster as usize].is_repeated(host, &fact) {
@@ -504,6 +507,7 @@ impl World {
         self.nodes.get(&node).copied()
     }
 
+    /// Marks a process as exited, and closes its connections.
     pub(super) fn exit(&mut self, id: HostId, cause: Option<EventId>) -> EventId {
         self.count_abandoned(id);
         let now = self.now();
@@ -530,6 +534,7 @@ impl World {
         self.guarantee_state_mut().skip_send_order();
     }
 
+    /// Records an event in the trace and the trace hash, unless the world keeps only metrics.
     pub(super) fn emit(&mut self, host: Option<HostId>, cause: Option<EventId>, kind: TraceKind) -> EventId {
         let id = EventId(self.event_count);
         self.event_count += 1;

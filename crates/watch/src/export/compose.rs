@@ -48,6 +48,7 @@ fn writable_dirs(directories: &str) -> String {
     directories.split(',').map(|path| relocate(path.trim())).collect::<Vec<_>>().join(",")
 }
 
+/// Exports the cluster as a Docker Compose file.
 pub(super) fn compose_file(world: &World) -> String {
     let spec = world.spec();
     let description =

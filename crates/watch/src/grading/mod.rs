@@ -59,7 +59,7 @@ impl Grading {
         Ok(Self { session, start, lines, program, printed_lines: PrintedLines::default(), grade })
     }
 
-    /// Runs the test's next line. Returns the grade after the last one.
+    /// Grades an open task by running its test's next line. Returns the grade after the last one.
     pub fn advance(&mut self) -> Option<Grade> {
         let Some(line) = self.lines.pop_front() else {
             let save = (!self.grade.failures.is_empty()).then(|| self.session.to_save_at(Some(self.start)));

@@ -374,6 +374,7 @@ impl Watch {
         reply.map(|reply| (reply, frame, truncated_at))
     }
 
+    /// Builds the next playback frame for the page from new trace events.
     fn build_frame(&mut self, events: &[TraceEvent]) -> Option<Frame> {
         let frame = self.observer.frame(self.session.world(), events);
         if frame.news.is_some() {
@@ -397,6 +398,7 @@ impl Watch {
         (!events.is_empty() || !frame.delta.is_empty()).then_some(frame)
     }
 
+    /// Takes a snapshot of the session, which a seek can return to.
     fn snapshot(&self) -> Snapshot {
         let (session, annals) = (self.session.clone(), self.observer.digest().clone());
         Snapshot { session, digest: annals, events: self.events.clone() }

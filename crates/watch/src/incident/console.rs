@@ -123,6 +123,7 @@ impl OnCall {
         }
     }
 
+    /// Runs a command that the player typed during an incident.
     fn execute(&mut self, text: &str, entry: usize) -> Result<(), String> {
         let is_input = self.running.iter().any(|(origin, _)| self.run.session.reads_input(*origin));
         let text = &if is_input && text != "interrupt" { format!("input {text}") } else { text.into() };

@@ -140,6 +140,7 @@ pub(crate) fn changed_partition(fact: &Fact) -> Option<PartitionView> {
     })
 }
 
+/// Chooses the timeline marker for an event, if it gets one.
 fn mark_kind(event: &TraceEvent, before: &PreviousPartitions) -> Option<MarkKind> {
     Some(match &event.kind {
         TraceKind::Commanded { line } => match script::Line::parse(line).map(|line| line.kind) {

@@ -130,6 +130,7 @@ fn access_text(fact: &Fact, actor: &str) -> Option<(Weight, String)> {
     })
 }
 
+/// Returns a fact's sentence for the event log, and its weight.
 fn fact_text(fact: &Fact, actor: &str) -> Option<(Weight, String)> {
     Some(match fact {
         Fact::TopicCreated { topic, .. } => (Notable, format!("{actor} creates topic {topic}.")),

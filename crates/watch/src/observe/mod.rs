@@ -325,6 +325,7 @@ impl Observer {
         frame
     }
 
+    /// Turns a sent message into the packet that the stage shows.
     fn packet_view(&self, event: &TraceEvent, packet: &Packet, message: &Message) -> PacketView {
         let acks = self.scene.producers.values().find(|p| p.host == packet.to.0).map_or(-1, |p| p.acks);
         let (payload, error) = payload_of(message, &self.topic_names, acks);

@@ -80,6 +80,7 @@ fn editor(kind: Editor, text: &str, workspace: &Workspace, send: &Callback<Actio
     (title, content)
 }
 
+/// Renders an experiment's finding and its results.
 fn results_pane(view: &Experiments, window_width: f64) -> Html {
     let (workspace, outcome) = (view.current(), Outcome::of(view.current()));
     let final_results = outcome.as_ref().filter(|it| it.has_finding()).map(|it| it.results);

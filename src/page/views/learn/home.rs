@@ -16,6 +16,7 @@ use terrarium_model::route::{Route, View};
 use terrarium_model::scene::Shape;
 use yew::prelude::*;
 
+/// Renders the home page.
 pub(crate) fn home(view: &LearnView, ctx: &Context<LearnView>) -> Html {
     let (modules, count) = (modules(), lessons().len());
     let done = lessons().iter().filter(|lesson| view.progress.has_taken(&lesson.id)).count();

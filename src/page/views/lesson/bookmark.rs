@@ -65,6 +65,7 @@ impl Bookmark {
         (is_same_text && seed.is_none_or(|seed| seed == bookmark.seed)).then_some(bookmark)
     }
 
+    /// Stores the learner's position in a lesson, so that they can resume it.
     pub(super) fn store(&self, homework: Option<u32>) {
         let mut bookmarks = load_all(self.slide.is_some(), homework);
         bookmarks.retain(|bookmark| bookmark.id != self.id);

@@ -17,7 +17,7 @@ use yew::prelude::*;
 /// Prints the latest log lines of every broker and client.
 const RECENT_LOGS: &str = "logs --tail 3";
 
-/// One task: the instruction, how it's going, the moves, and the hints.
+/// Renders a challenge's task: the instruction, how it's going, the moves, and the hints.
 pub(super) fn challenge(
     view: &LessonView,
     ctx: &Context<LessonView>,

@@ -37,13 +37,14 @@ pub(super) fn verdict(is_good: bool, title: &'static str, details: Html) -> Html
     }
 }
 
-pub(super) fn explain(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
+/// Renders the Explain step: the verdict on the prediction, the explanation, and the causes.
+pub(super) fn render_explain_step(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
     let lab = terrarium_course::lesson(&lesson.id).and_then(|lesson| lesson.lab.clone());
     let modes = ctx.link().callback(|_| Msg::Cluster(Action::Open(Dialog::Compare(Sides::Modes))));
     html! {
         <>
             { super::panel::par(view) }
-            { prediction(view, ctx, lesson) }
+            { prediction_verdict(view, ctx, lesson) }
             <h1 class="small result" tabindex="-1">{ plain_prose(&lesson.result()) }</h1>
             { requirements(lesson) }
             { for lesson.explanation.iter().map(|text| html! { <p class="text less">{ prose(text, lesson) }</p> }) }
@@ -58,8 +59,8 @@ pub(super) fn explain(view: &LessonView, ctx: &Context<LessonView>, lesson: &Res
     }
 }
 
-/// The verdict on the learner's prediction, with its feedback.
-fn prediction(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
+/// Shows whether the learner's prediction was right or wrong, with its feedback.
+fn prediction_verdict(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
     let Some((n, choice)) = view.learner.prediction.and_then(|n| Some((n, lesson.choices.get(n)?))) else {
         return Html::default();
     };

@@ -483,6 +483,7 @@ impl Learner {
         self.advance_step(lesson, session);
     }
 
+    /// Checks the learner's prediction, and stores in their progress whether it was correct.
     fn record_prediction(&mut self, lesson: &ResolvedLesson) {
         let prediction = self.prediction.and_then(|prediction| Some((prediction, lesson.choices.get(prediction)?)));
         let Some((prediction, choice)) = prediction.filter(|_| self.reached < Step::Why) else { return };
@@ -579,6 +580,7 @@ impl Learner {
         });
     }
 
+    /// Goes to the lesson's next step.
     fn advance_step(&mut self, lesson: &ResolvedLesson, session: &Rc<Session>) {
         match self.step {
             Step::SetUp => self.visit(Step::Bet, lesson, session),

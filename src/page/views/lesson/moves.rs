@@ -161,7 +161,7 @@ impl Moves {
         }
     }
 
-    /// Returns whether the goals have been checked at the current moment.
+    /// Grades the challenge with each new sample. Returns whether its goals have been checked at the current moment.
     fn check_goals(&mut self, lesson: &ResolvedLesson, session: &Session) -> bool {
         self.attempts.resize_with(lesson.tasks.len(), Attempt::default);
         while let Some((at, results)) = session.take_sample() {

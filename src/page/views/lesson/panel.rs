@@ -1,6 +1,6 @@
 //! A lesson's page: the layout, and the panel with its text, its questions, and its buttons.
 
-use super::explain::{RealKafka, explain, verdict};
+use super::explain::{RealKafka, render_explain_step, verdict};
 use super::watch;
 use super::{Learner, LearnerAction, assessment, bookmark, challenge, is_run_finished, preview};
 use super::{LessonView, Msg};
@@ -47,7 +47,8 @@ pub(super) fn action_callback(ctx: &Context<LessonView>, action: LearnerAction) 
     ctx.link().callback(move |_| Msg::Learn(action.clone()))
 }
 
-pub(crate) fn lesson(view: &LessonView, ctx: &Context<LessonView>, id: &str) -> Html {
+/// Renders a lesson's page: its text panel and its stage.
+pub(crate) fn render_lesson_page(view: &LessonView, ctx: &Context<LessonView>, id: &str) -> Html {
     let lesson =
         view.cluster.session.lesson().filter(|lesson| lesson.id == id && view.cluster.session.phase() == Phase::Open);
     let (state, is_narrow) = (view.learner.step.css_class(), is_single_pane(view));
@@ -191,6 +192,7 @@ fn has_other_names(lesson: &ResolvedLesson) -> bool {
         && terrarium_course::lesson(&lesson.id).is_some_and(|it| it.module().is_some())
 }
 
+/// Draws the lesson's current step in the text panel, such as the setup, the prediction, or the explanation.
 fn render_lesson_step(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
     let learner = &view.learner;
     let setup = |class: &'static str| -> Html {
@@ -220,7 +222,7 @@ fn render_lesson_step(view: &LessonView, ctx: &Context<LessonView>, lesson: &Res
                 }
             </>
         },
-        Step::Run => run_body(view, ctx, lesson),
+        Step::Run => render_run_step(view, ctx, lesson),
         Step::Look => html! {
             <>
                 <h1 class="small" tabindex="-1">{ plain_prose(&lesson.look) }</h1>
@@ -230,7 +232,7 @@ fn render_lesson_step(view: &LessonView, ctx: &Context<LessonView>, lesson: &Res
                 { legend(&view.cluster) }
             </>
         },
-        Step::Why => explain(view, ctx, lesson),
+        Step::Why => render_explain_step(view, ctx, lesson),
         Step::Task => {
             let tasks =
                 lesson.tasks.iter().enumerate().map(|(n, task)| challenge::challenge(view, ctx, lesson, n, task));
@@ -331,7 +333,7 @@ fn confidence_picker(ctx: &Context<LessonView>, chosen: Option<Confidence>) -> H
     html! { <div class="sure"><span>{ "How sure are you?" }</span><div class="seg" role="group" aria-label="How sure are you?">{ for Confidence::ALL.iter().map(option_button) }</div></div> }
 }
 
-fn run_body(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
+fn render_run_step(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
     let now = view.cluster.session.with_player(Player::now).unwrap_or_default();
     let (heading, tour) = (lesson.watch.first().map_or("", String::as_str), view.cluster.session.tour());
     html! {
@@ -365,6 +367,7 @@ pub(super) fn tool_outputs(lesson: &ResolvedLesson, now: f64) -> Html {
     lesson.tools.iter().filter(|tool| tool.at.0 as f64 <= now).map(output_figure).collect()
 }
 
+/// Renders the buttons below a lesson's step, such as the one that continues.
 fn footer(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
     let learner = &view.learner;
     let button = |action, label: Html, disabled: bool| html! { <button class="btn big primary" onclick={action_callback(ctx, action)} {disabled}>{ label }</button> };

@@ -16,6 +16,7 @@ use terrarium_model::route::{Dialog, View};
 use terrarium_model::scenarios::Scenario;
 use yew::prelude::*;
 
+/// Renders the sandbox: the toolbox, the stage, the panels, and the inspector.
 pub(crate) fn sandbox(cluster: &Cluster) -> Html {
     let has_inspector = cluster.panels.inspector && cluster.has_room_for_inspector();
     let class = classes!(

@@ -72,6 +72,7 @@ impl Inner {
         self.next.replace(Some(frame));
     }
 
+    /// Runs on each animation frame: advances playback, and redraws the stage.
     fn on_frame(self: Rc<Self>, now: f64) {
         let ms = (now - self.last_frame_ms.replace(now)).clamp(0.0, 1_000.0);
         self.session.tick(ms);

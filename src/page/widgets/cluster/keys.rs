@@ -58,8 +58,9 @@ impl Shortcuts {
     pub(super) fn new(sender: Sender) -> Self {
         let keys = Rc::<Cell<KeyState>>::default();
         let current = keys.clone();
-        let handle =
-            move |event: &KeyboardEvent| current.get().action_for(event).map(|it| sender.send_message(it)).is_some();
+        let handle = move |event: &KeyboardEvent| {
+            current.get().action_for_shortcut(event).map(|it| sender.send_message(it)).is_some()
+        };
         Self { keys, _listener: dom::on_key(KeyOrder::View, handle) }
     }
 
@@ -105,9 +106,9 @@ impl Shortcuts {
 }
 
 impl KeyState {
-    /// Returns the action for a key. A key that's meant for the terminal moves the focus to its prompt instead, and
-    /// the browser types it there.
-    fn action_for(&self, event: &KeyboardEvent) -> Option<Action> {
+    /// Handles a keyboard shortcut by returning its action.
+    /// A key that's meant for the terminal moves the focus to its prompt instead, and the browser types it there.
+    fn action_for_shortcut(&self, event: &KeyboardEvent) -> Option<Action> {
         let (scope, key) = (self.scope, event.key());
         let target = event.target_dyn_into::<Element>();
         let is_in = |selector: &str| dom::is_in(event, selector);
@@ -190,6 +191,7 @@ impl KeyState {
         })
     }
 
+    /// Returns the action for a keyboard shortcut that isn't about playback, such as Escape or zoom.
     fn page_action(&self, key: &str) -> Option<Action> {
         let is_presenting = self.is_presenting;
         Some(match key {

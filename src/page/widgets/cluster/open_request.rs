@@ -54,6 +54,7 @@ impl Shell {
 }
 
 impl Cluster {
+    /// Opens a scenario, a script, or a file in the sandbox.
     pub(super) fn load(&mut self, request: OpenRequest) {
         match request {
             _ if !self.is_sandbox => self.shell.open(request),

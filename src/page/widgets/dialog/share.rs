@@ -17,6 +17,7 @@ use wasm_bindgen::JsCast;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
+/// Renders the Share dialog, with the share link.
 pub(crate) fn share(cluster: &Cluster) -> Html {
     let save = cluster.sender.callback(|()| Action::Saves(ToWorker::ExportCurrent));
     if let Some(text) = custom_lesson_source(cluster) {

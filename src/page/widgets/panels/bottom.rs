@@ -95,7 +95,7 @@ fn drawer(cluster: &Cluster) -> Html {
             </div>
             { transport::transport(cluster) }
             if cluster.session.tour().is_some() { <div class="tour-row" role="group" aria-label="Steps">{ scrubber(cluster) }</div> }
-            { timeline::track(cluster, layout.as_ref()) }
+            { timeline::timeline_scrubber(cluster, layout.as_ref()) }
             { branches::lines(cluster, layout.as_ref()) }
             if shown != Tab::Terminal {
                 <div class="panel" role="tabpanel" id="panel" aria-labelledby={tab_id(shown)} tabindex="0" style={height}>{ content }</div>

@@ -48,6 +48,7 @@ pub(crate) fn selected_group(cluster: &Cluster) -> Option<Arc<str>> {
     cluster.session.with_player(find).flatten()
 }
 
+/// Renders the Groups tab.
 pub(crate) fn groups(cluster: &Cluster) -> Html {
     let Some(group) = selected_group(cluster) else {
         let add = cluster.sender.callback(|_| Action::Add(terrarium_model::forms::Addition::Group));

@@ -19,6 +19,7 @@ use terrarium_model::stage::{Selection, StageAction, available_actions};
 use terrarium_model::timeline::Mark;
 use yew::prelude::*;
 
+/// Renders the inspector: the selection's details and actions.
 pub(crate) fn inspector(cluster: &Cluster) -> Html {
     let Some(selected) = cluster.selected() else {
         return html! { <p class="empty">{ "Select something on the stage to inspect it." }</p> };

@@ -17,6 +17,7 @@ const WIDTH: f64 = 132.0;
 
 const HEIGHT: f64 = 26.0;
 
+/// Renders the Metrics tab.
 pub(crate) fn metrics(cluster: &Cluster) -> Html {
     let render = |player: &Player| {
         let metrics = player.gauges().metrics(player.scene(), player.now());

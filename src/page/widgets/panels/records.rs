@@ -32,6 +32,7 @@ pub(crate) struct Props {
 
 const FORMATS: [(Format, &str); 3] = [(Format::Text, "Text"), (Format::Json, "JSON"), (Format::Hex, "Hex")];
 
+/// Renders the Records tab, which browses the leader's log.
 #[function_component(Browser)]
 pub(crate) fn browser(props: &Props) -> Html {
     let chosen = use_state(|| None::<TopicPartition>);

@@ -31,8 +31,8 @@ pub(crate) fn compute_layout(cluster: &Cluster) -> Option<TimelineLayout> {
     cluster.session.with_player(make)
 }
 
-/// Renders the scrubber, with the markers above it and a ruler below.
-pub(crate) fn track(cluster: &Cluster, layout: Option<&TimelineLayout>) -> Html {
+/// Renders the scrubber, with the markers above it and a ruler below. Dragging it scrubs the timeline.
+pub(crate) fn timeline_scrubber(cluster: &Cluster, layout: Option<&TimelineLayout>) -> Html {
     let Some((view, now, history_end)) = layout else { return Html::default() };
     let (now, history_end) = (*now, *history_end);
     let ribbon = cluster.session.with_player(|p| p.ribbon().pieces(view.end, MAX_RIBBON_PIECES)).unwrap_or_default();

@@ -8,6 +8,7 @@ use terrarium_model::playback::{Player, Speed};
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
+/// Renders the drawer's playback controls: play, pause, step, and speed.
 pub(crate) fn transport(cluster: &Cluster) -> Html {
     let is_playing = cluster.session.is_playing();
     let (name, label) = if is_playing { ("pause", "Pause") } else { ("play", "Play") };

@@ -30,7 +30,7 @@ pub(crate) struct Narration {
 
 /// The caption that applies now, in any view. It calls each partition what the stage calls it.
 pub(crate) fn current(cluster: &Cluster) -> Narration {
-    let mut caption = narration(cluster);
+    let mut caption = choose_caption(cluster);
     if let Some((is_solved, text)) = cluster.lesson.outcome.clone().filter(|_| cluster.session.current_step().is_none())
     {
         let (headline, class) = if is_solved { ("*Solved!*", "tone-plain") } else { ("*Not yet.*", "tone-bad") };
@@ -44,7 +44,8 @@ pub(crate) fn current(cluster: &Cluster) -> Narration {
     caption
 }
 
-fn narration(cluster: &Cluster) -> Narration {
+/// Chooses the caption's source: the tour's current step if there is one, or else the lesson or the live caption.
+fn choose_caption(cluster: &Cluster) -> Narration {
     let step = cluster
         .session
         .current_step()

@@ -121,6 +121,7 @@ impl Cluster {
         save_png(&surface, self.file_name("png"))
     }
 
+    /// Starts recording a video of the stage.
     fn start_recording(&self) -> Option<Recording> {
         let ((format, extension), mut surface) = (video_format()?, new_surface()?);
         self.paint_frame(&mut surface, VIDEO_PIXELS, false);

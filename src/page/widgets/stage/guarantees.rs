@@ -13,6 +13,7 @@ use terrarium_model::route::Dialog;
 use terrarium_model::scene::{GuaranteeView, has_real_clients};
 use yew::prelude::*;
 
+/// Renders the strip that shows whether each guarantee holds.
 pub(crate) fn strip(cluster: &Cluster) -> Html {
     let guarantees = sorted_guarantees(cluster);
     let list = cluster.session.branches();

@@ -58,7 +58,7 @@ fn tempo_label(rate: f64) -> String {
     }
 }
 
-/// The scrubber. A tour adds a segment for each step, and buttons for the previous and the next step.
+/// Renders the play bar's scrubber. A tour adds a segment for each step, and previous and next buttons.
 pub(crate) fn scrubber(cluster: &Cluster) -> Html {
     let (tour, now) = (cluster.session.tour(), cluster.session.playhead());
     let edges = segment_edges(cluster, tour.as_ref());

@@ -82,6 +82,7 @@ pub(crate) struct SelectionState {
 }
 
 impl SelectionState {
+    /// Handles a selection action, such as a click on the stage.
     pub(crate) fn update(&mut self, action: SelectAction, session: &Session, canvas: &Canvas) {
         match action {
             SelectAction::Select(selection) | SelectAction::Inspect(selection) => self.select(selection, session),

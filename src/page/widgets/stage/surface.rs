@@ -114,17 +114,18 @@ impl Pen {
         &self.tokens[name]
     }
 
+    /// Draws one of the picture's shapes on the canvas.
     fn draw(&mut self, op: &Op, scale: f64) -> Result<(), JsValue> {
         if self.state.alpha.replace(op.alpha) != Some(op.alpha) {
             self.ctx.set_global_alpha(op.alpha.min(1.0));
         }
         match &op.shape {
-            Shape::Text { text, area, font, align } => self.text(op, text, area, *font, *align),
+            Shape::Text { text, area, font, align } => self.draw_text(op, text, area, *font, *align),
             Shape::Glyph { path, at, scale: size, rotation } => {
                 let (sin, cos) = if *rotation == 0.0 { (0.0, 1.0) } else { libm::sincos(*rotation) };
                 let (a, b) = (cos * size * scale, sin * size * scale);
                 self.ctx.set_transform(a, b, -b, a, at.0 * scale, at.1 * scale)?;
-                let drawn = self.glyph(op, path, *size);
+                let drawn = self.draw_glyph(op, path, *size);
                 self.ctx.set_transform(scale, 0.0, 0.0, scale, 0.0, 0.0).and(drawn)
             }
             shape => {
@@ -142,7 +143,7 @@ impl Pen {
         }
     }
 
-    fn glyph(&mut self, op: &Op, data: &'static str, size: f64) -> Result<(), JsValue> {
+    fn draw_glyph(&mut self, op: &Op, data: &'static str, size: f64) -> Result<(), JsValue> {
         let key = (data.as_ptr() as usize, data.len());
         if !self.glyphs.contains_key(&key) {
             self.glyphs.insert(key, Path2d::new_with_path_string(data)?);
@@ -158,7 +159,7 @@ impl Pen {
         Ok(())
     }
 
-    fn text(&mut self, op: &Op, text: &str, area: &Rect, font: Font, align: Align) -> Result<(), JsValue> {
+    fn draw_text(&mut self, op: &Op, text: &str, area: &Rect, font: Font, align: Align) -> Result<(), JsValue> {
         if self.state.font.replace(font) != Some(font) {
             let css = format!("{} {:.2}px {}", if font.bold { 700 } else { 400 }, font.size, self.token(font.family));
             self.ctx.set_font(&css);

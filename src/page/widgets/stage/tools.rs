@@ -9,6 +9,7 @@ use terrarium_model::stage::Tool;
 use terrarium_model::terms::term;
 use yew::prelude::*;
 
+/// Renders the toolbox: the buttons that add or break things.
 pub(crate) fn tools(cluster: &Cluster) -> Html {
     let add = |addition: Addition| {
         let (label, key) = (addition.label(), addition.key().to_string());

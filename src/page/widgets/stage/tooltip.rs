@@ -26,12 +26,12 @@ pub(crate) fn tooltip(cluster: &Cluster) -> Html {
     };
     html! {
         <div class="record-tip" role="tooltip" style={format!("left: {left:.0}px; width: {WIDTH}px; {side}")}>
-            { cluster.session.with_player(|player| contents(cluster, player, record)) }
+            { cluster.session.with_player(|player| record_tooltip_contents(cluster, player, record)) }
         </div>
     }
 }
 
-fn contents(cluster: &Cluster, player: &Player, (tp, broker, offset): &RecordId) -> Html {
+fn record_tooltip_contents(cluster: &Cluster, player: &Player, (tp, broker, offset): &RecordId) -> Html {
     let scene = player.scene();
     let replica = scene.replicas.get(&(tp.clone(), *broker));
     let cell = replica.and_then(|replica| replica.tail.iter().find(|cell| cell.offset == *offset));

@@ -30,7 +30,7 @@ impl Zoom {
     }
 }
 
-/// Renders the buttons in the stage's corner.
+/// Renders the zoom buttons in the stage's corner.
 pub(crate) fn buttons(cluster: &Cluster) -> Html {
     let button = |zoom: Zoom, name: &'static str, label: &'static str, key: &'static str, is_disabled: bool| {
         let onclick = cluster.sender.callback(move |_| Action::Zoom(zoom));

@@ -184,6 +184,7 @@ impl Prompt {
         self.set_input(input, &completed, session);
     }
 
+    /// Runs the command typed in the terminal, unless it continues on the next line.
     fn submit(&mut self, input: &HtmlInputElement, session: &Session) {
         let line = input.value().trim_end().to_owned();
         input.set_value("");

@@ -49,6 +49,7 @@ pub(super) fn script(text: &str) -> Result<(Script, Experiment), Error> {
     parse_lines(text).map_err(|error| tutorial::explain_error(text, error))
 }
 
+/// Parses a script's text, line by line.
 fn parse_lines(text: &str) -> Result<(Script, Experiment), Error> {
     let mut setup = setup::Setup::default();
     let mut declarations = parameters::Declarations::default();

@@ -228,6 +228,7 @@ impl World {
         }
     }
 
+    /// Samples the metrics, such as consumer lag, at the next tick.
     fn sample(&mut self, to: SimTime) {
         let at = self.meter.next_tick;
         let gauges =

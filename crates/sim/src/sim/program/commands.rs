@@ -148,7 +148,7 @@ impl World {
             self.host_mut(id).restarts_on_exit = is_kept;
             self.stop_process(id, cause);
         } else if is_kept {
-            self.start(id, cause);
+            self.start_stopped_process(id, cause);
         }
     }
 }

@@ -36,6 +36,7 @@ impl World {
         (found, to.clone())
     }
 
+    /// Opens a simulated TCP connection. It's refused if nothing is listening.
     pub(super) fn connect(&mut self, client: HostId, conn: ConnId, to: &Endpoint, cause: Option<EventId>) {
         let (host, socket) = self.find_listener(client, to, cause);
         if let Some(server) = host {
@@ -90,6 +91,7 @@ impl World {
         }
     }
 
+    /// Sends a message over the simulated network, and schedules its arrival.
     pub(super) fn send(&mut self, from: HostId, conn: ConnId, mut message: Message, cause: Option<EventId>) {
         let (conn, side) = self.resolve_local_conn(from, conn);
         let Some(connection) = self.connections.get(conn) else { return };
@@ -152,6 +154,7 @@ impl World {
         self.scheduler.plan(at, ScheduledAction::Arrival(conn, toward));
     }
 
+    /// Delivers the next message, open, or close on a connection, unless it's blocked.
     pub(super) fn handle_arrival(&mut self, conn: ConnId, side: Side) {
         if self.hold_if_blocked(conn, side) {
             return;

@@ -14,6 +14,7 @@ use terrarium_model::link::{Answer, Question};
 use terrarium_model::playback::Goal;
 
 impl Watch {
+    /// Answers one of the page's queries about the session.
     pub fn answer(&self, question: &Question) -> Answer {
         match question {
             // These don't depend on the time.
