@@ -199,7 +199,8 @@ impl Worker {
             }
         };
         let StoredSession { save, mark } = stored.or_else(|| Some(StoredSession { save: old?, mark: None }))?;
-        let replayed = if skips_save { Err("it didn’t finish loading".into()) } else { self.replay(&save).await };
+        let replayed =
+            if skips_save { Err("it didn’t finish loading".into()) } else { self.load_saved_session(&save).await };
         match replayed {
             Ok(mut run) => {
                 if let Some(difference) = run.difference() {
@@ -218,7 +219,8 @@ impl Worker {
         }
     }
 
-    pub(super) async fn replay(&self, stored: &[u8]) -> Result<Run, String> {
+    /// Loads a saved session by replaying it.
+    pub(super) async fn load_saved_session(&self, stored: &[u8]) -> Result<Run, String> {
         let mut loading = RunLoader::new(stored)?;
         loop {
             match loading.advance(REPLAY_TURNS)? {
@@ -245,7 +247,7 @@ pub(super) fn seek_to_saved_time(run: &mut Run, save: &[u8]) {
 
 /// Migrates, once, the saves that earlier versions shared among all pages on this host.
 async fn migrate_shared_saves(saver: &Saver) -> Result<(), StoreError> {
-    if matches!(saver.sessions.store(), Storage::Browser(_)) && saver.sessions.may_adopt().await? {
+    if matches!(saver.sessions.store(), Storage::IndexedDb(_)) && saver.sessions.may_adopt().await? {
         saver.sessions.adopt(Storage::read_shared_saves().await?).await?;
     }
     Ok(())

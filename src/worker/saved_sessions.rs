@@ -62,7 +62,7 @@ impl Worker {
             Err(error) => Err(error.to_string()),
         };
         let replayed = match stored {
-            Ok(bytes) => self.replay(&bytes).await.map(|mut run| {
+            Ok(bytes) => self.load_saved_session(&bytes).await.map(|mut run| {
                 seek_to_saved_time(&mut run, &bytes);
                 run
             }),

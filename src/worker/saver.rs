@@ -76,7 +76,7 @@ impl Saver {
 
     /// Returns the status to report when saving succeeds.
     pub(super) fn status(&self) -> SaveStatus {
-        let is_durable = self.can_write.get() && matches!(self.sessions.store(), Storage::Browser(_));
+        let is_durable = self.can_write.get() && matches!(self.sessions.store(), Storage::IndexedDb(_));
         if is_durable { SaveStatus::Saved } else { SaveStatus::MemoryOnly }
     }
 

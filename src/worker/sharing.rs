@@ -31,7 +31,7 @@ impl Worker {
     /// Replays the session that the page asked this worker to continue, if there is one.
     pub(super) async fn resume_link(&self) -> Option<(Run, Mark)> {
         let replayed = match save_of_link(&self.resume_link.take()?) {
-            Ok(save) => self.replay(&save).await.map(|run| (run, save)),
+            Ok(save) => self.load_saved_session(&save).await.map(|run| (run, save)),
             Err(error) => Err(error.to_string()),
         };
         let (mut run, save) = replayed.map_err(|reason| self.report_not_opened(reason)).ok()?;
@@ -64,7 +64,7 @@ impl Worker {
     /// Opens a link's session. Returns `true` if it's now stored.
     async fn open_linked_save(&self, save: Vec<u8>) -> Result<bool, String> {
         let Some(saver) = self.saver.borrow().clone() else { return Ok(false) };
-        let mut run = self.replay(&save).await?;
+        let mut run = self.load_saved_session(&save).await?;
         seek_to_saved_time(&mut run, &save);
         if !saver.can_write() {
             self.show_unsaved(run);

@@ -19,7 +19,7 @@ const SAVES_STORE: &str = "saves";
 
 /// Where the worker keeps saves.
 pub(super) enum Storage {
-    Browser(Connection),
+    IndexedDb(Connection),
     Memory(Memory),
 }
 
@@ -44,7 +44,7 @@ impl Storage {
         };
         match connection.begin_transaction(TransactionMode::ReadOnly).await {
             Err(error) if is_permanent(&error) => Err(to_store_error(error)),
-            Ok(_) | Err(_) => Ok(Self::Browser(connection)),
+            Ok(_) | Err(_) => Ok(Self::IndexedDb(connection)),
         }
     }
 
@@ -103,7 +103,8 @@ impl Connection {
         result.map_err(to_store_error)
     }
 
-    async fn change(&self, condition: Option<Condition<'_>>, changes: &[Change]) -> Result<Option<Vec<String>>, Error> {
+    /// Saves, renames, or deletes sessions in one IndexedDB transaction.
+    async fn write(&self, condition: Option<Condition<'_>>, changes: &[Change]) -> Result<Option<Vec<String>>, Error> {
         let transaction = self.begin_transaction(TransactionMode::ReadWrite).await?;
         let store = transaction.object_store(SAVES_STORE)?;
         match apply_changes(&store, condition, changes).await {
@@ -184,12 +185,12 @@ impl Store for Storage {
     async fn get(&self, key: &str) -> Result<Option<Vec<u8>>, StoreError> {
         match self {
             Self::Memory(memory) => memory.get(key).await,
-            Self::Browser(browser) => {
+            Self::IndexedDb(connection) => {
                 let work = async || {
-                    let transaction = browser.begin_transaction(TransactionMode::ReadOnly).await?;
+                    let transaction = connection.begin_transaction(TransactionMode::ReadOnly).await?;
                     get(&transaction.object_store(SAVES_STORE)?, key).await
                 };
-                browser.with_retry(work).await
+                connection.with_retry(work).await
             }
         }
     }
@@ -197,12 +198,12 @@ impl Store for Storage {
     async fn keys(&self) -> Result<Vec<String>, StoreError> {
         match self {
             Self::Memory(memory) => memory.keys().await,
-            Self::Browser(browser) => {
+            Self::IndexedDb(connection) => {
                 let work = async || {
-                    let transaction = browser.begin_transaction(TransactionMode::ReadOnly).await?;
+                    let transaction = connection.begin_transaction(TransactionMode::ReadOnly).await?;
                     keys(&transaction.object_store(SAVES_STORE)?).await
                 };
-                browser.with_retry(work).await
+                connection.with_retry(work).await
             }
         }
     }
@@ -214,7 +215,9 @@ impl Store for Storage {
     ) -> Result<Option<Vec<String>>, StoreError> {
         match self {
             Self::Memory(memory) => memory.change(condition, changes).await,
-            Self::Browser(browser) => browser.with_retry(async || browser.change(condition, &changes).await).await,
+            Self::IndexedDb(connection) => {
+                connection.with_retry(async || connection.write(condition, &changes).await).await
+            }
         }
     }
 }

@@ -138,6 +138,9 @@ fullTier("a teacher prepares two classes, writes a lesson, presents it, and grad
       await button(page, "Present").click();
       await heading(page, "Tuesday <i>class</i>");
       await page.getByText("Phones can’t open QR codes from this page").waitFor();
+      page.once("dialog", (prompt) => prompt.accept("localhost:8080"));
+      await button(page, "Enter a public address").click();
+      await page.locator(".local-warning [role=alert]", { hasText: "Phones can’t reach that address either." }).waitFor();
       const modules = await page.locator(".join .qr").evaluate((svg) => svg.viewBox.baseVal.width);
       assert.ok(modules <= 57, `the first code has ${modules} modules per side`);
       await page.keyboard.press("PageDown");

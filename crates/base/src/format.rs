@@ -45,12 +45,15 @@ fn join(items: Vec<String>, conjunction: &str, serial_comma: &str) -> String {
 
 /// Formats a duration in seconds or milliseconds: `9 s`, `9.4 s`, `300 ms`.
 pub fn format_duration(duration: SimDuration) -> String {
-    let tenths = (duration.0 + 50_000) / 100_000;
-    match tenths {
+    match rounded_tenths(duration) {
         0..10 => format!("{} ms", duration.as_millis()),
-        _ if tenths.is_multiple_of(10) || tenths >= 1_000 => format!("{} s", tenths / 10),
-        _ => format!("{}.{} s", tenths / 10, tenths % 10),
+        10..1_000 => format_short_seconds(duration),
+        tenths => format!("{} s", tenths / 10),
     }
+}
+
+fn rounded_tenths(duration: SimDuration) -> u64 {
+    (duration.0 + 50_000) / 100_000
 }
 
 /// Formats microseconds as seconds with a fixed number of decimals: `9.0 s`, `41.200 s`.
@@ -60,7 +63,7 @@ pub fn format_seconds(us: u64, decimals: usize) -> String {
 
 /// Formats a duration as seconds with at most one decimal: `9 s`, `0.3 s`.
 pub fn format_short_seconds(span: SimDuration) -> String {
-    match (span.0 + 50_000) / 100_000 {
+    match rounded_tenths(span) {
         tenths if tenths % 10 == 0 => format!("{} s", tenths / 10),
         tenths => format!("{}.{} s", tenths / 10, tenths % 10),
     }

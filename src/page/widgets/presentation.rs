@@ -15,7 +15,6 @@ use crate::browser::url;
 use crate::session::Phase;
 use crate::store::{classes, playlist};
 use channel::PresentedContent;
-use std::cell::Cell;
 use terrarium_course::{SLIDE_PREFIX, short_link};
 use terrarium_model::lesson::Step;
 use terrarium_model::route::{Route, Tab, View};
@@ -172,27 +171,32 @@ pub(crate) fn neighbor(route: &Route, is_forward: bool) -> Option<Route> {
     Some(parts.swap_remove(if is_forward { (index + 1).min(parts.len() - 1) } else { index.saturating_sub(1) }))
 }
 
-thread_local! {
-    /// Why the last address that was entered in [`local_warning`] was rejected.
-    static ADDRESS_ERROR: Cell<Option<&'static str>> = const { Cell::new(None) };
+#[derive(PartialEq, Properties)]
+pub(crate) struct LocalWarningProps {
+    /// Called after the user has entered an address.
+    pub(crate) on_change: Callback<()>,
 }
 
-/// Says that phones can't open this page's QR codes, and asks for an address that they can. Calls `on_change` after that.
-pub(crate) fn local_warning(on_change: Callback<()>) -> Html {
+/// Says that phones can't open this page's QR codes, and asks for an address that they can.
+#[function_component(LocalWarning)]
+pub(crate) fn local_warning(props: &LocalWarningProps) -> Html {
+    let error = use_state(|| None::<&'static str>);
+    let set_error = error.setter();
+    let on_change = props.on_change.clone();
     let onclick = move |event: MouseEvent| {
         event.stop_propagation();
         let typed = gloo::dialogs::prompt(
             "Enter the address of a hosted copy, or the one that “terrarium serve --lan” prints",
             None,
         );
-        ADDRESS_ERROR.set(typed.and_then(|typed| url::set_public_page(&typed).err()));
+        set_error.set(typed.and_then(|typed| url::set_public_page(&typed).err()));
         on_change.emit(());
     };
     html! {
         <p class="local-warning">
             { "Phones can’t open QR codes from this page, because it’s running on your computer. " }
             <button class="link" {onclick}>{ "Enter a public address" }</button>
-            if let Some(error) = ADDRESS_ERROR.get() { <span role="alert"><br />{ error }</span> }
+            if let Some(error) = *error { <span role="alert"><br />{ error }</span> }
         </p>
     }
 }

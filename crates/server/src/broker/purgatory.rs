@@ -62,7 +62,7 @@ pub(super) struct Purgatory {
     /// Each entry is a partition, the awaited high watermark, and a request ID.
     watchers: OrdSet<(TopicPartition, i64, u64)>,
     /// The requests that were woken and must be rechecked.
-    touched: SortedSet<u64>,
+    woken: SortedSet<u64>,
 }
 
 impl Purgatory {
@@ -132,13 +132,13 @@ impl Purgatory {
             if watched.cmp(tp).is_ne() || *awaited > high_watermark {
                 break;
             }
-            self.touched.insert(*id);
+            self.woken.insert(*id);
         }
     }
 
     /// Wakes one request, so that it's rechecked.
     pub(super) fn wake_request(&mut self, id: u64) {
-        self.touched.insert(id);
+        self.woken.insert(id);
     }
 
     /// Returns the number of watched (partition, request) pairs.
@@ -149,7 +149,7 @@ impl Purgatory {
 
     /// Takes the woken requests, oldest first.
     pub(super) fn take_woken(&mut self) -> SortedSet<u64> {
-        std::mem::take(&mut self.touched)
+        std::mem::take(&mut self.woken)
     }
 
     /// Returns the earliest request that has timed out, if any.

@@ -198,13 +198,9 @@ fn rebuild_diverged_followers(explorer: &mut Explorer<'_>) {
             continue;
         }
         explorer.exemptions.insert(Exemption::DivergedWithinEpoch);
-        let (topic, index) = (&tp.topic, tp.partition);
         for replicas in [intact, info.replicas] {
-            let plan =
-                format!(r#"{{"partitions":[{{"topic":"{topic}","partition":{index},"replicas":{replicas:?}}}]}}"#);
-            explorer.run_command(&format!("echo '{plan}' > plan.json"));
-            let reassign = "kafka-reassign-partitions.sh --execute --additional";
-            explorer.run_command(&format!("{reassign} --reassignment-json-file plan.json"));
+            let command = explorer.plan_reassignment(&tp.topic, tp.partition, &replicas, "--execute --additional");
+            explorer.run_command(&command);
             explorer.advance_by(REASSIGNMENT_TIME);
         }
     }

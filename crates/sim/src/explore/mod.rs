@@ -164,6 +164,14 @@ impl<'a> Explorer<'a> {
         true
     }
 
+    /// Writes a plan that moves one partition to `replicas`, and returns the command that applies `action` to it.
+    fn plan_reassignment(&mut self, topic: &str, partition: i32, replicas: &[i32], action: &str) -> String {
+        let plan =
+            format!(r#"{{"partitions":[{{"topic":"{topic}","partition":{partition},"replicas":{replicas:?}}}]}}"#);
+        self.run_command(&format!("echo '{plan}' > plan.json"));
+        format!("kafka-reassign-partitions.sh {action} --reassignment-json-file plan.json")
+    }
+
     fn finish(self, started_at: SimTime, problems: Vec<String>) -> Finding {
         let span = self.world().now().since(started_at);
         *self.script += &format!("run {span}\nstatus\n");

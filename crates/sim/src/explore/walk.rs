@@ -337,23 +337,19 @@ impl<'a, 'b> Walk<'a, 'b> {
     /// Starts or cancels a partition reassignment.
     fn reassign_command(&mut self) -> Option<String> {
         let world = self.explorer.world();
-        let (topics, mut brokers) =
-            (world.topics(), world.brokers().map(|(_, server)| server.id()).collect::<Vec<i32>>());
+        let topics = world.topics();
+        let mut brokers: Vec<i32> = world.brokers().map(|(_, server)| server.id()).collect();
         let topic = topics.get(self.rng.below(topics.len() as u64) as usize)?;
-        let partition = self.rng.below(topic.partitions as u64);
-        let replicas: Vec<String> = (0..1 + self.rng.below(brokers.len().min(3) as u64))
-            .map(|_| brokers.remove(self.rng.below(brokers.len() as u64) as usize).to_string())
+        let partition = self.rng.below(topic.partitions as u64) as i32;
+        let replicas: Vec<i32> = (0..1 + self.rng.below(brokers.len().min(3) as u64))
+            .map(|_| brokers.remove(self.rng.below(brokers.len() as u64) as usize))
             .collect();
-        let (name, replicas) = (&topic.name, replicas.join(","));
-        let plan =
-            format!(r#"{{"partitions":[{{"topic":"{name}","partition":{partition},"replicas":[{replicas}]}}]}}"#);
-        self.explorer.run_command(&format!("echo '{plan}' > plan.json"));
         let action = match self.rng.below(5) {
             0 => "--cancel",
             1 => "--execute --additional --throttle 20000",
             _ => "--execute --additional",
         };
-        Some(format!("kafka-reassign-partitions.sh {action} --reassignment-json-file plan.json"))
+        Some(self.explorer.plan_reassignment(&topic.name, partition, &replicas, action))
     }
 
     /// Sets a quota for one client, a default for each client, or one shared by all clients.

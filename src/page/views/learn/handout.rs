@@ -9,7 +9,7 @@ use crate::browser::url;
 use crate::session::{Event, Phase, Session};
 use crate::store::{custom_lessons, playlist};
 use crate::widgets::dialog::scenarios::thumbnail;
-use crate::widgets::presentation::local_warning;
+use crate::widgets::presentation::LocalWarning;
 use crate::widgets::stage::screen::{CastSource, StageOptions};
 use crate::widgets::text::plain_prose;
 use gloo::utils::window;
@@ -156,7 +156,7 @@ impl Component for Handout {
                     <button class="btn primary" onclick={print} disabled={done < total}>{ icon("print", 18) }{ "Print" }</button>
                 </section>
                 <main>
-                    if has_codes && url::is_local() { { local_warning(ctx.link().callback(|()| Msg::Changed)) } }
+                    if has_codes && url::is_local() { <LocalWarning on_change={ctx.link().callback(|()| Msg::Changed)} /> }
                     <section class="side" aria-label="Front">
                         { self.header(if total == 0 { "There’s no such module or playlist." } else { subtitle }, code) }
                         { for self.list.items.iter().zip(&self.ready).map(|(id, it)| self.front(ctx, id, it.as_ref())) }

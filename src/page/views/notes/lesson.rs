@@ -5,7 +5,7 @@ use crate::browser::icons::icon;
 use crate::browser::qr;
 use crate::browser::url;
 use crate::store::playlist;
-use crate::widgets::presentation::local_warning;
+use crate::widgets::presentation::LocalWarning;
 use crate::widgets::text::plain_prose;
 use terrarium_course::with_titles;
 use terrarium_model::lesson::{ResolvedChoice, ResolvedLesson, Slide, Step, letter};
@@ -123,7 +123,7 @@ fn other_device_link(notes: &Notes, ctx: &Context<Notes>, lesson: &ResolvedLesso
         <details>
             <summary>{ "On another device" }</summary>
             { qr::render(&route, "QR code that opens these notes on a phone") }
-            if url::is_local() { { local_warning(ctx.link().callback(|()| Msg::Changed)) } }
+            if url::is_local() { <LocalWarning on_change={ctx.link().callback(|()| Msg::Changed)} /> }
             <p>{ "On another device, you advance the notes manually." }</p>
             <a href={route.clone()}>{ route.split('#').next().unwrap_or_default() }</a>
         </details>

@@ -5,7 +5,7 @@ use crate::browser::icons::icon;
 use crate::browser::qr;
 use crate::store::{classes, custom_lessons, incidents, playlist};
 use crate::widgets::presentation::channel::PresentedContent;
-use crate::widgets::presentation::{Presented, current_item, keep_focus, local_warning};
+use crate::widgets::presentation::{LocalWarning, Presented, current_item, keep_focus};
 use crate::widgets::text::plain_prose;
 use terrarium_model::presentation::Cues;
 use terrarium_model::route::{Route, View};
@@ -139,7 +139,7 @@ fn slide(ctx: &Context<Presenter>, heading: &str, instruction: &str, detail: &st
                 <h1 class={(heading.len() > 44).then_some("long")}>{ plain_prose(heading) }</h1>
                 <p>{ instruction }</p><small>{ detail }</small>
                 if terrarium_course::is_local_url(link) {
-                    { local_warning(ctx.link().callback(|()| Msg::Refresh)) }
+                    <LocalWarning on_change={ctx.link().callback(|()| Msg::Refresh)} />
                 } else {
                     <code translate="no">{ address }</code>
                 }

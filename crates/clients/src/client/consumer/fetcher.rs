@@ -460,9 +460,9 @@ impl Consumer {
         ctx.fact(Fact::ClientError { message: format!("{tp}: {error}") });
     }
 
+    /// Resets the offset after `OFFSET_OUT_OF_RANGE`, or fails if `auto.offset.reset` is `none`.
     fn handle_offset_out_of_range(&mut self, tp: &TopicPartition, offset: i64, ctx: &mut Ctx<'_>) {
         let reset = self.config.auto_offset_reset;
-
         let Some(position) = self.subscription.get_mut(tp) else { return };
         // A follower may be lagging, so check with the leader before resetting.
         if position.read_replica.take().is_some() || position.next_fetch_offset != offset {

@@ -252,10 +252,7 @@ impl Producer {
             self.handle_acknowledgment(sent, response, ctx);
         } else {
             if self.can_retry(sent.id, response, ctx.now()) {
-                self.log_retry(sent, response, ctx);
-                ctx.measure(Measurement::Retried(error, sent.records));
-                self.accumulator.reenqueue(sent.id, ctx.now(), ctx.rng());
-                self.forget_in_flight(&sent.partition, sent.id);
+                self.retry_batch(sent, response, ctx);
             } else if error == ErrorCode::DUPLICATE_SEQUENCE_NUMBER {
                 // The batch was appended so long ago that the leader no longer knows its offset.
                 self.handle_acknowledgment(sent, response, ctx);
@@ -278,6 +275,14 @@ impl Producer {
         if self.config.max_in_flight == 1 {
             self.accumulator.unmute(&sent.partition);
         }
+    }
+
+    /// Puts a failed batch back in its partition's queue (`reenqueueBatch`).
+    fn retry_batch(&mut self, sent: &SentBatch, response: &BatchResponse, ctx: &mut Ctx<'_>) {
+        self.log_retry(sent, response, ctx);
+        ctx.measure(Measurement::Retried(response.error, sent.records));
+        self.accumulator.reenqueue(sent.id, ctx.now(), ctx.rng());
+        self.forget_in_flight(&sent.partition, sent.id);
     }
 
     fn log_retry(&self, sent: &SentBatch, response: &BatchResponse, ctx: &mut Ctx<'_>) {

@@ -59,7 +59,7 @@ impl GroupShard {
         }
     }
 
-    /// Fences a member whose timer expired.
+    /// Removes a member whose session expired, or that didn't revoke, join, or sync in time.
     pub(in crate::broker::group) fn expire_member(
         &mut self,
         turn: &mut Turn<'_>,
