@@ -161,7 +161,8 @@ impl Submission {
         code
     }
 
-    /// Parses a code that [`find_codes`] found. Case and dashes don't matter, and O, I, and L are read as digits.
+    /// Decodes a result code that [`find_codes`] found, with or without homework, and verifies its checksum. Case and
+    /// dashes don't matter, and O, I, and L are read as digits.
     ///
     /// # Errors
     /// Fails if the code is damaged or from a newer version.

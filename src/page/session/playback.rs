@@ -199,7 +199,7 @@ impl Session {
         self.send(&ToWorker::Seek { goal: Goal::Unseen(at) });
     }
 
-    /// Pauses and seeks, as when the user scrubs the timeline.
+    /// Pauses, and rewinds or advances the session to a moment, as when the user scrubs the timeline.
     /// If a seek is already in progress, the latest request runs after it.
     pub(crate) fn seek(&self, goal: Goal) {
         self.pause_if_playing();

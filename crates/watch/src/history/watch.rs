@@ -404,7 +404,8 @@ impl Watch {
         Snapshot { session, digest: annals, events: self.events.clone() }
     }
 
-    /// Starts a seek, replacing any seek in progress. Call [`Watch::continue_seek`] to complete it.
+    /// Starts to rewind or fast-forward the session, replacing any seek in progress. Call [`Watch::continue_seek`] to
+    /// complete it.
     pub fn seek(&mut self, goal: Goal) {
         self.question_snapshot.take();
         let current = self.snapshot();
