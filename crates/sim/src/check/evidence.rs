@@ -37,3 +37,29 @@ pub trait Evidence {
     /// Returns a topic's `unclean.leader.election.enable` setting.
     fn allows_unclean_election(&self, topic: &str) -> bool;
 }
+
+/// A world with no nodes and no logs.
+#[cfg(test)]
+pub(super) struct NoEvidence;
+
+#[cfg(test)]
+impl Evidence for NoEvidence {
+    fn now(&self) -> SimTime {
+        SimTime::ZERO
+    }
+    fn node(&self, _: HostId) -> Option<i32> {
+        None
+    }
+    fn reads_committed(&self, _: HostId) -> bool {
+        false
+    }
+    fn log(&self, _: i32, _: &TopicPartition) -> Option<&Log> {
+        None
+    }
+    fn logs(&self, _: &TopicPartition) -> Vec<&Log> {
+        Vec::new()
+    }
+    fn allows_unclean_election(&self, _: &str) -> bool {
+        false
+    }
+}

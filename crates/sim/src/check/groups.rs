@@ -308,13 +308,9 @@ impl Groups {
             Fact::LogStartMoved { partition, to, cause: LogStartMove::DeleteRecords, .. } => {
                 self.record_deletion(partition, *to, "deleted manually");
             }
-            Fact::Polled { partition, last_offset, .. } => {
-                let position = self.consumer_positions.entry((host, partition.clone())).or_default();
-                position.furthest_offset = position.furthest_offset.max(last_offset + 1);
-            }
+            Fact::Polled { partition, last_offset, .. } => self.advance_position(host, partition, *last_offset),
             Fact::PassedOver { partition, first_offset, last_offset, .. } => {
-                let position = self.consumer_positions.entry((host, partition.clone())).or_default();
-                position.furthest_offset = position.furthest_offset.max(last_offset + 1);
+                self.advance_position(host, partition, *last_offset);
                 if let Some((group, _)) = self.members.get(&host).cloned() {
                     self.group_mut(&group)
                         .progress_mut(partition, evidence)
@@ -378,6 +374,12 @@ impl Groups {
             }
             _ => {}
         }
+    }
+
+    /// Records that a consumer has moved past `last_offset`, so it may commit the next offset.
+    pub(super) fn advance_position(&mut self, host: HostId, tp: &TopicPartition, last_offset: i64) {
+        let position = self.consumer_positions.entry((host, tp.clone())).or_default();
+        position.furthest_offset = position.furthest_offset.max(last_offset + 1);
     }
 
     fn record_deletion(&mut self, tp: &TopicPartition, end_offset: i64, reason: &'static str) {

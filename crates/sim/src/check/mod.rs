@@ -75,7 +75,7 @@ pub use violations::{
     Breach, GUARANTEES, LOSS_GUARANTEE, METADATA_GUARANTEE, MIRROR_GUARANTEE, SHARE_GUARANTEE_PREFIX, STREAMS_GUARANTEE,
 };
 
-use crate::base::{EventId, HostId, OrdMap, SimDuration, SimTime, TopicPartition};
+use crate::base::{EventId, HostId, OrdMap, OrdSet, SimDuration, SimTime, TopicPartition};
 use crate::machine::{Fact, MirrorFact, SharePartitionEvent, qualified, split_topic};
 use crate::wire::records;
 use crate::wire::share::SHARE_STATE_TOPIC;
@@ -106,6 +106,8 @@ pub struct Guarantees {
     violations: Violations,
     /// The ID of each current or deleted topic, by name.
     topic_ids: OrdMap<Arc<str>, Uuid>,
+    /// The names that more than one topic has had.
+    reused_names: OrdSet<Arc<str>>,
     /// The name of each current topic, by ID.
     topic_names: OrdMap<Uuid, Arc<str>>,
     /// The number of records that each host sent to each topic with `acks=0`.
@@ -487,6 +489,9 @@ impl Guarantees {
         self.connectors.observe(fact, &mut self.violations);
         if !self.is_of_former_topic(fact) {
             self.groups.observe(host, fact, evidence, &mut self.violations);
+        } else if let Fact::PassedOver { partition, last_offset, .. } = fact {
+            // The group makes no progress in the new topic, but the consumer's position still moves.
+            self.groups.advance_position(host, partition, *last_offset);
         }
         let has_lost =
             |topic: &str| self.partitions.range(topic_range(&topic.into())).any(|(_, check)| check.may_have_lost());
@@ -595,6 +600,7 @@ impl Guarantees {
     fn on_topic_created(&mut self, topic: &Arc<str>, id: Uuid) {
         self.topic_names.insert(id, topic.clone());
         if self.topic_ids.insert(topic.clone(), id).is_some_and(|old_id| old_id != id) {
+            self.reused_names.insert(topic.clone());
             self.groups.reset_recreated_topic(topic);
         }
     }
@@ -620,6 +626,7 @@ impl Guarantees {
         if !evidence.reads_committed(host) {
             return None;
         }
+        let topic_id = self.fetched_topic_id(&tp.topic, topic_id);
         self.with_partition(tp, evidence, |check, ctx| {
             let is_same = check.topic_id() == topic_id;
             RangeSummary::from_log(check.intact_leader_log(ctx.tp, span.0, ctx.evidence).filter(|_| is_same)?, span)
@@ -631,7 +638,19 @@ impl Guarantees {
         let (Fact::Processed { partition, topic_id, .. } | Fact::PassedOver { partition, topic_id, .. }) = fact else {
             return false;
         };
-        self.topic_ids.get(&partition.topic).is_some_and(|id| id != topic_id)
+        self.topic_ids.get(&partition.topic).is_some_and(|id| *id != self.fetched_topic_id(&partition.topic, *topic_id))
+    }
+
+    /// Returns the ID of the topic that a consumer fetched from, given the ID that it asked for.
+    ///
+    /// A consumer fetches by name, with a nil ID, while the topic is missing from its metadata, such as after a
+    /// rebootstrap (`AbstractFetch.prepareFetchRequests`). If the name has been reused, the ID stays nil, because the
+    /// broker may have served either topic.
+    fn fetched_topic_id(&self, topic: &Arc<str>, requested: Uuid) -> Uuid {
+        match self.topic_ids.get(topic) {
+            Some(id) if requested.is_nil() && !self.reused_names.contains(topic) => *id,
+            _ => requested,
+        }
     }
 
     /// Processes a broker's fact about one of its replicas.
@@ -773,5 +792,52 @@ fn partition_of(fact: &Fact) -> Option<&TopicPartition> {
         | Fact::BecameLeader { partition, .. }
         | Fact::BecameFollower { partition, .. } => Some(partition),
         _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::evidence::NoEvidence;
+    use super::*;
+
+    /// Creates topic `t` once for each ID, and then observes one consumer's facts.
+    fn observe_all(ids: &[u128], facts: &[Fact]) -> Guarantees {
+        let mut guarantees = Guarantees::default();
+        for id in ids {
+            let created = Fact::TopicCreated { topic: "t".into(), id: Uuid::from_u128(*id) };
+            guarantees.observe(EventId(0), HostId(0), &created, &NoEvidence);
+        }
+        for fact in facts {
+            guarantees.observe(EventId(0), HostId(1), fact, &NoEvidence);
+        }
+        guarantees
+    }
+
+    #[test]
+    fn a_consumer_may_commit_past_a_marker_from_any_fetch() {
+        let holds = |ids: &[u128], topic_id: Uuid, offset: i64| {
+            let partition = TopicPartition::new("t", 0);
+            let offsets = vec![(partition.clone(), offset)];
+            let marker = Fact::PassedOver { partition, first_offset: 0, last_offset: 0, is_aborted: false, topic_id };
+            observe_all(ids, &[marker, Fact::CommitAcknowledged { group: "g".into(), generation: 1, offsets }]).hold()
+        };
+        for topic_id in [Uuid::nil(), Uuid::from_u128(1)] {
+            assert!(holds(&[1], topic_id, 1) && holds(&[1, 2], topic_id, 1));
+            assert!(!holds(&[1], topic_id, 2) && !holds(&[1, 2], topic_id, 2));
+        }
+    }
+
+    #[test]
+    fn records_fetched_by_name_count_unless_the_name_was_reused() {
+        let processed = || Fact::Processed {
+            group: "g".into(),
+            partition: TopicPartition::new("t", 0),
+            first_offset: 0,
+            last_offset: 2,
+            records: 3,
+            topic_id: Uuid::nil(),
+        };
+        assert_eq!(observe_all(&[1], &[processed(), processed()]).duplicates("g"), 3);
+        assert_eq!(observe_all(&[1, 2], &[processed(), processed()]).duplicates("g"), 0);
     }
 }

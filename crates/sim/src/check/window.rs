@@ -227,31 +227,8 @@ impl CommittedWindow {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::SimTime;
+    use crate::check::evidence::NoEvidence;
     use crate::wire::records::{self, Record};
-
-    struct NoEvidence;
-
-    impl Evidence for NoEvidence {
-        fn now(&self) -> SimTime {
-            SimTime::ZERO
-        }
-        fn node(&self, _: crate::base::HostId) -> Option<i32> {
-            None
-        }
-        fn reads_committed(&self, _: crate::base::HostId) -> bool {
-            false
-        }
-        fn log(&self, _: i32, _: &TopicPartition) -> Option<&Log> {
-            None
-        }
-        fn logs(&self, _: &TopicPartition) -> Vec<&Log> {
-            Vec::new()
-        }
-        fn allows_unclean_election(&self, _: &str) -> bool {
-            false
-        }
-    }
 
     fn log(values: &[&str]) -> Log {
         let mut log = Log::new(1 << 20);
