@@ -357,6 +357,43 @@ fn an_empty_groups_offsets_can_be_reset_and_deleted() {
 }
 
 #[test]
+fn a_waiting_fetch_only_ends_early_if_it_gets_records() {
+    let start_fetch = |client: &mut Client, epoch: i32| {
+        let body = ShareFetchRequest {
+            max_wait_ms: 5_000,
+            max_bytes: 1 << 20,
+            max_records: 500,
+            batch_size: 500,
+            ..client.share_request("a", epoch, &[])
+        };
+        client.send(ApiKey::ShareFetch, 2, RequestKind::ShareFetch(body));
+    };
+    let take_errors = |client: &mut Client| {
+        let frames = client.world.external_take(client.conn);
+        let response = Response::decode(&frames.first()?.slice(4..), ApiKey::ShareFetch, 2).unwrap();
+        let ResponseKind::ShareFetch(body) = response.body else { panic!() };
+        let partitions = body.responses.iter().flat_map(|topic| &topic.partitions);
+        Some(Vec::from_iter(partitions.map(|partition| ErrorCode(partition.error_code))))
+    };
+
+    let mut client = connect("");
+    client.tool("kafka-topics", "--delete --topic __share_group_state");
+    start_fetch(&mut client, 0);
+    client.wait(4_000);
+    assert_eq!(take_errors(&mut client), None);
+    client.wait(1_000);
+    assert_eq!(take_errors(&mut client), Some(vec![ErrorCode::UNKNOWN_SERVER_ERROR]));
+
+    let mut client = connect("");
+    client.acquire("a", 0, 500, false);
+    start_fetch(&mut client, 1);
+    client.tool("kafka-topics", "--delete --topic orders");
+    assert_eq!(take_errors(&mut client), None);
+    client.wait(4_000);
+    assert_eq!(take_errors(&mut client), Some(vec![]));
+}
+
+#[test]
 fn share_groups_can_be_disabled() {
     let mut client = connect("");
     client.tool("kafka-features", "disable --feature share.version");

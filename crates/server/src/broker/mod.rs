@@ -80,6 +80,7 @@ pub use isr::{IsrChanges, isr_changes};
 pub use lifecycle::BrokerProcess;
 pub use listeners::Listener;
 pub use partition::{FollowerState, Leader, Partition, PartitionRole};
+pub use replication_quota::throttles_followers;
 pub use zookeeper_mode::Delegated;
 
 use crate::base::{ConnId, Endpoint, OrdMap, SimTime, TopicPartition, earlier};

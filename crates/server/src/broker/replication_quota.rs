@@ -50,6 +50,11 @@ pub(super) struct ReplicationRates {
     pub(super) fetched: Rate,
 }
 
+/// Returns whether a leader limits how fast a partition's out-of-sync followers can catch up.
+pub fn throttles_followers(broker: &Broker, tp: &TopicPartition) -> bool {
+    broker.is_leader_throttled(tp)
+}
+
 impl Broker {
     /// Returns `true` if the leader should omit a partition's records from a fetch response (`shouldLeaderThrottle`).
     pub(super) fn should_leader_throttle(

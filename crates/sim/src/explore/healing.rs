@@ -3,7 +3,9 @@
 //! Where real Kafka doesn't recover automatically, this module does what an operator would do, and counts an [`Exemption`].
 
 use super::exemptions::{Exemption, failures};
-use super::recovery_checks::{cluster_problems, guarantee_problems, leader_log, recovery_problems};
+use super::recovery_checks::{
+    cluster_problems, guarantee_problems, leader_log, recovery_problems, unthrottled_cluster_problems,
+};
 use super::{Explorer, client_hosts, has_disk, node_hosts, recovery_time};
 use crate::base::{HostId, SimDuration, SortedMap, SortedSet, TopicPartition};
 use crate::broker::group::GroupShard;
@@ -30,11 +32,13 @@ const LAST_TRANSACTION_TIMEOUT: SimDuration = SimDuration::from_secs(60);
 const MAX_REJECTIONS: u32 = 20;
 /// The time to allow for reassigning one partition.
 const REASSIGNMENT_TIME: SimDuration = SimDuration::from_secs(10);
+/// How long the producers keep running for the sake of a throttled follower that hasn't caught up.
+const THROTTLED_CATCH_UP_TIME: SimDuration = SimDuration::from_secs(30);
 
 /// Ends all faults, waits for the cluster to recover, and returns the problems that remain.
 pub(super) fn heal(explorer: &mut Explorer<'_>) -> Vec<String> {
     end_faults(explorer);
-    wait_until(explorer, MAX_HEALTH_CHECKS, |explorer| cluster_problems(explorer.world()).is_empty());
+    wait_for_cluster(explorer);
     // A tool that couldn't reach any node may still change the cluster.
     explorer.runner.finish();
     explorer.take_trace();
@@ -50,6 +54,19 @@ pub(super) fn heal(explorer: &mut Explorer<'_>) -> Vec<String> {
     problems.extend(guarantee_problems(explorer.world()));
     explorer.exemptions.extend(problems.iter().filter_map(|problem| problem.exemption));
     failures(problems)
+}
+
+/// Waits for the cluster to recover while the producers are still running. As in Kafka, a throttled follower may never
+/// catch up with them, because the in-sync followers' bytes count toward the leader's limit too (KIP-73). The throttle
+/// stays, and that follower must catch up after the producers close.
+fn wait_for_cluster(explorer: &mut Explorer<'_>) {
+    let deadline = explorer.world().now() + THROTTLED_CATCH_UP_TIME;
+    wait_until(explorer, MAX_HEALTH_CHECKS, |explorer| {
+        let world = explorer.world();
+        let problems =
+            if world.now() < deadline { cluster_problems(world) } else { unthrottled_cluster_problems(world) };
+        problems.is_empty()
+    });
 }
 
 /// Waits for a full recovery, allowing extra time if the clients' settings call for it.
@@ -338,6 +355,26 @@ mod tests {
         runner.finish();
         assert_eq!(runner.stopped(), None);
         Explorer::new(runner, script)
+    }
+
+    #[test]
+    fn a_throttled_follower_catches_up_after_the_producers_close() {
+        let mut script = String::from(
+            r#"cluster --brokers 3 --controllers 1 --network datacenter --set replica.fetch.max.bytes=1000
+kafka-topics.sh --create --topic t --replica-assignment 1:2
+producer p --topic t --rate 20/s
+run 20s
+echo '{"partitions":[{"topic":"t","partition":0,"replicas":[1,2,3]}]}' > plan.json
+kafka-reassign-partitions.sh --execute --throttle 2000 --reassignment-json-file plan.json
+run 1s"#,
+        );
+        let mut explorer = explorer_after(&mut script, 1);
+        let started_at = explorer.world().now();
+        assert_eq!(heal(&mut explorer), [""; 0]);
+        let time = explorer.world().now().since(started_at);
+        assert!(time > THROTTLED_CATCH_UP_TIME && time < SimDuration::from_secs(200), "{time}");
+        assert_eq!(explorer.world().partition(&TopicPartition::new("t", 0)).unwrap().isr, [1, 2, 3]);
+        assert!(explorer.exemptions.is_empty());
     }
 
     #[test]

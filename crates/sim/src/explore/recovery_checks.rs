@@ -3,7 +3,7 @@
 use super::exemptions::{Exemption, Problem};
 use super::{Explorer, shares};
 use crate::base::{HostId, Sort, SortedSet, TopicPartition};
-use crate::broker::{Broker, BrokerProcess};
+use crate::broker::{Broker, BrokerProcess, throttles_followers};
 use crate::check::{DIVERGENCE_GUARANTEE, LOSS_GUARANTEE, newest_committed};
 use crate::client::Consumer;
 use crate::sim::World;
@@ -25,6 +25,19 @@ pub(super) fn recovery_problems(explorer: &Explorer<'_>) -> Vec<Problem> {
 
 /// Reports brokers that aren't in service, partitions without a leader, and incomplete ISRs.
 pub(super) fn cluster_problems(world: &World) -> Vec<String> {
+    cluster_problems_in(world, world.all_partitions())
+}
+
+/// Like [`cluster_problems`], but leaves out the partitions whose leaders throttle their followers.
+pub(super) fn unthrottled_cluster_problems(world: &World) -> Vec<String> {
+    let is_throttled = |tp: &TopicPartition| {
+        let leader = world.partition(tp).and_then(|info| world.broker(info.leader?));
+        leader.is_some_and(|broker| throttles_followers(broker, tp))
+    };
+    cluster_problems_in(world, world.all_partitions().into_iter().filter(|tp| !is_throttled(tp)))
+}
+
+fn cluster_problems_in(world: &World, partitions: impl IntoIterator<Item = TopicPartition>) -> Vec<String> {
     let mut problems = Vec::new();
     for (host, server) in world.brokers() {
         if server.broker().is_none_or(|broker| broker.process() != BrokerProcess::Running) {
@@ -34,7 +47,7 @@ pub(super) fn cluster_problems(world: &World) -> Vec<String> {
     if world.active_controller().is_none() {
         problems.push("no controller is active".into());
     }
-    for tp in world.all_partitions() {
+    for tp in partitions {
         let Some(info) = world.partition(&tp) else { continue };
         let mut isr = info.isr.clone();
         let mut replicas = info.replicas.clone();

@@ -151,6 +151,11 @@ impl Broker {
             }
             fetch.partitions.push(partition);
         }
+        // Kafka only checks this on arrival (`SharePartitionManager.processShareFetch`). If a partition fails or moves
+        // later, the fetch still waits for `max_wait_ms`, which is the only backoff that a share consumer has.
+        if error.is_ok() && fetch.partitions.iter().all(|partition| !partition.is_fetched) {
+            fetch.deadline = None;
+        }
         for topic in &body.topics {
             for partition in &topic.partitions {
                 if pending.api == ApiKey::ShareAcknowledge || !partition.acknowledgement_batches.is_empty() {
@@ -296,7 +301,7 @@ impl Broker {
         }
     }
 
-    /// Fails the fetches that are waiting for a share partition that couldn't be loaded.
+    /// Gives an error to the fetches that are waiting for a share partition that couldn't be loaded. They keep waiting.
     pub(super) fn fail_share_fetches(&mut self, key: &ShareStateKey, error: ErrorCode) {
         let partitions = self.shares.fetches.iter_mut().flat_map(|fetch| &mut fetch.partitions);
         for partition in partitions.filter(|partition| partition.is_fetched && partition.key == *key) {
@@ -330,19 +335,18 @@ impl Broker {
         }
     }
 
-    /// Acquires records if at least `min_bytes` are there. Returns `true` if the fetch has no reason to keep waiting.
+    /// Acquires records if at least `min_bytes` are there. Returns `true` if it acquired any.
     fn try_share_fetch(&mut self, fetch: &mut ParkedFetch, is_expired: bool, serving: &mut Serving<'_, '_>) -> bool {
         let (body, rules) = (body_of(&fetch.request), self.share_rules(&fetch.group));
         let quota_limit = self.max_fetch_bytes_in_quota(fetch.pending.conn).unwrap_or(usize::MAX);
         let max_bytes = (body.max_bytes.max(0) as usize).min(quota_limit);
         let min_bytes = (body.min_bytes.max(0) as usize).min(max_bytes);
         let (mut ready, mut bytes) = (Vec::new(), 0);
-        for (position, partition) in
-            fetch.partitions.iter_mut().enumerate().filter(|(_, partition)| partition.is_fetched)
-        {
-            if let Err(error) = self.leader_partition(&partition.tp) {
-                partition.fail(with_default_message(error));
-            } else if let Some(index) = self
+        for (position, partition) in fetch.partitions.iter().enumerate() {
+            if !partition.is_fetched || self.leader_partition(&partition.tp).is_err() {
+                continue;
+            }
+            if let Some(index) = self
                 .share_partition_index(&partition.key)
                 .filter(|index| self.shares.partitions[*index].state_epoch.is_some())
             {
@@ -366,7 +370,7 @@ impl Broker {
             let log = serving.disk.log(&partition.tp).expect("a leader has a log");
             limits.max_records -= self.shares.partitions[index].acquire(log, &limits, &mut partition.data, serving.ctx);
         }
-        limits.max_records < body.max_records.into() || fetch.partitions.iter().all(|partition| !partition.is_fetched)
+        limits.max_records < i64::from(body.max_records)
     }
 
     fn respond_to_share_fetch(&mut self, fetch: ParkedFetch, ctx: &mut Ctx<'_>) {
