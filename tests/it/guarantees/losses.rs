@@ -91,3 +91,30 @@ fn a_record_in_flight_to_a_follower_survives_a_power_loss() {
     );
     assert_eq!(run_and_count_lost(&cluster("20ms", "1:2", &rest)), (0, true));
 }
+
+#[test]
+fn records_that_a_former_replica_compacted_are_not_missing() {
+    // Broker 2 replaces broker 1 as the only replica. The run ends before broker 2 compacts its own log.
+    let missing_after_move = |cleaner_backoff_ms: u32| {
+        let plan = r#"{"partitions":[{"topic":"t","partition":0,"replicas":[2]}]}"#;
+        let script = format!(
+            "cluster --brokers 2 --set log.roll.ms=1000 --set log.cleaner.backoff.ms={cleaner_backoff_ms}\n\
+             kafka-topics.sh --create --topic t --replica-assignment 1 --config cleanup.policy=compact\n\
+             producer p --topic t --rate 20/s --keys uniform:3\nrun 4s\nclose p\nrun 2s\n\
+             echo '{plan}' > plan.json\n\
+             kafka-reassign-partitions.sh --execute --reassignment-json-file plan.json\n\
+             run until leader(t-0) = 2 within 2s\nrun 200ms\n"
+        );
+        let mut runner = Runner::new(Script::parse(&script).unwrap_or_else(|error| panic!("{error}")), 1);
+        runner.finish();
+        assert_eq!(runner.stopped(), None);
+        let mut history = History::default();
+        for event in runner.world_mut().take_trace().iter() {
+            history.read(event);
+        }
+        history.missing(runner.world(), "t", 1)
+    };
+    assert_eq!(missing_after_move(5_000), None);
+    // The partition is still checked if no broker has compacted it.
+    assert_eq!(missing_after_move(60_000), Some(0..=0));
+}

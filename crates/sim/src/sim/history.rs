@@ -59,6 +59,8 @@ pub struct History {
     reading: SortedMap<i64, SortedSet<String>>,
     /// Values from aborted transactions that a consumer skipped.
     aborted: SortedSet<String>,
+    /// The keys of the partitions where compaction has removed records from any replica.
+    compacted: SortedSet<String>,
     /// The ID and time of the latest event.
     now: (u64, u64),
 }
@@ -90,6 +92,10 @@ impl History {
                 if let Some(values) = self.values.get(&(*sent_crc, *base_timestamp_ms)).cloned() {
                     self.values.insert((*crc, *base_timestamp_ms), values);
                 }
+            }
+            (TraceKind::Fact(Fact::LogCleaned { partition, records: (before, after), .. }), _) if after < before => {
+                let key = self.key(partition);
+                self.compacted.insert(key);
             }
             (TraceKind::Fact(fact), Some(host)) => {
                 if let Some(process) = self.process(host) {
@@ -351,11 +357,20 @@ impl History {
         Some(missing..=missing + deleted)
     }
 
+    /// Returns `true` if any replica of a partition has been compacted, including a replica that no longer exists.
+    ///
+    /// A follower that copies a compacted log gets its gaps, but not its `cleaner-offset-checkpoint` entry.
+    fn is_compacted(&self, world: &World, tp: &TopicPartition) -> bool {
+        let replicas = world.partition(tp).map(|info| info.replicas).unwrap_or_default();
+        let mut logs = replicas.iter().filter_map(|broker| world.replica(*broker, tp));
+        self.compacted.contains(&self.key(tp)) || logs.any(|log| log.checkpointed().first_dirty.is_some())
+    }
+
     /// Excludes compacted partitions, where a lost record looks the same as a superseded one.
     fn exclude_compacted(&mut self, world: &World) {
         let partitions = world.all_partitions().into_iter();
         let compacted: SortedSet<String> =
-            partitions.filter(|tp| is_compacted(world, tp)).map(|tp| self.key(&tp)).collect();
+            partitions.filter(|tp| self.is_compacted(world, tp)).map(|tp| self.key(&tp)).collect();
         for op in &mut self.ops {
             if let Kind::Work(actions) = &mut op.kind {
                 actions.retain_mut(|action| match action {
@@ -438,7 +453,7 @@ impl History {
     /// Returns the committed values in the leader's log for a partition.
     fn read_partition(&mut self, world: &World, tp: &TopicPartition) -> Option<Vec<(i64, String)>> {
         let leader = world.partition(tp)?.leader.filter(|leader| world.is_broker_working(*leader))?;
-        let log = world.replica(leader, tp).filter(|_| !is_compacted(world, tp))?;
+        let log = world.replica(leader, tp).filter(|_| !self.is_compacted(world, tp))?;
         let mut committed = Vec::new();
         for batch in log.batches_from(log.log_start_offset()) {
             let header = records::header(&batch.bytes).ok()?;
@@ -473,13 +488,6 @@ pub fn reordered_records(history: &History) -> u64 {
         }
     }
     reordered
-}
-
-/// Returns `true` if any replica of a partition has been compacted.
-fn is_compacted(world: &World, tp: &TopicPartition) -> bool {
-    let replicas = world.partition(tp).map(|info| info.replicas).unwrap_or_default();
-    let mut logs = replicas.iter().filter_map(|broker| world.replica(*broker, tp));
-    logs.any(|log| log.checkpointed().first_dirty.is_some())
 }
 
 /// Assigns values to a batch that no simulated client sent. Transaction markers have no values.
