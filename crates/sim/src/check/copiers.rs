@@ -44,7 +44,8 @@ pub(super) struct CopierTransaction {
     group: Arc<str>,
     /// The producer ID, and the epoch that it wrote in.
     producer: (i64, i16),
-    /// For each input partition, the first offset read and the offset after the last.
+    /// For each input partition, the first offset read and the offset after the last. An entry is removed if it's
+    /// counted before the transaction completes.
     read: Vec<(TopicPartition, i64, i64)>,
     pub(super) output_topic: Arc<str>,
     /// The number of records written.
@@ -143,7 +144,10 @@ impl CopierCheck {
         let group = &transaction.group;
         for (tp, first, end) in &transaction.read {
             let reached = self.copied_offsets.insert((group.clone(), tp.clone()), *end);
-            let Some(reached) = reached.filter(|reached| intact_log(tp, *reached).is_some()) else { continue };
+            let reached = reached.filter(|reached| intact_log(tp, *reached).is_some());
+            let may_have_copied = reached.is_some_and(|reached| self.may_have_copied(group, tp, reached));
+            self.count_overtaken(group, tp, reached.unwrap_or(0), *first);
+            let Some(reached) = reached else { continue };
             let key = || (group.clone(), tp.clone());
             if *first < reached {
                 let has_lost_position = self.deleted_topics.contains_key(&tp.topic)
@@ -155,9 +159,7 @@ impl CopierCheck {
                     "group {group} copied {tp} offset {first} again after copying everything before offset {reached}"
                 );
                 violations.report(Guarantee::CopiedOnce, message);
-            } else if !self.may_have_copied(group, tp, reached)
-                && records_between(intact_log(tp, reached), reached, *first) > 0
-            {
+            } else if !may_have_copied && records_between(intact_log(tp, reached), reached, *first) > 0 {
                 let message = format!(
                     "group {group} resumed {tp} at offset {first} but had only copied the records before \
                      offset {reached}"
@@ -195,6 +197,30 @@ impl CopierCheck {
         }
     }
 
+    /// Counts the input of decided transactions that fill the gap between `from` and `to`, so that it isn't checked
+    /// when they complete. If two of them overlap, one is left to be reported.
+    ///
+    /// Transactions can complete out of order. A group's offsets take effect with the marker in `__consumer_offsets`,
+    /// so another copier can continue from them while the transaction still waits for its other markers.
+    fn count_overtaken(&mut self, group: &str, tp: &TopicPartition, from: i64, to: i64) {
+        if from >= to {
+            return;
+        }
+        let mut counted: Vec<(i64, i64)> = Vec::new();
+        for (_, pending) in self.pending_commits.iter_mut() {
+            for transaction in pending.iter_mut().filter(|copy| copy.is_decided && &*copy.group == group) {
+                Arc::make_mut(transaction).read.retain(|(partition, first, end)| {
+                    let overlaps = counted.iter().any(|other| other.0 < *end && *first < other.1);
+                    let fills_gap = partition == tp && from <= *first && *end <= to && !overlaps;
+                    if fills_gap {
+                        counted.push((*first, *end));
+                    }
+                    !fills_gap
+                });
+            }
+        }
+    }
+
     /// Returns `true` if a transaction that read past `from` may have committed without being reported.
     fn may_have_copied(&self, group: &str, tp: &TopicPartition, from: i64) -> bool {
         let reads_past = |transaction: &CopierTransaction| {
@@ -228,4 +254,41 @@ fn last_transaction(log: &Log, (producer_id, epoch): (i64, i16), from: i64) -> (
         }
     }
     last
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Decides to commit one transaction for each input range, and then completes them in that order.
+    fn holds(ranges: &[(i64, i64)]) -> bool {
+        let (mut check, mut violations, log) = (CopierCheck::default(), Violations::default(), Log::new(1 << 20));
+        let id = |index: usize| Arc::<str>::from(index.to_string());
+        for (index, (first, end)) in ranges.iter().enumerate() {
+            let transaction = CopierTransaction {
+                group: "g".into(),
+                producer: (index as i64, 0),
+                read: vec![(TopicPartition::new("in", 0), *first, *end)],
+                output_topic: "out".into(),
+                written: 0,
+                is_decided: true,
+            };
+            check.pending_commits.insert(id(index), vec![Arc::new(transaction)]);
+        }
+        for index in 0..ranges.len() {
+            let transaction = check.pending_commits.get_mut(&id(index)).unwrap().remove(0);
+            check.check_committed(&transaction, &[], &|_, _| Some(&log), &mut violations);
+        }
+        violations.breach_of(Guarantee::CopiedOnce).is_none()
+    }
+
+    #[test]
+    fn transactions_may_complete_out_of_order_but_not_overlap() {
+        assert!(holds(&[(0, 3), (6, 9), (3, 6), (9, 12)]));
+        assert!(holds(&[(3, 6), (0, 3), (6, 9)]));
+        assert!(!holds(&[(0, 3), (6, 9), (2, 6)]));
+        assert!(!holds(&[(0, 3), (6, 9), (3, 7)]));
+        assert!(!holds(&[(0, 3), (6, 9), (3, 6), (3, 6)]));
+        assert!(!holds(&[(0, 3), (6, 9), (3, 6), (6, 9)]));
+    }
 }
