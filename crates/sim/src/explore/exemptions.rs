@@ -2,7 +2,7 @@
 //!
 //! An exemption can also hide a bug. So every use is reported, and `cargo xtask swarm` fails if one becomes common.
 
-use crate::base::{SimTime, SortedMap, SortedSet};
+use crate::base::{EventId, SimTime, SortedMap, SortedSet};
 use crate::machine::Fact;
 use crate::sim::{TraceEvent, TraceKind};
 use std::sync::Arc;
@@ -77,6 +77,40 @@ impl TopicChanges {
                 } else if partition.partition >= *count {
                     self.expanded.insert(partition.topic.clone());
                 }
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Finds the first transaction that a coordinator completed without its markers, although no topic had been deleted.
+///
+/// On ZooKeeper, a new controller's first UpdateMetadata has no partitions (`KafkaController.onControllerFailover`), so
+/// a broker that has just started can load a prepared transaction before it knows of any topic. It treats the partitions
+/// as deleted and skips their markers (`TransactionMarkerChannelManager.addTxnMarkersToBrokerQueue`). The records stay
+/// open, and share the outcome of the producer's next transaction.
+#[derive(Default)]
+pub(super) struct SkippedMarkers {
+    /// The previous event, if it loaded a `__transaction_state` partition.
+    load: Option<TraceEvent>,
+    pub(super) first: Option<EventId>,
+}
+
+impl SkippedMarkers {
+    pub(super) fn on_event(&mut self, event: &TraceEvent, changes: &TopicChanges) {
+        let load = self.load.take();
+        match &event.kind {
+            TraceKind::Fact(Fact::TransactionsLoaded { .. }) if changes.deleted.is_empty() => {
+                self.load = Some(event.clone());
+            }
+            // Markers take a round trip, so a coordinator that writes in the step that loads its state has sent none.
+            TraceKind::Fact(Fact::Appended { partition, .. })
+                if &*partition.topic == "__transaction_state"
+                    && load.is_some_and(|load| {
+                        (load.host, load.at, load.cause) == (event.host, event.at, event.cause)
+                    }) =>
+            {
+                self.first = self.first.or(Some(event.id));
             }
             _ => {}
         }

@@ -51,7 +51,8 @@ pub(super) fn heal(explorer: &mut Explorer<'_>) -> Vec<String> {
     close_producers(explorer);
     wait_for_full_recovery(explorer);
     let mut problems = recovery_problems(explorer);
-    problems.extend(guarantee_problems(explorer.world()));
+    explorer.take_trace();
+    problems.extend(guarantee_problems(explorer));
     explorer.exemptions.extend(problems.iter().filter_map(|problem| problem.exemption));
     failures(problems)
 }
@@ -406,6 +407,38 @@ run 10s",
     }
 
     #[test]
+    fn a_coordinator_skips_markers_if_it_loads_before_its_first_metadata() {
+        // The broker crashes between PrepareCommit and the markers.
+        let mut script = String::from(
+            "cluster --brokers 1 --zookeeper 1 --network latency=50ms \
+--set offsets.topic.num.partitions=1 --set transaction.state.log.num.partitions=1 \
+--set offsets.topic.replication.factor=1 --set transaction.state.log.replication.factor=1 \
+--set transaction.state.log.min.isr=1
+kafka-topics.sh --create --topic in
+kafka-topics.sh --create --topic out
+producer p --topic in
+copier c --from in --to out --group g --transactional-id t --consumer-property auto.offset.reset=earliest
+run 20s
+send p value=a
+run 1450ms
+crash broker 1
+run 30s
+start broker 1
+run 20s",
+        );
+        let mut explorer = explorer_after(&mut script, 1);
+        explorer.take_trace();
+        let exemptions = Vec::from_iter(guarantee_problems(&explorer).into_iter().map(|problem| problem.exemption));
+        assert_eq!(exemptions, [Some(Exemption::HangingTransaction)]);
+
+        // An ordinary restart skips nothing.
+        let mut script = script.replace("run 1450ms", "run 5s");
+        let mut explorer = explorer_after(&mut script, 1);
+        explorer.take_trace();
+        assert_eq!(explorer.skipped_markers.first, None);
+    }
+
+    #[test]
     fn a_retried_deletion_can_remove_the_state_of_a_new_share_consumer() {
         let mut script = String::from(
             "cluster --brokers 2 --controllers 1 --network datacenter --set offsets.topic.num.partitions=1 \
@@ -514,7 +547,7 @@ run 40s"
             let mut explorer = explorer_after(&mut script, 1);
             let info = explorer.world().partition(&TopicPartition::new("t", 0)).unwrap();
             assert_eq!((info.leader_epoch, info.isr), (0, vec![1, 2]));
-            let violations = guarantee_problems(explorer.world());
+            let violations = guarantee_problems(&explorer);
             assert_eq!(violations.len(), 1, "{power_loss}");
             assert!(violations[0].text.starts_with("no-divergence"), "{}", violations[0].text);
             assert_eq!(replica_problems(explorer.world()).len(), 1);
@@ -578,7 +611,7 @@ run 15s";
             });
             // Depending on a random backoff, `c` gets the partition in epoch 4 before `a` applies epoch 3.
             overlaps += usize::from(epochs.collect::<Vec<_>>().ends_with(&[4, 3]));
-            assert_eq!(failures(guarantee_problems(explorer.world())), [""; 0], "seed {seed}");
+            assert_eq!(failures(guarantee_problems(&explorer)), [""; 0], "seed {seed}");
         }
         assert!(overlaps > 0);
     }

@@ -29,7 +29,7 @@ pub use search::{Counterexample, FaultKind, Options, Outcome, Progress, Search, 
 use crate::base::{HostId, Rng, SimDuration, SimTime, SortedSet};
 use crate::script::{Line, Runner, Script, Statement};
 use crate::sim::{History, TraceEvent, World};
-use exemptions::TopicChanges;
+use exemptions::{SkippedMarkers, TopicChanges};
 use walk::Walk;
 
 /// Seeds that end in this digit get a ZooKeeper cluster.
@@ -63,6 +63,7 @@ pub(crate) struct Explorer<'a> {
     /// The clients' requests and results, used as an independent check on the loss count.
     history: History,
     topic_changes: TopicChanges,
+    skipped_markers: SkippedMarkers,
     late_share_deletions: shares::LateDeletions,
     /// Whether the walk has limited the bandwidth. `heal` doesn't remove that limit.
     has_limited_bandwidth: bool,
@@ -104,6 +105,7 @@ impl<'a> Explorer<'a> {
             script,
             history: History::default(),
             topic_changes: TopicChanges::default(),
+            skipped_markers: SkippedMarkers::default(),
             late_share_deletions: shares::LateDeletions::default(),
             has_limited_bandwidth: false,
             exemptions: SortedSet::new(),
@@ -120,6 +122,7 @@ impl<'a> Explorer<'a> {
         for event in trace.iter() {
             self.history.read(event);
             self.topic_changes.on_event(event);
+            self.skipped_markers.on_event(event, &self.topic_changes);
             self.late_share_deletions.on_event(event);
         }
         trace

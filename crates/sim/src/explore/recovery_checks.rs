@@ -238,8 +238,11 @@ fn comparable_content(log: &Log, from: i64) -> impl PartialEq + use<> {
 }
 
 /// Reports violated guarantees. Lost records only count if no setting explains the loss. On ZooKeeper, replicas may
-/// differ at reused offsets (see [`differs_only_at_reused_offsets`]).
-pub(super) fn guarantee_problems(world: &World) -> Vec<Problem> {
+/// differ at reused offsets (see [`differs_only_at_reused_offsets`]), and a copier's transaction may be left open
+/// (see [`SkippedMarkers`](super::exemptions::SkippedMarkers)).
+pub(super) fn guarantee_problems(explorer: &Explorer<'_>) -> Vec<Problem> {
+    let world = explorer.world();
+    let skipped_at = explorer.skipped_markers.first.filter(|_| world.spec().has_zookeeper());
     let mut problems = Vec::new();
     for guarantee in world.guarantees().into_iter().filter(|guarantee| guarantee.name != LOSS_GUARANTEE) {
         let (name, Some(first)) = (guarantee.name, guarantee.breach) else { continue };
@@ -248,7 +251,12 @@ pub(super) fn guarantee_problems(world: &World) -> Vec<Problem> {
         let breach = unexplained.unwrap_or(&first);
         let problem =
             Problem::from(format!("{name} has been violated since event {}: {}", breach.event.0, breach.what));
-        problems.push(problem.exempt_if(may_be_exempt && unexplained.is_none(), Exemption::DivergedWithinEpoch));
+        let follows_skipped_markers = name == "copied-once" && skipped_at.is_some_and(|event| event < breach.event);
+        problems.push(
+            problem
+                .exempt_if(may_be_exempt && unexplained.is_none(), Exemption::DivergedWithinEpoch)
+                .exempt_if(follows_skipped_markers, Exemption::HangingTransaction),
+        );
     }
     if let Some(loss) = world.unexplained_loss() {
         problems.push(Problem::from(format!("acked-lost was violated at event {}: {}", loss.event.0, loss.what)));
