@@ -397,6 +397,7 @@ impl PartitionCheck {
         if let Some((follower_span, leader_span)) = follower_spans.zip(leader_spans).find(|(a, b)| a != b) {
             self.report_divergence((broker, &follower_span), (leader, &leader_span), ctx);
         }
+        self.check_gap((broker, follower_log), (leader, leader_log), from..to, ctx);
     }
 
     /// Checks a leader's newly committed batches at reused offsets, which a follower's high watermark may have passed
@@ -419,6 +420,35 @@ impl PartitionCheck {
                     break;
                 }
             }
+            self.check_gap((follower, log), (leader, leader_log), offsets.start..end, ctx);
+        }
+    }
+
+    /// Checks that a follower has no gap at reused offsets that both replicas have committed. Truncating to the middle
+    /// of a batch removes the whole batch, but Kafka sets the log end offset to the target (`LocalLog.truncateTo`), so
+    /// the follower never fetches the offsets in between.
+    fn check_gap(
+        &self,
+        (follower, follower_log): (i32, &Log),
+        (leader, leader_log): (i32, &Log),
+        offsets: Range<i64>,
+        ctx: &mut CheckContext<'_>,
+    ) {
+        if self.resumed_epochs.is_empty() {
+            return;
+        }
+        let from = offsets.start.max(self.cleaned_offset).max(follower_log.log_start_offset());
+        let missing = leader_log.batches_from(from).take_while(|batch| batch.last_offset < offsets.end).find(|batch| {
+            batch.base_offset >= from
+                && self.may_be_reused(batch.base_offset, batch.leader_epoch)
+                && follower_log.batch_at(batch.base_offset).is_none_or(|next| next.base_offset > batch.last_offset)
+        });
+        if let Some(batch) = missing {
+            let message = format!(
+                "{} differs below the high watermark: broker {follower} is missing leader {leader}'s batch at offset {}",
+                ctx.tp, batch.base_offset
+            );
+            ctx.violations.report_divergence(message, true);
         }
     }
 

@@ -557,6 +557,42 @@ run 40s"
     }
 
     #[test]
+    fn a_follower_that_truncates_inside_a_batch_keeps_a_gap() {
+        // The follower's high watermark only passes the lost batch before the power loss in the first case.
+        for delay in ["1s", "100ms"] {
+            let mut script = format!(
+                "cluster --brokers 3 --zookeeper 1 --network datacenter
+kafka-topics.sh --create --topic t --replica-assignment 1:2
+producer a --topic t --rate 50/s --producer-property linger.ms=1000
+run 2s
+close a
+run {delay}
+power-loss broker 1
+run 10s
+crash broker 3
+run 12s
+start broker 1
+run 3s
+pause broker 2
+run 5s
+producer b --topic t --rate 5/s --producer-property acks=1
+run 2s
+close b
+run 1s
+resume broker 2
+run 40s"
+            );
+            let mut explorer = explorer_after(&mut script, 1);
+            let violations = guarantee_problems(&explorer);
+            assert_eq!(violations.len(), 1, "{delay}");
+            assert!(violations[0].text.contains("broker 2 is missing leader 1's batch"), "{}", violations[0].text);
+            assert_eq!(replica_problems(explorer.world()).len(), 1);
+            assert_eq!(heal(&mut explorer), [""; 0]);
+            assert_eq!(Vec::from_iter(explorer.exemptions.iter()), [&Exemption::DivergedWithinEpoch]);
+        }
+    }
+
+    #[test]
     fn only_a_command_that_succeeds_changes_a_topic() {
         let mut script = String::from("cluster --brokers 1\n");
         for topic in ["grown", "gone", "same"] {
