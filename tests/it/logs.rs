@@ -269,3 +269,20 @@ run 5s\ncut producer p broker 2\nrun 45s\n");
     let timeouts: Vec<u32> = pattern.captures_iter(&log).map(|found| found[1].parse().unwrap()).collect();
     assert!(matches!(timeouts[..], [8_000..=12_000, 16_000..=24_000]), "{timeouts:?}\n{log}");
 }
+
+#[test]
+fn a_consumer_reports_a_timed_out_request_as_a_disconnect() {
+    let setup = "cluster --brokers 1 --controllers 1
+kafka-topics.sh --create --topic t
+producer p --topic t --rate 1/s
+consumer c --topic t --group g --commit async --command-property request.timeout.ms=2000 \
+--command-property max.poll.interval.ms=5000 --command-property enable.auto.commit=false";
+    for (request, expected) in [
+        ("SyncGroup", "rebalance failed due to 'null' (DisconnectException)"),
+        ("OffsetCommit", "Caused by: org.apache.kafka.common.errors.DisconnectException"),
+    ] {
+        let mut session = run(&format!("{setup}\ndelay next {request} 20s\nrun 20s\n"));
+        let (log, _) = run_command(&mut session, "logs c");
+        assert!(log.contains("due to request timeout") && log.contains(expected), "{request}: {log}");
+    }
+}

@@ -1,10 +1,12 @@
-//! The Java exceptions that producers and consumers throw, other than those for error codes.
+//! The Java exceptions that clients throw, other than those for error codes.
 
 use crate::base::TopicPartition;
 use crate::client::admin::Throwable;
 use crate::wire::ErrorCode;
 
 pub(super) const KAFKA: &str = "org.apache.kafka.common.KafkaException";
+/// Thrown when a connection closes before the response arrives.
+pub(super) const DISCONNECT: &str = "org.apache.kafka.common.errors.DisconnectException";
 pub(super) const SCHEMA: &str = "org.apache.kafka.common.protocol.types.SchemaException";
 pub(super) const SERIALIZATION: &str = "org.apache.kafka.common.errors.SerializationException";
 pub(super) const DESERIALIZATION: &str = "org.apache.kafka.common.errors.RecordDeserializationException";

@@ -246,7 +246,7 @@ fn handle_failure<H: Handler>(handler: &mut H, keys: &SortedSet<H::Key>, excepti
 }
 
 fn is_disconnect(exception: &Throwable) -> bool {
-    exception.class() == super::throwable::DISCONNECT
+    exception.class() == crate::client::exceptions::DISCONNECT
 }
 
 /// Unwraps the result of a single-key operation.

@@ -5,9 +5,10 @@
 
 use super::call::{Call, CallPhase, CallState, Route, StartDelay};
 use super::nodes::Nodes;
-use super::throwable::{DISCONNECT, Throwable};
+use super::throwable::Throwable;
 use super::{Admin, AdminConfig};
 use crate::base::{ConnId, SimDuration, SimTime, SortedMap, earlier, exponential_backoff};
+use crate::client::exceptions::DISCONNECT;
 use crate::machine::{Ctx, Input};
 use crate::network::{Limits, NetEvent, NetworkClient, NetworkConfig, NodeId};
 use crate::wire::messages::MetadataRequest;

@@ -3,6 +3,7 @@
 //! Depending on the tool, the output is the message, the class, or a full stack trace, so an error keeps all of them.
 //! Stack traces omit the frames (`\tat …`), because there's no Java code for them to refer to.
 
+use crate::client::exceptions::DISCONNECT;
 use crate::machine::logging::{ToValue, Value};
 use crate::wire::{ErrorCode, ErrorHandling};
 use std::borrow::Cow;
@@ -129,9 +130,6 @@ impl Throwable {
         text
     }
 }
-
-/// Thrown when a connection closes before the response arrives.
-pub(super) const DISCONNECT: &str = "org.apache.kafka.common.errors.DisconnectException";
 
 /// Matches `Throwable.toString`.
 impl fmt::Display for Throwable {

@@ -69,8 +69,11 @@ fn java_exception_name(error: ErrorCode) -> String {
     if error == ErrorCode::NETWORK_EXCEPTION {
         return "DisconnectException".into();
     }
-    let capitalize = |word: &str| word[..1].to_owned() + &word[1..].to_ascii_lowercase();
-    error.name().split('_').map(capitalize).collect::<String>() + "Exception"
+    simple_class_name(Throwable::of(error, None).class())
+}
+
+fn simple_class_name(class: &str) -> String {
+    class.rsplit('.').next().unwrap_or(class).into()
 }
 
 impl JoinFailure {
@@ -93,7 +96,7 @@ impl JoinFailure {
     }
 
     fn fatal(class: &'static str, message: String) -> Self {
-        let exception_name = class.rsplit('.').next().unwrap_or(class).into();
+        let exception_name = simple_class_name(class);
         Self {
             error: None,
             exception_name,

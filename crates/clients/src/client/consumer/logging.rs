@@ -6,6 +6,7 @@ use super::commits::{CommitKind, Offsets};
 use super::membership::Membership;
 use super::{Consumer, Position};
 use crate::base::{Endpoint, SimDuration, TopicPartition};
+use crate::client::admin::Throwable;
 use crate::client::exceptions;
 use crate::client::metadata::Metadata;
 use crate::machine::Ctx;
@@ -277,7 +278,10 @@ impl Consumer {
         offsets: &Offsets,
         ctx: &mut Ctx<'_>,
     ) {
-        let (logger, exception) = (self.commit_logger(), &failure.exception);
+        let logger = self.commit_logger();
+        let disconnect = Throwable::bare(exceptions::DISCONNECT);
+        let exception =
+            if failure.exception.is(ErrorCode::NETWORK_EXCEPTION) { &disconnect } else { &failure.exception };
         let is_on_close = kind == CommitKind::Sync && self.is_closing() && self.config.is_auto_commit_enabled();
         match kind {
             CommitKind::Async if failure.is_retriable => log!(

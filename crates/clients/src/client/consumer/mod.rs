@@ -454,6 +454,8 @@ impl Consumer {
     }
 
     fn handle_request_failure(&mut self, context: ConsumerRequestContext, error: ErrorCode, ctx: &mut Ctx<'_>) {
+        // A timeout closes the connection. Unlike the producer, the Java consumer only sees the disconnect.
+        let error = if error == ErrorCode::REQUEST_TIMED_OUT { ErrorCode::NETWORK_EXCEPTION } else { error };
         match context {
             ConsumerRequestContext::ListOffsets { partitions, .. } => {
                 for tp in partitions.keys() {
