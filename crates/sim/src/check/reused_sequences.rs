@@ -9,6 +9,9 @@ use crate::base::{EventId, HostId, SimTime, TopicPartition};
 use crate::wire::records::{self, BatchHeader};
 use bytes::Bytes;
 
+/// Identifies a batch by its partition, its acknowledged offset, and its CRC.
+pub(super) type DiscardedBatch = (TopicPartition, i64, u32);
+
 /// Returns whether two batches are from the same producer and epoch, and start with the same sequence number.
 pub(super) fn have_same_stamp(one: &BatchHeader, other: &BatchHeader) -> bool {
     let stamp = |header: &BatchHeader| (header.producer_id, header.producer_epoch, header.base_sequence);
@@ -48,8 +51,13 @@ impl Guarantees {
         })
     }
 
-    pub(crate) fn record_reused_sequence(&mut self, producer: HostId, loss: Loss, now: SimTime) {
-        self.violations.has_reused_sequence = true;
+    /// Counts the loss, unless the batch is an unchanged retry of one that was already counted.
+    pub(crate) fn record_reused_sequence(&mut self, producer: HostId, loss: Loss, crc: u32, now: SimTime) {
+        let batch = (loss.partition.clone(), loss.offsets.start, crc);
+        if self.violations.discarded_batches.contains(&batch) {
+            return;
+        }
+        self.violations.discarded_batches.insert(batch);
         self.violations.record_loss(&AckedCounts::One(producer, loss.records as u32), loss, now);
     }
 }

@@ -2,7 +2,8 @@
 
 use super::acked_counts::AckedCounts;
 use super::loss::Loss;
-use crate::base::{EventId, HostId, OrdMap, SimTime};
+use super::reused_sequences::DiscardedBatch;
+use crate::base::{EventId, HostId, OrdMap, OrdSet, SimTime};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -97,9 +98,9 @@ pub(super) struct Violations {
     pub(super) event: EventId,
     breaches: [Option<Box<Breach>>; GUARANTEE_COUNT],
     pub(super) first_loss_at: Option<SimTime>,
-    /// Whether a real producer has lost records by reusing a sequence number. `Allowance` is released, so it can't
-    /// get a variant for that.
-    pub(super) has_reused_sequence: bool,
+    /// The batches that real producers lost by reusing a sequence number. `Allowance` is released, so it can't get a
+    /// variant for that.
+    pub(super) discarded_batches: OrdSet<DiscardedBatch>,
     pub(super) lost_records: u64,
     pub(super) lost_by_producer: OrdMap<HostId, u64>,
     pub(super) lost_by_topic: OrdMap<Arc<str>, u64>,
@@ -115,7 +116,7 @@ impl Default for Violations {
             event: EventId(0),
             breaches: [const { None }; GUARANTEE_COUNT],
             first_loss_at: None,
-            has_reused_sequence: false,
+            discarded_batches: OrdSet::new(),
             lost_records: 0,
             lost_by_producer: OrdMap::new(),
             lost_by_topic: OrdMap::new(),
@@ -169,9 +170,9 @@ impl Violations {
     }
 
     fn describe_losses(&mut self) {
-        let note = match self.has_reused_sequence {
-            true => "; a producer reused a sequence number for new records, so the leader discarded them as a retry",
-            false => "",
+        let note = match self.discarded_batches.is_empty() {
+            false => "; a producer reused a sequence number for new records, so the leader discarded them as a retry",
+            true => "",
         };
         let breach = Loss::summary(&self.losses)
             .map(|message| Box::new(Breach { event: self.losses[0].event, what: message + note }));

@@ -53,7 +53,7 @@ impl World {
                 if let Some(loss) = self.guarantee_state().find_reused_sequence(event, position, batch, self) {
                     let now = self.now();
                     self.count_acknowledged(peers, &topic, loss.records);
-                    self.guarantee_state_mut().record_reused_sequence(peers.client.0, loss, now);
+                    self.guarantee_state_mut().record_reused_sequence(peers.client.0, loss, header.crc, now);
                     continue;
                 }
                 let Some(crc) = self.guarantee_state().acknowledged_crc(&partition, result.base_offset, &header, self)
