@@ -382,6 +382,17 @@ fn an_experiment_without_traffic_has_no_result_for_metrics_about_records() {
 }
 
 #[test]
+fn an_experiment_without_consumers_has_no_result_for_metrics_about_reads() {
+    let script = "experiment --seeds 1 --report peak-lag,produce-max\ncluster --brokers 1 --controllers 1
+kafka-topics.sh --create --topic t\nproducer p --topic t --rate 5/s\nrun 5s";
+    let mut results = Results::new(plan(script).unwrap());
+    results.runs[0] = Some((measure(script, 1).unwrap(), Diagnosis::default()));
+    assert_eq!(results.plain_finding()[0], "There’s no result for peak lag, because no records were read.");
+    assert_eq!(results.column_heading(Measure::EndToEndMax), "Longest end-to-end latency (no reads)");
+    assert_eq!(results.column_heading(Measure::ProduceMax), "Slowest write");
+}
+
+#[test]
 fn an_experiment_says_which_imported_numbers_it_uses() {
     let described = "Topic: payments\tPartitionCount: 2\tReplicationFactor: 2\tConfigs: min.insync.replicas=2
 \tTopic: payments\tPartition: 0\tLeader: 1\tReplicas: 1,2\tIsr: 1,2

@@ -212,8 +212,10 @@ impl Results {
         }
         if self.is_unmeasured(self.experiment.report[0]) {
             let metric = metric_noun(self.experiment.report[0]);
-            let verdict = format!("There’s *no result* for {metric}, because no records were written or read.");
-            return vec![verdict, "Add a producer to the script, and let it run.".into()];
+            let (verbs, client) =
+                if self.has_no_traffic() { ("written or read", "producer") } else { ("read", "consumer") };
+            let verdict = format!("There’s *no result* for {metric}, because no records were {verbs}.");
+            return vec![verdict, format!("Add a {client} to the script, and let it run.")];
         }
         if self.is_distorted(self.experiment.report[0]) {
             let verdict = format!(

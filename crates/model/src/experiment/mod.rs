@@ -54,10 +54,10 @@ impl Spread {
 impl Results {
     /// Returns a metric's heading in a table, with its unit unless the label or the values have it.
     pub fn column_heading(&self, measure: Measure) -> String {
-        let note = if self.is_distorted(measure) {
+        let note = if self.is_unmeasured(measure) {
+            if self.has_no_traffic() { " (no traffic)" } else { " (no reads)" }
+        } else if self.is_distorted(measure) {
             " (distorted by scaling)"
-        } else if self.is_unmeasured(measure) {
-            " (no traffic)"
         } else if wording::is_lag(measure) {
             " (records)"
         } else {
@@ -119,15 +119,27 @@ impl Results {
         Some(Spread { min, median, max, seed, seeds: totals.len() })
     }
 
-    /// Returns whether a metric is about records, and no run had any. Its zeros then mean nothing.
+    /// Returns whether a metric is about writes or reads, and no run had any. Its zeros then mean nothing.
     fn is_unmeasured(&self, measure: Measure) -> bool {
-        use Measure::{Evictions, OfflineTime, Rebalances, UnderReplicatedTime, UnownedMax, UnownedTotal};
-        const TRAFFIC: [Series; 5] =
-            [Series::Lag, Series::Produce, Series::Acknowledged, Series::Processed, Series::Errors];
+        use Measure::*;
+        match measure {
+            Rebalances | Evictions | UnownedMax | UnownedTotal | UnderReplicatedTime | OfflineTime => false,
+            PeakLag | LagP50 | LagP99 | CatchUp | EndToEndP50 | EndToEndP99 | EndToEndMax | Duplicates | Skipped => {
+                self.stays_at_zero(&[Series::Lag, Series::Processed])
+                    && self.runs.iter().flatten().all(|(run, _)| run.metrics.total(measure) == 0)
+            }
+            ProduceP50 | ProduceP99 | ProduceMax | Downtime | Retries | Failed | Lost => self.has_no_traffic(),
+        }
+    }
+
+    fn has_no_traffic(&self) -> bool {
+        self.stays_at_zero(&[Series::Lag, Series::Produce, Series::Acknowledged, Series::Processed, Series::Errors])
+    }
+
+    /// Returns whether there are samples, and these series are zero in all of them.
+    fn stays_at_zero(&self, series: &[Series]) -> bool {
         let mut samples = self.runs.iter().flatten().flat_map(|(run, _)| &run.metrics.samples).peekable();
-        !matches!(measure, Rebalances | Evictions | UnownedMax | UnownedTotal | UnderReplicatedTime | OfflineTime)
-            && samples.peek().is_some()
-            && samples.all(|sample| TRAFFIC.iter().all(|series| sample[*series as usize] == 0))
+        samples.peek().is_some() && samples.all(|sample| series.iter().all(|it| sample[*it as usize] == 0))
     }
 
     /// Returns the run with the median value of a metric, and its seed.
