@@ -84,6 +84,22 @@ test("the add dialog validates input as you type, and adds the result", () =>
     await shows("--rate", "2/s");
   }, wide));
 
+fullTier("on a phone, the hint about an unapplied value doesn't cover the list of configs", () =>
+  withPage(async (page) => {
+    await pausedAfter(page, 1);
+    await page.getByRole("tab", { name: "Tables" }).click();
+    await page.locator(".panel").getByRole("button", { name: "checkout" }).click();
+    await page.getByRole("button", { name: "Configure checkout" }).click();
+    await page.setViewportSize({ width: 390, height: 664 });
+    const field = page.getByLabel(/^max\.in\.flight\.requests\.per\.connection/);
+    await field.click();
+    const list = page.locator(".dialog .body");
+    const before = await list.boundingBox();
+    await field.fill("1");
+    await page.getByText("Click Set to apply max.in.flight").waitFor();
+    assert.deepEqual(await list.boundingBox(), before);
+  }, wide));
+
 fullTier("per-broker and cluster-wide configs can be set and reset", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);

@@ -86,7 +86,7 @@ pub(crate) fn configs(props: &Props) -> Html {
     let close = props.close.reform(|_: MouseEvent| ());
     let buttons = html! {
         <>
-            if let Some(name) = unapplied(props, &edited) { <p class="q" role="status">{ format!("Click Set to apply {name}, or clear its field, before you change another setting.") }</p> }
+            if let Some(name) = unapplied(props, &edited) { <p class="q" role="status">{ format!("Click Set to apply {name}, or clear its field.") }</p> }
             <button class="btn line first" onclick={close}>{ "Close" }</button>
         </>
     };
