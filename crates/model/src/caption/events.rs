@@ -1,6 +1,6 @@
 //! Captions for recent events. If there are several, the most important one wins.
 
-use super::phrases::{brokers, brokers_are, format_partitions, name, selection_for_broker};
+use super::phrases::{brokers, brokers_are, format_partitions, is_internal, name, selection_for_broker};
 use super::steady_state::{REASSIGNMENT_DETAIL, reassignment_headline};
 use super::{Caption, CaptionContext, CaptionWeight, zookeeper};
 use crate::base::format::format_short_seconds;
@@ -205,15 +205,21 @@ fn out_of_sync(context: &CaptionContext<'_>, tps: &[TopicPartition]) -> Option<C
         .then(|| Caption::new(CaptionWeight::News, format!("{} *out of sync*.", brokers_are(&ids)), detail))
 }
 
-/// Returns the caption for a partition that rejects `acks=all` writes.
+/// Returns the caption for a partition that rejects `acks=all` writes. The headline includes any others that do.
 pub(super) fn rejecting_writes(context: &CaptionContext<'_>, tp: &TopicPartition, weight: CaptionWeight) -> Caption {
     let in_sync = context.scene.partitions.get(tp).map_or(0, |view| view.isr.len());
-    let mut detail = format!("It needs {} in-sync replicas but has {in_sync}.", context.scene.min_isr(tp));
+    let is_rejecting = |other: &&TopicPartition| !is_internal(other) && context.scene.hw_held(other);
+    let rejecting: Vec<TopicPartition> = context.scene.partitions.keys().filter(is_rejecting).cloned().collect();
+    let (subject, example) = match rejecting.len() {
+        0 | 1 => (format!("{} is", name(tp)), "It".to_owned()),
+        _ => (format!("{} are", format_partitions(&rejecting)), name(tp)),
+    };
+    let mut detail = format!("{example} needs {} in-sync replicas but has {in_sync}.", context.scene.min_isr(tp));
     if !context.scene.groups.is_empty() && context.scene.leader_replica(tp).is_some_and(|(_, log)| log.leo > log.hw + 3)
     {
         detail += " Lag counts only readable records.";
     }
-    Caption::new(weight, format!("{} is *rejecting writes* with acks=all.", name(tp)), detail)
+    Caption::new(weight, format!("{subject} *rejecting writes* with acks=all."), detail)
         .about(Some(Selection::Partition(tp.clone())))
 }
 

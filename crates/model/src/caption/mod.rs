@@ -15,6 +15,7 @@ pub use captioner::Captioner;
 pub use challenge::latest_event;
 pub(crate) use phrases::is_internal;
 pub use phrases::name;
+pub use steady_state::subject_summary;
 
 use crate::base::SimTime;
 use crate::scene::{Scene, Wait};

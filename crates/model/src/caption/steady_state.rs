@@ -6,7 +6,9 @@ use super::phrases::{
 };
 use super::{Caption, CaptionContext, CaptionWeight, zookeeper};
 use crate::base::TopicPartition;
-use crate::scene::{BrokerView, PartitionView, Process, Scene, is_recording};
+use crate::base::format::count_or_no;
+use crate::presentation::Subject;
+use crate::scene::{BrokerView, PartitionView, Process, Scene, TransactionPart, is_recording};
 use crate::stage::Selection;
 use crate::text::capitalize;
 use crate::timeline::MarkKind;
@@ -170,4 +172,31 @@ fn active_producers<'a>(context: &CaptionContext<'a>) -> Vec<&'a Arc<str>> {
     let is_up = |host: u32| context.scene.hosts.get(&host).is_some_and(|host| host.process.is_up());
     let running = context.scene.producers.iter().filter(|(_, view)| is_up(view.host));
     running.filter(|(_, view)| view.acked > 0 || view.oldest.is_some()).map(|(name, _)| name).collect()
+}
+
+/// Describes a lesson's subject while nothing is happening.
+pub fn subject_summary(subject: &Subject, scene: &Scene) -> String {
+    match subject {
+        Subject::Partition(tp) => match scene.partitions.get(tp).and_then(|partition| partition.leader) {
+            Some(leader) => format!("Broker {leader} leads `{tp}`."),
+            None => format!("`{tp}` has no leader."),
+        },
+        Subject::Group(id) => {
+            let members = scene.groups.get(id).map_or(0, |group| group.members.len());
+            format!("The group `{id}` has {}.", count_or_no(members as i64, "consumer"))
+        }
+        Subject::Topic(topic) if !scene.topics.contains_key(topic) => format!("The topic `{topic}` doesn't exist yet."),
+        Subject::Topic(topic) => {
+            let logs =
+                scene.partitions.keys().filter(|tp| tp.topic == *topic).filter_map(|tp| scene.foremost_replica(tp));
+            let (mut records, mut note) = (0, "");
+            for log in logs {
+                records += log.leo;
+                if log.tail.iter().any(|cell| matches!(cell.transaction, Some(TransactionPart::Marker { .. }))) {
+                    note = ", including transaction markers";
+                }
+            }
+            format!("The topic `{topic}` has received {}{note}.", count_or_no(records, "record"))
+        }
+    }
 }

@@ -8,11 +8,13 @@ use crate::history::Watch;
 use crate::session::Session;
 use std::fmt::Write;
 use terrarium_legacy::hall::{Hall, HallLane};
-use terrarium_model::caption::{Caption, CaptionContext, CaptionSpan, CaptionWeight, Captioner, caption, pieces};
+use terrarium_model::caption::{
+    Caption, CaptionContext, CaptionSpan, CaptionWeight, Captioner, caption, pieces, subject_summary,
+};
 use terrarium_model::playback::{Goal, Player};
 use terrarium_model::presentation::Subject;
 use terrarium_model::scenarios::Scenario;
-use terrarium_model::scene::{Scene, fixture, waits};
+use terrarium_model::scene::{Scene, TransactionPart, fixture, waits};
 use terrarium_model::timeline::{TimelineLog, beginning};
 
 const GOLDEN_PATH: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/tests/captions.txt");
@@ -407,6 +409,25 @@ fn current_caption(scene: &Scene) -> Caption {
         waits: &[],
         notable_events: &[],
     })
+}
+
+#[test]
+fn the_caption_counts_every_partition_that_rejects_writes() {
+    let mut scene = fixture::two_faults();
+    scene.topics.get_mut("orders").unwrap().min_isr = 3;
+    let shown = current_caption(&scene).plain();
+    let start = "3 partitions are rejecting writes with acks=all. orders-0 needs 3 in-sync replicas but has 1.";
+    assert!(shown.starts_with(start), "{shown}");
+}
+
+#[test]
+fn a_topics_summary_says_if_it_counts_markers() {
+    let (mut scene, topic) = (fixture::two_faults(), Subject::Topic("orders".into()));
+    assert!(subject_summary(&topic, &scene).ends_with(" records."));
+    for cell in scene.replicas.values_mut().filter_map(|replica| replica.tail.last_mut()) {
+        cell.transaction = Some(TransactionPart::Marker { commits: true });
+    }
+    assert!(subject_summary(&topic, &scene).ends_with(" records, including transaction markers."));
 }
 
 #[test]

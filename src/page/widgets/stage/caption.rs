@@ -1,15 +1,14 @@
 //! The caption above the stage: a tour's current step, or else what matters in the cluster right now.
 
 use super::selection::SelectAction;
-use crate::base::format::count_or_no;
 use crate::widgets::cluster::panels::Panel;
 use crate::widgets::cluster::{Action, Cluster};
 use std::f64::consts::TAU;
-use terrarium_model::caption::{CaptionSpan, CaptionWeight, latest_event, names, pieces};
+use terrarium_model::caption::{CaptionSpan, CaptionWeight, latest_event, names, pieces, subject_summary};
 use terrarium_model::lesson::Step;
 use terrarium_model::playback::Player;
 use terrarium_model::presentation::Subject;
-use terrarium_model::scene::{Scene, Tone, Wait};
+use terrarium_model::scene::{Tone, Wait};
 use terrarium_model::stage::Selection;
 use yew::prelude::*;
 
@@ -77,13 +76,13 @@ fn choose_caption(cluster: &Cluster) -> Narration {
                 let is_live = is_broker_event || matches!(live.weight, CaptionWeight::Wait | CaptionWeight::Loss);
                 event
                     .flatten()
-                    .or_else(|| cluster.session.with_player(|it| summary(subject, it.scene())))
+                    .or_else(|| cluster.session.with_player(|it| subject_summary(subject, it.scene())))
                     .filter(|_| !is_live)
             }
             // The live caption talks about brokers, which a lesson about a topic hasn't introduced.
-            Subject::Topic(_) => cluster.session.with_player(|player| summary(subject, player.scene())),
+            Subject::Topic(_) => cluster.session.with_player(|player| subject_summary(subject, player.scene())),
             _ if live.weight == CaptionWeight::Calm => {
-                cluster.session.with_player(|player| summary(subject, player.scene()))
+                cluster.session.with_player(|player| subject_summary(subject, player.scene()))
             }
             _ => None,
         };
@@ -115,26 +114,6 @@ pub(crate) fn tone_class(tone: Tone) -> &'static str {
         Tone::Quiet | Tone::Plain => "tone-plain",
         Tone::Warn => "tone-warn",
         Tone::Bad => "tone-bad",
-    }
-}
-
-/// Describes a lesson's subject while nothing is happening.
-fn summary(subject: &Subject, scene: &Scene) -> String {
-    match subject {
-        Subject::Partition(tp) => match scene.partitions.get(tp).and_then(|partition| partition.leader) {
-            Some(leader) => format!("Broker {leader} leads `{tp}`."),
-            None => format!("`{tp}` has no leader."),
-        },
-        Subject::Group(id) => {
-            let members = scene.groups.get(id).map_or(0, |group| group.members.len());
-            format!("The group `{id}` has {}.", count_or_no(members as i64, "consumer"))
-        }
-        Subject::Topic(topic) if !scene.topics.contains_key(topic) => format!("The topic `{topic}` doesn't exist yet."),
-        Subject::Topic(topic) => {
-            let logs =
-                scene.partitions.keys().filter(|tp| tp.topic == *topic).filter_map(|tp| scene.foremost_replica(tp));
-            format!("The topic `{topic}` has received {}.", count_or_no(logs.map(|log| log.leo).sum(), "record"))
-        }
     }
 }
 
