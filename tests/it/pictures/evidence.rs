@@ -415,6 +415,19 @@ kafka-leader-election.sh --election-type unclean --all-topic-partitions\nrun 5s\
 }
 
 #[test]
+fn a_brokers_health_count_includes_its_unfolded_partitions() {
+    let script = "cluster --brokers 3 --controllers 1 --network datacenter
+kafka-topics.sh --create --topic t --partitions 30 --replication-factor 3
+producer p --topic t --rate 2/s\nrun 2s\nstop broker 2\nrun 5s\n";
+    let (player, _) = play_to_end(script, 1);
+    for size in SANDBOXES {
+        let picture = picture(&player, &Cast::everyone(), size, Detail::Simple);
+        let counts = picture.labels.iter().filter_map(|label| label.text.strip_suffix(" under-replicated"));
+        assert_eq!(counts.map(|count| count.parse::<u32>().unwrap()).sum::<u32>(), 30, "{size:?}");
+    }
+}
+
+#[test]
 fn a_folded_broker_is_named_with_its_loss() {
     let script = "cluster --brokers 30 --controllers 1 --network datacenter
 kafka-topics.sh --create --topic a --replica-assignment 1:2

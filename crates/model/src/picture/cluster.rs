@@ -309,7 +309,7 @@ pub(super) fn draw_broker_panel(sketch: &mut Sketch, view: &View, layout: &Layou
                 }
             }
             Item::Chips(partitions) => {
-                draw_partition_chips(sketch, view, partitions, Rect { w: row.w - inset.unwrap_or(0.0), ..*row })
+                draw_partition_chips(sketch, view, id, partitions, Rect { w: row.w - inset.unwrap_or(0.0), ..*row })
             }
             Item::Coordinator(_) | Item::Transaction(_) => {}
         }
@@ -431,9 +431,10 @@ fn draw_listeners(sketch: &mut Sketch, view: &View, layout: &Layout, broker_pane
     }
 }
 
-fn draw_partition_chips(sketch: &mut Sketch, view: &View, partitions: &[ShownPartition], row: Rect) {
-    let summary =
-        worst_health_summary(partitions.iter()).map(|(label, color)| Text::new(label, Rank::Status).bold(color));
+fn draw_partition_chips(sketch: &mut Sketch, view: &View, broker: i32, partitions: &[ShownPartition], row: Rect) {
+    // The summary reads as the broker's total, so it includes the partitions that have log bars.
+    let own_partitions = view.partitions.iter().filter(|it| it.primary_broker == broker);
+    let summary = worst_health_summary(own_partitions).map(|(label, color)| Text::new(label, Rank::Status).bold(color));
     let end = row.right() - summary.as_ref().map_or(0.0, |text| text.width() + 6.0);
     if let Some(text) = summary {
         sketch.label(text, (row.right(), row.middle()), Align::Right);
