@@ -261,7 +261,7 @@ fn new_records_with_a_reused_sequence_number_are_lost() {
     }
     run(&gateway, &["expect leo(orders-0) = 2 and acked(test) = 6 and lost() = 4 and lost(orders) = 4"]);
     connect(&gateway).request(ApiKey::Produce, 9, batch("ef", 5, stamp));
-    run(&gateway, &["expect lost() = 4"]);
+    run(&gateway, &["expect acked(test) = 6 and lost() = 4"]);
     assert!(status(&gateway).contains("a producer reused a sequence number"));
     assert_eq!(stop(gateway).1, ["lost-write: 4"]);
 }

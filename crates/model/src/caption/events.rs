@@ -205,7 +205,7 @@ fn out_of_sync(context: &CaptionContext<'_>, tps: &[TopicPartition]) -> Option<C
         .then(|| Caption::new(CaptionWeight::News, format!("{} *out of sync*.", brokers_are(&ids)), detail))
 }
 
-/// Returns the caption for a partition that rejects `acks=all` writes. The headline includes any others that do.
+/// Returns the caption for a partition that rejects `acks=all` writes. The headline covers every such partition.
 pub(super) fn rejecting_writes(context: &CaptionContext<'_>, tp: &TopicPartition, weight: CaptionWeight) -> Caption {
     let in_sync = context.scene.partitions.get(tp).map_or(0, |view| view.isr.len());
     let is_rejecting = |other: &&TopicPartition| !is_internal(other) && context.scene.hw_held(other);

@@ -212,10 +212,12 @@ impl Results {
         }
         if self.is_unmeasured(self.experiment.report[0]) {
             let metric = metric_noun(self.experiment.report[0]);
-            let (verbs, client) =
-                if self.has_no_traffic() { ("written or read", "producer") } else { ("read", "consumer") };
+            let verbs = if self.has_no_traffic() { "written or read" } else { "read" };
             let verdict = format!("There’s *no result* for {metric}, because no records were {verbs}.");
-            return vec![verdict, format!("Add a {client} to the script, and let it run.")];
+            return vec![
+                verdict,
+                "Check that the script has a producer and a consumer, and that writes succeed.".into(),
+            ];
         }
         if self.is_distorted(self.experiment.report[0]) {
             let verdict = format!(

@@ -119,7 +119,7 @@ impl Results {
         Some(Spread { min, median, max, seed, seeds: totals.len() })
     }
 
-    /// Returns whether a metric is about writes or reads, and no run had any. Its zeros then mean nothing.
+    /// Returns whether no run had the writes or reads that a metric measures. Its zeros then mean nothing.
     fn is_unmeasured(&self, measure: Measure) -> bool {
         use Measure::*;
         match measure {

@@ -51,13 +51,14 @@ impl Guarantees {
         })
     }
 
-    /// Counts the loss, unless the batch is an unchanged retry of one that was already counted.
-    pub(crate) fn record_reused_sequence(&mut self, producer: HostId, loss: Loss, crc: u32, now: SimTime) {
+    /// Counts the loss and returns `true`, unless the batch is an unchanged retry of one that was already counted.
+    pub(crate) fn record_reused_sequence(&mut self, producer: HostId, loss: Loss, crc: u32, now: SimTime) -> bool {
         let batch = (loss.partition.clone(), loss.offsets.start, crc);
         if self.violations.discarded_batches.contains(&batch) {
-            return;
+            return false;
         }
         self.violations.discarded_batches.insert(batch);
         self.violations.record_loss(&AckedCounts::One(producer, loss.records as u32), loss, now);
+        true
     }
 }

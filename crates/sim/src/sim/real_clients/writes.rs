@@ -51,9 +51,10 @@ impl World {
                 let partition = TopicPartition::new(topic.clone(), data.index);
                 let position = (&partition, result.base_offset);
                 if let Some(loss) = self.guarantee_state().find_reused_sequence(event, position, batch, self) {
-                    let now = self.now();
-                    self.count_acknowledged(peers, &topic, loss.records);
-                    self.guarantee_state_mut().record_reused_sequence(peers.client.0, loss, header.crc, now);
+                    let (now, records) = (self.now(), loss.records);
+                    if self.guarantee_state_mut().record_reused_sequence(peers.client.0, loss, header.crc, now) {
+                        self.count_acknowledged(peers, &topic, records);
+                    }
                     continue;
                 }
                 let Some(crc) = self.guarantee_state().acknowledged_crc(&partition, result.base_offset, &header, self)
