@@ -38,6 +38,27 @@ test("a crash gets its answer, its causes, a mark, and a what-if without it", ()
     assert.equal(await heading.textContent(), sentence);
   }, beginner));
 
+fullTier("Why? still blames the crash after a consumer joins, and scrolls to its answer", () =>
+  withPage(async (page) => {
+    await opened(page);
+    await paused(page);
+    await command(page, "crash broker 2");
+    await advance(page, 20);
+    await button(page, /^Add a consumer/).click();
+    await advance(page, 15);
+    const why = page.locator(".story", { hasText: "Broker 2 is down." }).getByRole("button", { name: "Why?" });
+    await why.click();
+    await page.locator(".insp .causes li", { hasText: "You crashed broker 2" }).waitFor();
+    assert.doesNotMatch(await page.locator(".insp .causes").textContent(), /bill-3/);
+
+    const inspector = page.locator(".insp");
+    const scrollTop = () => inspector.evaluate((element) => element.scrollTop);
+    await inspector.evaluate((element) => element.scrollTo(0, 100));
+    await becomes(scrollTop, 100);
+    await why.click();
+    await becomes(scrollTop, 0);
+  }, beginner));
+
 fullTier("the answers about a new consumer and acks=1 stay in the sandbox", () =>
   withPage(async (page) => {
     await opened(page);

@@ -4,7 +4,7 @@ use crate::branches::{assert_loads_unchanged, compare, play, second, seek_to, se
 use kafka_terrarium::base::{SimTime, TopicPartition};
 use kafka_terrarium::view::{Branches, Goal, WhatIf};
 use terrarium_base::reports::{FaultMarker, Series};
-use terrarium_model::activity::{Activity, event_to_explain, suggested_what_ifs};
+use terrarium_model::activity::{Activity, suggested_what_ifs};
 use terrarium_model::experiment::ClusterNumbers;
 use terrarium_model::filter::Filter;
 use terrarium_model::metrics::{Axes, Chart};
@@ -78,10 +78,16 @@ fn a_crash_says_who_took_over_and_when() {
         takeover_text(35).unwrap(),
         format!("Broker 3 took over `orders-0`, {delay} after broker 2 crashed. {reason}")
     );
+}
 
-    let subject = Selection::Partition(tp);
-    let explained_at = |at| event_to_explain(&subject, track.watch.scene(), &track.chronicle, at).unwrap().at;
-    assert_eq!([explained_at(second(22)), explained_at(elected)], [second(20), elected]);
+#[test]
+fn new_leaders_are_named_in_the_order_of_their_partitions() {
+    let mut branches =
+        start("cluster --brokers 3 --controllers 1\nkafka-topics.sh --create --topic t --replica-assignment 3:2,3:1\n");
+    play(&mut branches, second(5));
+    run(&mut branches, "crash broker 3", 20);
+    let text = report(&branches).takeover.unwrap().text;
+    assert!(text.starts_with("Brokers 2 and 1 took over `t-0` and `t-1`, "), "{text}");
 }
 
 #[test]

@@ -4,8 +4,7 @@ use crate::base::{SimTime, Sort};
 use crate::compare::WhatIf;
 use crate::forms::Owner;
 use crate::scene::{Scene, is_system_topic};
-use crate::stage::Selection;
-use crate::timeline::{Mark, MarkDetail, MarkKind, TimelineLog};
+use crate::timeline::{MarkKind, TimelineLog};
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -102,27 +101,4 @@ fn before_first_fault(timeline: &TimelineLog, start: SimTime) -> Option<SimTime>
     let mut marks = timeline.marks().iter();
     let fault = marks.find(|mark| mark.at > start && matches!(mark.kind, MarkKind::Fault | MarkKind::Crash))?;
     Some(SimTime(fault.at.0.saturating_sub(1_000_000).max(start.0.midpoint(fault.at.0))))
-}
-
-/// Returns the event that answers **Why?** about a caption's subject: its last change, or a later fault in one of its
-/// brokers or members that the cluster hasn't noticed yet.
-pub fn event_to_explain<'a>(
-    subject: &Selection,
-    scene: &Scene,
-    timeline: &'a TimelineLog,
-    now: SimTime,
-) -> Option<&'a Mark> {
-    let partition = subject.partition().and_then(|tp| scene.partitions.get(tp));
-    let affects = |mark: &Mark, id: i32| {
-        matches!(mark.detail, MarkDetail::Fault { broker, .. } if broker == Some(id))
-            || timeline.processes(id).iter().any(|change| change.at == mark.at)
-    };
-    let commands = timeline.marks().iter().filter(|mark| mark.at <= now && mark.kind.is_command());
-    let mut faults = commands.filter(|mark| mark.kind != MarkKind::Command);
-    let on_broker =
-        faults.rfind(|mark| partition.is_some_and(|view| view.replicas.iter().any(|id| affects(mark, *id))));
-    let group = if let Selection::Group(id) = subject { scene.groups.get(id) } else { None };
-    let members = group.into_iter().flat_map(|view| &view.members).map(|member| member.client.to_string());
-    let named = members.chain([subject.name(scene)]).filter_map(|name| timeline.last_about(&name, now.0 as f64));
-    named.chain(on_broker).max_by_key(|mark| mark.id)
 }

@@ -1,5 +1,6 @@
 //! Paces captions during playback, so that each one stays up long enough to read and nothing flickers.
 
+use super::events::most_important_marks;
 use super::{Caption, CaptionContext, CaptionWeight, caption};
 use crate::base::reports::Loss;
 use crate::base::{EventId, SimTime};
@@ -50,6 +51,12 @@ impl Captioner {
     /// Returns the current caption.
     pub fn caption(&self) -> &Caption {
         &self.shown
+    }
+
+    /// Returns the event that the current caption reports. Of several, it prefers the one about the caption's subject.
+    pub(super) fn reported_event(&self, player: &Player) -> Option<EventId> {
+        let marks = most_important_marks(player.scene(), &self.source.0);
+        marks.iter().rfind(|mark| mark.about == self.shown.about).or(marks.last()).map(|mark| mark.id)
     }
 
     /// Returns `true` if the caption won't change while playback is paused.

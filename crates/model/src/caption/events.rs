@@ -8,7 +8,7 @@ use crate::base::reports::{Allowance, ApplicationKind, Loss, MemberInfo};
 use crate::base::{SimDuration, Sort, TopicPartition};
 use crate::inspector::{deletion_reason, oldest_segments_text};
 use crate::scene::records_text;
-use crate::scene::{BrokerPhase, BrokerView, Process};
+use crate::scene::{BrokerPhase, BrokerView, Process, Scene};
 use crate::stage::Selection;
 use crate::text::{capitalize, count};
 use crate::timeline::{Mark, MarkKind};
@@ -20,10 +20,9 @@ const RESUME_WINDOW: SimDuration = SimDuration::from_secs(3);
 
 /// Returns the caption for the most important recent event, if any deserves one.
 pub(super) fn event_caption(context: &CaptionContext<'_>) -> Option<Caption> {
-    let (_, kind) = context.notable_events.iter().filter_map(|mark| Some((rank(context, mark)?, mark.kind))).max()?;
-    let marks: Vec<&Mark> =
-        context.notable_events.iter().filter(|mark| mark.kind == kind && rank(context, mark).is_some()).collect();
+    let marks = most_important_marks(context.scene, context.notable_events);
     let last = *marks.last()?;
+    let kind = last.kind;
     let (tps, ids) = (marked_partitions(&marks), marked_brokers(&marks));
     let new_caption = |headline: String, detail: String| Some(Caption::new(CaptionWeight::News, headline, detail));
     let caption = match kind {
@@ -87,22 +86,28 @@ pub(super) fn event_caption(context: &CaptionContext<'_>) -> Option<Caption> {
     Some(caption.about(about))
 }
 
+/// Returns the marks of the kind that gets the caption.
+pub(super) fn most_important_marks<'a>(scene: &Scene, marks: &'a [Mark]) -> Vec<&'a Mark> {
+    let kind = marks.iter().filter_map(|mark| Some((rank(scene, mark)?, mark.kind))).max().map(|(_, kind)| kind);
+    marks.iter().filter(|mark| Some(mark.kind) == kind && rank(scene, mark).is_some()).collect()
+}
+
 /// Returns a mark's priority, or `None` if it gets no caption. Commands speak for themselves, internal topics are
 /// ignored, and leaderless partitions and rebalances are captioned as waits.
-fn rank(context: &CaptionContext<'_>, mark: &Mark) -> Option<u8> {
+fn rank(scene: &Scene, mark: &Mark) -> Option<u8> {
     if mark.is_internal() {
         return None;
     }
     let tp = mark.about.as_ref().and_then(Selection::partition);
     Some(match mark.kind {
         MarkKind::Broken => 11,
-        MarkKind::Cut if lost_records(context, mark.about.as_ref()) > 0 => 10,
+        MarkKind::Cut if lost_records(scene, mark.about.as_ref()) > 0 => 10,
         MarkKind::UncleanElection => 9,
         MarkKind::Election => 8,
-        MarkKind::IsrShrinks if tp.is_some_and(|tp| context.scene.hw_held(tp)) => 7,
+        MarkKind::IsrShrinks if tp.is_some_and(|tp| scene.hw_held(tp)) => 7,
         // In ZooKeeper mode, the new controller elects leaders immediately, which would otherwise hide the controller
         // race.
-        MarkKind::Controller if context.scene.ensemble.is_some() => 9,
+        MarkKind::Controller if scene.ensemble.is_some() => 9,
         MarkKind::Controller => 6,
         MarkKind::Assigned => 5,
         MarkKind::Resumed | MarkKind::Halted | MarkKind::Archived => 4,
@@ -111,7 +116,7 @@ fn rank(context: &CaptionContext<'_>, mark: &Mark) -> Option<u8> {
         MarkKind::Fenced | MarkKind::LogDirFailed | MarkKind::TransactionTimedOut => 3,
         MarkKind::Transaction | MarkKind::Registered | MarkKind::ZooKeeperLeader => 2,
         // During a reassignment, the new replicas join the ISR one at a time.
-        MarkKind::IsrGrows if tp.is_some_and(|tp| context.scene.partitions.get(tp).is_some_and(|p| p.is_moving())) => {
+        MarkKind::IsrGrows if tp.is_some_and(|tp| scene.partitions.get(tp).is_some_and(|p| p.is_moving())) => {
             return None;
         }
         MarkKind::Moving | MarkKind::Moved => 5,
@@ -225,6 +230,15 @@ pub(super) fn rejecting_writes(context: &CaptionContext<'_>, tp: &TopicPartition
 
 fn in_sync(context: &CaptionContext<'_>, tps: &[TopicPartition]) -> Option<Caption> {
     let view = context.scene.partitions.get(tps.first()?)?;
+    // A broker stays in the ISR until its failure is noticed, so a full ISR doesn't always mean a recovery.
+    let mut members = tps.iter().filter_map(|tp| context.scene.partitions.get(tp)).flat_map(|view| &view.isr);
+    if let Some(id) =
+        members.find(|id| matches!(context.scene.broker_process(**id), Process::Crashed | Process::Paused))
+    {
+        let headline = format!("A replica has *caught up* on {}.", format_partitions(tps));
+        let detail = format!("Broker {id} still counts as in sync, but it’s not responding.");
+        return Some(Caption::new(CaptionWeight::News, headline, detail));
+    }
     let (in_sync, replicas) = (view.isr.len(), view.replication_factor());
     let is_fully_in_sync =
         |tp: &TopicPartition| context.scene.partitions.get(tp).is_some_and(|p| p.isr.len() == p.replication_factor());
@@ -378,9 +392,9 @@ fn writes_resumed(context: &CaptionContext<'_>, tps: &[TopicPartition]) -> Optio
 }
 
 /// Returns how many acknowledged records a replica truncated.
-fn lost_records(context: &CaptionContext<'_>, about: Option<&Selection>) -> u32 {
+fn lost_records(scene: &Scene, about: Option<&Selection>) -> u32 {
     let Some(Selection::Replica(tp, broker)) = about else { return 0 };
-    context.scene.cuts.get(&(tp.clone(), *broker)).map_or(0, |cut| cut.lost)
+    scene.cuts.get(&(tp.clone(), *broker)).map_or(0, |cut| cut.lost)
 }
 
 fn truncated(context: &CaptionContext<'_>, about: &Selection) -> Option<Caption> {

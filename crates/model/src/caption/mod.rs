@@ -9,6 +9,7 @@ mod events;
 mod phrases;
 mod steady_state;
 mod waiting;
+mod why;
 mod zookeeper;
 
 pub use captioner::Captioner;
@@ -16,6 +17,7 @@ pub use challenge::latest_event;
 pub(crate) use phrases::is_internal;
 pub use phrases::name;
 pub use steady_state::subject_summary;
+pub use why::WhyTarget;
 
 use crate::base::SimTime;
 use crate::scene::{Scene, Wait};

@@ -50,15 +50,12 @@ pub(super) fn ongoing_problem(context: &CaptionContext<'_>) -> Option<Caption> {
         );
     }
     // The session has timed out, but the controller's decision is still in flight.
-    let is_unresponsive = |(id, view): &(&i32, &BrokerView)| {
-        !view.fenced && matches!(scene.broker_process(**id), Process::Crashed | Process::Paused)
-    };
-    let unresponsive: Vec<i32> = scene.brokers.iter().filter(is_unresponsive).map(|(id, _)| *id).collect();
+    let unresponsive = unresponsive_brokers(scene);
     if let Some(first) = unresponsive.first() {
         let caption = new_caption(format!("{} *not responding*.", brokers_are(&unresponsive)), String::new())?;
         return Some(caption.about(Some(selection_for_broker(scene, *first))));
     }
-    let down: Vec<i32> = scene.brokers.keys().filter(|id| !scene.broker_process(**id).is_up()).copied().collect();
+    let down = down_brokers(scene);
     if let Some(first) = down.first() {
         let caption =
             new_caption(format!("{} *down*.", brokers_are(&down)), describe_remaining_replicas(scene, &down))?;
@@ -101,6 +98,18 @@ pub(super) fn ongoing_problem(context: &CaptionContext<'_>) -> Option<Caption> {
         format!("The link between {from} and {to} is *{}*.", if link.cut { "cut" } else { "slow" }),
         String::new(),
     )
+}
+
+/// Returns the brokers that are crashed or paused, but not fenced yet.
+pub(super) fn unresponsive_brokers(scene: &Scene) -> Vec<i32> {
+    let is_unresponsive = |(id, view): &(&i32, &BrokerView)| {
+        !view.fenced && matches!(scene.broker_process(**id), Process::Crashed | Process::Paused)
+    };
+    scene.brokers.iter().filter(is_unresponsive).map(|(id, _)| *id).collect()
+}
+
+pub(super) fn down_brokers(scene: &Scene) -> Vec<i32> {
+    scene.brokers.keys().filter(|id| !scene.broker_process(**id).is_up()).copied().collect()
 }
 
 /// Describes how many replicas the partitions have left while the brokers in `down` are down.

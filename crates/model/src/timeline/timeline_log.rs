@@ -100,6 +100,16 @@ impl MarkKind {
 }
 
 impl Mark {
+    /// Returns `true` if its text contains `name` as a whole word.
+    pub(crate) fn mentions(&self, name: &str) -> bool {
+        // The name is capitalized at the start of a sentence.
+        let (text, capitalized) = (&self.text, capitalize(name));
+        text.match_indices(name).chain(text.match_indices(capitalized.as_str())).any(|(at, _)| {
+            let is_boundary = |c: Option<char>| c.is_none_or(|c| !c.is_alphanumeric() && c != '-');
+            is_boundary(text[..at].chars().next_back()) && is_boundary(text[at + name.len()..].chars().next())
+        })
+    }
+
     /// Returns `true` if it's about an internal topic.
     pub fn is_internal(&self) -> bool {
         self.about.as_ref().and_then(Selection::partition).is_some_and(|tp| crate::scene::is_system_topic(&tp.topic))
@@ -350,15 +360,7 @@ impl TimelineLog {
 
     /// Returns the last mark at or before `now` whose text contains `name` as a whole word.
     pub fn last_about(&self, name: &str, now: f64) -> Option<&Mark> {
-        // The name is capitalized at the start of a sentence.
-        let capitalized = capitalize(name);
-        let mentions_name = |text: &str| {
-            text.match_indices(name).chain(text.match_indices(&capitalized)).any(|(at, _)| {
-                let is_boundary = |c: Option<char>| c.is_none_or(|c| !c.is_alphanumeric() && c != '-');
-                is_boundary(text[..at].chars().next_back()) && is_boundary(text[at + name.len()..].chars().next())
-            })
-        };
-        self.marks.iter().rev().find(|mark| mark.at.0 as f64 <= now && mentions_name(&mark.text))
+        self.marks.iter().rev().find(|mark| mark.at.0 as f64 <= now && mark.mentions(name))
     }
 
     #[deprecated(note = "renamed to `apply`")]

@@ -53,8 +53,9 @@ fn describe_successors(track: &Track, broker: i32, at: SimTime, now: SimTime) ->
     }
     let mut sentences = Vec::new();
     for (reason, takeovers) in &takeovers_by_reason {
-        let leaders: SortedSet<i32> = takeovers.iter().map(|it| it.1).collect();
-        let leaders: Vec<i32> = leaders.into_iter().collect();
+        // Name the brokers in the order of their partitions.
+        let mut seen = SortedSet::new();
+        let leaders: Vec<i32> = takeovers.iter().map(|it| it.1).filter(|id| seen.insert(*id)).collect();
         let new_leaders = match leaders.len() {
             1 => format!("Broker {}", leaders[0]),
             2 | 3 => format!("Brokers {}", format_ids(&leaders)),

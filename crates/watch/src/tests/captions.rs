@@ -9,13 +9,13 @@ use crate::session::Session;
 use std::fmt::Write;
 use terrarium_legacy::hall::{Hall, HallLane};
 use terrarium_model::caption::{
-    Caption, CaptionContext, CaptionSpan, CaptionWeight, Captioner, caption, pieces, subject_summary,
+    Caption, CaptionContext, CaptionSpan, CaptionWeight, Captioner, WhyTarget, caption, pieces, subject_summary,
 };
 use terrarium_model::playback::{Goal, Player};
 use terrarium_model::presentation::Subject;
 use terrarium_model::scenarios::Scenario;
 use terrarium_model::scene::{Scene, TransactionPart, fixture, waits};
-use terrarium_model::timeline::{TimelineLog, beginning};
+use terrarium_model::timeline::{MarkKind, TimelineLog, beginning};
 
 const GOLDEN_PATH: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/tests/captions.txt");
 
@@ -133,6 +133,8 @@ struct Page {
     captioner: Captioner,
     /// Each caption shown so far, and for how long.
     shown: Vec<(Caption, f64)>,
+    /// The event that **Why?** explained when each of those captions appeared.
+    explained: Vec<Option<String>>,
 }
 
 /// The duration of one page frame, in milliseconds.
@@ -144,7 +146,8 @@ impl Page {
         let hop = watch.session().world().spec().network.typical_hop();
         let mut player = Player::new(watch.scene().clone(), watch.position(), hop);
         player.load_history(watch.recent(), history);
-        let mut page = Self { watch, player, captioner: Captioner::default(), shown: Vec::new() };
+        let mut page =
+            Self { watch, player, captioner: Captioner::default(), shown: Vec::new(), explained: Vec::new() };
         page.update_caption(0.0);
         page
     }
@@ -190,9 +193,17 @@ impl Page {
         self.player.receive(frames, self.watch.position(), None, true);
     }
 
+    /// Returns the event that **Why?** explains for the current caption.
+    fn why(&self) -> Option<String> {
+        let subject = self.captioner.caption().about.as_ref()?;
+        let mark = WhyTarget::of(&self.captioner, &self.player).event(subject, &self.player)?;
+        Some(mark.text.clone())
+    }
+
     fn update_caption(&mut self, ms: f64) {
         if self.captioner.turn(ms, &self.player) {
             self.shown.push((self.captioner.caption().clone(), 0.0));
+            self.explained.push(self.why());
         }
         self.shown.last_mut().expect("there is a caption").1 += ms;
     }
@@ -221,7 +232,9 @@ fn caption_transcript((title, setup, commands): &CaptionScenario) -> String {
             current.plain()
         );
     }
-    for (caption, _) in &page.shown {
+    for ((caption, _), event) in page.shown.iter().zip(&page.explained) {
+        let has_why_button = caption.about.is_some() && caption.weight > CaptionWeight::Calm;
+        assert!(event.is_some() || !has_why_button, "{title}: nothing explains {}", caption.plain());
         let longest = caption.plain().split(". ").map(|sentence| sentence.split_whitespace().count()).max();
         assert!(longest <= Some(15), "{}", caption.plain());
         assert!(!caption.plain().contains("__"), "{}", caption.plain());
@@ -285,6 +298,57 @@ fn captions_give_the_real_reason() {
         failures.extend((!captions.contains(expected) || captions.contains(unexpected)).then_some(captions));
     }
     assert!(failures.is_empty(), "{}", failures.join("\n\n"));
+}
+
+#[test]
+fn why_explains_the_caption_and_not_a_later_event() {
+    let join = "consumer c3 --topic orders --group billing\nrun 8s";
+    let cases = [
+        (ORDERS_SETUP, "crash leader(orders-0)\nrun 5s".to_owned(), "Broker 2 is not responding", "crash leader"),
+        (GROUP_SETUP, format!("crash broker 2\nrun 30s\n{join}"), "Broker 2 is down", "fences broker 2"),
+        (
+            ORDERS_SETUP,
+            "crash broker 1\nrun 15s\nstop broker 3\nrun 5s\nstart broker 3\nrun 15s".to_owned(),
+            "Broker 1 is down",
+            "fences broker 1",
+        ),
+        (
+            ORDERS_SETUP,
+            "stop broker 1\nrun 5s\nstop broker 3\nrun 5s\ncut broker 1 broker 3\nrun 1s".to_owned(),
+            "orders-0 is rejecting writes",
+            "shrinks to [2]",
+        ),
+        (
+            GROUP_SETUP,
+            "crash consumer c2\npause consumer c1 orders-0\nrun 5s".to_owned(),
+            "c2 is not responding",
+            "crash consumer c2",
+        ),
+    ];
+    for (setup, commands, headline, expected) in cases {
+        let mut page = Page::new(&format!("{setup}{commands}\n"));
+        page.play(1);
+        let (caption, event) = (page.captioner.caption().plain(), page.why().unwrap_or_default());
+        assert!(caption.starts_with(headline) && event.to_lowercase().contains(expected), "{caption}: {event}");
+    }
+}
+
+#[test]
+fn why_explains_the_election_that_a_caption_reports() {
+    let mut page = Page::new(ORDERS_SETUP);
+    page.command("crash broker 2");
+    page.play(15);
+    let position = page.shown.iter().position(|(caption, _)| caption.headline.contains("new leader")).unwrap();
+    let election = page.player.timeline().marks().iter().rfind(|mark| mark.kind == MarkKind::Election).unwrap();
+    assert_eq!(page.explained[position].as_ref(), Some(&election.text));
+}
+
+#[test]
+fn a_crashed_broker_in_the_isr_is_not_a_full_recovery() {
+    let faults = "stop broker 1\nrun 5s\ncrash broker 3\nstart broker 1\nrun 15s\n";
+    let captions = replay_captions(&format!("{ORDERS_SETUP}{faults}"), 19).join("\n");
+    let expected = "A replica has caught up on orders-0. Broker 3 still counts as in sync, but it’s not responding.";
+    assert!(captions.contains(expected) && !captions.contains("in sync again"), "{captions}");
 }
 
 #[test]

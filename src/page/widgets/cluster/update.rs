@@ -3,6 +3,7 @@
 use super::panels::Panel;
 use super::parts::{PART_COUNT, Part};
 use super::{Action, Cluster, OpenRequest};
+use crate::browser::dom;
 use crate::session::Phase;
 use crate::store::custom_lessons;
 use crate::widgets::panels::{bottom, groups};
@@ -189,7 +190,11 @@ impl Cluster {
             SelectAction::Menu(_) | SelectAction::Click(_) | SelectAction::Tool(_) if !self.can_act() => return,
             // A click on the background clears the selection, unless an open panel is using it.
             SelectAction::Press { .. } if !is_in_use => self.selection.deselect(),
-            SelectAction::Explain(_) if !self.has_room_for_inspector() => self.panels.is_drawer_tall = true,
+            SelectAction::Explain(..) if !self.has_room_for_inspector() => self.panels.is_drawer_tall = true,
+            // The causes come first, and an open inspector may be scrolled past them.
+            SelectAction::Explain(..) if let Some(inspector) = dom::find(".insp") => {
+                inspector.set_scroll_top(0);
+            }
             SelectAction::Inspect(_) | SelectAction::GoToMessage(..) => self.show_inspector(),
             SelectAction::Record(Some(_)) if !self.panels.inspector => self.set_panel(Panel::Inspector, true),
             _ => {}

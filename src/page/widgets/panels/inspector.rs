@@ -9,7 +9,6 @@ use crate::widgets::cluster::{Action, Cluster, Sender};
 use crate::widgets::stage::selection::SelectAction;
 use crate::widgets::terms::link_terms;
 use crate::widgets::text::moment_button;
-use terrarium_model::activity::event_to_explain;
 use terrarium_model::forms::Owner;
 use terrarium_model::inspector::{Cause, Link, Sheet, Table, Why, sheet};
 use terrarium_model::playback::Player;
@@ -27,9 +26,9 @@ pub(crate) fn inspector(cluster: &Cluster) -> Html {
     let read = |player: &Player| {
         let scene = player.scene();
         let packets = player.flights().iter().chain(player.messages());
-        let last_event = match cluster.selection.shows_causes_first {
-            true => event_to_explain(&selected, scene, player.timeline(), SimTime(player.now() as u64)).cloned(),
-            false => player.timeline().last_about(&selected.name(scene), player.now()).cloned(),
+        let last_event = match &cluster.selection.why {
+            Some(target) => target.event(&selected, player).cloned(),
+            None => player.timeline().last_about(&selected.name(scene), player.now()).cloned(),
         };
         let sheet = sheet(&selected, scene, player.now(), packets);
         (sheet, available_actions(&selected, scene), records(&cluster.sender, scene, &selected), last_event)
@@ -44,14 +43,12 @@ pub(crate) fn inspector(cluster: &Cluster) -> Html {
         Selection::Packet(id) => Some(*id),
         _ => last_event.as_ref().map(|mark| mark.id),
     };
-    let (change, causes) = (
-        last_event.map(|mark| last_change(&cluster.sender, &mark)),
-        explained_event.map(|id| causes_section(cluster, id)),
-    );
+    let (change, causes) =
+        (last_event.map(|mark| event_section(cluster, &mark)), explained_event.map(|id| causes_section(cluster, id)));
     html! {
         <>
             { title(&sheet) }
-            if cluster.selection.shows_causes_first {
+            if cluster.selection.why.is_some() {
                 { causes }{ change }
                 <section class="sec"><h3>{ "Current state" }</h3>{ state(&sheet) }</section>
             } else {
@@ -65,12 +62,13 @@ pub(crate) fn inspector(cluster: &Cluster) -> Html {
     }
 }
 
-/// Renders the last event that involved the selection, with a link to its moment.
-fn last_change(sender: &Sender, mark: &Mark) -> Html {
+/// Renders the event that the user asked about, or else the selection's last one, with a link to its moment.
+fn event_section(cluster: &Cluster, mark: &Mark) -> Html {
+    let heading = if cluster.selection.why.is_some() { "What happened" } else { "Last change" };
     html! {
         <section class="sec">
-            <h3>{ "Last change" }</h3>
-            <p class="change">{ moment_link(sender, mark.at) }{ " " }{ &mark.text }</p>
+            <h3>{ heading }</h3>
+            <p class="change">{ moment_link(&cluster.sender, mark.at) }{ " " }{ &mark.text }</p>
         </section>
     }
 }

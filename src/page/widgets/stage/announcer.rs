@@ -3,7 +3,7 @@
 use super::caption::Narration;
 use crate::session::Session;
 use gloo::timers::callback::Timeout;
-use terrarium_model::caption::{Caption, CaptionWeight, Captioner};
+use terrarium_model::caption::{Caption, CaptionWeight, Captioner, WhyTarget};
 use yew::prelude::*;
 
 /// The minimum time between caption updates during playback, in milliseconds.
@@ -40,6 +40,11 @@ impl Announcer {
     /// The live caption.
     pub(crate) fn caption(&self) -> &Caption {
         self.captioner.caption()
+    }
+
+    /// What the live caption reports.
+    pub(crate) fn why_target(&self, session: &Session) -> WhyTarget {
+        session.with_player(|player| WhyTarget::of(&self.captioner, player)).unwrap_or(WhyTarget::Subject)
     }
 
     /// Announces the caption above the stage, if it has changed. A loss interrupts the screen reader.

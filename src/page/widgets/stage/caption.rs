@@ -149,8 +149,9 @@ fn why_button(cluster: &Cluster) -> Html {
     let Some(subject) = caption.about.clone().filter(|_| caption.weight > CaptionWeight::Calm) else {
         return Html::default();
     };
+    let target = cluster.announcer.why_target(&cluster.session);
     let explain = cluster.sender.batch_callback(move |_| {
-        vec![SelectAction::Explain(subject.clone()).into(), Action::Panel(Panel::Inspector, true)]
+        vec![SelectAction::Explain(subject.clone(), target.clone()).into(), Action::Panel(Panel::Inspector, true)]
     });
     html! { <button class="btn line" onclick={explain} title="What led to it">{ "Why?" }</button> }
 }

@@ -8,6 +8,7 @@ use crate::base::logs::LogLine;
 use crate::base::{EventId, SimTime, TopicPartition};
 use crate::session::Session;
 use std::sync::Arc;
+use terrarium_model::caption::WhyTarget;
 use terrarium_model::link::Question;
 use terrarium_model::logs::LogFilter;
 use terrarium_model::scene::Scene;
@@ -21,7 +22,7 @@ pub(crate) enum SelectAction {
     /// Select this, and show it in the inspector.
     Inspect(Selection),
     /// Select this, and make the inspector start with its causes.
-    Explain(Selection),
+    Explain(Selection, WhyTarget),
     /// Set the text that filters the Tables tab.
     FilterTables(String),
     /// Set the text that filters the Messages tab.
@@ -69,8 +70,8 @@ pub(crate) struct SelectionState {
     pub(crate) logs_filter: LogFilter,
     pub(crate) log_line: Option<LogLine>,
     pub(crate) shows_logs: bool,
-    /// Whether the user selected this by asking why.
-    pub(crate) shows_causes_first: bool,
+    /// What the user asked about, if they selected this by asking why.
+    pub(crate) why: Option<WhyTarget>,
     pub(crate) menu: Option<Menu>,
     /// The tool that's waiting for the other end of a link, and the host at the first end.
     pub(crate) armed_tool: Option<(Tool, u32)>,
@@ -86,9 +87,9 @@ impl SelectionState {
     pub(crate) fn update(&mut self, action: SelectAction, session: &Session, canvas: &Canvas) {
         match action {
             SelectAction::Select(selection) | SelectAction::Inspect(selection) => self.select(selection, session),
-            SelectAction::Explain(selection) => {
+            SelectAction::Explain(selection, target) => {
                 self.select(selection, session);
-                self.shows_causes_first = true;
+                self.why = Some(target);
             }
             SelectAction::FilterTables(text) => self.tables_filter = text,
             SelectAction::FilterMessages(text) => self.messages_filter = text,
@@ -194,7 +195,7 @@ impl SelectionState {
     fn select(&mut self, selection: Selection, session: &Session) {
         self.hint = None;
         self.record = None;
-        self.shows_causes_first = false;
+        self.why = None;
         if let Selection::Packet(id) = selection {
             session.dissect(id);
         }
