@@ -53,7 +53,7 @@ impl Captioner {
         &self.shown
     }
 
-    /// Returns the event that the current caption reports. Of several, it prefers the one about the caption's subject.
+    /// Returns the event that the current caption reports. If there are several, it prefers the one about its subject.
     pub(super) fn reported_event(&self, player: &Player) -> Option<EventId> {
         let marks = most_important_marks(player.scene(), &self.source.0);
         marks.iter().rfind(|mark| mark.about == self.shown.about).or(marks.last()).map(|mark| mark.id)

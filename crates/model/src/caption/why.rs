@@ -9,14 +9,14 @@ use crate::stage::Selection;
 use crate::timeline::{Mark, MarkDetail, MarkKind, TimelineLog};
 use std::sync::Arc;
 
-/// What a caption reports. Its subject isn't enough to tell: a caption about a broker selects one of its partitions.
+/// What a caption reports. The subject alone is ambiguous: a caption about a broker selects one of its partitions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum WhyTarget {
     /// Something that just happened.
     Event(EventId),
     /// The state of a broker.
     Broker(i32),
-    /// The state of a group's member.
+    /// The state of a group member.
     Member(Arc<str>),
     /// The state of the caption's subject.
     Subject,

@@ -203,6 +203,7 @@ impl Causes {
                 About::Received(_) | About::Written(..) => explainer.explain_delivery(id),
                 About::Sent(producer) => explainer.explain_send(id, producer),
                 About::Coordinator(group) => explainer.explain_coordinator(id, group),
+                About::Event(_) if let Some(causes) = explainer.explain_election_below_min_isr(id) => causes,
                 _ => explainer.explain_event(id),
             };
         }

@@ -8,7 +8,7 @@ use crate::check::Allowance;
 use crate::machine::Fact;
 use crate::script::{Statement, partition_healed_by, partition_set_by};
 use crate::wire::ApiKey;
-use terrarium_model::inspector::{Cause, CauseKind};
+use terrarium_model::inspector::{Cause, CauseKind, Setting};
 use terrarium_model::text::{capitalize, format_duration, format_ids};
 
 impl Explainer<'_> {
@@ -349,16 +349,39 @@ impl Explainer<'_> {
             return causes;
         }
         let text = format!("{} left the ISR of {tp}. {isr_text}", capitalize(&format_brokers(&removed)));
-        let setting = self.topic_setting("min.insync.replicas", &tp.topic, event.id);
-        let is_under_min_isr =
-            setting.number().is_some_and(|min_isr| (now.isr.len() as i64) < min_isr.min(now.replicas.len() as i64));
-        if is_under_min_isr {
+        if let Some(setting) = self.unmet_min_isr(tp, now) {
             causes = self.explain_isr_shrinks(tp, EventId(event.id.0 + 1));
             causes.push(cause(format!("{text} Writes with acks=all are rejected.")).with(setting));
         } else {
             causes.push(cause(text));
         }
         causes
+    }
+
+    /// Returns `min.insync.replicas` if the ISR is smaller than that.
+    fn unmet_min_isr(&self, tp: &TopicPartition, state: &PartitionState<'_>) -> Option<Setting> {
+        let setting = self.topic_setting("min.insync.replicas", &tp.topic, state.id);
+        let needed = setting.number()?.min(state.replicas.len() as i64);
+        ((state.isr.len() as i64) < needed).then_some(setting)
+    }
+
+    /// Explains an election that left the ISR too small for `acks=all`, including how it got that small.
+    pub(super) fn explain_election_below_min_isr(&self, id: EventId) -> Option<Vec<Cause>> {
+        let (event, next) = (self.event(id)?, EventId(id.0 + 1));
+        let tp = changed_partition(event)?;
+        let (before, now) = (self.partition_before(tp, id)?, self.partition_before(tp, next)?);
+        if now.leader.is_none() || now.leader == before.leader {
+            return None;
+        }
+        let setting = self.unmet_min_isr(tp, &now)?;
+        let election = self.explain_event(id);
+        let mut causes = self.explain_isr_shrinks(tp, next);
+        causes.retain(|cause| election.iter().all(|other| other.id != cause.id));
+        causes.extend(election);
+        causes.sort_and_dedup();
+        let text = format!("The ISR has only {}, so writes with acks=all are rejected.", format_brokers(now.isr));
+        causes.push(Cause::new(id, event.at, CauseKind::Event, text).with(setting));
+        Some(causes)
     }
 
     /// Explains why a follower fell behind its leader.

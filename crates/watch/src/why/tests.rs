@@ -306,6 +306,20 @@ fn a_loss_is_explained_as_soon_as_the_guarantee_breaks() {
 }
 
 #[test]
+fn an_election_below_min_isr_explains_why_writes_are_rejected() {
+    let script = format!("{ORDERS_SETUP}crash broker 3\nrun 14s\ncrash broker 2\nrun 14s\n");
+    let (session, causes) = run_script(&script);
+    let election = causes.explain(&About::Leader(TopicPartition::new("orders", 0)), session.world()).unwrap();
+    let why = causes.explain(&About::Event(election.id), session.world()).unwrap();
+    let [crash, _, fencing, rest @ .., outcome] = &why.causes[..] else { panic!("{why:#?}") };
+    assert_eq!(crash.text, "You crashed broker 3.");
+    assert!(fencing.text.ends_with("fenced broker 3."), "{why:#?}");
+    assert!(rest.iter().map(|it| &it.text).eq(election.causes.iter().map(|it| &it.text)), "{why:#?}");
+    assert_eq!(outcome.text, "The ISR has only broker 1, so writes with acks=all are rejected.");
+    assert_eq!(outcome.setting.as_ref().unwrap().to_string(), "min.insync.replicas=2");
+}
+
+#[test]
 fn an_archived_record_is_explained_by_each_of_its_deliveries() {
     let script = "\
 cluster --brokers 1 --controllers 1
