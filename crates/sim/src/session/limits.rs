@@ -80,7 +80,7 @@ pub fn skip_to(session: &mut Session, time: SimTime) {
     }
 }
 
-/// Like [`Session::run_command`], but a long `run` may discard the trace.
+/// Like [`Session::command`], but a long `run` may discard the trace.
 ///
 /// # Errors
 /// Fails if the command is invalid or rejected.
@@ -124,7 +124,7 @@ pub fn skip_bounded(
     reply
 }
 
-/// Like [`Session::run_command`], but for a caller that keeps the whole trace and can't be interrupted.
+/// Like [`Session::command`], but for a caller that keeps the whole trace and can't be interrupted.
 ///
 /// # Errors
 /// Also fails once a `run` has taken `max_events`. The session can continue from there.
