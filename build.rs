@@ -24,7 +24,7 @@ const IS_PRIMARY_PACKAGE: bool = option_env!("CARGO_PRIMARY_PACKAGE").is_some();
 const PAGE_DIR_VAR: &str = "TERRARIUM_PAGE";
 
 /// The environment variable that makes this script build a development page in an existing target directory. Tests use
-/// it to get the install down to a minute.
+/// it to skip the release build.
 const TEST_TARGET_DIR_VAR: &str = "TERRARIUM_PAGE_TARGET";
 
 /// The error message for a working copy in which the page hasn't been built.

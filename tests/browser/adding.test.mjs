@@ -100,6 +100,21 @@ fullTier("on a phone, the hint about an unapplied value doesn't cover the list o
     assert.deepEqual(await list.boundingBox(), before);
   }, wide));
 
+fullTier("typing in the lowest visible config keeps its field in view", () =>
+  withPage(async (page) => {
+    await pausedAfter(page, 1);
+    await page.getByRole("tab", { name: "Tables" }).click();
+    await page.locator(".panel").getByRole("button", { name: "checkout" }).click();
+    await page.getByRole("button", { name: "Configure checkout" }).click();
+    await page.setViewportSize({ width: 390, height: 664 });
+    const field = page.getByLabel(/^linger\.ms/);
+    await field.fill("70");
+    await page.getByText("Click Set to apply linger.ms").waitFor();
+    const box = await field.boundingBox();
+    const list = await page.locator(".dialog .body").boundingBox();
+    assert.ok(box.y + box.height <= list.y + list.height, "the field is cut off");
+  }, wide));
+
 fullTier("per-broker and cluster-wide configs can be set and reset", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
