@@ -15,7 +15,7 @@ use crate::session::{Session, is_save, link_in, save_of_link};
 use crate::sim::History;
 use std::io::Read as _;
 use std::path::Path;
-use terrarium_sim::script::{coverage_notes, loss_note};
+use terrarium_sim::script::{coverage_notes, expression_note};
 use terrarium_sim::session::limits;
 use terrarium_sim::sim::request_faults::{unfired_faults, unfired_warning};
 use terrarium_sim::sim::unwritable_imports;
@@ -223,7 +223,7 @@ impl Run<'_, '_> {
         let analysis = self.history.take().map(|history| history.analyze(self.session.world()));
         let world = self.session.world();
         let note = |expression: &String| match Line::parse(&self::show_command(expression)).ok()?.kind {
-            Statement::Show(expression) => loss_note(&expression, world),
+            Statement::Show(expression) => expression_note(&expression, world),
             _ => None,
         };
         let notes = if analysis.is_some() { coverage_notes(world) } else { show.iter().filter_map(note).collect() };

@@ -99,6 +99,7 @@ class KafkaCluster {
   private readonly registryUrl?: string;
   private readonly thread: Thread;
   private reported: string[] = [];
+  private readonly notedCommands = new Set<string>();
 
   /** @internal */
   constructor(thread: Thread, ready: Ready, isRecording: boolean) {
@@ -134,8 +135,19 @@ class KafkaCluster {
   async command(command: string): Promise<CommandResult> {
     const line = text("command", command).trim();
     const shown = line.length > 200 ? `${line.slice(0, 200)}…` : line;
-    const { t, value, out = "", err = "" } = lastAnswer(await this.thread.call("send", line), `\`${shown}\` failed: `);
+    const { t, value, out = "", err = "" } = await this.send(line, `\`${shown}\` failed: `);
     return { time: t, ...(value === undefined ? {} : { value: value as Value }), stdout: out, stderr: err };
+  }
+
+  /** Runs a command, and prints any note about its result. A command that's polled prints only its first note. */
+  private async send(line: string, errorPrefix = ""): Promise<Answer> {
+    const answer = lastAnswer(await this.thread.call("send", line), errorPrefix);
+    const isTool = answer.exit !== undefined;
+    if (answer.err && !isTool && !this.notedCommands.has(line)) {
+      this.notedCommands.add(line);
+      console.warn(`kafka-terrarium: ${answer.err.trimEnd()}`);
+    }
+    return answer;
   }
 
   /** Fast-forwards the cluster's clock, but not your client's own timers, such as its heartbeats and retries. */
@@ -154,7 +166,7 @@ class KafkaCluster {
   async waitUntil(condition: string, options: Pick<WaitOptions, "timeout"> = {}): Promise<void> {
     entries("options", options, ["timeout"]);
     const timeout = microseconds("timeout", options.timeout ?? "30s");
-    lastAnswer(await this.thread.call("send", `wait until ${text("condition", condition).trim()} within ${timeout}`));
+    await this.send(`wait until ${text("condition", condition).trim()} within ${timeout}`);
   }
 
   /** @internal Cancels any `advance` or `run` in progress. */

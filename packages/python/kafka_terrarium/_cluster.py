@@ -5,6 +5,7 @@ from __future__ import annotations
 import inspect
 import json
 import os
+import sys
 import warnings
 from base64 import b64decode
 from collections import Counter
@@ -115,6 +116,7 @@ class KafkaCluster:
         self._is_recording = is_recording
         self._final_recording: bytes | None = None
         self._reported: Counter[str] = Counter()
+        self._noted_commands: set[str] = set()
         self.bootstrap_servers = gateway.ready["bootstrap"]
         self.brokers = self.bootstrap_servers.split(",")
         self.connect_urls = gateway.ready.get("connect", [])
@@ -152,7 +154,7 @@ class KafkaCluster:
         if len(line.encode()) > _MAX_COMMAND:
             raise invalid("command", line, "at most 1 MiB of text")
         shown = f"{line[:200]}…" if len(line) > 200 else line
-        answer = _last_answer(self._gateway.send(line), f"`{shown}` failed: ")
+        answer = self._send(line, f"`{shown}` failed: ")
         return CommandResult(answer["t"], answer.get("value"), answer.get("out", ""), answer.get("err", ""))
 
     def logs(self, broker: int) -> str:
@@ -171,7 +173,7 @@ class KafkaCluster:
         This blocks, so a consumer has to run in another thread or process.
         """
         limit = round(seconds("timeout", timeout) * 1e6)
-        _last_answer(self._gateway.send(f"wait until {text('condition', condition).strip()} within {limit}us"))
+        self._send(f"wait until {text('condition', condition).strip()} within {limit}us")
 
     def produce(self, topic: str, records: Iterable[NewRecord | str | bytes]) -> list[RecordPosition]:
         """Writes records with `acks=all`, and returns their positions. A str or bytes item is a record's value."""
@@ -258,6 +260,16 @@ class KafkaCluster:
 
     def _recording(self) -> bytes:
         return self._final_recording or b64decode(self._request({"save": {}}))
+
+    def _send(self, line: str, error_prefix: str = "") -> dict[str, Any]:
+        """Runs a command, and prints any note about its result. A command that's polled prints only its first note."""
+        answer = _last_answer(self._gateway.send(line), error_prefix)
+        is_tool = "exit" in answer
+        if "err" in answer and not is_tool and line not in self._noted_commands:
+            self._noted_commands.add(line)
+            # A Python warning would fail a correct test that runs with `-W error`.
+            sys.stderr.write(f"kafka-terrarium: {answer['err']}")
+        return answer
 
     def _request(self, request: object) -> Any:
         return _last_answer(self._gateway.send(json.dumps(request)))["value"]

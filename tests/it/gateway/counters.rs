@@ -260,8 +260,10 @@ fn new_records_with_a_reused_sequence_number_are_lost() {
         connect(&gateway).request(ApiKey::Produce, 9, batch(letters, 5, stamp));
     }
     run(&gateway, &["expect leo(orders-0) = 2 and acked(test) = 6 and lost() = 4 and lost(orders) = 4"]);
-    connect(&gateway).request(ApiKey::Produce, 9, batch("ef", 5, stamp));
-    run(&gateway, &["expect acked(test) = 6 and lost() = 4"]);
+    for timestamp_ms in [5, 6] {
+        connect(&gateway).request(ApiKey::Produce, 9, batch("ef", timestamp_ms, stamp));
+        run(&gateway, &["expect acked(test) = 6 and lost() = 4"]);
+    }
     assert!(status(&gateway).contains("a producer reused a sequence number"));
     assert_eq!(stop(gateway).1, ["lost-write: 4"]);
 }
@@ -354,6 +356,32 @@ fn lost_says_that_it_leaves_out_acks_0() {
     }
     assert_eq!(gateway.command("show lost(p)").expect("a response").err, None);
     assert!(status(&gateway).ends_with(note));
+}
+
+#[test]
+fn counts_that_include_late_acknowledgments_say_so() {
+    let gateway = start(&format!("{ORDERS}kafka-topics.sh --create --topic refunds\n"));
+    let note_for = |line: &str| gateway.command(line).expect(line).err;
+    let mut client = connect(&gateway);
+    write(&mut client, "a", 5);
+    assert_eq!(note_for("expect acked(test) = 1"), None);
+
+    run(&gateway, &["delay next Produce 200ms"]);
+    write(&mut client, "bc", 5);
+    let note = note_for("expect acked(test) = 3").expect("a note");
+    assert!(note.starts_with("Client test may have timed out on 2 records that"), "{note}");
+    assert!(status(&gateway).contains(&note));
+    for line in ["expect acked(test) = 1", "wait until acked(test) = 1 within 1ms"] {
+        assert!(error(&gateway, line).ends_with(note.trim_end()), "{line}");
+    }
+    assert_eq!(note_for("expect lost() = 0"), None);
+
+    run(&gateway, &POWER_LOSS);
+    // A random prefix of the log survives.
+    for line in ["expect lost() > 0", "show lost(orders)", "expect lost() <= acked(test)"] {
+        assert_eq!(note_for(line).as_ref(), Some(&note), "{line}");
+    }
+    assert_eq!(note_for("expect lost(refunds) = 0"), None);
 }
 
 #[test]

@@ -41,6 +41,24 @@ test("SIGTERM or a dead parent stops a gateway in a long skip", { skip: IS_WINDO
   await eventually(async () => !(await accepts(control)));
 });
 
+test("a note about a late acknowledgment is printed once for each command", async (t) => {
+  const kafka = await cluster(t);
+  const producer = client(kafka.brokers, "shop").producer();
+  try {
+    await producer.connect();
+    await kafka.command("delay next Produce 500ms");
+    await producer.send({ topic: "orders", messages: [{ value: "tea" }] });
+  } finally {
+    await producer.disconnect();
+  }
+  const warn = t.mock.method(console, "warn", () => {});
+  await kafka.command("show acked(shop)");
+  await kafka.command("show acked(shop)");
+  assert.equal(warn.mock.callCount(), 1);
+  await kafka.waitUntil("acked(shop) = 1");
+  assert.match(warn.mock.calls[1].arguments[0], /Client shop may have timed out on 1 record/);
+});
+
 test("a fault that never fired is reported once", async (t) => {
   const [kafka, warn] = [await cluster(t), t.mock.method(console, "warn", () => {})];
   await kafka.command("drop next Produce");

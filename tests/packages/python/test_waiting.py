@@ -22,6 +22,22 @@ def run(program):
     ).stdout
 
 
+def test_acked_says_that_a_producer_may_have_timed_out(kafka, capsys):
+    config = {"bootstrap.servers": kafka.bootstrap_servers, "client.id": "shop", "message.timeout.ms": 5000}
+    producer, errors = Producer(config), []
+    kafka.command("delay next Produce 2m")
+    producer.produce("orders", "tea", on_delivery=lambda error, _: errors.append(error))
+    assert producer.flush(60) == 0
+    assert errors[0] is not None
+    kafka.advance("2m")
+    for _ in range(2):
+        kafka.wait_until("acked(shop) = 1")
+    note = "Client shop may have timed out on 1 record"
+    assert capsys.readouterr().err.count(note) == 1
+    with pytest.raises(TerrariumError, match=note):
+        kafka.command("expect acked(shop) = 0")
+
+
 def test_wait_until_lets_a_real_producer_work(kafka):
     producer = Producer({"bootstrap.servers": kafka.bootstrap_servers, "client.id": "shop", "linger.ms": 200})
     producer.produce("orders", "tea")

@@ -8,7 +8,9 @@ use crate::clock::Clock;
 use crate::control::{ControlConnection, ControlInput};
 use crate::requests::{self, Request};
 use crate::response::{Answer, Refusal, answer_line, build_response, value_line};
-use crate::script::{CommandResult, Error, Expression, Line, Origin, Output, ReadOffsets, Reply, Statement, loss_note};
+use crate::script::{
+    CommandResult, Error, Expression, Line, Origin, Output, ReadOffsets, Reply, Statement, expression_note,
+};
 use crate::setup::{NO_PORT_ERROR, adds_broker};
 use terrarium_watch::queries::vocabulary;
 
@@ -253,8 +255,12 @@ impl<S: System> Driver<S> {
     /// Returns the response for a result, with a note about anything that its expression couldn't count.
     pub(super) fn response(&self, result: &CommandResult, expression: Option<&Expression>) -> Result<Answer, Refusal> {
         let world = self.session.world();
-        let note = expression.and_then(|it| loss_note(it, world)).map(|note| note + "\n");
-        build_response(world.now(), Some(result)).map(|answer| Answer { err: answer.err.or(note), ..answer })
+        let response = build_response(world.now(), Some(result));
+        let Some(note) = expression.and_then(|it| expression_note(it, world)) else { return response };
+        match response {
+            Ok(answer) => Ok(Answer { err: Some(note + "\n"), ..answer }),
+            Err(error) => Err(Refusal { message: format!("{}\n{note}", error.message), ..error }),
+        }
     }
 
     pub(super) fn after_command(&mut self) {

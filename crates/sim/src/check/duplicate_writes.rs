@@ -158,6 +158,9 @@ fn records_of(batch: &StoredBatch) -> impl Iterator<Item = Record> {
 
 fn content_hash(record: &Record) -> u64 {
     let headers = record.headers.iter().flat_map(|(name, value)| [Some(name.as_bytes()), value.as_deref()]);
-    let fields = [record.key.as_deref(), record.value.as_deref()].into_iter().chain(headers);
+    hash_fields([record.key.as_deref(), record.value.as_deref()].into_iter().chain(headers))
+}
+
+pub(super) fn hash_fields<'a>(fields: impl Iterator<Item = Option<&'a [u8]>>) -> u64 {
     fields.fold(0, |hash, field| field.map_or(!hash, |bytes| xxh3_64_with_seed(bytes, hash)))
 }

@@ -4,13 +4,14 @@
 //! records, so the checks of the logs can't notice that they're missing.
 
 use super::acked_counts::AckedCounts;
+use super::duplicate_writes::hash_fields;
 use super::{Evidence, Guarantees, Loss};
 use crate::base::{EventId, HostId, SimTime, TopicPartition};
 use crate::wire::records::{self, BatchHeader};
 use bytes::Bytes;
 
-/// Identifies a batch by its partition, its acknowledged offset, and its CRC.
-pub(super) type DiscardedBatch = (TopicPartition, i64, u32);
+/// Identifies a batch by its partition, its acknowledged offset, and a hash of its keys and values.
+pub(super) type DiscardedBatch = (TopicPartition, i64, u64);
 
 /// Returns whether two batches are from the same producer and epoch, and start with the same sequence number.
 pub(super) fn have_same_stamp(one: &BatchHeader, other: &BatchHeader) -> bool {
@@ -51,9 +52,11 @@ impl Guarantees {
         })
     }
 
-    /// Counts the loss and returns `true`, unless the batch is an unchanged retry of one that was already counted.
-    pub(crate) fn record_reused_sequence(&mut self, producer: HostId, loss: Loss, crc: u32, now: SimTime) -> bool {
-        let batch = (loss.partition.clone(), loss.offsets.start, crc);
+    /// Counts the loss and returns `true`, unless the batch is a retry of one that was already counted.
+    pub(crate) fn record_reused_sequence(&mut self, producer: HostId, loss: Loss, sent: &Bytes, now: SimTime) -> bool {
+        let decoded = records::decode(sent).expect("the loss was found by decoding this batch");
+        let fields = decoded.iter().flat_map(|(_, record)| [record.key.as_deref(), record.value.as_deref()]);
+        let batch = (loss.partition.clone(), loss.offsets.start, hash_fields(fields));
         if self.violations.discarded_batches.contains(&batch) {
             return false;
         }

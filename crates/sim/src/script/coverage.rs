@@ -83,12 +83,45 @@ pub fn unchecked_reason(guarantee: &str, world: &World) -> Option<&'static str> 
         .then_some(HIDDEN_PROCESSING)
 }
 
-/// Returns a note if an expression counts lost records, but some of the records were sent with `acks=0`.
-pub fn loss_note(expression: &Expression, world: &World) -> Option<String> {
-    expression.queries().into_iter().find_map(|query| match query {
-        Query::Lost(None) | Query::Metric(Measure::Lost) => acks_zero_note(world, None),
-        Query::Lost(Some(name)) | Query::LostIn(name) => acks_zero_note(world, Some(name)),
-        _ => None,
+/// Returns a note if an expression counts records differently from how their producers might. Each reason gets a line.
+pub fn expression_note(expression: &Expression, world: &World) -> Option<String> {
+    let mut notes = Vec::new();
+    for note in expression.queries().into_iter().flat_map(|query| query_notes(query, world)) {
+        if !notes.contains(&note) {
+            notes.push(note);
+        }
+    }
+    (!notes.is_empty()).then(|| notes.join("\n"))
+}
+
+fn query_notes(query: &Query, world: &World) -> Vec<String> {
+    let producer_or_topic = match query {
+        Query::Acked(id) if world.producer(id).is_none() => return late_ack_note(world, id).into_iter().collect(),
+        Query::Lost(None) | Query::Metric(Measure::Lost) => None,
+        Query::Lost(Some(name)) | Query::LostIn(name) => Some(name.as_str()),
+        _ => return Vec::new(),
+    };
+    let mut notes: Vec<String> = acks_zero_note(world, producer_or_topic).into_iter().collect();
+    let has_losses = |topic| world.guarantee_state().lost_in(&world.trace_name(topic)).is_some_and(|lost| lost > 0);
+    if world.lost_by_real_producers() > 0 && producer_or_topic.is_none_or(has_losses) {
+        notes.extend(late_ack_notes(world));
+    }
+    notes
+}
+
+/// Returns a note for each real client that may have timed out before an acknowledgment arrived.
+pub(super) fn late_ack_notes(world: &World) -> impl Iterator<Item = String> {
+    world.external_clients().filter_map(|(id, _)| late_ack_note(world, id))
+}
+
+fn late_ack_note(world: &World, client_id: &str) -> Option<String> {
+    let late = world.external_client(client_id)?.acked_late;
+    (late > 0).then(|| {
+        format!(
+            "Client {client_id} may have timed out on {} that the cluster acknowledged late. `acked` and `lost` treat \
+             those attempts as successful, so check the client's own delivery results.",
+            format::count(late as i64, "record")
+        )
     })
 }
 

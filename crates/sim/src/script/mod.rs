@@ -58,7 +58,7 @@ pub use access::{Access, access};
 pub use ast::{ExplicitSettings, Fault, Line, LocatedNode, Node, Pattern, Roll, Script, Statement};
 pub use breakpoints::{BREAKPOINTS, BreakCommand, Breakpoint, Breakpoints, Hit};
 pub use classify::{BandwidthChange, Target, bandwidth_change, is_metrics, is_override, targets};
-pub use coverage::{coverage_notes, loss_note, unchecked_reason};
+pub use coverage::{coverage_notes, expression_note, unchecked_reason};
 pub use date::format_utc;
 pub use error::{Error, Position};
 pub use evaluate::Evaluated;

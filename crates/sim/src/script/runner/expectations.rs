@@ -2,7 +2,7 @@
 
 use super::{CommandSource, Runner};
 use crate::script::ast::{Pattern, Statement};
-use crate::script::coverage::loss_note;
+use crate::script::coverage::expression_note;
 use crate::script::error::Error;
 use crate::script::expression::{Expression, Value};
 use crate::script::output::{CommandResult, Origin};
@@ -59,7 +59,7 @@ impl Runner {
             false => Err(format!("expected {}, but {}", predicate.text, predicate.findings(&self.world))),
         };
         self.record_result(source, result);
-        self.note_uncounted_losses(predicate, source);
+        self.note_coverage(predicate, source);
     }
 
     /// Checks `run until PREDICATE` after it becomes true or times out.
@@ -69,11 +69,11 @@ impl Runner {
             false => Err(predicate.why_not(&self.world)),
         };
         self.record_result(source, result);
-        self.note_uncounted_losses(predicate, source);
+        self.note_coverage(predicate, source);
     }
 
-    fn note_uncounted_losses(&mut self, expression: &Expression, source: &CommandSource) {
-        if let Some(note) = loss_note(expression, &self.world) {
+    fn note_coverage(&mut self, expression: &Expression, source: &CommandSource) {
+        if let Some(note) = expression_note(expression, &self.world) {
             self.push_output(source, CommandResult::Status(format!("{note}\n")));
         }
     }
@@ -85,7 +85,7 @@ impl Runner {
             return Err(Error::new(at, message));
         }
         self.push_output(&source, CommandResult::Value(evaluated.value));
-        self.note_uncounted_losses(expression, &source);
+        self.note_coverage(expression, &source);
         Ok(())
     }
 

@@ -5,7 +5,7 @@ use crate::base::{Sort, SortedSet, TopicPartition, natural_order};
 use crate::client::{Consumer, ProcessReport, TaskHealth};
 use crate::connect::Worker;
 use crate::machine::qualified;
-use crate::script::coverage::{coverage_notes, unchecked_reason};
+use crate::script::coverage::{coverage_notes, late_ack_notes, unchecked_reason};
 use crate::sim::World;
 use std::fmt::Write as _;
 
@@ -94,7 +94,7 @@ impl Runner {
         for fault in world.pending_faults() {
             push_line(&mut text, format_args!("pending fault · {fault}"));
         }
-        for note in coverage_notes(world) {
+        for note in late_ack_notes(world).chain(coverage_notes(world)) {
             push_line(&mut text, format_args!("note · {note}"));
         }
         text

@@ -62,6 +62,8 @@ pub(crate) struct Client {
     pub(crate) requests: SortedMap<i16, u64>,
     /// The number of records whose acknowledgment reached its socket, even if it had stopped waiting.
     pub(crate) acked: u64,
+    /// How many of those were acknowledged so late that it may have stopped waiting.
+    pub(crate) acked_late: u64,
     /// The producer ID and epoch of its last acknowledged batch, if that was idempotent.
     pub(crate) producer: Option<(i64, i16)>,
     /// The groups that its requests have named, and whether it asked to join each one.

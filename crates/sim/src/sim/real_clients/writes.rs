@@ -52,8 +52,8 @@ impl World {
                 let position = (&partition, result.base_offset);
                 if let Some(loss) = self.guarantee_state().find_reused_sequence(event, position, batch, self) {
                     let (now, records) = (self.now(), loss.records);
-                    if self.guarantee_state_mut().record_reused_sequence(peers.client.0, loss, header.crc, now) {
-                        self.count_acknowledged(peers, &topic, records);
+                    if self.guarantee_state_mut().record_reused_sequence(peers.client.0, loss, batch, now) {
+                        self.count_acknowledged(peers, &topic, records, is_late);
                     }
                     continue;
                 }
@@ -72,7 +72,7 @@ impl World {
                 };
                 self.guarantee_state_mut().record_real_producer_write(&partition);
                 self.check_fact(event, peers.client.0, &fact);
-                self.count_acknowledged(peers, &topic, header.record_count as u64);
+                self.count_acknowledged(peers, &topic, header.record_count as u64, is_late);
                 let client = self.real_clients.clients.entry(peers.client.clone()).or_default();
                 client.producer = (header.producer_id >= 0).then_some((header.producer_id, header.producer_epoch));
                 // The leader discards an idempotent producer's retries.
@@ -83,9 +83,13 @@ impl World {
         }
     }
 
-    fn count_acknowledged(&mut self, peers: &Peers, topic: &Arc<str>, records: u64) {
+    fn count_acknowledged(&mut self, peers: &Peers, topic: &Arc<str>, records: u64, is_late: bool) {
         *self.real_clients.acknowledged.entry(topic.clone()).or_default() += records;
-        self.real_clients.clients.entry(peers.client.clone()).or_default().acked += records;
+        let client = self.real_clients.clients.entry(peers.client.clone()).or_default();
+        client.acked += records;
+        if is_late {
+            client.acked_late += records;
+        }
     }
 
     /// Remembers a request's topics, because retries can leave duplicates even if no attempt is acknowledged.
