@@ -84,13 +84,24 @@ test("the add dialog validates input as you type, and adds the result", () =>
     await shows("--rate", "2/s");
   }, wide));
 
+async function configureCheckoutOnPhone(page) {
+  await pausedAfter(page, 1);
+  await page.getByRole("tab", { name: "Tables" }).click();
+  await page.locator(".panel").getByRole("button", { name: "checkout" }).click();
+  await page.getByRole("button", { name: "Configure checkout" }).click();
+  await page.setViewportSize({ width: 390, height: 664 });
+}
+
+fullTier("a config's description shows names as code, without backticks", () =>
+  withPage(async (page) => {
+    await configureCheckoutOnPhone(page);
+    await page.locator(".configs small code").first().waitFor();
+    assert.doesNotMatch(await page.locator(".configs").innerText(), /`/);
+  }, wide));
+
 fullTier("on a phone, the hint about an unapplied value doesn't cover the list of configs", () =>
   withPage(async (page) => {
-    await pausedAfter(page, 1);
-    await page.getByRole("tab", { name: "Tables" }).click();
-    await page.locator(".panel").getByRole("button", { name: "checkout" }).click();
-    await page.getByRole("button", { name: "Configure checkout" }).click();
-    await page.setViewportSize({ width: 390, height: 664 });
+    await configureCheckoutOnPhone(page);
     const field = page.getByLabel(/^max\.in\.flight\.requests\.per\.connection/);
     await field.click();
     const list = page.locator(".dialog .body");
@@ -102,11 +113,7 @@ fullTier("on a phone, the hint about an unapplied value doesn't cover the list o
 
 fullTier("typing in the lowest visible config keeps its field in view", () =>
   withPage(async (page) => {
-    await pausedAfter(page, 1);
-    await page.getByRole("tab", { name: "Tables" }).click();
-    await page.locator(".panel").getByRole("button", { name: "checkout" }).click();
-    await page.getByRole("button", { name: "Configure checkout" }).click();
-    await page.setViewportSize({ width: 390, height: 664 });
+    await configureCheckoutOnPhone(page);
     const field = page.getByLabel(/^linger\.ms/);
     await field.fill("70");
     await page.getByText("Click Set to apply linger.ms").waitFor();

@@ -66,6 +66,11 @@ fullTier("the explorer finds how acks=1 loses records, and plays it", () =>
       await page.locator(".law.broken").first().waitFor({ state: "detached" });
       await page.evaluate(() => window.terrarium.advance(90));
       assert.ok(Number(await command(page, "show lost()")) > 0);
+      // The explanation continues on the title's line, instead of squeezing the title into a column.
+      await page.setViewportSize({ width: 1280, height: 600 });
+      await page.locator(".laws-chip:visible").click();
+      const title = page.locator(".laws-list .broken .explained").first();
+      assert.equal(await title.evaluate((element) => element.getClientRects().length), 1);
     },
     { viewport },
   ));

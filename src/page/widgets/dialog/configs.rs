@@ -5,6 +5,7 @@
 use super::add_form::input_value;
 use crate::base::{Sort, SortedMap};
 use crate::widgets::dialog;
+use crate::widgets::text::plain_prose;
 use std::rc::Rc;
 use std::sync::Arc;
 use terrarium_model::forms::{ConfigCatalog, KnownConfig, Owner, Settings, Verdict};
@@ -170,7 +171,7 @@ fn row(props: &Props, current: &Settings, config: &KnownConfig, edited: &Edited,
     html! {
         <li key={name.to_owned()} class={classes!(override_value.is_some().then_some("set"))}>
             <form onsubmit={submit}>
-                <label><code translate="no">{ name.to_owned() }</code><small>{ describe(config, inherited, read_only_reason) }</small>
+                <label><code translate="no">{ name.to_owned() }</code><small>{ plain_prose(&describe(config, inherited, read_only_reason)) }</small>
                     <input class="mono" autocomplete="off" autocapitalize="none" list={format!("values-{name}")} value={text} {placeholder} oninput={edit} readonly={read_only_reason.is_some()}
                         {disabled}
                         aria-invalid={error.is_some().to_string()} /></label>

@@ -95,8 +95,10 @@ pub(crate) fn guarantee_item(guarantee: &GuaranteeView) -> Html {
     html! {
         <li {class} key={guarantee.name.clone()}>
             { icon(symbol, 14) }
-            <span>{ terms::guarantee_link(&guarantee.name, &guarantee.title) }</span><span class={status_class}>{ status }</span>
-            if !guarantee.holds { <span>{ detail }</span> }
+            <span>
+                { terms::guarantee_link(&guarantee.name, &guarantee.title) }<span class={status_class}>{ status }</span>
+                if !guarantee.holds { { detail } }
+            </span>
         </li>
     }
 }
