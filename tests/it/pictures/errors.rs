@@ -55,7 +55,9 @@ fn the_controller_has_noticed_a_crash_at_the_moment_that_it_logs_it() {
     let script = "cluster --brokers 3 --controllers 3\nkafka-topics.sh --create --topic t --replication-factor 3\ncrash broker 2\nrun 15s";
     let mut watch = Watch::start(Session::start(script, 1).unwrap()).0;
     let at = logs::lines(watch.session().world()).find(|line| line.message.starts_with("Fencing broker 2")).unwrap().at;
-    for (earlier, phrase) in [(1_000, "Broker 2 times out in"), (0, "Fencing broker 2")] {
+    for (earlier, phrase) in
+        [(2_000_000, "Broker 2 times out in"), (1_000, "Broker 2 is overdue"), (0, "Fencing broker 2")]
+    {
         let setup = Setup { width: 1_440.0, height: 746.0, cast: Cast::everyone(), ..Setup::default() };
         let picture = draw(Moment::of(&seek(&mut watch, SimTime(at.0 - earlier))), &setup);
         assert!(picture.svg().contains(phrase), "{phrase}");

@@ -330,7 +330,7 @@ fn a_small_stage_shows_what_is_folded_and_who_is_blocked() {
     let after = |faults: &str| picture(&default_sandbox_after(faults), &Cast::everyone(), SANDBOXES[2], Detail::Simple);
     assert!(contains_text(&after(""), "4 followers hidden"));
     let two_crashes = "crash broker 1\nrun 13s\ncrash broker 2\nrun 20s\n";
-    assert!(contains_text(&after(two_crashes), "Readable to"));
+    assert!(contains_text(&after(two_crashes), "Readable before"));
     assert!(!contains_text(&after(&format!("{two_crashes}crash broker 3\nrun 20s\n")), "Sending"));
 }
 
@@ -371,7 +371,54 @@ fn a_consumer_that_no_broker_serves_is_not_reading() {
     for faults in [&no_leader, "pause broker 1\npause broker 2\npause broker 3\nrun 3s\n"] {
         let picture = picture(&default_sandbox_after(faults), &Cast::everyone(), SANDBOXES[0], Detail::Simple);
         assert!(contains_text(&picture, "Can't fetch") && !contains_text(&picture, "Reading"), "{faults}");
-        assert!(!contains_text(&picture, "Readable to"), "{faults}");
+        assert!(!contains_text(&picture, "Readable before"), "{faults}");
+    }
+}
+
+#[test]
+fn a_partition_without_a_leader_has_unknown_lag() {
+    let coordinator_survives = "cluster --brokers 3 --controllers 1
+kafka-topics.sh --create --topic orders --replica-assignment 1\nproducer checkout --topic orders --rate 1/s
+consumer billing --topic orders --group bills --commit each\nrun 15s\ncrash broker 1\nrun 20s\n";
+    let players = [default_sandbox_after(EVERY_BROKER_CRASHES), play_to_end(coordinator_survives, 1).0];
+    for (player, size) in players.iter().flat_map(|player| SANDBOXES.map(|size| (player, size))) {
+        let picture = picture(player, &Cast::everyone(), size, Detail::Simple);
+        assert!(contains_text(&picture, "lag ?") || contains_text(&picture, "lag unknown"), "{size:?}");
+        assert!((0..10).all(|digit| !contains_text(&picture, &format!("lag {digit}"))), "{size:?}");
+    }
+}
+
+#[test]
+fn a_session_past_its_deadline_is_overdue_instead_of_stuck_at_zero() {
+    let script = format!("{}\ncrash broker 1\nrun 12s\n", Scenario::named("first").unwrap().script);
+    let (_, mut watch) = play_to_end(&script, 1);
+    let end = watch.position().at;
+    let mut was_overdue = false;
+    for step in 0..150 {
+        let player = seek(&mut watch, SimTime(end.0 - 6_000_000 + step * 40_000));
+        let picture = picture(&player, &Cast::everyone(), SANDBOXES[0], Detail::Simple);
+        assert!(!contains_text(&picture, "times out in 0.0 s"), "step {step}");
+        was_overdue |= contains_text(&picture, "Broker 1 is overdue");
+    }
+    assert!(was_overdue);
+}
+
+#[test]
+fn a_producer_that_has_gone_idle_is_not_writing() {
+    let setup = "cluster --brokers 1 --controllers 1\nkafka-topics.sh --create --topic orders
+producer checkout --topic orders\nrun 30s\n";
+    let burst = "send checkout value=tea\n".repeat(20);
+    for (commands, is_writing) in
+        [("run 3s", true), ("run 15s", false), ("run 15s\nsend checkout value=jam\nrun 3s", true)]
+    {
+        let (player, _) = play_to_end(&format!("{setup}{burst}{commands}\n"), 1);
+        let (scene, timeline, waits) = (player.scene(), player.timeline(), player.waits());
+        let context = CaptionContext { scene, at: SimTime(player.now() as u64), timeline, waits, notable_events: &[] };
+        let text = caption(&context).plain();
+        assert!(text.starts_with(if is_writing { "checkout is writing" } else { "No producer is writing" }), "{text}");
+        let picture = picture(&player, &Cast::everyone(), SANDBOXES[0], Detail::Simple);
+        assert_eq!(contains_text(&picture, "Sending"), is_writing, "{commands}");
+        assert_eq!(contains_text(&picture, "20 ack"), !is_writing, "{commands}");
     }
 }
 

@@ -176,10 +176,11 @@ pub(super) fn healthy_summary(context: &CaptionContext<'_>) -> Caption {
     new_caption(headline, detail).about(about)
 }
 
-/// Returns the running producers that have had at least one record acknowledged.
+/// Returns the running producers that have started to write, and haven't gone idle since.
 fn active_producers<'a>(context: &CaptionContext<'a>) -> Vec<&'a Arc<str>> {
     let is_up = |host: u32| context.scene.hosts.get(&host).is_some_and(|host| host.process.is_up());
-    let running = context.scene.producers.iter().filter(|(_, view)| is_up(view.host));
+    let running =
+        context.scene.producers.iter().filter(|(_, view)| is_up(view.host) && !view.is_idle(context.scene, context.at));
     running.filter(|(_, view)| view.acked > 0 || view.oldest.is_some()).map(|(name, _)| name).collect()
 }
 

@@ -138,7 +138,7 @@ pub(super) fn draw_offsets_and_lag(sketch: &mut Sketch, view: &View, bar: &LogBa
     {
         // Lag counts up to the high watermark, so the numbers wouldn't add up without it.
         let is_readable = view.cast.from_outside || view.leads(tp, bar.broker);
-        let words = if is_readable { "Readable to" } else { "High watermark:" };
+        let words = if is_readable { "Readable before" } else { "High watermark:" };
         let text = Text::new(format!("{words} {}", replica.hw), Rank::Tag)
             .bold("hw")
             .with_background("shelf")
@@ -174,7 +174,13 @@ fn featured_group<'a>(view: &'a View, bar: &LogBar, replica: &ReplicaView) -> Op
 /// The featured client group's lag. Next to a committed offset, it's measured from there, as Kafka's tools do.
 fn lag_text(view: &View, bar: &LogBar, replica: &ReplicaView, has_room: bool) -> Option<Text> {
     let tp = bar.partition.tp;
-    let (client_group, backlog) = (featured_group(view, bar, replica)?, backlog_start(view, bar, replica));
+    let label = |words: &str| Text::new(words, Rank::Status).term("lag").exempt_from_limit();
+    let featured = featured_group(view, bar, replica);
+    if view.scene.partitions.get(tp).is_some_and(|partition| partition.leader.is_none()) {
+        let has_consumer = featured.is_some() || consumer_positions(view, tp).next().is_some();
+        return has_consumer.then(|| label(if has_room { "lag unknown" } else { "lag ?" }));
+    }
+    let (client_group, backlog) = (featured?, backlog_start(view, bar, replica));
     let commit = commits(view, tp).find(|(group, _)| Some(*group) == client_group.id.as_deref());
     let lag = (replica.hw - commit.map(|(_, offset)| offset).or(backlog)?).max(0);
     let owner = match (&client_group.members[..], &client_group.id) {
@@ -182,7 +188,7 @@ fn lag_text(view: &View, bar: &LogBar, replica: &ReplicaView, has_room: bool) ->
         ([_, _, ..], Some(id)) => format!("{id}: "),
         (members, _) => format!("{}: ", members[0].name),
     };
-    let mut text = Text::new(format!("{owner}lag {lag}"), Rank::Status).term("lag").exempt_from_limit();
+    let mut text = label(&format!("{owner}lag {lag}"));
     if let Some((group, _)) = commit.filter(|_| view.is_broker_up(bar.broker)) {
         text = text.with_reading(format!("lag({group}, {tp})"), lag);
     }

@@ -167,7 +167,11 @@ impl QuorumPanel {
         let brokers = || scene.brokers.iter().filter(|(id, _)| scene.side_of_node(**id) == self.side);
         let late = brokers().filter(|(id, _)| matches!(broker_session_ring(view, **id), Ring::Late(_)));
         if let Some((until, id)) = late.filter_map(|(id, broker)| Some((broker.session?.until, *id))).min() {
-            return (format!("Broker {id} times out in {:.1} s", view.seconds_to(until)), "warn");
+            // Sessions are checked periodically, so one can outlast its deadline.
+            return match view.seconds_to(until) {
+                0.0 => (format!("Broker {id} is overdue"), "warn"),
+                seconds => (format!("Broker {id} times out in {:.1} s", seconds.max(0.1)), "warn"),
+            };
         }
         if let Some(ensemble) = &scene.ensemble {
             return match ensemble.controller {

@@ -5,7 +5,7 @@ use super::shapes::Color;
 use super::sketch::{Rank, Text};
 use super::view::{Client, View};
 use super::wires::fetch_source;
-use crate::base::TopicPartition;
+use crate::base::{SimTime, TopicPartition};
 use crate::scene::{ConsumerView, Health, Process, ProducerView, Role, Signal, TransactionStage, is_real_client};
 use crate::text::{capitalize, count, format_duration};
 
@@ -117,7 +117,9 @@ fn producer_status(view: &View, client: &Client, producer: &ProducerView) -> (St
         // Without a batch, `send()` is blocked, for example on metadata.
         (_, None) if producer.pending > 0 && producer.acked > 0 && !is_program => ("Waiting to send".into(), "warn"),
         // A steady producer would flip between two states several times a second.
-        _ if producer.acked > 14 => ("Sending".into(), "ink-2"),
+        _ if producer.acked > 14 && !producer.is_idle(view.scene, SimTime(view.now as u64)) => {
+            ("Sending".into(), "ink-2")
+        }
         _ if is_buffered => (format!("{} buffered", producer.pending), "ink-2"),
         (_, None) if producer.pending > 0 && !is_program => ("Waiting to send".into(), "ink-2"),
         _ if producer.pending > 0 => ("Waiting for ack".into(), "ink-2"),

@@ -1,6 +1,7 @@
 //! The scene's view of producers and consumers.
 
-use crate::base::{Countdown, SimDuration, TopicPartition};
+use super::Scene;
+use crate::base::{Countdown, SimDuration, SimTime, TopicPartition};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -21,6 +22,15 @@ pub struct ProducerView {
     pub oldest: Option<(TopicPartition, Countdown)>,
     /// `None` if no transaction is open.
     pub transaction: Option<TransactionStage>,
+}
+
+impl ProducerView {
+    /// Returns whether the producer has nothing to send, and its last write was a while ago.
+    pub(crate) fn is_idle(&self, scene: &Scene, now: SimTime) -> bool {
+        const IDLE_AFTER: SimDuration = SimDuration::from_secs(10);
+        let produced_at = scene.clients.get(&self.host).and_then(|client| client.produced_at);
+        self.pending == 0 && produced_at.is_some_and(|at| at + IDLE_AFTER < now)
+    }
 }
 
 /// The state of a producer's transaction.
