@@ -139,7 +139,7 @@ class KafkaCluster {
     return { time: t, ...(value === undefined ? {} : { value: value as Value }), stdout: out, stderr: err };
   }
 
-  /** Runs a command, and prints any note about its result. A command that's polled prints only its first note. */
+  /** Runs a command and prints any note about its result. A repeated command prints only its first note. */
   private async send(line: string, errorPrefix = ""): Promise<Answer> {
     const answer = lastAnswer(await this.thread.call("send", line), errorPrefix);
     const isTool = answer.exit !== undefined;

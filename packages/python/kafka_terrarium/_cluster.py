@@ -262,7 +262,7 @@ class KafkaCluster:
         return self._final_recording or b64decode(self._request({"save": {}}))
 
     def _send(self, line: str, error_prefix: str = "") -> dict[str, Any]:
-        """Runs a command, and prints any note about its result. A command that's polled prints only its first note."""
+        """Runs a command and prints any note about its result. A repeated command prints only its first note."""
         answer = _last_answer(self._gateway.send(line), error_prefix)
         is_tool = "exit" in answer
         if "err" in answer and not is_tool and line not in self._noted_commands:

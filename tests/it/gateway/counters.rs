@@ -253,6 +253,34 @@ fn an_idempotent_batch_counts_once_however_it_is_retried() {
 }
 
 #[test]
+fn idempotence_does_not_hide_a_record_that_the_application_resends_after_a_timeout() {
+    let gateway = start(ORDERS);
+    run(&gateway, &["delay next Produce 200ms"]);
+    // The client's own retry keeps the sequence number, but the application's gets a new one.
+    for (base_sequence, duplicates) in [(0, 0), (0, 0), (1, 1)] {
+        let stamp = ProducerStamp { producer_id: 7, epoch: 0, base_sequence };
+        connect(&gateway).request(ApiKey::Produce, 9, batch("x", 5, stamp));
+        let response = gateway.command(&format!("expect duplicate-writes(orders) = {duplicates}")).expect("it's met");
+        assert_eq!(response.err.is_some_and(|note| note.contains("on purpose")), duplicates > 0);
+    }
+}
+
+#[test]
+fn status_says_how_to_end_the_stall_that_a_drop_causes() {
+    let gateway = start(ORDERS);
+    let mut client = connect(&gateway);
+    run(&gateway, &["drop next Produce --response"]);
+    assert!(!status(&gateway).contains("stalled connection"));
+    client.send(ApiKey::Produce, 9, produce("a", -1));
+    wait_for(&gateway, "pending-faults() = 0");
+    let text = status(&gateway);
+    let line = text.lines().find(|line| line.starts_with("stalled connection")).expect("a stall");
+    run(&gateway, &[line.rsplit('`').nth(1).expect("a command")]);
+    assert_eq!(client.receive(), None);
+    assert!(!status(&gateway).contains("stalled connection"));
+}
+
+#[test]
 fn new_records_with_a_reused_sequence_number_are_lost() {
     let gateway = start(ORDERS);
     let stamp = ProducerStamp { producer_id: 7, epoch: 0, base_sequence: 0 };
@@ -369,7 +397,7 @@ fn counts_that_include_late_acknowledgments_say_so() {
     run(&gateway, &["delay next Produce 200ms"]);
     write(&mut client, "bc", 5);
     let note = note_for("expect acked(test) = 3").expect("a note");
-    assert!(note.starts_with("Client test may have timed out on 2 records that"), "{note}");
+    assert!(note.starts_with("Client test may have timed out on up to 2 records,"), "{note}");
     assert!(status(&gateway).contains(&note));
     for line in ["expect acked(test) = 1", "wait until acked(test) = 1 within 1ms"] {
         assert!(error(&gateway, line).ends_with(note.trim_end()), "{line}");

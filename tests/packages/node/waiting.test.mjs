@@ -56,7 +56,7 @@ test("a note about a late acknowledgment is printed once for each command", asyn
   await kafka.command("show acked(shop)");
   assert.equal(warn.mock.callCount(), 1);
   await kafka.waitUntil("acked(shop) = 1");
-  assert.match(warn.mock.calls[1].arguments[0], /Client shop may have timed out on 1 record/);
+  assert.match(warn.mock.calls[1].arguments[0], /Client shop may have timed out on up to 1 record/);
 });
 
 test("a fault that never fired is reported once", async (t) => {

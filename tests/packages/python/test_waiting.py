@@ -32,7 +32,7 @@ def test_acked_says_that_a_producer_may_have_timed_out(kafka, capsys):
     kafka.advance("2m")
     for _ in range(2):
         kafka.wait_until("acked(shop) = 1")
-    note = "Client shop may have timed out on 1 record"
+    note = "Client shop may have timed out on up to 1 record"
     assert capsys.readouterr().err.count(note) == 1
     with pytest.raises(TerrariumError, match=note):
         kafka.command("expect acked(shop) = 0")

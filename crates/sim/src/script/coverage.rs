@@ -1,6 +1,7 @@
 //! Describes what the functions and guarantees can't see, so that a missing measurement is never reported as a zero.
 
 use super::expression::{Expression, Query};
+use super::extended::ExtendedQuery;
 use crate::base::reports::Measure;
 use crate::base::{TopicPartition, format};
 use crate::sim::World;
@@ -83,7 +84,7 @@ pub fn unchecked_reason(guarantee: &str, world: &World) -> Option<&'static str> 
         .then_some(HIDDEN_PROCESSING)
 }
 
-/// Returns a note if an expression counts records differently from how their producers might. Each reason gets a line.
+/// Returns a note if an expression's count may differ from what the producers saw, with one line per reason.
 pub fn expression_note(expression: &Expression, world: &World) -> Option<String> {
     let mut notes = Vec::new();
     for note in expression.queries().into_iter().flat_map(|query| query_notes(query, world)) {
@@ -97,6 +98,7 @@ pub fn expression_note(expression: &Expression, world: &World) -> Option<String>
 fn query_notes(query: &Query, world: &World) -> Vec<String> {
     let producer_or_topic = match query {
         Query::Acked(id) if world.producer(id).is_none() => return late_ack_note(world, id).into_iter().collect(),
+        Query::Streams(ExtendedQuery::DuplicateWrites(topic)) => return retry_note(world, topic).into_iter().collect(),
         Query::Lost(None) | Query::Metric(Measure::Lost) => None,
         Query::Lost(Some(name)) | Query::LostIn(name) => Some(name.as_str()),
         _ => return Vec::new(),
@@ -109,6 +111,15 @@ fn query_notes(query: &Query, world: &World) -> Vec<String> {
     notes
 }
 
+/// Returns a note if a topic's duplicates may be records that the client never timed out on.
+fn retry_note(world: &World, topic: &str) -> Option<String> {
+    late_ack_notes(world).next()?;
+    let duplicates = world.guarantee_state().duplicate_writes(&world.trace_name(topic), world).ok()?;
+    let note = "After a slow response, `duplicate-writes` counts an identical record as a retry, even if you sent it \
+                on purpose.";
+    (duplicates > 0).then(|| note.into())
+}
+
 /// Returns a note for each real client that may have timed out before an acknowledgment arrived.
 pub(super) fn late_ack_notes(world: &World) -> impl Iterator<Item = String> {
     world.external_clients().filter_map(|(id, _)| late_ack_note(world, id))
@@ -118,8 +129,8 @@ fn late_ack_note(world: &World, client_id: &str) -> Option<String> {
     let late = world.external_client(client_id)?.acked_late;
     (late > 0).then(|| {
         format!(
-            "Client {client_id} may have timed out on {} that the cluster acknowledged late. `acked` and `lost` treat \
-             those attempts as successful, so check the client's own delivery results.",
+            "Client {client_id} may have timed out on up to {}, counting retries, because responses were slow. `acked` \
+             and `lost` treat those writes as acknowledged, so check the client's own delivery results.",
             format::count(late as i64, "record")
         )
     })

@@ -128,7 +128,14 @@ const EXTENDED_FUNCTIONS: &[(&str, Function)] = &[
             "the number of the first partition that has a record with this value, or none",
         ),
     ),
-    ("lost", function("duplicate-writes", "topic", "the number of extra records that retries have left in the topic")),
+    (
+        "lost",
+        function(
+            "duplicate-writes",
+            "topic",
+            "the number of extra records that retries have left in the topic, assuming that you send unique records",
+        ),
+    ),
     (
         "duplicates",
         function(

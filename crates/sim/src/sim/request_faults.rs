@@ -122,6 +122,15 @@ impl World {
         self.request_faults.pending.iter().map(|(_, fault)| fault)
     }
 
+    /// Returns the `client.id` and the broker of each external connection that a `drop next` has stalled.
+    pub(crate) fn stalled_connections(&self) -> impl Iterator<Item = (&str, HostId)> {
+        self.connections.iter().filter_map(|(_, connection)| {
+            let is_stalled = connection.faults.as_ref()?.withheld.is_some() && connection.is_open(Side::Client);
+            let ends = (connection.real.as_ref()?.client_id.as_deref()?, connection.server?);
+            (is_stalled && Some(connection.client) == self.outside).then_some(ends)
+        })
+    }
+
     /// Applies the faults to a message that is about to be sent. Returns how long it's delayed.
     pub(super) fn apply_request_faults(&mut self, conn: ConnId, message: &mut Message) -> Option<SimDuration> {
         let connection = self.connections.get(conn)?;

@@ -1,6 +1,7 @@
 //! The `status` command, which prints an overview of the simulation.
 
 use super::Runner;
+use crate::base::syntax::source::quoted;
 use crate::base::{Sort, SortedSet, TopicPartition, natural_order};
 use crate::client::{Consumer, ProcessReport, TaskHealth};
 use crate::connect::Worker;
@@ -93,6 +94,11 @@ impl Runner {
         }
         for fault in world.pending_faults() {
             push_line(&mut text, format_args!("pending fault · {fault}"));
+        }
+        for (client, broker) in world.stalled_connections() {
+            let ends = format!("client {} {}", quoted(client), world.host_name(broker));
+            let advice = format!("`drop next` blocks it until the client reconnects, or you run `reset {ends}`");
+            push_line(&mut text, format_args!("stalled connection · {advice}"));
         }
         for note in late_ack_notes(world).chain(coverage_notes(world)) {
             push_line(&mut text, format_args!("note · {note}"));

@@ -62,7 +62,7 @@ pub(crate) struct Client {
     pub(crate) requests: SortedMap<i16, u64>,
     /// The number of records whose acknowledgment reached its socket, even if it had stopped waiting.
     pub(crate) acked: u64,
-    /// How many of those were acknowledged so late that it may have stopped waiting.
+    /// How many of those were acknowledged so late that the client may have stopped waiting.
     pub(crate) acked_late: u64,
     /// The producer ID and epoch of its last acknowledged batch, if that was idempotent.
     pub(crate) producer: Option<(i64, i16)>,
@@ -75,7 +75,7 @@ pub(crate) struct Client {
 /// The state of a real client's connection. The connection owns it, so they're dropped together.
 #[derive(Clone, Debug, Default)]
 pub(super) struct RealConnection {
-    client_id: Option<Arc<str>>,
+    pub(super) client_id: Option<Arc<str>>,
     /// The Produce, Fetch, and Metadata requests that are waiting for a response, with the times they were sent.
     pending: VecDeque<(Arc<Request>, SimTime)>,
     fetches: SortedMap<TopicPartition, FetchState>,

@@ -75,8 +75,8 @@ impl World {
                 self.count_acknowledged(peers, &topic, header.record_count as u64, is_late);
                 let client = self.real_clients.clients.entry(peers.client.clone()).or_default();
                 client.producer = (header.producer_id >= 0).then_some((header.producer_id, header.producer_epoch));
-                // The leader discards an idempotent producer's retries.
-                if is_late && header.producer_id < 0 {
+                // Idempotence doesn't help if the application sends a record again after a timeout.
+                if is_late && !header.is_transactional() {
                     self.guarantee_state_mut().record_late_ack(&partition, result.base_offset, crc);
                 }
             }
