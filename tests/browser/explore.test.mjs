@@ -71,6 +71,7 @@ fullTier("the explorer finds how acks=1 loses records, and plays it", () =>
       await page.locator(".laws-chip:visible").click();
       const title = page.locator(".laws-list .broken .explained").first();
       assert.equal(await title.evaluate((element) => element.getClientRects().length), 1);
+      assert.match(await page.locator(".laws-list .broken").first().innerText(), /lost \(broken\): /);
     },
     { viewport },
   ));

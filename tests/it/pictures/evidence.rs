@@ -389,6 +389,45 @@ consumer billing --topic orders --group bills --commit each\nrun 15s\ncrash brok
 }
 
 #[test]
+fn the_numbers_add_up_after_the_high_watermark_falls() {
+    let mut falls = 0;
+    for offset_ms in (0..3_000).step_by(100) {
+        let two_crashes = format!("crash broker 1\nrun {}ms\ncrash broker 2\nrun 15s\n", 13_000 + offset_ms);
+        let player = default_sandbox_after(&two_crashes);
+        let drawn = picture(&player, &Cast::everyone(), SANDBOXES[0], Detail::Simple);
+        for (tp, committed) in &player.scene().groups["billing"].committed {
+            let high_watermark = player.scene().leader_replica(tp).unwrap().1.hw;
+            let has_fallen = *committed > high_watermark;
+            assert_eq!(contains_text(&drawn, &format!("High watermark fell to {high_watermark}")), has_fallen);
+            falls += usize::from(has_fallen);
+        }
+        // Broker 3 has the longest logs, even where broker 2 has the higher high watermark.
+        let player = default_sandbox_after(&format!("{two_crashes}crash broker 3\nrun 15s\n"));
+        let drawn = picture(&player, &Cast::everyone(), SANDBOXES[0], Detail::Simple);
+        for partition in 0..3 {
+            let end = |broker| player.scene().replicas[&(TopicPartition::new("orders", partition), broker)].leo;
+            assert!(contains_text(&drawn, &format!("{} behind", end(3) - end(1))), "{offset_ms} ms");
+        }
+    }
+    assert!(falls > 0);
+}
+
+#[test]
+fn a_running_consumer_is_not_blamed_for_a_stalled_coordinator() {
+    let text = caption_text(&default_sandbox_after("cut broker 1 broker 2\ncut broker 1 broker 3\nrun 5s\n"));
+    assert!(text.contains("is running, but its heartbeat is late."), "{text}");
+    for fault in ["pause consumer bill-1", "crash consumer bill-1"] {
+        let text = caption_text(&default_sandbox_after(&format!("{fault}\nrun 8s\n")));
+        assert!(text.starts_with("bill-1 is not responding."), "{text}");
+    }
+}
+
+fn caption_text(player: &Player) -> String {
+    let (scene, timeline, waits) = (player.scene(), player.timeline(), player.waits());
+    caption(&CaptionContext { scene, at: SimTime(player.now() as u64), timeline, waits, notable_events: &[] }).plain()
+}
+
+#[test]
 fn a_session_past_its_deadline_is_overdue_instead_of_stuck_at_zero() {
     let script = format!("{}\ncrash broker 1\nrun 12s\n", Scenario::named("first").unwrap().script);
     let (_, mut watch) = play_to_end(&script, 1);
@@ -412,9 +451,7 @@ producer checkout --topic orders\nrun 30s\n";
         [("run 3s", true), ("run 15s", false), ("run 15s\nsend checkout value=jam\nrun 3s", true)]
     {
         let (player, _) = play_to_end(&format!("{setup}{burst}{commands}\n"), 1);
-        let (scene, timeline, waits) = (player.scene(), player.timeline(), player.waits());
-        let context = CaptionContext { scene, at: SimTime(player.now() as u64), timeline, waits, notable_events: &[] };
-        let text = caption(&context).plain();
+        let text = caption_text(&player);
         assert!(text.starts_with(if is_writing { "checkout is writing" } else { "No producer is writing" }), "{text}");
         let picture = picture(&player, &Cast::everyone(), SANDBOXES[0], Detail::Simple);
         assert_eq!(contains_text(&picture, "Sending"), is_writing, "{commands}");

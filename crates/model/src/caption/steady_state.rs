@@ -157,6 +157,7 @@ pub(super) fn healthy_summary(context: &CaptionContext<'_>) -> Caption {
     let headline = match &producers[..] {
         // Applications also write, but they aren't listed as producers.
         [] if !scene.applications().is_empty() => format!("The cluster stores {topics_text}."),
+        [] if topics.len() > 1 => "No producer is writing.".into(),
         [] => format!("No producer is writing to {topics_text}."),
         [producer] => format!("{} is writing to {topics_text}.", name(producer)),
         [first, second] => format!("{} and {} are writing to {topics_text}.", name(first), name(second)),
@@ -176,7 +177,7 @@ pub(super) fn healthy_summary(context: &CaptionContext<'_>) -> Caption {
     new_caption(headline, detail).about(about)
 }
 
-/// Returns the running producers that have started to write, and haven't gone idle since.
+/// Returns the running producers that have started writing and aren't idle.
 fn active_producers<'a>(context: &CaptionContext<'a>) -> Vec<&'a Arc<str>> {
     let is_up = |host: u32| context.scene.hosts.get(&host).is_some_and(|host| host.process.is_up());
     let running =

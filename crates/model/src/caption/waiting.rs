@@ -69,7 +69,11 @@ fn describe_wait(context: &CaptionContext<'_>, wait: &Wait) -> Option<Caption> {
                 false => format!("Group {} waits {span} for a heartbeat.", name(group)),
             };
             let prefix = if has_old_member(context, group, member) { "The old " } else { "" };
-            (Some(Selection::Group(group.clone())), format!("{prefix}{} is *not responding*.", name(member)), detail)
+            let state = match is_member_running(context.scene, group, member) {
+                true => "running, but its *heartbeat is late*",
+                false => "*not responding*",
+            };
+            (Some(Selection::Group(group.clone())), format!("{prefix}{} is {state}.", name(member)), detail)
         }
         WaitKind::Rebalance { group, missing } => return Some(rebalance(context, group, missing, &span)),
         WaitKind::NotPolling { group, consumer } => {
@@ -195,6 +199,15 @@ fn has_old_member(context: &CaptionContext<'_>, group: &str, client: &str) -> bo
     !crate::scene::is_real_client(consumer.host)
         && members().count() > 1
         && members().any(|member| scene.consumer_of(member).is_none())
+}
+
+/// Returns whether the process that joined a group is known to be running. Its heartbeats can still be held up by the
+/// network, or by an earlier request that the coordinator hasn't finished.
+fn is_member_running(scene: &Scene, group: &str, client: &str) -> bool {
+    let Some((group, consumer)) = scene.groups.get(group).zip(scene.consumers.get(client)) else { return false };
+    !crate::scene::is_real_client(consumer.host)
+        && scene.hosts.get(&consumer.host).is_some_and(|host| host.process == Process::Running)
+        && group.members.iter().all(|member| *member.client != *client || scene.consumer_of(member).is_some())
 }
 
 fn rebalance(context: &CaptionContext<'_>, group: &Arc<str>, missing: &[Arc<str>], span: &str) -> Caption {

@@ -25,7 +25,7 @@ pub struct ProducerView {
 }
 
 impl ProducerView {
-    /// Returns whether the producer has nothing to send, and its last write was a while ago.
+    /// Returns whether the producer has nothing to send and hasn't written for `IDLE_AFTER`.
     pub(crate) fn is_idle(&self, scene: &Scene, now: SimTime) -> bool {
         const IDLE_AFTER: SimDuration = SimDuration::from_secs(10);
         let produced_at = scene.clients.get(&self.host).and_then(|client| client.produced_at);

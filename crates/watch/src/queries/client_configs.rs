@@ -173,6 +173,7 @@ pub(super) fn known_configs(is_producer: bool) -> Vec<KnownConfig> {
     defaults.extend([("--work", SimDuration::ZERO.to_string()), ("--commit", commits_text(Commits::Never).into())]);
     defaults
         .extend([("share.acknowledgement.mode", "implicit".into()), ("share.acquire.mode", "batch_optimized".into())]);
+    defaults.push(("security.protocol", "PLAINTEXT".into()));
     defaults.extend([("--on-close", "finish".into()), ("--on-failure", "retry".into())]);
     let default = |wanted: &str| defaults.iter().find(|(name, _)| *name == wanted).map(|(_, value)| value.clone());
     let to_known_config = |(name, kind, meaning): &SettingDoc| KnownConfig {

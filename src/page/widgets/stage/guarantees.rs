@@ -90,7 +90,7 @@ pub(crate) fn guarantee_item(guarantee: &GuaranteeView) -> Html {
     let (class, symbol, status_class, status) = match guarantee.holds {
         true if is_unchecked(guarantee) => ("law unchecked", "minus", "q", " (not checked)"),
         true => ("law", "check", "vh", " holds"),
-        false => ("law broken", "x", "vh", " broken"),
+        false => ("law broken", "x", "", " (broken)"),
     };
     html! {
         <li {class} key={guarantee.name.clone()}>
