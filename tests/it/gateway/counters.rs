@@ -261,7 +261,7 @@ fn idempotence_does_not_hide_a_record_that_the_application_resends_after_a_timeo
         let stamp = ProducerStamp { producer_id: 7, epoch: 0, base_sequence };
         connect(&gateway).request(ApiKey::Produce, 9, batch("x", 5, stamp));
         let response = gateway.command(&format!("expect duplicate-writes(orders) = {duplicates}")).expect("it's met");
-        assert_eq!(response.err.is_some_and(|note| note.contains("on purpose")), duplicates > 0);
+        assert_eq!(response.err.is_some_and(|note| note.contains("as a new record")), duplicates > 0);
     }
 }
 

@@ -398,7 +398,7 @@ fn the_numbers_add_up_after_the_high_watermark_falls() {
         for (tp, committed) in &player.scene().groups["billing"].committed {
             let high_watermark = player.scene().leader_replica(tp).unwrap().1.hw;
             let has_fallen = *committed > high_watermark;
-            assert_eq!(contains_text(&drawn, &format!("High watermark fell to {high_watermark}")), has_fallen);
+            assert_eq!(contains_text(&drawn, &format!("New leader's high watermark: {high_watermark}")), has_fallen);
             falls += usize::from(has_fallen);
         }
         // Broker 3 has the longest logs, even where broker 2 has the higher high watermark.

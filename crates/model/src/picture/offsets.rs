@@ -138,10 +138,10 @@ pub(super) fn draw_offsets_and_lag(sketch: &mut Sketch, view: &View, bar: &LogBa
     {
         // Lag counts up to the high watermark, so the numbers wouldn't add up without it.
         let is_readable = view.cast.from_outside || view.leads(tp, bar.broker);
-        // A group can only have read past it under an earlier leader.
+        // A group can only have read past the high watermark under an earlier leader.
         let has_fallen = commits(view, tp).any(|(_, offset)| replica.hw < offset && offset <= replica.leo);
         let words = match (is_readable, has_fallen) {
-            (true, true) => "High watermark fell to",
+            (true, true) => "New leader's high watermark:",
             (true, false) => "Readable before",
             (false, _) => "High watermark:",
         };

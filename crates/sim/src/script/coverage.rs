@@ -115,8 +115,8 @@ fn query_notes(query: &Query, world: &World) -> Vec<String> {
 fn retry_note(world: &World, topic: &str) -> Option<String> {
     late_ack_notes(world).next()?;
     let duplicates = world.guarantee_state().duplicate_writes(&world.trace_name(topic), world).ok()?;
-    let note = "After a slow response, `duplicate-writes` counts an identical record as a retry, even if you sent it \
-                on purpose.";
+    let note = "After a slow response, `duplicate-writes` counts an identical record as a retry, even if you meant it \
+                as a new record.";
     (duplicates > 0).then(|| note.into())
 }
 
@@ -129,8 +129,8 @@ fn late_ack_note(world: &World, client_id: &str) -> Option<String> {
     let late = world.external_client(client_id)?.acked_late;
     (late > 0).then(|| {
         format!(
-            "Client {client_id} may have timed out on up to {}, counting retries, because responses were slow. `acked` \
-             and `lost` treat those writes as acknowledged, so check the client's own delivery results.",
+            "Client {client_id} may have timed out on up to {}, including retries, because responses were slow. \
+             `acked` and `lost` treat those writes as acknowledged, so check the client's own delivery results.",
             format::count(late as i64, "record")
         )
     })

@@ -133,7 +133,7 @@ const EXTENDED_FUNCTIONS: &[(&str, Function)] = &[
         function(
             "duplicate-writes",
             "topic",
-            "the number of extra records that retries have left in the topic, assuming that you send unique records",
+            "the number of extra records that retries have left in the topic, assuming each record you send is unique",
         ),
     ),
     (

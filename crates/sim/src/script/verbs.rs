@@ -176,7 +176,7 @@ pub const VERBS: &[Verb] = &[
     verb(
         "drop",
         "drops a client's next request or response, or one with a given ID from the trace. After `drop next`, the \
-         connection stalls until the client reconnects or you `reset` it",
+         connection stalls until the client reconnects or you run a command such as `reset client shop broker 1`",
         &["drop next Produce --response --client shop", "drop 4711"],
         &[RESPONSE_FLAG, CLIENT_FLAG, TOPIC_FLAG, GROUP_FLAG, TIMES_FLAG],
     ),

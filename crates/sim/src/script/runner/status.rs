@@ -97,7 +97,7 @@ impl Runner {
         }
         for (client, broker) in world.stalled_connections() {
             let ends = format!("client {} {}", quoted(client), world.host_name(broker));
-            let advice = format!("`drop next` blocks it until the client reconnects, or you run `reset {ends}`");
+            let advice = format!("caused by `drop next`. Reconnect the client, or run `reset {ends}`");
             push_line(&mut text, format_args!("stalled connection · {advice}"));
         }
         for note in late_ack_notes(world).chain(coverage_notes(world)) {
