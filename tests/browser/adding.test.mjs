@@ -94,7 +94,10 @@ async function configureCheckoutOnPhone(page) {
 
 fullTier("a config's description shows names as code, without backticks", () =>
   withPage(async (page) => {
-    await configureCheckoutOnPhone(page);
+    await pausedAfter(page, 1);
+    await page.getByRole("tab", { name: "Tables" }).click();
+    await page.locator(".panel").getByRole("button", { name: "Broker 2" }).click();
+    await page.getByRole("button", { name: "Configure broker 2" }).click();
     await page.locator(".configs small code").first().waitFor();
     assert.doesNotMatch(await page.locator(".configs").innerText(), /`/);
   }, wide));
