@@ -98,7 +98,7 @@ fullTier("a config's description shows names as code, without backticks", () =>
     await page.getByRole("tab", { name: "Tables" }).click();
     await page.locator(".panel").getByRole("button", { name: "Broker 2" }).click();
     await page.getByRole("button", { name: "Configure broker 2" }).click();
-    await page.locator(".configs small code").first().waitFor();
+    assert.equal(await page.locator(".configs small code").first().evaluate((it) => getComputedStyle(it).display), "inline");
     assert.doesNotMatch(await page.locator(".configs").innerText(), /`/);
   }, wide));
 
