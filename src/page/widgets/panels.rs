@@ -190,7 +190,7 @@ fn partitions(sender: &Sender, scene: &Scene, filter: &Filter) -> Option<Html> {
             <tr key={tp.to_string()}>{ row_header(sender, tp.to_string(), Selection::Partition(tp.clone())) }<td class="r">{ leader }</td><td class="r">{ view.leader_epoch }</td>
                 <td class="r">{ format!("{:?}", view.replicas) }</td><td class="r">{ format!("{:?}", view.isr) }</td>
                 <td class="r">{ format!("{:?}", view.elr) }</td><td class="r">{ replica.start }</td>
-                <td class="r">{ replica.hw }</td><td class="r">{ replica.leo }</td></tr>
+                <td class="r">{ replica.hw }</td><td class="r">{ scene.log_end_offset(tp) }</td></tr>
         }
     };
     let rows = filter.partitions(scene);

@@ -390,7 +390,7 @@ consumer billing --topic orders --group bills --commit each\nrun 15s\ncrash brok
 
 #[test]
 fn the_numbers_add_up_after_the_high_watermark_falls() {
-    let mut falls = 0;
+    let mut first_row_falls = 0;
     for offset_ms in (0..3_000).step_by(100) {
         let two_crashes = format!("crash broker 1\nrun {}ms\ncrash broker 2\nrun 15s\n", 13_000 + offset_ms);
         let player = default_sandbox_after(&two_crashes);
@@ -399,7 +399,12 @@ fn the_numbers_add_up_after_the_high_watermark_falls() {
             let high_watermark = player.scene().leader_replica(tp).unwrap().1.hw;
             let has_fallen = *committed > high_watermark;
             assert_eq!(contains_text(&drawn, &format!("New leader's high watermark: {high_watermark}")), has_fallen);
-            falls += usize::from(has_fallen);
+            // A phone has room for the label only above a broker's first row.
+            if has_fallen && tp.partition == 0 {
+                let phone = picture(&player, &Cast::everyone(), SANDBOXES[3], Detail::Simple);
+                assert!(contains_text(&phone, &format!("High watermark: {high_watermark}")), "{offset_ms} ms");
+                first_row_falls += 1;
+            }
         }
         // Broker 3 has the longest logs, even where broker 2 has the higher high watermark.
         let player = default_sandbox_after(&format!("{two_crashes}crash broker 3\nrun 15s\n"));
@@ -407,9 +412,29 @@ fn the_numbers_add_up_after_the_high_watermark_falls() {
         for partition in 0..3 {
             let end = |broker| player.scene().replicas[&(TopicPartition::new("orders", partition), broker)].leo;
             assert!(contains_text(&drawn, &format!("{} behind", end(3) - end(1))), "{offset_ms} ms");
+            assert_eq!(player.scene().log_end_offset(&TopicPartition::new("orders", partition)), end(3));
         }
     }
-    assert!(falls > 0);
+    assert!(first_row_falls > 0);
+}
+
+#[test]
+fn a_commit_past_the_high_watermark_does_not_imply_a_new_leader() {
+    let script = "cluster --brokers 3 --controllers 1
+kafka-topics.sh --create --topic orders --replica-assignment 1:2,1:2 --config min.insync.replicas=2
+producer checkout --topic orders --rate 5/s --command-property acks=1
+consumer bill-1 --topic orders --group billing --commit each
+run 15s\ncrash broker 2\nrun 20s\n";
+    let (player, _) = play_to_end(script, 1);
+    let mut scene = player.scene().clone();
+    let committed = &mut scene.groups.get_mut("billing").unwrap().committed;
+    assert!(!committed.is_empty());
+    for (tp, offset) in committed {
+        *offset = player.scene().log_end_offset(tp);
+    }
+    let player = Player::new(scene, player.position(), kafka_terrarium::base::SimDuration(25_000));
+    let drawn = picture(&player, &Cast::everyone(), SANDBOXES[0], Detail::Simple);
+    assert!(contains_text(&drawn, "Readable before") && !contains_text(&drawn, "New leader's"));
 }
 
 #[test]

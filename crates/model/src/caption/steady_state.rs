@@ -198,11 +198,10 @@ pub fn subject_summary(subject: &Subject, scene: &Scene) -> String {
         }
         Subject::Topic(topic) if !scene.topics.contains_key(topic) => format!("The topic `{topic}` doesn't exist yet."),
         Subject::Topic(topic) => {
-            let logs =
-                scene.partitions.keys().filter(|tp| tp.topic == *topic).filter_map(|tp| scene.foremost_replica(tp));
             let (mut records, mut note) = (0, "");
-            for log in logs {
-                records += log.leo;
+            for tp in scene.partitions.keys().filter(|tp| tp.topic == *topic) {
+                let Some(log) = scene.foremost_replica(tp) else { continue };
+                records += scene.log_end_offset(tp);
                 if log.tail.iter().any(|cell| matches!(cell.transaction, Some(TransactionPart::Marker { .. }))) {
                     note = ", including transaction markers";
                 }

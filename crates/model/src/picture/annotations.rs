@@ -293,9 +293,7 @@ fn draw_replica_problem(sketch: &mut Sketch, view: &View, bar: &LogBar, replica:
     let expires =
         replica.behind.filter(|it| view.now > it.since.0 as f64 + 1e6).map(|it| view.seconds_to(it.until).ceil());
     let expires = expires.filter(|left| *left < 25.0 || view.has_numbers());
-    let replicas = bar.partition.replicas.iter().filter_map(|id| view.scene.replicas.get(&(tp.clone(), *id)));
-    let end = view.scene.leader_replica(tp).map(|(_, leader)| leader.leo).or_else(|| replicas.map(|it| it.leo).max());
-    let behind = end.map_or(0, |end| end - replica.leo);
+    let behind = view.scene.log_end_offset(tp) - replica.leo;
     let (label, color) = match view.scene.replica_status(tp, bar.broker) {
         _ if replica.on_failed_disk && bar.partition.health == Health::Offline => {
             ("Disk failed, no leader".into(), "bad")

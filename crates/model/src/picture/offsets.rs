@@ -138,12 +138,13 @@ pub(super) fn draw_offsets_and_lag(sketch: &mut Sketch, view: &View, bar: &LogBa
     {
         // Lag counts up to the high watermark, so the numbers wouldn't add up without it.
         let is_readable = view.cast.from_outside || view.leads(tp, bar.broker);
-        // A group can only have read past the high watermark under an earlier leader.
-        let has_fallen = commits(view, tp).any(|(_, offset)| replica.hw < offset && offset <= replica.leo);
+        // A group can commit any offset, so a commit past the high watermark implies a fall only after an election.
+        let has_fallen = view.scene.partitions.get(tp).is_some_and(|partition| partition.election.is_some())
+            && commits(view, tp).any(|(_, offset)| replica.hw < offset && offset <= replica.leo);
         let words = match (is_readable, has_fallen) {
-            (true, true) => "New leader's high watermark:",
+            (true, true) if !view.is_phone => "New leader's high watermark:",
             (true, false) => "Readable before",
-            (false, _) => "High watermark:",
+            _ => "High watermark:",
         };
         let text = Text::new(format!("{words} {}", replica.hw), Rank::Tag)
             .bold("hw")

@@ -144,7 +144,7 @@ fn fit_columns(sketch: &mut Sketch, columns: usize, area: &mut Rect) -> (usize, 
 fn draw_grid(sketch: &mut Sketch, view: &View, rows: &[Row], left: f64, mut area: Rect) -> bool {
     let Some(tp) = view.focus else { return false };
     sketch.label(name_text("Processed").family("font-text"), (left, area.y + HEADER_HEIGHT / 2.0), Align::Left);
-    let end = view.scene.foremost_replica(tp).map_or(0, |replica| replica.leo);
+    let end = view.scene.log_end_offset(tp);
     let (hidden, pitch) = fit_columns(sketch, end as usize, &mut area);
     let height = (area.h - HEADER_HEIGHT) / rows.len().max(min_rows(view)) as f64;
     let (size, y) =

@@ -156,6 +156,13 @@ impl Scene {
         self.leader_replica(tp).map(|(_, leader)| leader).or_else(|| replicas.max_by_key(|replica| replica.hw))
     }
 
+    /// Returns the leader's log end offset, or the highest one among the replicas if there is no leader.
+    pub fn log_end_offset(&self, tp: &TopicPartition) -> i64 {
+        let Some(partition) = self.partitions.get(tp) else { return 0 };
+        let ends = partition.replicas.iter().filter_map(|id| Some(self.replicas.get(&(tp.clone(), *id))?.leo));
+        self.leader_replica(tp).map(|(_, leader)| leader.leo).or_else(|| ends.max()).unwrap_or(0)
+    }
+
     /// Returns the percentage of a partition that a broker has copied, or `None` unless a reassignment is adding that
     /// broker.
     pub fn copied(&self, tp: &TopicPartition, broker: i32) -> Option<i64> {
