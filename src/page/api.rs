@@ -21,6 +21,9 @@
 //! | `restart(script, seed)` | Starts a new session. The defaults are the first scenario and a random seed. An invalid script shows a notice, and the current session continues. |
 //! | `on(event, listener)` | Calls `listener` on `"opened"`, `"advanced"`, or `"notice"`. Returns nothing. |
 //!
+//! If a session is still opening, such as right after `restart`, the time controls (`step` through `redo` in the table)
+//! wait until it's open. Await their promises: a call to `play`, `pause`, `command`, `save`, or `restart` ends the wait.
+//!
 //! `state()` returns `{ time, end, played, playing, speed, autoTempo, seed, steps, events, traceHash, marks, inFlight,
 //! branch, branches, scene }`:
 //!
@@ -265,7 +268,7 @@ fn partition_state(scene: &Scene, tp: &TopicPartition) -> PartitionState {
         leader: view.leader,
         leader_epoch: view.leader_epoch,
         high_watermark: replica.hw,
-        log_end_offset: replica.leo,
+        log_end_offset: scene.log_end_offset(tp),
         log_start_offset: replica.start,
         replicas: view.replicas.clone(),
         isr: view.isr.clone(),
@@ -285,6 +288,13 @@ fn current_session() -> Rc<Session> {
     SESSIONS
         .with_borrow(|all| all.iter().max_by_key(|(layer, _)| *layer).map(|(_, session)| session.clone()))
         .expect("the sandbox's session is never unregistered")
+}
+
+/// Like [`current_session`], but first runs any time controls that are waiting, so that calls stay in order.
+fn flushed_session() -> Rc<Session> {
+    let session = current_session();
+    session.flush_deferred_controls();
+    session
 }
 
 /// Makes the API control a session while none has a higher `layer`. The first call installs `window.terrarium`.
@@ -337,29 +347,23 @@ fn add_state_function(api: &Object) {
 fn add_control_functions(api: &Object) {
     for (name, play) in [("play", true), ("pause", false)] {
         add_function(api, name, move || {
-            current_session().set_playing(play);
+            flushed_session().set_playing(play);
             JsValue::UNDEFINED
         });
     }
     let restart = move |script: Option<String>, seed: Option<f64>| {
-        current_session().start_new_session(script, seed.map(|seed| seed as u64))
+        flushed_session().start_new_session(script, seed.map(|seed| seed as u64))
     };
     set_property(api, "restart", &Closure::<dyn Fn(Option<String>, Option<f64>)>::new(restart).into_js_value());
-    add_function(api, "step", move || {
-        current_session().step();
-        promise_until_done(&current_session())
-    });
+    add_function(api, "step", move || run_when_open(Session::step));
     add_function(api, "save", move || {
-        let id = current_session().save();
+        let id = flushed_session().save();
         promise(&current_session(), id)
     });
-    let advance = move |seconds: f64| {
-        current_session().advance(seconds);
-        promise_until_done(&current_session())
-    };
+    let advance = move |seconds: f64| run_when_open(move |session| session.advance(seconds));
     set_property(api, "advance", &Closure::<dyn Fn(f64) -> JsValue>::new(advance).into_js_value());
     let command = move |line: String, starts_branch: JsValue| {
-        promise(&current_session(), current_session().run_awaited(&line, starts_branch.is_truthy()))
+        promise(&current_session(), flushed_session().run_awaited(&line, starts_branch.is_truthy()))
     };
     set_property(api, "command", &Closure::<dyn Fn(String, JsValue) -> JsValue>::new(command).into_js_value());
     let speed = move |factor: f64| match Speed::of(factor) {
@@ -373,39 +377,28 @@ fn add_control_functions(api: &Object) {
 
 /// Adds the functions that move through time.
 fn add_seek_functions(api: &Object) {
-    add_function(api, "stepBack", move || {
-        current_session().step_back();
-        promise_until_done(&current_session())
-    });
+    add_function(api, "stepBack", move || run_when_open(Session::step_back));
     for (name, goal) in [("undo", Goal::Undo), ("redo", Goal::Redo)] {
-        add_function(api, name, move || {
-            current_session().seek(goal);
-            promise_until_done(&current_session())
-        });
+        add_function(api, name, move || run_when_open(move |session| session.seek(goal)));
     }
     let seek = move |seconds: f64| {
-        current_session().seek(Goal::Time(SimTime((seconds.max(0.0) * 1e6) as u64)));
-        promise_until_done(&current_session())
+        run_when_open(move |session| session.seek(Goal::Time(SimTime((seconds.max(0.0) * 1e6) as u64))))
     };
     set_property(api, "seek", &Closure::<dyn Fn(f64) -> JsValue>::new(seek).into_js_value());
     let open = move |name: String| {
         let found = current_session().branches().all.into_iter().find(|view| view.branch.name == name);
         let found = found.ok_or_else(|| Error::new(&format!("unknown branch `{name}`")))?;
-        current_session().seek(Goal::Branch(found.branch.id));
-        Ok(promise_until_done(&current_session()))
+        Ok(run_when_open(move |session| session.seek(Goal::Branch(found.branch.id))))
     };
     set_property(api, "openBranch", &Closure::<dyn Fn(String) -> Result<JsValue, JsValue>>::new(open).into_js_value());
-    let mark = move |next: JsValue| {
-        current_session().seek_mark(next != JsValue::FALSE);
-        promise_until_done(&current_session())
-    };
+    let mark = move |next: JsValue| run_when_open(move |session| session.seek_mark(next != JsValue::FALSE));
     set_property(api, "seekMark", &Closure::<dyn Fn(JsValue) -> JsValue>::new(mark).into_js_value());
     let tempo = move |on: bool| current_session().set_auto_tempo(on);
     set_property(api, "autoTempo", &Closure::<dyn Fn(bool)>::new(tempo).into_js_value());
 }
 
-fn promise_until_done(session: &Rc<Session>) -> JsValue {
-    Promise::new(&mut |resolve, reject| session.register_done_promise(resolve, reject)).into()
+fn run_when_open(control: impl Fn(&Session) + 'static) -> JsValue {
+    current_session().run_when_open(Box::new(control)).into()
 }
 
 fn promise(session: &Rc<Session>, id: u32) -> JsValue {

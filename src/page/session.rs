@@ -301,6 +301,7 @@ impl Session {
             ToPage::Export { key, bytes } => self.on_file(key, bytes),
             ToPage::Failed { message } => self.on_worker_failure(message),
         }
+        self.schedule_deferred_controls();
     }
 
     /// The first request to a worker. `None` while the lesson is still downloading.
@@ -318,6 +319,9 @@ impl Session {
 
     fn open(&self, opened: Opened) {
         let is_first = self.lifecycle.stage.replace(lifecycle::WorkerStage::Opened) != lifecycle::WorkerStage::Opened;
+        if !is_first {
+            self.lifecycle.is_restart_queued.set(false);
+        }
         self.metadata.reset(&opened);
         // A recording would run on without its clients.
         let starts_paused =

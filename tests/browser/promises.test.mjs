@@ -90,6 +90,85 @@ test("window.terrarium's time controls stay compatible", () =>
     await until(page, (s) => !s.playing);
   }));
 
+for (const { name, front, script } of [
+  { name: "on the home page", front: true },
+  { name: "in the sandbox", front: false },
+  { name: "after an early restart", front: false, script: `${SCRIPT}run 20s` },
+]) {
+  test(`advance waits for the session to open ${name}`, () =>
+    withPageAt(async (page) => {
+      await page.addInitScript((text) => {
+        const advanceEarly = async () => {
+          // Let the page finish installing the API.
+          await Promise.resolve();
+          let start;
+          window.terrarium.on("opened", () => (start = window.terrarium.state().time));
+          if (text) window.terrarium.restart(text, 7);
+          await window.terrarium.advance(5);
+          const { time, playing } = window.terrarium.state();
+          window.result = { elapsed: (time - start).toFixed(3), playing };
+        };
+        const set = (value) => {
+          Object.defineProperty(window, "terrarium", { value });
+          advanceEarly();
+        };
+        Object.defineProperty(window, "terrarium", { configurable: true, set });
+      }, script);
+      await page.reload();
+      const result = await page.waitForFunction(() => window.result);
+      assert.deepEqual(await result.jsonValue(), { elapsed: "5.000", playing: false });
+    }, { front }));
+}
+
+test("advance right after restart uses the new session's clock, or the old session's if the script is invalid", () =>
+  withPage(async (page) => {
+    await restarted(page);
+    const restartAndAdvance = (script) =>
+      page.evaluate(async (text) => {
+        window.terrarium.restart(text, 7);
+        await window.terrarium.advance(5);
+        return window.terrarium.state().time.toFixed(3);
+      }, script);
+    await page.evaluate(() => window.terrarium.on("opened", () => (window.start = window.terrarium.state().time)));
+    await call(page, "advance", 20);
+    await call(page, "play");
+    const time = await restartAndAdvance(SCRIPT);
+    const start = await page.evaluate(() => window.start);
+    assert.equal(time, (start + 5).toFixed(3));
+    assert.equal(await restartAndAdvance("not a command"), (start + 10).toFixed(3));
+  }));
+
+test("advance waits for a detour that starts playing by itself", () =>
+  withPageAt(async (page) => {
+    await opened(page);
+    await page.getByRole("button", { name: /^Lose a record/ }).evaluate((button) => {
+      let start;
+      window.terrarium.on("opened", () => (start = window.terrarium.state().time));
+      const timer = setInterval(async () => {
+        if (window.terrarium.state()) return;
+        clearInterval(timer);
+        await window.terrarium.advance(5);
+        const { time, playing } = window.terrarium.state();
+        window.result = { elapsed: (time - start).toFixed(3), playing };
+      });
+      button.click();
+    });
+    const result = await page.waitForFunction(() => window.result);
+    assert.deepEqual(await result.jsonValue(), { elapsed: "5.000", playing: false });
+  }, { detail: null }));
+
+test("calls that aren't awaited stay in order while a session opens", () =>
+  withPage(async (page) => {
+    await restarted(page);
+    await page.evaluate((script) => {
+      window.terrarium.restart(script, 8);
+      window.terrarium.step();
+      window.terrarium.play();
+      window.terrarium.speed(16);
+    }, SCRIPT);
+    await until(page, (s) => s.seed === "8" && s.playing && s.time > 11);
+  }));
+
 test("window.terrarium runs and undoes commands, saves, and emits events", () =>
   withPage(async (page) => {
     await restarted(page);

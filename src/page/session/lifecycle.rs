@@ -26,6 +26,8 @@ pub(super) struct WorkerHealth {
     pub(super) stage: Cell<WorkerStage>,
     /// Whether the worker is opening the session in the page's URL.
     pub(super) is_opening_link: Cell<bool>,
+    /// Whether another session was requested before the first one opened, and hasn't replaced it yet.
+    pub(super) is_restart_queued: Cell<bool>,
     /// Whether the next worker sets the saved session aside.
     should_skip_save: Cell<bool>,
     /// When the page started waiting for a response, in `performance.now()` milliseconds. `None` if it isn't waiting.

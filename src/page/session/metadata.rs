@@ -1,6 +1,7 @@
 //! The session's metadata (title, seed, save status, and notices), and the list of saved sessions.
 
 use super::FIRST_SCRIPT;
+use super::lifecycle::WorkerStage;
 use super::{Event, Session};
 use crate::base::SortedSet;
 use gloo::timers::callback::Timeout;
@@ -88,6 +89,7 @@ impl Session {
             scenario.map_or(ReplacedSession::Saved, |scenario| ReplacedSession::Fresh(scenario, self.seed()));
         self.metadata.pending_replaced.replace(Some(replaced));
         self.stepping.stops_at_last_step.take();
+        self.lifecycle.is_restart_queued.set(self.lifecycle.stage.get() != WorkerStage::Opened);
         self.send(&ToWorker::Restart { script: script.unwrap_or_else(|| FIRST_SCRIPT.into()), seed });
     }
 
@@ -104,6 +106,7 @@ impl Session {
     pub(super) fn abandon_switch(&self) {
         self.metadata.pending_replaced.take();
         self.switch.take();
+        self.lifecycle.is_restart_queued.set(false);
         self.clear_first_fault();
     }
 

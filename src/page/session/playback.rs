@@ -1,9 +1,10 @@
 //! The session's playback operations: playing, stepping, and seeking.
 
-use super::{Event, Session};
+use super::{Event, Phase, Session};
 use crate::base::{EventId, SimDuration, SimTime};
 use crate::browser::local_storage;
-use js_sys::Function;
+use gloo::timers::callback::Timeout;
+use js_sys::{Function, Promise};
 use std::cell::{Cell, RefCell};
 use terrarium_model::detour::CANCEL_SCRIPT;
 use terrarium_model::link::{CommandRejection, ToWorker};
@@ -19,6 +20,9 @@ const AUTO_TEMPO_KEY: &str = "terrarium-auto-tempo";
 /// How far ahead to search for the next notable event.
 const MARK_SEARCH_RANGE: SimDuration = SimDuration::from_secs(120);
 
+/// A call that moves through time, such as a step or a seek.
+pub(crate) type TimeControl = Box<dyn Fn(&Session)>;
+
 /// The user's playback settings, and any seek in progress.
 pub(super) struct PlaybackState {
     wants_play: Cell<bool>,
@@ -26,6 +30,8 @@ pub(super) struct PlaybackState {
     /// How many of the worker's tasks haven't finished.
     outstanding: Cell<u32>,
     done_promises: RefCell<Vec<(Function, Function)>>,
+    /// The calls that are waiting for the session to open.
+    deferred: RefCell<Vec<TimeControl>>,
     /// The seek in progress, and the latest one requested since it started.
     seeking: Cell<Option<Goal>>,
     queued_seek: Cell<Option<Goal>>,
@@ -42,6 +48,7 @@ impl PlaybackState {
             auto_tempo: Cell::new(local_storage::get(AUTO_TEMPO_KEY).unwrap_or(true)),
             outstanding: Cell::new(0),
             done_promises: RefCell::default(),
+            deferred: RefCell::default(),
             seeking: Cell::new(None),
             queued_seek: Cell::new(None),
             message_to_decode: Cell::new(None),
@@ -73,6 +80,7 @@ impl PlaybackState {
         self.outstanding.set(0);
         self.seeking.take();
         self.queued_seek.take();
+        self.deferred.take();
         self.done_promises.take()
     }
 
@@ -103,7 +111,7 @@ impl Session {
     pub(super) fn on_task_done(&self) {
         self.prompt.set_fast_forwarding(None);
         self.playback.outstanding.set(self.playback.outstanding.get().saturating_sub(1));
-        if !self.is_playing() && !self.playback.is_busy() {
+        if !self.is_playing() && !self.playback.is_busy() && self.playback.deferred.borrow().is_empty() {
             for (resolve, _) in self.playback.done_promises.take() {
                 // A promise's resolve function doesn't throw.
                 let _ = resolve.call0(&JsValue::NULL);
@@ -119,7 +127,7 @@ impl Session {
             return;
         }
         self.check_worker_health();
-        if !self.is_visible.get() {
+        if !self.is_visible.get() || !self.playback.deferred.borrow().is_empty() {
             return;
         }
         self.run_next_pasted_line();
@@ -341,9 +349,40 @@ impl Session {
         self.emit(&Event::Changed);
     }
 
-    /// Stores a promise's callbacks until the pending requests have been computed and shown.
-    pub(crate) fn register_done_promise(&self, resolve: Function, reject: Function) {
-        self.playback.done_promises.borrow_mut().push((resolve, reject));
+    /// Runs `control` once the session is open. Returns a promise that resolves when the result is shown.
+    pub(crate) fn run_when_open(&self, control: TimeControl) -> Promise {
+        self.start_once();
+        if let Phase::Failed(reason) = self.phase() {
+            return Promise::reject(&js_sys::Error::new(&reason));
+        }
+        self.playback.deferred.borrow_mut().push(control);
+        self.run_deferred_controls();
+        Promise::new(&mut |resolve, reject| self.playback.done_promises.borrow_mut().push((resolve, reject)))
+    }
+
+    /// Retries the calls that are waiting, after the views have updated. A view may start playback when its session opens.
+    pub(super) fn schedule_deferred_controls(&self) {
+        if !self.playback.deferred.borrow().is_empty()
+            && let Some(session) = self.weak_self.upgrade()
+        {
+            Timeout::new(0, move || session.run_deferred_controls()).forget();
+        }
+    }
+
+    /// Runs the calls that are waiting, unless a session is still opening.
+    fn run_deferred_controls(&self) {
+        if self.phase() == Phase::Open && self.switch.get().is_none() && !self.lifecycle.is_restart_queued.get() {
+            self.flush_deferred_controls();
+        }
+    }
+
+    /// Runs the calls that are waiting, even if a session is still opening.
+    pub(crate) fn flush_deferred_controls(&self) {
+        for control in self.playback.deferred.take() {
+            // Mark the session visible first. Otherwise, it doesn't count as playing, and the call won't pause it.
+            self.set_visible(true);
+            control(self);
+        }
     }
 
     pub(crate) fn is_playing(&self) -> bool {
