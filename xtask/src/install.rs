@@ -145,6 +145,12 @@ fn install(project: &Project, sources: &Path, page_target: &Path) -> Result<Path
     install.arg(sources).arg("--root").arg(&root).current_dir(sources);
     // Reuse the dependencies that the other parts already built.
     install.env("CARGO_TARGET_DIR", &project.target).env("TERRARIUM_PAGE_TARGET", page_target);
+    // The nested build includes the manual only if it finds mdBook, which may be in our target directory.
+    let path = env::var_os("PATH").unwrap_or_default();
+    install.env(
+        "PATH",
+        env::join_paths(std::iter::once(project.target.join("tools/bin")).chain(env::split_paths(&path)))?,
+    );
     run(&mut install)?;
     Ok(root.join("bin").join(format!("terrarium{}", env::consts::EXE_SUFFIX)))
 }
