@@ -138,7 +138,7 @@ test("advance right after restart uses the new session's clock, or the old sessi
     assert.equal(await restartAndAdvance("not a command"), (start + 10).toFixed(3));
   }));
 
-test("advance waits for a detour that starts playing by itself", () =>
+test("advance waits for a detour that starts playing automatically", () =>
   withPageAt(async (page) => {
     await opened(page);
     await page.getByRole("button", { name: /^Lose a record/ }).evaluate((button) => {
