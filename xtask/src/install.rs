@@ -5,6 +5,7 @@ use crate::pack::{self, CargoOutput, Site};
 use crate::project::Project;
 use crate::report::Outcome;
 use crate::server::{self, LiveSite};
+use crate::setup::Tool;
 use crate::steps::{output, run, step};
 use crate::{http, lab, offline, test};
 use anyhow::{Context, Result, bail, ensure};
@@ -147,10 +148,7 @@ fn install(project: &Project, sources: &Path, page_target: &Path) -> Result<Path
     install.env("CARGO_TARGET_DIR", &project.target).env("TERRARIUM_PAGE_TARGET", page_target);
     // The nested build includes the manual only if it finds mdBook, which may be in our target directory.
     let path = env::var_os("PATH").unwrap_or_default();
-    install.env(
-        "PATH",
-        env::join_paths(std::iter::once(project.target.join("tools/bin")).chain(env::split_paths(&path)))?,
-    );
+    install.env("PATH", env::join_paths(std::iter::once(Tool::bin_dir(project)).chain(env::split_paths(&path)))?);
     run(&mut install)?;
     Ok(root.join("bin").join(format!("terrarium{}", env::consts::EXE_SUFFIX)))
 }

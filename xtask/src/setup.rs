@@ -77,13 +77,18 @@ pub struct Tool {
 }
 
 impl Tool {
+    /// Returns the directory where [`Tool::install`] puts programs.
+    pub fn bin_dir(project: &Project) -> PathBuf {
+        project.target.join("tools/bin")
+    }
+
     /// Returns the program if it's on the `PATH` or in the target directory, with the right version.
     pub fn find(&self, project: &Project) -> Option<PathBuf> {
         let has_version = |program: &PathBuf| {
             let output = project.command(program).arg("--version").output();
             output.is_ok_and(|output| output.stdout.trim_ascii().ends_with(self.version.as_bytes()))
         };
-        [self.name.into(), project.target.join("tools/bin").join(self.name)].into_iter().find(has_version)
+        [self.name.into(), Self::bin_dir(project).join(self.name)].into_iter().find(has_version)
     }
 
     /// Returns the program. If it's missing, this builds it into the target directory, which takes a few minutes.
