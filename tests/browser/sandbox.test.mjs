@@ -86,6 +86,20 @@ fullTier("an answer stays next to an open panel, and the suggestions come back w
     await button(page, /^Crash a leader/).waitFor();
   }, beginner));
 
+test("the partitions table shows the leader, or says that there is none", () =>
+  withPage(async (page) => {
+    await opened(page);
+    const { scene } = await paused(page);
+    await button(page, "Timeline").click();
+    await tab(page, "Tables");
+    const row = page.getByRole("table", { name: "Partitions" }).getByRole("row", { name: /^orders-0/ });
+    const leader = () => row.getByRole("cell").first().textContent();
+    await becomes(leader, String(scene.partitions.find(({ name }) => name === "orders-0").leader));
+    for (const id of [1, 2, 3]) await command(page, `crash broker ${id}`);
+    await advance(page, 14);
+    await becomes(leader, "none");
+  }, beginner));
+
 test("tables and messages have filters, and their links open the inspector", () =>
   withPage(async (page) => {
     await opened(page);

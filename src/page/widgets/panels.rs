@@ -184,7 +184,7 @@ fn row_header(sender: &Sender, name: String, selection: Selection) -> Html {
 
 fn partitions(sender: &Sender, scene: &Scene, filter: &Filter) -> Option<Html> {
     let row = |(tp, view): (&crate::base::TopicPartition, &terrarium_model::scene::PartitionView)| {
-        let leader = scene.leader_replica(tp).map(|(id, _)| id.to_string()).unwrap_or_default();
+        let leader = view.leader.map_or("none".into(), |id| id.to_string());
         let replica = scene.foremost_replica(tp).cloned().unwrap_or_default();
         html! {
             <tr key={tp.to_string()}>{ row_header(sender, tp.to_string(), Selection::Partition(tp.clone())) }<td class="r">{ leader }</td><td class="r">{ view.leader_epoch }</td>
