@@ -1,10 +1,12 @@
-//! Tests the compatibility promises (docs/reference/compatibility.md) with code written against the first release. Never edit the test
+//! Tests the compatibility promises (docs/reference/compatibility.md) with code written against earlier releases. Never edit the test
 //! data to make a test pass: a line that fails here also fails for a user.
 
 #![expect(clippy::disallowed_types, reason = "the program is started as a process")]
 
 #[path = "../promises/library.rs"]
 mod library;
+#[path = "../promises/library_f9808fe9.rs"]
+mod library_f9808fe9;
 
 use kafka_terrarium::cli;
 use kafka_terrarium::gateway::{

@@ -53,6 +53,8 @@ pub struct Cast {
     pub from_outside: bool,
     /// How many records of a partition should fit, or 0 for the default.
     pub records: u32,
+    /// Whether a share consumer has started. Only the library's users read this.
+    pub shares: bool,
     /// The records that were sent, in order.
     pub sent: bool,
     /// Whether processing a record again can be what the lesson wants.

@@ -106,6 +106,7 @@ impl LessonContext {
             history: counts_work || asks_about(&["sequence"]),
             segments: highlights.has_cleaned() || asks_about(&["start", "size"]),
             racks: self.has_racks,
+            shares: roster.has_share_consumer,
             ..Cast::default()
         };
         let subject = match &self.stage {

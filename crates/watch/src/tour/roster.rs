@@ -71,6 +71,7 @@ pub(super) struct Roster {
     /// The topics that a client has written to or read from.
     pub(super) used_topics: SortedSet<Arc<str>>,
     pub(super) groups: SortedSet<Arc<str>>,
+    pub(super) has_share_consumer: bool,
     /// Each running consumer's previous assignment and its latest one.
     assignments: SortedMap<HostId, (Vec<TopicPartition>, Vec<TopicPartition>)>,
 }
@@ -117,6 +118,7 @@ impl Roster {
         self.assignments.remove(&host);
         self.processes.extend(process_of(name).map(|(_, name)| name.into()));
         let Some((kind, name)) = client_of(name) else { return };
+        self.has_share_consumer |= world.consumer_on(host).is_some_and(|consumer| consumer.is_share());
         let group = world.consumer_on(host).and_then(|consumer| consumer.group());
         let group = group.map(|group| qualified(world.prefix(world.cluster_of(host)), group));
         self.groups.extend(group.clone());
@@ -196,6 +198,7 @@ impl Roster {
             replay: has("replay"),
             replayers: words.iter().filter_map(|(word, _)| word.strip_prefix("replay:")).map(Into::into).collect(),
             sequences: has("sequences"),
+            shares: self.has_share_consumer,
             ..Cast::default()
         };
         let names = self.names();
