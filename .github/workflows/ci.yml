@@ -1,4 +1,4 @@
-# Runs the default test tier.
+# Runs the CI test tier.
 # This workflow has been checked with actionlint, but it has not been run.
 name: CI
 

@@ -27,7 +27,7 @@ test("the code lab", () =>
     { path: "?lab" },
   ));
 
-fullTier("a pasted log and an error's page, on a phone", () =>
+test("a pasted log and an error's page, on a phone", () =>
   withPage(async (page) => {
     await check(page, "the paste box");
     for (const [name, part] of [["Try an example", ".diagnosis"], ["See the causes and the fix", ".error-verdict"], ["Error messages", ".error-list"]]) {
@@ -56,7 +56,7 @@ async function dialogs(page) {
 }
 
 for (const colorScheme of ["light", "dark"]) {
-  fullTier(`every list and dialog, ${colorScheme}`, () =>
+  (colorScheme === "dark" ? test : fullTier)(`every list and dialog, ${colorScheme}`, () =>
     withPage(
       async (page) => {
         await pausedAfter(page, 2);
@@ -96,7 +96,7 @@ for (const colorScheme of ["light", "dark"]) {
       { colorScheme, viewport: { width: 1280, height: 720 } },
     ));
 
-  fullTier(`on a phone, ${colorScheme}`, () =>
+  test(`on a phone, ${colorScheme}`, () =>
     withPage(
       async (page) => {
         await pausedAfter(page, 2);

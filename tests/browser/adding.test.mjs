@@ -3,14 +3,14 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fullTier, withPage } from "./harness.mjs";
+import { withPage } from "./harness.mjs";
 import { opened, pausedAfter, state, until, useTool } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
 const advance = (page, seconds) => page.evaluate((span) => window.terrarium.advance(span), seconds);
 const command = (page, line) => page.evaluate((line) => window.terrarium.command(line), line);
 
-fullTier("a broker can be added with one click and removed permanently", () =>
+test("a broker can be added with one click and removed permanently", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await page.keyboard.press("b");
@@ -92,7 +92,7 @@ async function configureCheckoutOnPhone(page) {
   await page.setViewportSize({ width: 390, height: 664 });
 }
 
-fullTier("a config's description shows names as code, without backticks", () =>
+test("a config's description shows names as code, without backticks", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await page.getByRole("tab", { name: "Tables" }).click();
@@ -102,7 +102,7 @@ fullTier("a config's description shows names as code, without backticks", () =>
     assert.doesNotMatch(await page.locator(".configs").innerText(), /`/);
   }, wide));
 
-fullTier("on a phone, the hint about an unapplied value doesn't cover the list of configs", () =>
+test("on a phone, the hint about an unapplied value doesn't cover the list of configs", () =>
   withPage(async (page) => {
     await configureCheckoutOnPhone(page);
     const field = page.getByLabel(/^max\.in\.flight\.requests\.per\.connection/);
@@ -114,7 +114,7 @@ fullTier("on a phone, the hint about an unapplied value doesn't cover the list o
     assert.deepEqual(await list.boundingBox(), before);
   }, wide));
 
-fullTier("typing in the lowest visible config keeps its field in view", () =>
+test("typing in the lowest visible config keeps its field in view", () =>
   withPage(async (page) => {
     await configureCheckoutOnPhone(page);
     const field = page.getByLabel(/^linger\.ms/);
@@ -125,7 +125,7 @@ fullTier("typing in the lowest visible config keeps its field in view", () =>
     assert.ok(box.y + box.height <= list.y + list.height, "the field is cut off");
   }, wide));
 
-fullTier("per-broker and cluster-wide configs can be set and reset", () =>
+test("per-broker and cluster-wide configs can be set and reset", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await page.getByRole("tab", { name: "Tables" }).click();
@@ -154,7 +154,7 @@ fullTier("per-broker and cluster-wide configs can be set and reset", () =>
     await page.waitForFunction(() => ![...document.querySelectorAll(".configs li.set")].some((row) => row.textContent.includes("message.max.bytes")));
   }, wide));
 
-fullTier("a record can be inspected and traced back to its producer", () =>
+test("a record can be inspected and traced back to its producer", () =>
   withPage(async (page) => {
     await pausedAfter(page, 3);
     await page.getByRole("tab", { name: "Records" }).click();
@@ -170,7 +170,7 @@ fullTier("a record can be inspected and traced back to its producer", () =>
     await until(page, `(s) => s.time < ${time}`);
   }, wide));
 
-fullTier("a topic can get another partition and be deleted", () =>
+test("a topic can get another partition and be deleted", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     // Use an idle topic, because clients would auto-create a deleted topic again.
@@ -193,7 +193,7 @@ async function begin(page, name) {
   await page.getByRole("dialog", { name: "New cluster" }).getByRole("button", { name }).click();
 }
 
-fullTier("a cluster can be built from scratch and deliver a custom record", () =>
+test("a cluster can be built from scratch and deliver a custom record", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await begin(page, /^Empty/);
@@ -219,7 +219,7 @@ fullTier("a cluster can be built from scratch and deliver a custom record", () =
     await page.locator(".browser tbody tr", { hasText: "Hello, Kafka" }).waitFor();
   }, wide));
 
-fullTier("undo reverts starting a new cluster", () =>
+test("undo reverts starting a new cluster", () =>
   withPage(async (page) => {
     const { seed } = await pausedAfter(page, 1);
     const undo = page.getByRole("button", { name: "Undo the last command" });
@@ -237,7 +237,7 @@ fullTier("undo reverts starting a new cluster", () =>
     await until(page, (s) => s.scene.producers.length === 3);
   }, wide));
 
-fullTier("a config that is set in the past starts a branch", () =>
+test("a config that is set in the past starts a branch", () =>
   withPage(async (page) => {
     const { time } = await pausedAfter(page, 2);
     await page.keyboard.press("Shift+ArrowLeft");

@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { becomes, fullTier, withPage } from "./harness.mjs";
+import { becomes, withPage } from "./harness.mjs";
 import { opened, pausedAfter, skipRun, state, until, useTool } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
@@ -33,7 +33,7 @@ test("a what-if can be compared, shared, and undone", () =>
     await until(page, (s) => s.branch === "main" && s.branches.length === 1);
   }, { ...wide, path: "?scenario=unclean-election" }));
 
-fullTier("branches and their names survive a reload", () =>
+test("branches and their names survive a reload", () =>
   withPage(async (page) => {
     const main = await pausedAfter(page, 2);
     await page.evaluate((at) => window.terrarium.seek(at), main.time - 1);
@@ -57,7 +57,7 @@ fullTier("branches and their names survive a reload", () =>
     assert.equal((await state(page)).traceHash, main.traceHash);
   }, wide));
 
-fullTier("a wrong prediction leads to the cluster where it would be right", () =>
+test("a wrong prediction leads to the cluster where it would be right", () =>
   withPage(async (page) => {
     await page.getByRole("radio", { name: /Less than 1 second/ }).click();
     await press(page, "Crash broker 1");

@@ -5,7 +5,7 @@ import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { INSECURE_HOST, becomes, fullTier, withPage } from "./harness.mjs";
+import { INSECURE_HOST, becomes, withPage } from "./harness.mjs";
 import { SOLVES_1_1, goTo, makeMoves, paste, shown, skipRun, useTool } from "./terrarium.mjs";
 
 const laptop = { viewport: { width: 1280, height: 720 }, reducedMotion: "reduce", detail: null };
@@ -119,7 +119,7 @@ async function writeLesson(page) {
   await button(page, "Add to playlist").click();
 }
 
-fullTier("a teacher prepares two classes, writes a lesson, presents it, and grades three students' homework", () =>
+test("a teacher prepares two classes, writes a lesson, presents it, and grades three students' homework", () =>
   withPage(
     async (page) => {
       await button(page, "Prepare a class").click();
@@ -276,7 +276,7 @@ fullTier("a teacher prepares two classes, writes a lesson, presents it, and grad
     { ...laptop, front: true },
   ));
 
-fullTier("a new lesson's run outlasts a crash, and typing that starts with a space can be undone", () =>
+test("a new lesson's run outlasts a crash, and typing that starts with a space can be undone", () =>
   withPage(
     async (page) => {
       await button(page, "Prepare a class").click();
@@ -297,7 +297,7 @@ fullTier("a new lesson's run outlasts a crash, and typing that starts with a spa
   ));
 
 for (const starter of ["A consumer group", "A replicated partition"]) {
-  fullTier(`every event that the maker offers for "${starter}" runs`, () =>
+  test(`every event that the maker offers for "${starter}" runs`, () =>
     withPage(
       async (page) => {
         await button(page, "Prepare a class").click();
@@ -497,7 +497,7 @@ async function withLessons(page, texts) {
 
 const source = (id) => readFile(new URL(`../../www/lessons/${id}.lesson`, import.meta.url), "utf8");
 
-fullTier("a corrected link replaces the student's copy, and a long playlist is offered as a file", () =>
+test("a corrected link replaces the student's copy, and a long playlist is offered as a file", () =>
   withPage(
     async (page) => {
       const text = (await source("1.1")).replace("lesson 1.1", "lesson own-4f9k2a");
@@ -602,7 +602,7 @@ test("a handout's QR code has the teacher's short link", () =>
     { ...laptop, path: "?teach" },
   ));
 
-fullTier("a playlist's handout can leave out the answers, and one question doesn't answer another", () =>
+test("a playlist's handout can leave out the answers, and one question doesn't answer another", () =>
   withPage(
     async (page) => {
       await page.getByLabel("Search lessons").fill("max.poll.interval.ms");

@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fullTier, withPage } from "./harness.mjs";
+import { withPage } from "./harness.mjs";
 import { paused, pausedAfter, pointOf, select, state, until } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
@@ -48,7 +48,7 @@ test("after a leader crash, another broker is elected, and the old leader return
     assert.ok(healed.scene.laws.every((law) => law.holds));
   }, wide));
 
-fullTier("the active controller dies and another takes over", () =>
+test("the active controller dies and another takes over", () =>
   withPage(async (page) => {
     const before = await pausedAfter(page, 1);
     const active = before.scene.controllers.find((c) => c.active);
@@ -58,7 +58,7 @@ fullTier("the active controller dies and another takes over", () =>
     assert.ok(next && next.id !== active.id && next.epoch > active.epoch, JSON.stringify(next));
   }, wide));
 
-fullTier("a link can be cut with a tool and two clicks, and healed from its menu", () =>
+test("a link can be cut with a tool and two clicks, and healed from its menu", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     const [one, three] = [await pointOf(page, "at-broker-1"), await pointOf(page, "at-broker-3")];
@@ -80,7 +80,7 @@ fullTier("a link can be cut with a tool and two clicks, and healed from its menu
     assert.ok((await state(page)).scene.partitions.every((p) => p.isr.length === 3));
   }, wide));
 
-fullTier("a broker's menu opens by right-click or keyboard, and explains unavailable actions", () =>
+test("a broker's menu opens by right-click or keyboard, and explains unavailable actions", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     const one = await pointOf(page, "at-broker-1");
@@ -104,7 +104,7 @@ fullTier("a broker's menu opens by right-click or keyboard, and explains unavail
     await typed(page, "restart broker 1");
   }, wide));
 
-fullTier("a phone shows the cluster and a broker's actions", () =>
+test("a phone shows the cluster and a broker's actions", () =>
   withPage(
     async (page) => {
       await pausedAfter(page, 2);
@@ -119,7 +119,7 @@ fullTier("a phone shows the cluster and a broker's actions", () =>
     { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true, deviceScaleFactor: 2 },
   ));
 
-fullTier("the state doesn't change while paused", () =>
+test("the state doesn't change while paused", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     const before = await paused(page);

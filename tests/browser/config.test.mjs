@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { becomes, fullTier, withPage } from "./harness.mjs";
+import { becomes, withPage } from "./harness.mjs";
 import { begun, drop, opened, paste, useTool } from "./terrarium.mjs";
 
 /** @typedef {import("playwright-core").Page} Page */
@@ -35,7 +35,7 @@ test("a Compose file dropped on the course opens and can be fixed", () =>
     { viewport, front: true },
   ));
 
-fullTier("a pasted file opens, and a client's properties are checked against its cluster", () =>
+test("a pasted file opens, and a client's properties are checked against its cluster", () =>
   withPage(
     async (page) => {
       await opened(page);
@@ -50,7 +50,7 @@ fullTier("a pasted file opens, and a client's properties are checked against its
     { viewport },
   ));
 
-fullTier("edited text survives a reload, and Undo restores it after a dropped file replaces it", () =>
+test("edited text survives a reload, and Undo restores it after a dropped file replaces it", () =>
   withPage(
     async (page) => {
       const text = page.getByRole("textbox", { name: "File contents" });
@@ -76,7 +76,7 @@ fullTier("edited text survives a reload, and Undo restores it after a dropped fi
     { viewport },
   ));
 
-fullTier("pasted output of kafka-topics.sh opens as a cluster", () =>
+test("pasted output of kafka-topics.sh opens as a cluster", () =>
   withPage(
     async (page) => {
       await opened(page);

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { fullTier, withPage } from "./harness.mjs";
+import { withPage } from "./harness.mjs";
 import { goTo, makeMoves, skipRun } from "./terrarium.mjs";
 
 const button = (page, name) => page.getByRole("button", { name });
@@ -68,7 +68,7 @@ async function answer(page, id, position) {
   await button(page, "Submit answer").click();
 }
 
-fullTier("the final assessment holds its feedback until the end, survives a reload, and changes on a retake", () =>
+test("the final assessment holds its feedback until the end, survives a reload, and changes on a retake", () =>
   withPage(
     async (page) => {
       const question = (n) => page.getByText(`Question ${n} of 11`).waitFor();
@@ -123,7 +123,7 @@ test("the home page and the sandbox link to the manual", () =>
     assert.equal(await page.getByRole("link", { name: "Manual" }).getAttribute("href"), "manual/index.html");
   }, { front: true }));
 
-fullTier("a fix that isn't a prepared move gets time to work before it's graded", () =>
+test("a fix that isn't a prepared move gets time to work before it's graded", () =>
   withPage(
     async (page) => {
       // An attempt that an older version stored continues with that version's questions.

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fullTier, withPage } from "./harness.mjs";
+import { withPage } from "./harness.mjs";
 import { drop, goTo, opened, paused, state, toExplanation, until, workerWith } from "./terrarium.mjs";
 
 const options = { allow: [/unreachable|Out of memory|ERR_FAILED/], reducedMotion: "reduce" };
@@ -69,7 +69,7 @@ for (const [what, sabotage, message] of [
   ["can't be instantiated", (page) => workerWith(page, 'WebAssembly.instantiate = () => Promise.reject(new RangeError("Out of memory"))'), "Out of memory"],
   ["has no worker script", (page) => page.route("**/www/worker.js", (route) => route.abort()), "Cannot load the simulator."],
 ]) {
-  fullTier(`every view says so if the engine ${what}`, () =>
+  test(`every view says so if the engine ${what}`, () =>
     withPage(async (page) => {
       await sabotage(page);
       for (const address of ["?course", "?experiments", "?lesson=1.1", "?summary=1", "?sandbox&present", "?sandbox"]) {
@@ -83,7 +83,7 @@ for (const [what, sabotage, message] of [
     }, options));
 }
 
-fullTier("a link that crashes the worker is removed from the URL, and the user's session continues", async () => {
+test("a link that crashes the worker is removed from the URL, and the user's session continues", async () => {
   let link;
   await withPage(async (page) => {
     await addPoisonedTopic(page);
@@ -109,7 +109,7 @@ fullTier("a link that crashes the worker is removed from the URL, and the user's
   }, options);
 });
 
-fullTier("a dropped file that crashes the worker says so on the home page", () =>
+test("a dropped file that crashes the worker says so on the home page", () =>
   withPage(async (page) => {
     await poison(page);
     await visit(page, "?course");
@@ -118,7 +118,7 @@ fullTier("a dropped file that crashes the worker says so on the home page", () =
     await alert(page, CRASHED).waitFor();
   }, options));
 
-fullTier("a comparison that crashes the worker closes", () =>
+test("a comparison that crashes the worker closes", () =>
   withPage(async (page) => {
     await poison(page, "In this run");
     await visit(page, "?sandbox&present");
@@ -129,7 +129,7 @@ fullTier("a comparison that crashes the worker closes", () =>
     assert.ok((await state(page)).steps > 0);
   }, options));
 
-fullTier("after a crash, a lesson resumes at its step, and the next lesson gets a new worker", () =>
+test("after a crash, a lesson resumes at its step, and the next lesson gets a new worker", () =>
   withPage(async (page) => {
     const crash = async () => {
       await Promise.all(page.workers().map((worker) => worker.evaluate(() => void setTimeout(self.trap))));

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { becomes, fullTier, withPage } from "./harness.mjs";
+import { becomes, withPage } from "./harness.mjs";
 import { goTo, makeMoves, opened, pausedAfter, SOLVES_1_1, shown, state, toExplanation, until, useTool } from "./terrarium.mjs";
 
 const still = { viewport: { width: 1280, height: 720 }, reducedMotion: "reduce", detail: "Simple" };
@@ -66,7 +66,7 @@ test("the button, Escape, and Back all return from a lesson's detour, which surv
     await until(page, (it) => it.scene.brokers.length === 4);
   }, { ...still, path: "?lesson=6.1&step=bet" }));
 
-fullTier("a detour that another one replaces can be brought back, even from a presented challenge", () =>
+test("a detour that another one replaces can be brought back, even from a presented challenge", () =>
   withPage(async (page) => {
     const addConsumers = async (count) => {
       for (let added = 1; added <= count; added += 1) {
@@ -104,7 +104,7 @@ fullTier("a detour that another one replaces can be brought back, even from a pr
     assert.equal((await inDetour(page)).scene.consumers.length, consumers + 1);
   }, { ...still, path: "?lesson=1.1" }));
 
-fullTier("a question during a presented lesson keeps its step and its hand counts, and so does a reload", () =>
+test("a question during a presented lesson keeps its step and its hand counts, and so does a reload", () =>
   withPage(async (page) => {
     await button(page, "Count hands").click();
     await page.getByLabel("Hands for A").fill("7");
@@ -131,7 +131,7 @@ fullTier("a question during a presented lesson keeps its step and its hand count
     }, 1);
   }, { ...still, path: "?lesson=3.3&step=bet&present" }));
 
-fullTier("a what-if or a crash during a presented scenario leaves the rest of it intact", () =>
+test("a what-if or a crash during a presented scenario leaves the rest of it intact", () =>
   withPage(async (page) => {
     const before = await turnTo(page, 3);
     for (const leave of [() => page.keyboard.press("Escape"), () => page.goBack()]) {
@@ -153,7 +153,7 @@ fullTier("a what-if or a crash during a presented scenario leaves the rest of it
     await turnTo(page, 4);
   }, { ...still, path: "?lesson=leader-crash&playlist=leader-crash,1.1&present" }));
 
-fullTier("a change to a playlist's scenario is announced, can stop the script, and survives a reload", () =>
+test("a change to a playlist's scenario is announced, can stop the script, and survives a reload", () =>
   withPage(async (page) => {
     await turnTo(page, 2);
     await page.keyboard.press("b");
@@ -203,7 +203,7 @@ test("a what-if in the sandbox returns to main at the same time, even after a re
     assert.deepEqual([after.branch, after.branches.length, after.time, after.traceHash], ["main", 2, time, traceHash]);
   }, still));
 
-fullTier("a challenge resumes with its moves, and without the sandbox's zoom", () =>
+test("a challenge resumes with its moves, and without the sandbox's zoom", () =>
   withPage(async (page) => {
     await toExplanation(page);
     await button(page, "Start the challenge").click();
@@ -224,7 +224,7 @@ fullTier("a challenge resumes with its moves, and without the sandbox's zoom", (
     assert.equal(await page.getByRole("group", { name: "Zoom" }).count(), 0);
   }, { ...still, path: "?lesson=1.1" }));
 
-fullTier("a reload repeats a challenge's typed commands at their times, except for one that was undone", () =>
+test("a reload repeats a challenge's typed commands at their times, except for one that was undone", () =>
   withPage(async (page) => {
     const commands = () => page.locator(".typed .cmd:not(.now)").allTextContents();
     const type = async (line) => {
@@ -250,7 +250,7 @@ fullTier("a reload repeats a challenge's typed commands at their times, except f
     await page.locator(".verdict").getByText("Solved!").waitFor();
   }, { ...still, path: "?lesson=1.1&step=task" }));
 
-fullTier("a challenge keeps a half-typed command, and has its terminal and Start over when it's presented", () =>
+test("a challenge keeps a half-typed command, and has its terminal and Start over when it's presented", () =>
   withPage(async (page) => {
     await makeMoves(page, SOLVES_1_1[0]);
     await page.locator("#line").fill("send checkout");
@@ -266,7 +266,7 @@ fullTier("a challenge keeps a half-typed command, and has its terminal and Start
     await becomes(() => page.locator(".typed .cmd:not(.now)").count(), 0);
   }, { ...still, path: "?lesson=1.1&step=task" }));
 
-fullTier("a detour shows the internal topic that its lesson is about", () =>
+test("a detour shows the internal topic that its lesson is about", () =>
   withPage(async (page) => {
     await useTool(page, "Try it here");
     await inDetour(page);
@@ -274,7 +274,7 @@ fullTier("a detour shows the internal topic that its lesson is about", () =>
     await page.locator(".frame .glass [role=option]", { hasText: "__consumer_offsets-0" }).first().waitFor({ state: "attached" });
   }, { ...still, path: "?lesson=3.6" }));
 
-fullTier("a draft's detour has the draft's cluster, and replacing its commands can be undone", () =>
+test("a draft's detour has the draft's cluster, and replacing its commands can be undone", () =>
   withPage(async (page) => {
     await page.locator(".session-name", { hasText: "The leader dies" }).click();
     await button(page, "Turn into a lesson").click();
@@ -297,14 +297,14 @@ fullTier("a draft's detour has the draft's cluster, and replacing its commands c
     assert.equal(await commands(), before);
   }, { ...still, path: "?scenario=leader-crash" }));
 
-fullTier("a link to another tab's detour opens the view itself, and a diagnosis offers no detour", () =>
+test("a link to another tab's detour opens the view itself, and a diagnosis offers no detour", () =>
   withPage(async (page) => {
     await page.locator(".lesson-stage canvas").waitFor();
     assert.doesNotMatch(page.url(), /detour/);
     assert.equal(await button(page, "Try it here").count(), 0);
   }, { ...still, path: "?lesson=sick-3&detour" }));
 
-fullTier("a half-typed script survives its dialog, and removing a lesson can be undone", () =>
+test("a half-typed script survives its dialog, and removing a lesson can be undone", () =>
   withPage(async (page) => {
     await button(page, "Open a script").click();
     await page.getByLabel("Script", { exact: true }).fill("cluster --brok");

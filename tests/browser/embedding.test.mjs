@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fullTier, withPage } from "./harness.mjs";
+import { withPage } from "./harness.mjs";
 import { SOLVES_1_1, makeMoves, toExplanation } from "./terrarium.mjs";
 
 const example = new URL("../../examples/embedding.html", import.meta.url);
@@ -17,7 +17,7 @@ const said = async (page, frame) => {
 const seen = (page, frame) => page.locator(`#${frame}`).evaluate((frame) => frame.scrollIntoView({ block: "center" }));
 const hears = (page, text) => page.locator("#said li", { hasText: text }).first().waitFor({ timeout: 60_000 });
 
-fullTier("the example embeds a lesson and a scenario, and receives their events", () =>
+test("the example embeds a lesson and a scenario, and receives their events", () =>
   withPage(
     async (page) => {
       const lesson = page.frameLocator("#lesson");
@@ -68,7 +68,7 @@ test("only the host page can pause a frame and open another lesson in it", () =>
     { path: example.href },
   ));
 
-fullTier("a frame that's off screen doesn't keep its host page from loading", () =>
+test("a frame that's off screen doesn't keep its host page from loading", () =>
   withPage(async (page) => {
     // It depends on a race, so try several times.
     for (let loads = 0; loads < 8; loads += 1) {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { becomes, fullTier, withPage } from "./harness.mjs";
+import { becomes, withPage } from "./harness.mjs";
 import { drop, paste } from "./terrarium.mjs";
 
 const button = (page, name) => page.getByRole("button", { name });
@@ -67,7 +67,7 @@ test("a pasted log stays text, stays in the tab, and survives a visit to its pag
     await page.getByText("Where to look").waitFor();
   }, { path: "?oncall" }));
 
-fullTier("a message's page is readable without wasm, keeps its place when the app starts, and plays its scenario", () =>
+test("a message's page is readable without wasm, keeps its place when the app starts, and plays its scenario", () =>
   withPage(async (page) => {
     await page.locator(".search input").fill("%4|1767225600.1|COMMITFAIL| Offset commit failed: Broker: Unknown member");
     await page.getByRole("option", { name: /not aware of this member/ }).click();
@@ -95,7 +95,7 @@ fullTier("a message's page is readable without wasm, keeps its place when the ap
     await becomes(() => page.evaluate(() => scrollY >= 500), true);
   }, { path: "?errors", detail: null }));
 
-fullTier("a lesson shows its log lines as they appear, and links to their pages", () =>
+test("a lesson shows its log lines as they appear, and links to their pages", () =>
   withPage(async (page) => {
     await button(page, "Make a prediction").click();
     await page.getByRole("radio").first().click();

@@ -5,7 +5,7 @@ import { execFileSync } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { deflateRawSync } from "node:zlib";
-import { becomes, fullTier, withPage } from "./harness.mjs";
+import { becomes, withPage } from "./harness.mjs";
 import { begun, goTo, state, until, useTool } from "./terrarium.mjs";
 
 const home = { path: "?experiments", viewport: { width: 1440, height: 900 }, permissions: ["clipboard-read", "clipboard-write"] };
@@ -142,7 +142,7 @@ test("a late response doesn't change the question, and missing default results c
     await page.getByRole("rowheader", { name: "acks=all" }).waitFor();
   }, home));
 
-fullTier("a link keeps the user's numbers, and replacing an earlier link or typed text can be undone", () =>
+test("a link keeps the user's numbers, and replacing an earlier link or typed text can be undone", () =>
   withPage(async (page) => {
     const follow = (script) => page.evaluate((hash) => (location.hash = hash), `#experiment=1${deflateRawSync(script).toString("base64url")}`);
     const script = (question) => `param length 1\nexperiment --seeds 1\n> # Tiny\n> ${question}\ncluster --brokers 1\nrun \${length}s\n`;

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { becomes, fullTier, withPage } from "./harness.mjs";
+import { becomes, withPage } from "./harness.mjs";
 import { opened, paused, state, until } from "./terrarium.mjs";
 
 const viewport = { width: 1440, height: 900 };
@@ -52,7 +52,7 @@ test("a breakpoint stops time, both during playback and when skipping ahead", ()
     { viewport },
   ));
 
-fullTier("the explorer finds how acks=1 loses records, and plays it", () =>
+test("the explorer finds how acks=1 loses records, and plays it", () =>
   withPage(
     async (page) => {
       await begun(page, "1");
@@ -76,7 +76,7 @@ fullTier("the explorer finds how acks=1 loses records, and plays it", () =>
     { viewport },
   ));
 
-fullTier("a search can be stopped, and reports what it tried", () =>
+test("a search can be stopped, and reports what it tried", () =>
   withPage(
     async (page) => {
       await begun(page, "all");

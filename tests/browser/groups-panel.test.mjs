@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fullTier, withPage } from "./harness.mjs";
+import { withPage } from "./harness.mjs";
 import { pausedAfter, shown, state } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
@@ -51,7 +51,7 @@ test("the panel shows members, assignments, lag, and each request of a rebalance
     await page.locator(".why li").nth(1).waitFor();
   }, wide));
 
-fullTier("resetting offsets and deleting a group fail while it's active, and succeed when it isn't", () =>
+test("resetting offsets and deleting a group fail while it's active, and succeed when it isn't", () =>
   withPage(async (page) => {
     await withGroup(page);
     await panel(page).getByRole("button", { name: "Reset", exact: true }).click();

@@ -2,13 +2,13 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fullTier, withPage } from "./harness.mjs";
+import { withPage } from "./harness.mjs";
 import { opened, paused, pausedAfter, pointOf, select, shown, state, until } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
 const billing = (it) => it.scene.groups.find((group) => group.name === "billing");
 
-fullTier("the first session shows an active group", () =>
+test("the first session shows an active group", () =>
   withPage(async (page) => {
     const it = await pausedAfter(page, 6);
     const group = billing(it);
@@ -40,7 +40,7 @@ test("a new member triggers a rebalance, which appears on the timeline", () =>
     assert.ok((await page.locator(".knot.rebalance").count()) > 0 || after.marks > before.marks);
   }, wide));
 
-fullTier("a group is selected by mouse and by keyboard", () =>
+test("a group is selected by mouse and by keyboard", () =>
   withPage(async (page) => {
     await pausedAfter(page, 6);
     const heading = page.getByRole("heading", { name: "Group billing" });
@@ -54,7 +54,7 @@ fullTier("a group is selected by mouse and by keyboard", () =>
     await heading.waitFor();
   }, wide));
 
-fullTier("on a phone, a tap on a group's frame selects it", () =>
+test("on a phone, a tap on a group's frame selects it", () =>
   withPage(async (page) => {
     await pausedAfter(page, 6);
     const { x, y } = await pointOf(page, "at-group-billing");
@@ -63,7 +63,7 @@ fullTier("on a phone, a tap on a group's frame selects it", () =>
     await page.locator("[role=option][aria-selected=true]", { hasText: /^group billing/ }).waitFor({ state: "attached" });
   }, { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true }));
 
-fullTier("a group's state is unknown while its coordinator is down, and its offsets are restored", () =>
+test("a group's state is unknown while its coordinator is down, and its offsets are restored", () =>
   withPage(async (page) => {
     const before = await pausedAfter(page, 6);
     const { coordinator, committed } = billing(before);
@@ -82,7 +82,7 @@ fullTier("a group's state is unknown while its coordinator is down, and its offs
     await until(page, (it) => it.scene.laws.every((law) => law.holds));
   }, wide));
 
-fullTier("the timeline shows each member's assignments and the playback speed", () =>
+test("the timeline shows each member's assignments and the playback speed", () =>
   withPage(async (page) => {
     await opened(page);
     assert.equal(await page.locator(".tempo i").count(), 0, "nothing has been watched yet");
@@ -94,7 +94,7 @@ fullTier("the timeline shows each member's assignments and the playback speed", 
     assert.ok((await page.locator(".spell .part").count()) >= 3);
   }, { ...wide, reducedMotion: "reduce" }));
 
-fullTier("a custom script starts a session, and an invalid one shows an error and changes nothing", () =>
+test("a custom script starts a session, and an invalid one shows an error and changes nothing", () =>
   withPage(async (page) => {
     const { seed } = await opened(page);
     await page.evaluate(() => window.terrarium.restart("cluster --brokers two"));

@@ -14,13 +14,20 @@ import { chromium } from "playwright-core";
 const { TERRARIUM_URL: url, CHROME_PATH: executablePath } = process.env;
 assert.ok(url && executablePath, "run this through `cargo xtask test --only browser`, or set the variables above");
 
-/** Declares a test that the default tier skips. The test runs with `--full`, and whenever you run its file by hand. */
-export const fullTier = process.env.TERRARIUM_TIER === "default" ? test.skip : test;
+const isCiTier = process.env.TERRARIUM_TIER === "ci";
+
+/**
+ * Declares a test that the CI tier skips, because it repeats another with a different screen size, theme, or input. It runs
+ * with `--full`, and whenever you run its file by hand.
+ */
+export const fullTier = isCiTier ? test.skip : test;
+
+const CI_LESSONS = /^(1\.1|3\.4|6\.1|11\.1|12\.4)$/;
 
 /** The lessons for the tests that go through the whole course. Set LESSONS to a regular expression to take only some. */
 export const LESSON_IDS = readdirSync(new URL("../../www/lessons", import.meta.url))
   .flatMap((file) => file.match(/^\d+\.\d+(?=\.lesson$)/) ?? [])
-  .filter((id) => new RegExp(process.env.LESSONS ?? "").test(id));
+  .filter((id) => new RegExp(process.env.LESSONS ?? (isCiTier ? CI_LESSONS : "")).test(id));
 assert.ok(LESSON_IDS.length > 0, "LESSONS doesn't match any lesson");
 
 const DISABLED_FEATURES = [

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { test } from "node:test";
-import { becomes, fullTier, withPage } from "./harness.mjs";
+import { becomes, withPage } from "./harness.mjs";
 import { drop, goTo, useTool } from "./terrarium.mjs";
 
 const EXAMPLE = readFileSync(new URL("../../docs/teach/writing-incidents.md", import.meta.url), "utf8").split(/```(?:text\n)?/)[1];
@@ -71,7 +71,7 @@ test("an incident survives a reload, is fixed from a menu, and ends with a revie
     await page.getByRole("link", { name: /check out Fixed at a cost, and you haven’t named the right cause$/ }).waitFor();
   }, { path: "?oncall", detail: null, reducedMotion: "reduce" }));
 
-fullTier("a file's error has its line, and its link opens on a phone", async () => {
+test("a file's error has its line, and its link opens on a phone", async () => {
   let link;
   await withPage(async (page) => {
     await drop(page, "outage.incident", EXAMPLE.replace("--above 100", "--above lots"));
@@ -100,7 +100,7 @@ fullTier("a file's error has its line, and its link opens on a phone", async () 
   }, { path: link, viewport: { width: 390, height: 664 }, colorScheme: "dark" });
 });
 
-fullTier("a class votes on what to try, and continues with its playlist", () =>
+test("a class votes on what to try, and continues with its playlist", () =>
   withPage(async (page) => {
     await button(page, "Start").click();
     await title(page, "Invoices aren't going out");

@@ -7,7 +7,7 @@ import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { becomes, fullTier, withPage } from "./harness.mjs";
+import { becomes, withPage } from "./harness.mjs";
 import { begun, paused, state, useTool } from "./terrarium.mjs";
 
 /** @typedef {import("playwright-core").Page} Page */
@@ -81,7 +81,7 @@ test("the quickstart prints the same in the lab as in Node.js against the gatewa
     assert.deepEqual(marked.map((line) => line.split(" ")[1]), ["producer", "consumer"]);
   }));
 
-fullTier("a graceful restart leaves the group, a kill doesn't, and applications can be rewound", () =>
+test("a graceful restart leaves the group, a kill doesn't, and applications can be rewound", () =>
   inLab("graceful", async (page) => {
     const members = async () => (await state(page)).scene.groups[0].members.length;
     await press(page, "Run");
@@ -110,7 +110,7 @@ fullTier("a graceful restart leaves the group, a kill doesn't, and applications 
     await page.getByText("joining its group").first().waitFor();
   }));
 
-fullTier("the examples with transactions, Avro and TypeScript run", () =>
+test("the examples with transactions, Avro and TypeScript run", () =>
   inLab("transactions", async (page) => {
     await press(page, "Run");
     await advance(page, 2);
@@ -129,7 +129,7 @@ fullTier("the examples with transactions, Avro and TypeScript run", () =>
     }
   }));
 
-fullTier("code that can't run shows an error, and limits stop the application but not the page", () =>
+test("code that can't run shows an error, and limits stop the application but not the page", () =>
   inLab("", async (page) => {
     for (const [source, reason] of [
       ["require('node-rdkafka')", /cannot run in a browser.*terrarium gateway/],
@@ -154,7 +154,7 @@ fullTier("code that can't run shows an error, and limits stop the application bu
     assert.deepEqual(await printed(page), ["before", "after 0.05"]);
   }));
 
-fullTier("the lab loads on demand, and code from a shared session waits for Run", () =>
+test("the lab loads on demand, and code from a shared session waits for Run", () =>
   withPage(async (page) => {
     const loaded = [];
     page.context().on("request", (request) => loaded.push(...(request.url().match(/lab\/[\w.]+/) ?? [])));

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { LESSON_IDS, becomes, fullTier, withPage } from "./harness.mjs";
+import { LESSON_IDS, becomes, withPage } from "./harness.mjs";
 import { goTo, makeMoves, select, showMoves, skipRun, SOLVES_1_1, toExplanation } from "./terrarium.mjs";
 
 const button = (page, name) => page.getByRole("button", { name }).filter({ visible: true });
@@ -12,7 +12,7 @@ const inState = (page, state) => page.locator(`.lesson[data-state=${state}]`).wa
 const isTooWide = (page) => page.evaluate(() => document.documentElement.scrollWidth > innerWidth);
 
 for (const [device, viewport] of [["a laptop", { width: 1280, height: 720 }], ["a phone", { width: 390, height: 664 }]]) {
-  (device === "a laptop" ? test : fullTier)(`a newcomer gets a prediction and a move wrong, and then solves the challenge, on ${device}`, () =>
+  test(`a newcomer gets a prediction and a move wrong, and then solves the challenge, on ${device}`, () =>
     withPage(
       async (page) => {
         await page.getByRole("link", { name: /What if no consumer is running/ }).first().click();
@@ -80,7 +80,7 @@ test("an ambiguous word opens the card that the lesson means", () =>
     { path: "?lesson=3.3" },
   ));
 
-fullTier("a lesson leaves the sandbox as it was", () =>
+test("a lesson leaves the sandbox as it was", () =>
   withPage(async (page) => {
     await page.waitForFunction(() => window.terrarium?.state());
     await page.evaluate(() => window.terrarium.command("kafka-topics.sh --create --topic mine"));
@@ -120,7 +120,7 @@ test("the keyboard is enough for a lesson", () =>
     { path: "?lesson=1.1" },
   ));
 
-fullTier("before a diagnosis, only Kafka's tools show the cause, and their tables fit the terminal", () =>
+test("before a diagnosis, only Kafka's tools show the cause, and their tables fit the terminal", () =>
   withPage(
     async (page) => {
       await button(page, "See the question").click();
@@ -139,7 +139,7 @@ fullTier("before a diagnosis, only Kafka's tools show the cause, and their table
     { path: "?lesson=12.4", viewport: { width: 1280, height: 720 } },
   ));
 
-fullTier("with reduced motion, a run is a few still pictures", () =>
+test("with reduced motion, a run is a few still pictures", () =>
   withPage(
     async (page) => {
       const seconds = async () => Number.parseFloat(await page.getByRole("timer").innerText());
@@ -210,7 +210,7 @@ test("a tool that's typed as a challenge's first move runs without the Play butt
     await page.locator(".tscroll").getByText("Assignments can only be reset if the group 'parcels' is inactive").waitFor();
   }, { path: "?lesson=4.2&step=task", detail: null }));
 
-fullTier("a failed attempt doesn't check off the goals that it stopped checking", () =>
+test("a failed attempt doesn't check off the goals that it stopped checking", () =>
   withPage(async (page) => {
     await button(page, "Run the crash test").click();
     await page.locator(".goals .missed").waitFor({ timeout: 120_000 });
@@ -253,7 +253,7 @@ test("a verdict waits until a consumer has committed the backlog that it read", 
     assert.match(await page.locator("canvas [role=option]", { hasText: /^group bills\b/i }).textContent(), /\blag 0\b/);
   }, { path: "?lesson=1.5&step=task", detail: null, reducedMotion: "reduce" }));
 
-fullTier("a learner sends a record and adds a consumer on the stage", () =>
+test("a learner sends a record and adds a consumer on the stage", () =>
   withPage(async (page) => {
     await actOn(page, "checkout", "Send a record…");
     await page.getByLabel("Value").fill("green tea");
@@ -264,7 +264,7 @@ fullTier("a learner sends a record and adds a consumer on the stage", () =>
     await page.locator("canvas [role=option]", { hasText: "shipping3" }).first().waitFor({ state: "attached" });
   }, { path: "?lesson=1.2&step=task", detail: null, reducedMotion: "reduce" }));
 
-fullTier("a prepared move with a long JSON config leaves the terminal folded, and a typed question opens it", () =>
+test("a prepared move with a long JSON config leaves the terminal folded, and a typed question opens it", () =>
   withPage(async (page) => {
     await makeMoves(page, "Start a connector for the outbox");
     const output = page.getByRole("region", { name: "Terminal" }).locator("[role=log]");
@@ -274,7 +274,7 @@ fullTier("a prepared move with a long JSON config leaves the terminal folded, an
     await output.getByText(/PartitionCount/).waitFor();
   }, { path: "?lesson=10.5&step=task", detail: null, reducedMotion: "reduce" }));
 
-fullTier("one switch gives the samples the flags of an older Kafka, and is remembered", () =>
+test("one switch gives the samples the flags of an older Kafka, and is remembered", () =>
   withPage(async (page) => {
     const hasNewFlags = async () => (await page.locator(".sample pre").textContent()).includes("--reader-property");
     await toExplanation(page);
@@ -295,7 +295,7 @@ function speedUpClocks() {
   Date.now = () => start + (now() - start) * 6;
 }
 
-fullTier("every lesson works on small phones, and its solution solves its challenge on the page", (context) =>
+test("every lesson works on small phones, and its solution solves its challenge on the page", (context) =>
   withPage(
     async (page) => {
       await page.evaluate(speedUpClocks);
@@ -326,7 +326,7 @@ fullTier("every lesson works on small phones, and its solution solves its challe
     { path: "?class", detail: null, everyFrame: true, reducedMotion: "reduce" },
   ));
 
-fullTier("at any width, “In real Kafka” keeps flags whole, and punctuation with its word", () =>
+test("at any width, “In real Kafka” keeps flags whole, and punctuation with its word", () =>
   withPage(async (page) => {
     await toExplanation(page);
     await heading(page, "In real Kafka").click();

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { fullTier, withPage } from "./harness.mjs";
+import { withPage } from "./harness.mjs";
 import { drop, opened } from "./terrarium.mjs";
 
 /** The most that may arrive before the first text, uncompressed. */
@@ -106,7 +106,7 @@ test("a learner makes a prediction while both wasm files download, and the app c
     await page.getByRole("radio", { name: "Until broker 1 restarts", checked: true }).waitFor();
   }));
 
-fullTier("a lesson that's opened from the app shows its picture and takes a prediction before the engine has arrived", () =>
+test("a lesson that's opened from the app shows its picture and takes a prediction before the engine has arrived", () =>
   firstVisit(async (page, visit) => {
     const release = await holdBack(page, /engine_bg/);
     await visit("");
@@ -121,7 +121,7 @@ fullTier("a lesson that's opened from the app shows its picture and takes a pred
     await page.getByText("Your prediction: About 9 seconds").waitFor();
   }));
 
-fullTier("a lesson's shortcuts work before any wasm has arrived", () =>
+test("a lesson's shortcuts work before any wasm has arrived", () =>
   firstVisit(async (page, visit) => {
     await holdBack(page, /page_bg/);
     await visit("?lesson=6.1");
@@ -155,7 +155,7 @@ test("a session that's dropped while the engine downloads opens once it has arri
     await opened(page);
   }));
 
-fullTier("a shortcut that needs the engine says what it's waiting for", () =>
+test("a shortcut that needs the engine says what it's waiting for", () =>
   firstVisit(async (page, visit) => {
     await holdBack(page, /engine_bg/);
     for (const [path, key] of [["?sandbox", "c"], ["?lesson=6.1&present", "t"]]) {
@@ -204,7 +204,7 @@ test("a lesson's picture is also a file, in both themes", () =>
   }));
 
 for (const [file, path] of [["page_bg", ""], ["engine_bg", "?lesson=1.1"]]) {
-  fullTier(`if ${file}.wasm can't be downloaded, the static page says so and offers Reload`, () =>
+  test(`if ${file}.wasm can't be downloaded, the static page says so and offers Reload`, () =>
     firstVisit(
       async (page, visit) => {
         await page.route(new RegExp(file), (route) => route.abort(), { times: 1 });
@@ -222,7 +222,7 @@ for (const [name, path, selectors] of [
   ["home page", "", [".topbar", ".hero", ".pitch", ".hero-stage", ".tube", ".doors", ".module"]],
   ["lesson page", "lesson-6.1.html", [".topbar", ".lesson-panel", ".steps", ".lesson-body h1", ".lesson-foot", ":is(.lesson-stage, .stage-placeholder)", ".rail"]],
 ]) {
-  fullTier(`the static ${name} has the app's layout`, () =>
+  test(`the static ${name} has the app's layout`, () =>
     firstVisit(
       async (page, visit) => {
         const release = await holdBack(page, /page_bg/);
@@ -237,7 +237,7 @@ for (const [name, path, selectors] of [
     ));
 }
 
-fullTier("a file that is dropped before the engine has arrived opens when it does", () =>
+test("a file that is dropped before the engine has arrived opens when it does", () =>
   withPage(
     async (page) => {
       const release = await holdBack(page, /engine_bg/);
@@ -252,7 +252,7 @@ fullTier("a file that is dropped before the engine has arrived opens when it doe
     { front: true },
   ));
 
-fullTier("a save that's chosen as a lesson file opens in Sessions", () =>
+test("a save that's chosen as a lesson file opens in Sessions", () =>
   withPage(
     async (page) => {
       const buffer = readFileSync(new URL("../released/current.save", import.meta.url));

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { fullTier, withPage } from "./harness.mjs";
+import { withPage } from "./harness.mjs";
 import { opened, pausedAfter, state, until } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
@@ -31,7 +31,7 @@ test("a message's fields and bytes highlight each other", () =>
     await page.getByRole("heading", { name: "Produce response" }).waitFor();
   }, wide));
 
-fullTier("records can be browsed, filtered, and sent", () =>
+test("records can be browsed, filtered, and sent", () =>
   withPage(async (page) => {
     await pausedAfter(page, 2);
     await tab(page, "Records");
@@ -47,7 +47,7 @@ fullTier("records can be browsed, filtered, and sent", () =>
     await page.locator(".browser tbody tr", { hasText: "62 79 2d" }).waitFor();
   }, wide));
 
-fullTier("metrics use Kafka's names and track the cluster", () =>
+test("metrics use Kafka's names and track the cluster", () =>
   withPage(async (page) => {
     await pausedAfter(page, 2);
     await tab(page, "Metrics");
@@ -61,7 +61,7 @@ fullTier("metrics use Kafka's names and track the cluster", () =>
     );
   }, wide));
 
-fullTier("a topic config is validated as you type, and can be set and reset", () =>
+test("a topic config is validated as you type, and can be set and reset", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await page.getByRole("button", { name: "Configure topic orders" }).click();
@@ -113,7 +113,7 @@ test("sessions can be saved, renamed, exported, imported, opened, and deleted", 
     await dialog.locator("li", { hasText: "First light" }).waitFor();
   }, wide));
 
-fullTier("presentation mode has large text, a caption, and clicker keys; an embed has only the stage and playback", async () => {
+test("presentation mode has large text, a caption, and clicker keys; an embed has only the stage and playback", async () => {
   await withPage(async (page) => {
     await pausedAfter(page, 1);
     await page.keyboard.press("f");
@@ -138,7 +138,7 @@ fullTier("presentation mode has large text, a caption, and clicker keys; an embe
   );
 });
 
-fullTier("the Jepsen-style history check links to each finding's time", () =>
+test("the Jepsen-style history check links to each finding's time", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await page.evaluate(async () => {

@@ -62,7 +62,7 @@ test("after the first load, the page opens offline with its session", options, (
   ));
 
 for (const caching of ["max-age", "last-modified"]) {
-  fullTier(`a new version reaches users who have the old one open, from a server with ${caching}`, options, () =>
+  (caching === "max-age" ? test : fullTier)(`a new version reaches users who have the old one open, from a server with ${caching}`, options, () =>
     withHost(
       async (page, server) => {
         await opened(page);
@@ -111,7 +111,7 @@ for (const caching of ["max-age", "last-modified", "no-store"]) {
     ));
 }
 
-fullTier("a handed-over wasm file that doesn't match the build is not cached", options, () =>
+test("a handed-over wasm file that doesn't match the build is not cached", options, () =>
   withHost(async (page, server) => {
     await opened(page);
     await ready(page);
@@ -124,7 +124,7 @@ fullTier("a handed-over wasm file that doesn't match the build is not cached", o
     assert.equal(await page.evaluate(isValid, name), true);
   }));
 
-fullTier("the page shows how much is downloaded, and says so if the download fails", options, () =>
+test("the page shows how much is downloaded, and says so if the download fails", options, () =>
   withHost(
     async (page, server) => {
       await opened(page);
@@ -154,7 +154,7 @@ fullTier("the page shows how much is downloaded, and says so if the download fai
     { caching: "no-store", serviceWorkers: "block", allow: [/503/] },
   ));
 
-fullTier("a partially deployed version isn't installed, and the old one stays intact", options, () =>
+test("a partially deployed version isn't installed, and the old one stays intact", options, () =>
   withHost(
     async (page, server) => {
       await opened(page);
@@ -180,7 +180,7 @@ fullTier("a partially deployed version isn't installed, and the old one stays in
     { allow: [/503/] },
   ));
 
-fullTier("a different version in a subfolder opens on the first visit and stays separate", options, () =>
+test("a different version in a subfolder opens on the first visit and stays separate", options, () =>
   withHost(
     async (page, server) => {
       await opened(page);
@@ -219,7 +219,7 @@ const asBefore = (from) =>
     );
   });
 
-fullTier("two copies of the page on one host share nothing, and each migrates the old sessions", options, () =>
+test("two copies of the page on one host share nothing, and each migrates the old sessions", options, () =>
   withHost(
     async (page, { url }) => {
       await opened(page);
@@ -269,7 +269,7 @@ fullTier("two copies of the page on one host share nothing, and each migrates th
     { folders: ["/old/", "/a/", "/b/"] },
   ));
 
-fullTier("the manifest describes the app and points to an icon that exists", () =>
+test("the manifest describes the app and points to an icon that exists", () =>
   withPage(async (page) => {
     const { manifest, icons, scope } = await page.evaluate(async () => {
       const address = document.querySelector("link[rel=manifest]").href;
@@ -283,7 +283,7 @@ fullTier("the manifest describes the app and points to an icon that exists", () 
     assert.equal(new URL(scope).pathname, new URL(page.url()).pathname);
   }));
 
-fullTier("a shared lesson has a static page, which also opens offline", options, () =>
+test("a shared lesson has a static page, which also opens offline", options, () =>
   withHost(
     async (page, server) => {
       await page.getByRole("link", { name: "Start with lesson 1" }).first().click();

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
-import { fullTier, withPage } from "./harness.mjs";
+import { withPage } from "./harness.mjs";
 import { built } from "./host.mjs";
 import { goTo, opened, skipRun, state } from "./terrarium.mjs";
 
@@ -54,7 +54,7 @@ test("the sandbox runs, and its session survives a reload", () =>
     assert.notEqual((await state(page)).seed, "");
   }));
 
-fullTier("a lesson runs, and its progress survives a reload", () =>
+test("a lesson runs, and its progress survives a reload", () =>
   fromAStick("?lesson=1.1", async (page) => {
     await page.getByRole("button", { name: /Make a prediction/ }).click();
     await page.getByRole("radio").nth(1).click();
@@ -68,7 +68,7 @@ fullTier("a lesson runs, and its progress survives a reload", () =>
     await page.getByText(/^1 of \d+ done$/).first().waitFor();
   }));
 
-fullTier("the file doesn't use its storage while it's loading, and still gets its saved theme", () =>
+test("the file doesn't use its storage while it's loading, and still gets its saved theme", () =>
   fromAStick("?sandbox", async (page) => {
     await page.getByRole("button", { name: "Dark theme" }).click();
     await page.addInitScript(() => {
@@ -84,7 +84,7 @@ fullTier("the file doesn't use its storage while it's loading, and still gets it
     assert.deepEqual(await page.evaluate(() => [window.firstUse, document.documentElement.dataset.theme]), ["interactive", "dark"]);
   }));
 
-fullTier("the page for teachers works from the file, and says that phones can't open its links", () =>
+test("the page for teachers works from the file, and says that phones can't open its links", () =>
   fromAStick("?teach", async (page) => {
     await page.getByRole("button", { name: "20-minute demo" }).click();
     await page.getByText("Phones can’t open this page").waitFor();

@@ -42,7 +42,7 @@ test("everything can be done from the keyboard", () =>
     await page.locator('[role="tab"][aria-selected="true"]', { hasText: "Timeline" }).waitFor();
   }));
 
-fullTier("single-letter shortcuts work and can be disabled", () =>
+test("single-letter shortcuts work and can be disabled", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await page.keyboard.press("p");
@@ -54,7 +54,7 @@ fullTier("single-letter shortcuts work and can be disabled", () =>
     assert.equal((await state(page)).scene.producers.length, 3);
   }));
 
-fullTier("Tab reaches every part of the page, and the focus is always visible", () =>
+test("Tab reaches every part of the page, and the focus is always visible", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await page.getByRole("tab", { name: "Terminal" }).click();
@@ -75,7 +75,7 @@ fullTier("Tab reaches every part of the page, and the focus is always visible", 
     assert.ok([...seen].some((name) => name.startsWith("Cluster: 3 controllers, 3 brokers")), [...seen].join());
   }));
 
-fullTier("a theme change persists", () =>
+test("a theme change persists", () =>
   withPage(async (page) => {
     await opened(page);
     const theme = () => page.evaluate(() => document.documentElement.dataset.theme);
@@ -115,7 +115,7 @@ test("on a phone, a tap selects, there's no horizontal scrolling, and targets ar
   ));
 
 for (const width of [360, 768, 1024, 1440, 1920]) {
-  fullTier(`there's no horizontal scrolling at ${width} pixels`, () =>
+  (width === 360 ? test : fullTier)(`there's no horizontal scrolling at ${width} pixels`, () =>
     withPage(
       async (page) => {
         await pausedAfter(page, 1);
@@ -127,7 +127,7 @@ for (const width of [360, 768, 1024, 1440, 1920]) {
     ));
 }
 
-fullTier("events are announced to screen readers, but not too often", () =>
+test("events are announced to screen readers, but not too often", () =>
   withPage(async (page) => {
     await opened(page);
     // Start listening after the opening caption, because the crash is meant to interrupt that one.

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { LESSON_IDS, becomes, fullTier, withPage } from "./harness.mjs";
+import { LESSON_IDS, becomes, withPage } from "./harness.mjs";
 import { hardToRead, makeMoves, shown, skipRun, toExplanation, useTool } from "./terrarium.mjs";
 
 /** The size of the smallest text, in the picture's units. */
@@ -20,7 +20,7 @@ function assumedSize(kind, n) {
 }
 
 for (const [n, width, height] of [[0, 1440, 900], [1, 1280, 720], [3, 390, 664]]) {
-  fullTier(`at ${width}x${height}, the stage has the room that lesson check assumes`, () =>
+  test(`at ${width}x${height}, the stage has the room that lesson check assumes`, () =>
     withPage(async (page) => {
       const check = (kind) => becomes(async () => {
         const canvas = page.locator(".glass canvas");
@@ -45,7 +45,7 @@ for (const [n, width, height] of [[0, 1440, 900], [1, 1280, 720], [3, 390, 664]]
     }, { ...laptop, viewport: { width, height }, path: "?lesson=1.1" }));
 }
 
-fullTier("a presented challenge leaves the stage the room that lesson check assumes, even next to a long verdict", () =>
+test("a presented challenge leaves the stage the room that lesson check assumes, even next to a long verdict", () =>
   withPage(async (page) => {
     const check = (kind) => becomes(async () => {
       const room = (await page.locator(".glass").evaluate((it) => it.querySelector("canvas").parentElement.clientHeight) * TEXT) / 22;
@@ -67,7 +67,7 @@ fullTier("a presented challenge leaves the stage the room that lesson check assu
     assert.deepEqual(await hardToRead(page), []);
   }, { ...laptop, path: "?lesson=11.1&present&step=task" }));
 
-fullTier("no slide of any lesson has text under 22 pixels", () =>
+test("no slide of any lesson has text under 22 pixels", () =>
   withPage(async (page) => {
     const found = new Set();
     for (const id of LESSON_IDS) {
@@ -93,7 +93,7 @@ fullTier("no slide of any lesson has text under 22 pixels", () =>
     assert.deepEqual([...found], []);
   }, { ...laptop, path: "?course" }));
 
-fullTier("a presented comparison is readable, and a lesson's two runs take turns", () =>
+test("a presented comparison is readable, and a lesson's two runs take turns", () =>
   withPage(async (page) => {
     const check = async (sides) => {
       await becomes(() => page.locator(".presented .future h2:visible").count(), sides);
@@ -120,7 +120,7 @@ fullTier("a presented comparison is readable, and a lesson's two runs take turns
     await check(2);
   }, { ...laptop, path: "?lesson=1.5" }));
 
-fullTier("a phone can show both clusters of a comparison together", () =>
+test("a phone can show both clusters of a comparison together", () =>
   withPage(async (page) => {
     await toExplanation(page, /read all five/);
     await page.getByRole("button", { name: "See when you’d be right" }).click();

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fullTier, withPage } from "./harness.mjs";
+import { withPage } from "./harness.mjs";
 import { opened, paused, pausedAfter, state, until, written } from "./terrarium.mjs";
 
 test("a new session plays automatically: offsets advance, commits keep up, and guarantees hold", () =>
@@ -35,7 +35,7 @@ async function story(page, line, isOver) {
   return { world: after.time - before.time, screen: after.played - before.played };
 }
 
-fullTier("after a leader crash, the new leader appears within 12 seconds of playback", () =>
+test("after a leader crash, the new leader appears within 12 seconds of playback", () =>
   withPage(async (page) => {
     const crash = ({ scene }) => `crash broker ${scene.partitions[0].leader}`;
     const isOver = ({ scene: { partitions: [now] } }, { partitions: [old] }) => now.leader !== null && now.leader !== old.leader;
@@ -45,7 +45,7 @@ fullTier("after a leader crash, the new leader appears within 12 seconds of play
     assert.ok(screen < 12, `${screen} s on screen`);
   }));
 
-fullTier("a gallery scenario reaches its crash and its new leader automatically", () =>
+test("a gallery scenario reaches its crash and its new leader automatically", () =>
   withPage(
     async (page) => {
       await opened(page);
@@ -57,7 +57,7 @@ fullTier("a gallery scenario reaches its crash and its new leader automatically"
     { path: "?scenario=leader-crash" },
   ));
 
-fullTier("after a consumer crash, another one gets its partitions within 12 seconds of playback", () =>
+test("after a consumer crash, another one gets its partitions within 12 seconds of playback", () =>
   withPage(async (page) => {
     const isOver = ({ scene }) => scene.consumers.some((c) => c.group === "billing" && c.assigned.length === 3);
     const { world, screen } = await story(page, () => "crash consumer bill-1", isOver);
@@ -65,7 +65,7 @@ fullTier("after a consumer crash, another one gets its partitions within 12 seco
     assert.ok(screen < 12, `${screen} s on screen`);
   }));
 
-fullTier("the clock stops while paused, and a step is one event", () =>
+test("the clock stops while paused, and a step is one event", () =>
   withPage(async (page) => {
     await opened(page);
     const before = await paused(page);
@@ -81,7 +81,7 @@ fullTier("the clock stops while paused, and a step is one event", () =>
     await until(page, `(s) => s.playing && s.steps > ${before.steps + 6}`);
   }));
 
-fullTier("the same seed gives the same history, at any speed", async () => {
+test("the same seed gives the same history, at any speed", async () => {
   const hash = (speed) => async (page) => {
     await opened(page);
     await page.evaluate((factor) => window.terrarium.speed(factor), speed);
@@ -98,7 +98,7 @@ fullTier("the same seed gives the same history, at any speed", async () => {
   assert.equal(seen[0], seen[1]);
 });
 
-fullTier("script commands show their output or an error with its column, and the Add buttons work", () =>
+test("script commands show their output or an error with its column, and the Add buttons work", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     const list = page.evaluate(() => window.terrarium.command("kafka-topics.sh --list"));
@@ -119,7 +119,7 @@ fullTier("script commands show their output or an error with its column, and the
     await page.locator(".term pre").filter({ hasText: /^\d+$/ }).waitFor();
   }));
 
-fullTier("with reduced motion, nothing plays automatically, and stepping shows everything", () =>
+test("with reduced motion, nothing plays automatically, and stepping shows everything", () =>
   withPage(
     async (page) => {
       const first = await opened(page);

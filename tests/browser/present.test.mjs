@@ -47,7 +47,7 @@ async function click(page, key, said) {
 }
 
 for (const colorScheme of ["light", "dark"]) {
-  fullTier(`a crash is narrated from start to finish, and the clicker stops there (${colorScheme})`, () =>
+  (colorScheme === "light" ? test : fullTier)(`a crash is narrated from start to finish, and the clicker stops there (${colorScheme})`, () =>
     withPage(
       async (page) => {
         await begun(page, ORDERS);
@@ -72,7 +72,7 @@ for (const colorScheme of ["light", "dark"]) {
     ));
 }
 
-fullTier("a lost record shows the violated guarantee", () =>
+test("a lost record shows the violated guarantee", () =>
   withPage(async (page) => {
     await begun(page, `${ORDERS}producer kiosk --topic orders --producer-property acks=1\nrun 2s\n`);
     await does(page, "cut broker 2 broker 3", 0);
@@ -93,7 +93,7 @@ fullTier("a lost record shows the violated guarantee", () =>
     assert.deepEqual(await hardToRead(page), []);
   }, hall));
 
-fullTier("a consumer crash shows which member reads each partition", () =>
+test("a consumer crash shows which member reads each partition", () =>
   withPage(async (page) => {
     await begun(page, BILLING);
     await does(page, "crash consumer c2", 20);
@@ -110,7 +110,7 @@ fullTier("a consumer crash shows which member reads each partition", () =>
     await onStage(page, "consumer c1, in group billing, owns orders-0, orders-1");
   }, hall));
 
-fullTier("a broker can be crashed from its menu during a presentation", () =>
+test("a broker can be crashed from its menu during a presentation", () =>
   withPage(async (page) => {
     await begun(page, ORDERS);
     await present(page);
@@ -190,7 +190,7 @@ test("a clicker steps through a lesson, and the audience predicts by a show of h
     { ...hall, path: "?lesson=1.1&present" },
   ));
 
-fullTier("the audience can skip the prediction, and reduced motion is respected", () =>
+test("the audience can skip the prediction, and reduced motion is respected", () =>
   withPage(
     async (page) => {
       await page.getByRole("heading", { name: "What happens to writes when a broker crashes?" }).waitFor();

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { becomes, fullTier, withPage } from "./harness.mjs";
+import { becomes, withPage } from "./harness.mjs";
 import { opened, paused, state, until, useTool } from "./terrarium.mjs";
 
 const beginner = { detail: null, reducedMotion: "reduce", viewport: { width: 1280, height: 720 }, path: "?sandbox&seed=1" };
@@ -38,7 +38,7 @@ test("a crash gets its answer, its causes, a mark, and a what-if without it", ()
     assert.equal(await heading.textContent(), sentence);
   }, beginner));
 
-fullTier("Why? still blames the crash after a consumer joins, and scrolls to its answer", () =>
+test("Why? still blames the crash after a consumer joins, and scrolls to its answer", () =>
   withPage(async (page) => {
     await opened(page);
     await paused(page);
@@ -59,7 +59,7 @@ fullTier("Why? still blames the crash after a consumer joins, and scrolls to its
     await becomes(scrollTop, 0);
   }, beginner));
 
-fullTier("the answers about a new consumer and acks=1 stay in the sandbox", () =>
+test("the answers about a new consumer and acks=1 stay in the sandbox", () =>
   withPage(async (page) => {
     await opened(page);
     await button(page, /^Add a consumer/).click();
@@ -74,7 +74,7 @@ fullTier("the answers about a new consumer and acks=1 stay in the sandbox", () =
     await answer(page, /bill-1 and bill-2 stopped reading for up to .* bill-3 got orders-2\./);
   }, beginner));
 
-fullTier("an answer stays next to an open panel, and the suggestions come back when it closes", () =>
+test("an answer stays next to an open panel, and the suggestions come back when it closes", () =>
   withPage(async (page) => {
     await opened(page);
     await button(page, /^Crash a leader/).click();
@@ -145,7 +145,7 @@ test("tables and messages have filters, and their links open the inspector", () 
     }, true);
   }, beginner));
 
-fullTier("the gallery has a search, keeps every replaced session, and marks an import's faulty lines", () =>
+test("the gallery has a search, keeps every replaced session, and marks an import's faulty lines", () =>
   withPage(async (page) => {
     await opened(page);
     for (const [query, brokers] of [["one-broker", 1], ["three-brokers", 3]]) {
@@ -171,7 +171,7 @@ fullTier("the gallery has a search, keeps every replaced session, and marks an i
     await becomes(marked, ["2", "4", "5"]);
   }, beginner));
 
-fullTier("a long press opens the actions at the Expert level without a contextmenu event", () =>
+test("a long press opens the actions at the Expert level without a contextmenu event", () =>
   withPage(async (page) => {
     await opened(page);
     const canvas = page.locator("canvas[role=listbox]");

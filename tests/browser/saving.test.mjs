@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fullTier, withPage } from "./harness.mjs";
+import { withPage } from "./harness.mjs";
 import { opened, paused, pausedAfter, state, workerWith } from "./terrarium.mjs";
 
 test("a reload restores the same session", () =>
@@ -24,7 +24,7 @@ test("a reload restores the same session", () =>
     assert.ok((await state(page)).steps > before.steps);
   }));
 
-fullTier("a playing session is saved automatically", () =>
+test("a playing session is saved automatically", () =>
   withPage(async (page) => {
     await opened(page);
     await page.evaluate(() => window.terrarium.speed(16));
@@ -38,7 +38,7 @@ fullTier("a playing session is saved automatically", () =>
     assert.ok(after.time > 0 && after.time > time / 4, `${after.time} of ${time}`);
   }));
 
-fullTier("if the browser denies storage, the session works and the page says how long it will last", () =>
+test("if the browser denies storage, the session works and the page says how long it will last", () =>
   withPage(async (page) => {
     await workerWith(page, "Object.defineProperty(self, 'indexedDB', { value: undefined })");
     await page.reload();
@@ -50,7 +50,7 @@ fullTier("if the browser denies storage, the session works and the page says how
     assert.equal((await state(page)).steps, before.steps + 1);
   }));
 
-fullTier("the page opens even if the browser won't store preferences", () =>
+test("the page opens even if the browser won't store preferences", () =>
   withPage(async (page) => {
     await page.addInitScript(() =>
       Object.defineProperty(window, "localStorage", {
@@ -94,7 +94,7 @@ const saves = (page, bytes) =>
     bytes,
   );
 
-fullTier("an unreadable save is set aside, reported, offered for download, and never overwritten", () =>
+test("an unreadable save is set aside, reported, offered for download, and never overwritten", () =>
   withPage(async (page) => {
     const address = page.url();
     await opened(page);
@@ -121,7 +121,7 @@ fullTier("an unreadable save is set aside, reported, offered for download, and n
     assert.ok(all.session.length > 20);
   }));
 
-fullTier("a second tab says that it's using a copy, and doesn't overwrite the first tab's save", () =>
+test("a second tab says that it's using a copy, and doesn't overwrite the first tab's save", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await page.evaluate(() => window.terrarium.save());
@@ -143,7 +143,7 @@ fullTier("a second tab says that it's using a copy, and doesn't overwrite the fi
     assert.equal((await opened(page)).traceHash, before.traceHash);
   }));
 
-fullTier("a worker that dies silently is detected, and a new one resumes from the last save", () =>
+test("a worker that dies silently is detected, and a new one resumes from the last save", () =>
   withPage(async (page) => {
     await page.addInitScript(() => {
       const Real = window.Worker;
@@ -176,7 +176,7 @@ fullTier("a worker that dies silently is detected, and a new one resumes from th
     await page.waitForFunction(() => window.terrarium.state()?.steps > 0);
   }));
 
-fullTier("running out of storage is reported in the top bar and the session list", () =>
+test("running out of storage is reported in the top bar and the session list", () =>
   withPage(
     async (page) => {
       await workerWith(page, 'IDBObjectStore.prototype.put = () => { throw new DOMException("full", "QuotaExceededError"); }');

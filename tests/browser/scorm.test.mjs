@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { inflateRawSync } from "node:zlib";
 import { runInNewContext } from "node:vm";
-import { fullTier, withPage } from "./harness.mjs";
+import { withPage } from "./harness.mjs";
 import { SOLVES_1_1, makeMoves, toExplanation } from "./terrarium.mjs";
 import { host } from "./host.mjs";
 
@@ -77,7 +77,7 @@ function unzipped(zip) {
   return files;
 }
 
-fullTier("a playlist's package has its items, and reports the teacher's own lesson", async () => {
+test("a playlist's package has its items, and reports the teacher's own lesson", async () => {
   const server = await host();
   try {
     await withPage(

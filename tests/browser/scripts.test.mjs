@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { becomes, fullTier, withPage } from "./harness.mjs";
+import { becomes, withPage } from "./harness.mjs";
 import { drop, opened, paste, state, until } from "./terrarium.mjs";
 
 const still = { viewport: { width: 1440, height: 900 }, reducedMotion: "reduce" };
@@ -43,7 +43,7 @@ test("a dropped script opens as the run that the CLI makes, with its output in t
     { ...still, front: true },
   ));
 
-fullTier("an imported script may come from Windows, names its seed, and reports failed lines", () =>
+test("an imported script may come from Windows, names its seed, and reports failed lines", () =>
   withPage(async (page) => {
     await opened(page);
     await page.locator(".session-name").click();
@@ -53,7 +53,7 @@ fullTier("an imported script may come from Windows, names its seed, and reports 
     await page.getByText("The script ran with seed 42. Line 5 failed.").waitFor();
   }, still));
 
-fullTier("a whole script can be pasted on the page or into the terminal", () =>
+test("a whole script can be pasted on the page or into the terminal", () =>
   withPage(async (page) => {
     await opened(page);
     await paste(page, `> # Pasted\n${SCRIPT}`);
@@ -64,7 +64,7 @@ fullTier("a whole script can be pasted on the page or into the terminal", () =>
     await until(page, (it) => it.scene.brokers.length === 4);
   }, still));
 
-fullTier("an invalid script shows its line and leaves the session alone until it's fixed", () =>
+test("an invalid script shows its line and leaves the session alone until it's fixed", () =>
   withPage(async (page) => {
     const { seed } = await opened(page);
     await drop(page, "typo.terra", SCRIPT.replace("run 2s", "run 2"));
@@ -78,7 +78,7 @@ fullTier("an invalid script shows its line and leaves the session alone until it
     assert.equal((await state(page)).seed, "7");
   }, still));
 
-fullTier("a script that takes too long can be canceled", () =>
+test("a script that takes too long can be canceled", () =>
   withPage(async (page) => {
     const { seed } = await opened(page);
     await page.evaluate(() => window.terrarium.save());
@@ -89,7 +89,7 @@ fullTier("a script that takes too long can be canceled", () =>
     assert.equal((await state(page)).seed, seed);
   }, still));
 
-fullTier("pasted commands stop at the first one that fails", async () => {
+test("pasted commands stop at the first one that fails", async () => {
   for (const failing of ["crash broker 9", "kafka-topics.sh --create --topic orders"]) {
     await withPage(async (page) => {
       await opened(page);
@@ -104,7 +104,7 @@ fullTier("pasted commands stop at the first one that fails", async () => {
   }
 });
 
-fullTier("a dropped file of an unknown kind gets a message", () =>
+test("a dropped file of an unknown kind gets a message", () =>
   withPage(async (page) => {
     await opened(page);
     await drop(page, "notes.pdf", "text");

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fullTier, withPage } from "./harness.mjs";
+import { withPage } from "./harness.mjs";
 import { begun, opened, paused, pausedAfter, state, useTool, workerWith } from "./terrarium.mjs";
 
 const SCRIPT = "> # Two orders\ncluster --brokers 1 --controllers 1\nkafka-topics.sh --create --topic orders\nproducer shop --topic orders --rate 5/s\nrun 5s";
@@ -101,7 +101,7 @@ test("playback of the session that a link replaces doesn't advance the link's se
     assert.equal((await state(other)).time, before.time);
   }));
 
-fullTier("pasting a link into the open page keeps the previous session", () =>
+test("pasting a link into the open page keeps the previous session", () =>
   withPage(async (page) => {
     await begun(page, SCRIPT);
     const link = await shared(page);
@@ -116,7 +116,7 @@ fullTier("pasting a link into the open page keeps the previous session", () =>
     await page.getByRole("button", { name: "My own" }).waitFor();
   }));
 
-fullTier("an invalid link shows an error, and the session continues", () =>
+test("an invalid link shows an error, and the session continues", () =>
   withPage(async (page) => {
     const before = await pausedAfter(page, 1);
     const link = await shared(page);
@@ -131,7 +131,7 @@ fullTier("an invalid link shows an error, and the session continues", () =>
     assert.equal((await state(page)).traceHash, before.traceHash);
   }));
 
-fullTier("a session that is too long for a link is saved as a file", () =>
+test("a session that is too long for a link is saved as a file", () =>
   withPage(async (page) => {
     // Random text doesn't compress.
     let noise = "";
@@ -144,7 +144,7 @@ fullTier("a session that is too long for a link is saved as a file", () =>
     assert.equal((await download).suggestedFilename(), "kafka-terrarium-Long.save");
   }));
 
-fullTier("a scenario is chosen by its thumbnail and starts just before the action", () =>
+test("a scenario is chosen by its thumbnail and starts just before the action", () =>
   withPage(async (page) => {
     await opened(page);
     await useTool(page, "Clusters");
@@ -161,7 +161,7 @@ fullTier("a scenario is chosen by its thumbnail and starts just before the actio
     assert.deepEqual(scene.brokers.map((broker) => broker.process), ["running", "running", "running"], "and nothing has happened yet");
   }));
 
-fullTier("a URL can point to a specific time", () =>
+test("a URL can point to a specific time", () =>
   withPage(async (page) => {
     await pausedAfter(page, 4);
     const { time } = await state(page);

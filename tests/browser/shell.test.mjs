@@ -16,7 +16,7 @@ const unreadable = (page) =>
   );
 
 for (const viewport of [{ width: 1280, height: 720 }, { width: 390, height: 664 }]) {
-  fullTier(`every view has the same readable top bar, which marks it, at ${viewport.width} px`, () =>
+  (viewport.width === 390 ? test : fullTier)(`every view has the same readable top bar, which marks it, at ${viewport.width} px`, () =>
     withPage(async (page) => {
       const bar = () => page.locator(".shell > .topbar :is(.views, .search, .utilities)").allTextContents();
       const expected = await bar();
@@ -73,7 +73,7 @@ const unreachable = (page, within) =>
       .map((control) => control.outerHTML),
   );
 
-fullTier("on a phone, every dialog's controls can be tapped", () =>
+test("on a phone, every dialog's controls can be tapped", () =>
   withPage(async (page) => {
     await opened(page);
     for (const name of "cluster sessions share what-if new branches breakpoints laws explorer configs:brokers keys terms".split(" ")) {
@@ -84,7 +84,7 @@ fullTier("on a phone, every dialog's controls can be tapped", () =>
     }
   }, { viewport: { width: 390, height: 664 }, detail: null, reducedMotion: "reduce" }));
 
-fullTier("the playback controls fit next to the terminal, and the speed list follows the keys", () =>
+test("the playback controls fit next to the terminal, and the speed list follows the keys", () =>
   withPage(async (page) => {
     await opened(page);
     for (const name of ["Timeline", "Terminal"]) {

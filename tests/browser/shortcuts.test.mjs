@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { becomes, fullTier, withPage } from "./harness.mjs";
+import { becomes, withPage } from "./harness.mjs";
 import { opened, shown, state, until, useTool } from "./terrarium.mjs";
 
 const still = { viewport: { width: 1440, height: 900 }, reducedMotion: "reduce" };
@@ -48,7 +48,7 @@ test("a key takes effect before the next one can arrive, however slow the machin
     assert.equal(focused, "line");
   }, still));
 
-fullTier("letters don't change a cluster that is hidden or behind a dialog", () =>
+test("letters don't change a cluster that is hidden or behind a dialog", () =>
   withPage(
     async (page) => {
       const { traceHash } = await opened(page);
@@ -67,7 +67,7 @@ fullTier("letters don't change a cluster that is hidden or behind a dialog", () 
     { ...still, front: true },
   ));
 
-fullTier("in a lesson's task, typing goes to the prompt", () =>
+test("in a lesson's task, typing goes to the prompt", () =>
   withPage(
     async (page) => {
       await page.locator(".lesson[data-state=task] #line").waitFor();
@@ -79,7 +79,7 @@ fullTier("in a lesson's task, typing goes to the prompt", () =>
     { ...still, path: "?lesson=6.1&step=task" },
   ));
 
-fullTier("the shortcuts in an open menu work, and no others do", () =>
+test("the shortcuts in an open menu work, and no others do", () =>
   withPage(async (page) => {
     await opened(page);
     const processes = async () => (await state(page)).scene.brokers.map((it) => it.process).sort();

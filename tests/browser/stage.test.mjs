@@ -298,7 +298,7 @@ test("Share saves the frame as a PNG, and explains when video isn't supported", 
     await page.getByText("This browser can't record video.").waitFor();
   }, visitor));
 
-fullTier("Share saves a lesson's steps as a video that plays", () =>
+test("Share saves a lesson's steps as a video that plays", () =>
   withPage(async (page) => {
     await predict(page);
     await button(page, "Share").click();

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { fullTier, withPage } from "./harness.mjs";
+import { withPage } from "./harness.mjs";
 import { opened, paused, pausedAfter, state, workerWith } from "./terrarium.mjs";
 
 const command = (page, line) => page.evaluate((line) => window.terrarium.command(line), line);
@@ -26,7 +26,7 @@ async function sessions(page) {
   return page.getByRole("dialog", { name: "Sessions" });
 }
 
-fullTier("a full disk is reported, the session continues, stored data survives, and saving is retried", () =>
+test("a full disk is reported, the session continues, stored data survives, and saving is retried", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await command(page, "producer early --topic orders --rate 3/s");
@@ -50,7 +50,7 @@ fullTier("a full disk is reported, the session continues, stored data survives, 
     assert.equal(await save(page), true);
   }, { ownProfile: true }));
 
-fullTier("on a full disk, no session replaces another", () =>
+test("on a full disk, no session replaces another", () =>
   withPage(async (page) => {
     page.on("dialog", (dialog) => dialog.accept("A copy"));
     await pausedAfter(page, 1);
@@ -94,7 +94,7 @@ for (const [how, leave] of [
     },
   ],
 ]) {
-  fullTier(`a command typed just before the tab ${how} is saved`, () =>
+  test(`a command typed just before the tab ${how} is saved`, () =>
     withPage(async (page) => {
       await page.getByText("Saved", { exact: true }).waitFor();
       for (let n = 1; n <= 6; n += 1) {
@@ -114,7 +114,7 @@ for (const [how, leave] of [
     }));
 }
 
-fullTier("an undo or a run command just before a reload is saved", () =>
+test("an undo or a run command just before a reload is saved", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await command(page, "producer wrong --topic orders --rate 3/s");
@@ -131,7 +131,7 @@ fullTier("an undo or a run command just before a reload is saved", () =>
     assert.ok((await state(page)).time >= time + 20 - 1e-6);
   }));
 
-fullTier("a database connection that the browser closes is reopened", () =>
+test("a database connection that the browser closes is reopened", () =>
   withPage(async (page) => {
     await workerWith(
       page,
@@ -161,7 +161,7 @@ fullTier("a database connection that the browser closes is reopened", () =>
     assert.ok(names.includes("one") && names.includes("two"), `${names}`);
   }));
 
-fullTier("if the browser denies locks, the page opens and two tabs don't overwrite each other", () =>
+test("if the browser denies locks, the page opens and two tabs don't overwrite each other", () =>
   withPage(async (page) => {
     const refuse = `LockManager.prototype.request = () => Promise.reject(new DOMException("refused", "SecurityError"))`;
     await workerWith(page, refuse);
@@ -182,7 +182,7 @@ fullTier("if the browser denies locks, the page opens and two tabs don't overwri
     assert.ok((await producers(second)).includes("second"));
   }));
 
-fullTier("persistent storage is requested once, after the first command, and the result is shown", () =>
+test("persistent storage is requested once, after the first command, and the result is shown", () =>
   withPage(async (page) => {
     await page.addInitScript(() => {
       StorageManager.prototype.persist = async () => {
@@ -206,7 +206,7 @@ fullTier("persistent storage is requested once, after the first command, and the
     await (await sessions(page)).getByText("This browser will keep your sessions until you remove them.").waitFor();
   }));
 
-fullTier("a modified session is kept when a new one replaces it", () =>
+test("a modified session is kept when a new one replaces it", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await page.evaluate(() => window.terrarium.restart());

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { becomes, fullTier, withPage } from "./harness.mjs";
+import { becomes, withPage } from "./harness.mjs";
 import { begun, flipSwitch, opened, paused } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
@@ -31,7 +31,7 @@ async function causes(page, lines, thing) {
   return (await list.locator("li").allInnerTexts()).map((text) => text.replace(/^[\d.]+ s /, "").replaceAll(/\s+/g, " "));
 }
 
-fullTier("during playback, notable events are captioned and announced, but routine ones aren't", () =>
+test("during playback, notable events are captioned and announced, but routine ones aren't", () =>
   withPage(async (page) => {
     await opened(page);
     await paused(page);
@@ -69,7 +69,7 @@ test("a crash shows its causes in order with the setting, and its messages are o
     await chain.waitFor();
   }, wide));
 
-fullTier("a follower with a cut link shows the missing fetch and the relevant setting", () =>
+test("a follower with a cut link shows the missing fetch and the relevant setting", () =>
   withPage(async (page) => {
     await begun(page, ORDERS);
     const found = await causes(page, [["cut broker 2 broker 3", 20]]);
@@ -78,7 +78,7 @@ fullTier("a follower with a cut link shows the missing fetch and the relevant se
     assert.match(found[2], /^Broker 3 left the ISR of orders-0\./);
   }, wide));
 
-fullTier("a lost record shows the cut links, the acknowledgment, the crash, and the new leader", () =>
+test("a lost record shows the cut links, the acknowledgment, the crash, and the new leader", () =>
   withPage(async (page) => {
     await begun(page, ORDERS);
     const lines = [["cut broker 2 broker 3", 0], ["cut broker 2 broker 1", 0], ["send kiosk value=a", 1], ["crash broker 2", 14]];
@@ -89,7 +89,7 @@ fullTier("a lost record shows the cut links, the acknowledgment, the crash, and 
     assert.match(found.at(-1), /^1 acknowledged record was lost due to acks=1: leader 3 doesn’t have it\.$/);
   }, wide));
 
-fullTier("a crashed consumer shows the missed heartbeats and its partitions' new owner", () =>
+test("a crashed consumer shows the missed heartbeats and its partitions' new owner", () =>
   withPage(async (page) => {
     await begun(
       page,

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { becomes, fullTier, withPage } from "./harness.mjs";
+import { becomes, withPage } from "./harness.mjs";
 import { begun, opened, paused, state, until, useTool } from "./terrarium.mjs";
 
 const still = { viewport: { width: 1440, height: 900 }, reducedMotion: "reduce" };
@@ -15,7 +15,7 @@ async function choose(page, title) {
   await page.locator(".session-name", { hasText: title }).waitFor();
 }
 
-fullTier("after 4× and then 1×, a scenario plays at the default pace, also after a reload", () =>
+test("after 4× and then 1×, a scenario plays at the default pace, also after a reload", () =>
   withPage(async (page) => {
     await opened(page);
     await button(page, "Speed 4×").click();
@@ -28,7 +28,7 @@ fullTier("after 4× and then 1×, a scenario plays at the default pace, also aft
     assert.equal((await state(page)).scene.brokers[0].process, "down");
   }, { viewport: still.viewport }));
 
-fullTier("after a seek, Metrics shows current values and leaves skipped time empty", () =>
+test("after a seek, Metrics shows current values and leaves skipped time empty", () =>
   withPage(async (page) => {
     await begun(page, "cluster --brokers 3 --controllers 1\nkafka-topics.sh --create --topic t --replica-assignment 1:2:3\nrun 9s\ncrash broker 1\nrun 20s\n");
     await page.getByRole("tab", { name: "Metrics" }).click();
@@ -67,7 +67,7 @@ test("the selection, an armed tool, and the terminal's tools stay with their ses
     await becomes(async () => (await page.locator(".term > li").allTextContents()).map((it) => /\$ show leo\(orders-0\)\d+$/.test(it)), [true]);
   }, still));
 
-fullTier("command() settles for a Kafka tool while playback is paused, and leaves it paused", () =>
+test("command() settles for a Kafka tool while playback is paused, and leaves it paused", () =>
   withPage(async (page) => {
     await opened(page);
     assert.match(await command(page, "kafka-topics.sh --list"), /^orders$/m);
@@ -77,7 +77,7 @@ fullTier("command() settles for a Kafka tool while playback is paused, and leave
     assert.equal((await state(page)).playing, false);
   }, still));
 
-fullTier("advance() after command() still advances by exactly that much", () =>
+test("advance() after command() still advances by exactly that much", () =>
   withPage(async (page) => {
     await opened(page);
     const before = await paused(page);

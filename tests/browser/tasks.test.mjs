@@ -3,13 +3,13 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { fullTier, withPage } from "./harness.mjs";
+import { withPage } from "./harness.mjs";
 import { deployCode, goTo, runTests, until } from "./terrarium.mjs";
 
 const button = (page, name) => page.getByRole("button", { name });
 const still = { detail: null, reducedMotion: "reduce" };
 
-fullTier("a fixed program passes its tests after a reload, and the home page shows that", () =>
+test("a fixed program passes its tests after a reload, and the home page shows that", () =>
   withPage(async (page) => {
     await page.getByRole("link", { name: "Next: the open task" }).click();
     await deployCode(page, readFileSync(new URL("../solutions/task-4/right-await.js", import.meta.url), "utf8"));
@@ -36,7 +36,7 @@ test("a failed test can be watched, and leaves the learner's cluster alone", () 
     assert.equal(await page.evaluate(() => window.terrarium.state().traceHash), before);
   }, { ...still, path: "?task=6" }));
 
-fullTier("the tests use the code in the editor, even if it hasn't been run", () =>
+test("the tests use the code in the editor, even if it hasn't been run", () =>
   withPage(async (page) => {
     await button(page, "Go to the code").click();
     await page.getByText("This program came with the session").waitFor();

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { becomes, fullTier, withPage } from "./harness.mjs";
+import { becomes, withPage } from "./harness.mjs";
 import { opened, paste, pausedAfter, shown, state, until } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 }, path: "?tab=terminal" };
@@ -46,7 +46,7 @@ test("while paused, a tool responds within a second, and playback pauses again",
     assert.ok(after.time > before.time && after.time < before.time + 3, `${before.time} to ${after.time}`);
   }, wide));
 
-fullTier("repeating a command highlights what changed in its output", () =>
+test("repeating a command highlights what changed in its output", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     const describe = "kafka-topics.sh --describe --topic orders";
@@ -76,7 +76,7 @@ test("Tab completes tools, flags and names", () =>
     assert.match(await answer(page, "billing"), /bill-1/);
   }, wide));
 
-fullTier("command history works with the arrow keys and search, even after a reload", () =>
+test("command history works with the arrow keys and search, even after a reload", () =>
   withPage(async (page) => {
     await opened(page);
     await type(page, "show hw(orders-0)");
@@ -99,7 +99,7 @@ fullTier("command history works with the arrow keys and search, even after a rel
     assert.match(await answer(page, "show hw"), /^\d+$/);
   }, wide));
 
-fullTier("pasted lines run in order, and the last one waits for review", () =>
+test("pasted lines run in order, and the last one waits for review", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     const text = "# a tutorial\n$ bin/kafka-topics.sh --create --topic quickstart \\\n    --partitions 2\n\n$ bin/kafka-topics.sh --describe --topic quickstart\nstatus";
@@ -110,7 +110,7 @@ fullTier("pasted lines run in order, and the last one waits for review", () =>
     await becomes(() => line(page).inputValue(), "status");
   }, wide));
 
-fullTier("a console producer sends what is typed, and a console consumer prints it, until they are stopped", () =>
+test("a console producer sends what is typed, and a console consumer prints it, until they are stopped", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await type(page, "bin/kafka-console-producer.sh --topic orders --bootstrap-server localhost:9092");
@@ -132,7 +132,7 @@ fullTier("a console producer sends what is typed, and a console consumer prints 
     assert.equal(await blocks(page).count(), 2);
   }, wide));
 
-fullTier("a command that advances time plays visibly and can be interrupted", () =>
+test("a command that advances time plays visibly and can be interrupted", () =>
   withPage(async (page) => {
     const { time } = await pausedAfter(page, 1);
     await type(page, "run 100h");
@@ -146,7 +146,7 @@ fullTier("a command that advances time plays visibly and can be interrupted", ()
     assert.equal((await state(page)).time, stopped.time);
   }, wide));
 
-fullTier("help isn't shown as an error, errors explain the problem, and clear empties the terminal", () =>
+test("help isn't shown as an error, errors explain the problem, and clear empties the terminal", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await type(page, "kafka-topics.sh --help");
@@ -161,7 +161,7 @@ fullTier("help isn't shown as an error, errors explain the problem, and clear em
     await blocks(page).first().waitFor({ state: "detached" });
   }, wide));
 
-fullTier("the latest output and the prompt stay in view", () =>
+test("the latest output and the prompt stay in view", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     for (let n = 0; n < 3; n += 1) await type(page, "kafka-topics.sh --help");
@@ -173,7 +173,7 @@ fullTier("the latest output and the prompt stay in view", () =>
     assert.ok(prompt.y > panel.y + panel.height - 100, "below a long output it stands at the lower end");
   }, wide));
 
-fullTier("the terminal docks next to, below, or over the stage, and remembers its position", () =>
+test("the terminal docks next to, below, or over the stage, and remembers its position", () =>
   withPage(async (page) => {
     await opened(page);
     const box = () => page.getByRole("tabpanel", { name: "Terminal" }).boundingBox();
@@ -189,7 +189,7 @@ fullTier("the terminal docks next to, below, or over the stage, and remembers it
     assert.ok(below.y > 350 && below.height > 350 && below.width > 1_300, JSON.stringify(below));
   }, wide));
 
-fullTier("on a phone, the terminal fills the page, and a tap accepts a completion", () =>
+test("on a phone, the terminal fills the page, and a tap accepts a completion", () =>
   withPage(async (page) => {
     await opened(page);
     await line(page).pressSequentially("kafka-topics.sh --li");

@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fullTier, withPage } from "./harness.mjs";
+import { withPage } from "./harness.mjs";
 import { pausedAfter } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
@@ -14,7 +14,7 @@ const box = (locator) => locator.boundingBox();
 const overlap = (a, b) =>
   a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height;
 
-fullTier("every term that the page marks has a card", () =>
+test("every term that the page marks has a card", () =>
   withPage(async (page) => {
     await pausedAfter(page, 2);
     const marked = new Set();
@@ -57,7 +57,7 @@ test("hovering over a term opens its card next to it, and moving away closes it"
     await card(page, "High watermark").waitFor({ state: "detached" });
   }, wide));
 
-fullTier("the card for a term on the stage covers neither the term nor what it describes", () =>
+test("the card for a term on the stage covers neither the term nor what it describes", () =>
   withPage(async (page) => {
     await pausedAfter(page, 2);
     const stage = await box(page.locator("canvas[role=listbox]"));
@@ -78,7 +78,7 @@ fullTier("the card for a term on the stage covers neither the term nor what it d
     assert.ok(!overlap({ x, y, width: 1, height: 1 }, await box(page.locator(".card"))));
   }, wide));
 
-fullTier("E explains the focused item, Tab moves into the card, and Escape returns", () =>
+test("E explains the focused item, Tab moves into the card, and Escape returns", () =>
   withPage(async (page) => {
     await pausedAfter(page, 2);
     const stage = page.locator("canvas[role=listbox]");
@@ -99,14 +99,14 @@ fullTier("E explains the focused item, Tab moves into the card, and Escape retur
     assert.ok(await term.evaluate((it) => it === document.activeElement));
   }, wide));
 
-fullTier("guarantees have cards, too", () =>
+test("guarantees have cards, too", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await page.locator(".laws").getByRole("button", { name: "No acknowledged record lost" }).click();
     await card(page, "No acknowledged record lost").getByText("No violations so far.").waitFor();
   }, wide));
 
-fullTier("on a touch screen, the card is a bottom sheet", () =>
+test("on a touch screen, the card is a bottom sheet", () =>
   withPage(
     async (page) => {
       await pausedAfter(page, 2);

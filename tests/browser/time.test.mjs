@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fullTier, withPage } from "./harness.mjs";
+import { withPage } from "./harness.mjs";
 import { opened, pausedAfter, shown, state, until } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
@@ -54,7 +54,7 @@ test("going back to before a leader crash and acting differently starts a branch
     assert.deepEqual(picture(await state(page)), picture(after), "the first future is still there");
   }, wide));
 
-fullTier("a step back is undone by a step forward, and the arrow keys do both", () =>
+test("a step back is undone by a step forward, and the arrow keys do both", () =>
   withPage(async (page) => {
     const there = await pausedAfter(page, 1);
     await call(page, "step");
@@ -68,7 +68,7 @@ fullTier("a step back is undone by a step forward, and the arrow keys do both", 
     assert.equal((await state(page)).steps, stepped.steps - 5);
   }));
 
-fullTier("a command can be undone and redone from the keyboard", () =>
+test("a command can be undone and redone from the keyboard", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     const before = await state(page);
@@ -85,7 +85,7 @@ fullTier("a command can be undone and redone from the keyboard", () =>
     assert.deepEqual(picture(await state(page)), picture(after));
   }));
 
-fullTier("timeline marks seek to their events, keys move the playhead, and lanes show the leaders", () =>
+test("timeline marks seek to their events, keys move the playhead, and lanes show the leaders", () =>
   withPage(async (page) => {
     const { after } = await elected(page);
     await page.getByRole("button", { name: "Previous notable event" }).click();
@@ -104,7 +104,7 @@ fullTier("timeline marks seek to their events, keys move the playhead, and lanes
     await page.waitForTimeout(500);
   }, wide));
 
-fullTier("reloading while viewing the past keeps the whole session", () =>
+test("reloading while viewing the past keeps the whole session", () =>
   withPage(async (page) => {
     const { before, after } = await elected(page);
     await call(page, "seek", before.time);
@@ -117,7 +117,7 @@ fullTier("reloading while viewing the past keeps the whole session", () =>
     assert.equal((await state(page)).traceHash, after.traceHash);
   }));
 
-fullTier("pausing stops at the displayed time, even if the simulation has run ahead", () =>
+test("pausing stops at the displayed time, even if the simulation has run ahead", () =>
   withPage(async (page) => {
     await opened(page);
     await call(page, "speed", 0.25);

@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fullTier, withPage } from "./harness.mjs";
+import { withPage } from "./harness.mjs";
 import { opened, paused, shown, state, until } from "./terrarium.mjs";
 
 /**
@@ -52,7 +52,7 @@ async function use(page) {
   await until(page, (it) => it.scene.brokers.every((b) => b.process === "running"));
 }
 
-fullTier("browser translation skips the text that the app keeps updating", () =>
+test("browser translation skips the text that the app keeps updating", () =>
   withPage(async (page) => {
     await opened(page);
     await page.evaluate(translate, true);

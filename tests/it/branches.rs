@@ -264,6 +264,7 @@ fn a_what_if_without_a_loss_says_that_it_describes_one_run() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn both_sides_show_the_same_clients() {
     let others = "producer app --topic orders --rate 5/s\nconsumer billing --topic orders\nrun 1s\n";
     let crash = |client: &str| WhatIf::command(second(8), &format!("crash {client}"));

@@ -57,6 +57,7 @@ fn a_successful_run_prints_its_summary_and_exits_with_0() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_saved_session_replays_to_its_saved_position() {
     let file = format!("{}/tests/released/clients-outside.save", env!("CARGO_MANIFEST_DIR"));
     let result = terrarium(&["run", &file, "--show", "time()", "--show", "leader(orders-0) != none"], "");

@@ -63,6 +63,7 @@ fn a_lesson_from_a_copy_has_only_the_commands_that_ran() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn every_step_of_a_sample_of_lessons_can_be_copied() {
     for outline in terrarium_course::lessons().iter().step_by(10) {
         let started =

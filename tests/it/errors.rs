@@ -114,12 +114,14 @@ fn check_scenarios(seed: u64) {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn each_cause_produces_its_message_and_its_fix_ends_it() {
     check_scenarios(1);
 }
 
 mod full_tier {
     #[test]
+    #[ignore = "full tier"]
     fn the_causes_hold_on_other_seeds() {
         (2..=3).for_each(super::check_scenarios);
     }

@@ -11,6 +11,7 @@
 
 use kafka_terrarium::script::{CommandResult, Output, Runner, Script, Summary};
 use kafka_terrarium::session::Session;
+use kafka_terrarium::sim::World;
 use kafka_terrarium::view::{STORY_SEED, TimelineDelta, Watch};
 use regex_lite::Regex;
 use std::collections::BTreeMap;
@@ -87,15 +88,15 @@ fn record(path: &Path) -> (String, String) {
         + &format_notable_events(&delta)
         + "--\n"
         + &summary_line(&summary);
+    assert!(stopped.is_empty() && is_good(&summary, session.world()), "{} failed:\n{recording}", path.display());
     (recording, format!("{} messages, trace {:016x}", summary.messages, summary.trace_hash))
 }
 
-/// Returns whether a run finished with every expectation met and no guarantee violated. Data loss is accepted if a
+/// Returns whether a run met every expectation and violated no guarantee. Data loss is accepted if a
 /// setting allows it, because some scenarios demonstrate exactly that.
-fn is_good(runner: &Runner) -> bool {
-    let summary = runner.summary();
-    let is_allowed = |guarantee: &String| guarantee == "acked-lost" && runner.world().unexplained_loss().is_none();
-    runner.stopped().is_none() && summary.failed == 0 && summary.laws_broken.iter().all(is_allowed)
+fn is_good(summary: &Summary, world: &World) -> bool {
+    let is_allowed = |guarantee: &String| guarantee == "acked-lost" && world.unexplained_loss().is_none();
+    summary.failed == 0 && summary.laws_broken.iter().all(is_allowed)
 }
 
 /// Reads the recorded hashes, keyed by script.
@@ -138,7 +139,8 @@ fn golden_scripts_match_their_recorded_output() {
 fn assert_passes(name: &str, text: &str, seeds: &[u64]) {
     for seed in seeds {
         let runner = run(name, text, *seed);
-        assert!(is_good(&runner), "{name} with seed {seed}:\n{}", printed_text(runner.outputs()));
+        let has_passed = runner.stopped().is_none() && is_good(&runner.summary(), runner.world());
+        assert!(has_passed, "{name} with seed {seed}:\n{}", printed_text(runner.outputs()));
     }
 }
 
@@ -164,25 +166,23 @@ fn page_scenarios_pass_with_their_own_seed() {
     check_scenarios(&[STORY_SEED]);
 }
 
-#[test]
-fn golden_stories_pass_with_another_seed() {
-    check_scripts(&[2]);
-}
-
 mod full_tier {
     use super::*;
 
     #[test]
+    #[ignore = "full tier"]
     fn page_scenarios_pass_with_more_seeds() {
         check_scenarios(&[2, 3, 4]);
     }
 
     #[test]
+    #[ignore = "full tier"]
     fn golden_stories_pass_with_more_seeds() {
-        check_scripts(&[1, 3, 4, 5, 6, 7, 8, 9]);
+        check_scripts(&[1, 2, 3, 4, 5, 6, 7, 8, 9]);
     }
 
     #[test]
+    #[ignore = "full tier"]
     fn golden_scripts_are_deterministic() {
         for path in scripts() {
             let (name, text) = (path.display().to_string(), read_script(&path));

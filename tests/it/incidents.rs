@@ -54,6 +54,7 @@ fn assert_check_passes(id: &str, flags: [&str; 2]) {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn every_incident_passes_its_check() {
     for (id, ..) in INCIDENTS {
         assert_check_passes(id, ["--seed", id]);
@@ -62,6 +63,7 @@ fn every_incident_passes_its_check() {
 
 mod full_tier {
     #[test]
+    #[ignore = "full tier"]
     fn every_incident_passes_on_twenty_seeds() {
         super::assert_check_passes("--all", ["--seeds", "20"]);
     }
@@ -82,6 +84,7 @@ fn the_built_in_incidents_are_listed_and_give_nothing_away() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_check_rejects_each_false_claim_at_its_line() {
     assert_eq!((check(example(), 2), check_replay(example(), 2)), (Ok(()), Ok(Vec::new())));
     for (old, new, line, message) in [
@@ -111,6 +114,7 @@ fn the_check_rejects_each_false_claim_at_its_line() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_damaged_file_parses_or_gets_an_error_with_its_line() {
     let mut rng = Rng::stream(1, "incidents");
     for seed in 0..1_500 {
@@ -221,6 +225,7 @@ fn the_review_measures_a_fix_against_the_best_one_and_against_waiting() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_fix_that_does_damage_is_reported_as_that() {
     let file = edited_example("--replication-factor 3", "--replication-factor 3 --config min.insync.replicas=2");
     let set = |config| format!("kafka-configs.sh --alter --topic orders --add-config {config}");
@@ -238,6 +243,7 @@ fn a_fix_that_does_damage_is_reported_as_that() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn clearing_a_latency_alert_by_failing_every_write_is_reported() {
     let mut incident = open(incident_file("15").unwrap());
     let settings = "--command-property request.timeout.ms=400 --command-property delivery.timeout.ms=450";
@@ -272,6 +278,7 @@ fn records_that_are_rejected_without_acknowledgments_still_count_as_missing() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn records_that_are_only_slow_without_acknowledgments_do_not_count_as_failed() {
     for (id, producer) in [("12", "checkout"), ("16", "rider-api")] {
         let command = format!("restart producer {producer} --command-property acks=0");
@@ -281,6 +288,7 @@ fn records_that_are_only_slow_without_acknowledgments_do_not_count_as_failed() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn scaling_up_during_a_deploy_adds_the_new_version_in_every_variant() {
     for (seed, group) in [(1, "shipping"), (2, "labeling"), (3, "shipping")] {
         let mut incident = OnCall::open(incident_file("1").unwrap(), &Attempt { seed, ..Attempt::default() }).unwrap();
@@ -292,6 +300,7 @@ fn scaling_up_during_a_deploy_adds_the_new_version_in_every_variant() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn clearing_the_alert_while_consumers_keep_crashing_is_a_cost() {
     let file = incident_file("11").unwrap();
     let hidden = postmortem_after(file, "restart group texting --command-property auto.commit.interval.ms=10");
@@ -303,6 +312,7 @@ fn clearing_the_alert_while_consumers_keep_crashing_is_a_cost() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_review_says_when_its_columns_overlap() {
     let skip = "restart group tracking --command-property auto.offset.reset=latest";
     for (id, commands, expected) in [
@@ -316,6 +326,7 @@ fn the_review_says_when_its_columns_overlap() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn an_outage_that_was_undone_is_in_the_headline_if_it_was_worse_than_waiting() {
     let file = incident_file("4").unwrap();
     let fix = "kafka-configs.sh --alter --topic listings --delete-config max.message.bytes\nrestart producer portal";
@@ -327,6 +338,7 @@ fn an_outage_that_was_undone_is_in_the_headline_if_it_was_worse_than_waiting() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn skipping_the_backlog_costs_its_records_even_before_a_consumer_returns() {
     for last in ["scale group billing 1", "run 1s"] {
         let mut incident = open(&edited_example("--above 100", "--above 150"));
@@ -349,6 +361,7 @@ fn skipping_the_backlog_costs_its_records_even_before_a_consumer_returns() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_new_group_id_does_not_hide_duplicates_from_the_alert() {
     let mut incident = open(incident_file("6").unwrap());
     let restart = incident.complete("restart group ").0;
@@ -449,6 +462,7 @@ fn repair(broker: u32) -> String {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_timeline_reports_a_brief_recovery_and_ignores_writes_that_only_fail_at_another_time() {
     let [first, second, last] = [1, 2, 3].map(repair);
     for wait in [90, 120, 140] {
@@ -470,6 +484,7 @@ fn a_collapse_is_not_blamed_on_the_next_action() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn an_action_that_interrupts_a_recovery_gets_the_blame() {
     let fix = format!("repair disk broker 3\n{}\n{}\nrun 30s\nclose scanner", repair(1), repair(2));
     assert!(effects("8", &fix)[1].contains("*It would have cleared* without the change"));
@@ -477,6 +492,7 @@ fn an_action_that_interrupts_a_recovery_gets_the_blame() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_slow_fix_gets_the_credit_instead_of_the_next_action() {
     let fix = "restart consumer text-3 --command-property group.instance.id=text-3";
     let notes = effects("11", &format!("{fix}\nrun 20s\nrepair disk broker 1"));

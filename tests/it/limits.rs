@@ -157,6 +157,7 @@ fn snapshots_are_thinned_only_when_they_could_exceed_the_limit() {
 #[test]
 #[cfg(target_os = "linux")]
 #[expect(clippy::disallowed_types, reason = "only a shell can set `ulimit`")]
+#[ignore = "CI tier"]
 fn the_default_limit_follows_the_host() {
     let run = |setup: &str| {
         let line = format!("{setup}; echo '{TOPIC}{PRODUCER}\nrun 80s' | \"$0\" run -");
@@ -219,6 +220,7 @@ fn a_long_typed_run_hands_over_every_event_in_pieces() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn an_experiment_counts_what_is_really_sent() {
     let error = measure(&format!("{TOPIC}{PERF_TEST} --throughput 10000 --record-size 100000"), 1).unwrap_err();
     assert!(error.message.contains("MB of records in one run: the limit is 500"), "{error}");
@@ -258,6 +260,7 @@ fn text_in_a_note_is_only_expanded_once() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn text_that_multiplies_is_an_error() {
     let long = "x".repeat(100_000);
     for (lines, message) in [

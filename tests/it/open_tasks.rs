@@ -32,43 +32,53 @@ fn failures(task: &OpenTask<'_>, solution: &str, seeds: usize) -> Vec<String> {
 
 /// Set `TASK` to a module's number to check only that one.
 fn check_tasks(seeds: usize) {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let modules = terrarium_course::modules().into_iter().map(|module| module.number.to_string());
     for module in modules.filter(|module| std::env::var("TASK").ok().is_none_or(|only| only == *module)) {
-        let file = fs::read_to_string(root.join(format!("www/lessons/module-{module}.task"))).unwrap();
-        let task = OpenTask::parse(&file).expect("it has every section");
-        let solutions =
-            Vec::from_iter(fs::read_dir(root.join(format!("tests/solutions/task-{module}"))).unwrap().flatten());
-        let with_prefix = |start: &'static str| {
-            solutions.iter().filter(move |it| it.file_name().to_string_lossy().starts_with(start))
-        };
-        let attempts = with_prefix("wrong").count() - with_prefix("wrong-unchanged").count();
-        assert!(with_prefix("right").count() >= 2 && attempts >= 3 && task.requirements().count() >= 2, "{module}");
-        if task.program().is_some() {
-            continue;
-        }
-        assert_ne!(failures(&task, "", REQUIRED_RUNS as usize).concat(), "", "task {module} is solved from the start");
-        for entry in with_prefix("right") {
-            let found = failures(&task, &fs::read_to_string(entry.path()).unwrap(), seeds);
-            assert!(found.concat().is_empty(), "{entry:?}: {found:?}");
-        }
-        for entry in with_prefix("wrong") {
-            let solution = fs::read_to_string(entry.path()).unwrap();
-            let expected = solution.lines().next().unwrap().strip_prefix("# Fails: ").expect("it quotes its failure");
-            for found in failures(&task, &solution, seeds).chunks(REQUIRED_RUNS as usize) {
-                assert!(found.concat().contains(expected), "{entry:?}: {found:?}");
-            }
+        check_task(&module, seeds);
+    }
+}
+
+fn check_task(module: &str, seeds: usize) {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let file = fs::read_to_string(root.join(format!("www/lessons/module-{module}.task"))).unwrap();
+    let task = OpenTask::parse(&file).expect("it has every section");
+    let solutions =
+        Vec::from_iter(fs::read_dir(root.join(format!("tests/solutions/task-{module}"))).unwrap().flatten());
+    let with_prefix =
+        |start: &'static str| solutions.iter().filter(move |it| it.file_name().to_string_lossy().starts_with(start));
+    let attempts = with_prefix("wrong").count() - with_prefix("wrong-unchanged").count();
+    assert!(with_prefix("right").count() >= 2 && attempts >= 3 && task.requirements().count() >= 2, "{module}");
+    if task.program().is_some() {
+        return;
+    }
+    assert_ne!(failures(&task, "", REQUIRED_RUNS as usize).concat(), "", "task {module} is solved from the start");
+    for entry in with_prefix("right") {
+        let found = failures(&task, &fs::read_to_string(entry.path()).unwrap(), seeds);
+        assert!(found.concat().is_empty(), "{entry:?}: {found:?}");
+    }
+    for entry in with_prefix("wrong") {
+        let solution = fs::read_to_string(entry.path()).unwrap();
+        let expected = solution.lines().next().unwrap().strip_prefix("# Fails: ").expect("it quotes its failure");
+        for found in failures(&task, &solution, seeds).chunks(REQUIRED_RUNS as usize) {
+            assert!(found.concat().contains(expected), "{entry:?}: {found:?}");
         }
     }
 }
 
 #[test]
+fn one_task_accepts_its_right_solutions_and_rejects_its_wrong_ones() {
+    check_task("6", REQUIRED_RUNS as usize);
+}
+
+#[test]
+#[ignore = "CI tier"]
 fn each_task_accepts_its_right_solutions_and_rejects_its_wrong_ones() {
     check_tasks(REQUIRED_RUNS as usize);
 }
 
 mod full_tier {
     #[test]
+    #[ignore = "full tier"]
     fn each_task_gives_the_same_verdicts_on_every_seed() {
         super::check_tasks(super::TEST_SEEDS.count());
     }

@@ -80,6 +80,7 @@ fn brokers_own_requests_never_match() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn every_error_encodes_and_the_simulated_clients_handle_it() {
     let start = run(
         "kafka-configs.sh --entity-type groups --entity-name s --alter --add-config share.auto.offset.reset=earliest

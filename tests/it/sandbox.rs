@@ -164,6 +164,7 @@ fn an_eager_rebalance_stops_every_consumer_even_if_one_has_crashed() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn who_stops_reading_depends_on_the_protocol() {
     let cooperative =
         "--command-property partition.assignment.strategy=org.apache.kafka.clients.consumer.CooperativeStickyAssignor";
@@ -209,6 +210,7 @@ fn the_answer_about_acks_counts_the_lost_records() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn leaving_a_crash_out_gives_the_history_without_it() {
     let (mut branches, mut untouched) = (start_shop(""), start_shop(""));
     for line in ["send shop value=before", "crash broker 2", "send shop value=after"] {
@@ -232,6 +234,7 @@ fn leaving_a_crash_out_gives_the_history_without_it() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn every_ready_question_runs() {
     let scenario = |name| start(Scenario::named(name).unwrap().script);
     for (mut branches, count) in [(session_with_loss(), 6), (scenario("first"), 2), (scenario("unclean-election"), 3)] {

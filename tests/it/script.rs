@@ -211,11 +211,15 @@ fn check_mutated_scripts(times: usize, rng: &mut Rng) {
 
 #[test]
 fn any_text_parses_or_is_rejected() {
+    check_texts(4_000, 4);
+}
+
+fn check_texts(random_texts: usize, mutations: usize) {
     let mut rng = Rng::stream(1, "texts");
-    for _ in 0..20_000 {
+    for _ in 0..random_texts {
         check_parse(&random_text(&mut rng));
     }
-    check_mutated_scripts(40, &mut rng);
+    check_mutated_scripts(mutations, &mut rng);
     for fragment in ["(", "not ", "state(", "{", "<<", "\\\n", "'", "at 1s "] {
         check_parse(&format!("expect {}", fragment.repeat(50_000)));
         check_parse(&fragment.repeat(50_000));
@@ -224,6 +228,7 @@ fn any_text_parses_or_is_rejected() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn any_script_that_parses_can_run() {
     let commands = [
         "kafka-topics.sh --create --topic a --partitions 3",
@@ -340,6 +345,7 @@ fn random_arithmetic(rng: &mut Rng, depth: u64) -> (String, Option<i64>) {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn arithmetic_follows_the_usual_rules() {
     let mut rng = Rng::stream(3, "sums");
     for _ in 0..200 {
@@ -415,8 +421,15 @@ mod full_tier {
     use super::*;
 
     #[test]
+    #[ignore = "full tier"]
     fn more_damaged_scripts_parse_or_are_rejected() {
         check_mutated_scripts(300, &mut Rng::stream(2, "texts"));
+    }
+
+    #[test]
+    #[ignore = "full tier"]
+    fn more_texts_parse_or_are_rejected() {
+        super::check_texts(20_000, 40);
     }
 }
 

@@ -11,6 +11,7 @@ use kafka_terrarium::wire::messages::ProduceRequest;
 use kafka_terrarium::wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
 use kafka_terrarium::wire::records::{self, Record};
 use kafka_terrarium::wire::{ApiKey, Request, RequestKind, StrBytes, TopicName};
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
@@ -72,15 +73,22 @@ fn advance_in_chunks(session: &mut Session, end: SimTime, rng: &mut Rng) {
 
 #[test]
 fn chunking_does_not_change_the_run() {
+    check_chunking(40, 1);
+}
+
+fn check_chunking(every_nth_script: usize, repeats: usize) {
     let mut rng = Rng::stream(1, "chunks");
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden");
     let scripts = fs::read_dir(folder).expect("the golden folder").map(|entry| entry.expect("an entry").path());
     let golden = scripts.filter(|path| path.extension().is_some_and(|extension| extension == "terra"));
-    let texts = golden.map(|path| fs::read_to_string(path).expect("a golden script"));
+    let texts = BTreeSet::from_iter(golden)
+        .into_iter()
+        .step_by(every_nth_script)
+        .map(|path| fs::read_to_string(path).expect("a golden script"));
     for text in texts.chain([SCRIPT.to_owned()]) {
         let mut whole = Session::start(&text, 5).expect("a valid golden script");
         whole.advance_to(at(10.0));
-        for _ in 0..3 {
+        for _ in 0..repeats {
             let mut chunked = Session::start(&text, 5).expect("a valid golden script");
             advance_in_chunks(&mut chunked, at(10.0), &mut rng);
             assert_same(&whole, &chunked);
@@ -257,6 +265,7 @@ fn allowed_losses_are_saved() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_long_session_keeps_few_checkpoints() {
     let script = "cluster --brokers 1 --controllers combined\nkafka-topics.sh --create --topic t\nproducer p --topic t \
                   --rate 2000/s\nconsumer c --topic t\n";
@@ -354,4 +363,12 @@ fn the_simulation_keeps_running_after_its_script_fails() {
     let origins: Vec<_> = session.outputs().iter().map(|output| output.origin).collect();
     assert_eq!(origins, [Origin::Typed(0)], "only the script's scheduled commands are canceled");
     assert_eq!(session.world().now(), at(20.0));
+}
+
+mod full_tier {
+    #[test]
+    #[ignore = "full tier"]
+    fn chunking_does_not_change_any_golden_script() {
+        super::check_chunking(1, 3);
+    }
 }

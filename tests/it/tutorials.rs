@@ -277,6 +277,7 @@ fn node_settings_after_another_command_get_advice() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn random_lines_never_panic_and_end_where_the_lexer_says() {
     let fragments: Vec<&str> =
         "docker |compose |exec |run |stop |kill |up |-t|-s |--x=|-- |bash |-c |kafka-topics |cat |input |é\
@@ -439,13 +440,17 @@ fn sleep_passes_time_and_compose_down_stops_the_nodes() {
 
 #[test]
 fn random_tutorials_keep_their_line_numbers() {
+    check_random_tutorials(4_000);
+}
+
+fn check_random_tutorials(count: usize) {
     let fragments: Vec<&str> =
         "\n|\n|\n|\r|```|sh|$ |>|é|'|\\|<<END|END|kafka-console-producer --topic t|^C|exit|sleep 1|status\
         |docker compose down|;|# |\u{1b}[|Error: "
             .split('|')
             .collect();
     let mut rng = Rng::stream(1, "whole tutorials");
-    for _ in 0..20_000 {
+    for _ in 0..count {
         let text: String = (0..=rng.below(14)).map(|_| fragments[rng.below(fragments.len() as u64) as usize]).collect();
         let numbers: Vec<u32> = match Script::parse(&text) {
             Ok(script) => script.lines.iter().map(|line| line.at.line).collect(),
@@ -463,4 +468,12 @@ fn prose_without_code_fences_is_named_as_the_problem() {
         assert!(error.line == 2 && error.message.starts_with("expected a command, found a sentence"), "{error}");
     }
     assert!(Script::parse("Crash broker 1").unwrap_err().message.starts_with("unknown command"));
+}
+
+mod full_tier {
+    #[test]
+    #[ignore = "full tier"]
+    fn more_random_tutorials_keep_their_line_numbers() {
+        super::check_random_tutorials(20_000);
+    }
 }

@@ -73,6 +73,7 @@ fn assert_verdict(comparison: &Comparison, headline: &str, cause: &str) {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_lucky_run_does_not_make_a_weak_acks_setting_look_safe() {
     let acks_one = compare_setting(scenario("leader-crash", ""), producer("shop"), "acks", "1");
     assert_verdict(
@@ -88,6 +89,7 @@ fn a_lucky_run_does_not_make_a_weak_acks_setting_look_safe() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_second_crash_is_measured_by_the_producer_that_waited_longest() {
     let faults = "run 5s\ncrash leader(orders-0)\nrun until epoch(orders-0) > 0\nrun 1500ms\ncrash leader(orders-0)\nrun 60s\nstart all\nrun 20s";
     let branches = scenario("first", faults);
@@ -100,6 +102,7 @@ fn a_second_crash_is_measured_by_the_producer_that_waited_longest() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn with_two_brokers_down_only_acks_1_keeps_writing() {
     let branches = scenario("first", "run 2s\ncrash broker 2\ncrash broker 3\nrun 25s");
     let comparison = compare_setting(branches, producer("checkout"), "acks", "1");
@@ -112,6 +115,7 @@ fn with_two_brokers_down_only_acks_1_keeps_writing() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_setting_that_never_took_effect_is_not_a_tie() {
     let branches = scenario("first", "crash broker 2\ncrash broker 3\nrun 12s");
     let what_if = WhatIf::setting(branches.open().end(), producer("checkout"), "acks", "1");
@@ -123,6 +127,7 @@ fn a_setting_that_never_took_effect_is_not_a_tie() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_blocked_producer_is_named_even_if_another_one_keeps_writing() {
     let branches = scenario("first", "crash broker 2\nrun 14s");
     let what_if = WhatIf::setting(branches.open().end(), Owner::Topic("orders".into()), "min.insync.replicas", "3");
@@ -138,6 +143,7 @@ fn a_blocked_producer_is_named_even_if_another_one_keeps_writing() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn another_producers_losses_are_not_blamed_on_acks_all() {
     assert_verdict(
         &compare_setting(scenario("leader-cut-off", ""), producer("careful"), "acks", "1"),
@@ -179,6 +185,7 @@ crash broker 1
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn an_outage_is_not_over_while_a_producer_is_blocked() {
     let branches = scenario("first", "crash broker 2\nrun 14s");
     let what_if = WhatIf::command(branches.open().end(), "crash broker 1");
@@ -190,6 +197,7 @@ fn an_outage_is_not_over_while_a_producer_is_blocked() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn an_outage_names_its_cause() {
     assert_verdict(
         &compare_command(scenario("first", ""), "crash broker 1"),
@@ -204,6 +212,7 @@ fn an_outage_names_its_cause() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn stopping_a_client_is_neither_a_tie_nor_an_improvement() {
     assert_verdict(
         &compare_command(scenario("leader-crash", ""), "crash producer shop"),
@@ -218,6 +227,7 @@ fn stopping_a_client_is_neither_a_tie_nor_an_improvement() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_session_timeout_decides_how_long_a_group_stalls() {
     let branches = scenario("first", "run 2s\ncrash consumer bill-1\nrun 5s");
     assert_verdict(
@@ -229,6 +239,7 @@ fn a_session_timeout_decides_how_long_a_group_stalls() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn duplicate_writes_and_latency_are_differences() {
     assert_verdict(
         &compare_setting_from_start(scenario("retry-duplicates", ""), producer("plain"), "enable.idempotence", "true"),
@@ -243,6 +254,7 @@ fn duplicate_writes_and_latency_are_differences() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_setting_without_an_effect_is_a_tie_that_mentions_the_shared_outage() {
     assert_verdict(
         &compare_setting(scenario("leader-crash", ""), producer("shop"), "batch.size", "20000"),
@@ -252,6 +264,7 @@ fn a_setting_without_an_effect_is_a_tie_that_mentions_the_shared_outage() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_longer_outage_is_blamed_on_what_only_that_side_has() {
     assert_verdict(
         &compare_setting(scenario("rack-loss", ""), Owner::Topic("orders".into()), "min.insync.replicas", "3"),
@@ -267,6 +280,7 @@ fn a_cluster_without_clients_gets_no_verdict() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_setting_is_not_blamed_for_the_restart_that_applies_it() {
     let comparison = compare_setting(
         scenario("poll-too-slow", "run 9s"),
@@ -313,6 +327,7 @@ pause producer tx
 run 75s";
 
 #[test]
+#[ignore = "CI tier"]
 fn an_open_transaction_stalls_a_read_committed_consumer() {
     let branches = || scenario("one-broker", OPEN_TRANSACTION);
     assert_verdict(
@@ -326,6 +341,7 @@ fn an_open_transaction_stalls_a_read_committed_consumer() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn acks_0_neither_ties_on_losses_nor_wins_on_waiting() {
     for (name, client) in [("leader-cut-off", "careful"), ("power-loss", "shop")] {
         let comparison = compare_setting_from_start(scenario(name, ""), producer(client), "acks", "0");
@@ -350,6 +366,7 @@ fn only_idempotence_decides_about_a_duplicate_write() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_shift_in_timing_is_not_a_settings_effect() {
     assert_verdict(
         &compare_setting(scenario("power-loss", ""), Owner::Topic("orders".into()), "min.insync.replicas", "2"),
@@ -369,6 +386,7 @@ fn a_shift_in_timing_is_not_a_settings_effect() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_groups_setting_also_reaches_the_consumers_that_join_later() {
     let compare_with = |name, value| {
         compare_setting_from_start(scenario("group-eager", ""), Owner::Group("billing".into()), name, value)
@@ -387,6 +405,7 @@ fn a_groups_setting_also_reaches_the_consumers_that_join_later() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn an_override_is_rejected_if_the_client_cannot_have_it() {
     for (client, name, value) in [("shop", "delivery.timeout.ms", "1"), ("nobody", "acks", "1")] {
         let what_if = WhatIf::setting(SimTime::ZERO, producer(client), name, value);
@@ -396,6 +415,7 @@ fn an_override_is_rejected_if_the_client_cannot_have_it() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_small_difference_that_reruns_confirm_is_reported() {
     // Each side reprocesses what it handled since its only commit: about 45 s and about 40 s of orders.
     let script = "kafka-topics.sh --create --topic orders
@@ -422,6 +442,7 @@ fn billing() -> Owner {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn records_are_skipped_even_if_nothing_is_committed() {
     assert_verdict(
         &compare_setting_from_start(scenario("group-eager", ""), billing(), "enable.auto.commit", "false"),
@@ -435,6 +456,7 @@ fn records_are_skipped_even_if_nothing_is_committed() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_failover_repeats_records_but_does_not_skip_the_processed_ones() {
     assert_verdict(
         &compare_setting_from_start(
@@ -473,6 +495,7 @@ fn a_setting_that_protects_ordering_is_not_called_a_tie() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_run_without_reordering_does_not_make_a_plain_producer_look_safe() {
     assert_verdict(
         &compare_setting_from_start(scenario("leader-crash", ""), producer("shop"), "enable.idempotence", "false"),
@@ -488,6 +511,7 @@ fn a_change_before_its_topic_exists_says_so() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_dead_leader_is_not_blamed_when_a_new_one_would_be_below_min_isr() {
     let comparison = compare_command(scenario("rack-loss", ""), "crash broker 6");
     assert!(comparison.detail.contains("but needed 2"), "{}", comparison.detail);

@@ -2,7 +2,8 @@
 
 use super::{check_eq, hex, int, text};
 use bytes::Bytes;
-use kafka_protocol::messages::{ApiKey, RequestKind, ResponseKind};
+use kafka_protocol::messages::{self, ApiKey};
+use kafka_protocol::protocol::{Decodable, Encodable};
 use kafka_terrarium::base::TopicPartition;
 use kafka_terrarium::cluster::uuid_text;
 use kafka_terrarium::wire::consumer_protocol::{Assignment, Subscription};
@@ -24,7 +25,7 @@ pub(crate) fn check_message(entry: &Value) -> Result<(), String> {
     // An empty tagged field section doesn't count as a field.
     check_eq("bytes after the last field", bytes[end..].iter().any(|byte| *byte != 0), false)?;
     check_struct(&fields, &input["json"], &bytes)?;
-    check_eq("bytes written again", reencode(&bytes, key, version, is_request)?, bytes.clone())?;
+    check_eq("bytes written again", reencode(text(&input["name"]), &bytes, version)?, bytes.clone())?;
     check_simulation_codec(&bytes, key, version, is_request)
 }
 
@@ -67,15 +68,59 @@ fn check_consumer_protocol(input: &Value, body: &[u8]) -> Result<(), String> {
     check_eq("read again", Subscription::decode(&decoded.encode(version)), Ok(sorted))
 }
 
-fn reencode(bytes: &[u8], key: i16, version: i16, is_request: bool) -> Result<Vec<u8>, String> {
-    let api = ApiKey::try_from(key).map_err(|()| format!("API key {key} is not known"))?;
-    let (mut rest, mut encoded) = (bytes.to_vec().into(), bytes::BytesMut::new());
-    let result = if is_request {
-        RequestKind::decode(api, &mut rest, version).and_then(|body| body.encode(&mut encoded, version))
-    } else {
-        ResponseKind::decode(api, &mut rest, version).and_then(|body| body.encode(&mut encoded, version))
-    };
-    result.map(|()| encoded.to_vec()).map_err(|error| error.to_string())
+/// Round-trips a message through the `kafka-protocol` crate. Its `messages_enums` feature has the same list, but a
+/// feature that only tests enable would make Cargo compile the whole engine a second time.
+fn reencode(name: &str, bytes: &[u8], version: i16) -> Result<Vec<u8>, String> {
+    macro_rules! by_name {
+        ($($message:ident)*) => {
+            // Kafka 4.1 renamed this API.
+            match name.replace("ClientMetricsResources", "ConfigResources").as_str() {
+                $(stringify!($message) => reencode_as::<messages::$message>(bytes, version),)*
+                _ => Err(format!("unknown message {name}: add it to `reencode`")),
+            }
+        };
+    }
+    by_name! {
+        AddOffsetsToTxnRequest AddOffsetsToTxnResponse AddPartitionsToTxnRequest AddPartitionsToTxnResponse
+        AddRaftVoterRequest AddRaftVoterResponse AlterClientQuotasRequest AlterClientQuotasResponse AlterConfigsRequest
+        AlterConfigsResponse AlterPartitionReassignmentsRequest AlterPartitionReassignmentsResponse
+        AlterReplicaLogDirsRequest AlterReplicaLogDirsResponse AlterUserScramCredentialsRequest
+        AlterUserScramCredentialsResponse ApiVersionsRequest ApiVersionsResponse ConsumerGroupDescribeRequest
+        ConsumerGroupDescribeResponse ConsumerGroupHeartbeatRequest ConsumerGroupHeartbeatResponse CreateAclsRequest
+        CreateAclsResponse CreateDelegationTokenRequest CreateDelegationTokenResponse CreatePartitionsRequest
+        CreatePartitionsResponse CreateTopicsRequest CreateTopicsResponse DeleteAclsRequest DeleteAclsResponse
+        DeleteGroupsRequest DeleteGroupsResponse DeleteRecordsRequest DeleteRecordsResponse DeleteShareGroupStateRequest
+        DeleteShareGroupStateResponse DeleteTopicsRequest DeleteTopicsResponse DescribeAclsRequest DescribeAclsResponse
+        DescribeClientQuotasRequest DescribeClientQuotasResponse DescribeClusterRequest DescribeClusterResponse
+        DescribeConfigsRequest DescribeConfigsResponse DescribeDelegationTokenRequest DescribeDelegationTokenResponse
+        DescribeGroupsRequest DescribeGroupsResponse DescribeLogDirsRequest DescribeLogDirsResponse
+        DescribeProducersRequest DescribeProducersResponse DescribeQuorumRequest DescribeQuorumResponse
+        DescribeTopicPartitionsRequest DescribeTopicPartitionsResponse DescribeTransactionsRequest
+        DescribeTransactionsResponse DescribeUserScramCredentialsRequest DescribeUserScramCredentialsResponse
+        ElectLeadersRequest ElectLeadersResponse EndTxnRequest EndTxnResponse ExpireDelegationTokenRequest
+        ExpireDelegationTokenResponse FetchRequest FetchResponse FindCoordinatorRequest FindCoordinatorResponse
+        HeartbeatRequest HeartbeatResponse IncrementalAlterConfigsRequest IncrementalAlterConfigsResponse
+        InitProducerIdRequest InitProducerIdResponse InitializeShareGroupStateRequest InitializeShareGroupStateResponse
+        JoinGroupRequest JoinGroupResponse LeaveGroupRequest LeaveGroupResponse ListConfigResourcesRequest
+        ListConfigResourcesResponse ListGroupsRequest ListGroupsResponse ListOffsetsRequest ListOffsetsResponse
+        ListPartitionReassignmentsRequest ListPartitionReassignmentsResponse ListTransactionsRequest
+        ListTransactionsResponse MetadataRequest MetadataResponse OffsetCommitRequest OffsetCommitResponse
+        OffsetDeleteRequest OffsetDeleteResponse OffsetFetchRequest OffsetFetchResponse OffsetForLeaderEpochRequest
+        OffsetForLeaderEpochResponse ProduceRequest ProduceResponse ReadShareGroupStateRequest
+        ReadShareGroupStateResponse ReadShareGroupStateSummaryRequest ReadShareGroupStateSummaryResponse
+        RemoveRaftVoterRequest RemoveRaftVoterResponse RenewDelegationTokenRequest RenewDelegationTokenResponse
+        SaslAuthenticateRequest SaslAuthenticateResponse SaslHandshakeRequest SaslHandshakeResponse SyncGroupRequest
+        SyncGroupResponse TxnOffsetCommitRequest TxnOffsetCommitResponse UnregisterBrokerRequest
+        UnregisterBrokerResponse UpdateFeaturesRequest UpdateFeaturesResponse WriteShareGroupStateRequest
+        WriteShareGroupStateResponse WriteTxnMarkersRequest WriteTxnMarkersResponse
+    }
+}
+
+fn reencode_as<M: Decodable + Encodable>(bytes: &[u8], version: i16) -> Result<Vec<u8>, String> {
+    let mut encoded = bytes::BytesMut::new();
+    let message = M::decode(&mut Bytes::copy_from_slice(bytes), version);
+    message.and_then(|message| message.encode(&mut encoded, version)).map_err(|error| error.to_string())?;
+    Ok(encoded.to_vec())
 }
 
 /// Round-trips a message through the codec that simulated machines use, if they support it.

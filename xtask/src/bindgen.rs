@@ -5,14 +5,32 @@ use crate::project::Project;
 use crate::steps::run;
 use anyhow::{Context, Result};
 use std::collections::hash_map::DefaultHasher;
+use std::env::consts::EXE_SUFFIX;
 use std::fs;
 use std::hash::{Hash, Hasher};
 use std::path::{Path, PathBuf};
-use wasm_bindgen_cli_support::Bindgen;
+use std::sync::atomic::{AtomicBool, Ordering};
 
-/// What the output depends on besides the input: this file's settings and the wasm-opt version. The wasm-bindgen version
+/// What the output depends on besides the input: our settings and the wasm-opt version. The wasm-bindgen version
 /// is already in the input.
-const CACHE_INPUTS: [&str; 2] = [include_str!("bindgen.rs"), include_str!("../../package.json")];
+const CACHE_INPUTS: [&str; 3] =
+    [include_str!("bindgen.rs"), include_str!("../bindgen/main.rs"), include_str!("../../package.json")];
+
+/// Cargo's argument for the program that runs wasm-bindgen.
+pub const PACKAGE: &str = "--package=xtask-bindgen";
+
+/// Builds the program that runs wasm-bindgen, and returns its path. Only the first call runs cargo, so that `serve`
+/// doesn't wait for the build directory's lock while tests are compiling.
+pub fn program(project: &Project) -> Result<PathBuf> {
+    static IS_BUILT: AtomicBool = AtomicBool::new(false);
+
+    if !IS_BUILT.load(Ordering::Relaxed) {
+        // The wasm build runs at the same time, and has its own progress bar.
+        run(project.cargo(&["build", PACKAGE]).env("CARGO_TERM_PROGRESS_WHEN", "never"))?;
+        IS_BUILT.store(true, Ordering::Relaxed);
+    }
+    Ok(project.target.join(format!("debug/xtask-bindgen{EXE_SUFFIX}")))
+}
 
 /// The environment that loads the output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -63,23 +81,17 @@ impl Job<'_> {
         if folder.exists() {
             fs::remove_dir_all(&folder).with_context(|| format!("removing {}", folder.display()))?;
         }
-        self.generate(project, input, &folder)?;
+        self.generate(project, &folder)?;
         fs::write(&stamp_file, stamp).with_context(|| format!("writing {}", stamp_file.display()))?;
         Ok(folder)
     }
 
-    fn generate(&self, project: &Project, input: Vec<u8>, folder: &Path) -> Result<()> {
-        let mut bindgen = Bindgen::new();
+    fn generate(&self, project: &Project, folder: &Path) -> Result<()> {
         // wasm-opt sorts the functions by name, and then removes the names itself.
         let keeps_names = self.keep_names || matches!(self.wasm_opt_args, Some([_, ..]));
-        bindgen.input_bytes(self.bin, input).typescript(false).remove_name_section(!keeps_names);
-        match self.target {
-            // The worker initializes its module without a wasm path, so keep the default of looking next to the script.
-            BindgenTarget::Browser => bindgen.web(true)?.omit_default_module_path(false),
-            BindgenTarget::OneFile => bindgen.no_modules(true)?.omit_default_module_path(true),
-            BindgenTarget::Node => bindgen.nodejs(true)?,
-        };
-        bindgen.generate(folder).with_context(|| format!("wasm-bindgen on {}", self.bin))?;
+        let mut bindgen = project.command(program(project)?);
+        run(bindgen.arg(&self.wasm).arg(folder).args([self.target.name(), &keeps_names.to_string()]))?;
+
         if let Some(arguments @ [_, ..]) = self.wasm_opt_args {
             self.run_wasm_opt(project, folder, arguments)?;
         }

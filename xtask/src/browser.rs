@@ -70,7 +70,7 @@ fn run_files(project: &Project, tier: Tier, files: Vec<PathBuf>) -> Result<Outco
     run(&mut project.build_terrarium())?;
     let passes = |file: &PathBuf| {
         let mut node = project.command("node");
-        node.args(["--test", &timeout(tier)]).arg(file).env("TERRARIUM_TIER", tier.pick("default", "full"));
+        node.args(["--test", &timeout(tier)]).arg(file).env("TERRARIUM_TIER", tier.pick("ci", "full"));
         node.env("TERRARIUM_URL", &address).env("TERRARIUM_BUILT", &built);
         node.env("TERRARIUM_BIN", project.terrarium("debug")).env("CHROME_PATH", &browser);
         let output = node.stderr(Stdio::inherit()).output();

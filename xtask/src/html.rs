@@ -60,7 +60,7 @@ pub fn directives(html: &str) -> Result<Vec<(Range<usize>, Directive)>> {
 }
 
 /// Returns the HTML to serve, with the directives replaced by the script that starts the binaries. `site` must already
-/// contain the page's wasm.
+/// contain both wasm files.
 pub fn transform(html: &str, site: &Site) -> Result<String> {
     let mut page = String::with_capacity(html.len());
     let mut at = 0;
@@ -77,11 +77,12 @@ pub fn transform(html: &str, site: &Site) -> Result<String> {
 
 /// Returns the script that downloads both wasm files and starts the page.
 fn start_script(site: &Site) -> Result<String> {
-    let size = |bin: &str| site.get(&format!("{bin}_bg.wasm")).map(Vec::len);
-    let wasm = |bin: &str, bytes: usize| format!("url: \"./{bin}_bg.wasm\", bytes: {bytes}");
-    let page = wasm(PAGE_BIN, size(PAGE_BIN).with_context(|| format!("missing {PAGE_BIN}_bg.wasm"))?);
-    // The first `serve` shows the page while the engine is still compiling.
-    let engine = wasm(ENGINE_BIN, size(ENGINE_BIN).unwrap_or(0));
+    let wasm = |bin: &str| {
+        let file = site.get(&format!("{bin}_bg.wasm")).with_context(|| format!("missing {bin}_bg.wasm"))?;
+        anyhow::Ok(format!("url: \"./{bin}_bg.wasm\", bytes: {}", file.len()))
+    };
+    let page = wasm(PAGE_BIN)?;
+    let engine = wasm(ENGINE_BIN)?;
     let script = include_str!("start.js")
         .replacen(r#"import { showPreview } from "./preview.js";"#, include_str!("preview.js"), 1)
         .replacen(r#"script: "", url: "", bytes: 0"#, &format!("script: \"./{PAGE_BIN}.js\", {page}"), 1)

@@ -105,7 +105,7 @@ fn check_git_install(project: &Project) -> Result<()> {
     fs::write(checkout.join(".cargo-ok"), "")?;
     // The page's build is nested inside the binary's build, which holds the lock on the target directory.
     let target = checkout.with_file_name("target");
-    for built in ["debug", "wasm32-unknown-unknown/debug"] {
+    for built in ["debug", "web-dev", "wasm32-unknown-unknown/web-dev"] {
         for part in ["deps", "build", ".fingerprint"] {
             copy_artifacts(&project.target.join(built).join(part), &target.join(built).join(part))?;
         }

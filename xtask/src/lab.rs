@@ -23,7 +23,7 @@ pub fn add(project: &Project, site: &mut Site) -> Result<()> {
         if out.exists() {
             fs::remove_dir_all(&out)?;
         }
-        run_capturing_stderr(project.command("node").arg("lab/build.mjs").arg(&out))?;
+        run_capturing_stderr(project.command("node").arg("lab/build.mjs").arg(&out), &drop)?;
         add_folder(site, &out, FOLDER)
     })?;
     let html = site.get_mut("index.html").context("missing index.html in the page")?;

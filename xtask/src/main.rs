@@ -17,6 +17,8 @@ mod clients;
 mod css;
 mod dist;
 mod firefox;
+#[cfg(test)]
+mod gates;
 mod html;
 #[path = "../../src/cli/http.rs"]
 mod http;
@@ -34,6 +36,7 @@ mod prerender;
 mod project;
 mod records;
 mod report;
+mod rustc_wrapper;
 mod scorm;
 mod serve;
 mod server;
@@ -65,10 +68,12 @@ Usage: cargo xtask COMMAND
   dist                                    write the site, the binary, the npm package, and the wheel to target/dist/
   packages [FOLDER] [--bench]             test the npm package and the wheel in FOLDER (default: target/dist/) without
                                           building them, or benchmark their startup against kfake and a real broker
-    --quick                               packages: run only the default tier's tests, which don't need a browser
-  test [--full[=PART]] [--only PART]      run the checks and print one table; --full adds the slow parts, all seeds,
-                                          and all client combinations, and --full=PART does that for one part;
-                                          with --require-all, a skipped part fails
+    --quick                               packages: run only the CI tier's tests, which don't need a browser
+  test                                    run the quick tier: the Rust tests for every area, which need only Rust
+    --ci                                  test: add slower Rust tests, linters, the browser, real clients, and packages
+    --full[=PART]                         test: run everything, or all of one part, with every seed and client
+    --only PART                           test: run only one part, such as browser
+    --require-all                         test: like --ci, but fail if a part is skipped because a tool is missing
   swarm [--seeds N] [--from S] [--jobs J] check all guarantees against random clusters, loads, and faults
   clients [--client C] [--scenario S]     run real Kafka clients against the gateway
   clients --suites[=NAME]                 run the clients' own test suites against the gateway
@@ -84,7 +89,8 @@ Usage: cargo xtask COMMAND
 ";
 
 fn main() -> ExitCode {
-    match run_command() {
+    let result = if rustc_wrapper::is_active() { rustc_wrapper::run() } else { run_command() };
+    match result {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(error) => {
@@ -118,7 +124,7 @@ fn run_command() -> Result<bool> {
             bench::run_all(&Project::find()?).map(|()| true)
         }
         "sheets" => {
-            let mut command = Project::find()?.cargo(&["run", "--profile", "test", "--example", "sheets", "--"]);
+            let mut command = Project::find()?.cargo(&["run", "--example", "sheets", "--"]);
             steps::run(command.args(arguments.raw_args()?)).map(|()| true)
         }
         "manual" => {

@@ -1,6 +1,6 @@
 //! Compiles, post-processes, and assembles the page's files, as specified by index.html.
 
-use crate::bindgen::{BindgenTarget, Job};
+use crate::bindgen::{self, BindgenTarget, Job};
 use crate::css;
 use crate::dist::paths;
 use crate::html::{self, Directive};
@@ -9,11 +9,12 @@ use crate::manual;
 use crate::prerender;
 use crate::project::{ENGINE_BIN, PAGE_BIN, Project, WASM_PACKAGES, WASM_TARGET};
 use crate::setup;
-use crate::steps::{run, run_capturing_stderr, step};
+use crate::steps::{Progress, run, run_capturing_stderr, step};
 use anyhow::{Context, Result};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::thread;
 
 /// The page's files, keyed by `/`-separated path. A server that responds from this map can't serve anything else.
 pub type Site = BTreeMap<String, Vec<u8>>;
@@ -31,12 +32,12 @@ pub const ERRORS: &str = "www/errors/";
 pub const INCIDENTS: &str = "www/incidents/";
 
 /// Where cargo's messages go.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum CargoOutput {
+#[derive(Clone, Copy)]
+pub enum CargoOutput<'a> {
     /// To the terminal.
     Inherit,
-    /// To the terminal, and also into the error if the build fails.
-    Capture,
+    /// To the terminal, and also into the error if the build fails. The function gets cargo's progress.
+    Capture(&'a dyn Fn(Progress)),
 }
 
 /// Makes the stack frames of the page's release even smaller than `.cargo/config.toml` does. The engine needs the speed
@@ -45,16 +46,6 @@ const PAGE_FLAGS: [&str; 2] = ["-Cllvm-args=-inline-max-stacksize=16", "-Cllvm-a
 
 /// The crates that the `web` profile optimizes for speed, but that only the engine needs to be fast.
 const SMALL_IN_PAGE: [&str; 5] = ["terrarium-base", "terrarium-errors", "bytes", "crc32c", "xxhash-rust"];
-
-/// Changes to the `dev` profile for wasm. The native tests run our debug assertions, and here they would only add
-/// megabytes and minutes. Yew keeps its own, which catch duplicate keys. Build scripts keep the settings of xtask's
-/// build, so that the two can share them.
-const DEVELOPMENT_CONFIG: [&str; 4] = [
-    "--config=profile.dev.debug=false",
-    "--config=profile.dev.debug-assertions=false",
-    "--config=profile.dev.package.yew.debug-assertions=true",
-    "--config=profile.dev.build-override.debug-assertions=true",
-];
 
 /// Build options for the page.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -78,22 +69,14 @@ pub fn build_site(project: &Project, options: BuildOptions, cargo: CargoOutput) 
         setup::npm_packages(project)?;
     }
     let built = compile(project, options, cargo)?;
-    let mut site = step("assembling the page", || assemble(project, &built, &[PAGE_BIN, ENGINE_BIN], options))?;
+    let mut site = step("assembling the page", || assemble(project, &built, options))?;
     if !options.without_node {
         lab::add(project, &mut site)?;
     }
-    // Installing mdBook takes minutes, so only a full release insists on the manual.
-    if release && !options.without_node || setup::MDBOOK.find(project).is_some() {
+    if manual::is_included(project, options) {
         manual::add(project, &mut site)?;
     }
     Ok(site)
-}
-
-/// Builds only what the home page needs for a development build. It has no engine, code lab, or manual.
-pub fn build_without_engine(project: &Project, options: BuildOptions, cargo: CargoOutput) -> Result<Site> {
-    setup::wasm_target(project)?;
-    let built = compile_bins(project, options, cargo, &[PAGE_BIN])?;
-    step("assembling the page", || assemble(project, &built, &[PAGE_BIN], options))
 }
 
 /// Compiles the page and the engine, and returns their output directory.
@@ -108,10 +91,9 @@ pub fn compile(project: &Project, options: BuildOptions, cargo: CargoOutput) -> 
 /// Compiles some of the wasm binaries, and returns their output directory.
 pub fn compile_bins(project: &Project, options: BuildOptions, cargo: CargoOutput, bins: &[&str]) -> Result<PathBuf> {
     let BuildOptions { release, gallery, .. } = options;
-    let profile: &[&str] = if release { &["--profile=web"] } else { &DEVELOPMENT_CONFIG };
     step(&format!("compiling the {} to WebAssembly", bins.join(" and the ")), || {
-        let mut build = project.cargo(&["build"]);
-        build.args(WASM_PACKAGES).args(gallery.then_some("--features=terrarium-page/gallery")).args(profile);
+        let mut build = project.cargo(&["build", "--profile", profile(release)]);
+        build.args(WASM_PACKAGES).args(gallery.then_some("--features=terrarium-page/gallery"));
         build.args(bins.iter().map(|bin| format!("--bin={bin}")));
         if release {
             let flags = serde_json::to_string(&[paths::remap(project)?])?;
@@ -121,26 +103,35 @@ pub fn compile_bins(project: &Project, options: BuildOptions, cargo: CargoOutput
             build.arg(format!("--config=target.{WASM_TARGET}.rustflags={PAGE_FLAGS:?}"));
             build.args(SMALL_IN_PAGE.map(|name| format!("--config=profile.web.package.{name}.opt-level='z'")));
         }
-        match cargo {
-            CargoOutput::Inherit => run(&mut build),
-            CargoOutput::Capture => run_capturing_stderr(&mut build),
-        }
+
+        // The next step needs wasm-bindgen. Building it now uses cores that would otherwise sit idle.
+        thread::scope(|scope| {
+            let bindgen = scope.spawn(|| bindgen::program(project));
+            match cargo {
+                CargoOutput::Inherit => run(&mut build)?,
+                CargoOutput::Capture(on_progress) => run_capturing_stderr(&mut build, on_progress)?,
+            }
+            bindgen.join().expect("building wasm-bindgen panicked")
+        })
     })?;
     Ok(wasm_dir(project, release))
 }
 
 /// Returns the directory of the compiled wasm files.
 pub fn wasm_dir(project: &Project, release: bool) -> PathBuf {
-    project.target.join(WASM_TARGET).join(if release { "web" } else { "debug" })
+    project.target.join(WASM_TARGET).join(profile(release))
 }
 
-/// Collects the files that index.html lists. Of its binaries, only `bins` are included.
-fn assemble(project: &Project, built: &Path, bins: &[&str], options: BuildOptions) -> Result<Site> {
+fn profile(release: bool) -> &'static str {
+    if release { "web" } else { "web-dev" }
+}
+
+/// Collects the files that index.html lists.
+fn assemble(project: &Project, built: &Path, options: BuildOptions) -> Result<Site> {
     let html = fs::read_to_string(project.root.join("index.html")).context("reading index.html")?;
     let mut site = Site::new();
     for (_, directive) in html::directives(&html)? {
         match directive {
-            Directive::Rust { bin, .. } if !bins.contains(&bin.as_str()) => {}
             Directive::Rust { bin, wasm_opt } => {
                 let wasm = built.join(format!("{bin}.wasm"));
                 let wasm_opt_args = options.release.then_some(if options.without_node { &[][..] } else { &wasm_opt });

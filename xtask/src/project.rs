@@ -71,14 +71,17 @@ impl Project {
     /// Returns a command for the same cargo that's running xtask.
     pub fn cargo(&self, arguments: &[&str]) -> Command {
         let mut command = self.command(env::var("CARGO").unwrap_or_else(|_| "cargo".to_owned()));
+        // rustc's allocator is faster with huge pages. On other systems, it warns about this setting.
+        if cfg!(target_os = "linux") {
+            command.env("MALLOC_CONF", "thp:always,metadata_thp:always");
+        }
         command.args(arguments);
         command
     }
 
-    /// Builds the CLI the same way as the Rust tests. `cargo build` would enable different dependency features and
-    /// recompile the library, which takes minutes.
+    /// Builds the CLI, unless the Rust tests already have.
     pub fn build_terrarium(&self) -> Command {
-        self.cargo(&["test", "--test=it", "--no-run"])
+        self.cargo(&["build", "--bin=terrarium"])
     }
 
     /// Returns an npm command whose cache is in the target directory.

@@ -1,26 +1,19 @@
 // Only `cargo xtask serve` adds this script. It reloads the page after a build, or shows why the build failed.
-// xtask/src/server.rs fills in the version and `isEnginePending`.
+// xtask/src/server.rs fills in the version.
 (async () => {
-  /**
-   * @param {string} text
-   * @param {"alert" | "status"} role
-   */
-  function show(text, role) {
+  /** @param {string} text */
+  function show(text) {
     // The app replaces everything in the body.
     const bar = document.documentElement.appendChild(document.createElement("pre"));
-    bar.setAttribute("role", role);
-    // A status stays clear of a lesson's buttons.
-    const look = role === "alert" ? "left:0;background:#300" : "max-width:55vw;background:#123";
+    bar.setAttribute("role", "alert");
     bar.style.cssText =
       "position:fixed;right:0;bottom:0;z-index:9999;max-height:60vh;overflow:auto;margin:0;padding:1em;" +
-      `color:#fff;font:13px/1.4 monospace;white-space:pre-wrap;${look}`;
+      "color:#fff;font:13px/1.4 monospace;white-space:pre-wrap;left:0;background:#300";
     bar.textContent = text;
     return bar;
   }
 
-  const isEnginePending = false;
-  const pendingText = "The simulator is still compiling, so clusters can’t start yet. This page will reload in a few minutes.";
-  let notice = isEnginePending ? show(pendingText, "status") : null;
+  let notice = null;
   // A service worker left over from an earlier server on this port would serve stale files. In a cross-origin frame,
   // the lookup isn't allowed, but there's no service worker either.
   for (const old of (await navigator.serviceWorker?.getRegistrations().catch(() => [])) ?? []) await old.unregister();
@@ -34,7 +27,7 @@
       seen = version;
       if (error) {
         notice?.remove();
-        notice = show("The build failed. This page is from the previous build.\n\n" + error, "alert");
+        notice = show("The build failed. This page is from the previous build.\n\n" + error);
       }
     } catch {
       // The server is down, but it may come back.

@@ -1,17 +1,24 @@
 //! Serves a page that can be rebuilt, using the same web server as the native binary.
 
+mod notices;
+
 use crate::html;
 use crate::http::{self, HttpResponse};
+use crate::manual;
 use crate::pack::Site;
 use crate::prerender;
-use crate::project::ENGINE_BIN;
+use crate::steps::Progress;
 use anyhow::{Error, Result};
+use notices::FirstBuild;
 use std::net::TcpListener;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// The endpoint that an open page polls to find out whether it's out of date.
 const CHANGED: &str = "/-/changed";
+
+/// The endpoint that the page polls during the first build.
+const PROGRESS: &str = "/-/progress";
 
 /// How long a poll waits before the page has to poll again.
 const POLL_TIMEOUT: Duration = Duration::from_secs(25);
@@ -23,8 +30,8 @@ struct State {
     version: u64,
     /// The latest build's error. The previous build is still served in the meantime.
     error: String,
-    /// Whether the engine's files are missing because they're still being built.
-    is_engine_pending: bool,
+    /// Set until a build succeeds.
+    first_build: Option<FirstBuild>,
 }
 
 /// A page that can be replaced while it's being served.
@@ -39,23 +46,33 @@ impl LiveSite {
     pub fn new(site: Site, reload: bool) -> Arc<Self> {
         let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         let version = u64::try_from(since.as_millis()).unwrap_or_default();
-        let state = State { site: Arc::new(site), version, error: String::new(), is_engine_pending: false };
+        let state = State { site: Arc::new(site), version, error: String::new(), first_build: None };
         Arc::new(Self { state: Mutex::new(state), changed: Condvar::new(), reload })
     }
 
-    /// Makes requests for the engine wait for the next build, and makes the pages say so.
-    pub fn expect_engine(&self) {
-        self.state().is_engine_pending = true;
+    /// Serves the progress of the first build, and then its result.
+    pub fn before_first_build(has_manual: bool) -> Arc<Self> {
+        let live = Self::new(Site::new(), true);
+        live.state().first_build = Some(FirstBuild::start(has_manual));
+        live
+    }
+
+    pub fn set_progress(&self, progress: Progress) {
+        let mut state = self.state();
+        if let Some(build) = &mut state.first_build {
+            build.progress = progress;
+            state.error.clear();
+        }
     }
 
     /// Applies the result of a new build.
     pub fn replace(&self, built: Result<Site>) {
         let mut state = self.state();
         state.version += 1;
-        state.is_engine_pending = false;
         match built {
             Ok(site) => {
                 state.site = Arc::new(site);
+                state.first_build = None;
                 state.error.clear();
             }
             Err(error) => state.error = format!("{error:#}"),
@@ -85,16 +102,30 @@ impl LiveSite {
             return HttpResponse::file("changed.txt", self.wait_for_change(seen).into_bytes());
         }
         let Some(name) = http::file_name(url) else { return HttpResponse::not_found() };
-        let must_wait = |state: &mut State| state.is_engine_pending && name.starts_with(ENGINE_BIN);
-        let state = self.changed.wait_while(self.state(), must_wait).unwrap_or_else(PoisonError::into_inner);
-        let Some((name, bytes)) = state.site.get_key_value(&name) else { return HttpResponse::not_found() };
-        if !prerender::is_page(name) || !self.reload {
-            return HttpResponse::file(name, bytes.clone());
+        let state = self.state();
+        let reloading_page = |page: &str| {
+            let script = include_str!("reload.js").replace("VERSION", &state.version.to_string());
+            HttpResponse::file("index.html", html::append_script(page, &script).into_bytes())
+        };
+
+        if let Some(build) = &state.first_build {
+            if url == PROGRESS {
+                return HttpResponse::file("progress.html", build.status(&state.error).into_bytes());
+            }
+            // A 503 tells scripts that the server isn't ready yet.
+            let page = build.page(&state.error).into_bytes();
+            return HttpResponse { status: "503 Service Unavailable", ..HttpResponse::file("index.html", page) };
         }
-        let script = include_str!("reload.js")
-            .replace("VERSION", &state.version.to_string())
-            .replace("isEnginePending = false", &format!("isEnginePending = {}", state.is_engine_pending));
-        HttpResponse::file(name, html::append_script(&String::from_utf8_lossy(bytes), &script).into_bytes())
+
+        let is_in_manual = |name: &String| name.starts_with(manual::FOLDER);
+        match state.site.get(&name) {
+            Some(page) if self.reload && prerender::is_page(&name) => reloading_page(&String::from_utf8_lossy(page)),
+            Some(bytes) => HttpResponse::file(&name, bytes.clone()),
+            None if self.reload && is_in_manual(&name) && !state.site.keys().any(is_in_manual) => {
+                reloading_page(&notices::missing_manual())
+            }
+            None => HttpResponse::not_found(),
+        }
     }
 }
 
@@ -134,20 +165,35 @@ mod tests {
     }
 
     #[test]
-    fn a_request_for_the_engine_waits_until_it_is_built() {
-        let live = LiveSite::new(site(), true);
-        let says_so = || String::from_utf8(live.respond("/").body).unwrap().contains("isEnginePending = true");
-        live.expect_engine();
-        std::thread::scope(|scope| {
-            let engine = scope.spawn(|| live.respond("/engine.js").body);
-            assert!(says_so());
-            assert!(live.respond("/missing.js").status.starts_with("404"));
-            let mut complete = site();
-            complete.insert("engine.js".into(), b"engine".into());
-            live.replace(Ok(complete));
-            assert_eq!(engine.join().unwrap(), b"engine");
-        });
-        assert!(!says_so());
+    fn the_first_build_shows_its_progress_and_its_errors() {
+        let live = LiveSite::before_first_build(true);
+        let text = |url| String::from_utf8(live.respond(url).body).unwrap();
+        assert!(live.respond("/?sandbox").status.starts_with("503"));
+
+        live.replace(Err(Error::msg("expected Vec<u8>")));
+        assert!(text("/").contains("expected Vec&lt;u8&gt;"));
+
+        live.set_progress(Progress { done: 12, total: 200, crates: "bytes".into() });
+        assert!(text(PROGRESS).contains("12 of 200") && text(PROGRESS).contains("bytes"));
+
+        live.replace(Ok(site()));
+        assert!(text("/").starts_with("<body>"));
+        assert!(live.respond(PROGRESS).status.starts_with("404"));
+    }
+
+    #[test]
+    fn says_how_to_get_a_missing_manual() {
+        let says_how =
+            |live: &LiveSite, url| String::from_utf8_lossy(&live.respond(url).body).contains("cargo xtask manual");
+        assert!(!says_how(&LiveSite::before_first_build(true), "/"));
+
+        let live = LiveSite::before_first_build(false);
+        assert!(says_how(&live, "/"));
+        live.replace(Ok(site()));
+        assert!(says_how(&live, "/manual/teach/hosting.html"));
+
+        live.replace(Ok(Site::from([("manual/index.html".to_owned(), Vec::new())])));
+        assert!(live.respond("/manual/typo.html").status.starts_with("404"));
     }
 
     #[test]

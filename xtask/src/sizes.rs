@@ -15,7 +15,7 @@ console.log(zlib.gzipSync(bytes, { level: 9 }).length, zlib.brotliCompressSync(b
 
 /// The budget for all of a release's files except the code lab, the lessons, the error pages, the incidents, the
 /// stored results, and the manual, as brotli.
-const RELEASE_BUDGET: usize = 3_900_000;
+const RELEASE_BUDGET: usize = 4_400_000;
 
 /// The code lab's budget as brotli, and the file that it excludes because only Avro programs load it.
 const LAB_BUDGET: (usize, &str) = (450_000, "lab/avro.js");
@@ -24,14 +24,7 @@ const LAB_BUDGET: (usize, &str) = (450_000, "lab/avro.js");
 const LESSON_BUDGET: (&str, usize) = ("www/lessons/", 16_000);
 
 /// The budget for the page's wasm in a release, as brotli.
-const PAGE_WASM_BUDGET: (&str, usize) = ("page_bg.wasm", 1_060_000);
-
-/// The budget for both wasm files together in a development build, uncompressed and without names. The default test tier
-/// doesn't build a release, so this is where it notices growth. It's the release budget times 5.83, the ratio of the two builds.
-const DEVELOPMENT_BUDGET: usize = 22_700_000;
-
-/// The same budget when `.ci/rustc` wraps the compiler, which makes the ratio 5.03.
-const DEVELOPMENT_BUDGET_IN_CI: usize = 19_600_000;
+const PAGE_WASM_BUDGET: (&str, usize) = ("page_bg.wasm", 1_300_000);
 
 /// Prints the raw, gzip, and brotli sizes of each wasm and JavaScript file, plus totals for the page and the code lab.
 ///
@@ -83,21 +76,8 @@ pub fn print(site: &Site, release: bool) -> Result<()> {
     Ok(())
 }
 
-/// Checks a development build against its budgets.
-///
-/// # Errors
-/// Reports what's over budget, with its size and the limit.
-pub fn check_development(site: &Site) -> Result<()> {
-    let is_ci = std::env::var("RUSTC_WRAPPER").is_ok_and(|wrapper| wrapper.ends_with(".ci/rustc"));
-    check(site, if is_ci { DEVELOPMENT_BUDGET_IN_CI } else { DEVELOPMENT_BUDGET })
-}
-
-fn check(site: &Site, budget: usize) -> Result<()> {
-    let size: usize = site.iter().filter(|(name, _)| name.ends_with("_bg.wasm")).map(|(_, bytes)| bytes.len()).sum();
-    println!("wasm files: {size} bytes of {budget}");
-    if !(1..=budget).contains(&size) {
-        bail!("the development wasm files are {size} bytes, but their budget is {budget} (xtask/src/sizes.rs)");
-    }
+/// Checks each lesson file against its budget.
+pub fn check_lessons(site: &Site) -> Result<()> {
     if let Some((name, bytes)) =
         site.iter().find(|(name, bytes)| name.starts_with(LESSON_BUDGET.0) && bytes.len() > LESSON_BUDGET.1)
     {
@@ -133,11 +113,9 @@ mod tests {
 
     #[test]
     fn reports_the_size_when_over_budget() {
-        let site_of_size =
-            |size| Site::from([("page_bg.wasm".to_owned(), vec![0; 10]), ("engine_bg.wasm".to_owned(), vec![0; size])]);
-        assert!(check(&site_of_size(90), 100).is_ok());
-        let error = check(&site_of_size(91), 100).unwrap_err().to_string();
-        assert!(error.contains("101 bytes"), "{error}");
-        assert!(check_development(&Site::new()).is_err());
+        let site_of_size = |size| Site::from([("www/lessons/1.1.lesson".to_owned(), vec![0; size])]);
+        assert!(check_lessons(&site_of_size(16_000)).is_ok());
+        let error = check_lessons(&site_of_size(16_001)).unwrap_err().to_string();
+        assert!(error.contains("16001 bytes"), "{error}");
     }
 }

@@ -100,7 +100,7 @@ fn is_common(count: u64, seeds: u64) -> bool {
     count > seeds * MAX_EXEMPT_PERCENT / 100 + EXEMPT_MARGIN
 }
 
-/// Runs the swarm as part of `cargo xtask test`. It reuses the debug binary from the other parts, because building a
+/// Runs the swarm as part of `cargo xtask test --ci`. It reuses the debug binary from the other parts, because building a
 /// faster one would take longer than running all these seeds.
 pub fn test_part(project: &Project, tier: Tier) -> Result<Outcome> {
     let seeds = tier.pick(40, 200);

@@ -1,8 +1,8 @@
 //! `cargo xtask test`: runs the project's checks and prints one table of results.
 //!
-//! There are two tiers. The default one covers every area with fewer seeds, client combinations, and browser tests, so that CI
-//! fits on two cores. `--full` runs everything, and `--full=PART` runs all of one part.
+//! There are three [tiers](Tier), and each includes the one before it.
 
+use crate::bindgen;
 use crate::browser;
 use crate::clients;
 use crate::dist;
@@ -14,6 +14,7 @@ use crate::pack::{self, CargoOutput};
 use crate::packages;
 use crate::project::{Project, WASM_PACKAGES, WASM_TARGET};
 use crate::report::{self, Outcome, Row};
+use crate::rustc_wrapper;
 use crate::setup;
 use crate::sizes;
 use crate::steps::{output, run, succeeds};
@@ -26,53 +27,52 @@ use std::fs;
 use std::time::Instant;
 
 /// How thorough a test run is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Tier {
-    /// What `cargo xtask test` runs without options.
-    Default,
+    /// The Rust tests for every area. It needs only Rust, and installs nothing.
+    Quick,
+    /// Every feature, with few repeats over seeds, lessons, and screen sizes.
+    Ci,
     /// Every part, seed, and client combination.
     Full,
 }
 
 impl Tier {
-    /// Returns the value for this tier.
-    pub fn pick<T>(self, default: T, full: T) -> T {
-        if self == Self::Full { full } else { default }
+    /// Returns `full` in the full tier, and `usual` in the others.
+    pub fn pick<T>(self, usual: T, full: T) -> T {
+        if self == Self::Full { full } else { usual }
     }
 }
 
 /// Runs a check. An error is a failure.
 type Check = fn(&Project, Tier) -> Result<Outcome>;
 
-/// A check and its name.
-type Part = (&'static str, Check);
+/// A check, with its name and the lowest tier that runs it.
+type Part = (&'static str, Tier, Check);
 
 /// The parts, in the order that they start.
 const PARTS: [Part; 20] = [
-    ("format", |project, _| format(project)),
-    ("clippy", |project, _| clippy(project)),
-    ("clippy-wasm", |project, _| clippy_wasm(project)),
-    ("core", core),
-    ("lab", |project, _| lab::test_part(project)),
-    ("lint", |project, _| lint::test_part(project)),
-    ("rust", rust),
-    ("swarm", swarm::test_part),
-    ("docs", |project, _| docs(project)),
-    ("wasm", |project, _| wasm(project)),
-    ("determinism", determinism),
-    ("clients", clients::test_part),
-    ("browser", browser::test_part),
-    ("tasks", |project, _| browser::test_task_solutions(project)),
-    ("firefox", |project, _| firefox::test_part(project)),
-    ("webkit", |project, _| webkit::test_part(project)),
-    ("release", |project, _| release(project)),
-    ("install", |project, _| install::test_part(project)),
-    ("packages", packages::test_part),
-    ("deny", |project, _| deny(project)),
+    ("format", Tier::Ci, |project, _| format(project)),
+    ("clippy", Tier::Ci, |project, _| clippy(project)),
+    ("clippy-wasm", Tier::Ci, |project, _| clippy_wasm(project)),
+    ("core", Tier::Ci, core),
+    ("lab", Tier::Ci, |project, _| lab::test_part(project)),
+    ("lint", Tier::Ci, |project, _| lint::test_part(project)),
+    ("rust", Tier::Quick, rust),
+    ("swarm", Tier::Ci, swarm::test_part),
+    ("docs", Tier::Full, |project, _| docs(project)),
+    ("wasm", Tier::Ci, |project, _| wasm(project)),
+    ("determinism", Tier::Ci, determinism),
+    ("clients", Tier::Ci, clients::test_part),
+    ("browser", Tier::Ci, browser::test_part),
+    ("tasks", Tier::Full, |project, _| browser::test_task_solutions(project)),
+    ("firefox", Tier::Full, |project, _| firefox::test_part(project)),
+    ("webkit", Tier::Full, |project, _| webkit::test_part(project)),
+    ("release", Tier::Full, |project, _| release(project)),
+    ("install", Tier::Full, |project, _| install::test_part(project)),
+    ("packages", Tier::Ci, packages::test_part),
+    ("deny", Tier::Ci, |project, _| deny(project)),
 ];
-
-/// The parts that run only in the full tier or with `--only`, because each is slow, or needs another build or browser.
-const FULL_TIER_ONLY: [&str; 6] = ["docs", "tasks", "firefox", "webkit", "release", "install"];
 
 /// The parts that only read the sources. Unless `--only` is given, they run in the background while the other parts
 /// wait for clients and the browser.
@@ -122,10 +122,15 @@ pub struct Options {
 
 impl Options {
     pub fn parse(arguments: &mut lexopt::Parser) -> Result<Self> {
-        let mut options = Self { require_all: false, tier: Tier::Default, full: Vec::new(), only: None };
+        let mut options = Self { require_all: false, tier: Tier::Quick, full: Vec::new(), only: None };
         while let Some(argument) = arguments.next()? {
             match argument {
-                Long("require-all") => options.require_all = true,
+                Long("require-all") => {
+                    // The quick tier has nothing that it could skip.
+                    options.tier = options.tier.max(Tier::Ci);
+                    options.require_all = true;
+                }
+                Long("ci") => options.tier = options.tier.max(Tier::Ci),
                 Long("full") => match arguments.optional_value() {
                     Some(part) => options.full.push(part.string()?),
                     None => options.tier = Tier::Full,
@@ -134,7 +139,7 @@ impl Options {
                 other => return Err(other.unexpected().into()),
             }
         }
-        let names = PARTS.map(|(name, _)| name);
+        let names = PARTS.map(|(name, ..)| name);
         if let Some(part) = options.only.iter().chain(&options.full).find(|part| !names.contains(&part.as_str())) {
             bail!("unknown part {part:?}: expected one of {}", names.join(", "));
         }
@@ -144,19 +149,48 @@ impl Options {
     fn tier_of(&self, part: &str) -> Tier {
         if self.full.iter().any(|full| full == part) { Tier::Full } else { self.tier }
     }
+
+    fn includes(&self, &(name, lowest_tier, _): &Part) -> bool {
+        match &self.only {
+            Some(only) => only == name,
+            None => self.tier_of(name) >= lowest_tier,
+        }
+    }
+
+    /// Says what this run leaves out, and how to run it.
+    fn left_out(&self) -> String {
+        let mut text = String::new();
+        for (tier, command, more_tests) in [
+            (Tier::Quick, "cargo xtask test", ""),
+            (Tier::Ci, "cargo xtask test --ci", "the slower Rust tests"),
+            (Tier::Full, "cargo xtask test --full", "more seeds, lessons, screen sizes, and clients"),
+        ] {
+            let parts = PARTS.iter().filter(|part| part.1 == tier && !self.includes(part));
+            let names = parts.map(|(name, ..)| *name).collect::<Vec<_>>().join(", ");
+            if !names.is_empty() {
+                text += &format!("  {command:<25}parts: {names}\n");
+            }
+
+            let ran_in_lower_tier = |part: &Part| self.includes(part) && self.tier_of(part.0).max(part.1) < tier;
+            if PARTS.iter().any(ran_in_lower_tier) {
+                text += &format!("  {command:<25}{more_tests}\n");
+            }
+        }
+
+        if text.is_empty() {
+            return "The full tier ran everything, except any parts marked as skipped.\n".into();
+        }
+        format!("To run the remaining tests (add `--only PART` for one part):\n{text}")
+    }
 }
 
-/// Runs every part, even if earlier ones fail, and prints the table. Returns `false` if the run failed.
+/// Runs the chosen parts, even if earlier ones fail, and prints the table. Returns `false` if the run failed.
 pub fn run_all(project: &Project, options: &Options) -> bool {
-    let chosen = |name: &str| match &options.only {
-        Some(only) => only == name,
-        None => options.tier_of(name) == Tier::Full || !FULL_TIER_ONLY.contains(&name),
-    };
-    let parts = PARTS.into_iter().filter(|(name, _)| chosen(name));
+    let parts = PARTS.into_iter().filter(|part| options.includes(part));
     let (background, others): (Vec<Part>, Vec<Part>) =
-        parts.partition(|(name, _)| options.only.is_none() && IN_BACKGROUND.contains(name));
+        parts.partition(|(name, ..)| options.only.is_none() && IN_BACKGROUND.contains(name));
     let run_each = |project: &Project, parts: Vec<Part>| -> Vec<Row> {
-        parts.into_iter().map(|(name, part)| run_part(project, options.tier_of(name), name, part)).collect()
+        parts.into_iter().map(|(name, _, check)| run_part(project, options.tier_of(name), name, check)).collect()
     };
     let mut rows = std::thread::scope(|scope| {
         let background_thread = scope.spawn(|| run_each(&project.in_background(), background));
@@ -164,8 +198,8 @@ pub fn run_all(project: &Project, options: &Options) -> bool {
         rows.extend(background_thread.join().expect("a background part panicked"));
         rows
     });
-    rows.sort_by_key(|row| PARTS.iter().position(|(name, _)| *name == row.part));
-    print!("{}", report::table(&rows));
+    rows.sort_by_key(|row| PARTS.iter().position(|(name, ..)| *name == row.part));
+    print!("{}\n{}", report::table(&rows), options.left_out());
     report::is_success(&rows, options.require_all)
 }
 
@@ -210,6 +244,7 @@ fn clippy(project: &Project) -> Result<Outcome> {
         return Ok(skipped);
     }
     run(&mut project.cargo(&["clippy", "--all-targets", "--", "-Dwarnings"]))?;
+    run(&mut project.cargo(&["clippy", bindgen::PACKAGE, "--", "-Dwarnings"]))?;
     check_forbidden_apis(project)?;
     Ok(passed())
 }
@@ -297,10 +332,16 @@ fn check_core_dependencies(direct: &[String], all: &[String]) -> Result<()> {
     Ok(())
 }
 
-/// Runs the Rust tests. Tests in a module named `full_tier` repeat another test with more seeds or runs.
+/// Runs the Rust tests. Plain `cargo test` ignores the higher tiers' tests, which `gates::tiers` describes.
 fn rust(project: &Project, tier: Tier) -> Result<Outcome> {
-    let filter: &[&str] = tier.pick(&["--", "--skip=full_tier::"], &[]);
-    run(project.cargo(&["test", "--no-fail-fast"]).args(filter))?;
+    let filter: &[&str] = match tier {
+        Tier::Quick => &[],
+        Tier::Ci => &["--include-ignored", "--skip=full_tier::"],
+        Tier::Full => &["--include-ignored"],
+    };
+    let mut cargo = project.cargo(&["test", "--no-fail-fast", "--"]);
+    rustc_wrapper::enable(&mut cargo)?;
+    run(cargo.args(filter))?;
     Ok(passed())
 }
 
@@ -310,7 +351,7 @@ fn docs(project: &Project) -> Result<Outcome> {
 }
 
 fn wasm(project: &Project) -> Result<Outcome> {
-    sizes::check_development(&pack::build_site(project, pack::BuildOptions::default(), CargoOutput::Inherit)?)?;
+    sizes::check_lessons(&pack::build_site(project, pack::BuildOptions::default(), CargoOutput::Inherit)?)?;
     Ok(passed())
 }
 
@@ -369,9 +410,32 @@ mod tests {
             let options = Options::parse(&mut lexopt::Parser::from_args(arguments)).ok()?;
             Some(["browser", "rust"].map(|part| options.tier_of(part)))
         };
-        assert_eq!(tiers(&["--full=browser"]), Some([Tier::Full, Tier::Default]));
+        assert_eq!(tiers(&["--full=browser"]), Some([Tier::Full, Tier::Quick]));
+        assert_eq!(tiers(&["--full=browser", "--ci"]), Some([Tier::Full, Tier::Ci]));
+        assert_eq!(tiers(&["--full", "--ci"]), Some([Tier::Full; 2]));
         assert_eq!(tiers(&["--full=browser", "--full"]), Some([Tier::Full; 2]));
         assert_eq!(tiers(&["--full=browsers"]), None);
+    }
+
+    #[test]
+    fn a_run_names_every_part_that_it_leaves_out() {
+        for (arguments, parts, has_slower_tests) in [
+            (&[][..], 1, true),
+            (&["--full=browser"], 2, true),
+            (&["--only=release"], 1, false),
+            (&["--ci"], 14, false),
+            (&["--require-all", "--full=browser"], 14, false),
+            (&["--full"], PARTS.len(), false),
+        ] {
+            let options = Options::parse(&mut lexopt::Parser::from_args(arguments)).unwrap();
+            let text = options.left_out();
+            let lists = text.lines().filter_map(|line| line.split_once("parts: "));
+            let named: Vec<_> = lists.flat_map(|(_, names)| names.split(", ")).collect();
+
+            assert_eq!(named.len(), PARTS.len() - parts, "{text}");
+            assert!(PARTS.iter().all(|part| options.includes(part) != named.contains(&part.0)), "{text}");
+            assert_eq!(text.contains("slower Rust tests"), has_slower_tests, "{text}");
+        }
     }
 
     #[test]

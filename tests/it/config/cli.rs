@@ -86,9 +86,10 @@ fn export_never_overwrites_a_file() {
     assert!(!folder.join("session.sh").exists());
 }
 
-/// Assumes that Node.js is installed, which the project's tests require anyway.
+/// Needs Node.js.
 #[cfg(unix)]
 #[test]
+#[ignore = "CI tier"]
 fn the_exported_test_passes_and_can_fail() {
     let folder = test_dir("javascript", &[("s.terra", crate::config::export::SCRIPT)]);
     assert!(terrarium(&folder, "export s.terra --as javascript", "").status.success());
@@ -125,6 +126,7 @@ fn an_empty_file_is_an_error() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn color_codes_and_lone_carriage_returns_do_not_change_a_file() {
     let script = "cluster --brokers 1\n#: nonsense\nkafka-topics.sh --create --topic t\n";
     let lesson = include_str!("../../../www/lessons/1.1.lesson");

@@ -380,6 +380,7 @@ fn the_command_line_recognizes_the_output_by_its_contents() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn damaged_output_gives_an_error_or_a_script_that_runs() {
     const PIECES: [&str; 24] = [
         " ",

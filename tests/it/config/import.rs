@@ -248,6 +248,10 @@ fn client_properties_are_checked_against_the_cluster() {
 /// Any file that imports successfully must produce a valid script, and no file may cause a panic.
 #[test]
 fn corrupt_files_give_a_script_or_an_error() {
+    check_corrupt_files(600);
+}
+
+fn check_corrupt_files(rounds: usize) {
     const PIECES: [&str; 28] = [
         "!override ",
         "\n---\n",
@@ -280,7 +284,7 @@ fn corrupt_files_give_a_script_or_an_error() {
     ];
     let mut rng = Rng::stream(25, "damaged files");
     let (mut import_count, spec) = (0, Script::parse("").expect("a script").spec);
-    for round in 0..3_000 {
+    for round in 0..rounds {
         let files = [THREE_BROKERS, MISTAKES, BITNAMI, WURSTMEISTER, SERVER];
         let mut text: Vec<char> = files[round % 5].chars().collect();
         for _ in 0..=rng.below(3) {
@@ -290,7 +294,7 @@ fn corrupt_files_give_a_script_or_an_error() {
         }
         let text: String = text.into_iter().collect();
         // This is much slower than an import.
-        if round < 500 {
+        if round < rounds / 6 {
             check_client(&text, &spec);
         }
         if let Ok(imported) =
@@ -301,7 +305,7 @@ fn corrupt_files_give_a_script_or_an_error() {
             assert!(Script::parse(&script).is_ok(), "{:?}\n{script}\n{text}", Script::parse(&script).err());
         }
     }
-    assert!(import_count > 1_200, "{import_count}");
+    assert!(import_count > rounds * 2 / 5, "{import_count}");
 }
 
 #[test]
@@ -358,5 +362,13 @@ fn an_unrelated_port_is_ignored_if_the_service_has_a_working_address() {
         let report =
             read("c.yml", &format!("{broker}  app:\n    image: app\n    environment: {{{variables}}}\n")).report;
         assert_eq!(report.warnings.len(), warnings, "{:#?}", report.warnings);
+    }
+}
+
+mod full_tier {
+    #[test]
+    #[ignore = "full tier"]
+    fn more_corrupt_files_give_a_script_or_an_error() {
+        super::check_corrupt_files(3_000);
     }
 }

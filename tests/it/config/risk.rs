@@ -124,6 +124,7 @@ fn random_cluster(rng: &mut Rng, topics: u64) -> String {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn every_row_agrees_with_the_simulation() {
     let racks = Racks::parse("a=1,4 b=2,5 c=3").unwrap();
     let mut affected = [0, 0];
@@ -158,6 +159,7 @@ fn every_row_agrees_with_the_simulation() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_cluster_too_large_to_import_is_assessed_and_opens_in_part() {
     let text = random_cluster(&mut Rng::stream(1, "large"), 10_000);
     let risk = Risk::assess(&text, &Racks::default()).unwrap();
@@ -167,6 +169,7 @@ fn a_cluster_too_large_to_import_is_assessed_and_opens_in_part() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn damaged_racks_and_output_never_panic() {
     assert_eq!(Racks::parse("a: 1, 4; b = 2\na=7"), Racks::parse("a=1,4,7 b=2"));
     for text in ["1,2", "a", "a=", "a=1 b=1", "a=x", "=1", "a=-1", "$(x)=1"] {
@@ -214,6 +217,7 @@ fn a_groups_table_alone_gives_a_cluster_with_its_lag() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn scale_out_says_when_a_pasted_group_catches_up() {
     let catch_up_seconds = |table: &str| {
         let result =

@@ -44,6 +44,7 @@ fn rejections(report: &Report) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_node_is_rejected_exactly_when_kafka_rejects_it() {
     let (mut bases, mut verdicts, mut mismatches) = (Vec::new(), Vec::new(), Vec::new());
     let mut counts = [0, 0];

@@ -52,6 +52,7 @@ fn check(results: &Results, winners: &[&str], phrases: &[&str]) {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn min_isr_is_not_blamed_for_writes_that_fail_without_it() {
     let script = question("producer-durability").unwrap();
     let results = run_experiment(script, "partitions=10 rate=80 delivery.timeout.ms=45000");
@@ -142,6 +143,7 @@ const ADVICE: [Question; QUESTIONS.len()] = [
 ];
 
 #[test]
+#[ignore = "CI tier"]
 fn without_its_fault_no_question_names_a_winner() {
     for (advice, (name, _)) in ADVICE.iter().zip(QUESTIONS) {
         assert_eq!(advice.name, name);
@@ -166,24 +168,16 @@ fn check_advice(perturbation: Option<usize>) {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn every_question_gives_its_advice() {
     check_advice(None);
-}
-
-#[test]
-fn the_advice_survives_small_changes_to_the_timing() {
-    check_advice(Some(0));
-}
-
-#[test]
-fn the_advice_survives_small_changes_to_the_sizes() {
-    check_advice(Some(1));
 }
 
 /// Declares a test for each thing that is known about Kafka: a question, its settings, the winners, and the claims.
 macro_rules! known {
     ($($fact:ident: $name:literal $settings:literal => $winners:expr, $claims:expr;)*) => {$(
         #[test]
+        #[ignore = "CI tier"]
         fn $fact() {
             check(&run_experiment(question($name).unwrap(), $settings), &$winners, &$claims);
         }
@@ -217,12 +211,6 @@ known! {
         => [], ["The variants tie"];
     incremental_rebalances_cause_less_lag_than_eager_ones:
         "rolling-deploy" "rate=40 strategy=eager,cooperative,kip-848"
-        => ["cooperative", "kip-848"], ["tie for the lowest peak lag"];
-    incremental_rebalances_still_win_after_small_changes_to_the_timing:
-        "rolling-deploy" "rate=40 strategy=eager,cooperative,static,kip-848 restart=11 gap=8.5 warm-up=450"
-        => ["cooperative", "kip-848"], ["tie for the lowest peak lag"];
-    incremental_rebalances_still_win_after_small_changes_to_the_sizes:
-        "rolling-deploy" "rate=40 strategy=eager,cooperative,static,kip-848 consumers=5 partitions=20 work=6"
         => ["cooperative", "kip-848"], ["tie for the lowest peak lag"];
     a_group_without_spare_capacity_is_overloaded_by_a_crash:
         "consumer-timeouts" "consumers=3 rate=5 work=500 session.timeout.ms=20000 max.poll.interval.ms=300000"
@@ -296,10 +284,35 @@ fn acks_zero_does_not_win_because_its_losses_go_uncounted() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_large_group_has_settled_before_its_deploy() {
     let script = question("rolling-deploy").unwrap().replace("roll group", "run 40s #");
     let results =
         run_experiment(&script, "consumers=24 partitions=96 rate=20 work=100 strategy=kip-848 shutdown=graceful");
     let max = |measure| results.spread(0, measure).unwrap().max;
     assert!(max(Measure::UnownedMax) == 0 && max(Measure::PeakLag) < 10, "{:?}", results.finding());
+}
+
+mod full_tier {
+    #[test]
+    #[ignore = "full tier"]
+    fn the_advice_survives_small_changes_to_the_timing() {
+        super::check_advice(Some(0));
+    }
+
+    #[test]
+    #[ignore = "full tier"]
+    fn the_advice_survives_small_changes_to_the_sizes() {
+        super::check_advice(Some(1));
+    }
+
+    #[test]
+    #[ignore = "full tier"]
+    fn incremental_rebalances_still_win_after_small_changes() {
+        for changes in ["restart=11 gap=8.5 warm-up=450", "consumers=5 partitions=20 work=6"] {
+            let settings = format!("rate=40 strategy=eager,cooperative,static,kip-848 {changes}");
+            let results = super::run_experiment(super::question("rolling-deploy").unwrap(), &settings);
+            super::check(&results, &["cooperative", "kip-848"], &["tie for the lowest peak lag"]);
+        }
+    }
 }

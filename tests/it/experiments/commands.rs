@@ -138,6 +138,7 @@ fn setting_broker_rack_puts_a_broker_in_that_rack() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn limited_links_delay_writes() {
     let latency = |flags: &str, measure| {
         let limits: String = (1..=3).map(|id| format!("slow link producer p broker {id} {flags}\n")).collect();
@@ -207,6 +208,7 @@ fn settle_waits_for_a_recovery_and_gives_up_without_failing() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn jitter_spreads_three_seeds_over_its_whole_range() {
     let end = |flags: &str, seed| measure(&format!("{ORDERS}settle {flags}"), seed).unwrap().metrics.end;
     let waits = [1, 2, 3].map(|seed| end("--jitter 30s --jitter 1s", seed).since(end("", seed)).0 / 1_000_000);

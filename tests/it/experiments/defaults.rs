@@ -25,7 +25,9 @@ fn results_path(name: &str) -> PathBuf {
 /// Reruns every variant up to `last_seed`, and compares the runs with the stored results.
 fn check_stored_results(last_seed: u64) {
     for (name, _) in QUESTIONS {
-        let advice = format!("the results of {name} changed: run this test with UPDATE_GOLDEN=1");
+        let advice = format!(
+            "the results of {name} changed: run `UPDATE_GOLDEN=1 cargo test --test it defaults::the -- --ignored`"
+        );
         let stored =
             fs::read_to_string(results_path(name)).ok().and_then(|text| Results::unpack(&text)).expect(&advice);
         assert!(stored.experiment == plan(question(name).unwrap()).unwrap(), "{advice}");
@@ -39,6 +41,7 @@ fn check_stored_results(last_seed: u64) {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_stored_results_are_current() {
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
         for (name, _) in QUESTIONS {
@@ -50,6 +53,7 @@ fn the_stored_results_are_current() {
 
 mod full_tier {
     #[test]
+    #[ignore = "full tier"]
     fn every_stored_seed_is_current() {
         super::check_stored_results(u64::MAX);
     }

@@ -307,6 +307,7 @@ fn a_variant_cannot_win_by_leaving_work_undone() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn random_results_obey_the_rules() {
     let grids =
         ["", "--vary c=x,y,z", "--vary c=x,y --vary a=1,2,3", "--vary a=1,2 --vary b=1,2", "--vary a=1 --vary c=x,y"];

@@ -140,6 +140,7 @@ fn an_expectation_gates_the_exit_status() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn invalid_and_oversized_experiments_name_the_limit() {
     let twelve = "1,2,3,4,5,6,7,8,9,10,11,12";
     for (arguments, message) in [
@@ -179,6 +180,7 @@ fn rewriting_an_experiment_keeps_its_meaning_whatever_its_line_endings() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn damaged_experiments_never_panic() {
     let pieces = [
         "${rate}",

@@ -168,6 +168,7 @@ const STRATEGIES: [&str; 4] = ["eager", "cooperative", "static", "kip-848"];
 const NONE: [Measure; 0] = [];
 
 #[test]
+#[ignore = "CI tier"]
 fn a_graceful_deploy_matches_real_kafka() {
     for strategy in STRATEGIES {
         assert_eq!(Case::deploy("graceful", strategy).mismatches(), NONE, "{strategy}");
@@ -175,6 +176,7 @@ fn a_graceful_deploy_matches_real_kafka() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_deploy_that_kills_consumers_matches_real_kafka() {
     for strategy in STRATEGIES {
         assert_eq!(Case::deploy("killed", strategy).mismatches(), NONE, "{strategy}");
@@ -189,6 +191,7 @@ fn a_broker_roll_matches_real_kafka() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_comparison_rejects_another_session_timeout() {
     let timeout = "session.timeout.ms=15000";
     let classic = Case::deploy("killed", "eager").with_mistake(timeout, "session.timeout.ms=18000");
@@ -200,12 +203,14 @@ fn the_comparison_rejects_another_session_timeout() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_comparison_rejects_another_assignor() {
     let case = Case::deploy("graceful", "cooperative").with_mistake("CooperativeStickyAssignor", "StickyAssignor");
     assert_eq!(case.mismatches(), [Measure::Rebalances, Measure::Duplicates]);
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_comparison_rejects_another_commit_interval() {
     let interval = "--work 5ms --consumer-property auto.commit.interval.ms=2000";
     let case = Case::deploy("killed", "static").with_mistake("--work 5ms", interval);

@@ -29,6 +29,7 @@ fn format_commands(commands: &[(u64, String)]) -> String {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_deployment_rounds_its_surge_up_and_its_unavailable_pods_down() {
     // For each wave: how many consumers start, and how many stop.
     for (consumers, flags, expected) in [

@@ -24,16 +24,19 @@ fn assert_agrees(name: &str, settings: &str, seeds: u64) {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_scaled_deploy_agrees_with_the_full_one() {
     assert_agrees("rolling-deploy", "strategy=static consumers=3 partitions=12 rate=4000 work=0.5 gap=40", 1);
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_scaled_backlog_agrees_with_the_full_one() {
     assert_agrees("scale-out", "strategy=kip-848 rate=1500 work=2 lag=60000 delay=5 until=caught-up", 1);
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_scaled_run_has_the_same_metrics_on_the_stage() {
     let experiment =
         plan_with_settings(question("rolling-deploy").unwrap(), "rate=2000 work=1 consumers=3 rollout=deployment")
@@ -101,6 +104,7 @@ fn a_name_that_resembles_a_setting_does_not_prevent_scaling() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_short_poll_interval_evicts_consumers_at_any_scale() {
     for scale in [1, 5] {
         let settings = format!("max.poll.interval.ms=1500,300000 scale={scale} lag=5000 delay=0 length=30");
@@ -110,6 +114,7 @@ fn a_short_poll_interval_evicts_consumers_at_any_scale() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn acks_0_is_offered_but_never_called_safe() {
     let results = run_experiment(question("producer-durability").unwrap(), "acks=0,1,all rate=10");
     assert_eq!(results.winners(), [2]);
@@ -119,11 +124,13 @@ fn acks_0_is_offered_but_never_called_safe() {
 mod full_tier {
     /// An eager rebalance depends on the phase of each heartbeat, so only averages can agree.
     #[test]
+    #[ignore = "full tier"]
     fn an_eager_deploy_agrees_on_average() {
         super::assert_agrees("rolling-deploy", "consumers=4 partitions=12 rate=1500 work=2 gap=30", 20);
     }
 
     #[test]
+    #[ignore = "full tier"]
     fn kubernetes_deploys_agree_on_average() {
         let size = "consumers=3 partitions=12 rate=1200 work=1 session.timeout.ms=10000 grace=5";
         for deploy in [

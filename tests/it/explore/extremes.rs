@@ -73,6 +73,7 @@ fn try_run_script(text: &str) -> bool {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn brokers_run_with_any_value_that_kafka_accepts() {
     let keys = config_defs::broker_configs().iter().filter(|key| config_defs::is_simulated_broker_config(key.name));
     let flags = keys
@@ -94,6 +95,7 @@ fn topics_run_with_any_value_that_kafka_accepts() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn clients_run_with_any_value_that_kafka_accepts() {
     let values = |owner: Owner| {
         // Skip the application's own flags, such as `--topic`.

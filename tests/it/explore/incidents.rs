@@ -49,6 +49,7 @@ fn verify_incident(case: &IncidentCase) {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn every_incident_is_real_and_can_be_diagnosed_and_fixed() {
     for case in IncidentCause::ALL.into_iter().flat_map(|kind| cases(kind).take(1)) {
         verify_incident(&case);
@@ -59,6 +60,7 @@ mod full_tier {
     use super::*;
 
     #[test]
+    #[ignore = "full tier"]
     fn every_incident_can_be_fixed_with_other_seeds() {
         for case in IncidentCause::ALL.into_iter().flat_map(|kind| cases(kind).skip(1).take(2)) {
             verify_incident(&case);
@@ -103,6 +105,7 @@ fn an_incident_converts_to_a_lesson() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_fix_must_keep_durability_and_bring_every_broker_back() {
     let case = IncidentCase::new(11);
     let resolved = Lesson::parse(&case.lesson()).expect("a lesson").resolve(1).expect("a run");
@@ -188,6 +191,7 @@ fn logs_show_the_errors_before_the_answer() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_stage_draws_every_broker() {
     let one_partition = cases(IncidentCause::TooFewPartitions).find(|case| case.setting.contains("5 brokers"));
     for (case, brokers) in [(IncidentCase::new(7591), 6), (one_partition.expect("a case"), 5)] {

@@ -39,6 +39,7 @@ fn seeds_that_used_to_panic_pass() {
 /// - 9694: A coordinator moves just after a downgrade, and the group never rebalances.
 /// - 1000948: A replica misses a tombstone.
 #[test]
+#[ignore = "CI tier"]
 fn seeds_that_used_to_be_false_positives_pass() {
     for seed in [49, 421, 544, 9694, 1_000_948] {
         assert_eq!(explore_seed(seed).0.problems, [""; 0], "seed {seed}");
@@ -47,6 +48,7 @@ fn seeds_that_used_to_be_false_positives_pass() {
 
 /// With seed 620, members join a share group while its offsets are being deleted, and both changes commit together.
 #[test]
+#[ignore = "CI tier"]
 fn a_share_group_that_starts_during_an_offset_deletion_gets_its_state() {
     let mut script = String::new();
     let (finding, exemptions) = terrarium_sim::explore::explore_with_exemptions(620, &mut script);
@@ -67,6 +69,7 @@ fn a_copier_that_hangs_on_a_deleted_partition_is_restarted() {
 /// With seed 9266, a power loss drops a copier's last batches. Kafka 3.9's producer also fails every commit until it's
 /// restarted.
 #[test]
+#[ignore = "CI tier"]
 fn a_copier_that_stays_out_of_sequence_is_restarted() {
     let (finding, script) = explore_seed(9266);
     assert_eq!(finding.problems, [""; 0]);
@@ -79,6 +82,7 @@ fn a_copier_that_stays_out_of_sequence_is_restarted() {
 /// - 666492810216: A leader loses records but keeps its epoch, so its follower can't append the next batch.
 /// - 666492801436: A leader loses records but keeps its epoch, and its follower keeps the lost records.
 #[test]
+#[ignore = "CI tier"]
 fn seeds_that_used_to_fail_on_zookeeper_pass() {
     for seed in [36, 8946, 9756, 666_492_810_216, 666_492_801_436] {
         let (finding, script) = explore_seed(seed);

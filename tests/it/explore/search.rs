@@ -46,6 +46,7 @@ fn expect_counterexample(outcome: Outcome) -> Counterexample {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn known_failures_shrink_to_at_most_8_lines() {
     use FaultKind::{Client, Crash, Cut, PowerLoss, Stop};
     let unclean = "--replication-factor 2 --config unclean.leader.election.enable=true";
@@ -67,6 +68,7 @@ fn known_failures_shrink_to_at_most_8_lines() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn an_unsuccessful_search_reports_what_it_tried() {
     let outcome = search(&setup_script(SAFE_TOPIC, ""), LOSS, options_with(&[FaultKind::Crash], 24));
     let Outcome::Nothing(message) = outcome else { panic!("{outcome:?}") };

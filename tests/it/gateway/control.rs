@@ -135,6 +135,7 @@ fn responses_arrive_in_command_order() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn concurrent_control_connections_work_while_clients_are_served() {
     let (gateway, address) = gateway();
     std::thread::scope(|scope| {

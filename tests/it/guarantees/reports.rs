@@ -102,6 +102,7 @@ fn command_output(session: &Session, line: &str) -> String {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_forced_election_is_blamed_on_the_operator_with_the_full_count() {
     let outage = "crash broker 2\nrun 25s\ncrash broker 1\nrun 1s\nstart broker 2\nrun 25s\n";
     for cluster in [KRAFT, ZOOKEEPER] {
@@ -134,6 +135,7 @@ fn a_forced_election_is_blamed_on_the_operator_with_the_full_count() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn each_loss_names_its_real_cause() {
     use Allowance::{DiskReplaced, ForcedElection, LastKnownLeader, PowerLoss, UncleanElection};
     let unclean = "1:2 --config unclean.leader.election.enable=true";
@@ -230,6 +232,7 @@ fn a_later_truncation_at_the_same_offsets_is_not_a_loss() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_dead_leader_neither_marks_its_followers_as_diverged_nor_moves_the_high_watermark_back() {
     for cluster in [KRAFT, ZOOKEEPER] {
         for fault in [

@@ -28,6 +28,7 @@ fn example() -> String {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_error_pages_are_current_and_their_pictures_prove_their_captions() {
     let title = |id: &str| terrarium_course::lesson(id).expect(id).title.clone();
     let mut files = vec![("index.html".to_owned(), html::index()), ("example.txt".to_owned(), example())];

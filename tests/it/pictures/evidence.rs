@@ -1,9 +1,11 @@
 //! The rules about evidence, on scenarios and random clusters, and what particular lessons have to show.
 
 use super::runs::{Run, seek, watch};
-use super::{DETAILS, RUNS, contains_text, picture};
+use super::{DETAILS, all_runs, contains_text, picture};
 use kafka_terrarium::base::{Rng, SimTime, TopicPartition};
 use kafka_terrarium::session::Session;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, OnceLock};
 use terrarium_model::caption::{CaptionContext, caption, latest_event};
 use terrarium_model::picture::{Detail, Mark, Moment, Picture, Reading, Setup, Shape, draw, find_flaws};
 use terrarium_model::playback::Player;
@@ -21,9 +23,13 @@ fn stops_of(text: &str) -> Vec<Stop> {
     Stop::of_lesson(&Lesson::parse(text).unwrap(), 1).unwrap()
 }
 
+/// Finds a stop in a lesson. The tests share one run of each lesson.
 fn find_stop(lesson: &str, name: &str) -> Stop {
-    let stops = stops_of(terrarium_course::lesson_source(lesson).unwrap_or(lesson));
-    stops.into_iter().find(|stop| stop.name.contains(name)).unwrap_or_else(|| panic!("{lesson} has no {name}"))
+    static STOPS: Mutex<BTreeMap<String, Arc<OnceLock<Vec<Stop>>>>> = Mutex::new(BTreeMap::new());
+
+    let shared = STOPS.lock().unwrap().entry(lesson.into()).or_default().clone();
+    let stops = shared.get_or_init(|| stops_of(terrarium_course::lesson_source(lesson).unwrap_or(lesson)));
+    stops.iter().find(|stop| stop.name.contains(name)).unwrap_or_else(|| panic!("{lesson} has no {name}")).clone()
 }
 
 fn play_to_end(script: &str, seed: u64) -> (Player, Watch) {
@@ -34,6 +40,7 @@ fn play_to_end(script: &str, seed: u64) -> (Player, Watch) {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn every_scenario_step_proves_its_caption() {
     let mut failures = Vec::new();
     for name in Run::names().iter().filter(|name| Scenario::named(name).is_some()) {
@@ -45,9 +52,10 @@ fn every_scenario_step_proves_its_caption() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn every_step_is_readable_with_more_detail_too() {
     let mut failures = Vec::new();
-    for (run, player) in RUNS.iter().flat_map(|run| run.frames.iter().map(move |player| (run, player))) {
+    for (run, player) in all_runs().flat_map(|run| run.frames.iter().map(move |player| (run, player))) {
         for (screen, detail) in Screen::ALL.into_iter().flat_map(|it| [(it, Detail::Standard), (it, Detail::Expert)]) {
             let (width, height) = screen.stage(StopKind::Step(0));
             let setup = Setup { width, height, detail, cast: run.tour.cast.clone(), ..Setup::default() };
@@ -88,6 +96,7 @@ fn random_script(rng: &mut Rng) -> String {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn random_sandboxes_have_readable_labels_and_right_counts() {
     let mut failures = Vec::new();
     for seed in 1..=60 {
@@ -106,6 +115,7 @@ fn random_sandboxes_have_readable_labels_and_right_counts() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn each_rule_about_text_catches_a_broken_lesson() {
     for (lesson, old, new, expected) in [
         ("10.2", " audit history", " audit", "the verdict depends on `sequence(audit)`, which isn't drawn"),
@@ -158,6 +168,7 @@ fn each_rule_about_shapes_catches_a_broken_picture() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn lessons_draw_their_causes_on_every_screen() {
     let cases: [(&str, &str, &[&str], &[Mark]); 48] = [
         ("5.1", "The script exits", &["Exited early"], &[]),
@@ -220,6 +231,7 @@ fn lessons_draw_their_causes_on_every_screen() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_pass_does_not_show_the_lessons_own_failure() {
     assert!(!contains_text(&find_stop("7.4", "the solution").draw(Screen::Laptop), "then lost"));
     assert!(!find_stop("4.2", "the solution").draw(Screen::Laptop).legend.contains(&Mark::Duplicate));
@@ -237,6 +249,7 @@ fn a_note_about_a_diverged_record_is_next_to_that_record() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_selections_outline_is_behind_every_label_and_badge() {
     let stop = find_stop("3.3", "The backlog");
     let plain = stop.draw(Screen::Laptop);
@@ -258,6 +271,7 @@ kafka-topics.sh --create --topic t\nconsumer member --topic t --group g\nconsume
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_setup_does_not_give_the_answer_away() {
     assert!(!contains_text(&find_stop("5.5", "the setup").draw(Screen::Laptop), "delivery.timeout.ms"));
     assert!(!contains_text(&find_stop("12.1", "the setup").draw(Screen::Laptop), "received"));
@@ -341,6 +355,7 @@ fn default_sandbox_after(commands: &str) -> Player {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_caption_names_the_brokers_whose_return_elects_a_leader() {
     let one_stops = EVERY_BROKER_CRASHES.replace("crash broker 1", "stop broker 1");
     let one_returns = format!("{EVERY_BROKER_CRASHES}start broker 2\nrun 60s\n");
@@ -389,9 +404,14 @@ consumer billing --topic orders --group bills --commit each\nrun 15s\ncrash brok
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_numbers_add_up_after_the_high_watermark_falls() {
+    check_falling_high_watermarks(400);
+}
+
+fn check_falling_high_watermarks(step_ms: usize) {
     let mut first_row_falls = 0;
-    for offset_ms in (0..3_000).step_by(100) {
+    for offset_ms in (0..3_000).step_by(step_ms) {
         let two_crashes = format!("crash broker 1\nrun {}ms\ncrash broker 2\nrun 15s\n", 13_000 + offset_ms);
         let player = default_sandbox_after(&two_crashes);
         let drawn = picture(&player, &Cast::everyone(), SANDBOXES[0], Detail::Simple);
@@ -595,6 +615,7 @@ fn a_large_cluster_names_its_topics_and_follows_the_traffic() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_challenge_says_what_happened_last() {
     for (lesson, expected) in
         [("4.2", "`shipping` *processed offset 8* of `orders-0`."), ("3.3", "`shipping2` is *running*")]
@@ -612,6 +633,7 @@ fn a_challenge_says_what_happened_last() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_solved_challenge_does_not_show_the_lessons_failures_as_its_own() {
     for lesson in ["4.7", "5.5", "6.1", "7.4", "7.5", "10.6", "12.2", "12.3", "12.4"] {
         let picture = find_stop(lesson, "the solution").draw(Screen::Laptop);
@@ -679,6 +701,7 @@ fn a_failed_record_keeps_its_key_until_newer_records_replace_it() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn connect_and_mirror_maker_are_wired_to_their_topics() {
     for (lesson, topic, writes) in [("11.7", "orders", true), ("11.8", "orders", false), ("11.8", "B/A.orders", true)] {
         let stop = find_stop(lesson, "the check");
@@ -696,5 +719,13 @@ fn a_consumers_name_stays_under_its_position() {
     for size in SANDBOXES {
         let picture = picture(&player, &Cast { commits: true, ..Cast::default() }, size, Detail::Simple);
         assert!(contains_text(&picture, "billing, shipping"), "{size:?}: {:?}", picture.labels);
+    }
+}
+
+mod full_tier {
+    #[test]
+    #[ignore = "full tier"]
+    fn the_numbers_add_up_whenever_the_second_broker_crashes() {
+        super::check_falling_high_watermarks(100);
     }
 }

@@ -12,7 +12,7 @@ mod shares;
 use kafka_terrarium::base::{SimDuration, SimTime, TopicPartition};
 use kafka_terrarium::session::Session;
 use runs::{Run, SIZES, seek, watch};
-use std::sync::LazyLock;
+use std::sync::{LazyLock, OnceLock};
 use std::{fs, path::Path};
 use terrarium_model::picture::{Detail, MIN_FONT_SIZE, Moment, Picture, Setup, Shape, draw, has_words};
 use terrarium_model::playback::Player;
@@ -27,12 +27,17 @@ use terrarium_watch::history::Watch;
 const LESSON_SIZE: (f64, f64) = (SIZES[0].1, SIZES[0].2);
 const DETAILS: [Detail; 3] = [Detail::Simple, Detail::Standard, Detail::Expert];
 
-/// Every lesson and scenario.
-static RUNS: LazyLock<Vec<Run>> =
-    LazyLock::new(|| Run::names().iter().map(|name| Run::named(name).expect(name)).collect());
+/// Every lesson and scenario. Each one runs when the first test asks for it.
+static RUNS: LazyLock<Vec<(String, OnceLock<Run>)>> =
+    LazyLock::new(|| Run::names().into_iter().map(|name| (name, OnceLock::new())).collect());
 
 fn run(name: &str) -> &'static Run {
-    RUNS.iter().find(|run| run.name == name).expect(name)
+    let (_, run) = RUNS.iter().find(|(known, _)| known == name).expect(name);
+    run.get_or_init(|| Run::named(name).expect(name))
+}
+
+fn all_runs() -> impl Iterator<Item = &'static Run> {
+    RUNS.iter().map(|(name, _)| run(name))
 }
 
 fn picture(player: &Player, cast: &Cast, (width, height): (f64, f64), detail: Detail) -> Picture {
@@ -72,6 +77,7 @@ fn play(name: &str, (from, to): (SimTime, SimTime), stride: SimDuration, mut on_
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn playing_and_scrubbing_give_the_same_picture() {
     for name in ["1.1", "3.4", "4.2", "4.10", "6.1", "7.4", "group-cooperative", "zookeeper-leader-crash"] {
         let run = run(name);
@@ -90,9 +96,10 @@ fn playing_and_scrubbing_give_the_same_picture() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn every_moving_message_is_in_the_trace() {
     let mut drawn = 0;
-    for run in RUNS.iter() {
+    for run in all_runs() {
         for (n, player) in run.frames.iter().enumerate() {
             drawn += signals(player, &run.draw(n, LESSON_SIZE, Detail::Expert)).len();
             let setup =
@@ -231,13 +238,15 @@ fn check_run(run: &Run) {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn every_step_fills_the_stage_and_has_room_for_its_labels() {
-    RUNS.iter().for_each(check_run);
+    all_runs().for_each(check_run);
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn text_on_live_actors_has_enough_contrast_in_both_themes() {
-    for run in RUNS.iter() {
+    for run in all_runs() {
         for n in 0..run.frames.len() {
             for detail in DETAILS {
                 assert_eq!(
@@ -283,6 +292,7 @@ fn a_picture_from_outside_gives_no_cause_away() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn any_size_gives_a_picture_with_finite_shapes() {
     // A small linear congruential generator keeps the sizes the same on every run.
     let mut state = 38_u64;
@@ -290,7 +300,7 @@ fn any_size_gives_a_picture_with_finite_shapes() {
         state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
         (state >> 33) % below
     };
-    for player in RUNS.iter().flat_map(|run| &run.frames) {
+    for player in all_runs().flat_map(|run| &run.frames) {
         let size = (random(2_000) as f64, random(1_200) as f64);
         let picture = picture(player, &Cast::everyone(), size, DETAILS[random(3) as usize]);
         let is_sane =
@@ -314,6 +324,7 @@ fn the_home_pages_first_frame_is_current() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_gallery_thumbnails_are_current() {
     let thumbnail = |run: &Run| {
         // The last step that an author marked as bad is usually the scenario's point.
@@ -329,7 +340,7 @@ fn the_gallery_thumbnails_are_current() {
         entries.map(|entry| serde_json::to_string(&entry).unwrap()).join(",\n")
     };
     let thumbnails: Vec<String> =
-        RUNS.iter().filter(|run| Scenario::named(&run.name).is_some()).map(thumbnail).collect();
+        all_runs().filter(|run| Scenario::named(&run.name).is_some()).map(thumbnail).collect();
     assert_is_current("www/thumbnails.json", &format!("[\n{}\n]\n", thumbnails.join(",\n")));
 }
 
@@ -341,6 +352,6 @@ fn assert_is_current(name: &str, expected: &str) {
     }
     assert!(
         fs::read_to_string(&file).is_ok_and(|text| text == expected),
-        "run this test with UPDATE_GOLDEN=1 to redraw {name}"
+        "run `UPDATE_GOLDEN=1 cargo test --test it pictures:: -- --include-ignored` to redraw {name}"
     );
 }

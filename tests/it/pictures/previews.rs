@@ -2,7 +2,7 @@
 //!
 //! The files are stored so that building the page never has to run a lesson.
 
-use super::{RUNS, assert_is_current, picture};
+use super::{all_runs, assert_is_current, picture};
 use serde_json::{Value, json};
 use std::fs;
 use terrarium_course::{CORE_PARTS, Path};
@@ -31,9 +31,10 @@ fn preview(lesson: &ResolvedLesson) -> Value {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_previews_are_current() {
     let mut files = Vec::new();
-    for run in RUNS.iter() {
+    for run in all_runs() {
         let Some((lesson, player)) = &run.setup else { continue };
         let cast = Cast { from_outside: lesson.asks_why, ..run.tour.cast.clone() };
         files.push((format!("{}.svg", run.name), picture(player, &cast, SIZE, Detail::Simple).svg()));

@@ -453,13 +453,22 @@ fn tokens<'a>(sequences: &'a Sequences, flow: &Flow) -> &'a [Token] {
 }
 
 #[test]
+fn a_leader_crash_matches_its_recording() {
+    check_recordings(Some("leader-crash"));
+}
+
+#[test]
+#[ignore = "CI tier"]
 fn scenarios_match_their_recordings() {
+    // To check one scenario, run `STORY=group-848 cargo test --test it their_recordings -- --ignored`.
+    check_recordings(std::env::var("STORY").ok().as_deref());
+}
+
+fn check_recordings(only: Option<&str>) {
+    assert!(only.is_none_or(|name| RECORDED_SCENARIOS.iter().any(|it| it.name == name)), "unknown scenario {only:?}");
+
     let (mut mismatches, mut used) = (String::new(), BTreeSet::new());
-    // Set `STORY=group-848` to run only that scenario.
-    let only = std::env::var("STORY").ok();
-    for scenario in
-        RECORDED_SCENARIOS.iter().filter(|scenario| only.as_deref().is_none_or(|name| name == scenario.name))
-    {
+    for scenario in RECORDED_SCENARIOS.iter().filter(|scenario| only.is_none_or(|name| name == scenario.name)) {
         let (events, marks) = read_recording(&format!("tests/recordings/{}.txt", scenario.name));
         let recorded = reduce(scenario, events, &marks);
         let (events, commands) = run_scenario(scenario.name, scenario.seed);

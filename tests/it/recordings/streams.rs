@@ -118,6 +118,7 @@ fn simulate() -> InstanceMessages {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn instances_send_the_same_messages_as_kafka_streams() {
     let (recorded, simulated) = (recorded(), simulate());
     assert_eq!(recorded.len(), NAMES.len());

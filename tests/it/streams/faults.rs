@@ -86,6 +86,7 @@ fn an_open_transaction_blocks_the_successor_until_it_times_out() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn exactly_once_counts_correctly_after_any_faults() {
     const FAULTS: [(&str, &str); 7] = [
         ("crash instance X", "start instance X"),

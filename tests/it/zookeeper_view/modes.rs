@@ -29,6 +29,7 @@ fn seconds(comparison: &Comparison) -> [f64; 2] {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_leader_crash_is_detected_later_with_zookeeper() {
     let kraft = CLUSTER.replace("--zookeeper 3", "--controllers 3");
     let scripted = format!("{CLUSTER}crash broker 2\nrun until leader(orders-0) = 3 within 25s\n");
@@ -47,6 +48,7 @@ fn a_leader_crash_is_detected_later_with_zookeeper() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn writes_wait_for_a_new_controller_only_with_zookeeper() {
     let (comparison, _) = compare_modes(CLUSTER, &["crash controller()"]).expect("it can be compared");
     let [zookeeper, kraft] = seconds(&comparison);
@@ -89,6 +91,7 @@ fn a_session_with_two_clusters_cannot_be_compared() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn an_unhealthy_cluster_is_not_compared_with_a_healthy_one() {
     let kraft = CLUSTER.replace("--zookeeper 3", "--controllers 3");
     let stall = "partition orders-0 --leader 2 --isr 2";

@@ -188,7 +188,7 @@ pub const CLIENTS: [Client; 7] = [
 ];
 
 /// Whether CI runs this combination: every scenario with one client, and the basics with the others that need no compiler.
-pub fn is_in_default_tier(client: &Client, scenario: &Scenario) -> bool {
+pub fn is_in_ci_tier(client: &Client, scenario: &Scenario) -> bool {
     match client.name {
         "confluent-kafka" => true,
         "kcat" | "kafka-python" | "KafkaJS" => matches!(scenario.name, "produce-fetch" | "group" | "create-topics"),

@@ -111,11 +111,11 @@ pub fn run_all(project: &Project, options: &Options) -> Result<bool> {
     Ok(report.failed.is_empty())
 }
 
-/// Runs the clients that install quickly, as part of `cargo xtask test`. The default tier runs only the combinations
-/// that [`matrix::is_in_default_tier`] picks. The full tier also runs the lessons' client code.
+/// Runs the clients that install quickly, as part of `cargo xtask test --ci`. The CI tier runs only the combinations
+/// that [`matrix::is_in_ci_tier`] picks. The full tier also runs the lessons' client code.
 pub fn test_part(project: &Project, tier: Tier) -> Result<Outcome> {
     let is_chosen = |client: &Client, scenario: &Scenario| {
-        client.is_quick && (tier == Tier::Full || matrix::is_in_default_tier(client, scenario))
+        client.is_quick && (tier == Tier::Full || matrix::is_in_ci_tier(client, scenario))
     };
     let mut report = run_matrix(project, is_chosen)?;
     if !report.failed.is_empty() {

@@ -77,7 +77,7 @@ fn test_python(machine: &Machine, tier: Tier) -> Result<()> {
 pub fn bench(project: &Project, packages: &Packages) -> Result<()> {
     let machine = Machine::new(project, packages)?;
     let folder = machine.copy(&format!("{TESTS}/bench"))?;
-    machine.node_project(&folder, Tier::Default)?;
+    machine.node_project(&folder, Tier::Ci)?;
     let mut bench = machine.command(machine.python_project(&folder, &PYTHON_CLIENTS)?, &folder);
     if succeeds(project.command("go").arg("version")) {
         // The throughput benchmark's module pins kfake's version.

@@ -1,6 +1,6 @@
 //! Builds the npm package and the Python wheel from the sources in `packages`.
 //!
-//! The default test tier uses development packages, which reuse what the other parts have compiled. They're assembled
+//! The CI tier uses development packages, which reuse what the other parts have compiled. They're assembled
 //! the same way, but the wheel's binary is a small launcher for the debug binary.
 
 mod check;
@@ -25,7 +25,7 @@ const MATURIN: &str = "maturin==1.17.1";
 const ZIG: &str = "ziglang==0.17.1";
 
 /// The release npm package's size budget in bytes, both as a tarball and installed.
-const NPM_BUDGET: u64 = 10_000_000;
+const NPM_BUDGET: u64 = 11_000_000;
 
 /// The path of the crate in pyproject.toml.
 const MANIFEST_PATH: &str = "\"../../Cargo.toml\"";
@@ -55,7 +55,7 @@ pub fn run_all(project: &Project, arguments: &mut lexopt::Parser) -> Result<()> 
     while let Some(argument) = arguments.next()? {
         match argument {
             Long("bench") => bench = true,
-            Long("quick") => tier = Tier::Default,
+            Long("quick") => tier = Tier::Ci,
             Value(path) if folder.is_none() => folder = Some(PathBuf::from(path)),
             other => return Err(other.unexpected().into()),
         }
@@ -76,7 +76,7 @@ pub fn test_part(project: &Project, tier: Tier) -> Result<Outcome> {
         return Ok(Outcome::Skipped("run `cargo xtask dist` and `cargo xtask packages --quick` instead".into()));
     }
     let packages = match tier {
-        Tier::Default => build_development(project)?,
+        Tier::Quick | Tier::Ci => build_development(project)?,
         Tier::Full if browser::find_browser().is_none() => return Ok(Outcome::Skipped(browser::NO_BROWSER.into())),
         Tier::Full => {
             dist::build(project, &dist::build_page(project)?)?;

@@ -9,7 +9,6 @@ mod clusters;
 mod data;
 mod delta;
 mod details;
-#[cfg(any(test, feature = "fixture"))]
 pub mod fixture;
 mod groups;
 mod hosts;

@@ -613,6 +613,7 @@ run 40s"
     }
 
     #[test]
+    #[ignore = "CI tier"]
     fn an_outdated_assignment_belongs_to_the_epoch_it_was_made_in() {
         // The cut comes after `a` is told to add the partition of `b`, and blocks the commit that it makes first.
         const SCRIPT: &str =

@@ -148,6 +148,7 @@ mod tests {
     /// The first member to rejoin times out after 20 s. Members that learn of the rebalance from the coordinator take
     /// another 20 s.
     #[test]
+    #[ignore = "CI tier"]
     fn an_auto_committing_group_keeps_deleted_partitions() {
         let time_after = |flags: &str, duration: &str| {
             let flags = format!("--group g --consumer-property max.poll.interval.ms=20000 {flags}");

@@ -261,6 +261,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "CI tier"]
     fn a_dead_members_partitions_resume_after_its_session_timeout() {
         let trial = Trial { change: MemberChange::Dies, members: 3, partitions: 3, seed: 2 };
         for protocol in Rebalancing::COMPARED {

@@ -164,6 +164,7 @@ mod tests {
     use terrarium_model::lesson::{always_offered, stage_action_commands};
 
     #[test]
+    #[ignore = "CI tier"]
     fn a_core_challenge_takes_two_decisions_and_accepts_another_solution() {
         for id in Path::Core.lessons().iter().map(|lesson| &lesson.id) {
             let lesson = Lesson::parse(lesson_source(id).unwrap()).unwrap();

@@ -301,6 +301,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "CI tier"]
     fn every_scenario_becomes_a_lesson_with_the_same_consumers() {
         for scenario in SCENARIOS.iter().filter(|scenario| scenario.group.is_some()) {
             let session = session(scenario.script, &[]);

@@ -63,6 +63,7 @@ pub enum StopKind {
 }
 
 /// A frame that a learner stops on.
+#[derive(Clone)]
 pub struct Stop {
     pub kind: StopKind,
     /// How a message refers to it.

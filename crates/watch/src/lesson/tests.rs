@@ -10,18 +10,23 @@ use terrarium_model::lesson::{Step, substitute_choices};
 use terrarium_model::playback::Goal;
 use terrarium_model::timeline::TimelineLog;
 
-/// How many seeds the default test tier checks each lesson on.
-const FEW_SEEDS: u64 = 3;
-
 // These are split in halves so that two cores can share them.
 #[test]
 fn even_lessons_pass_the_check() {
-    check_half(0, FEW_SEEDS);
+    check_half(0, 1);
 }
 
 #[test]
 fn odd_lessons_pass_the_check() {
-    check_half(1, FEW_SEEDS);
+    check_half(1, 1);
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn a_sample_of_lessons_passes_the_check_with_alternate_names() {
+    for id in ["1.1", "3.4", "6.1"] {
+        assert_eq!(problems(id, 3), [""; 0]);
+    }
 }
 
 mod full_tier {
@@ -29,11 +34,13 @@ mod full_tier {
     use terrarium_model::lesson::SEEDS;
 
     #[test]
+    #[ignore = "full tier"]
     fn even_lessons_pass_the_check_on_every_seed() {
         check_half(0, SEEDS);
     }
 
     #[test]
+    #[ignore = "full tier"]
     fn odd_lessons_pass_the_check_on_every_seed() {
         check_half(1, SEEDS);
     }
@@ -218,6 +225,7 @@ fn a_setting_that_decides_the_answer_has_to_be_named() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn format_2_needs_all_its_parts_and_a_challenge_that_works() {
     for (old, new, expected) in [
         ("--id B", "--id A", "duplicate option ID"),
@@ -264,6 +272,7 @@ fn released_lessons_still_pass_their_check() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn an_assessment_question_has_a_different_answer_on_the_next_attempt() {
     for id in questions() {
         let right =
@@ -274,6 +283,7 @@ fn an_assessment_question_has_a_different_answer_on_the_next_attempt() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn every_field_of_the_design_matters() {
     let points = |picks: &[usize]| {
         let resolved = Lesson::parse(&substitute_choices(lesson_source("final-design").unwrap(), picks))

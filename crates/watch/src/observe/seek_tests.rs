@@ -58,6 +58,7 @@ fn a_failover() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_controlled_shutdown() {
     check_scenario("controlled-shutdown");
 }
@@ -68,12 +69,14 @@ fn a_cut_link() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_lost_write() {
     let scene = check_scenario("leader-pause");
     assert!(scene.cuts.values().any(|cut| cut.lost > 0 && !cut.cells.is_empty()), "{:?}", scene.cuts);
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_controller_failover() {
     check_scenario("controller-crash");
 }

@@ -151,6 +151,7 @@ consumer c2 --topic orders --group g --consumer-property auto.offset.reset=earli
 
 /// Follows a group from its first member to the loss of its coordinator.
 #[test]
+#[ignore = "CI tier"]
 fn observes_a_group_as_its_coordinator_sees_it() {
     let mut run = ObservedSession::new(GROUP_SCRIPT, 7);
     assert!(run.run_until(15, |scene| !scene.groups.is_empty()), "the group appears before any broker has loaded it");

@@ -1,6 +1,6 @@
 //! Plays scenarios at the page's tempo and checks the captions that an audience sees.
 //!
-//! `UPDATE_GOLDEN=1 cargo test -p terrarium-watch captions` regenerates the golden file. The captions must read well
+//! `UPDATE_GOLDEN=1 cargo test --lib captions` regenerates the golden file. The captions must read well
 //! aloud.
 
 use crate::base::{SimDuration, SimTime};

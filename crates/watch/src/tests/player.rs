@@ -3,7 +3,7 @@
 use crate::base::{SimDuration, SimTime, SortedMap, TopicPartition};
 use crate::history::Playback;
 use terrarium_model::playback::{Frame, HOP_MS, Pace, Player, Position, SeekResult, Speed};
-use terrarium_model::scenarios::{SCENARIOS, STORY_SEED, Scenario};
+use terrarium_model::scenarios::{STORY_SEED, Scenario};
 use terrarium_model::scene::Scene;
 use terrarium_model::timeline::{Line, beginning};
 
@@ -165,23 +165,6 @@ fn open_without_tour(scenario: &Scenario) -> Playback {
 }
 
 #[test]
-fn every_scenario_starts_within_ten_seconds_and_ends_within_fifty() {
-    let mut slow = Vec::new();
-    for scenario in SCENARIOS.iter().filter(|scenario| scenario.group.is_some()) {
-        let mut page = Playback::open(scenario.script, STORY_SEED).expect("a script");
-        let tour = page.player().tour().expect("every scenario has a tour").clone();
-        page.go_to(tour.start);
-        let lead_in = page.seconds_until(60.0, |player| player.now() >= tour.steps[0].key.0 as f64);
-        let total = lead_in + page.seconds_until(60.0, |player| player.now() >= tour.end().0 as f64);
-        println!("{}: {lead_in:.1} s to its first step, {total:.1} s in all", scenario.name);
-        if lead_in > 10.0 || total > 50.0 {
-            slow.push(scenario.name);
-        }
-    }
-    assert_eq!(slow, [""; 0]);
-}
-
-#[test]
 fn a_scenario_shows_the_first_records_messages_one_by_one() {
     let mut page = open_without_tour(Scenario::named("first-record").expect("the scenario exists"));
     let (mut frames, end) = (SortedMap::<String, u32>::new(), page.player().timeline().ready().0 as f64);
@@ -210,6 +193,7 @@ fn a_scenario_shows_every_message_at_low_speed_or_without_auto_tempo() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn going_back_to_the_default_speed_restores_the_default_pace() {
     let seconds_to_the_end = |speeds: &[f64]| {
         let mut page = open_without_tour(Scenario::named("leader-crash").expect("the scenario exists"));

@@ -16,6 +16,7 @@ fn tour_of(id: &str) -> Tour {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn every_lesson_has_a_tour_that_fits_the_screen_time_and_an_answer_that_cannot_be_guessed() {
     // Where the right option is on a first visit: its position on screen, and whether it's the longest.
     let (mut positions, mut longest) = ([0; 4], 0);
@@ -194,6 +195,7 @@ fn declared_captions_are_true_at_their_key_frames() {
 
 mod full_tier {
     #[test]
+    #[ignore = "full tier"]
     fn declared_captions_are_true_at_their_key_frames_on_every_seed() {
         super::assert_captions_are_true(super::SEEDS);
     }

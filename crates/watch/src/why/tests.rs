@@ -1,6 +1,6 @@
 //! Runs scenarios and checks the explanation of each.
 //!
-//! `UPDATE_GOLDEN=1 cargo test -p terrarium-watch why` regenerates the golden file.
+//! `UPDATE_GOLDEN=1 cargo test --lib why::` regenerates the golden file.
 
 use super::{About, Causes};
 use crate::base::{SimTime, TopicPartition};

@@ -111,6 +111,7 @@ fn a_new_leader_is_elected_after_the_fetch_timeout() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn split_votes_are_resolved() {
     // The two surviving voters time out together, so some seeds split the vote and need another epoch.
     let mut split = 0;
@@ -296,13 +297,20 @@ fn chaos(seed: u64, voters: i32) -> Lab {
 
 #[test]
 fn invariants_hold_under_faults() {
+    check_invariants_under_faults(15);
+}
+
+fn check_invariants_under_faults(seeds: usize) {
     let (mut elections, mut truncations) = (0, 0);
-    for seed in 0..60 {
+    for seed in 0..seeds as u64 {
         let lab = chaos(seed, if seed % 3 == 0 { 5 } else { 3 });
         elections += lab.leaders.len();
-        truncations += lab.truncations;
+        truncations += lab.truncations as usize;
     }
-    assert!(elections > 300 && truncations > 60, "too few elections ({elections}) or truncations ({truncations})");
+    assert!(
+        elections > 5 * seeds && truncations > seeds,
+        "too few elections ({elections}) or truncations ({truncations})"
+    );
 }
 
 #[test]
@@ -317,4 +325,12 @@ fn the_same_seed_gives_the_same_run() {
     };
     assert_eq!(history(1), history(1));
     assert_ne!(history(1), history(2));
+}
+
+mod full_tier {
+    #[test]
+    #[ignore = "full tier"]
+    fn invariants_hold_under_faults_on_more_seeds() {
+        super::check_invariants_under_faults(60);
+    }
 }

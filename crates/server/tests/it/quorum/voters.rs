@@ -67,6 +67,7 @@ fn a_static_quorum_becomes_a_dynamic_one() {
 
 /// The lab continuously checks that each epoch has one leader and that committed records are never lost.
 #[test]
+#[ignore = "CI tier"]
 fn invariants_hold_while_the_voters_change() {
     for seed in 20..32 {
         let mut lab = Lab::dynamic(seed, 3, 3);

@@ -120,6 +120,7 @@ fn divergence_is_reported_from_the_last_matching_checkpoint() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn an_unreachable_position_counts_as_divergence() {
     for (steps, micros) in [(1, 0), (1, 1), (1_000_000, 1_000)] {
         let mut save = save();
@@ -259,6 +260,7 @@ producer q --topic u --rate 2/s
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_session_from_another_engine_can_be_saved_followed_and_continued() {
     let random_saves =
         (1..5).map(session_with_random_inputs).flat_map(|session| [saved(&session), as_format_2(&saved(&session))]);
@@ -430,6 +432,7 @@ fn corruption_with_a_valid_checksum_does_not_panic() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn an_endless_replay_gets_a_warning_and_stays_interruptible() {
     use crate::session::limits::replay_warning;
     let mut save = save();

@@ -243,6 +243,7 @@ fn with_equal_subscriptions_only_the_surplus_moves() {
 /// That takes two rebalances with equal subscriptions and no racks, and at most three with unequal subscriptions and no
 /// racks, as in Kafka 4.1.1. With racks and unequal subscriptions, Kafka doesn't guarantee convergence.
 #[test]
+#[ignore = "CI tier"]
 fn cooperative_sticky_never_assigns_a_partition_that_is_still_owned() {
     let (assignor, mut waited) = (Assignor::CooperativeSticky, 0);
     for seed in 0..SEEDS {

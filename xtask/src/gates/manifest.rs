@@ -1,6 +1,6 @@
 //! Rules for manifests and lock files.
 
-use crate::{assert_none, sources};
+use super::{assert_none, sources};
 
 /// Returns the dependencies that have no explanation. Each one needs a comment above it, or above its group of
 /// consecutive lines. Dependencies inherited from the workspace are explained there.
@@ -33,7 +33,7 @@ fn servers_in_lock_file(lock: &str) -> Vec<String> {
 
 #[test]
 fn every_dependency_has_a_reason() {
-    let files = ["Cargo.toml", "xtask/Cargo.toml", "crates", "src"].into_iter().flat_map(sources);
+    let files = ["Cargo.toml", "xtask", "crates", "src"].into_iter().flat_map(sources);
     for (_, text) in files.filter(|(path, _)| path.ends_with("Cargo.toml")) {
         assert_none(&dependencies_without_reason(&text));
     }

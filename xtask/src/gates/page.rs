@@ -1,6 +1,6 @@
 //! Checks that the page's imports point one way: from the root to the views, the widgets, and the session client.
 
-use crate::{assert_none, sources};
+use super::{assert_none, sources};
 
 /// The page's top-level modules. Each may import only those before it.
 const LAYERS: [&str; 8] = ["base", "browser", "store", "session", "widgets", "api", "views", "app"];

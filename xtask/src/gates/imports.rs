@@ -1,7 +1,7 @@
 //! Checks which engine modules may import which. Cargo enforces the order of the crates, and this enforces the finer
 //! order within and between them.
 
-use crate::{assert_none, sources};
+use super::{assert_none, sources};
 use std::collections::BTreeSet;
 
 /// What a module may import.

@@ -1,6 +1,6 @@
 //! Keeps out CSS that Safari 17 silently ignores.
 
-use crate::{assert_none, sources};
+use super::{assert_none, sources};
 
 /// Properties that also need their `-webkit-` form.
 const PREFIXED: [&str; 4] = ["user-select", "backdrop-filter", "box-decoration-break", "text-size-adjust"];

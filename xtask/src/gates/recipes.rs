@@ -1,6 +1,6 @@
 //! Checks that the code in the testing recipes is quoted from tests that run.
 
-use crate::{assert_none, sources};
+use super::{assert_none, sources};
 
 const PAGE: &str = "docs/guides/recipes.md";
 

@@ -1,6 +1,6 @@
 //! Rules for the formatting and contents of source files.
 
-use crate::{assert_none, sources};
+use super::{assert_none, sources};
 
 /// A file with more lines than this probably covers more than one subject.
 const MAX_FILE_LINES: usize = 800;
@@ -38,13 +38,12 @@ const CHECKED_PATHS: [&str; 25] = [
 ];
 
 /// Markers of unfinished work. They're concatenated so that this file doesn't contain them.
-const UNFINISHED: [&str; 6] = [
+const UNFINISHED: [&str; 5] = [
     concat!("TO", "DO"),
     concat!("FIX", "ME"),
     concat!("XX", "X:"),
     concat!("to", "do!("),
     concat!("unimpl", "emented!("),
-    concat!("#[ig", "nore"),
 ];
 
 /// Machine-specific paths.

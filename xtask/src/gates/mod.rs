@@ -1,14 +1,13 @@
 //! Enforces the project's rules for its source files. Each rule is a function over text. It's tested on a planted
 //! violation, and then applied to the real files.
 
-#![allow(clippy::disallowed_methods, reason = "a test reads the sources from the file system")]
-
 mod imports;
 mod manifest;
 mod page;
 mod recipes;
 mod safari;
 mod tidy;
+mod tiers;
 
 use std::fs;
 use std::path::Path;
