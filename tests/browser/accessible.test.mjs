@@ -96,7 +96,7 @@ for (const colorScheme of ["light", "dark"]) {
       { colorScheme, viewport: { width: 1280, height: 720 } },
     ));
 
-  test(`on a phone, ${colorScheme}`, () =>
+  (colorScheme === "light" ? test : fullTier)(`on a phone, ${colorScheme}`, () =>
     withPage(
       async (page) => {
         await pausedAfter(page, 2);

@@ -5,7 +5,7 @@ import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { INSECURE_HOST, becomes, withPage } from "./harness.mjs";
+import { INSECURE_HOST, becomes, fullTier, withPage } from "./harness.mjs";
 import { SOLVES_1_1, goTo, makeMoves, paste, shown, skipRun, useTool } from "./terrarium.mjs";
 
 const laptop = { viewport: { width: 1280, height: 720 }, reducedMotion: "reduce", detail: null };
@@ -443,7 +443,7 @@ test("the ready-made classes have their lengths, and old results files still loa
     { ...laptop, path: "?class" },
   ));
 
-test("a new cluster that starts from a playlist's scenario opens in the sandbox, and survives a reload", () =>
+fullTier("a new cluster that starts from a playlist's scenario opens in the sandbox, and survives a reload", () =>
   withPage(
     async (page) => {
       await page.locator(".session-name", { hasText: "The leader dies" }).waitFor();
@@ -497,7 +497,7 @@ async function withLessons(page, texts) {
 
 const source = (id) => readFile(new URL(`../../www/lessons/${id}.lesson`, import.meta.url), "utf8");
 
-test("a corrected link replaces the student's copy, and a long playlist is offered as a file", () =>
+fullTier("a corrected link replaces the student's copy, and a long playlist is offered as a file", () =>
   withPage(
     async (page) => {
       const text = (await source("1.1")).replace("lesson 1.1", "lesson own-4f9k2a");
@@ -529,7 +529,7 @@ test("a corrected link replaces the student's copy, and a long playlist is offer
     { ...laptop, path: "?teach" },
   ));
 
-test("a typo keeps a count of hands, and the next presentation starts without it", () =>
+fullTier("a typo keeps a count of hands, and the next presentation starts without it", () =>
   withPage(
     async (page) => {
       const presentQuestion = async () => {

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { goTo, makeMoves, skipRun } from "./terrarium.mjs";
 
 const button = (page, name) => page.getByRole("button", { name });
@@ -123,7 +123,7 @@ test("the home page and the sandbox link to the manual", () =>
     assert.equal(await page.getByRole("link", { name: "Manual" }).getAttribute("href"), "manual/index.html");
   }, { front: true }));
 
-test("a fix that isn't a prepared move gets time to work before it's graded", () =>
+fullTier("a fix that isn't a prepared move gets time to work before it's graded", () =>
   withPage(
     async (page) => {
       // An attempt that an older version stored continues with that version's questions.

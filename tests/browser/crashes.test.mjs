@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { drop, goTo, opened, paused, state, toExplanation, until, workerWith } from "./terrarium.mjs";
 
 const options = { allow: [/unreachable|Out of memory|ERR_FAILED/], reducedMotion: "reduce" };
@@ -69,7 +69,7 @@ for (const [what, sabotage, message] of [
   ["can't be instantiated", (page) => workerWith(page, 'WebAssembly.instantiate = () => Promise.reject(new RangeError("Out of memory"))'), "Out of memory"],
   ["has no worker script", (page) => page.route("**/www/worker.js", (route) => route.abort()), "Cannot load the simulator."],
 ]) {
-  test(`every view says so if the engine ${what}`, () =>
+  (what === "runs out of memory" ? test : fullTier)(`every view says so if the engine ${what}`, () =>
     withPage(async (page) => {
       await sabotage(page);
       for (const address of ["?course", "?experiments", "?lesson=1.1", "?summary=1", "?sandbox&present", "?sandbox"]) {
@@ -83,7 +83,7 @@ for (const [what, sabotage, message] of [
     }, options));
 }
 
-test("a link that crashes the worker is removed from the URL, and the user's session continues", async () => {
+fullTier("a link that crashes the worker is removed from the URL, and the user's session continues", async () => {
   let link;
   await withPage(async (page) => {
     await addPoisonedTopic(page);
@@ -118,7 +118,7 @@ test("a dropped file that crashes the worker says so on the home page", () =>
     await alert(page, CRASHED).waitFor();
   }, options));
 
-test("a comparison that crashes the worker closes", () =>
+fullTier("a comparison that crashes the worker closes", () =>
   withPage(async (page) => {
     await poison(page, "In this run");
     await visit(page, "?sandbox&present");

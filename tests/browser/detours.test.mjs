@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { becomes, withPage } from "./harness.mjs";
+import { becomes, fullTier, withPage } from "./harness.mjs";
 import { goTo, makeMoves, opened, pausedAfter, SOLVES_1_1, shown, state, toExplanation, until, useTool } from "./terrarium.mjs";
 
 const still = { viewport: { width: 1280, height: 720 }, reducedMotion: "reduce", detail: "Simple" };
@@ -66,7 +66,7 @@ test("the button, Escape, and Back all return from a lesson's detour, which surv
     await until(page, (it) => it.scene.brokers.length === 4);
   }, { ...still, path: "?lesson=6.1&step=bet" }));
 
-test("a detour that another one replaces can be brought back, even from a presented challenge", () =>
+fullTier("a detour that another one replaces can be brought back, even from a presented challenge", () =>
   withPage(async (page) => {
     const addConsumers = async (count) => {
       for (let added = 1; added <= count; added += 1) {
@@ -131,7 +131,7 @@ test("a question during a presented lesson keeps its step and its hand counts, a
     }, 1);
   }, { ...still, path: "?lesson=3.3&step=bet&present" }));
 
-test("a what-if or a crash during a presented scenario leaves the rest of it intact", () =>
+fullTier("a what-if or a crash during a presented scenario leaves the rest of it intact", () =>
   withPage(async (page) => {
     const before = await turnTo(page, 3);
     for (const leave of [() => page.keyboard.press("Escape"), () => page.goBack()]) {
@@ -153,7 +153,7 @@ test("a what-if or a crash during a presented scenario leaves the rest of it int
     await turnTo(page, 4);
   }, { ...still, path: "?lesson=leader-crash&playlist=leader-crash,1.1&present" }));
 
-test("a change to a playlist's scenario is announced, can stop the script, and survives a reload", () =>
+fullTier("a change to a playlist's scenario is announced, can stop the script, and survives a reload", () =>
   withPage(async (page) => {
     await turnTo(page, 2);
     await page.keyboard.press("b");
@@ -224,7 +224,7 @@ test("a challenge resumes with its moves, and without the sandbox's zoom", () =>
     assert.equal(await page.getByRole("group", { name: "Zoom" }).count(), 0);
   }, { ...still, path: "?lesson=1.1" }));
 
-test("a reload repeats a challenge's typed commands at their times, except for one that was undone", () =>
+fullTier("a reload repeats a challenge's typed commands at their times, except for one that was undone", () =>
   withPage(async (page) => {
     const commands = () => page.locator(".typed .cmd:not(.now)").allTextContents();
     const type = async (line) => {
@@ -250,7 +250,7 @@ test("a reload repeats a challenge's typed commands at their times, except for o
     await page.locator(".verdict").getByText("Solved!").waitFor();
   }, { ...still, path: "?lesson=1.1&step=task" }));
 
-test("a challenge keeps a half-typed command, and has its terminal and Start over when it's presented", () =>
+fullTier("a challenge keeps a half-typed command, and has its terminal and Start over when it's presented", () =>
   withPage(async (page) => {
     await makeMoves(page, SOLVES_1_1[0]);
     await page.locator("#line").fill("send checkout");
@@ -266,7 +266,7 @@ test("a challenge keeps a half-typed command, and has its terminal and Start ove
     await becomes(() => page.locator(".typed .cmd:not(.now)").count(), 0);
   }, { ...still, path: "?lesson=1.1&step=task" }));
 
-test("a detour shows the internal topic that its lesson is about", () =>
+fullTier("a detour shows the internal topic that its lesson is about", () =>
   withPage(async (page) => {
     await useTool(page, "Try it here");
     await inDetour(page);

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { SOLVES_1_1, makeMoves, toExplanation } from "./terrarium.mjs";
 
 const example = new URL("../../examples/embedding.html", import.meta.url);
@@ -68,7 +68,7 @@ test("only the host page can pause a frame and open another lesson in it", () =>
     { path: example.href },
   ));
 
-test("a frame that's off screen doesn't keep its host page from loading", () =>
+fullTier("a frame that's off screen doesn't keep its host page from loading", () =>
   withPage(async (page) => {
     // It depends on a race, so try several times.
     for (let loads = 0; loads < 8; loads += 1) {

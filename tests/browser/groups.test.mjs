@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { opened, paused, pausedAfter, pointOf, select, shown, state, until } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
@@ -54,7 +54,7 @@ test("a group is selected by mouse and by keyboard", () =>
     await heading.waitFor();
   }, wide));
 
-test("on a phone, a tap on a group's frame selects it", () =>
+fullTier("on a phone, a tap on a group's frame selects it", () =>
   withPage(async (page) => {
     await pausedAfter(page, 6);
     const { x, y } = await pointOf(page, "at-group-billing");

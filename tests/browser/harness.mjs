@@ -14,11 +14,12 @@ import { chromium } from "playwright-core";
 const { TERRARIUM_URL: url, CHROME_PATH: executablePath } = process.env;
 assert.ok(url && executablePath, "run this through `cargo xtask test --only browser`, or set the variables above");
 
-const isCiTier = process.env.TERRARIUM_TIER === "ci";
+/** The CI tier covers every feature, but repeats less. */
+export const isCiTier = process.env.TERRARIUM_TIER === "ci";
 
 /**
- * Declares a test that the CI tier skips, because it repeats another with a different screen size, theme, or input. It runs
- * with `--full`, and whenever you run its file by hand.
+ * Declares a test that the CI tier skips because another test covers its feature, with a different screen size, theme,
+ * input, or failure. It runs with `--full`, and whenever you run its file by hand.
  */
 export const fullTier = isCiTier ? test.skip : test;
 

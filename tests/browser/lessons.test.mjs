@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { LESSON_IDS, becomes, withPage } from "./harness.mjs";
+import { LESSON_IDS, becomes, fullTier, withPage } from "./harness.mjs";
 import { goTo, makeMoves, select, showMoves, skipRun, SOLVES_1_1, toExplanation } from "./terrarium.mjs";
 
 const button = (page, name) => page.getByRole("button", { name }).filter({ visible: true });
@@ -12,7 +12,7 @@ const inState = (page, state) => page.locator(`.lesson[data-state=${state}]`).wa
 const isTooWide = (page) => page.evaluate(() => document.documentElement.scrollWidth > innerWidth);
 
 for (const [device, viewport] of [["a laptop", { width: 1280, height: 720 }], ["a phone", { width: 390, height: 664 }]]) {
-  test(`a newcomer gets a prediction and a move wrong, and then solves the challenge, on ${device}`, () =>
+  (device === "a laptop" ? test : fullTier)(`a newcomer gets a prediction and a move wrong, and then solves the challenge, on ${device}`, () =>
     withPage(
       async (page) => {
         await page.getByRole("link", { name: /What if no consumer is running/ }).first().click();
@@ -170,7 +170,7 @@ test("with reduced motion, a run is a few still pictures", () =>
     { path: "?lesson=6.1", reducedMotion: "reduce" },
   ));
 
-test("the page judges a challenge at the same moments as `lesson check`, whichever frames it draws", () =>
+fullTier("the page judges a challenge at the same moments as `lesson check`, whichever frames it draws", () =>
   withPage(
     async (page) => {
       // This goal is false during the shutdown, which is over before the first of those moments in an 80-second wait.
@@ -189,7 +189,7 @@ offer "Shut down broker 2" <<END\nstop broker 2\nrun 80s\nEND\n`;
     { path: "?lesson=3.6&step=task", detail: null, reducedMotion: "reduce" },
   ));
 
-test("a challenge says that it's replaying earlier moves, and takes no command until they're done", () =>
+fullTier("a challenge says that it's replaying earlier moves, and takes no command until they're done", () =>
   withPage(async (page) => {
     await makeMoves(page, SOLVES_1_1[0], SOLVES_1_1[1]);
     await page.reload();
@@ -210,7 +210,7 @@ test("a tool that's typed as a challenge's first move runs without the Play butt
     await page.locator(".tscroll").getByText("Assignments can only be reset if the group 'parcels' is inactive").waitFor();
   }, { path: "?lesson=4.2&step=task", detail: null }));
 
-test("a failed attempt doesn't check off the goals that it stopped checking", () =>
+fullTier("a failed attempt doesn't check off the goals that it stopped checking", () =>
   withPage(async (page) => {
     await button(page, "Run the crash test").click();
     await page.locator(".goals .missed").waitFor({ timeout: 120_000 });
@@ -244,7 +244,7 @@ test("a challenge is solved on the stage, with a value that no prepared move has
     await page.locator(".verdict.right").waitFor();
   }, { path: "?lesson=1.0&step=task", detail: null, reducedMotion: "reduce" }));
 
-test("a verdict waits until a consumer has committed the backlog that it read", () =>
+fullTier("a verdict waits until a consumer has committed the backlog that it read", () =>
   withPage(async (page) => {
     const restart = "Restart billing with auto.offset.reset=earliest";
     // The last move ends after `billing` has read the orders, but before its next commit.
@@ -264,7 +264,7 @@ test("a learner sends a record and adds a consumer on the stage", () =>
     await page.locator("canvas [role=option]", { hasText: "shipping3" }).first().waitFor({ state: "attached" });
   }, { path: "?lesson=1.2&step=task", detail: null, reducedMotion: "reduce" }));
 
-test("a prepared move with a long JSON config leaves the terminal folded, and a typed question opens it", () =>
+fullTier("a prepared move with a long JSON config leaves the terminal folded, and a typed question opens it", () =>
   withPage(async (page) => {
     await makeMoves(page, "Start a connector for the outbox");
     const output = page.getByRole("region", { name: "Terminal" }).locator("[role=log]");
@@ -326,7 +326,7 @@ test("every lesson works on small phones, and its solution solves its challenge 
     { path: "?class", detail: null, everyFrame: true, reducedMotion: "reduce" },
   ));
 
-test("at any width, “In real Kafka” keeps flags whole, and punctuation with its word", () =>
+fullTier("at any width, “In real Kafka” keeps flags whole, and punctuation with its word", () =>
   withPage(async (page) => {
     await toExplanation(page);
     await heading(page, "In real Kafka").click();

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { drop, opened } from "./terrarium.mjs";
 
 /** The most that may arrive before the first text, uncompressed. */
@@ -106,7 +106,7 @@ test("a learner makes a prediction while both wasm files download, and the app c
     await page.getByRole("radio", { name: "Until broker 1 restarts", checked: true }).waitFor();
   }));
 
-test("a lesson that's opened from the app shows its picture and takes a prediction before the engine has arrived", () =>
+fullTier("a lesson that's opened from the app shows its picture and takes a prediction before the engine has arrived", () =>
   firstVisit(async (page, visit) => {
     const release = await holdBack(page, /engine_bg/);
     await visit("");
@@ -136,7 +136,7 @@ test("a lesson's shortcuts work before any wasm has arrived", () =>
     }
   }));
 
-test("a session that's dropped while the engine downloads opens once it has arrived", () =>
+fullTier("a session that's dropped while the engine downloads opens once it has arrived", () =>
   firstVisit(async (page, visit) => {
     const release = await holdBack(page, /engine_bg/);
     await visit("");

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { isCiTier, withPage } from "./harness.mjs";
 import { goTo, readSetup } from "./terrarium.mjs";
 
 test("presenter notes follow and control a presentation, and keep working without it", () =>
@@ -65,7 +65,7 @@ test("every module's summary fits on one screen and prints on one page", () =>
   withPage(
     async (page) => {
       const tooLong = [];
-      for (let module = 1; module <= 12; module += 1) {
+      for (let module = 1; module <= 12; module += isCiTier ? 6 : 1) {
         await page.goto(new URL(`?summary=${module}`, page.url()).href);
         await page.locator(".takeaways li:last-child svg").waitFor({ timeout: 90_000 });
         // The page uses the system's fonts. DejaVu Sans is a wide one, and the usual fallback on Linux.

@@ -111,7 +111,7 @@ for (const caching of ["max-age", "last-modified", "no-store"]) {
     ));
 }
 
-test("a handed-over wasm file that doesn't match the build is not cached", options, () =>
+fullTier("a handed-over wasm file that doesn't match the build is not cached", options, () =>
   withHost(async (page, server) => {
     await opened(page);
     await ready(page);
@@ -154,7 +154,7 @@ test("the page shows how much is downloaded, and says so if the download fails",
     { caching: "no-store", serviceWorkers: "block", allow: [/503/] },
   ));
 
-test("a partially deployed version isn't installed, and the old one stays intact", options, () =>
+fullTier("a partially deployed version isn't installed, and the old one stays intact", options, () =>
   withHost(
     async (page, server) => {
       await opened(page);
@@ -219,7 +219,7 @@ const asBefore = (from) =>
     );
   });
 
-test("two copies of the page on one host share nothing, and each migrates the old sessions", options, () =>
+fullTier("two copies of the page on one host share nothing, and each migrates the old sessions", options, () =>
   withHost(
     async (page, { url }) => {
       await opened(page);

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { built } from "./host.mjs";
 import { goTo, opened, skipRun, state } from "./terrarium.mjs";
 
@@ -37,7 +37,7 @@ test("the ordinary site, opened from disk, asks for a web server", () =>
 test("an experiment opens with its default results", () =>
   fromAStick("?experiments=zone-outage", (page) => page.getByText("These results are for 6 brokers").waitFor()));
 
-test("the sandbox runs, and its session survives a reload", () =>
+fullTier("the sandbox runs, and its session survives a reload", () =>
   fromAStick("?sandbox", async (page) => {
     await opened(page);
     await page.getByText("Saved").first().waitFor();
@@ -68,7 +68,7 @@ test("a lesson runs, and its progress survives a reload", () =>
     await page.getByText(/^1 of \d+ done$/).first().waitFor();
   }));
 
-test("the file doesn't use its storage while it's loading, and still gets its saved theme", () =>
+fullTier("the file doesn't use its storage while it's loading, and still gets its saved theme", () =>
   fromAStick("?sandbox", async (page) => {
     await page.getByRole("button", { name: "Dark theme" }).click();
     await page.addInitScript(() => {

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { LESSON_IDS, becomes, withPage } from "./harness.mjs";
+import { LESSON_IDS, becomes, fullTier, withPage } from "./harness.mjs";
 import { hardToRead, makeMoves, shown, skipRun, toExplanation, useTool } from "./terrarium.mjs";
 
 /** The size of the smallest text, in the picture's units. */
@@ -20,7 +20,7 @@ function assumedSize(kind, n) {
 }
 
 for (const [n, width, height] of [[0, 1440, 900], [1, 1280, 720], [3, 390, 664]]) {
-  test(`at ${width}x${height}, the stage has the room that lesson check assumes`, () =>
+  (width === 1280 ? test : fullTier)(`at ${width}x${height}, the stage has the room that lesson check assumes`, () =>
     withPage(async (page) => {
       const check = (kind) => becomes(async () => {
         const canvas = page.locator(".glass canvas");
@@ -120,7 +120,7 @@ test("a presented comparison is readable, and a lesson's two runs take turns", (
     await check(2);
   }, { ...laptop, path: "?lesson=1.5" }));
 
-test("a phone can show both clusters of a comparison together", () =>
+fullTier("a phone can show both clusters of a comparison together", () =>
   withPage(async (page) => {
     await toExplanation(page, /read all five/);
     await page.getByRole("button", { name: "See when you’d be right" }).click();

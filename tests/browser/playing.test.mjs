@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { opened, paused, pausedAfter, state, until, written } from "./terrarium.mjs";
 
 test("a new session plays automatically: offsets advance, commits keep up, and guarantees hold", () =>
@@ -45,7 +45,7 @@ test("after a leader crash, the new leader appears within 12 seconds of playback
     assert.ok(screen < 12, `${screen} s on screen`);
   }));
 
-test("a gallery scenario reaches its crash and its new leader automatically", () =>
+fullTier("a gallery scenario reaches its crash and its new leader automatically", () =>
   withPage(
     async (page) => {
       await opened(page);
@@ -57,7 +57,7 @@ test("a gallery scenario reaches its crash and its new leader automatically", ()
     { path: "?scenario=leader-crash" },
   ));
 
-test("after a consumer crash, another one gets its partitions within 12 seconds of playback", () =>
+fullTier("after a consumer crash, another one gets its partitions within 12 seconds of playback", () =>
   withPage(async (page) => {
     const isOver = ({ scene }) => scene.consumers.some((c) => c.group === "billing" && c.assigned.length === 3);
     const { world, screen } = await story(page, () => "crash consumer bill-1", isOver);

@@ -93,7 +93,7 @@ test("a lost record shows the violated guarantee", () =>
     assert.deepEqual(await hardToRead(page), []);
   }, hall));
 
-test("a consumer crash shows which member reads each partition", () =>
+fullTier("a consumer crash shows which member reads each partition", () =>
   withPage(async (page) => {
     await begun(page, BILLING);
     await does(page, "crash consumer c2", 20);

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withPage as withPageAt } from "./harness.mjs";
+import { fullTier, withPage as withPageAt } from "./harness.mjs";
 import { opened, paused, state, until } from "./terrarium.mjs";
 
 /** Scripts that predate the course open the page without `?sandbox`. */
@@ -138,7 +138,7 @@ test("advance right after restart uses the new session's clock, or the old sessi
     assert.equal(await restartAndAdvance("not a command"), (start + 10).toFixed(3));
   }));
 
-test("advance waits for a detour that starts playing automatically", () =>
+fullTier("advance waits for a detour that starts playing automatically", () =>
   withPageAt(async (page) => {
     await opened(page);
     await page.getByRole("button", { name: /^Lose a record/ }).evaluate((button) => {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { begun, opened, paused, pausedAfter, state, useTool, workerWith } from "./terrarium.mjs";
 
 const SCRIPT = "> # Two orders\ncluster --brokers 1 --controllers 1\nkafka-topics.sh --create --topic orders\nproducer shop --topic orders --rate 5/s\nrun 5s";
@@ -88,7 +88,7 @@ function sendSlowly() {
 }
 
 // A new visitor gets the first scenario until the link has opened. That scenario starts later than this session ends.
-test("playback of the session that a link replaces doesn't advance the link's session", () =>
+fullTier("playback of the session that a link replaces doesn't advance the link's session", () =>
   withPage(async (page) => {
     const before = await begun(page, SCRIPT);
     const link = await shared(page);

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { opened, paused, pausedAfter, state, workerWith } from "./terrarium.mjs";
 
 const command = (page, line) => page.evaluate((line) => window.terrarium.command(line), line);
@@ -50,7 +50,7 @@ test("a full disk is reported, the session continues, stored data survives, and 
     assert.equal(await save(page), true);
   }, { ownProfile: true }));
 
-test("on a full disk, no session replaces another", () =>
+fullTier("on a full disk, no session replaces another", () =>
   withPage(async (page) => {
     page.on("dialog", (dialog) => dialog.accept("A copy"));
     await pausedAfter(page, 1);
@@ -94,7 +94,7 @@ for (const [how, leave] of [
     },
   ],
 ]) {
-  test(`a command typed just before the tab ${how} is saved`, () =>
+  (how === "is closed" ? test : fullTier)(`a command typed just before the tab ${how} is saved`, () =>
     withPage(async (page) => {
       await page.getByText("Saved", { exact: true }).waitFor();
       for (let n = 1; n <= 6; n += 1) {
@@ -161,7 +161,7 @@ test("a database connection that the browser closes is reopened", () =>
     assert.ok(names.includes("one") && names.includes("two"), `${names}`);
   }));
 
-test("if the browser denies locks, the page opens and two tabs don't overwrite each other", () =>
+fullTier("if the browser denies locks, the page opens and two tabs don't overwrite each other", () =>
   withPage(async (page) => {
     const refuse = `LockManager.prototype.request = () => Promise.reject(new DOMException("refused", "SecurityError"))`;
     await workerWith(page, refuse);

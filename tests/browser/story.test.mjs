@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { becomes, withPage } from "./harness.mjs";
+import { becomes, fullTier, withPage } from "./harness.mjs";
 import { begun, flipSwitch, opened, paused } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
@@ -69,7 +69,7 @@ test("a crash shows its causes in order with the setting, and its messages are o
     await chain.waitFor();
   }, wide));
 
-test("a follower with a cut link shows the missing fetch and the relevant setting", () =>
+fullTier("a follower with a cut link shows the missing fetch and the relevant setting", () =>
   withPage(async (page) => {
     await begun(page, ORDERS);
     const found = await causes(page, [["cut broker 2 broker 3", 20]]);
@@ -89,7 +89,7 @@ test("a lost record shows the cut links, the acknowledgment, the crash, and the 
     assert.match(found.at(-1), /^1 acknowledged record was lost due to acks=1: leader 3 doesn’t have it\.$/);
   }, wide));
 
-test("a crashed consumer shows the missed heartbeats and its partitions' new owner", () =>
+fullTier("a crashed consumer shows the missed heartbeats and its partitions' new owner", () =>
   withPage(async (page) => {
     await begun(
       page,

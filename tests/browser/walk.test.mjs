@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
-import { becomes, keepCompiled, withPage } from "./harness.mjs";
+import { becomes, isCiTier, keepCompiled, withPage } from "./harness.mjs";
 import { opened, paused, shown } from "./terrarium.mjs";
 
 const SEED = Number(process.env.WALK_SEED ?? 1);
@@ -405,6 +405,9 @@ async function identity(page) {
   return JSON.stringify([address.search, rest, await zoomLevel(page), await hasDrawer(page), await page.locator(".lesson :is([role=timer], [aria-current])").allTextContents()]);
 }
 
+/** The CI tier makes every move too, but fresh loads take most of the time. */
+const CLICKS_PER_CHECK = isCiTier ? 8 : 1;
+
 test(`a random walk by clicking always shows what a fresh load shows (seed ${SEED})`, (t) =>
   withPage(
     async (page) => {
@@ -429,6 +432,7 @@ test(`a random walk by clicking always shows what a fresh load shows (seed ${SEE
           await paused(page);
           await drawn(page);
           await dismissMessages(page);
+          if (path.length % CLICKS_PER_CHECK !== 0) return;
           const key = await identity(page);
           if (!known.has(key)) known.set(key, await loadFresh(fresh, page));
           await becomes(() => stage(page), known.get(key));

@@ -184,6 +184,7 @@ fn an_invalid_tree_is_rejected() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_tree_loads_unchanged_after_random_actions() {
     for seed in 1..=3_u64 {
         let (mut branches, mut state) = (start(CLUSTER), seed);
@@ -313,6 +314,7 @@ fn an_invalid_what_if_creates_no_branch() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_script_continues_past_a_line_that_the_what_if_invalidates() {
     let mut branches = start(&format!("{CLUSTER}run 5s\ncrash broker 2\nrun 2s\nstart broker 2\nrun 15s\n"));
     assert_eq!(what_if(&mut branches, &WhatIf::command(second(6), "crash broker 2")), None);

@@ -178,6 +178,7 @@ fn a_failed_expectation_exits_with_1_and_reports_the_actual_value() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn failures_of_every_kind_say_what_was_expected_and_what_was_found() {
     for (script, error) in [
         (
@@ -459,6 +460,7 @@ fn errors_name_the_file() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_shell_runs_commands_in_order() {
     let lines = "kafka-topics.sh --create --topic orders \\\n  --partitions 1\nkafka-console-producer.sh --topic orders <<END\n\
                  one\nEND\necho two | kafka-console-producer.sh --topic orders\nshow leo(orders-0)\nstatsu\nrun 1s\n\
@@ -621,6 +623,7 @@ fn until_shortens_or_extends_a_run() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_closed_output_pipe_does_not_affect_the_run() {
     let script: String = "status\n".repeat(20_000) + "expect time() = 1s\n";
     let mut child = Command::new(env!("CARGO_BIN_EXE_terrarium"))
@@ -669,6 +672,7 @@ fn the_wire_log_has_one_json_object_per_message() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn search_prints_a_script_that_reproduces_the_failure() {
     let script = "cluster --brokers 1\nkafka-topics.sh --create --topic t\n";
     let load = "producer p --topic t --rate 5/s";
@@ -703,6 +707,7 @@ fn a_breakpoint_stops_run_at_the_prompt() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn an_incident_hides_its_cause_until_you_answer() {
     let case = kafka_terrarium::explore::IncidentCase::new(1);
     let (clue, repair) = (&case.par[0].line, case.repair.join("\n"));
@@ -734,6 +739,7 @@ fn a_lesson_without_steps_passes_its_check_with_warnings() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_count_of_one_is_singular() {
     let compared = terrarium(&["compare", "joins", "--members", "1", "--partitions", "1"], "");
     assert!(compared.out.contains("that reads 1 partition (seed"), "{}", compared.out);

@@ -189,6 +189,7 @@ fn the_dashboard_agrees_with_the_traffic_and_with_kafkas_tools() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_alert_clears_only_if_its_metric_stays_healthy() {
     let mut incident = open(&edited_example("--above 100", "--above 100 --for 2m"));
     run(&mut incident, "restart group billing\nrun 20s");
@@ -201,6 +202,7 @@ fn the_alert_clears_only_if_its_metric_stays_healthy() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_stored_attempt_opens_where_it_was() {
     let stored = r#"{"seed":1,"commands":[[5,"kafka-topics.sh --list"],[9,"scale group billing 2"]],"elapsed":20,"gave_up":false}"#;
     let mut played = open(example());
@@ -212,6 +214,7 @@ fn a_stored_attempt_opens_where_it_was() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_review_measures_a_fix_against_the_best_one_and_against_waiting() {
     let same = postmortem_after(example(), "restart group billing");
     assert_eq!(
@@ -257,6 +260,7 @@ fn clearing_a_latency_alert_by_failing_every_write_is_reported() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_producer_without_acknowledgments_gets_no_credit_for_fewer_delays() {
     let file = edited_example("impact \"late invoices\" \"late(billing)\"", "impact \"slow orders\" \"delayed(shop)\"");
     let postmortem = postmortem_after(&file, "restart producer shop --command-property acks=0");
@@ -264,6 +268,7 @@ fn a_producer_without_acknowledgments_gets_no_credit_for_fewer_delays() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn records_that_are_rejected_without_acknowledgments_still_count_as_missing() {
     let mut incident = open(incident_file("4").unwrap());
     run(&mut incident, "restart producer portal --command-property acks=0\nrun 3m");
@@ -371,6 +376,7 @@ fn a_new_group_id_does_not_hide_duplicates_from_the_alert() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_frozen_consumer_looks_alive_and_can_be_replaced_or_stopped() {
     let frozen = open(&edited_example("run 90s", "pause consumer bill\nrun 90s"));
     for (command, status) in [
@@ -385,6 +391,7 @@ fn a_frozen_consumer_looks_alive_and_can_be_replaced_or_stopped() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn traffic_fails_while_its_producer_is_down() {
     let mut incident = open(&edited_example("late(billing)", "failed(shop)"));
     let changes = run(&mut incident, "close shop\nrun 20s\nrestart producer shop --command-property linger.ms=9");
@@ -478,6 +485,7 @@ fn the_timeline_reports_a_brief_recovery_and_ignores_writes_that_only_fail_at_an
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_collapse_is_not_blamed_on_the_next_action() {
     let notes = effects("8", &format!("{LOWER_MIN_ISR}\nrun 15s\nrepair disk broker 1"));
     assert!(notes[0].contains("wouldn't have lasted") && !notes[1].contains("exited"));
@@ -500,12 +508,14 @@ fn a_slow_fix_gets_the_credit_instead_of_the_next_action() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn failing_writes_are_blamed_on_the_action_that_hid_them() {
     let notes = effects("4", "restart producer portal --command-property acks=0\nrun 25s\nrepair disk broker 1");
     assert!(notes[0].contains("writes failing") && !notes[1].contains("writes failing"));
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_new_reset_policy_is_shown_and_has_a_cost() {
     let mut incident = open(incident_file("5").unwrap());
     let output = run(&mut incident, "restart group tracking --command-property auto.offset.reset=latest");

@@ -32,6 +32,7 @@ fn run_to_end(script: &str) -> Session {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_run_stops_at_the_memory_limit_and_names_the_cause() {
     let huge_buffer = "--command-property buffer.memory=1000000000000";
     for (lines, cause) in [
@@ -111,6 +112,7 @@ fn deleted_segments_and_shared_batches_are_not_counted() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_state_of_streams_and_connect_counts() {
     // Each store keeps its own copy of the keys, which take little room in the compressed logs.
     let streams = format!(
@@ -178,6 +180,7 @@ fn the_default_limit_follows_the_host() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn every_command_reports_the_limit() {
     let script = with_memory_limit(&format!("{PRODUCER}\nrun 1h"));
     for arguments in

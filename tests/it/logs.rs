@@ -82,6 +82,7 @@ fn differences(simulated: &[&str], real: &[&str], required: &str) -> Vec<String>
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn lines_and_their_order_match_real_kafka() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/recordings/logs");
     let paths = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
@@ -189,6 +190,7 @@ fn a_full_log_drops_its_oldest_lines() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_application_logs_its_exceptions() {
     for (fault, exception) in [
         ("busy c 310s\nrun 305s\ncommit c\nrun 10s", "consumer.CommitFailedException: Offset commit cannot"),

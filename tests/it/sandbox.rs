@@ -199,6 +199,7 @@ fn share_consumers_stop_no_one_and_assigned_consumers_never_join() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_answer_about_acks_counts_the_lost_records() {
     let branches = start(Scenario::named("leader-cut-off").unwrap().script);
     let lost = branches.open().watch.full_session().world().lost();
@@ -262,6 +263,7 @@ fn only_commands_that_change_the_cluster_are_actions() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn lag_history_matches_the_scene_at_each_time() {
     let (mut branches, partitions) = (start_shop(""), [TopicPartition::new("orders", 0)]);
     play(&mut branches, second(60));

@@ -181,6 +181,7 @@ fn golden_scripts() -> Vec<String> {
 /// in the meantime, that's never committed, so it must not send a response that depends on the fencing. Instead, the
 /// next controller creates the topic, because it starts a fresh session for the dead broker.
 #[test]
+#[ignore = "CI tier"]
 fn a_response_that_depends_on_uncommitted_metadata_waits() {
     let opening = "cluster --brokers 3 --controllers 3 --network datacenter --set broker.session.timeout.ms=2000 \
                    --set broker.heartbeat.interval.ms=400\nrun 3s\n";

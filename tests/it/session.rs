@@ -218,6 +218,7 @@ fn busy_session(seed: u64) -> Session {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_loaded_session_continues_like_the_original() {
     for seed in 1..6 {
         let mut session = busy_session(seed);

@@ -439,6 +439,7 @@ fn sleep_passes_time_and_compose_down_stops_the_nodes() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn random_tutorials_keep_their_line_numbers() {
     check_random_tutorials(4_000);
 }

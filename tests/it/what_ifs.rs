@@ -153,6 +153,7 @@ fn another_producers_losses_are_not_blamed_on_acks_all() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn an_order_that_only_the_crashed_leader_has_is_lost() {
     let script = "cluster --brokers 3 --controllers 1
 kafka-topics.sh --create --topic orders --replica-assignment 1:2:3
@@ -300,6 +301,7 @@ fn a_setting_is_not_blamed_for_the_restart_that_applies_it() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_forced_election_is_not_blamed_on_the_setting() {
     let (orders, name) = (Owner::Topic("orders".into()), "unclean.leader.election.enable");
     let detail = compare_setting(scenario("unclean-election", ""), orders, name, "true").detail;
@@ -307,6 +309,7 @@ fn a_forced_election_is_not_blamed_on_the_setting() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn outages_add_up_and_a_lower_min_isr_names_its_risk() {
     assert_verdict(
         &compare_setting(scenario("slow-followers", ""), Owner::Topic("orders".into()), "min.insync.replicas", "1"),
@@ -352,6 +355,7 @@ fn acks_0_neither_ties_on_losses_nor_wins_on_waiting() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn only_idempotence_decides_about_a_duplicate_write() {
     assert_verdict(
         &compare_setting_from_start(scenario("retry-duplicates", ""), producer("plain"), "acks", "1"),
@@ -471,6 +475,7 @@ fn a_failover_repeats_records_but_does_not_skip_the_processed_ones() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn records_that_a_dead_consumer_polled_are_still_waiting() {
     assert_verdict(
         &compare_setting_from_start(scenario("poison-pill", ""), billing(), "session.timeout.ms", "45000"),
@@ -480,6 +485,7 @@ fn records_that_a_dead_consumer_polled_are_still_waiting() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_setting_that_protects_ordering_is_not_called_a_tie() {
     let name = "max.in.flight.requests.per.connection";
     assert_verdict(
@@ -505,6 +511,7 @@ fn a_run_without_reordering_does_not_make_a_plain_producer_look_safe() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_change_before_its_topic_exists_says_so() {
     let what_if = WhatIf::setting(SimTime(2_000_000), Owner::Topic("orders".into()), "min.insync.replicas", "3");
     assert_eq!(compare(scenario("leader-crash", ""), &what_if).unwrap_err(), "the topic doesn’t exist at this point");

@@ -9,7 +9,7 @@ use std::process::Command;
 const IS_WRAPPER: &str = "XTASK_WRAPS_RUSTC";
 
 /// The packages whose unit tests run long enough to benefit from optimization.
-const OPTIMIZED: [&str; 3] = ["terrarium-course", "terrarium-errors", "terrarium-watch"];
+const OPTIMIZED: [&str; 2] = ["terrarium-course", "terrarium-watch"];
 
 /// Makes a cargo command run rustc through xtask, unless the environment already names a wrapper, such as a cache.
 pub fn enable(cargo: &mut Command) -> Result<()> {

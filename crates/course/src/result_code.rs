@@ -270,6 +270,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "CI tier"]
     fn random_codes_round_trip_and_damage_is_detected() {
         let mut rng = Rng::stream(7, "result codes");
         let letters = ['a', 'Ü', '=', '"', '<', '木', '-', '🙂'];

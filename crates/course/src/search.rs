@@ -123,6 +123,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "CI tier"]
     fn everything_is_found_by_its_name() {
         for term in terms() {
             assert!(hit_ids(term.name, Kind::Term).contains(&term.name), "{}", term.name);

@@ -178,6 +178,7 @@ fn brokers_advertise_the_same_apis_and_versions_as_kafka() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn every_advertised_version_gets_a_response() {
     for range in BROKER_APIS {
         // As in Kafka, Produce is advertised from version 0 but only served from version 3.
@@ -203,6 +204,7 @@ const FAULT_SCRIPTS: [&str; 8] = [
 /// A broker that is starting or stopping may close the connection. Otherwise it must respond, even if only with an
 /// error.
 #[test]
+#[ignore = "CI tier"]
 fn every_api_responds_in_an_unhealthy_cluster() {
     for state in FAULT_SCRIPTS {
         let script = format!("cluster --brokers 3 --controllers 3\n{state}");

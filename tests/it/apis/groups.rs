@@ -452,6 +452,7 @@ fn offsets_are_deleted() {
 /// A new coordinator reports that it's loading until it has read the group's partition. It still accepts heartbeats, so
 /// that no member is evicted in the meantime.
 #[test]
+#[ignore = "CI tier"]
 fn a_new_coordinator_reports_load_in_progress() {
     let mut client = connect_to(ClusterSpec::new(3), &[("offsets.topic.num.partitions", "1")]).with_coordinator();
     let first = client.world.coordinator("g").unwrap();

@@ -238,6 +238,7 @@ fn kubernetes_files_are_recognized() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_file_that_expands_too_far_is_rejected() {
     let repeat = |text: &str, times: usize| vec![text; times].join(",");
     let keys = |n: usize| (0..n).map(|i| format!("k{i}: 1")).collect::<Vec<_>>().join(",");

@@ -328,6 +328,7 @@ fn a_later_table_replaces_the_members_of_an_earlier_one() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn clusters_beyond_a_limit_get_an_error_that_names_it() {
     let topics = |n: usize| (0..n).map(|n| topic(&format!("t{n}"), 1, 3, 3)).collect::<String>();
     let one_topic = topic("a", 1, 3, 3);

@@ -247,6 +247,7 @@ fn client_properties_are_checked_against_the_cluster() {
 
 /// Any file that imports successfully must produce a valid script, and no file may cause a panic.
 #[test]
+#[ignore = "CI tier"]
 fn corrupt_files_give_a_script_or_an_error() {
     check_corrupt_files(600);
 }

@@ -174,6 +174,7 @@ start broker 4\n{HEAL_AND_WAIT}run until acked(p) = 2 within 10s\nexpect lost() 
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_missing_replica_stays_out_until_it_is_healed_even_in_a_save() {
     let mut session = run(&format!(
         "{}restart broker 8\nrun 20s\ncrash controller()\ncrash broker 3\nrun 15s\nstart all\nrun 6m

@@ -28,6 +28,7 @@ fn first_violation(script: &str, mutant: Option<Mutant>) -> Option<String> {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn every_line_arrives_whatever_fails() {
     for seed in 1..=4 {
         let mut rng = Rng::stream(seed, "faults");

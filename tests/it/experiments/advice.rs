@@ -251,6 +251,7 @@ known! {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn two_replicas_with_a_min_isr_of_two_block_writes_in_every_restart() {
     let results = run_experiment(question("broker-roll").unwrap(), "rate=5 replication=2 wait=isr");
     check(&results, &[], &["Slowest write: 3", "two replicas with min.insync.replicas=2"]);
@@ -277,6 +278,7 @@ run 40s";
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn acks_zero_does_not_win_because_its_losses_go_uncounted() {
     let script =
         question("producer-durability").unwrap().replace("choice acks 1", "choice acks 0 acks=0 0\nchoice acks 1");

@@ -50,6 +50,7 @@ fn a_script_without_parameters_leaves_dollar_signs_alone() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_roll_that_waits_for_the_isr_never_has_two_brokers_out() {
     let retried = |flag| {
         let runner = run_script(&format!(
@@ -65,6 +66,7 @@ fn a_roll_that_waits_for_the_isr_never_has_two_brokers_out() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_typed_roll_runs_in_the_background_and_survives_a_save() {
     let mut session =
         Session::start(&format!("{ORDERS}consumer c --count 2 --topic orders --group g\nrun 8s"), 1).unwrap();
@@ -98,6 +100,7 @@ expect error \"expected one of a, b, c\""
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_third_site_can_have_only_a_member_of_the_quorum() {
     for (setup, third) in [
         ("--brokers 4 --controllers 3 --racks a,b,c\nbroker 3 --rack a\nbroker 4 --rack b", "controller 103"),
@@ -155,6 +158,7 @@ fn limited_links_delay_writes() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_rebalance_listener_delays_the_next_owner_under_every_protocol() {
     for (rebalancing, seconds) in [(Rebalancing::Eager, 9), (Rebalancing::Cooperative, 6), (Rebalancing::Consumer, 6)] {
         let flags = rebalancing.flags("", [SimDuration::from_secs(45), SimDuration::from_millis(100)]);
@@ -177,6 +181,7 @@ fn the_rebalance_listener_delays_the_next_owner_under_every_protocol() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_rebalance_comparison_copies_the_users_group() {
     let runner = run_script(&format!(
         "{ORDERS}consumer shop --count 3 --topic orders --group g --consumer-property session.timeout.ms=9000\nrun 1s"
@@ -193,6 +198,7 @@ fn the_rebalance_comparison_copies_the_users_group() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn settle_waits_for_a_recovery_and_gives_up_without_failing() {
     let start = format!(
         "{ORDERS}consumer c --count 2 --topic orders --group g\nproducer p --topic orders --rate 5/s --keys uniform:50\nsettle\n"

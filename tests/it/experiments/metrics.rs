@@ -198,6 +198,7 @@ run 20s\nresume consumer c\nrun 5s\n"
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_long_run_still_shows_each_recovery_in_a_roll() {
     for gap in ["0s", "2s"] {
         let script = format!("{THREE_BROKERS}run 10s\nroll brokers --down 30s --gap {gap} --wait-for-isr\nrun 10m");

@@ -73,6 +73,7 @@ fn measure_question(name: &str, values: &[(&str, &str)]) -> impl Fn(Measure) -> 
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn static_members_deploy_without_rebalances_and_only_killed_consumers_cause_duplicates() {
     let deploy = |strategy, shutdown| {
         measure_question(
@@ -87,6 +88,7 @@ fn static_members_deploy_without_rebalances_and_only_killed_consumers_cause_dupl
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn timeouts_longer_than_the_pauses_avoid_evictions() {
     let evictions = |session, poll| {
         measure_question(
@@ -98,6 +100,7 @@ fn timeouts_longer_than_the_pauses_avoid_evictions() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn only_acks_all_with_two_in_sync_replicas_loses_nothing() {
     let run = |acks, min_isr| {
         measure_question("producer-durability", &[("rate", "10"), ("acks", acks), ("min.insync.replicas", min_isr)])
@@ -109,6 +112,7 @@ fn only_acks_all_with_two_in_sync_replicas_loses_nothing() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_command_line_reports_the_same_numbers_as_single_runs() {
     let output = terrarium(&["experiment", "-", "--json", "--set", "rate=30", "--seeds", "3"], SMALL_EXPERIMENT);
     let report: Value = serde_json::from_str(&output.out).expect(&output.err);

@@ -47,6 +47,7 @@ fn a_deployment_rounds_its_surge_up_and_its_unavailable_pods_down() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_statefulset_replaces_its_highest_ordinals_first() {
     assert_eq!(
         format_commands(&commands(2, "", "--as statefulset --min-ready 5s")),
@@ -84,6 +85,7 @@ fn a_strategy_that_kubernetes_rejects_is_an_error() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn static_membership_needs_stable_names() {
     let results = run_experiment(
         question("rolling-deploy").unwrap(),

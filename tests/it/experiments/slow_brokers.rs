@@ -42,6 +42,7 @@ slow disk broker 3 x1\nrun 3s\nexpect under-replicated() = 0",
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_throttle_protects_producers_except_during_its_bursts() {
     let plan = [0, 1, 2, 3].map(|n| format!(r#"{{"topic":"bulk","partition":{n},"replicas":[1,2]}}"#)).join(",");
     for (flag, expected) in [

@@ -30,6 +30,7 @@ fn run_with_breakpoint(text: &str) -> (Vec<Hit>, Session) {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn each_kind_of_breakpoint_triggers_without_changing_the_run() {
     let mut unwatched = Session::start(SETUP, 1).expect("a script");
     unwatched.advance_to(END);

@@ -83,6 +83,7 @@ fn brokers_run_with_any_value_that_kafka_accepts() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn topics_run_with_any_value_that_kafka_accepts() {
     let keys = config_defs::topic_configs().iter().filter(|key| config_defs::is_simulated_topic_config(key.name));
     let flags = keys.flat_map(|key| {
@@ -152,6 +153,7 @@ const COMMANDS: &[&str] = &[
 ];
 
 #[test]
+#[ignore = "CI tier"]
 fn commands_run_with_any_string() {
     for command in COMMANDS {
         let try_run_with = |value: &&String| {

@@ -93,6 +93,7 @@ fn exactly_one_answer_is_right_and_its_position_is_random() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn an_incident_converts_to_a_lesson() {
     for case in IncidentCause::ALL.into_iter().filter_map(|kind| cases(kind).next()) {
         let lesson = Lesson::parse(&case.lesson()).unwrap_or_else(|error| panic!("{error}\n{}", case.lesson()));
@@ -150,6 +151,7 @@ fn forty_seeds_cover_every_complaint() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_complaint_is_true_of_its_cluster() {
     use IncidentCause::{CutLink, FailedDisk, HotKey, NoCoordinator, SharedGroup, TooFewPartitions};
     // At four records per second, a lag of 60 is more than 10 seconds plus the commit interval.

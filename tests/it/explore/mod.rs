@@ -17,6 +17,7 @@ fn explore_seed(seed: u64) -> (Finding, String) {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn sample_seeds_have_no_problems() {
     for seed in 1..=6 {
         let (finding, script) = explore_seed(seed);
@@ -28,6 +29,7 @@ fn sample_seeds_have_no_problems() {
 /// With seed 592, a tool looks up one leader while its request to another is still in flight. With 5549, a copier's
 /// call is rejected after a timeout.
 #[test]
+#[ignore = "CI tier"]
 fn seeds_that_used_to_panic_pass() {
     for seed in [592, 5549] {
         assert_eq!(explore_seed(seed).0.problems, [""; 0], "seed {seed}");

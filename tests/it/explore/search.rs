@@ -103,6 +103,7 @@ fn an_unsuitable_setup_is_rejected_with_a_reason() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_session_that_lost_records_shrinks_to_the_cause() {
     let commands = [
         (7_123_456, "consumer c --topic orders"),
@@ -135,6 +136,7 @@ fn records_from_a_file_count_as_load() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn conditions_during_client_startup_are_ignored() {
     let script = setup_script(SAFE_TOPIC, "\nconsumer c --topic orders --group g --work 90ms --commit first");
     assert!(expect_counterexample(search(&script, "state(g) != Stable", Options::default())).needs_faults);

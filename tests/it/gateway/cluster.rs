@@ -106,6 +106,7 @@ fn a_client_sees_a_leader_crash_and_recovers() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_stopping_broker_hands_over_leadership_first() {
     let gateway = cluster();
     let first = leader(&gateway);
@@ -123,6 +124,7 @@ fn a_stopping_broker_hands_over_leadership_first() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_paused_broker_responds_when_it_resumes() {
     let gateway = cluster();
     let first = leader(&gateway);
@@ -145,6 +147,7 @@ fn a_paused_broker_responds_when_it_resumes() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_rebooted_machine_resets_the_connections_that_it_does_not_know() {
     let gateway = cluster();
     let (mut idle, mut waiting) = (connect(&gateway, 1), connect(&gateway, 1));
@@ -165,6 +168,7 @@ fn a_rebooted_machine_resets_the_connections_that_it_does_not_know() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_machine_without_power_never_responds() {
     let gateway = cluster();
     let first = leader(&gateway);

@@ -143,6 +143,7 @@ fn updates_show_real_clients_and_commands_reach_them() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_real_share_consumer_appears_with_its_locks() {
     let link = Link::start("live-shares");
     let mut viewer = link.viewer();
@@ -205,6 +206,7 @@ fn each_producer_has_a_card_that_counts_the_acknowledgments_that_arrived() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn an_expired_member_is_named_and_marked_while_a_broker_is_down() {
     let timeouts = "--consumer-property session.timeout.ms=6000 --consumer-property heartbeat.interval.ms=1500";
     let link = Link::with_script(

@@ -110,6 +110,7 @@ fn socket_request_max_bytes_limits_the_request_size() {
 
 /// Like Kafka, the broker closes it after `connections.max.idle.ms` (default: ten minutes), measured in simulated time.
 #[test]
+#[ignore = "CI tier"]
 fn an_idle_connection_is_closed() {
     let gateway = gateway_with("--set connections.max.idle.ms=60000");
     let (mut idle, mut slow, mut busy) = (connect(&gateway), connect(&gateway), connect(&gateway));
@@ -245,6 +246,7 @@ fn a_paused_broker_reads_no_more_than_one_request() {
 
 /// The broker stops reading from a client that doesn't read its responses.
 #[test]
+#[ignore = "CI tier"]
 fn a_client_that_never_reads_gets_backpressure() {
     let gateway = gateway();
     let mut client = connect(&gateway);

@@ -238,6 +238,7 @@ fn cpu_ticks(process: u32) -> u64 {
 
 #[cfg(target_os = "linux")]
 #[test]
+#[ignore = "CI tier"]
 fn an_idle_gateway_uses_no_cpu() {
     let (process, bootstrap) = GatewayProcess::with_script("sleeps", super::ORDERS, &["--quiet"]);
     let mut waiting_client = Client::connect(&bootstrap);
@@ -253,6 +254,7 @@ fn an_idle_gateway_uses_no_cpu() {
 /// Follows a two-terminal tutorial, using scripts named after Kafka's tools with the real shell's files and pipes.
 #[cfg(unix)]
 #[test]
+#[ignore = "CI tier"]
 fn tools_run_from_a_shell_without_java() {
     let tools = test_dir("tools").join("bin");
     let script = "cluster --brokers 1\n";

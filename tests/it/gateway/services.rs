@@ -29,6 +29,7 @@ fn response(stream: &mut BufReader<TcpStream>) -> (u16, String) {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn services_respond_in_order_follow_faults_and_replay() {
     let gateway = Gateway::start(GatewaySpec { record: true, ..GatewaySpec::new(SCRIPT) }).unwrap();
     let [registry, worker] = gateway.services() else { panic!("{:?}", gateway.services()) };

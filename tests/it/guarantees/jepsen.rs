@@ -75,6 +75,7 @@ fn count_sends(history: &[Op], outcome: Outcome) -> usize {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn idempotent_producers_have_no_anomalies_when_leaders_crash() {
     let producers = "producer p --topic t --rate 20/s --producer-property acks=all\n\
                producer q --topic t --rate 20/s --producer-property acks=all";
@@ -259,6 +260,7 @@ fn only_lost_records_are_reported_as_unseen() {
 
 /// Rereading records after a rebalance, a restart, or a seek is normal in Kafka.
 #[test]
+#[ignore = "CI tier"]
 fn rebalances_restarts_and_seeks_are_not_anomalies() {
     let script = "cluster --brokers 1 --controllers 1 --set offsets.topic.num.partitions=1\n\
                   kafka-topics.sh --create --topic t --partitions 2\n\

@@ -218,6 +218,7 @@ fn a_lesson_about_a_frozen_leader_reports_three_lost_records_everywhere() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_later_truncation_at_the_same_offsets_is_not_a_loss() {
     // Broker 2 takes over without most of the records. Later, it truncates records that were never acknowledged.
     let first = "crash broker 2\ncrash broker 3\nrun 60s\ncrash broker 1\nrun 15s\nrestart producer shop --rate 1/s\n\

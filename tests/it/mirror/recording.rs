@@ -55,6 +55,7 @@ fn the_recorded_syncs_translate_to_the_recorded_checkpoints() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_simulation_matches_the_recording() {
     let read = |cluster: &str, topic: &str, flags: &str| {
         format!(

@@ -147,6 +147,7 @@ fn each_rule_about_text_catches_a_broken_lesson() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn each_rule_about_shapes_catches_a_broken_picture() {
     let stop = find_stop("3.4", "The group re-forms");
     let assert_finds = |expected: &str, damage: &dyn Fn(&mut Picture)| {
@@ -238,6 +239,7 @@ fn a_pass_does_not_show_the_lessons_own_failure() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_note_about_a_diverged_record_is_next_to_that_record() {
     let stop = find_stop("7.4", "the solution");
     for picture in Screen::ALL.map(|screen| stop.draw(screen)) {
@@ -292,6 +294,7 @@ fn the_history_has_the_send_order_above_the_processing_order() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_dead_consumer_keeps_its_partition_and_a_removed_one_only_believes_it_has() {
     let crashed = find_stop("3.3", "The backlog").draw(Screen::Laptop);
     assert_eq!(crashed.texts().filter(|(text, _)| *text == "P0").count(), 2, "on its log bar and on its consumer");
@@ -305,6 +308,7 @@ fn a_dead_consumer_keeps_its_partition_and_a_removed_one_only_believes_it_has() 
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_legend_has_only_what_is_drawn() {
     assert_eq!(
         find_stop("5.3", "the setup").draw(Screen::Laptop).legend,
@@ -340,6 +344,7 @@ fn the_default_sandbox_shows_offsets_and_every_member() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_small_stage_shows_what_is_folded_and_who_is_blocked() {
     let after = |faults: &str| picture(&default_sandbox_after(faults), &Cast::everyone(), SANDBOXES[2], Detail::Simple);
     assert!(contains_text(&after(""), "4 followers hidden"));
@@ -381,6 +386,7 @@ fn the_caption_names_the_brokers_whose_return_elects_a_leader() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_consumer_that_no_broker_serves_is_not_reading() {
     let no_leader = format!("{EVERY_BROKER_CRASHES}start broker 2\nrun 60s\n");
     for faults in [&no_leader, "pause broker 1\npause broker 2\npause broker 3\nrun 3s\n"] {
@@ -458,6 +464,7 @@ run 15s\ncrash broker 2\nrun 20s\n";
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_running_consumer_is_not_blamed_for_a_stalled_coordinator() {
     let text = caption_text(&default_sandbox_after("cut broker 1 broker 2\ncut broker 1 broker 3\nrun 5s\n"));
     assert!(text.contains("is running, but its heartbeat is late."), "{text}");
@@ -473,6 +480,7 @@ fn caption_text(player: &Player) -> String {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_session_past_its_deadline_is_overdue_instead_of_stuck_at_zero() {
     let script = format!("{}\ncrash broker 1\nrun 12s\n", Scenario::named("first").unwrap().script);
     let (_, mut watch) = play_to_end(&script, 1);
@@ -584,12 +592,14 @@ fn a_truncation_is_not_called_harmless_while_only_a_stopped_leader_has_the_recor
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_one_way_cut_blocks_only_its_own_direction() {
     let is_cut = |step| find_stop("5.3", step).draw(Screen::ALL[0]).legend.contains(&Mark::Broken);
     assert_eq!(["The first attempt", "The lost response"].map(is_cut), [false, true]);
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_large_cluster_names_its_topics_and_follows_the_traffic() {
     let topic =
         |name: String| format!("kafka-topics.sh --create --topic {name} --partitions 3 --replication-factor 2\n");
@@ -649,6 +659,7 @@ fn a_solved_challenge_does_not_show_the_lessons_failures_as_its_own() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_poll_with_gaps_shows_the_records_between_its_ends() {
     for (lesson, name, expected) in [("9.4", "slip 3", [2, 3, 4]), ("10.2", "the solution", [0, 1, 3])] {
         let stop = find_stop(lesson, name);

@@ -112,6 +112,7 @@ fn every_moving_message_is_in_the_trace() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_keyboard_reaches_each_actor_once_even_while_two_brokers_lead() {
     let run = run("leader-cut-off");
     let mut two_leaders = 0;
@@ -192,6 +193,7 @@ fn assigned_partition_range(name: &str) -> (usize, usize) {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn an_eager_rebalance_revokes_every_partition_and_the_others_only_those_that_move() {
     assert_eq!(assigned_partition_range("3.4"), (0, 6));
     assert_eq!(assigned_partition_range("group-eager").0, 0);

@@ -329,6 +329,7 @@ impl RecordingParser {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn zookeeper_scenarios_match_their_recordings() {
     let (parser, mut mismatches, mut used) = (RecordingParser::new(), String::new(), BTreeSet::new());
     for scenario in &RECORDED_SCENARIOS {

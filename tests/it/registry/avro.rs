@@ -161,6 +161,7 @@ fn a_comment_between_any_two_tokens_changes_nothing() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn large_schemas_are_checked_to_their_end() {
     let list = |item: &str, last: u32| {
         (0..30_000).chain([last]).map(|n| item.replace('#', &n.to_string())).collect::<Vec<_>>().join(",")

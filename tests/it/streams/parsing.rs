@@ -27,6 +27,7 @@ fn an_invalid_line_gets_an_error_that_explains_the_fix() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn random_words_never_panic_the_parser() {
     let words = "--filter --map --split-words --repartition --join --group-by --window --grace --count --sum --store \
                  --to --instances --exactly-once --property key value.a value. lower(key) upper( é= key=value '=é' \

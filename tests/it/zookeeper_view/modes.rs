@@ -60,6 +60,7 @@ fn writes_wait_for_a_new_controller_only_with_zookeeper() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_broker_restarted_too_soon_is_reported_instead_of_a_result() {
     let script =
         format!("{}crash broker 2\nrun 10s\nstart broker 2\n", CLUSTER.replace("--zookeeper", "--controllers"));
@@ -73,6 +74,7 @@ fn a_broker_restarted_too_soon_is_reported_instead_of_a_result() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_lesson_has_a_new_leader_on_both_sides() {
     let watched = lesson("8.4").expect("it is there").start(1).expect("it runs").watched;
     let mut pair = Pair::of_modes(&Track::new(watched)).expect("it can be compared");

@@ -29,6 +29,7 @@ fn violations(path: &str, text: &str) -> Vec<String> {
 #[test]
 fn every_ignored_test_names_its_tier() {
     let files = ["benches", "crates", "examples", "src", "tests", "xtask"].into_iter().flat_map(sources);
+    let files = files.filter(|(path, _)| path.ends_with(".rs"));
     assert_none(&files.flat_map(|(path, text)| violations(&path, &text)).collect::<Vec<_>>());
 }
 

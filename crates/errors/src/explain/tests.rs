@@ -143,6 +143,10 @@ fn empty_and_binary_input_gets_a_message() {
 
 #[test]
 fn random_logs_are_explained_consistently() {
+    check_random_logs(200);
+}
+
+fn check_random_logs(count: usize) {
     let mut pieces = Vec::from_iter(MESSAGES.iter().flat_map(|it| it.article().wording).map(|(_, text)| *text));
     let noise = [
         "\n",
@@ -160,7 +164,7 @@ fn random_logs_are_explained_consistently() {
     ];
     pieces.extend(noise.repeat(30));
     let mut rng = Rng::stream(57, "logs");
-    for _ in 0..3_000 {
+    for _ in 0..count {
         let mut log = String::new();
         for _ in 0..rng.below(30) {
             let piece = pieces[rng.below(pieces.len() as u64) as usize];
@@ -275,4 +279,12 @@ fn sarama_losing_every_seed_broker_is_urgent() {
         02:00:00 client/brokers resurrecting 2 dead seed brokers";
     assert_eq!(summarize(log), "Symptom disconnected 1, Effect no-brokers 2, 0");
     assert!(explain(log).unwrap().findings[0].summary.contains("Don't wait"));
+}
+
+mod full_tier {
+    #[test]
+    #[ignore = "full tier"]
+    fn more_random_logs_are_explained_consistently() {
+        super::check_random_logs(3_000);
+    }
 }

@@ -359,6 +359,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "CI tier"]
     fn a_throttled_follower_catches_up_after_the_producers_close() {
         let mut script = String::from(
             r#"cluster --brokers 3 --controllers 1 --network datacenter --set replica.fetch.max.bytes=1000
@@ -521,6 +522,7 @@ run 90s",
     }
 
     #[test]
+    #[ignore = "CI tier"]
     fn a_follower_keeps_lost_records_if_its_leader_reuses_their_offsets_in_the_same_epoch() {
         // In the second case, the follower's high watermark passes all the lost records before the power loss.
         for power_loss in ["power-loss broker 1\nclose a", "close a\nrun 1s\npower-loss broker 1"] {

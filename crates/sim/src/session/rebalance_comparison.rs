@@ -246,6 +246,7 @@ mod tests {
 
     /// The fewer partitions a protocol revokes, the fewer are interrupted.
     #[test]
+    #[ignore = "CI tier"]
     fn only_the_eager_protocol_interrupts_partitions_that_do_not_move() {
         let trial = Trial { change: MemberChange::Joins, members: 2, partitions: 6, seed: 1 };
         let interrupted = |protocol| {

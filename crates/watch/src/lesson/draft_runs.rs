@@ -159,6 +159,7 @@ mod tests {
 
     /// Follows the steps that the page takes when an author fills in the form.
     #[test]
+    #[ignore = "CI tier"]
     fn a_session_becomes_a_lesson_that_passes_the_check() {
         let mut draft = Draft::read(&lesson_of(&session(), None).expect("the session converts to a lesson"));
         let crash = draft.commands().iter().position(|(_, line)| line == "crash broker 1").expect("the command ran");

@@ -340,6 +340,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "CI tier"]
     fn a_lesson_repeats_the_commands_at_the_same_times() {
         const LINES: [&str; 6] = [
             "send checkout key=alice value=tea",

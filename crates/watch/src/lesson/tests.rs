@@ -100,6 +100,7 @@ fn incident_lessons_ask_why() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn only_tools_reveal_the_cause_before_the_prediction() {
     let lesson = released_lesson("12.3");
     let StartedLesson { told: resolved, watched: (mut watch, _), at_bet: mut at_prediction } =
@@ -178,6 +179,7 @@ fn the_check_catches_a_lesson_that_is_no_longer_true() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn parsing_arbitrary_text_never_panics() {
     let mut rng = crate::base::Rng::stream(7, "lessons");
     let lines: Vec<String> = valid_lesson().lines().chain(format_2().lines()).map(str::to_owned).collect();
@@ -211,6 +213,7 @@ fn findings(text: &str) -> (String, String) {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_setting_that_decides_the_answer_has_to_be_named() {
     const MESSAGE: &str =
         "`auto.offset.reset` decides the answer, but the setup doesn't mention it: name it before `bet`";
@@ -265,6 +268,7 @@ fn options_are_shuffled_by_seed_but_keep_their_ids() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn released_lessons_still_pass_their_check() {
     for id in ["1.5", "3.3", "4.3", "6.2", "own"] {
         assert_eq!(findings(&released_text(id)).0, "", "{id}");

@@ -53,6 +53,7 @@ fn check_scenario(name: &str) -> Scene {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_failover() {
     check_scenario("leader-crash");
 }
@@ -92,6 +93,7 @@ fn duplicate_processing() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn two_clusters() {
     check_scenario("cluster-failover");
 }

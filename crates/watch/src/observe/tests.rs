@@ -87,6 +87,7 @@ producer p1 --topic orders --rate 20/s --keys uniform:7 --producer-property acks
 
 /// A new broker appears and a permanently removed one disappears, whether or not the steps were watched.
 #[test]
+#[ignore = "CI tier"]
 fn brokers_come_and_go() {
     let mut run = ObservedSession::new(FIRST_SCRIPT, 7);
     run.run_to_second(8);
@@ -110,6 +111,7 @@ fn brokers_come_and_go() {
 /// When a leader crashes, its replicas stay visible, a new leader is elected, the quorum records it, and the broker
 /// comes back.
 #[test]
+#[ignore = "CI tier"]
 fn observes_a_failover_step_by_step() {
     let mut run = ObservedSession::new(CRASH_SCRIPT, 7);
     run.run_to_second(8);
@@ -204,6 +206,7 @@ producer p1 --topic orders --rate 20/s --keys uniform:7 --producer-property acks
 ";
 
 #[test]
+#[ignore = "CI tier"]
 fn a_link_that_is_set_back_to_a_normal_latency_is_no_longer_slow() {
     let mut run = ObservedSession::new("cluster --brokers 2 --network datacenter", 1);
     for (seconds, latency, is_slow) in [(2, "20s", true), (3, "1ms", false)] {
@@ -216,6 +219,7 @@ fn a_link_that_is_set_back_to_a_normal_latency_is_no_longer_slow() {
 /// A leader that only its producer can reach keeps accepting writes. They're truncated when it rejoins, and they count
 /// as lost because they were acknowledged.
 #[test]
+#[ignore = "CI tier"]
 fn a_deposed_leaders_writes_diverge_and_are_lost() {
     let mut run = ObservedSession::new(DEPOSED_LEADER_SCRIPT, 3);
     run.run_to_second(8);

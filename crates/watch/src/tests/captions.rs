@@ -251,6 +251,7 @@ fn replay_captions(script: &str, seconds: u64) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn replayed_captions_do_not_mention_later_events() {
     let captions = replay_captions(include_str!("../../../../tests/golden/story-group-classic-eager.terra"), 23);
     let joins = captions.iter().filter_map(|text| text.split_once(" is joining group")).map(|(member, _)| member);
@@ -262,6 +263,7 @@ fn replayed_captions_do_not_mention_later_events() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn captions_give_the_real_reason() {
     let unclean_setup = "cluster --brokers 3 --controllers 1 --network teaching\nkafka-topics.sh --create --topic orders \
         --replica-assignment 1:2,1:3 --config unclean.leader.election.enable=true\nrun 3s\n";
@@ -301,6 +303,7 @@ fn captions_give_the_real_reason() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn why_explains_the_caption_and_not_a_later_event() {
     let join = "consumer c3 --topic orders --group billing\nrun 8s";
     let cases = [

@@ -62,6 +62,7 @@ fn outlines_agree_with_the_parser() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_page_classifies_lines_as_the_parser_does() {
     let lessons = terrarium_course::lessons().iter().filter_map(|lesson| lesson_source(&lesson.id));
     let scripts = lessons.chain(terrarium_model::scenarios::SCENARIOS.iter().map(|scenario| scenario.script));

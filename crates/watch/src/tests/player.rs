@@ -118,6 +118,7 @@ fn a_new_leader_is_seen_within_twelve_seconds_of_the_crash() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_crashed_members_partitions_are_reassigned_within_twelve_seconds() {
     let mut page = Playback::open(FIRST_SCRIPT, 7).expect("a script");
     page.seconds_until(1.0, |_| false);
@@ -138,6 +139,7 @@ fn a_tools_output_appears_quickly_and_in_step_with_the_picture() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_faster_speed_is_never_slower() {
     let script = "cluster --brokers 2 --controllers 1 --network teaching\n\
                   kafka-topics.sh --create --topic t --replication-factor 2\n\
@@ -181,6 +183,7 @@ fn a_scenario_shows_the_first_records_messages_one_by_one() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_scenario_shows_every_message_at_low_speed_or_without_auto_tempo() {
     for (factor, auto) in [(0.5, true), (1.0, false)] {
         let mut page = open_without_tour(Scenario::named("leader-crash").expect("the scenario exists"));
@@ -221,6 +224,7 @@ fn metric(page: &Playback, name: &str, owner: &str) -> (Option<f64>, Vec<(f64, f
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn metrics_are_current_after_a_seek_and_cover_only_what_was_played() {
     let script = "cluster --brokers 3 --controllers 1\n\
                   kafka-topics.sh --create --topic t --replica-assignment 1:2:3\n\
@@ -264,6 +268,7 @@ fn a_scenario_keeps_its_end_while_the_worker_runs_past_it() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn records_committed_by_a_crashed_leader_are_shown_as_committed() {
     let mut page = open_without_tour(Scenario::named("leader-crash").expect("the scenario exists"));
     page.go_to(SimTime(10_000_000));

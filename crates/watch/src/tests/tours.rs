@@ -189,6 +189,7 @@ fn assert_captions_are_true(seeds: u64) {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn declared_captions_are_true_at_their_key_frames() {
     assert_captions_are_true(2);
 }

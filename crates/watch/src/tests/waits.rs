@@ -31,6 +31,7 @@ fn start() -> Watch {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_wait_for_a_crashed_broker_lasts_its_session_timeout() {
     let mut watch = start();
     let pending = waits_after(&mut watch, "crash broker 2", 0.01);
@@ -52,6 +53,7 @@ fn the_wait_for_a_crashed_broker_lasts_its_session_timeout() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_crashed_member_causes_a_session_wait_and_then_a_rebalance() {
     let mut watch = start();
     let pending = waits_after(&mut watch, "crash consumer c1", 0.01);

@@ -92,6 +92,7 @@ fn a_script_without_steps_gets_derived_ones_if_anything_happens() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_rack_outage_is_the_first_step_after_a_warm_up() {
     let mut elections = 0;
     for rack in ["a", "b", "c"] {

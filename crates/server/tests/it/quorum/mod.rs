@@ -67,6 +67,7 @@ fn appended_records_are_batched_and_committed() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn committed_records_survive_any_single_crash() {
     for (seed, voters) in [(4, 3), (5, 5)] {
         for crashed in 1..=voters {
@@ -296,6 +297,7 @@ fn chaos(seed: u64, voters: i32) -> Lab {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn invariants_hold_under_faults() {
     check_invariants_under_faults(15);
 }
@@ -314,6 +316,7 @@ fn check_invariants_under_faults(seeds: usize) {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn the_same_seed_gives_the_same_run() {
     let history = |seed| {
         let mut lab = Lab::new(seed, 3, 1);

@@ -92,6 +92,7 @@ fn nodes(session: &Session) -> Vec<i32> {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_save_is_described_and_renamed_without_being_replayed() {
     let later = Save { later: b"what a later version knows".to_vec(), ..save() };
     let bytes = later.to_bytes();
@@ -105,6 +106,7 @@ fn a_save_is_described_and_renamed_without_being_replayed() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_different_engine_with_the_same_history_reports_no_difference() {
     let save = Save { engine: "0.0.1".into(), ..save() };
     let session = loaded(&save).expect("it loads");
@@ -152,6 +154,7 @@ fn out_of_order_positions_count_as_corruption() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn unparsable_commands_are_skipped() {
     let mut save = save();
     save.script.push_str("fly \\\n  high\nexpect output <<END\nfly\nEND\nsing <<END\nstatus\nEND\n");
@@ -189,6 +192,7 @@ fn session_with_leader_crashes() -> Session {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn commands_hit_the_same_nodes_at_the_same_times() {
     let session = session_with_leader_crashes();
     let save = saved(&session);
@@ -314,6 +318,7 @@ fn commands_typed_after_the_script_replay_after_it() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_script_that_did_not_stop_continues_past_a_rejected_line() {
     // The two engines elect different leaders, so one of them rejects the line after the crash.
     let leader = show(&running_cluster(), "leader(t-0)");
@@ -337,6 +342,7 @@ fn running_cluster() -> Session {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_stopped_script_stays_stopped() {
     let script = format!("{CLUSTER_SCRIPT}send nobody value=x\nproducer late --topic t\n");
     let mut session = Session::start(&script, 4).expect("a script");
@@ -390,6 +396,7 @@ fn external_frames_keep_their_connections() {
 const RECORDED: &[u8] = include_bytes!("../../../../../tests/released/clients-outside.save");
 
 #[test]
+#[ignore = "CI tier"]
 fn a_recording_of_real_clients_replays_on_another_engine() {
     let session = Session::from_save(RECORDED).expect("it loads");
     let replayed = load_on_modified_engine(Save::from_bytes(RECORDED).expect("a save"));
@@ -402,6 +409,7 @@ fn a_recording_of_real_clients_replays_on_another_engine() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn corruption_with_a_valid_checksum_does_not_panic() {
     let script = "cluster --brokers 1 --controllers combined\nkafka-topics.sh --create --topic t\nrun 1s\n";
     let mut session = Session::start(script, 1).expect("a script");

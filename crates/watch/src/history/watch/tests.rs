@@ -46,6 +46,7 @@ fn type_line(watch: &mut Watch, line: &str) {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn seeking_reproduces_every_moment_and_the_history_after_it() {
     let mut watch = start();
     let mut seen = play(&mut watch, 3.0);
@@ -82,6 +83,7 @@ fn seeking_reproduces_every_moment_and_the_history_after_it() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_command_in_the_past_requires_a_new_branch() {
     let mut watch = start();
     play(&mut watch, 1.0);
@@ -147,6 +149,7 @@ fn unseen_history_is_discarded_but_known_history_stays() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_loaded_session_knows_its_whole_history() {
     let (mut watch, initial) = Watch::start(Session::start(SCRIPT, 3).expect("a script"));
     play(&mut watch, 1.0);
@@ -168,6 +171,7 @@ fn a_loaded_session_knows_its_whole_history() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_question_is_answered_for_the_moment_on_screen() {
     let mut watch = start();
     play(&mut watch, 1.0);
