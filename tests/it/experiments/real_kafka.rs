@@ -184,6 +184,7 @@ fn a_deploy_that_kills_consumers_matches_real_kafka() {
 }
 
 #[test]
+#[ignore = "CI tier"]
 fn a_broker_roll_matches_real_kafka() {
     for shutdown in ["graceful", "killed"] {
         assert_eq!(Case::roll(shutdown).mismatches(), NONE, "{shutdown}");
