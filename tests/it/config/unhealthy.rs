@@ -111,12 +111,8 @@ fn word_wrapped(text: &str, width: usize) -> String {
 #[test]
 #[ignore = "CI tier"]
 fn a_random_cluster_has_the_same_description_after_an_import() {
-    check_random_clusters(8);
-}
-
-fn check_random_clusters(seeds: u64) {
     let mut all_scripts = String::new();
-    for seed in 0..seeds {
+    for seed in 0..24 {
         let before = describe(&random_cluster(seed), "");
         let imported = read("prod", &before);
         let script = imported.script();
@@ -353,12 +349,4 @@ fn check_fails_for_a_partition_below_min_isr() {
     assert!(checked.err.contains("orders-1 still has too few in-sync replicas"), "{}", checked.err);
     assert_eq!((checked.status, checked.err.matches("too few in-sync replicas").count()), (1, 1));
     assert_eq!(crate::cli::terrarium(&["run", "-"], SHORT_ISR).status, 0);
-}
-
-mod full_tier {
-    #[test]
-    #[ignore = "full tier"]
-    fn more_random_clusters_have_the_same_description_after_an_import() {
-        super::check_random_clusters(24);
-    }
 }
