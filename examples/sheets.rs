@@ -5,8 +5,8 @@
 use kafka_terrarium::session::Session;
 use std::{env, fs, io};
 use terrarium_model::scenarios::{SCENARIOS, STORY_SEED, Scenario};
+use terrarium_teach::lesson::{Lesson, Screen, Stop, StopKind, check_stops};
 use terrarium_watch::history::Watch;
-use terrarium_watch::lesson::{Lesson, Screen, Stop, StopKind, check_stops};
 
 /// Adding `#blind` to a sheet's URL leaves only the steps, without their captions.
 const STYLE: &str = "body{margin:8px;background:var(--bg);color:var(--ink);font:14px var(--font-ui)}\

@@ -102,7 +102,7 @@ pub mod save {
 /// A session as files for Docker, or as a test that runs against the gateway.
 pub mod export {
     pub use terrarium_model::link::{File, Format};
-    pub use terrarium_watch::export::export;
+    pub use terrarium_teach::export::export;
 }
 
 /// The page and its worker as one program.

@@ -16,10 +16,11 @@ pub use terrarium_model::lesson::{
     OptionVariant, Phase, Reading, ResolvedChoice, ResolvedLesson, ResolvedTask, ResolvedToolOutput, SEEDS, Slide,
     Step, file_name, lesson_in, lesson_of_link, letter, link_of_lesson,
 };
-pub use terrarium_watch::lesson::{
-    Choice, DraftRuns, Heading, Lesson, LessonCheck, Marks, Recorded, Search, Stage, StartedLesson, Task, Text, check,
+pub use terrarium_teach::lesson::{
+    Choice, DraftRuns, Heading, Lesson, LessonCheck, Marks, Recorded, Search, Stage, StartedLesson, Task, check,
     lesson_of, lesson_of_file, run_to_completion,
 };
+pub use terrarium_watch::text::Text;
 
 /// A module of the course.
 #[derive(Clone, Debug, PartialEq)]

@@ -6,7 +6,7 @@ use super::{Console, Status};
 use std::path::Path;
 use terrarium_model::link::File;
 use terrarium_sim::session::limits;
-use terrarium_watch::export::export;
+use terrarium_teach::export::export;
 
 pub(super) fn run(arguments: &ExportArguments, console: &mut Console<'_>) -> Status {
     match try_run(arguments, console) {

@@ -7,7 +7,7 @@ use lexopt::{Arg, Parser, ValueExt};
 use terrarium_base::syntax::{plain_text, text_of_file};
 use terrarium_course::{INCIDENTS, incident_file};
 use terrarium_sim::script::Error;
-use terrarium_watch::incident::{Incident, check, check_replay};
+use terrarium_teach::incident::{Incident, check, check_replay};
 
 const DEFAULT_SEEDS: u64 = 20;
 

@@ -8,8 +8,8 @@ use std::rc::Rc;
 use terrarium_model::compare::{BranchEdit, PairRequest, PairResponse, Sides, WhatIf};
 use terrarium_model::link::ToPage;
 use terrarium_model::playback::Goal;
+use terrarium_teach::lesson::Lesson;
 use terrarium_watch::compare::Pair;
-use terrarium_watch::lesson::Lesson;
 
 #[derive(Default)]
 pub(super) struct ComparisonState {

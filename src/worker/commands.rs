@@ -7,7 +7,7 @@ use crate::script::{Line, Statement};
 use crate::tasks::Task;
 use std::rc::Rc;
 use terrarium_model::link::{CommandRejection, ToPage};
-use terrarium_watch::lesson::run_to_completion;
+use terrarium_teach::lesson::run_to_completion;
 
 impl Worker {
     /// Runs a `break` command, which doesn't change the history.

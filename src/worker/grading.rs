@@ -5,7 +5,7 @@ use crate::programs::allow_source;
 use std::rc::Rc;
 use terrarium_model::link::{Parsed, ToPage};
 use terrarium_model::open_task::{Grade, OpenTask};
-use terrarium_watch::grading::{Grading, submitted_source};
+use terrarium_teach::grading::{Grading, submitted_source};
 
 impl Worker {
     /// Grades an open task: tests the session as it is at the playhead, and sends the page its grade.

@@ -5,7 +5,7 @@ use crate::base::syntax::plain_text;
 use crate::script::Error;
 use terrarium_model::incident::{IncidentRequest, IncidentResponse};
 use terrarium_model::link::{Parsed, ToPage};
-use terrarium_watch::incident::OnCall;
+use terrarium_teach::incident::OnCall;
 
 impl Worker {
     pub(super) fn serve_incident(&self, request: IncidentRequest) {

@@ -8,7 +8,7 @@ use std::rc::Rc;
 use terrarium_model::lesson::{Draft, DraftReport, SEEDS};
 use terrarium_model::link::ToPage;
 use terrarium_model::playback::Goal;
-use terrarium_watch::lesson::{DraftRuns, Lesson, LessonCheck, Search, lesson_of};
+use terrarium_teach::lesson::{DraftRuns, Lesson, LessonCheck, Search, lesson_of};
 
 #[derive(Default)]
 pub(super) struct LessonEditor {
@@ -29,7 +29,7 @@ impl Worker {
 
     /// Exports the session as files to download.
     pub(super) fn export_as(&self, format: terrarium_model::link::Format) {
-        let files = self.run.borrow().as_ref().map(|run| terrarium_watch::export::export(run.full_session(), format));
+        let files = self.run.borrow().as_ref().map(|run| terrarium_teach::export::export(run.full_session(), format));
         if let Some(files) = files {
             self.send(&ToPage::ExportedAs(format, files));
         }

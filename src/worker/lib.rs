@@ -36,8 +36,8 @@ use terrarium_sim::{explore, script, session, sim};
 use terrarium_watch::activity::activity;
 use terrarium_watch::branches::Track;
 use terrarium_watch::history::HistoryAnalyzer;
-use terrarium_watch::queries::log_page;
-use terrarium_watch::queries::{lag_history, parse, vocabulary};
+use terrarium_watch::history::{lag_history, log_page};
+use terrarium_watch::queries::{parse, vocabulary};
 use wasm_bindgen::prelude::*;
 use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
 
@@ -61,7 +61,7 @@ struct Worker {
     /// The link to the session that a temporary worker continues.
     resume_link: Cell<Option<String>>,
     journal: Journal,
-    incident: RefCell<Option<terrarium_watch::incident::OnCall>>,
+    incident: RefCell<Option<terrarium_teach::incident::OnCall>>,
     comparison: branches::ComparisonState,
     /// The lesson that is being edited.
     editor: lesson_editor::LessonEditor,
@@ -232,7 +232,9 @@ impl Worker {
                 self.send(&ToPage::Records(Box::new(records.unwrap_or_default())));
             }
             ToWorker::Allow { id, source } => wasm_bindgen_futures::spawn_local(self.allow_program(id, source)),
-            ToWorker::Parse(request) => self.send(&ToPage::Parsed(parse(&request))),
+            ToWorker::Parse(request) => {
+                self.send(&ToPage::Parsed(parse(&request, terrarium_teach::lesson::lesson_of_file)))
+            }
             ToWorker::Ping => self.send(&ToPage::Alive),
             ToWorker::Ask(question) => {
                 // A challenge is judged exactly where the page has paused.

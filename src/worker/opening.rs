@@ -16,7 +16,7 @@ use terrarium_model::link::LessonDetails;
 use terrarium_model::link::{Notice, SaveStatus, ToPage, ToWorker};
 use terrarium_model::playback::Goal;
 use terrarium_model::save::{CURRENT, Mark, Memory, SessionStore, StoreError, StoredSession, when_started};
-use terrarium_watch::lesson::{Lesson, StartedLesson};
+use terrarium_teach::lesson::{Lesson, StartedLesson};
 
 /// The number of turns of a saved session to replay before checking for messages again.
 const REPLAY_TURNS: u64 = 4_000;

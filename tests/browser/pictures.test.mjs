@@ -14,7 +14,7 @@ const textSize = (canvas) => canvas.evaluate((it) => parseFloat(it.style.fontSiz
 
 /** The size that `Screen::stage` assumes for a kind of stop on the nth screen. */
 function assumedSize(kind, n) {
-  const source = readFileSync(new URL("../../crates/watch/src/lesson/stops.rs", import.meta.url), "utf8");
+  const source = readFileSync(new URL("../../crates/teach/src/lesson/stops.rs", import.meta.url), "utf8");
   const sizes = source.match(new RegExp(`StopKind::${kind}.* => \\[(.*)\\]`))[1].match(/\d+/g);
   return sizes.slice(2 * n, 2 * n + 2).map(Number);
 }

@@ -3,8 +3,8 @@
 use kafka_terrarium::base::{SimDuration, SimTime};
 use kafka_terrarium::session::{Session, link_of, save_of_link};
 use kafka_terrarium::view::{Goal, Watch};
+use terrarium_teach::lesson::{Lesson, lesson_of};
 use terrarium_watch::detour::fork;
-use terrarium_watch::lesson::{Lesson, lesson_of};
 
 const SCRIPT: &str = "\
 cluster --brokers 3 --controllers 1 --network datacenter

@@ -6,7 +6,7 @@ use terrarium_base::Rng;
 use terrarium_course::{INCIDENTS, incident_file};
 use terrarium_model::incident::{AlertState, Attempt, DIFFICULTIES, Postmortem, as_list, placeholder};
 use terrarium_sim::script::Line;
-use terrarium_watch::incident::{Incident, OnCall, check, check_replay};
+use terrarium_teach::incident::{Incident, OnCall, check, check_replay};
 
 /// The manual's example. With seed 1, `bill` stops reading `orders-0` 90 seconds before the page.
 fn example() -> &'static str {

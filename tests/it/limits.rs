@@ -6,8 +6,8 @@ use kafka_terrarium::explore::experiment::{measure, plan};
 use kafka_terrarium::script::{Reply, Script};
 use kafka_terrarium::session::{Session, SnapshotLadder};
 use terrarium_sim::session::limits;
+use terrarium_teach::lesson::Lesson;
 use terrarium_watch::history::watch_within;
-use terrarium_watch::lesson::Lesson;
 
 const TOPIC: &str =
     "cluster --brokers 1 --controllers combined --network datacenter\nkafka-topics.sh --create --topic t\n";

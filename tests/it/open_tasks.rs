@@ -8,8 +8,8 @@ use std::fs;
 use std::path::Path;
 use terrarium_model::lesson::split_commands;
 use terrarium_model::open_task::{OpenTask, REQUIRED_RUNS, TEST_SEEDS};
-use terrarium_watch::grading::Grading;
-use terrarium_watch::lesson::run_to_completion;
+use terrarium_teach::grading::Grading;
+use terrarium_teach::lesson::run_to_completion;
 
 /// Types a solution, and returns the failures of each seed.
 fn failures(task: &OpenTask<'_>, solution: &str, seeds: usize) -> Vec<String> {

@@ -11,7 +11,7 @@ use terrarium_model::metrics::{Axes, Chart};
 use terrarium_model::scenarios::{BuiltIn, SCENARIOS, Scenario, search, version_line};
 use terrarium_model::stage::Selection;
 use terrarium_watch::activity::activity;
-use terrarium_watch::queries::lag_history;
+use terrarium_watch::history::lag_history;
 
 /// Starts a cluster in which each broker leads one partition, and plays it to 20 s. `flags` are for the consumers.
 fn start_shop(flags: &str) -> Branches {

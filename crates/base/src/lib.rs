@@ -24,6 +24,7 @@ pub mod names;
 mod nearest;
 mod persistent;
 mod re2;
+mod released;
 pub mod reports;
 mod rng;
 mod sort;

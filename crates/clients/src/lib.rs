@@ -3,6 +3,7 @@
 pub mod client;
 pub mod connect;
 pub mod mirror;
+mod released;
 pub mod streams;
 
 use terrarium_base as base;

@@ -17,6 +17,7 @@ mod path;
 mod playlist;
 mod progress;
 mod references;
+mod released;
 mod result_code;
 mod results;
 pub mod scorm;

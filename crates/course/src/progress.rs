@@ -157,21 +157,6 @@ impl Progress {
         };
         self.lessons.iter().filter(is_due).map(|entry| entry.id.as_str()).collect()
     }
-
-    #[deprecated(note = "renamed to `record_prediction`")]
-    pub fn bet(&mut self, id: &str, day: u32, answer: usize, is_correct: bool) {
-        self.record_prediction(id, day, answer, is_correct)
-    }
-
-    #[deprecated(note = "renamed to `mark_certain`")]
-    pub fn be_certain(&mut self, id: &str) {
-        self.mark_certain(id)
-    }
-
-    #[deprecated(note = "renamed to `has_taken`")]
-    pub fn has_had(&self, id: &str) -> bool {
-        self.has_taken(id)
-    }
 }
 
 /// Records the answer to a lesson's Check question, unless it already has one.

@@ -114,13 +114,13 @@ pub mod explore {
 pub mod lesson {
     pub use terrarium_course::ResultsFileError as Unread;
     pub use terrarium_model::lesson::Confidence as Sure;
-    pub use terrarium_watch::lesson::run_to_completion as answer;
+    pub use terrarium_teach::lesson::run_to_completion as answer;
     #[deprecated(note = "renamed to `PredictionTally`")]
     pub type Bars = terrarium_course::PredictionTally;
     #[deprecated(note = "renamed to `StartedLesson`")]
-    pub type Begun = terrarium_watch::lesson::StartedLesson;
+    pub type Begun = terrarium_teach::lesson::StartedLesson;
     #[deprecated(note = "renamed to `LessonCheck`")]
-    pub type Checking = terrarium_watch::lesson::LessonCheck;
+    pub type Checking = terrarium_teach::lesson::LessonCheck;
     #[deprecated(note = "renamed to `OptionVariant`")]
     pub type Elsewhere = terrarium_model::lesson::OptionVariant;
     #[deprecated(note = "renamed to `LessonFinding`")]
@@ -130,7 +130,7 @@ pub mod lesson {
     #[deprecated(note = "renamed to `DraftReport`")]
     pub type Made = terrarium_model::lesson::DraftReport;
     #[deprecated(note = "renamed to `DraftRuns`")]
-    pub type Making = terrarium_watch::lesson::DraftRuns;
+    pub type Making = terrarium_teach::lesson::DraftRuns;
     #[deprecated(note = "renamed to `DraftSuggestions`")]
     pub type Offers = terrarium_model::lesson::DraftSuggestions;
     #[deprecated(note = "renamed to `ResolvedLesson`")]

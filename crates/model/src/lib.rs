@@ -7,7 +7,6 @@
 pub mod activity;
 pub mod caption;
 pub mod compare;
-mod compat;
 pub mod detour;
 pub mod experiment;
 pub mod filter;
@@ -23,6 +22,7 @@ pub mod open_task;
 pub mod picture;
 pub mod playback;
 pub mod presentation;
+mod released;
 pub mod route;
 pub mod save;
 pub mod scenarios;

@@ -2,6 +2,7 @@
 
 pub mod machine;
 pub mod network;
+mod released;
 pub mod wire;
 
 use terrarium_base as base;

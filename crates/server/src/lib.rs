@@ -4,6 +4,7 @@ pub mod broker;
 pub mod cluster;
 pub mod controller;
 pub mod quorum;
+mod released;
 pub mod server;
 pub mod storage;
 pub mod zk_mode;

@@ -2,6 +2,7 @@
 
 pub mod check;
 pub mod explore;
+mod released;
 pub mod script;
 pub mod session;
 pub mod sim;

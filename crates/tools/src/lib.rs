@@ -1,5 +1,6 @@
 //! Kafka's command-line tools, built on the simulated clients.
 
+mod released;
 pub mod tools;
 
 use terrarium_base as base;

@@ -7,16 +7,15 @@ pub mod activity;
 pub mod branches;
 pub mod compare;
 pub mod detour;
-pub mod export;
-pub mod grading;
 pub mod history;
-pub mod incident;
-pub mod lesson;
+mod messages;
 pub mod narrate;
 pub mod observe;
 pub mod queries;
+mod released;
 #[cfg(test)]
 mod tests;
+pub mod text;
 pub mod tour;
 pub mod why;
 
@@ -24,7 +23,7 @@ use terrarium_base as base;
 use terrarium_clients::client;
 use terrarium_import::import;
 use terrarium_protocol::{machine, wire};
-use terrarium_server::{broker, cluster, quorum, server, storage, zookeeper};
+use terrarium_server::{broker, cluster, quorum, storage, zookeeper};
 use terrarium_sim::{check, script, session, sim};
 use terrarium_tools::tools;
 

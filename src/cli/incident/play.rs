@@ -5,7 +5,7 @@ use crate::cli::keyboard::{self, InputEvent};
 use std::sync::mpsc::{Receiver, channel};
 use terrarium_model::incident::{AREAS, Attempt, Briefing, Marker, Postmortem};
 use terrarium_sim::script::{Continuation, Error};
-use terrarium_watch::incident::OnCall;
+use terrarium_teach::incident::OnCall;
 
 const CONTROLS_HELP: &str =
     "Type `charts` for the dashboard, `run 1m` to wait, `help`, `hint`, `give up`, or `exit`.\n";

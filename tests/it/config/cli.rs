@@ -140,7 +140,7 @@ fn color_codes_and_lone_carriage_returns_do_not_change_a_file() {
         assert_eq!(output(&colored(text)), expected);
         assert_eq!(output(&text.replace('\n', "\r")), expected);
     }
-    let opened = terrarium_watch::lesson::lesson_of_file(colored(lesson).replace('\n', "\r").as_bytes());
+    let opened = terrarium_teach::lesson::lesson_of_file(colored(lesson).replace('\n', "\r").as_bytes());
     assert_eq!(opened.as_deref(), Ok(lesson));
     let error = kafka_terrarium::script::Script::parse(&colored(script)).expect_err("it isn't from a file");
     assert!(error.message.contains("color codes"), "{error}");

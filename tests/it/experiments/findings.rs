@@ -400,9 +400,7 @@ fn an_experiment_says_which_imported_numbers_it_uses() {
 \tTopic: payments\tPartition: 1\tLeader: 3\tReplicas: 3,4\tIsr: 3,4
 Topic: audit\tPartitionCount: 1\tReplicationFactor: 3\tConfigs:
 \tTopic: audit\tPartition: 0\tLeader: 1\tReplicas: 1,2,3\tIsr: 1,2,3";
-    let Parsed::Cluster(Ok(numbers)) = terrarium_watch::queries::parse(&Parse::Cluster(described.into())) else {
-        panic!()
-    };
+    let Ok(numbers) = terrarium_watch::queries::cluster_numbers(described) else { panic!() };
     let notice = |name| {
         let mut experiment = plan(question(name).unwrap()).unwrap();
         numbers.fill(&mut experiment);

@@ -4,7 +4,7 @@ use kafka_terrarium::base::reports::Experiment;
 use kafka_terrarium::explore::experiment::{plan, question};
 use terrarium_model::experiment::{Field, FormCheck, differing_numbers, main_numbers};
 use terrarium_model::link::{Parse, Parsed};
-use terrarium_watch::queries::parse;
+use terrarium_watch::queries::check_experiment_form;
 
 fn deploy(values: &[(&str, &str)]) -> Experiment {
     let mut draft = plan(question("rolling-deploy").unwrap()).unwrap();
@@ -15,10 +15,8 @@ fn deploy(values: &[(&str, &str)]) -> Experiment {
 }
 
 fn check(draft: Experiment) -> (Vec<Field>, FormCheck) {
-    let Parsed::ExperimentForm(check) = parse(&Parse::ExperimentForm(Box::new(draft))) else {
-        panic!("wrong response")
-    };
-    (check.errors.iter().map(|(field, _)| *field).collect(), *check)
+    let check = check_experiment_form(&draft);
+    (check.errors.iter().map(|(field, _)| *field).collect(), check)
 }
 
 #[test]

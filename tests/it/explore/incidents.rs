@@ -6,7 +6,7 @@ use kafka_terrarium::script::{CommandResult, Expression};
 use kafka_terrarium::session::Session;
 use terrarium_model::stage::Selection;
 use terrarium_sim::explore::check_durability;
-use terrarium_watch::lesson::{Screen, Stop};
+use terrarium_teach::lesson::{Screen, Stop};
 
 fn cases(kind: IncidentCause) -> impl Iterator<Item = IncidentCase> {
     (0..).map(IncidentCase::new).filter(move |case| case.kind == kind)

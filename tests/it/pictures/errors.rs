@@ -11,8 +11,8 @@ use terrarium_model::picture::{Detail, Moment, Setup, draw};
 use terrarium_model::scenarios::STORY_SEED;
 use terrarium_model::tour::Cast;
 use terrarium_sim::sim::logs;
+use terrarium_teach::lesson::{Stop, check_stops};
 use terrarium_watch::history::Watch;
-use terrarium_watch::lesson::{Stop, check_stops};
 
 /// The size of a cause's picture.
 const CARD: (f64, f64) = (422.0, 420.0);

@@ -13,8 +13,8 @@ use terrarium_model::scenarios::Scenario;
 use terrarium_model::scene::{Signal, Token, is_unchecked};
 use terrarium_model::stage::Selection;
 use terrarium_model::tour::Cast;
+use terrarium_teach::lesson::{Lesson, Screen, Stop, StopKind, check_stops, wrong_values};
 use terrarium_watch::history::Watch;
-use terrarium_watch::lesson::{Lesson, Screen, Stop, StopKind, check_stops, wrong_values};
 
 /// The sandbox's stage at 1440x900, at 1280x720, in presenter mode, and on a phone.
 const SANDBOXES: [(f64, f64); 4] = [(1376.0, 756.0), (1216.0, 576.0), (756.0, 320.0), (422.0, 509.0)];

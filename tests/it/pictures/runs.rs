@@ -7,8 +7,8 @@ use terrarium_model::picture::{Detail, Moment, Picture, Setup, draw};
 use terrarium_model::playback::{Goal, Player};
 use terrarium_model::scenarios::{SCENARIOS, STORY_SEED};
 use terrarium_model::tour::Tour;
+use terrarium_teach::lesson::Lesson;
 use terrarium_watch::history::Watch;
-use terrarium_watch::lesson::Lesson;
 
 /// The stage of each layout, in the picture's units: a large lesson, a wide slide, the sandbox, and a phone. `lesson
 /// check` has its own sizes, and only draws the Simple level.

@@ -55,6 +55,12 @@ const LAYERS: [(&str, AllowedImports); 28] = [
     ("cli", AllowedImports::Above),
 ];
 
+/// The modules of the crates that read a simulation. Each may import only those before it.
+const MODULE_ORDERS: [(&str, &str); 2] = [
+    ("crates/watch/src", "text messages narrate queries why observe tour history branches compare activity detour"),
+    ("crates/teach/src", "lesson incident grading export"),
+];
+
 /// Returns the layer that a path under `src/` belongs to.
 fn layer_of(path: &str) -> Option<usize> {
     LAYERS.iter().position(|(layer, _)| {
@@ -131,6 +137,36 @@ fn violations(path: &str, text: &str) -> Vec<String> {
     forbidden.map(|name| format!("src/{path}: {} must not import {name}", LAYERS[layer].0)).collect()
 }
 
+/// Returns the imports of modules that come after the file's own in `order`.
+fn upward_imports(order: &str, path: &str, text: &str) -> Vec<String> {
+    let rank = |module: &str| order.split(' ').position(|name| name == module);
+    let Some(own_rank) = rank(&name_at_start(path)) else {
+        return vec![format!("{path}: its module is missing from MODULE_ORDERS")];
+    };
+
+    let upward = imported(path, text).into_iter().filter(|name| rank(name) > Some(own_rank));
+    upward.map(|name| format!("{path} must not import {name}")).collect()
+}
+
+/// Returns whether a file is above all of its crate's modules.
+fn is_above_layers(path: &str) -> bool {
+    path == "lib.rs" || name_at_start(path) == "released"
+}
+
+#[test]
+fn imports_in_watch_and_teach_point_one_way() {
+    for (folder, order) in MODULE_ORDERS {
+        for (path, text) in sources(folder) {
+            let path = &path[folder.len() + 1..];
+            if path.ends_with(".rs") && !path.contains("tests") && !is_above_layers(path) {
+                assert_none(&upward_imports(order, path, &text));
+            }
+        }
+    }
+
+    assert_eq!(upward_imports("a b c", "b/mod.rs", "use crate::{a, b, c};"), ["b/mod.rs must not import c"]);
+}
+
 #[test]
 fn every_module_imports_only_allowed_layers() {
     let folders = [
@@ -144,7 +180,7 @@ fn every_module_imports_only_allowed_layers() {
     let mut files: Vec<_> = folders.into_iter().flat_map(sources).collect();
     files.extend(["src/cli", "src/gateway"].into_iter().flat_map(sources));
     let rust = files.iter().filter_map(|(path, text)| Some((path.split_once("src/")?.1, text)));
-    let modules = rust.filter(|(path, _)| path.ends_with(".rs") && *path != "lib.rs");
+    let modules = rust.filter(|(path, _)| path.ends_with(".rs") && !is_above_layers(path));
     assert_none(&modules.flat_map(|(path, text)| violations(path, text)).collect::<Vec<_>>());
 }
 

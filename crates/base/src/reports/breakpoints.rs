@@ -31,11 +31,6 @@ impl<B> Hit<B> {
     pub fn message_without_stopping(&self) -> String {
         format!("Breakpoint at {}: {}", self.at, self.sentence)
     }
-
-    #[deprecated(note = "renamed to `message_without_stopping`")]
-    pub fn in_passing(&self) -> String {
-        self.message_without_stopping()
-    }
 }
 
 impl<B> fmt::Display for Hit<B> {

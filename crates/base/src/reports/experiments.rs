@@ -166,11 +166,6 @@ impl Experiment {
         lines.insert(start, command);
         lines.join("\n") + "\n"
     }
-
-    #[deprecated(note = "renamed to `to_script`")]
-    pub fn written(&self) -> String {
-        self.to_script()
-    }
 }
 
 #[cfg(test)]

@@ -54,11 +54,6 @@ impl FileKind {
             kind => kind.unwrap_or(Self::Server),
         }
     }
-
-    #[deprecated(note = "renamed to `has_config_extension`")]
-    pub fn is_named(name: &str) -> bool {
-        Self::has_config_extension(name)
-    }
 }
 
 /// Returns `true` if the text has output from `kafka-topics.sh --describe` or `kafka-consumer-groups.sh --describe`.

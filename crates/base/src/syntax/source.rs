@@ -139,11 +139,6 @@ impl Continuation {
             Err(_) => {}
         }
     }
-
-    #[deprecated(note = "renamed to `continues_after`")]
-    pub fn goes_on(&mut self, line: &str) -> bool {
-        self.continues_after(line)
-    }
 }
 
 /// Returns `true` if a trimmed line has nothing but a prompt or a comment.

@@ -300,9 +300,4 @@ impl Copier {
         }
         is_open
     }
-
-    #[deprecated(note = "renamed to `with_changes`")]
-    pub fn again(&self, changes: &CopierChanges, bootstrap: Vec<Endpoint>) -> Result<Self, ConfigError> {
-        self.with_changes(changes, bootstrap)
-    }
 }

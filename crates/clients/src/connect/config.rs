@@ -192,11 +192,6 @@ impl WorkerConfig {
         };
         self.given.0.iter().filter_map(client_config).collect()
     }
-
-    #[deprecated(note = "renamed to `capped_to_brokers`")]
-    pub fn fitted(self, brokers: usize) -> Self {
-        self.capped_to_brokers(brokers)
-    }
 }
 
 /// Returns the names of the simulated configs. The worker can't read any others.

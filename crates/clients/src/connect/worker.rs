@@ -297,11 +297,6 @@ impl Worker {
             ctx.exit();
         }
     }
-
-    #[deprecated(note = "renamed to `has_connector`")]
-    pub fn knows(&self, connector: &str) -> bool {
-        self.has_connector(connector)
-    }
 }
 
 /// Returns the estimated bytes of memory for a worker's state and its tasks' clients. Files and tables have their own

@@ -207,16 +207,6 @@ impl PairPlayer {
             width,
         )
     }
-
-    #[deprecated(note = "renamed to `handle_response`")]
-    pub fn hear(&mut self, response: PairResponse) {
-        self.handle_response(response)
-    }
-
-    #[deprecated(note = "renamed to `adjacent_difference`")]
-    pub fn beside(&self, next: bool) -> SimTime {
-        self.adjacent_difference(next)
-    }
 }
 
 /// Returns the producer that both sides show next to a partition.

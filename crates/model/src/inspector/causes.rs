@@ -56,11 +56,6 @@ impl CauseKind {
             Self::Outcome => "outcome",
         }
     }
-
-    #[deprecated(note = "renamed to `css_class`")]
-    pub fn word(self) -> &'static str {
-        self.css_class()
-    }
 }
 
 /// A Kafka setting.

@@ -88,11 +88,6 @@ impl BrowsedRecord {
             || field_matches(&self.value)
             || self.headers.iter().any(header_matches)
     }
-
-    #[deprecated(note = "renamed to `contains_text`")]
-    pub fn holds(&self, needle: &str) -> bool {
-        self.contains_text(needle)
-    }
 }
 
 /// Formats bytes for display.

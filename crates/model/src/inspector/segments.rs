@@ -60,16 +60,6 @@ impl SegmentView {
         };
         format!("{records}, {}, {} old", format_size(self.bytes), format_approx_duration(age))
     }
-
-    #[deprecated(note = "renamed to `retention_status`")]
-    pub fn fate(&self) -> String {
-        self.retention_status()
-    }
-
-    #[deprecated(note = "renamed to `deletion_explanation`")]
-    pub fn why(&self) -> String {
-        self.deletion_explanation()
-    }
 }
 
 /// Formats a size: `812 B`, `2.1 kB`, `14 MB`.

@@ -68,16 +68,6 @@ impl Draft {
     pub fn problems_from_findings(&self, found: Vec<LessonFinding>) -> Vec<DraftProblem> {
         found.into_iter().map(|LessonFinding { error, seed }| self.problem_from_error(error, seed)).collect()
     }
-
-    #[deprecated(note = "renamed to `problem_from_error`")]
-    pub fn wrong(&self, error: Error, seed: Option<u64>) -> DraftProblem {
-        self.problem_from_error(error, seed)
-    }
-
-    #[deprecated(note = "renamed to `problems_from_findings`")]
-    pub fn found(&self, found: Vec<LessonFinding>) -> Vec<DraftProblem> {
-        self.problems_from_findings(found)
-    }
 }
 
 /// A statement about the end of a run.

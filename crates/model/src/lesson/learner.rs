@@ -40,11 +40,6 @@ impl Step {
             Self::Task => "task",
         }
     }
-
-    #[deprecated(note = "renamed to `css_class`")]
-    pub fn word(self) -> &'static str {
-        self.css_class()
-    }
 }
 
 /// Tracks which of a lesson's texts the audience sees: the current step's, or an earlier one. Paging back doesn't undo

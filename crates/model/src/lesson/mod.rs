@@ -9,7 +9,6 @@ mod moves;
 mod names;
 mod resolved;
 mod speaker_notes;
-mod stills;
 mod syntax;
 mod troubleshooting;
 mod variables;

@@ -180,11 +180,6 @@ impl ResolvedLesson {
         let task_stage = self.tasks.iter().find_map(|task| task.stage.as_ref());
         task_stage.filter(|_| step == Step::Task).unwrap_or(&self.stage)
     }
-
-    #[deprecated(note = "renamed to `correct_choice`")]
-    pub fn right(&self) -> Option<usize> {
-        self.correct_choice()
-    }
 }
 
 /// One option of a prediction.

@@ -80,9 +80,4 @@ impl ResolvedLesson {
             Step::Bet => Vec::new(),
         }
     }
-
-    #[deprecated(note = "renamed to `speaker_notes`")]
-    pub fn said_with(&self, slide: Slide) -> Vec<String> {
-        self.speaker_notes(slide)
-    }
 }

@@ -142,11 +142,6 @@ impl Gauges {
         counts.push((at, value));
         rate(counts)
     }
-
-    #[deprecated(note = "renamed to `observe`")]
-    pub fn look(&mut self, scene: &Scene, now: f64) {
-        self.observe(scene, now)
-    }
 }
 
 /// Returns a counter's growth per second, which needs at least two values.

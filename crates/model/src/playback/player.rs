@@ -247,44 +247,4 @@ impl Player {
     pub fn set_tour(&mut self, tour: Option<Tour>) {
         self.0.pacer.tour = tour;
     }
-
-    #[deprecated(note = "renamed to `load_history`")]
-    pub fn recall(&mut self, recent: Frame, history: TimelineDelta) {
-        self.load_history(recent, history)
-    }
-
-    #[deprecated(note = "renamed to `redo`")]
-    pub fn redone(&mut self) {
-        self.redo()
-    }
-
-    #[deprecated(note = "renamed to `set_pauses`")]
-    pub fn let_pass(&mut self, pauses: &[(SimTime, SimTime)]) {
-        self.set_pauses(pauses)
-    }
-
-    #[deprecated(note = "renamed to `set_min_rate`")]
-    pub fn set_least(&mut self, seconds: f64) {
-        self.set_min_rate(seconds)
-    }
-
-    #[deprecated(note = "renamed to `take_tool_output`")]
-    pub fn take_said(&mut self) -> Vec<(u32, ToolOutputUpdate)> {
-        self.take_tool_output()
-    }
-
-    #[deprecated(note = "renamed to `timeline`")]
-    pub fn chronicle(&self) -> &TimelineLog {
-        self.timeline()
-    }
-
-    #[deprecated(note = "renamed to `last_loaded_line`")]
-    pub fn recalled(&self) -> u64 {
-        self.last_loaded_line()
-    }
-
-    #[deprecated(note = "renamed to `layout_version`")]
-    pub fn shape(&self) -> u64 {
-        self.layout_version()
-    }
 }

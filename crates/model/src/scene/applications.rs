@@ -57,11 +57,6 @@ impl Scene {
     pub fn is_application_topic(&self, topic: &str) -> bool {
         self.processes.values().any(|report| report.hidden_topics.iter().any(|hidden| **hidden == *topic))
     }
-
-    #[deprecated(note = "renamed to `is_application_topic`")]
-    pub fn hides(&self, topic: &str) -> bool {
-        self.is_application_topic(topic)
-    }
 }
 
 fn health_tone(health: TaskHealth) -> Tone {

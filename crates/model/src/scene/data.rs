@@ -262,22 +262,6 @@ impl PartitionView {
         let is_recent = |e: &Election| (e.at.0 as f64) <= now && now < e.at.0 as f64 + 3e6;
         self.leader.is_some() && self.election.as_ref().is_some_and(is_recent)
     }
-
-    #[deprecated(note = "renamed to `replication_factor`")]
-    pub fn copies(&self) -> usize {
-        self.replication_factor()
-    }
-
-    #[deprecated(note = "renamed to `replica_status`")]
-    pub fn standing(
-        &self,
-        broker: i32,
-        process: Process,
-        replica: Option<&ReplicaView>,
-        leader_leo: Option<i64>,
-    ) -> ReplicaStatus {
-        self.replica_status(broker, process, replica, leader_leo)
-    }
 }
 
 impl ReplicaView {

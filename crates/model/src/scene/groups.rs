@@ -181,9 +181,4 @@ impl Scene {
         statuses.order_by(|a, b| a.0.cmp(&b.0));
         statuses
     }
-
-    #[deprecated(note = "renamed to `assignment_statuses`")]
-    pub fn holdings(&self, consumer: &ConsumerView) -> Vec<(TopicPartition, AssignmentStatus)> {
-        self.assignment_statuses(consumer)
-    }
 }

@@ -287,19 +287,4 @@ impl Scene {
         let process = if is_leader_starting { Process::Stopped } else { self.broker_process(broker) };
         partition.replica_status(broker, process, replica, leader_end)
     }
-
-    #[deprecated(note = "renamed to `is_starting`")]
-    pub fn starts(&self, broker: i32) -> bool {
-        self.is_starting(broker)
-    }
-
-    #[deprecated(note = "renamed to `has_stale_leader`")]
-    pub fn leads_with_old_copy(&self, tp: &TopicPartition) -> bool {
-        self.has_stale_leader(tp)
-    }
-
-    #[deprecated(note = "renamed to `replica_status`")]
-    pub fn standing(&self, tp: &TopicPartition, broker: i32) -> ReplicaStatus {
-        self.replica_status(tp, broker)
-    }
 }

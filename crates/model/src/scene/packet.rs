@@ -268,26 +268,6 @@ impl PacketView {
     fn preposition(&self) -> &'static str {
         if self.response { "from" } else { "for" }
     }
-
-    #[deprecated(note = "renamed to `first_partition`")]
-    pub fn about(&self) -> Option<&TopicPartition> {
-        self.first_partition()
-    }
-
-    #[deprecated(note = "renamed to `is_record_traffic`")]
-    pub fn is_of_records(&self) -> bool {
-        self.is_record_traffic()
-    }
-
-    #[deprecated(note = "renamed to `is_group_traffic`")]
-    pub fn is_of_group(&self) -> bool {
-        self.is_group_traffic()
-    }
-
-    #[deprecated(note = "renamed to `is_rejection`")]
-    pub fn is_refusal(&self) -> bool {
-        self.is_rejection()
-    }
 }
 
 /// Formats a record count, such as `1 record` or `2 records`.

@@ -162,9 +162,4 @@ impl Scene {
     pub fn out_of_service(&self) -> &'static str {
         if self.ensemble.is_some() { "no znode" } else { "fenced" }
     }
-
-    #[deprecated(note = "renamed to `max_connected_zookeepers`")]
-    pub fn zookeepers_together(&self) -> usize {
-        self.max_connected_zookeepers()
-    }
 }

@@ -197,11 +197,6 @@ impl Selection {
         let at_same_index = || row.get(index.min(row.len().checked_sub(1)?));
         row.iter().find(is_same_partition).or_else(|| row.iter().find(is_same_kind)).or_else(at_same_index).cloned()
     }
-
-    #[deprecated(note = "renamed to `exists`")]
-    pub fn is_there(&self, scene: &Scene, flights: &[PacketView]) -> bool {
-        self.exists(scene, flights)
-    }
 }
 
 /// Describes a group member's partitions, such as `, in group billing, owns orders-0, about to get orders-2`.

@@ -362,11 +362,6 @@ impl TimelineLog {
     pub fn last_about(&self, name: &str, now: f64) -> Option<&Mark> {
         self.marks.iter().rev().find(|mark| mark.at.0 as f64 <= now && mark.mentions(name))
     }
-
-    #[deprecated(note = "renamed to `apply`")]
-    pub fn hear(&mut self, delta: TimelineDelta) {
-        self.apply(delta)
-    }
 }
 
 #[cfg(test)]

@@ -224,9 +224,4 @@ impl<'a> Ctx<'a> {
     pub fn fact(&mut self, fact: Fact) {
         self.effects.push(Effect::Fact(fact));
     }
-
-    #[deprecated(note = "renamed to `cancel_exit`")]
-    pub fn stay(&mut self) {
-        self.cancel_exit()
-    }
 }

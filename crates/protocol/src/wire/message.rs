@@ -213,11 +213,6 @@ impl Message {
         }
     }
 
-    #[deprecated(note = "renamed to `size`")]
-    pub fn timed_size(&self) -> usize {
-        self.size()
-    }
-
     /// Returns an HTTP message's first line without the protocol, such as `GET /subjects` or `200 OK`.
     pub fn http_summary(&self) -> Option<String> {
         match self {

@@ -173,11 +173,6 @@ impl<'a> ConfigLayers<'a> {
     pub fn boolean(&self, name: &str) -> bool {
         self.value(name).is_some_and(|value| value.eq_ignore_ascii_case("true"))
     }
-
-    #[deprecated(note = "renamed to `boolean`")]
-    pub fn truth(&self, name: &str) -> bool {
-        self.boolean(name)
-    }
 }
 
 impl BrokerConfig {

@@ -90,9 +90,4 @@ impl Broker {
             serving.disk.flush_due();
         }
     }
-
-    #[deprecated(note = "renamed to `next_retention_check`")]
-    pub fn looks_for_old_segments(&self, at: SimTime) -> SimTime {
-        self.next_retention_check(at)
-    }
 }

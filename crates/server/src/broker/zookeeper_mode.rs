@@ -145,25 +145,4 @@ impl Broker {
         self.complete_delayed_requests(serving);
         self.poll(serving);
     }
-
-    #[deprecated(note = "renamed to `complete_delegated`")]
-    pub fn answer_delegated(&mut self, delegated: Delegated, response: ResponseKind, serving: &mut Serving<'_, '_>) {
-        self.complete_delegated(delegated, response, serving)
-    }
-
-    #[deprecated(note = "renamed to `apply_zookeeper_configs`")]
-    pub fn take_in_configs(
-        &mut self,
-        kind: ResourceType,
-        name: &str,
-        configs: &ConfigMap,
-        serving: &mut Serving<'_, '_>,
-    ) {
-        self.apply_zookeeper_configs(kind, name, configs, serving)
-    }
-
-    #[deprecated(note = "renamed to `resume`")]
-    pub fn go_on(&mut self, serving: &mut Serving<'_, '_>) {
-        self.resume(serving)
-    }
 }

@@ -47,9 +47,4 @@ impl MutationQuota {
         let rate = self.rate.filter(|_| self.is_exceeded)?;
         Some(SimDuration::from_millis((-self.tokens / rate * 1_000.0).round() as i32 as u64))
     }
-
-    #[deprecated(note = "renamed to `throttle_time`")]
-    pub fn wait(&self) -> Option<SimDuration> {
-        self.throttle_time()
-    }
 }

@@ -37,11 +37,6 @@ impl ReplicaKey {
     pub fn matches(&self, other: &Self) -> bool {
         self.id == other.id && (self.directory.is_none() || self.directory == other.directory)
     }
-
-    #[deprecated(note = "renamed to `matches`")]
-    pub fn fits(&self, other: &Self) -> bool {
-        self.matches(other)
-    }
 }
 
 /// Matches Kafka's `toString`.

@@ -250,11 +250,6 @@ impl Replica {
             _ => None,
         }
     }
-
-    #[deprecated(note = "renamed to `leader_timeout_deadline`")]
-    pub fn patience(&self) -> Option<SimTime> {
-        self.leader_timeout_deadline()
-    }
 }
 
 /// State transitions. A transition that Kafka forbids means there's a bug here, or a peer violated the protocol.

@@ -125,16 +125,6 @@ impl Disk {
         self.dirs.moves.insert(partition.clone(), DirMove { copied: to, ..dir_move });
         Some(size)
     }
-
-    #[deprecated(note = "renamed to `assign_dir`")]
-    pub fn put_into(&mut self, partition: &TopicPartition, dir: usize) {
-        self.assign_dir(partition, dir)
-    }
-
-    #[deprecated(note = "renamed to `advance_move`")]
-    pub fn copy_on(&mut self, partition: &TopicPartition, max_bytes: usize) -> Option<usize> {
-        self.advance_move(partition, max_bytes)
-    }
 }
 
 #[cfg(test)]

@@ -329,14 +329,4 @@ impl Disk {
             change(self.log_mut(&tp).expect("a listed partition should have a log"));
         }
     }
-
-    #[deprecated(note = "renamed to `record_work`")]
-    pub fn did(&mut self, work: &IoWork) {
-        self.record_work(work)
-    }
-
-    #[deprecated(note = "renamed to `lose_power_randomly`")]
-    pub fn lose_power_by_chance(&mut self, rng: &mut Rng) {
-        self.lose_power_randomly(rng)
-    }
 }

@@ -128,11 +128,6 @@ impl<E: Entry> Index<E> {
         let order = |entry: &E| if before(entry) { std::cmp::Ordering::Less } else { std::cmp::Ordering::Greater };
         self.entries.binary_search_by(order).unwrap_or_else(|at| at)
     }
-
-    #[deprecated(note = "renamed to `max_entries`")]
-    pub fn room(segment_index_bytes: usize) -> usize {
-        Self::max_entries(segment_index_bytes)
-    }
 }
 
 /// The offset index (`.index`).

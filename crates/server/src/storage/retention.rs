@@ -145,9 +145,4 @@ impl Log {
         }
         Some(SegmentsDeleted { segments: old.len(), bytes, from, to, cause })
     }
-
-    #[deprecated(note = "renamed to `segment_expiries`")]
-    pub fn departures(&self, now: SimTime, now_ms: i64) -> Vec<SegmentExpiry> {
-        self.segment_expiries(now, now_ms)
-    }
 }

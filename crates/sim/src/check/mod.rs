@@ -762,16 +762,6 @@ impl Guarantees {
             self.violations.report(Guarantee::OffsetsMonotonic, message);
         }
     }
-
-    #[deprecated(note = "renamed to `consumer_stopped`")]
-    pub fn reads_no_more(&mut self, host: HostId, now: SimTime) {
-        self.consumer_stopped(host, now)
-    }
-
-    #[deprecated(note = "renamed to `set_consumer_paused`")]
-    pub fn stands_still(&mut self, host: HostId, is_paused: bool, now: SimTime) {
-        self.set_consumer_paused(host, is_paused, now)
-    }
 }
 
 /// Returns the key range that covers all of a topic's partitions.

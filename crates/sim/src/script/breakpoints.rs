@@ -255,11 +255,6 @@ impl Breakpoints {
             self.broken_guarantees.push(guarantee.name);
         }
     }
-
-    #[deprecated(note = "renamed to `check`")]
-    pub fn look(&mut self, events: &[TraceEvent], world: &World) -> Option<Hit> {
-        self.check(events, world)
-    }
 }
 
 impl BreakTrigger {

@@ -363,11 +363,6 @@ impl Expression {
             _ => Kind::Truth,
         }
     }
-
-    #[deprecated(note = "renamed to `refers_to_guarantees`")]
-    pub fn asks_laws(&self) -> bool {
-        self.refers_to_guarantees()
-    }
 }
 
 impl Operator {

@@ -190,14 +190,4 @@ impl Session {
             inputs.push_back(ExternalInput { at, steps, typed, what: action });
         }
     }
-
-    #[deprecated(note = "renamed to `resume_script`")]
-    pub fn script_goes_on(&mut self) -> bool {
-        self.resume_script()
-    }
-
-    #[deprecated(note = "renamed to `external_take_updates`")]
-    pub fn external_news(&mut self) -> SortedSet<ConnId> {
-        self.external_take_updates()
-    }
 }

@@ -370,9 +370,4 @@ impl Session {
         }
         turn
     }
-
-    #[deprecated(note = "renamed to `background_tool_name`")]
-    pub fn behind_others(&self, origin: Origin) -> Option<&str> {
-        self.background_tool_name(origin)
-    }
 }

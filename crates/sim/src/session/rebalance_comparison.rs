@@ -138,11 +138,6 @@ impl Observation {
         let is_done = self.session.world().now() >= until;
         Ok(is_done.then(|| std::mem::take(&mut self.observer).into_result(at, until)))
     }
-
-    #[deprecated(note = "renamed to `advance`")]
-    pub fn go_on(&mut self) -> Result<Option<TrialResult>, script::Error> {
-        self.advance()
-    }
 }
 
 /// The observations of a group so far.

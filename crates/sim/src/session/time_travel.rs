@@ -112,11 +112,6 @@ impl Session {
         let position = |s: &Self| (s.world().steps(), s.world().now(), s.log.len(), s.external_input_count());
         position(self) < position(other)
     }
-
-    #[deprecated(note = "renamed to `stop_following`")]
-    pub fn leave(&mut self) {
-        self.stop_following()
-    }
 }
 
 #[cfg(test)]

@@ -140,11 +140,6 @@ impl BrokerSpec {
             Some(listener) => Ok((self, listener)),
         }
     }
-
-    #[deprecated(note = "renamed to `network_location`")]
-    pub fn place(&self) -> NetworkLocation {
-        self.network_location()
-    }
 }
 
 impl ClusterSpec {
@@ -248,11 +243,6 @@ impl ClusterSpec {
             .map(|from| self.route(from, to));
         let advertised = || self.all_listeners().find(|(_, listener)| listener.advertised == *to).map(Ok);
         routes.find(Result::is_ok).or_else(advertised).unwrap_or_else(|| self.route(NetworkLocation::Host, to))
-    }
-
-    #[deprecated(note = "renamed to `bootstrap_addresses`")]
-    pub fn entrances(&self, from: NetworkLocation) -> Vec<Endpoint> {
-        self.bootstrap_addresses(from)
     }
 }
 

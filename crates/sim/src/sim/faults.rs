@@ -549,9 +549,4 @@ impl World {
             self.emit(to, Some(cause), TraceKind::Delayed { sent, arrives: Some(arrives) });
         }
     }
-
-    #[deprecated(note = "renamed to `is_in_flight`")]
-    pub fn is_under_way(&self, message: EventId) -> bool {
-        self.is_in_flight(message)
-    }
 }

@@ -463,11 +463,6 @@ impl History {
         }
         Some(committed)
     }
-
-    #[deprecated(note = "renamed to `analyze`")]
-    pub fn judge(self, world: &World) -> HistoryAnalysis {
-        self.analyze(world)
-    }
 }
 
 /// Counts the acknowledged records that were stored after a batch that their producer sent later.

@@ -184,19 +184,4 @@ impl World {
             _ => None,
         }
     }
-
-    #[deprecated(note = "renamed to `ensure_external_host`")]
-    pub fn external_arrive(&mut self) -> HostId {
-        self.ensure_external_host()
-    }
-
-    #[deprecated(note = "renamed to `external_take_updates`")]
-    pub fn external_news(&mut self) -> SortedSet<ConnId> {
-        self.external_take_updates()
-    }
-
-    #[deprecated(note = "renamed to `external_discard_responses`")]
-    pub fn external_forget(&mut self) {
-        self.external_discard_responses()
-    }
 }

@@ -511,31 +511,6 @@ impl World {
         }
         guarantees
     }
-
-    #[deprecated(note = "renamed to `is_broker_working`")]
-    pub fn broker_acts(&self, broker_id: i32) -> bool {
-        self.is_broker_working(broker_id)
-    }
-
-    #[deprecated(note = "renamed to `upcoming_producer`")]
-    pub fn producer_to_be(&self, name: &str) -> Option<&Producer> {
-        self.upcoming_producer(name)
-    }
-
-    #[deprecated(note = "renamed to `upcoming_consumer`")]
-    pub fn consumer_to_be(&self, name: &str) -> Option<&Consumer> {
-        self.upcoming_consumer(name)
-    }
-
-    #[deprecated(note = "renamed to `guarantees_hold`")]
-    pub fn laws_hold(&self) -> bool {
-        self.guarantees_hold()
-    }
-
-    #[deprecated(note = "renamed to `guarantees`")]
-    pub fn laws(&self) -> Vec<GuaranteeReport> {
-        self.guarantees()
-    }
 }
 
 impl Evidence for World {

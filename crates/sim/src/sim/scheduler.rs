@@ -57,16 +57,6 @@ impl<T> Scheduler<T> {
     pub fn is_empty(&self) -> bool {
         self.heap.is_empty()
     }
-
-    #[deprecated(note = "renamed to `reserve_sequence`")]
-    pub fn take_turn(&mut self) -> u64 {
-        self.reserve_sequence()
-    }
-
-    #[deprecated(note = "renamed to `plan_with_sequence`")]
-    pub fn plan_in_turn(&mut self, at: SimTime, sequence: u64, item: T) {
-        self.plan_with_sequence(at, sequence, item)
-    }
 }
 
 impl<T> Default for Scheduler<T> {

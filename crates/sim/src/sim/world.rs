@@ -545,9 +545,4 @@ impl World {
         }
         id
     }
-
-    #[deprecated(note = "renamed to `guarantee_state`")]
-    pub fn law_state(&self) -> &Guarantees {
-        self.guarantee_state()
-    }
 }

@@ -28,11 +28,6 @@ impl ToolOutput {
         let printed = shell_reason.or_else(|| self.stdout.lines().rfind(is_text));
         printed.or_else(|| self.stderr.lines().find(is_text)).unwrap_or("no output")
     }
-
-    #[deprecated(note = "renamed to `combined_output`")]
-    pub fn said(&self) -> String {
-        self.combined_output()
-    }
 }
 
 /// A running tool's stdout and stderr.

@@ -58,9 +58,4 @@ impl BranchesLoader {
             Branches { tracks, open_id: self.open_id, next_id: self.next_id, undone: Vec::new(), rerun: None }
         }))
     }
-
-    #[deprecated(note = "renamed to `advance`")]
-    pub fn go_on(&mut self, turns: u64) -> Result<Option<Branches>, LoadError> {
-        self.advance(turns)
-    }
 }

@@ -273,9 +273,4 @@ impl Branches {
         seek_result.tour = track.watch.tour().cloned();
         seek_result
     }
-
-    #[deprecated(note = "renamed to `continue_seek`")]
-    pub fn seek_on(&mut self, goal: Goal, turns: u64) -> Option<SeekResult> {
-        self.continue_seek(goal, turns)
-    }
 }

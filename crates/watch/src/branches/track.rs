@@ -2,6 +2,7 @@
 
 use crate::base::SimTime;
 use crate::history::Watch;
+use crate::history::WatchExt;
 use crate::script::{Error, Reply};
 use crate::session::Branch;
 use terrarium_model::playback::{Frame, Goal, SeekResult};

@@ -192,11 +192,6 @@ impl Pair {
         };
         PairResponse::Moved(to, self.tracks.iter_mut().zip(&self.comparison.sides).map(move_side).collect())
     }
-
-    #[deprecated(note = "renamed to `move_to`")]
-    pub fn go(&mut self, to: SimTime, jump: bool) -> PairResponse {
-        self.move_to(to, jump)
-    }
 }
 
 /// Returns how the summary refers to a command. The command itself is above its stage.

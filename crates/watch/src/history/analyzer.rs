@@ -25,11 +25,6 @@ impl Watch {
         let replay = super::replay_from_start(&original);
         HistoryAnalyzer { original, replay, history: Some(History::default()), reordered: 0 }
     }
-
-    #[deprecated(note = "renamed to `history_analyzer`")]
-    pub fn judging(&self) -> HistoryAnalyzer {
-        self.history_analyzer()
-    }
 }
 
 impl HistoryAnalyzer {
@@ -48,11 +43,6 @@ impl HistoryAnalyzer {
             }
         }
         None
-    }
-
-    #[deprecated(note = "renamed to `advance`")]
-    pub fn go_on(&mut self, turns: u64) -> Option<HistoryAnalysis> {
-        self.advance(turns)
     }
 }
 

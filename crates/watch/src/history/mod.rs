@@ -2,16 +2,18 @@
 
 mod analyzer;
 mod playback;
+mod reports;
 mod watch;
 
 pub use analyzer::HistoryAnalyzer;
-pub use playback::Playback;
-pub use watch::{HistoryCollector, Replay, ReplayProgress, Watch, watch_within};
+pub use playback::{Playback, PlaybackExt};
+pub use reports::{lag_history, log_page};
+pub use watch::{HistoryCollector, Replay, ReplayProgress, Watch, WatchExt, watch_within};
 
 use crate::session::Session;
 
 /// Returns a new session that repeats `original` from its start as time advances.
-pub(crate) fn replay_from_start(original: &Session) -> Session {
+pub fn replay_from_start(original: &Session) -> Session {
     let mut replay = Session::start(original.source(), original.seed()).expect("the script has already started once");
     replay.follow(original);
     replay

@@ -42,10 +42,6 @@ impl Playback {
         &self.player
     }
 
-    pub(crate) fn world(&self) -> &crate::sim::World {
-        self.watch.session().world()
-    }
-
     pub fn player_mut(&mut self) -> &mut Player {
         &mut self.player
     }
@@ -96,5 +92,16 @@ impl Playback {
             self.frame();
         }
         (self.player.played_ms() - start_ms) / 1e3
+    }
+}
+
+/// The methods of [`Playback`] that other crates need, but that aren't released.
+pub trait PlaybackExt {
+    fn world(&self) -> &crate::sim::World;
+}
+
+impl PlaybackExt for Playback {
+    fn world(&self) -> &crate::sim::World {
+        self.watch.session().world()
     }
 }

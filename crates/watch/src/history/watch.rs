@@ -256,11 +256,6 @@ impl Watch {
         self.advance_turns(to, max_span, breakpoints)
     }
 
-    /// Advances many turns toward `to` as one frame, for a period that isn't being watched.
-    pub(crate) fn advance_unwatched(&mut self, to: SimTime) -> (Option<Frame>, bool) {
-        self.advance_within(to, UNWATCHED_STRIDE)
-    }
-
     /// Lets the script continue after rejected lines, except for the line `except`.
     pub(crate) fn skip_rejected_lines(&mut self, except: Option<u32>) {
         while self.session.stopped().is_some_and(|error| Some(error.line) != except) && self.session.resume_script() {}
@@ -516,30 +511,17 @@ impl Watch {
         let frame = Frame { position: self.position(), delta, ..self.recent() };
         SeekResult { frame, tip: self.tip(), undone, branch: None, tour: None }
     }
+}
 
-    #[deprecated(note = "renamed to `full_session`")]
-    pub fn whole(&self) -> &Session {
-        self.full_session()
-    }
+/// The methods of [`Watch`] that other crates need, but that aren't released.
+pub trait WatchExt {
+    /// Advances many turns toward `to` as one frame, for a period that isn't being watched.
+    fn advance_unwatched(&mut self, to: SimTime) -> (Option<Frame>, bool);
+}
 
-    #[deprecated(note = "renamed to `start_batch`")]
-    pub fn begin_stretch(&mut self) {
-        self.start_batch()
-    }
-
-    #[deprecated(note = "renamed to `play_toward`")]
-    pub fn go_on(&mut self, to: SimTime) -> (Option<Frame>, bool) {
-        self.play_toward(to)
-    }
-
-    #[deprecated(note = "renamed to `play_until_breakpoint`")]
-    pub fn go_on_until(&mut self, to: SimTime, breakpoints: &mut Breakpoints) -> (Option<Frame>, bool) {
-        self.play_until_breakpoint(to, breakpoints)
-    }
-
-    #[deprecated(note = "renamed to `continue_seek`")]
-    pub fn seek_on(&mut self, turns: u64) -> Option<SeekResult> {
-        self.continue_seek(turns)
+impl WatchExt for Watch {
+    fn advance_unwatched(&mut self, to: SimTime) -> (Option<Frame>, bool) {
+        self.advance_within(to, UNWATCHED_STRIDE)
     }
 }
 
@@ -581,12 +563,14 @@ impl Default for HistoryCollector {
     }
 }
 
-impl HistoryCollector {
+impl From<Recorder> for HistoryCollector {
     /// Creates a history whose tour is recorded by `recorder`.
-    pub(crate) fn with_recorder(recorder: Recorder) -> Self {
+    fn from(recorder: Recorder) -> Self {
         Self { recorder: Some(recorder), ..Self::default() }
     }
+}
 
+impl HistoryCollector {
     /// Records one turn of the session. The first call must come before anything has happened.
     pub fn record_turn(&mut self, session: &Session, events: Vec<TraceEvent>) {
         let recorder = self.recorder.get_or_insert_with(|| Recorder::for_script(session.source()));
@@ -632,11 +616,6 @@ impl HistoryCollector {
         for guarantee in newly_broken {
             mark_breach_in(&mut self.recorded, guarantee, world);
         }
-    }
-
-    #[deprecated(note = "renamed to `record_turn`")]
-    pub fn take_in(&mut self, session: &Session, events: Vec<TraceEvent>) {
-        self.record_turn(session, events)
     }
 }
 
@@ -694,10 +673,5 @@ impl Replay {
             }
         }
         Ok(ReplayProgress::Part(permille))
-    }
-
-    #[deprecated(note = "renamed to `advance`")]
-    pub fn go_on(&mut self, turns: u64) -> Result<ReplayProgress, LoadError> {
-        self.advance(turns)
     }
 }

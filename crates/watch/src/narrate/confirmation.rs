@@ -1,8 +1,8 @@
 //! Confirms a command in one sentence, in the style of Kafka's tools: `Created topic orders.`
 
+use crate::narrate::{describe_command, describe_fault};
 use crate::script::{Line, LocatedNode, Node, Statement, request_fault_of};
 use crate::session::Session;
-use crate::why::{describe_command, describe_fault};
 use terrarium_model::text::{capitalize, count};
 
 /// Returns the confirmation for a line that just ran and printed nothing, or `None` if it had no effect.

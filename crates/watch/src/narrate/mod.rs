@@ -3,6 +3,7 @@
 //! Sentences use the present tense, start with the actor, and use Kafka's terms. They are output only: code that needs
 //! a mark's facts must read its `MarkDetail`, not its text.
 
+mod commands;
 mod confirmation;
 mod connect;
 mod groups;
@@ -19,15 +20,15 @@ mod transactions;
 mod zookeeper;
 
 use crate::sim::Unreachable;
+pub(crate) use commands::{describe_command, describe_fault};
 pub use confirmation::confirmation;
 pub(crate) use confirmation::node_name;
 pub(crate) use groups::{group_text, member_client};
 pub(crate) use marks::{changed_partition, command_kind, mark_breach_in, registration, znode_changes};
 pub use marks::{is_marked, mark_breach, mark_event, write_of};
-pub(crate) use mirroring::describe_mirror_command;
 pub(crate) use request_faults::{fired_fault, fired_text};
 pub(crate) use retention::retention_text;
-pub(crate) use streams::{describe_streams_command, streams_text};
+pub(crate) use streams::streams_text;
 pub(crate) use zookeeper::broker_of;
 
 use crate::base::format::plural;

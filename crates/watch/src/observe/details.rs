@@ -3,10 +3,11 @@
 use super::Observer;
 use super::partitions::cells;
 use crate::base::{HostId, SimTime, Sort, SortedMap, TopicPartition};
-use crate::lesson::Text;
 use crate::machine::{Fact, MirrorFact, RegistryFact};
 use crate::script::{Line, Position, Statement};
 use crate::sim::{Command, TraceEvent, TraceKind, Unreachable, World};
+use crate::text::Text;
+use crate::text::text_at;
 use crate::wire::{ErrorCode, records};
 use std::sync::Arc;
 use terrarium_clients::connect::last_rows;
@@ -41,7 +42,7 @@ impl WantedDetails {
         let mut counters: Vec<Counter> = Vec::new();
         for (call, is_predicted) in calls {
             if counters.iter().all(|known| known.call != *call)
-                && let Ok(expression) = Text::parse(&format!("{{{call}}}"), Position { line: 1, column: 1 })
+                && let Ok(expression) = text_at(&format!("{{{call}}}"), Position { line: 1, column: 1 })
             {
                 let is_in_challenge = calls.contains(&(call.clone(), false));
                 counters.push(Counter { call: call.clone(), expression, is_predicted: *is_predicted, is_in_challenge });

@@ -1,8 +1,8 @@
 //! The requests that brokers are holding.
 
 use super::Observer;
-use super::payload::is_metadata;
 use crate::base::{ConnId, EventId, OrdMap, SimTime};
+use crate::messages::is_metadata;
 use crate::sim::{Packet, TraceEvent, TraceKind};
 use crate::wire::{ApiKey, Message, RequestKind};
 use terrarium_model::scene::{Delta, HeldRequestKey, HeldRequestKind};

@@ -32,11 +32,11 @@ mod trace_digest;
 mod traffic;
 mod zookeeper;
 
+use crate::messages::{api_label, is_metadata};
 use crate::narrate::{mark_breach_in, mark_event};
 use crate::script::{Fault, Line, Statement, unchecked_reason};
 use crate::storage::DiskFault;
 pub(crate) use details::WantedDetails;
-pub(crate) use payload::{api_label, is_metadata};
 pub(crate) use readouts::is_setting;
 pub use sampler::Sampler;
 pub(crate) use signal::classify;
@@ -356,16 +356,6 @@ impl Observer {
             channel,
             parts,
         }
-    }
-
-    #[deprecated(note = "renamed to `digest`")]
-    pub fn annals(&self) -> &TraceDigest {
-        self.digest()
-    }
-
-    #[deprecated(note = "renamed to `rebuild`")]
-    pub fn survey(&mut self, world: &World, digest: TraceDigest) {
-        self.rebuild(world, digest)
     }
 }
 

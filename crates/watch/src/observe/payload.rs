@@ -2,13 +2,14 @@
 
 use super::signal::share_error;
 use crate::base::{SimDuration, Sort, SortedMap, TopicPartition};
+use crate::messages::api_label;
 use crate::narrate::offset_range;
 use crate::quorum::{METADATA_TOPIC, METADATA_TOPIC_ID};
 use crate::wire::controller_requests::{ControlBody, DURING_DELETE};
 use crate::wire::messages::{FetchRequest, FetchResponse, ProduceRequest, ProduceResponse};
 use crate::wire::share::{ShareFetchRequest, ShareFetchResponse};
-use crate::wire::zookeeper::{Call, Op, ZkError, ZkMessage, kind_name};
-use crate::wire::{ApiKey, ErrorCode, Message, RequestKind, ResponseKind, api_key_name, records};
+use crate::wire::zookeeper::{Call, Op, ZkError, ZkMessage};
+use crate::wire::{ApiKey, ErrorCode, Message, RequestKind, ResponseKind, records};
 use bytes::Bytes;
 use std::sync::Arc;
 use terrarium_model::scene::{MAX_DRAWN_RECORDS, MessagePayload, key_label, user_value_label};
@@ -17,11 +18,6 @@ use uuid::Uuid;
 
 /// Topic names by ID, since newer requests identify topics by ID.
 pub(super) type TopicNames = SortedMap<Uuid, Arc<str>>;
-
-/// Returns the name of a packet's API or ZooKeeper message type.
-pub(crate) fn api_label(api: i16) -> Option<String> {
-    api_key_name(api).or_else(|| kind_name(api).map(Into::into))
-}
 
 /// Returns a message's payload and its first error. `acks` is the setting of the producer at one of its ends.
 pub(super) fn payload_of(message: &Message, names: &TopicNames, acks: i16) -> (MessagePayload, Option<String>) {
@@ -230,41 +226,6 @@ fn first_and_count(mut items: impl Iterator<Item = String>) -> String {
         (first, more) => format!("{first}, and {more} more"),
     }
 }
-
-/// Returns whether a message concerns the metadata log and its quorum.
-pub(crate) fn is_metadata(api: Option<ApiKey>, message: &Message) -> bool {
-    let is_metadata_topic = |name: &str, id: Uuid| name == METADATA_TOPIC || id == METADATA_TOPIC_ID;
-    match message {
-        Message::Request(request) => match &request.body {
-            RequestKind::Fetch(body) => body.topics.iter().any(|t| is_metadata_topic(&t.topic.0, t.topic_id)),
-            _ => api.is_some_and(|api| CONTROLLER_APIS.contains(&api)),
-        },
-        Message::Response(response) => match &response.body {
-            ResponseKind::Fetch(body) => body.responses.iter().any(|t| is_metadata_topic(&t.topic.0, t.topic_id)),
-            _ => api.is_some_and(|api| CONTROLLER_APIS.contains(&api)),
-        },
-        _ => false,
-    }
-}
-
-/// The APIs that only controllers serve.
-const CONTROLLER_APIS: [ApiKey; 15] = [
-    ApiKey::Vote,
-    ApiKey::BeginQuorumEpoch,
-    ApiKey::EndQuorumEpoch,
-    ApiKey::FetchSnapshot,
-    ApiKey::AlterPartition,
-    ApiKey::Envelope,
-    ApiKey::BrokerRegistration,
-    ApiKey::BrokerHeartbeat,
-    ApiKey::UnregisterBroker,
-    ApiKey::AllocateProducerIds,
-    ApiKey::ControllerRegistration,
-    ApiKey::AssignReplicasToDirs,
-    ApiKey::AddRaftVoter,
-    ApiKey::RemoveRaftVoter,
-    ApiKey::UpdateRaftVoter,
-];
 
 fn produce_request_payload(body: &ProduceRequest, names: &TopicNames) -> MessagePayload {
     let mut payload = RecordPayload::default();

@@ -1,7 +1,7 @@
 //! What a message means: its [`Signal`], and the [`Channel`] that it travels on.
 
-use super::payload::is_metadata;
 use crate::base::HostId;
+use crate::messages::is_metadata;
 use crate::sim::{Packet, World};
 use crate::wire::controller_requests::ControlBody;
 use crate::wire::messages::FetchResponse;

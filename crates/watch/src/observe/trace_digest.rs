@@ -306,11 +306,6 @@ impl TraceDigest {
         let (from, from_epoch) = last.map_or((from, from_epoch), |e| (e.from, e.from_epoch));
         self.elections.insert(tp.clone(), Election { at, from, from_epoch });
     }
-
-    #[deprecated(note = "renamed to `on_event`")]
-    pub fn hear(&mut self, event: &TraceEvent) {
-        self.on_event(event)
-    }
 }
 
 fn push_batch(batches: &mut OrdMap<TopicPartition, VecDeque<Batch>>, tp: &TopicPartition, batch: Batch) {

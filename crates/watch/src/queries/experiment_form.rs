@@ -7,7 +7,7 @@ use crate::base::reports::Experiment;
 use terrarium_model::experiment::{Field, FormCheck};
 use terrarium_sim::explore::experiment::{plan, read};
 
-pub(super) fn check(draft: &Experiment) -> FormCheck {
+pub fn check_experiment_form(draft: &Experiment) -> FormCheck {
     if let Ok(experiment) = plan(&draft.to_script()) {
         return FormCheck { experiment, errors: Vec::new() };
     }

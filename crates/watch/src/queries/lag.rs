@@ -1,7 +1,6 @@
 //! Reads a group's lag over time, including the time that the page didn't play.
 
 use crate::base::{SimTime, TopicPartition, Vector};
-use crate::history::Watch;
 use crate::machine::Fact;
 use crate::sim::{TraceEvent, TraceKind, World};
 use std::sync::Arc;
@@ -30,6 +29,30 @@ pub(crate) struct LagLog {
 }
 
 impl LagLog {
+    /// Returns a group's offsets in these partitions, from snapshots and from the samples before `now`.
+    pub(crate) fn history<'a>(
+        &self,
+        snapshots: impl Iterator<Item = &'a World>,
+        now: SimTime,
+        group: &str,
+        partitions: &[TopicPartition],
+    ) -> LagHistory {
+        let mut history = LagHistory { group: group.into(), points: Vec::new() };
+        let mut add = |at: SimTime, offsets: &[Offsets]| {
+            let wanted = offsets.iter().filter(|(name, tp, ..)| &**name == group && partitions.contains(tp));
+            history.points.extend(wanted.map(|(_, tp, end, committed)| (tp.clone(), at, *end, *committed)));
+        };
+        for world in snapshots {
+            let mut committed = world.group(group).map_or(Vec::new(), |info| info.committed);
+            committed.retain(|(tp, _)| partitions.contains(tp));
+            add(world.now(), &offsets_of(world, group, &committed));
+        }
+        for (at, offsets) in self.samples.iter().filter(|(at, _)| *at < now) {
+            add(*at, offsets);
+        }
+        history
+    }
+
     pub(crate) fn on_event(&mut self, event: &TraceEvent) {
         self.is_stale |= matches!(
             event.kind,
@@ -88,23 +111,4 @@ fn offsets_of(world: &World, group: &str, committed: &[(TopicPartition, i64)]) -
     });
     let unshared = committed.iter().filter(|(tp, _)| shares.iter().all(|(other, _)| *other != tp));
     shared.chain(unshared.filter_map(|(tp, offset)| Some((name.clone(), tp.clone(), end_of(tp)?, *offset)))).collect()
-}
-
-/// Returns a group's offsets in these partitions, up to the session's current moment.
-pub fn lag_history(watch: &Watch, group: &str, partitions: &[TopicPartition]) -> LagHistory {
-    let mut history = LagHistory { group: group.into(), points: Vec::new() };
-    let mut add = |at: SimTime, offsets: &[Offsets]| {
-        let wanted = offsets.iter().filter(|(name, tp, ..)| &**name == group && partitions.contains(tp));
-        history.points.extend(wanted.map(|(_, tp, end, committed)| (tp.clone(), at, *end, *committed)));
-    };
-    for world in watch.past_worlds() {
-        let mut committed = world.group(group).map_or(Vec::new(), |info| info.committed);
-        committed.retain(|(tp, _)| partitions.contains(tp));
-        add(world.now(), &offsets_of(world, group, &committed));
-    }
-    let now = watch.session().world().now();
-    for (at, offsets) in watch.whole_digest().lags.samples.iter().filter(|(at, _)| *at < now) {
-        add(*at, offsets);
-    }
-    history
 }

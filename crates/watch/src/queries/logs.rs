@@ -2,7 +2,6 @@
 
 use crate::base::SimTime;
 use crate::base::logs::{Level, LogLine};
-use crate::history::Watch;
 use terrarium_model::filter::Filter;
 use terrarium_model::logs::{LogFilter, LogPage, LogRow};
 use terrarium_sim::sim::{World, logs};
@@ -13,16 +12,8 @@ const MAX_ROWS_PER_SIDE: usize = 100;
 /// The most warnings that the scrubber marks.
 const MAX_WARNING_MARKS: u64 = 100;
 
-/// Returns the lines around a moment. `annotate` explains each one.
-pub fn log_page(watch: &Watch, at: SimTime, filter: &LogFilter, annotate: fn(LogLine) -> LogRow) -> LogPage {
-    // By the end of the history, a process may have dropped lines that it still had at this moment.
-    let (current, last) = (watch.session().world(), watch.full_session().world());
-    let past = if logs::dropped(last) > 0 && current.now() >= at { current } else { last };
-    log_page_from_worlds(past, last, at, filter, annotate)
-}
-
 /// Returns the lines up to a moment from `past`, and the later ones from `last`.
-pub(crate) fn log_page_from_worlds(
+pub fn log_page_from_worlds(
     past: &World,
     last: &World,
     at: SimTime,

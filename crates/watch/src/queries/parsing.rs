@@ -6,7 +6,6 @@ use crate::cluster::config_defs;
 use crate::import::describe::risk::{self, Racks, Risk};
 use crate::import::describe::{self, MainTopic, Shape};
 use crate::import::{FileKind, Imported, Report, Warning, check_client};
-use crate::lesson::lesson_of_file;
 use crate::script::Script;
 use terrarium_model::experiment::ClusterNumbers;
 use terrarium_model::forms::Draft;
@@ -14,7 +13,7 @@ use terrarium_model::link::{ConfigFinding, ConfigReport, Parse, Parsed};
 use terrarium_sim::explore::experiment;
 
 /// Answers a request to parse something.
-pub fn parse(request: &Parse) -> Parsed {
+pub fn parse(request: &Parse, lesson_of_file: fn(&[u8]) -> Result<String, String>) -> Parsed {
     match request {
         Parse::Script(text) => {
             Parsed::Script(Script::parse(text).map(|script| script.title).map_err(|error| (error.line, error.message)))
@@ -24,7 +23,7 @@ pub fn parse(request: &Parse) -> Parsed {
         Parse::Lesson(bytes) => Parsed::Lesson(lesson_of_file(bytes)),
         Parse::TopicConfigs(text) => Parsed::TopicConfigs(topic_configs_error(text)),
         Parse::Cluster(text) => Parsed::Cluster(cluster_numbers(text)),
-        Parse::ExperimentForm(draft) => Parsed::ExperimentForm(Box::new(experiment_form::check(draft))),
+        Parse::ExperimentForm(draft) => Parsed::ExperimentForm(Box::new(experiment_form::check_experiment_form(draft))),
         Parse::Experiment(text) => {
             let planned = experiment::plan(experiment::question(text).unwrap_or(text));
             Parsed::Experiment(planned.map(Box::new).map_err(|error| (error.line, error.message)))

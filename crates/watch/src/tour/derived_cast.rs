@@ -2,9 +2,9 @@
 
 use super::highlights::{HighlightKind, Highlights};
 use super::roster::Roster;
-use crate::lesson::Text;
 use crate::script::Position;
 use crate::sim::World;
+use crate::text::text_at;
 use std::sync::Arc;
 use terrarium_model::presentation::Subject;
 use terrarium_model::scene::is_system_topic;
@@ -13,25 +13,25 @@ use terrarium_model::tour::Cast;
 
 /// What a lesson is about.
 #[derive(Clone, Debug)]
-pub(crate) struct LessonContext {
+pub struct LessonContext {
     /// The script line of the prediction. The tour starts there.
-    pub(crate) line: u32,
+    pub line: u32,
     /// The lesson's `--stage`.
-    pub(crate) stage: Subject,
+    pub stage: Subject,
     /// The function calls in the options' predicates.
-    pub(crate) calls: Vec<(String, String)>,
+    pub calls: Vec<(String, String)>,
     /// The calls that the prediction or a challenge depends on, each with whether the prediction does.
-    pub(crate) checked_calls: Vec<(String, bool)>,
+    pub checked_calls: Vec<(String, bool)>,
     /// The calls that a challenge has to bring to zero. Their earlier counts are no excuse.
-    pub(crate) must_be_zero: Vec<String>,
+    pub must_be_zero: Vec<String>,
     /// Whether keys are enough to tell its records apart, in the run and in the challenge.
-    pub(crate) has_distinct_keys: bool,
+    pub has_distinct_keys: bool,
     /// Whether its brokers have racks.
-    pub(crate) has_racks: bool,
+    pub has_racks: bool,
 }
 
 /// The function calls in an expression, as they're written.
-pub(crate) fn call_texts_in(expression: &str) -> Vec<&str> {
+pub fn call_texts_in(expression: &str) -> Vec<&str> {
     let call = |(at, _): (usize, &str)| {
         let name = expression[..at].rsplit(|c: char| !c.is_ascii_alphabetic() && c != '-').next()?;
         let end = at + expression[at..].find(')')?;
@@ -41,7 +41,7 @@ pub(crate) fn call_texts_in(expression: &str) -> Vec<&str> {
 }
 
 /// The same calls, as each function's name and first argument.
-pub(crate) fn calls_in(expression: &str) -> Vec<(String, String)> {
+pub fn calls_in(expression: &str) -> Vec<(String, String)> {
     let split = |call: &str| {
         let (name, rest) = call.split_once('(')?;
         Some((name.to_owned(), rest.split([',', ')']).next()?.trim().to_owned()))
@@ -55,7 +55,7 @@ impl LessonContext {
         self.calls.iter().filter(|(_, name)| !cast.hidden.iter().any(|it| **it == **name)).find_map(
             |(function, name)| {
                 let value =
-                    Text::parse(&format!("{{{function}({name})}}"), Position { line: self.line, column: 1 }).ok()?;
+                    text_at(&format!("{{{function}({name})}}"), Position { line: self.line, column: 1 }).ok()?;
                 let value: i64 = value.resolve(world).ok()?.parse().ok()?;
                 let records = count(value, "record");
                 Some(match function.as_str() {

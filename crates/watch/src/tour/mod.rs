@@ -14,7 +14,6 @@ mod roster;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use derived_cast::{LessonContext, call_texts_in, calls_in};
-pub use plan::Plan;
-pub(crate) use plan::SCRIPT_PREFIX;
+pub use derived_cast::{LessonContext, call_texts_in, calls_in};
+pub use plan::{Plan, PlanExt, SCRIPT_PREFIX};
 pub use recorder::{Recorder, Recording};

@@ -2,15 +2,16 @@
 
 use crate::base::names::HTTP_API;
 use crate::base::{SimDuration, nearest};
-use crate::lesson::{Text, predicate_at};
-use crate::observe::api_label;
+use crate::messages::api_label;
 use crate::script::{Error, Expression, Position};
+use crate::text::text_at;
+use crate::text::{Text, predicate_at};
 use terrarium_model::lesson::read_token;
 use terrarium_model::scene::Tone;
 use terrarium_model::tour::MAX_STEPS;
 
 /// What a line of the plan starts with in a script, where it's a comment.
-pub(crate) const SCRIPT_PREFIX: &str = "#: ";
+pub const SCRIPT_PREFIX: &str = "#: ";
 
 /// The most problems that are reported for one script.
 const MAX_PROBLEMS: usize = 20;
@@ -89,33 +90,6 @@ impl Plan {
         !self.steps.is_empty()
     }
 
-    /// Where the caption of a declared step is.
-    pub(crate) fn caption_position(&self, step: usize) -> Option<Position> {
-        Some(self.steps.get(step)?.lines.first()?.at)
-    }
-
-    /// Reads a `cast`, `step`, or `>` line that starts at `at`.
-    pub(crate) fn parse_line(&mut self, line: &str, at: Position) -> Result<(), Error> {
-        if let Some(text) = line.strip_prefix('>') {
-            let blanks = text.chars().take_while(|c| c.is_whitespace()).count() as u32;
-            return self.parse_caption(text.trim(), Position { column: at.column + 1 + blanks, ..at });
-        }
-        self.is_in_step = false;
-        let mut words = WordCursor { chars: line.trim_end().chars().collect(), next: 0, start: at };
-        match words.next_word()?.unwrap_or_else(|| (String::new(), at)).0.as_str() {
-            "cast" => self.parse_cast(words),
-            "step" => self.parse_step(words),
-            other => Err(Error::new(at, format!("unknown tour line `{other}`: expected `cast`, `step`, or `>`"))),
-        }
-    }
-
-    /// Removes the first step that has no caption, and reports it.
-    pub(crate) fn finish(&mut self) -> Result<(), Error> {
-        let Some(index) = self.steps.iter().position(|step| step.lines.is_empty()) else { return Ok(()) };
-        let Step { at, title, .. } = self.steps.remove(index);
-        Err(Error::new(at, format!("missing caption for step \"{title}\": add a line that starts with `>` below it")))
-    }
-
     fn parse_caption(&mut self, text: &str, at: Position) -> Result<(), Error> {
         let Some(step) = self.steps.last_mut().filter(|_| self.is_in_step) else {
             return Err(Error::new(at, "cannot attach this `>` text to a step: move it below a `step` line"));
@@ -126,7 +100,7 @@ impl Plan {
         if text.is_empty() {
             return Err(Error::new(at, "expected a sentence after `>`"));
         }
-        step.lines.push(Text::parse(text, at)?);
+        step.lines.push(text_at(text, at)?);
         Ok(())
     }
 
@@ -209,6 +183,44 @@ impl Plan {
         self.steps.push(step);
         self.is_in_step = true;
         Ok(())
+    }
+}
+
+/// The methods of [`Plan`] that other crates need, but that aren't released.
+pub trait PlanExt {
+    /// Reads a `cast`, `step`, or `>` line that starts at `at`.
+    fn parse_line(&mut self, line: &str, at: Position) -> Result<(), Error>;
+
+    /// Removes the first step that has no caption, and reports it.
+    fn finish(&mut self) -> Result<(), Error>;
+
+    /// Where the caption of a declared step is.
+    fn caption_position(&self, step: usize) -> Option<Position>;
+}
+
+impl PlanExt for Plan {
+    fn parse_line(&mut self, line: &str, at: Position) -> Result<(), Error> {
+        if let Some(text) = line.strip_prefix('>') {
+            let blanks = text.chars().take_while(|c| c.is_whitespace()).count() as u32;
+            return self.parse_caption(text.trim(), Position { column: at.column + 1 + blanks, ..at });
+        }
+        self.is_in_step = false;
+        let mut words = WordCursor { chars: line.trim_end().chars().collect(), next: 0, start: at };
+        match words.next_word()?.unwrap_or_else(|| (String::new(), at)).0.as_str() {
+            "cast" => self.parse_cast(words),
+            "step" => self.parse_step(words),
+            other => Err(Error::new(at, format!("unknown tour line `{other}`: expected `cast`, `step`, or `>`"))),
+        }
+    }
+
+    fn finish(&mut self) -> Result<(), Error> {
+        let Some(index) = self.steps.iter().position(|step| step.lines.is_empty()) else { return Ok(()) };
+        let Step { at, title, .. } = self.steps.remove(index);
+        Err(Error::new(at, format!("missing caption for step \"{title}\": add a line that starts with `>` below it")))
+    }
+
+    fn caption_position(&self, step: usize) -> Option<Position> {
+        Some(self.steps.get(step)?.lines.first()?.at)
     }
 }
 

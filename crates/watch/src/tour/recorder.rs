@@ -14,6 +14,7 @@ use crate::observe::classify;
 use crate::script::{Error, Statement};
 use crate::session::Session;
 use crate::sim::{Packet, TraceEvent, TraceKind, World};
+use crate::text::shortest_form;
 use crate::wire::Message;
 use std::sync::Arc;
 use terrarium_model::scene::{Channel, Signal};
@@ -83,7 +84,7 @@ impl Recorder {
     }
 
     /// A recorder for a lesson.
-    pub(crate) fn for_lesson(plan: Plan, lesson: LessonContext) -> Self {
+    pub fn for_lesson(plan: Plan, lesson: LessonContext) -> Self {
         Self::new(plan, Some(lesson), Vec::new())
     }
 
@@ -268,7 +269,7 @@ impl Recorder {
             let Some(text) = step.lines.get(line) else { return String::new() };
             let resolved = text.resolve(world).unwrap_or_else(|problem| {
                 self.problems.push(problem);
-                text.plain()
+                shortest_form(text)
             });
             resolved.replace("**", "*")
         });

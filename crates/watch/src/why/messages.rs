@@ -1,7 +1,7 @@
 //! Traces the chain of messages that led to an event, back to a command or up to a length limit.
 
 use crate::base::{EventId, HostId, OrdMap, SimDuration, SimTime, Vector};
-use crate::observe::{api_label, is_metadata};
+use crate::messages::{api_label, is_metadata};
 use crate::sim::{TraceEvent, TraceKind};
 use crate::wire::ApiKey;
 use crate::wire::http::HTTP_API;

@@ -32,7 +32,6 @@ mod tests;
 mod transactions;
 mod zookeeper;
 
-pub(crate) use commands::{describe_command, describe_fault};
 pub use settings::setting_value_at;
 
 use crate::base::{EventId, TopicPartition};
@@ -92,13 +91,6 @@ impl About {
         let losses = world.losses();
         let loss = losses.iter().find(|loss| loss.records > 0).or(losses.first())?;
         Some(Self::Record(loss.partition.clone(), loss.offsets.start))
-    }
-
-    /// Returns the first lost record that the text of an `acked-lost` breach names.
-    #[deprecated(note = "this depends on the wording of the breach; use `About::first_loss`")]
-    pub fn loss(breach: &str) -> Option<Self> {
-        let (tp, rest) = breach.split_once(" lost from ")?.1.split_once(" starting at offset ")?;
-        format!("record({tp}, {})", rest.split([' ', ',']).next()?).parse().ok()
     }
 }
 
@@ -211,11 +203,6 @@ impl Causes {
             last.kind = CauseKind::Outcome;
         }
         Some(Why { causes, ..chain })
-    }
-
-    #[deprecated(note = "renamed to `on_event`")]
-    pub fn hear(&mut self, event: &TraceEvent) {
-        self.on_event(event)
     }
 }
 

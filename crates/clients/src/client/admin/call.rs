@@ -116,11 +116,6 @@ impl Call {
     pub(super) fn for_driver(self, deadline: SimTime, tries: u32, delay: StartDelay) -> Self {
         Self { deadline: Some(deadline), tries, delay, returns_disconnects: true, ..self }
     }
-
-    #[deprecated(note = "renamed to `set_request_timeout`")]
-    pub fn timed(self, timed: fn(RequestKind, i32) -> RequestKind) -> Self {
-        self.set_request_timeout(timed)
-    }
 }
 
 #[derive(Clone, Debug)]

@@ -431,16 +431,6 @@ impl AdminClient {
         self.call_state_mut(id).complete(result, ctx.now());
         self.has_completed_step = true;
     }
-
-    #[deprecated(note = "renamed to `has_completed_step`")]
-    pub fn has_news(&self) -> bool {
-        self.has_completed_step()
-    }
-
-    #[deprecated(note = "renamed to `run_program`")]
-    pub fn pass<T>(&mut self, ctx: &mut Ctx<'_>, run: impl FnOnce(&mut Admin<'_, '_>) -> T) -> T {
-        self.run_program(ctx, run)
-    }
 }
 
 /// Returns when a call expires. Kafka counts whole milliseconds, and the deadline's millisecond is still in time.

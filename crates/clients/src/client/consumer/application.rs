@@ -739,9 +739,4 @@ impl Consumer {
         self.has_exited = true;
         ctx.exit();
     }
-
-    #[deprecated(note = "renamed to `is_committing`")]
-    pub fn commits(&self) -> bool {
-        self.is_committing()
-    }
 }

@@ -141,9 +141,4 @@ impl Consumer {
         let reads = changes.reads(Some(&self.reads), &config)?.expect("the previous subscription was passed in");
         Ok(Self::new(&self.name, reads, config, bootstrap))
     }
-
-    #[deprecated(note = "renamed to `with_changes`")]
-    pub fn again(&self, changes: &ConsumerChanges, bootstrap: Vec<Endpoint>) -> Result<Self, ConfigError> {
-        self.with_changes(changes, bootstrap)
-    }
 }

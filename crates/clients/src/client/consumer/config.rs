@@ -290,11 +290,6 @@ impl ConsumerConfig {
             }
         }
     }
-
-    #[deprecated(note = "renamed to `is_auto_commit_enabled`")]
-    pub fn commits_by_itself(&self) -> bool {
-        self.is_auto_commit_enabled()
-    }
 }
 
 const CONSUMER_CONFIGS: ClientSpecificConfigs = ClientSpecificConfigs {

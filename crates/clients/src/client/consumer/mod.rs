@@ -677,19 +677,4 @@ impl Consumer {
         self.net.metadata_mut().set_wanted_topics(topics, self.subscription.is_pattern());
         self.net.metadata_mut().set_wanted_ids(by_id);
     }
-
-    #[deprecated(note = "renamed to `reads_without_group`")]
-    pub fn reads_alone(&self, topic: &str) -> bool {
-        self.reads_without_group(topic)
-    }
-
-    #[deprecated(note = "renamed to `poll_timeout_countdown`")]
-    pub fn overworked(&self) -> Option<Countdown> {
-        self.poll_timeout_countdown()
-    }
-
-    #[deprecated(note = "renamed to `processed`")]
-    pub fn worked(&self) -> u64 {
-        self.processed()
-    }
 }

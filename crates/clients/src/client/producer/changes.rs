@@ -72,9 +72,4 @@ impl Producer {
         let topic = changes.topic.as_deref().unwrap_or(&self.topic);
         Ok(Self::new(&self.name, topic, config, workload, bootstrap))
     }
-
-    #[deprecated(note = "renamed to `with_changes`")]
-    pub fn again(&self, changes: &ProducerChanges, bootstrap: Vec<Endpoint>) -> Result<Self, ConfigError> {
-        self.with_changes(changes, bootstrap)
-    }
 }

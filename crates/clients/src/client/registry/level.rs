@@ -80,11 +80,6 @@ impl Level {
             (!reasons.is_empty()).then(|| Conflict { old_version: (*old).clone(), reasons })
         })
     }
-
-    #[deprecated(note = "renamed to `describe_guarantee`")]
-    pub fn promise(self) -> String {
-        self.describe_guarantee()
-    }
 }
 
 impl Conflict {

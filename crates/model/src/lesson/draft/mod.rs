@@ -442,11 +442,6 @@ impl Draft {
         }
         at
     }
-
-    #[deprecated(note = "renamed to `has_default_chain`")]
-    pub fn has_first_chain(&self) -> bool {
-        self.has_default_chain()
-    }
 }
 
 /// Returns an option's letter. It's clamped to Z, because a results file can contain any number.

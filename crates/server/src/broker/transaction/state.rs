@@ -72,11 +72,6 @@ impl TransactionState {
     pub fn is_ending(self) -> bool {
         matches!(self, Self::PrepareCommit | Self::PrepareAbort)
     }
-
-    #[deprecated(note = "renamed to `is_idle`")]
-    pub fn is_at_rest(self) -> bool {
-        self.is_idle()
-    }
 }
 
 #[cfg(test)]

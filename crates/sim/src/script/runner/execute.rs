@@ -461,9 +461,4 @@ impl Runner {
         };
         self.previous_results.entry(sequence).or_default()
     }
-
-    #[deprecated(note = "renamed to `background_tool_name`")]
-    pub fn behind_others(&self, origin: Origin) -> Option<&str> {
-        self.background_tool_name(origin)
-    }
 }

@@ -150,14 +150,4 @@ impl Runner {
     pub fn waits_for_the_world(&self) -> bool {
         matches!(self.wait, Wait::Cluster(_) | Wait::Tool(_)) && !matches!(self.next(), Next::Nothing)
     }
-
-    #[deprecated(note = "renamed to `resume`")]
-    pub fn go_on(&mut self) -> bool {
-        self.resume()
-    }
-
-    #[deprecated(note = "renamed to `reject_typed`")]
-    pub fn refuse_typed(&mut self, message: &str) {
-        self.reject_typed(message)
-    }
 }

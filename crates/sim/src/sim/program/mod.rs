@@ -262,9 +262,4 @@ impl Program {
         self.console.push_back(ConsoleLine { at, stream, text: text.into() });
         self.lines_printed += 1;
     }
-
-    #[deprecated(note = "renamed to `program_name`")]
-    pub fn of(&self) -> &str {
-        self.program_name()
-    }
 }

@@ -70,11 +70,6 @@ impl GroupMetadata {
     pub fn non_member(group: &str) -> Self {
         Self { group: group.into(), generation: -1, member: "".into(), instance: None }
     }
-
-    #[deprecated(note = "renamed to `non_member`")]
-    pub fn of_nobody(group: &str) -> Self {
-        Self::non_member(group)
-    }
 }
 
 /// An offset to commit with a transaction (`OffsetAndMetadata`).
@@ -467,10 +462,5 @@ impl TransactionManager {
         transaction.new_partitions = SortedSet::new();
         transaction.pending_partitions = SortedSet::new();
         transaction.partitions = SortedSet::new();
-    }
-
-    #[deprecated(note = "renamed to `set_reported_version`")]
-    pub fn brokers_say(&mut self, version: Option<(i64, i16)>) {
-        self.set_reported_version(version)
     }
 }

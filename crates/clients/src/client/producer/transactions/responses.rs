@@ -300,11 +300,6 @@ impl TransactionManager {
             error => self.handle_coordinator_error(request, error, "EndTxnResponse"),
         }
     }
-
-    #[deprecated(note = "renamed to `handle_response`")]
-    pub fn answered(&mut self, request: TransactionalRequest, body: &ResponseKind) -> Option<(NodeId, Endpoint)> {
-        self.handle_response(request, body)
-    }
 }
 
 /// Returns whether a partition's error applies to the whole transaction.

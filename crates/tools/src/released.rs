@@ -1,0 +1,10 @@
+//! Keeps released methods working under their old names. Live code doesn't call them.
+
+use crate::tools::ToolOutput;
+
+impl ToolOutput {
+    #[deprecated(note = "renamed to `combined_output`")]
+    pub fn said(&self) -> String {
+        self.combined_output()
+    }
+}
