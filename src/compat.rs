@@ -21,8 +21,8 @@ pub mod view {
         Caption as Story, CaptionSpan, CaptionWeight as StoryWeight, Captioner as Storyteller, names, pieces,
     };
     pub use terrarium_model::compare::{
-        BranchEdit, BranchList, BranchView, Comparison, Contrast, PairLane, PairPlayer, PairRequest, PairResponse,
-        PairSpeed, Side, Sides, WhatIf, WhatIfChoices,
+        BranchEdit, BranchList, BranchView, Comparison, Contrast, PairLane, PairPlayer, PairRequest, PairSpeed, Side,
+        Sides, WhatIf, WhatIfChoices,
     };
     pub use terrarium_model::forms::{
         Addition, ConfigCatalog, Draft, FormField, KnownConfig, Owner, Settings, Verdict, free_client, member_line,
@@ -35,8 +35,7 @@ pub mod view {
     pub use terrarium_model::link::{Answer, Question};
     pub use terrarium_model::metrics::{Drain, Gauge, Gauges, LagSample, Lags, Metric, Stretch};
     pub use terrarium_model::playback::{
-        Frame, Goal, HOP_MS, NotableEvent, Pace, Piece, Player, Position, Ribbon, SeekResult, Speed, ToolOutputUpdate,
-        Undoable,
+        Frame, Goal, HOP_MS, NotableEvent, Pace, Piece, Player, Position, Ribbon, Speed, ToolOutputUpdate, Undoable,
     };
     pub use terrarium_model::presentation::{Cues, Subject};
     pub use terrarium_model::scenarios::{STORY_SEED, Scenario};
@@ -46,6 +45,7 @@ pub mod view {
         Band, ClientBox, Column, Density, Field, GroupBox, INFO, Item, Layout, Level, Pane, QuorumBox, Room, Shelf,
         TAB, Way, layout, rows,
     };
+    pub use terrarium_model::released::{PairResponse, SeekResult};
     #[cfg(feature = "gallery")]
     pub use terrarium_model::scene::fixture;
     pub use terrarium_model::scene::{
@@ -74,19 +74,20 @@ pub mod view {
     pub use terrarium_watch::branches::{Branches, BranchesLoader, Track};
     pub use terrarium_watch::compare::Pair;
     pub use terrarium_watch::history::{HistoryAnalyzer, HistoryCollector, Playback, Replay, ReplayProgress, Watch};
-    pub use terrarium_watch::narrate::{PreviousPartitions, confirmation, narrate};
+    pub use terrarium_watch::narrate::PreviousPartitions;
     pub use terrarium_watch::observe::{Observer, TraceDigest, position};
     pub use terrarium_watch::queries::{complete, help};
     pub use terrarium_watch::queries::{consumer_configs, producer_configs};
+    pub use terrarium_watch::released::{confirmation, narrate};
     pub use terrarium_watch::why::{About, Causes};
 }
 
 /// The messages between the page and its worker.
 pub mod link {
+    pub use terrarium_legacy::link::{Opened, ToPage, ToWorker};
     pub use terrarium_legacy::renamed::link::{Act, Kept, Refusal};
     pub use terrarium_model::link::{
-        CommandRejection, Entry, JournalAction, Notice, Opened, SaveStatus, SavedSessionEntry, SetUp, Shared, ToPage,
-        ToWorker, decode, encode,
+        CommandRejection, Entry, JournalAction, Notice, SaveStatus, SavedSessionEntry, SetUp, Shared, decode, encode,
     };
 }
 

@@ -565,12 +565,13 @@ pub mod import {
 /// The script language, used by scenario files, golden tests, and the page's terminal and command log.
 pub mod script {
     pub use terrarium_legacy::renamed::script::{Chosen, Named, Said, Seen, Stated, goes_on};
+    pub use terrarium_sim::released::{Line, Script, Statement};
     pub use terrarium_sim::script::{
         BREAKPOINTS, BreakCommand, Breakpoint, Breakpoints, CommandResult, Comparison, Continuation, Error, Evaluated,
-        ExplicitSettings, Expression, ExpressionKind, FUNCTIONS, Fault, Function, Hit, Kind, Line, LocatedNode,
+        ExplicitSettings, Expression, ExpressionKind, FUNCTIONS, Fault, Function, Hit, Kind, LocatedNode,
         MAX_SCRIPT_BYTES, Node, NodeChoice, Operator, Origin, Output, Pattern, Pipeline, Position, Program, Query,
-        ReadOffsets, Reply, Roll, Runner, Script, ShareQuery, Statement, Summary, ToolOutput, Turn, VERBS, Value, Verb,
-        ZooKeeperQuery, format_utc, is_incomplete, quoted, text_of_file,
+        ReadOffsets, Reply, Roll, Runner, ShareQuery, Summary, ToolOutput, Turn, VERBS, Value, Verb, ZooKeeperQuery,
+        format_utc, is_incomplete, quoted, text_of_file,
     };
 }
 
@@ -590,8 +591,9 @@ pub mod session {
 /// The simulator: a `World` of hosts, the network between them, and a single clock.
 pub mod sim {
     pub use terrarium_legacy::renamed::sim::Place;
+    pub use terrarium_sim::released::Command;
     pub use terrarium_sim::sim::{
-        Applied, BrokerSpec, Cluster, ClusterCommand, ClusterSpec, Command, CommandError, ConnectCommand, Container,
+        Applied, BrokerSpec, Cluster, ClusterCommand, ClusterSpec, CommandError, ConnectCommand, Container,
         ControllerInfo, Controllers, Counts, FIRST_CONTROLLER_ID, Fault, GATEWAY_LISTENER, GroupInfo, History,
         Impairments, LinkFault, LinkInfo, LinkLimits, MemberInfo, NetworkLocation, NetworkProfile, NewBroker,
         NewController, NodesFault, Packet, PartitionInfo, Permission, REGISTRY, RackFault, Restart, Route, Scheduler,

@@ -5,10 +5,10 @@ use super::Console;
 use super::run::{display_name, read_text};
 use crate::base::syntax::is_describe_output;
 use crate::import::{FileKind, Imported, Report, Warning, check_client, variables_error, variables_in};
-use crate::script::{Line, Script, Statement};
 use serde_json::{Value, json};
 use std::path::Path;
 use terrarium_sim::script::with_heredoc;
+use terrarium_sim::script::{Line, Script, Statement};
 
 /// The warnings and notes for each imported file.
 #[derive(Default)]

@@ -10,12 +10,14 @@ use crate::base::SimTime;
 use crate::check::Loss;
 use crate::check::jepsen::AnomalyGroup;
 use crate::gateway::value_json;
-use crate::script::{CommandResult, Line, Output, Reply, Statement, Value, text_of_file};
 use crate::session::{Session, is_save, link_in, save_of_link};
 use crate::sim::History;
 use std::io::Read as _;
 use std::path::Path;
+use terrarium_sim::script::EventDetails;
+use terrarium_sim::script::{CommandResult, Line, Output, Reply, Statement, Value, text_of_file};
 use terrarium_sim::script::{coverage_notes, expression_note};
+use terrarium_sim::session::SessionExt;
 use terrarium_sim::session::limits;
 use terrarium_sim::sim::request_faults::{unfired_faults, unfired_warning};
 use terrarium_sim::sim::unwritable_imports;
@@ -75,7 +77,9 @@ fn try_run(arguments: &RunArguments, console: &mut Console<'_>) -> Result<Status
     let wire = arguments.wire.as_deref().map(JsonLines::create).transpose()?.map(|file| (file, WireLog::default()));
     if session.source().trim().is_empty() {
         console.err(&format!("{name} is empty: there is nothing to run\n"));
-    } else if saved.is_none() && session.script().lines.iter().all(|line| matches!(line.kind, Statement::Note(_))) {
+    } else if saved.is_none()
+        && session.parsed_script().lines.iter().all(|line| matches!(line.kind, Statement::Note(_)))
+    {
         console.err(&format!("{name} has no commands: lines that start with `>` or `#` are notes and comments\n"));
     }
     let history = arguments.judged.then(History::default);
@@ -178,7 +182,7 @@ impl Run<'_, '_> {
         }
         if let Some(history) = &mut self.history {
             for event in events.iter() {
-                history.read(event);
+                EventDetails::of(event, world).add_to_history(event, history);
             }
         }
         while let Some(output) = self.session.outputs().get(self.printed_outputs).cloned() {
@@ -282,7 +286,7 @@ impl Run<'_, '_> {
 
     /// Reports the first line that didn't run because of `--until`.
     fn report_unreached_line(&mut self) {
-        let next = self.session.script().lines[self.session.next_line()..].iter();
+        let next = self.session.parsed_script().lines[self.session.next_line()..].iter();
         let unreached =
             next.into_iter().find(|line| !matches!(line.kind, Statement::Note(_) | Statement::SetUp { .. }));
         let Some(line) = unreached else { return };

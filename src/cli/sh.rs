@@ -11,14 +11,16 @@ use super::keyboard::{self, InputEvent};
 use super::run::{display_name, read_setup};
 use super::{Console, Status};
 use crate::base::{SimDuration, SimTime};
-use crate::script::{
-    Breakpoints, CommandResult, Continuation, Expression, Hit, Line, Origin, ReadOffsets, Reply, Statement,
-};
 use crate::session::Session;
 use std::sync::mpsc::{Receiver, channel};
 use std::time::{Duration, Instant};
+use terrarium_sim::script::TypedLine;
+use terrarium_sim::script::{
+    Breakpoints, CommandResult, Continuation, Expression, Hit, Origin, ReadOffsets, Reply, Statement,
+};
+use terrarium_sim::session::SessionExt;
 use terrarium_sim::session::{is_rolling, limits};
-use terrarium_watch::narrate::confirmation;
+use terrarium_watch::narrate::confirm;
 use terrarium_watch::queries::help;
 use terrarium_watch::queries::vocabulary;
 
@@ -76,7 +78,7 @@ fn open_shell<'a, 'b>(arguments: &ShArguments, console: &'a mut Console<'b>) -> 
     }
     shell.print_new_outputs(None);
     // Carry over the script's breakpoints. Ignore errors, because the script has already reported them.
-    for line in &shell.session.script().lines {
+    for line in &shell.session.parsed_script().lines {
         if let Statement::Break(command) = &line.kind {
             let _ = shell.breakpoints.command(command, shell.session.world());
         }
@@ -154,23 +156,27 @@ impl<'a, 'b> Shell<'a, 'b> {
     /// Runs a script command.
     pub(super) fn run_command(&mut self, text: &str) {
         let has_breakpoints = !self.breakpoints.is_empty();
-        match Line::parse(text).map(|line| line.kind) {
-            Ok(Statement::Break(command)) => match self.breakpoints.command(&command, self.session.world()) {
+        let typed = match TypedLine::parse(text) {
+            Ok(typed) => typed,
+            Err(error) => return self.console.err(&format!("{}\n", error.message)),
+        };
+        match typed.statement().clone() {
+            Statement::Break(command) => match self.breakpoints.command(&command, self.session.world()) {
                 Ok(sentence) => self.console.out(&format!("{sentence}\n")),
                 Err(message) => self.console.err(&format!("{message}\n")),
             },
-            Ok(Statement::Run(span)) if has_breakpoints => self.run_to_breakpoint(span, None),
-            Ok(Statement::RunUntil { predicate, within }) if has_breakpoints => {
+            Statement::Run(span) if has_breakpoints => self.run_to_breakpoint(span, None),
+            Statement::RunUntil { predicate, within } if has_breakpoints => {
                 self.run_to_breakpoint(within, Some(&predicate))
             }
-            Ok(Statement::Roll(_)) => {
+            Statement::Roll(_) => {
                 let was_rolling = is_rolling(&self.session);
-                self.execute(text);
+                self.execute(&typed);
                 if !was_rolling {
                     self.finish_roll();
                 }
             }
-            _ => self.execute(text),
+            _ => self.execute(&typed),
         }
     }
 
@@ -224,13 +230,13 @@ impl<'a, 'b> Shell<'a, 'b> {
         }
     }
 
-    fn execute(&mut self, text: &str) {
+    fn execute(&mut self, typed: &TypedLine) {
         // With breakpoints, `run_to_breakpoint` handles `run`, so nothing needs these events.
-        let reply = limits::command(&mut self.session, text);
+        let reply = limits::command(&mut self.session, typed);
         match reply {
             Ok(Reply::Done) => {
                 // Confirmations go to stderr, so stdout only has the requested output.
-                let sentence = confirmation(text, &self.session).map(|sentence| sentence + "\n");
+                let sentence = confirm(typed.statement(), &self.session).map(|sentence| sentence + "\n");
                 self.console.err(&sentence.unwrap_or_default());
             }
             Ok(Reply::Said(result)) => {

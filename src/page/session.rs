@@ -32,8 +32,10 @@ pub(crate) use parsing::use_parsed;
 use std::cell::{Cell, RefCell};
 use std::rc::{Rc, Weak};
 pub(crate) use steps::is_within_tour;
-use terrarium_model::link::{Notice, Opened, Parsed, ToPage, ToWorker};
+use terrarium_model::link::{AnyRequest, Request};
+use terrarium_model::link::{Instruction, Notice, Notification, Opened};
 use terrarium_model::playback::Player;
+use terrarium_model::playback::PlayerExt;
 use terrarium_model::scenarios::Scenario;
 
 /// The scenario of a visitor's first session.
@@ -171,12 +173,12 @@ impl Session {
         self.open(Opened {
             title: Some("Gallery".into()),
             scene,
-            recent: Frame { position, sent, ..Frame::default() },
+            recent: Frame { position, sent, ..Frame::default() }.into(),
             history: fixture::two_faults_history(),
             position,
             hop: SimDuration(25_000),
             seed: 0,
-            stands: true,
+            is_paused: true,
             tour: None,
         });
         self.with_player_mut(Player::pause);
@@ -203,11 +205,11 @@ impl Session {
         }
     }
 
-    fn send(&self, message: &ToWorker) {
+    fn send(&self, message: &Instruction) {
         // The worker may not have started yet if the page has been showing something else.
         self.start_once();
         if self.phase() == Phase::Open {
-            self.lifecycle.on_request(message);
+            self.lifecycle.on_instruction(message);
             self.expect_switch(message);
         }
         self.playback.on_request(message);
@@ -216,48 +218,58 @@ impl Session {
         }
     }
 
+    /// Sends a request to the worker, and calls `reply` with its response.
+    pub(crate) fn request<R: Request>(&self, request: R, reply: impl FnOnce(&Self, R::Response) + 'static) {
+        let session = self.weak_self.clone();
+        let handler = host::response_handler::<R>(move |response| {
+            let Some(session) = session.upgrade() else { return };
+            session.lifecycle.on_response();
+            reply(&session, response);
+            session.schedule_deferred_controls();
+        });
+        self.send_request(request.into(), handler);
+    }
+
+    fn send_request(&self, request: AnyRequest, handler: host::ResponseHandler) {
+        self.start_once();
+        if self.phase() == Phase::Open {
+            self.lifecycle.on_request(&request);
+        }
+        if let Some(host) = self.host.borrow().as_ref() {
+            host.send_request(request, handler);
+        }
+    }
+
     fn set_phase(&self, phase: Phase) {
         self.phase.replace(phase);
         self.emit(&Event::Changed);
     }
 
-    /// Handles a message from the worker.
-    fn on_message(&self, message: ToPage) {
+    /// Handles a notification from the worker.
+    fn on_message(&self, message: Notification) {
         self.lifecycle.on_response();
         match message {
-            ToPage::Alive | ToPage::Measured(_) => {}
-            ToPage::Downloading { permille } => self.on_download_progress(permille),
-            ToPage::Vocabulary(vocabulary) => self.set_vocabulary(*vocabulary),
-            ToPage::Parsed(Parsed::Activity(activity)) => self.on_activity(activity),
-            ToPage::Parsed(Parsed::Grade(grade)) => self.on_grade(grade),
-            ToPage::Parsed(Parsed::Logs(page)) => self.on_logs(page),
-            ToPage::Parsed(Parsed::Lag(history)) => self.on_lag_history(history),
-            ToPage::Parsed(Parsed::OperatorMetrics(metrics)) => self.on_operator_metrics(metrics),
-            ToPage::Parsed(parsed) => self.on_parsed(parsed),
-            ToPage::LessonDetails(details) => self.set_lesson_details(details),
-            ToPage::Ready => self.on_ready(),
-            ToPage::Lesson(lesson) => self.on_lesson(*lesson),
-            ToPage::ScriptOutput(lines) => self.show_script_output(lines),
-            ToPage::Recorded(lesson) => self.emit(&Event::Recorded(lesson)),
-            ToPage::ExportedAs(format, files) => self.on_exported(format, files),
-            ToPage::Made(report) => self.on_draft_report(*report),
-            ToPage::Checked { done, of, over, wrong } => self.on_lesson_check_progress(LessonCheckProgress {
-                done,
-                total: of,
-                is_finished: over,
-                problems: wrong,
-            }),
-            ToPage::Searched { permille, over, found } => {
-                self.on_lesson_search_progress(LessonSearchProgress { permille, is_finished: over, found })
+            Notification::Downloading { permille } => self.on_download_progress(permille),
+            Notification::Vocabulary(vocabulary) => self.set_vocabulary(*vocabulary),
+            Notification::LessonDetails(details) => self.set_lesson_details(details),
+            Notification::Ready => self.on_ready(),
+            Notification::Lesson(lesson) => self.on_lesson(*lesson),
+            Notification::ScriptOutput(lines) => self.show_script_output(lines),
+            Notification::DraftReport(report) => self.on_draft_report(*report),
+            Notification::LessonCheckProgress { done, total, is_finished, problems } => {
+                self.on_lesson_check_progress(LessonCheckProgress { done, total, is_finished, problems })
             }
-            ToPage::Loading { permille } => {
+            Notification::OptionSearchProgress { permille, is_finished, found } => {
+                self.on_lesson_search_progress(LessonSearchProgress { permille, is_finished, found })
+            }
+            Notification::Loading { permille } => {
                 self.expect_replay();
                 self.set_phase(Phase::Loading(permille));
             }
-            ToPage::Opened(opened) => self.open(*opened),
-            ToPage::Batch { frames, computed, tip, done } => {
+            Notification::Opened(opened) => self.open(*opened),
+            Notification::Frames { frames, computed, tip, done } => {
                 if let Some(player) = self.player.borrow_mut().as_mut() {
-                    player.receive(frames, computed, tip, done);
+                    player.receive_frames(frames, computed, tip, done);
                 }
                 self.show_tool_output();
                 self.pause_at_breakpoint();
@@ -266,55 +278,47 @@ impl Session {
                 }
                 self.emit(&Event::Changed);
             }
-            ToPage::Sought { goal, sought: seek_result } => {
+            Notification::SeekFinished { goal, result: seek_result } => {
                 self.on_seek_result(goal, seek_result.map(|seek_result| *seek_result))
             }
-            ToPage::Forgot { events } => {
+            Notification::Branched { events } => {
                 self.queries.invalidate_event_ids();
                 if let Some(player) = self.player.borrow_mut().as_mut() {
                     player.forget_after(events);
                 }
             }
-            ToPage::Branches(list) => self.on_branches(list),
-            ToPage::Pair(response) => self.notify_comparison_listener(Some(*response)),
-            ToPage::Undoable(undoable) => self.on_undoable(undoable),
-            ToPage::Commanded { id, result } => self.on_command_result(id, result),
-            ToPage::Saved { id, status, .. } => self.on_saved(id, status),
-            ToPage::Notice(notice) => self.show_notice(notice),
-            ToPage::Dissected(dissection) => self.on_dissection(dissection.map(|dissection| *dissection)),
-            ToPage::Records(records) => self.on_records(*records),
-            ToPage::Told(response) => self.on_query_response(*response),
-            ToPage::Judged(analysis) => self.on_analysis(*analysis),
-            ToPage::Compared(trial, protocol, result) => self.on_trial_result(trial, protocol, *result),
-            ToPage::Breakpoints(breakpoints) => self.breakpoints.set(breakpoints),
-            ToPage::SetUp(setup) => self.on_setup(setup),
-            ToPage::Explored(progress) => self.on_search_progress(progress),
-            ToPage::Saves { kept, trouble } => self.on_saved_sessions(kept, trouble),
-            ToPage::Renamed { title } => self.on_renamed(title),
-            ToPage::Shared(shared) => self.on_link(shared),
-            ToPage::Followed { over } => {
-                self.lifecycle.is_opening_link.set(false);
-                if over {
-                    url::clear_fragment();
-                }
-            }
-            ToPage::Export { key, bytes } => self.on_file(key, bytes),
-            ToPage::Failed { message } => self.on_worker_failure(message),
+            Notification::Branches(list) => self.on_branches(list),
+            Notification::Pair(response) => self.notify_comparison_listener(Some(*response)),
+            Notification::Undoable(undoable) => self.on_undoable(undoable),
+            Notification::Saved { status, .. } => self.on_saved(status),
+            Notification::Notice(notice) => self.show_notice(notice),
+            Notification::TrialFinished(trial, protocol, result) => self.on_trial_result(trial, protocol, *result),
+            Notification::Breakpoints(breakpoints) => self.breakpoints.set(breakpoints),
+            Notification::ExplorerProgress(progress) => self.on_search_progress(progress),
+            Notification::Saves { saves, failure } => self.on_saved_sessions(saves, failure),
+            Notification::Renamed { title } => self.on_renamed(title),
+            Notification::Failed { message } => self.on_worker_failure(message),
         }
         self.schedule_deferred_controls();
     }
 
     /// The first request to a worker. `None` while the lesson is still downloading.
-    fn open_request(&self) -> Option<ToWorker> {
+    fn open_request(&self) -> Option<Instruction> {
         if let Some(state) = &self.lesson_state {
             return state.open_request();
         }
-        let SessionOptions { seed, scenario, is_ephemeral: alone, .. } = self.options;
+        let SessionOptions { seed, scenario, is_ephemeral, .. } = self.options;
         let script = match &self.tab {
             Some(tab) => tab.script.clone(),
             None => scenario.map_or(FIRST_SCRIPT, |scenario| scenario.script).into(),
         };
-        Some(ToWorker::Open { script, seed: seed.or_else(|| scenario?.seed()), alone })
+        Some(Instruction::Open {
+            script,
+            seed: seed.or_else(|| scenario?.seed()),
+            is_temporary: is_ephemeral,
+            link: self.tab.as_ref().and_then(|tab| tab.link.borrow().clone()),
+            skips_save: self.lifecycle.should_skip_save.take(),
+        })
     }
 
     fn open(&self, opened: Opened) {
@@ -325,7 +329,7 @@ impl Session {
         self.metadata.reset(&opened);
         // A recording would run on without its clients.
         let starts_paused =
-            opened.stands && !self.options.is_illustration || terrarium_model::scene::is_recording(&opened.scene);
+            opened.is_paused && !self.options.is_illustration || terrarium_model::scene::is_recording(&opened.scene);
         self.branching.reset();
         self.prompt.reset();
         self.breakpoints.reset();
@@ -342,7 +346,7 @@ impl Session {
         }
         self.stepping.clear();
         let mut player = Player::new(opened.scene, opened.position, opened.hop);
-        player.load_history(opened.recent, opened.history);
+        player.load_past(opened.recent, opened.history);
         player.set_tour(opened.tour.filter(|_| !self.is_fork()));
         match &self.lesson_state {
             Some(state) => state.start(&mut player),

@@ -6,10 +6,10 @@ use gloo::timers::callback::Timeout;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use terrarium_model::compare::{BranchEdit, PairRequest, PairResponse, Sides, WhatIf};
-use terrarium_model::link::ToPage;
+use terrarium_model::link::Notification;
 use terrarium_model::playback::Goal;
 use terrarium_teach::lesson::Lesson;
-use terrarium_watch::compare::Pair;
+use terrarium_watch::compare::{Pair, PairExt};
 
 #[derive(Default)]
 pub(super) struct ComparisonState {
@@ -23,7 +23,7 @@ impl Worker {
     /// Sends the list of branches to the page.
     pub(super) fn send_branches(&self) {
         if let Some(run) = self.run.borrow().as_ref() {
-            self.send(&ToPage::Branches(run.branches.list()));
+            self.notify(Notification::Branches(run.branches.list()));
         }
     }
 
@@ -40,7 +40,7 @@ impl Worker {
         self.finish_seeking();
         if let Some(run) = self.run.borrow_mut().as_mut() {
             run.branches.edit(edit);
-            self.send(&ToPage::Undoable(run.undoable()));
+            self.notify(Notification::Undoable(run.undoable()));
         }
         self.send_branches();
     }
@@ -59,7 +59,7 @@ impl Worker {
             PairRequest::Advance(_) | PairRequest::Seek(_) if self.comparison.is_preparing.get() => {}
             PairRequest::Advance(to) | PairRequest::Seek(to) => {
                 if let Some(pair) = self.comparison.pair.borrow_mut().as_mut() {
-                    self.send_pair_response(pair.move_to(to, request == PairRequest::Seek(to)));
+                    self.send_pair_response(pair.move_sides(to, request == PairRequest::Seek(to)));
                 }
             }
             PairRequest::Close => drop(self.comparison.pair.take()),
@@ -86,7 +86,7 @@ impl Worker {
         while self.clock_ms() - started_ms < SLICE_MS {
             let mut pair = self.comparison.pair.borrow_mut();
             let Some(pair) = pair.as_mut().filter(|_| self.comparison.is_preparing.get()) else { return };
-            if let Some(opened) = pair.prepare() {
+            if let Some(opened) = pair.poll() {
                 self.comparison.is_preparing.set(false);
                 return self.send_pair_response(opened);
             }
@@ -95,6 +95,6 @@ impl Worker {
     }
 
     fn send_pair_response(&self, response: PairResponse) {
-        self.send(&ToPage::Pair(Box::new(response)));
+        self.notify(Notification::Pair(Box::new(response)));
     }
 }

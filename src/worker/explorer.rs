@@ -3,29 +3,26 @@
 
 use super::Worker;
 use crate::explore::{Options, Outcome, Progress, Search, suggested_goals};
+use crate::session::Session;
 use gloo::timers::callback::Timeout;
 use std::rc::Rc;
-use terrarium_model::link::{SetUp, ToPage};
+use terrarium_model::link::{Notification, SetUp};
+
+/// Returns the setup that a search of this session would start from.
+pub(super) fn setup_of(session: &Session) -> SetUp {
+    let accepted = session.log().iter().filter(|command| command.refused.is_none());
+    SetUp {
+        script: session.source().to_owned(),
+        seed: session.seed(),
+        end: session.world().now(),
+        typed: accepted.map(|command| (command.at, command.line.clone())).collect(),
+        promises: suggested_goals(session.world()),
+    }
+}
 
 impl Worker {
-    /// Sends the page the setup that a search of this session would start from.
-    pub(super) fn send_setup(&self) {
-        let run = self.run.borrow();
-        let Some(session) = run.as_ref().map(crate::run::Run::full_session) else { return };
-        let accepted = session.log().iter().filter(|command| command.refused.is_none());
-        self.send(&ToPage::SetUp(SetUp {
-            script: session.source().to_owned(),
-            seed: session.seed(),
-            end: session.world().now(),
-            typed: accepted.map(|command| (command.at, command.line.clone())).collect(),
-            promises: suggested_goals(session.world()),
-        }));
-    }
-
     /// Searches until there's an outcome or the page stops it.
     pub(super) fn explore(self: Rc<Self>, setup: &SetUp, failure_condition: &str, options: Options) {
-        // This worker never opens a session, so don't queue messages for one.
-        self.early_messages.take();
         // A final read-only command tells the search how long the session ran.
         let commands = [setup.typed.clone(), vec![(setup.end, "status".into())]].concat();
         match Search::new(&setup.script, setup.seed, &commands, failure_condition, options) {
@@ -40,13 +37,13 @@ impl Worker {
         }
         let progress = search.step();
         let is_finished = progress.outcome.is_some();
-        self.send(&ToPage::Explored(progress));
+        self.notify(Notification::ExplorerProgress(progress));
         if !is_finished {
             Timeout::new(0, move || self.try_next(search)).forget();
         }
     }
 
     fn send_outcome(&self, outcome: Outcome) {
-        self.send(&ToPage::Explored(Progress::from(outcome)));
+        self.notify(Notification::ExplorerProgress(Progress::from(outcome)));
     }
 }

@@ -2,19 +2,29 @@
 
 use super::Worker;
 use crate::programs::allow_source;
+use crate::requests::Responder;
 use std::rc::Rc;
-use terrarium_model::link::{Parsed, ToPage};
+use terrarium_model::link::Notification;
+use terrarium_model::link::requests::GradeTask;
 use terrarium_model::open_task::{Grade, OpenTask};
 use terrarium_teach::grading::{Grading, submitted_source};
 
 impl Worker {
     /// Grades an open task: tests the session as it is at the playhead, and sends the page its grade.
-    pub(super) async fn grade(self: Rc<Self>, file: String, seed: u64) {
+    pub(super) async fn grade(self: Rc<Self>, responder: Responder<GradeTask>, file: String, seed: u64) {
         match self.start_grading(&file, seed).await {
             Ok(mut grading) => {
-                self.run_in_slices(move |worker| grading.advance().map(|it| worker.send_grade(it)).is_none())
+                let mut responder = Some(responder);
+                self.run_in_slices(move |_| {
+                    if let Some(grade) = grading.advance()
+                        && let Some(responder) = responder.take()
+                    {
+                        responder.respond(&grade);
+                    }
+                    responder.is_some()
+                });
             }
-            Err(reason) => self.send_grade(Grade { seed, failures: vec![reason], link: None }),
+            Err(reason) => responder.respond(&Grade { seed, failures: vec![reason], link: None }),
         }
     }
 
@@ -27,9 +37,5 @@ impl Worker {
             allow_source(&source).await.map_err(|_| "Your program can’t start. Click Run in the editor to see why.")?;
         }
         Grading::new(&task, &session, seed)
-    }
-
-    fn send_grade(&self, grade: Grade) {
-        self.send(&ToPage::Parsed(Parsed::Grade(grade)));
     }
 }

@@ -4,6 +4,7 @@
 use super::Worker;
 use crate::base::SimTime;
 use crate::run::Run;
+use crate::script::TypedLine;
 use crate::script::{Line, Statement};
 use crate::tasks::Task;
 use std::cell::{Cell, RefCell};
@@ -37,15 +38,10 @@ impl Worker {
     }
 
     /// Counts a new entry from the page, whose action has finished or is in progress.
-    pub(super) fn count_entry(&self, action: &JournalAction) {
+    pub(super) fn count_entry(&self, has_started_task: bool) {
         let number = self.journal.last_entry.get() + 1;
         self.journal.last_entry.set(number);
-        let takes_time = match action {
-            JournalAction::Line(line) => run_duration(line).is_some(),
-            JournalAction::Undo | JournalAction::Redo | JournalAction::Branch(_) | JournalAction::WhatIf(_) => true,
-            JournalAction::EditBranch(_) => false,
-        };
-        let task = self.task.borrow().filter(|_| takes_time);
+        let task = self.task.borrow().filter(|_| has_started_task);
         self.journal.in_progress.set(self.unfinished_entry().or(task.map(|task| (number, task))));
     }
 
@@ -80,10 +76,11 @@ fn replay_entry(entry: &Entry, run: &mut Run) {
         JournalAction::EditBranch(edit) => run.branches.edit(edit),
         JournalAction::Line(line) => {
             seek_to_entry(entry, run);
-            match run_duration(line) {
-                Some(duration) => advance(run, entry.at + duration),
+            let Ok(typed) = TypedLine::parse(line) else { return };
+            match typed.statement() {
+                Statement::Run(duration) => advance(run, entry.at + *duration),
                 // A command that was rejected then is rejected again.
-                None => drop(run.command(0, line, true, &mut Vec::new())),
+                _ => drop(run.command(0, &typed, true, &mut Vec::new())),
             }
         }
     }
@@ -105,14 +102,6 @@ fn seek_to_entry(entry: &Entry, run: &mut Run) {
         }
     }
     advance(run, entry.at);
-}
-
-/// Returns the duration of a `run` command, or `None` for any other line.
-fn run_duration(line: &str) -> Option<crate::base::SimDuration> {
-    match Line::parse(line).ok()?.kind {
-        Statement::Run(duration) => Some(duration),
-        _ => None,
-    }
 }
 
 fn advance(run: &mut Run, to: SimTime) {

@@ -6,7 +6,7 @@ use gloo::timers::callback::Timeout;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use terrarium_model::lesson::{Draft, DraftReport, SEEDS};
-use terrarium_model::link::ToPage;
+use terrarium_model::link::Notification;
 use terrarium_model::playback::Goal;
 use terrarium_teach::lesson::{DraftRuns, Lesson, LessonCheck, Search, lesson_of};
 
@@ -19,25 +19,8 @@ pub(super) struct LessonEditor {
 }
 
 impl Worker {
-    /// Turns the session into a lesson draft, leaving its text blank.
-    pub(super) fn record_lesson(&self) {
-        let lesson = self.run.borrow().as_ref().map(|run| lesson_of(run.full_session(), None));
-        if let Some(lesson) = lesson {
-            self.send(&ToPage::Recorded(lesson));
-        }
-    }
-
-    /// Exports the session as files to download.
-    pub(super) fn export_as(&self, format: terrarium_model::link::Format) {
-        let files = self.run.borrow().as_ref().map(|run| terrarium_teach::export::export(run.full_session(), format));
-        if let Some(files) = files {
-            self.send(&ToPage::ExportedAs(format, files));
-        }
-    }
-
     /// Runs a draft if its script has changed, and reports what is still missing.
     pub(super) fn run_draft(self: Rc<Self>, text: String, at_end: bool) {
-        self.early_messages.take();
         let is_same = self.editor.draft_runs.borrow().as_ref().is_some_and(|runs| runs.has_same_script(&text));
         let mut new_run = None;
         if !is_same {
@@ -47,8 +30,10 @@ impl Worker {
                     new_run = Some(Run::from_watch(watched));
                 }
                 Err(problem) => {
-                    return self
-                        .send(&ToPage::Made(Box::new(DraftReport { wrong: vec![problem], ..DraftReport::default() })));
+                    return self.notify(Notification::DraftReport(Box::new(DraftReport {
+                        wrong: vec![problem],
+                        ..DraftReport::default()
+                    })));
                 }
             }
         }
@@ -76,12 +61,12 @@ impl Worker {
         let Some((report, lesson)) = result else { return false };
         let moments = lesson.as_ref().map(|lesson| lesson.moments.clone());
         if let Some(lesson) = lesson {
-            self.send(&ToPage::Lesson(Box::new(lesson)));
+            self.notify(Notification::Lesson(Box::new(lesson)));
         }
         if let Some(moments) = &moments {
             show(moments);
         }
-        self.send(&ToPage::Made(Box::new(report)));
+        self.notify(Notification::DraftReport(Box::new(report)));
         moments.is_some()
     }
 
@@ -95,7 +80,12 @@ impl Worker {
             } else {
                 Draft::read(&text).problems_from_findings(std::mem::take(&mut check.found))
             };
-            worker.send(&ToPage::Checked { done: check.done, of: SEEDS, over: !has_more, wrong: problems });
+            worker.notify(Notification::LessonCheckProgress {
+                done: check.done,
+                total: SEEDS,
+                is_finished: !has_more,
+                problems,
+            });
             has_more
         });
     }
@@ -106,9 +96,9 @@ impl Worker {
         let mut search = Search::new(lesson);
         self.run_in_slices(move |worker| {
             let has_more = search.try_next_change();
-            worker.send(&ToPage::Searched {
+            worker.notify(Notification::OptionSearchProgress {
                 permille: search.permille(),
-                over: !has_more,
+                is_finished: !has_more,
                 found: search.found.clone(),
             });
             has_more

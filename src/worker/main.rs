@@ -17,7 +17,7 @@ const TRACE_DISCARD_TURNS: u64 = 128;
 /// Returns the script's error and its position.
 #[wasm_bindgen]
 pub fn run_script(text: &str, seed: u64) -> Result<String, JsError> {
-    let mut runner = Runner::new(Script::parse(text)?, seed);
+    let mut runner = Script::parse(text)?.into_runner(seed);
     let mut turns: u64 = 0;
     while !runner.is_done() {
         if turns.is_multiple_of(TRACE_DISCARD_TURNS) {

@@ -13,7 +13,7 @@ use std::rc::Rc;
 use terrarium_model::lesson::case_seed;
 use terrarium_model::lesson::{Draft, ResolvedLesson};
 use terrarium_model::link::LessonDetails;
-use terrarium_model::link::{Notice, SaveStatus, ToPage, ToWorker};
+use terrarium_model::link::{Instruction, Notice, Notification, SaveStatus};
 use terrarium_model::playback::Goal;
 use terrarium_model::save::{CURRENT, Mark, Memory, SessionStore, StoreError, StoredSession, when_started};
 use terrarium_teach::lesson::{Lesson, StartedLesson};
@@ -22,18 +22,18 @@ use terrarium_teach::lesson::{Lesson, StartedLesson};
 const REPLAY_TURNS: u64 = 4_000;
 
 impl Worker {
-    /// Returns whether the page has asked to remove the current session before opening it. That's the user's way out
-    /// of a session that crashes the worker whenever it's replayed.
-    pub(super) fn take_early_removal(&self) -> bool {
-        let is_removal = |message: &mut ToWorker| matches!(message, ToWorker::Remove { key } if key == CURRENT);
-        self.early_messages.borrow_mut().as_mut().is_some_and(|early| early.pop_if(is_removal).is_some())
-    }
-
     /// Opens the saved session if there's a readable one, and otherwise starts a new one. With `is_temporary`, it
     /// leaves the browser's storage untouched. With `skips_save`, it sets the saved session aside.
-    pub(super) async fn open(self: Rc<Self>, script: String, seed: Option<u64>, is_temporary: bool, skips_save: bool) {
+    pub(super) async fn open(
+        self: Rc<Self>,
+        script: String,
+        seed: Option<u64>,
+        is_temporary: bool,
+        link: Option<String>,
+        skips_save: bool,
+    ) {
         let saver = Rc::new(if is_temporary { in_memory_saver() } else { self.open_saver().await });
-        let saved = if is_temporary { self.resume_link().await } else { self.resume(&saver, skips_save).await };
+        let saved = if is_temporary { self.resume_link(link).await } else { self.resume(&saver, skips_save).await };
         self.saver.replace(Some(saver.clone()));
         match saved {
             Some((run, mark)) => {
@@ -41,7 +41,7 @@ impl Worker {
                 self.show(run, false);
                 // From now on, the page's requests belong to this session.
                 let status = saver.status();
-                self.send(&ToPage::Saved { id: None, status, mark: (status == SaveStatus::Saved).then_some(mark) });
+                self.notify(Notification::Saved { status, mark: (status == SaveStatus::Saved).then_some(mark) });
                 if !saver.can_write() {
                     self.report_difference(&saver);
                 }
@@ -50,9 +50,7 @@ impl Worker {
         }
         self.save_soon();
         self.clone().start_autosave();
-        for message in self.early_messages.take().into_iter().flatten() {
-            self.clone().handle(message);
-        }
+        self.handle_early_messages();
     }
 
     /// Starts a new session. A scenario opens just before its first event. The previous session is kept if it's worth
@@ -76,14 +74,16 @@ impl Worker {
                 let problem = run.tour_problem();
                 self.show(run, false);
                 if let Some(reason) = problem {
-                    self.send(&ToPage::Notice(Notice::TourProblem { reason }));
+                    self.notify(Notification::Notice(Notice::TourProblem { reason }));
                 }
                 self.save_soon();
             }
             Err(error) if self.run.borrow().is_some() => {
-                self.send(&ToPage::Notice(Notice::ScriptStopped { reason: error.to_string() }));
+                self.notify(Notification::Notice(Notice::ScriptStopped { reason: error.to_string() }));
             }
-            Err(error) => self.send(&ToPage::Failed { message: format!("The scenario has an error at {error}") }),
+            Err(error) => {
+                self.notify(Notification::Failed { message: format!("The scenario has an error at {error}") })
+            }
         }
     }
 
@@ -93,14 +93,14 @@ impl Worker {
         let Some(session) = run.as_ref().map(Run::full_session) else { return };
         let outputs = || session.outputs().iter();
         let line = |output: &Output| (output.time, output.text.to_string(), format_result(&output.said));
-        self.send(&ToPage::ScriptOutput(outputs().map(line).collect()));
+        self.notify(Notification::ScriptOutput(outputs().map(line).collect()));
         if session.stopped().is_some() {
             // This reports the line where it stopped.
             return self.send_frames(Vec::new(), false);
         }
         let failed =
             outputs().filter(|output| matches!(output.said, CommandResult::Failed(_))).map(|output| output.at.line);
-        self.send(&ToPage::Notice(Notice::ScriptRan { seed: session.seed(), failed: failed.collect() }));
+        self.notify(Notification::Notice(Notice::ScriptRan { seed: session.seed(), failed: failed.collect() }));
     }
 
     /// Starts a lesson by running it to the end once, and then showing it from the start of its setup. Nothing is
@@ -116,9 +116,9 @@ impl Worker {
         let lesson = match generated.or_else(from_text) {
             Some(Ok(lesson)) => lesson,
             Some(Err(error)) => {
-                return self.send(&broken_lesson(error.line, &error.message));
+                return self.notify(broken_lesson(error.line, &error.message));
             }
-            None => return self.send(&ToPage::Failed { message: format!("Lesson {id} doesn’t exist.") }),
+            None => return self.notify(Notification::Failed { message: format!("Lesson {id} doesn’t exist.") }),
         };
         match lesson.start(seed) {
             Ok(StartedLesson { told: resolved, watched, at_bet: at_prediction }) => {
@@ -126,18 +126,16 @@ impl Worker {
                 self.preview_session.replace(Some(at_prediction));
                 // Suggesting a quiz's commands would give its cause away.
                 let commands = lesson.act_commands().filter(|_| par.is_none()).map(str::to_owned).collect();
-                self.send(&ToPage::LessonDetails(LessonDetails { commands, par }));
+                self.notify(Notification::LessonDetails(LessonDetails { commands, par }));
                 self.comparison.lesson.replace(Some((lesson, seed)));
                 let goal = Goal::Time(if reduced_motion { resolved.moments.bet } else { resolved.moments.begin });
                 run.seek_blocking(goal);
-                self.send(&ToPage::Lesson(Box::new(ResolvedLesson { id: id.to_owned(), ..resolved })));
+                self.notify(Notification::Lesson(Box::new(ResolvedLesson { id: id.to_owned(), ..resolved })));
                 self.show(run, false);
             }
-            Err(error) => self.send(&broken_lesson(error.line, &error.message)),
+            Err(error) => self.notify(broken_lesson(error.line, &error.message)),
         }
-        for message in self.early_messages.take().into_iter().flatten() {
-            self.clone().handle(message);
-        }
+        self.handle_early_messages();
     }
 
     /// Shows a session. With `is_paused`, it starts paused.
@@ -147,8 +145,8 @@ impl Worker {
         let undoable = run.undoable();
         self.run.replace(Some(run));
         self.send_branches();
-        self.send(&ToPage::Opened(Box::new(opened)));
-        self.send(&ToPage::Undoable(undoable));
+        self.notify(Notification::Opened(Box::new(opened)));
+        self.notify(Notification::Undoable(undoable));
         if self.run.borrow().as_ref().is_some_and(|run| run.history_end().is_some()) {
             // The history after this point is already known.
             self.send_frames(Vec::new(), false);
@@ -159,7 +157,7 @@ impl Worker {
     pub(super) fn reopen(&self) {
         let opened = self.run.borrow().as_ref().map(|run| run.opened(false));
         if let Some(opened) = opened {
-            self.send(&ToPage::Opened(Box::new(opened)));
+            self.notify(Notification::Opened(Box::new(opened)));
         }
     }
 
@@ -172,13 +170,13 @@ impl Worker {
         let folder = folder();
         match Storage::open(&folder).await {
             Err(error) => {
-                self.send(&ToPage::Notice(Notice::NoStorage { reason: error.to_string() }));
+                self.notify(Notification::Notice(Notice::NoStorage { reason: error.to_string() }));
                 in_memory_saver()
             }
             Ok(storage) => {
                 let writes = lock::acquire(&folder).await;
                 if !writes {
-                    self.send(&ToPage::Notice(Notice::OtherTab));
+                    self.notify(Notification::Notice(Notice::OtherTab));
                 }
                 Saver::new(SessionStore::new(storage, random_number()), writes)
             }
@@ -225,7 +223,7 @@ impl Worker {
         loop {
             match loading.advance(REPLAY_TURNS)? {
                 LoadProgress::Done(run) => return Ok(*run),
-                LoadProgress::Partial(permille) => self.send(&ToPage::Loading { permille }),
+                LoadProgress::Partial(permille) => self.notify(Notification::Loading { permille }),
             }
             TimeoutFuture::new(0).await;
         }
@@ -274,10 +272,10 @@ fn random_number() -> u64 {
 }
 
 /// Tells a student that a lesson can't run, with the details that its author needs.
-fn broken_lesson(line: u32, problem: &str) -> ToPage {
+fn broken_lesson(line: u32, problem: &str) -> Notification {
     let message = format!(
         "This lesson has a mistake, so it can’t run. Ask its author for a corrected link, and pass on this detail: \
          “Line {line}: {problem}.”"
     );
-    ToPage::Failed { message }
+    Notification::Failed { message }
 }

@@ -7,7 +7,8 @@ use crate::sim::program::{Reply, Transcript};
 use js_sys::Promise;
 use std::cell::RefCell;
 use std::rc::Rc;
-use terrarium_model::link::{CommandRejection, ToPage, decode};
+use terrarium_model::link::requests::CommandResponse;
+use terrarium_model::link::{CommandRejection, Notification, decode};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
 
@@ -47,16 +48,13 @@ pub(super) fn run_turn(transcript: &Transcript) -> Option<Reply> {
     decode(&host.run(transcript.source(), transcript.count(), &mut digest, &mut turn)?)
 }
 
-impl Worker {
-    /// Allows programs with this source to run, and responds as if it were a command.
-    pub(super) async fn allow_program(self: Rc<Self>, id: u32, source: String) {
-        let rejection = |error: JsValue| {
-            let reason = error.dyn_into::<js_sys::Error>().map(|error| String::from(error.message()));
-            CommandRejection { message: reason.unwrap_or_else(|_| "cannot load the code lab".into()), column: None }
-        };
-        let result = allow_source(&source).await.map(|()| Some(String::new())).map_err(rejection);
-        self.send(&ToPage::Commanded { id, result });
-    }
+/// Allows programs with this source to run, and responds as if it were a command.
+pub(super) async fn allow_program(source: &str) -> CommandResponse {
+    let rejection = |error: JsValue| {
+        let reason = error.dyn_into::<js_sys::Error>().map(|error| String::from(error.message()));
+        CommandRejection { message: reason.unwrap_or_else(|_| "cannot load the code lab".into()), column: None }
+    };
+    allow_source(source).await.map(|()| Some(String::new())).map_err(rejection)
 }
 
 pub(super) async fn allow_source(source: &str) -> Result<(), JsValue> {

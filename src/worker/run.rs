@@ -4,6 +4,7 @@
 use crate::base::{EventId, SimDuration, SimTime, SortedMap};
 use crate::programs::run_turn;
 use crate::script;
+use crate::script::TypedLine;
 use crate::script::{BreakCommand, Breakpoints, CommandResult, Origin, Output, Reply};
 use crate::session::Session;
 use crate::session::limits::MAX_OPENING_EVENTS;
@@ -11,12 +12,14 @@ use terrarium_import::import::describe::risk::is_outage_script;
 use terrarium_model::inspector::{Dissection, Query, Records};
 use terrarium_model::link;
 use terrarium_model::link::{CommandRejection, Opened, Question};
-use terrarium_model::playback::{Frame, Goal, Position, SeekResult, ToolOutputUpdate, Undoable};
+use terrarium_model::playback::{Goal, Position, SeekResult, StageFrame, ToolOutputUpdate, Undoable};
 use terrarium_model::scenarios::BuiltIn;
 use terrarium_model::timeline::TimelineDelta;
+use terrarium_watch::branches::BranchesExt;
 use terrarium_watch::branches::{Branches, BranchesLoader};
+use terrarium_watch::history::WatchExt;
 use terrarium_watch::history::{HistoryAnalyzer, Watch, watch_within};
-use terrarium_watch::narrate::confirmation;
+use terrarium_watch::narrate::confirm;
 
 /// A session and its observers.
 pub(super) struct Run {
@@ -76,13 +79,13 @@ impl Run {
         let session = self.watch().session();
         Opened {
             title: session.title().map(str::to_owned),
-            scene: self.watch().scene().clone(),
-            recent: self.watch().recent(),
+            scene: self.watch().stage_scene().clone(),
+            recent: self.watch().recent_frame(),
             history: self.branches.open().chronicle.whole(),
             position: self.position(),
             hop: self.typical_hop(),
             seed: session.seed(),
-            stands: is_paused,
+            is_paused,
             tour: self.watch().tour().cloned(),
         }
     }
@@ -172,34 +175,14 @@ impl Run {
         self.watch_mut().rename(title);
     }
 
-    /// Decodes a message.
-    pub(super) fn dissect(&self, id: EventId) -> Option<Dissection> {
-        match self.watch().answer(&Question::Message(id)) {
-            link::Answer::Message(dissection) => dissection.map(|dissection| *dissection),
-            _ => None,
-        }
-    }
-
-    /// Returns records from a partition's leader.
-    pub(super) fn browse(&self, query: &Query) -> Records {
-        match self.watch().answer(&Question::Records(query.clone())) {
-            link::Answer::Records(records) => records,
-            _ => Records::default(),
-        }
-    }
-
-    pub(super) fn query(&self, question: &Question) -> link::Answer {
-        self.watch().answer(question)
-    }
-
     /// Marks the point from which the simulation runs ahead of the playhead.
     pub(super) fn start_lookahead(&mut self) {
         self.watch_mut().start_batch();
     }
 
     /// Advances toward `to`. Returns `false` once it has arrived.
-    pub(super) fn advance(&mut self, to: SimTime, frames: &mut Vec<Frame>) -> bool {
-        let (frame, has_arrived) = self.branches.open_mut().watch.play_until_breakpoint(to, &mut self.breakpoints);
+    pub(super) fn advance(&mut self, to: SimTime, frames: &mut Vec<StageFrame>) -> bool {
+        let (frame, has_arrived) = self.branches.open_mut().watch.play(to, &mut self.breakpoints);
         self.record_frame(frame, frames);
         !has_arrived
     }
@@ -211,18 +194,18 @@ impl Run {
     }
 
     /// Advances the simulation by one step.
-    pub(super) fn step(&mut self, frames: &mut Vec<Frame>) {
-        let frame = self.watch_mut().step();
+    pub(super) fn step(&mut self, frames: &mut Vec<StageFrame>) {
+        let frame = self.watch_mut().step_frame();
         self.breakpoints.reset(self.branches.open().watch.session().world());
         self.record_frame(frame, frames);
     }
 
     /// Adds a frame to the timeline log, and attaches any tool output to it, so that the output doesn't appear before the
     /// playhead gets there.
-    fn record_frame(&mut self, frame: Option<Frame>, frames: &mut Vec<Frame>) {
+    fn record_frame(&mut self, frame: Option<StageFrame>, frames: &mut Vec<StageFrame>) {
         if let Some(mut frame) = frame {
-            frame.said = self.take_new_output();
-            self.branches.open_mut().chronicle.apply(frame.chapter.clone());
+            frame.base.said = self.take_new_output();
+            self.branches.open_mut().chronicle.apply(frame.base.chapter.clone());
             frames.push(frame);
         }
     }
@@ -235,7 +218,7 @@ impl Run {
     /// Continues a seek for at most `turns` turns. Returns the result once the goal is reached.
     pub(super) fn continue_seek(&mut self, goal: Goal, turns: u64) -> Option<SeekResult> {
         let previous_branch = self.branches.open().branch.id;
-        let result = self.branches.continue_seek(goal, turns)?;
+        let result = self.branches.poll_seek(goal, turns)?;
         self.watch_mut().set_runtime(run_turn);
         self.breakpoints.reset(self.branches.open().watch.session().world());
         self.other_branch_commands.insert(previous_branch, std::mem::take(&mut self.pending_commands));
@@ -253,21 +236,20 @@ impl Run {
     pub(super) fn command(
         &mut self,
         id: u32,
-        line: &str,
+        typed: &TypedLine,
         starts_branch: bool,
-        frames: &mut Vec<Frame>,
+        frames: &mut Vec<StageFrame>,
     ) -> Result<(CommandOutcome, Option<u64>), CommandRejection> {
         let previous_branch = self.branches.open().branch.id;
-        let (reply, frame, shared_events) = self
-            .branches
-            .command(line, starts_branch)
-            .map_err(|error| CommandRejection { message: error.message, column: Some(error.column) })?;
+        let (reply, frame, shared_events) = self.branches.run_typed(typed, starts_branch).map_err(rejection)?;
         if shared_events.is_some() {
             self.other_branch_commands.insert(previous_branch, self.pending_commands.clone());
         }
         self.record_frame(frame, frames);
         let outcome = match reply {
-            Reply::Done => CommandOutcome::Output(confirmation(line, self.watch().session()).unwrap_or_default()),
+            Reply::Done => {
+                CommandOutcome::Output(confirm(typed.statement(), self.watch().session()).unwrap_or_default())
+            }
             Reply::Said(result) => CommandOutcome::Output(format_result(&result)?),
             Reply::Waits(origin) => {
                 self.pending_commands.insert(origin, id);
@@ -305,6 +287,10 @@ impl Run {
     pub(super) fn script_error(&self) -> Option<String> {
         self.watch().session().stopped().map(|error| format!("{}: {}", error.line, error.message))
     }
+}
+
+pub(super) fn rejection(error: script::Error) -> CommandRejection {
+    CommandRejection { message: error.message, column: Some(error.column) }
 }
 
 /// Formats a command's result for the terminal.

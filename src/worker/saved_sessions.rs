@@ -5,7 +5,7 @@ use crate::opening::seek_to_saved_time;
 use crate::run::{Run, RunLoader};
 use crate::session::{describe, retitled};
 use std::rc::Rc;
-use terrarium_model::link::{Notice, SavedSessionEntry, ToPage};
+use terrarium_model::link::{Notice, Notification, SavedSessionEntry};
 use terrarium_model::save::{Change, Store, when_opened};
 
 // Sentence fragments, like the store's errors.
@@ -28,7 +28,7 @@ impl Worker {
             SavedSessionEntry { key, title: summary.and_then(|d| d.title), size, at, commands }
         });
         let entries = entries.collect();
-        self.send(&ToPage::Saves { kept: entries, trouble: failure });
+        self.notify(Notification::Saves { saves: entries, failure });
     }
 
     /// Returns the whole session as a save.
@@ -81,7 +81,7 @@ impl Worker {
             Ok(()) => self.send_saves(None).await,
             // The current session continues.
             Err(failure) => {
-                self.send(&ToPage::Notice(Notice::NotOpened { reason: failure.clone() }));
+                self.notify(Notification::Notice(Notice::NotOpened { reason: failure.clone() }));
                 self.reopen();
                 self.send_saves(Some(failure)).await;
             }
@@ -111,7 +111,7 @@ impl Worker {
             self.journal.session.set(mark.session);
             self.show(run, is_paused);
             if let Some(difference) = difference {
-                self.send(&ToPage::Notice(Notice::HistoryDiffers { key: key.to_owned(), how: difference }));
+                self.notify(Notification::Notice(Notice::HistoryDiffers { key: key.to_owned(), how: difference }));
             }
         }
         saver.release();
@@ -125,8 +125,8 @@ impl Worker {
             if let Some(run) = self.run.borrow_mut().as_mut() {
                 run.rename(&title);
             }
-            self.send(&ToPage::Renamed { title });
-            return self.clone().save(Some(0)).await;
+            self.notify(Notification::Renamed { title });
+            return self.clone().save(true).await;
         };
         let failure = match saver.sessions.store().get(&key).await {
             Ok(Some(bytes)) => match retitled(&bytes, &title) {
@@ -153,14 +153,6 @@ impl Worker {
             Err(reason) => Some(reason),
         };
         self.send_saves(failure).await;
-    }
-
-    /// Sends the current session to the page as a file.
-    pub(super) fn export_current(&self) {
-        let export = |run: &Run| ToPage::Export { key: run.title(), bytes: run.to_save().2 };
-        if let Some(message) = self.run.borrow().as_ref().map(export) {
-            self.send(&message);
-        }
     }
 }
 

@@ -7,7 +7,7 @@ use gloo::timers::callback::Interval;
 use gloo::timers::future::TimeoutFuture;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
-use terrarium_model::link::{Notice, SaveStatus, ToPage};
+use terrarium_model::link::{Notice, Notification, SaveStatus};
 use terrarium_model::save::{CURRENT, Change, Mark, ORIGINAL, SaveOutcome, SessionStore, Store, UNREADABLE};
 
 const SAVE_INTERVAL_MS: u32 = 3_000;
@@ -116,29 +116,29 @@ impl Worker {
 
     /// Saves any changes as soon as no other save is running.
     pub(super) fn save_soon(self: &Rc<Self>) {
-        wasm_bindgen_futures::spawn_local(self.clone().save(None));
+        wasm_bindgen_futures::spawn_local(self.clone().save(false));
     }
 
-    /// Saves if anything changed, and reports to the page. `id` identifies the page's request.
-    pub(super) async fn save(self: Rc<Self>, id: Option<u32>) {
+    /// Saves if anything changed, and reports to the page. `is_requested` is whether the user asked for it.
+    pub(super) async fn save(self: Rc<Self>, is_requested: bool) {
         let Some(saver) = self.saver.borrow().clone() else {
-            // Lessons are never saved, but a request still needs a response.
-            if id.is_some() {
-                self.send(&ToPage::Saved { id, status: SaveStatus::MemoryOnly, mark: None });
+            // Lessons are never saved, but the page still needs the status.
+            if is_requested {
+                self.notify(Notification::Saved { status: SaveStatus::MemoryOnly, mark: None });
             }
             return;
         };
-        if id.is_none() && saver.is_queued.replace(true) {
+        if !is_requested && saver.is_queued.replace(true) {
             return;
         }
         saver.acquire().await;
-        if id.is_none() {
+        if !is_requested {
             saver.is_queued.set(false);
         }
-        let status = self.save_now(&saver, id.is_some()).await;
+        let status = self.save_now(&saver, is_requested).await;
         saver.release();
         if let Some((status, mark)) = status {
-            self.send(&ToPage::Saved { id, status, mark });
+            self.notify(Notification::Saved { status, mark });
         }
     }
 
@@ -177,16 +177,16 @@ impl Worker {
                 saver.pending_changes.borrow_mut().drain(..pending_count);
                 saver.next_try.set(0.0);
                 if saver.failures.replace(0) > 0 {
-                    self.send(&ToPage::Notice(Notice::SavedAgain));
+                    self.notify(Notification::Notice(Notice::SavedAgain));
                 }
                 if let (Some(key), Some(reason)) = (set_aside_key, saver.set_aside_reason.take()) {
-                    self.send(&ToPage::Notice(reason.notice(key)));
+                    self.notify(Notification::Notice(reason.notice(key)));
                 }
                 Ok(saver.status())
             }
             Ok(SaveOutcome::Taken) => {
                 saver.can_write.set(false);
-                self.send(&ToPage::Notice(Notice::OtherTab));
+                self.notify(Notification::Notice(Notice::OtherTab));
                 Ok(SaveStatus::MemoryOnly)
             }
             Err(error) => {
@@ -196,7 +196,7 @@ impl Worker {
                 saver.next_try.set(self.clock_ms() + f64::from(backoff_ms));
                 // Only report the first of a series of failures.
                 if failures == 1 {
-                    self.send(&ToPage::Notice(Notice::SaveFailed { reason: error.to_string() }));
+                    self.notify(Notification::Notice(Notice::SaveFailed { reason: error.to_string() }));
                     self.report_difference(saver);
                 }
                 Err(error.to_string())
@@ -207,17 +207,19 @@ impl Worker {
     /// Reports how the session's history differs from the saved one, while the save is still in its original place.
     pub(super) fn report_difference(&self, saver: &Saver) {
         if let Some(SetAsideReason::Differs(difference)) = &*saver.set_aside_reason.borrow() {
-            self.send(&ToPage::Notice(Notice::HistoryDiffers { key: CURRENT.into(), how: difference.clone() }));
+            self.notify(Notification::Notice(Notice::HistoryDiffers { key: CURRENT.into(), how: difference.clone() }));
         }
     }
 
-    /// Sends a stored save to the page, unchanged.
-    pub(super) async fn export(self: Rc<Self>, key: String) {
-        let Some(saver) = self.saver.borrow().clone() else { return };
-        match saver.sessions.store().get(&key).await {
-            Ok(Some(bytes)) => self.send(&ToPage::Export { key, bytes }),
-            Ok(None) => self.send_saves(Some(SAVE_NOT_FOUND.into())).await,
-            Err(error) => self.send_saves(Some(error.to_string())).await,
-        }
+    /// Returns a stored save, unchanged, or else reports the failure with the list of saves.
+    pub(super) async fn export(self: Rc<Self>, key: String) -> Option<(String, Vec<u8>)> {
+        let saver = self.saver.borrow().clone()?;
+        let failure = match saver.sessions.store().get(&key).await {
+            Ok(Some(bytes)) => return Some((key, bytes)),
+            Ok(None) => SAVE_NOT_FOUND.into(),
+            Err(error) => error.to_string(),
+        };
+        self.send_saves(Some(failure)).await;
+        None
     }
 }

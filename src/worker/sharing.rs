@@ -5,32 +5,32 @@ use crate::opening::seek_to_saved_time;
 use crate::run::Run;
 use crate::session::{link_of, save_of_link};
 use std::rc::Rc;
-use terrarium_model::link::{Notice, SaveStatus, Shared, ToPage};
+use terrarium_model::link::{Notice, Notification, SaveStatus, Shared};
 use terrarium_model::save::{FOLLOWED, Mark, when_followed};
 use terrarium_watch::detour::fork;
 
 impl Worker {
-    /// Sends the page a share link that opens the session at the current time.
-    pub(super) fn send_share_link(&self) {
-        self.send_link(|run| run.to_save().2);
+    /// Returns a share link that opens the session at the current time.
+    pub(super) fn share_link(&self) -> Option<Shared> {
+        self.link(|run| run.to_save().2)
     }
 
-    /// Sends the page a link to a copy of the session that ends at the current time.
-    pub(super) fn fork(&self, title: &str) {
-        self.send_link(|run| fork(run.branches.open().watch.session(), title).to_save());
+    /// Returns a link to a copy of the session that ends at the current time.
+    pub(super) fn fork(&self, title: &str) -> Option<Shared> {
+        self.link(|run| fork(run.branches.open().watch.session(), title).to_save())
     }
 
-    fn send_link(&self, save: impl FnOnce(&Run) -> Vec<u8>) {
+    fn link(&self, save: impl FnOnce(&Run) -> Vec<u8>) -> Option<Shared> {
         self.finish_seeking();
-        if let Some(run) = self.run.borrow().as_ref() {
+        self.run.borrow().as_ref().map(|run| {
             let link = link_of(&save(run)).expect("the engine can read its own save");
-            self.send(&ToPage::Shared(Shared { link, at: run.position().at }));
-        }
+            Shared { link, at: run.position().at }
+        })
     }
 
     /// Replays the session that the page asked this worker to continue, if there is one.
-    pub(super) async fn resume_link(&self) -> Option<(Run, Mark)> {
-        let replayed = match save_of_link(&self.resume_link.take()?) {
+    pub(super) async fn resume_link(&self, link: Option<String>) -> Option<(Run, Mark)> {
+        let replayed = match save_of_link(&link?) {
             Ok(save) => self.load_saved_session(&save).await.map(|run| (run, save)),
             Err(error) => Err(error.to_string()),
         };
@@ -39,9 +39,10 @@ impl Worker {
         Some((run, self.new_mark()))
     }
 
-    /// Opens the session in a link at the link's time. If that fails, nothing changes.
-    pub(super) async fn open_link(self: Rc<Self>, link: String) {
-        let result = match save_of_link(&link) {
+    /// Opens the session in a link at the link's time. If that fails, nothing changes. Returns whether the link can
+    /// be discarded.
+    pub(super) async fn open_link(self: Rc<Self>, link: &str) -> bool {
+        let result = match save_of_link(link) {
             Ok(save) => self.open_linked_save(save).await,
             // Retrying this link would never help.
             Err(error) => {
@@ -49,16 +50,15 @@ impl Worker {
                 Ok(true)
             }
         };
-        let is_final = result.unwrap_or_else(|reason| {
+        result.unwrap_or_else(|reason| {
             self.report_not_opened(reason);
             self.reopen();
             false
-        });
-        self.send(&ToPage::Followed { over: is_final });
+        })
     }
 
     fn report_not_opened(&self, reason: String) {
-        self.send(&ToPage::Notice(Notice::NotOpened { reason }));
+        self.notify(Notification::Notice(Notice::NotOpened { reason }));
     }
 
     /// Opens a link's session. Returns `true` if it's now stored.

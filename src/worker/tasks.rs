@@ -2,12 +2,14 @@
 
 use super::Worker;
 use crate::base::SimTime;
+use crate::requests::Responder;
 use crate::session::Observation;
 use crate::session::{Rebalancing, Trial, TrialResult};
 use gloo::timers::callback::Timeout;
 use std::rc::Rc;
-use terrarium_model::link::{Notice, ToPage};
-use terrarium_model::playback::{Frame, Goal, SeekResult};
+use terrarium_model::link::requests::AnalyzeHistory;
+use terrarium_model::link::{Notice, Notification};
+use terrarium_model::playback::{Goal, SeekResult, StageFrame};
 use wasm_bindgen::JsCast;
 
 /// How long a slice runs before the worker checks for messages again.
@@ -39,6 +41,7 @@ impl Worker {
         if let (Task::Advance(_), Some(run)) = (task, self.run.borrow_mut().as_mut()) {
             run.start_lookahead();
         }
+        self.started_tasks.update(|count| count + 1);
         match self.task.replace(Some(task)) {
             None => self.run_task_slice(),
             Some(_) => self.send_frames(Vec::new(), true),
@@ -49,7 +52,7 @@ impl Worker {
     pub(super) fn stop_task(&self) {
         match self.task.take() {
             None => {}
-            Some(Task::Seek(goal)) => self.send(&ToPage::Sought { goal, sought: None }),
+            Some(Task::Seek(goal)) => self.notify(Notification::SeekFinished { goal, result: None }),
             Some(Task::Advance(_) | Task::Find(_) | Task::Step) => self.send_frames(Vec::new(), true),
         }
     }
@@ -68,11 +71,12 @@ impl Worker {
         self.stop_task();
         let has_started = self.run.borrow_mut().as_mut().is_some_and(|run| run.seek(goal));
         if !has_started {
-            self.send(&ToPage::Sought { goal, sought: None });
+            self.notify(Notification::SeekFinished { goal, result: None });
         } else if matches!(goal, Goal::Unseen(_)) {
             let result = self.run.borrow_mut().as_mut().and_then(|run| run.continue_seek(goal, u64::MAX));
             self.send_seek_result(goal, result);
         } else {
+            self.started_tasks.update(|count| count + 1);
             self.task.replace(Some(Task::Seek(goal)));
             self.run_task_slice();
         }
@@ -80,9 +84,9 @@ impl Worker {
 
     fn send_seek_result(&self, goal: Goal, result: Option<SeekResult>) {
         self.send_branches();
-        self.send(&ToPage::Sought { goal, sought: result.map(Box::new) });
+        self.notify(Notification::SeekFinished { goal, result: result.map(Box::new) });
         if let Some(run) = self.run.borrow().as_ref() {
-            self.send(&ToPage::Undoable(run.undoable()));
+            self.notify(Notification::Undoable(run.undoable()));
         }
     }
 
@@ -117,20 +121,20 @@ impl Worker {
         }
     }
 
-    pub(super) fn send_frames(&self, frames: Vec<Frame>, is_done: bool) {
+    pub(super) fn send_frames(&self, frames: Vec<StageFrame>, is_done: bool) {
         let run = self.run.borrow();
         let Some(run) = run.as_ref() else { return };
-        self.send(&ToPage::Batch { frames, computed: run.position(), tip: run.history_end(), done: is_done });
+        self.notify(Notification::Frames { frames, computed: run.position(), tip: run.history_end(), done: is_done });
         if let (Some(reason), false) =
             (run.script_error(), self.has_reported_stop.replace(run.script_error().is_some()))
         {
-            self.send(&ToPage::Notice(Notice::ScriptStopped { reason }));
+            self.notify(Notification::Notice(Notice::ScriptStopped { reason }));
         }
     }
 
     /// Starts analyzing the history, abandoning any analysis in progress.
-    pub(super) fn start_analysis(self: Rc<Self>) {
-        let analyzer = self.run.borrow().as_ref().map(crate::run::Run::start_analysis);
+    pub(super) fn start_analysis(self: Rc<Self>, responder: Responder<AnalyzeHistory>) {
+        let analyzer = self.run.borrow().as_ref().map(|run| (run.start_analysis(), responder));
         if self.analyzer.replace(analyzer).is_none() {
             self.run_analysis_slice();
         }
@@ -139,12 +143,12 @@ impl Worker {
     fn run_analysis_slice(self: Rc<Self>) {
         let started_ms = self.clock_ms();
         while self.clock_ms() - started_ms < SLICE_MS {
-            let progress = self.analyzer.borrow_mut().as_mut().map(|analyzer| analyzer.advance(SEEK_TURNS));
+            let progress = self.analyzer.borrow_mut().as_mut().map(|(analyzer, _)| analyzer.advance(SEEK_TURNS));
             let Some(analysis) = progress else { return };
-            if let Some(analysis) = analysis {
-                self.analyzer.replace(None);
-                self.send(&ToPage::Judged(Box::new(analysis)));
-                return;
+            if let Some(analysis) = analysis
+                && let Some((_, responder)) = self.analyzer.take()
+            {
+                return responder.respond(&analysis);
             }
         }
         Timeout::new(0, move || self.run_analysis_slice()).forget();
@@ -176,7 +180,7 @@ impl Worker {
             let empty_result =
                 |_| Some(TrialResult { at: SimTime::ZERO, until: SimTime::ZERO, partitions: Vec::new() });
             if let Some(result) = observation.advance().unwrap_or_else(empty_result) {
-                self.send(&ToPage::Compared(*trial, *protocol, Box::new(result)));
+                self.notify(Notification::TrialFinished(*trial, *protocol, Box::new(result)));
                 remaining.pop_front();
             }
         }
@@ -191,7 +195,7 @@ impl Worker {
 }
 
 /// Runs the simulation for one slice of a task. Returns the new frames, and whether the task is done.
-fn compute(run: &mut crate::run::Run, task: Task, worker: &Worker) -> (Vec<Frame>, bool) {
+fn compute(run: &mut crate::run::Run, task: Task, worker: &Worker) -> (Vec<StageFrame>, bool) {
     let mut frames = Vec::new();
     let to = match task {
         Task::Step => {
@@ -204,7 +208,7 @@ fn compute(run: &mut crate::run::Run, task: Task, worker: &Worker) -> (Vec<Frame
     let started_ms = worker.clock_ms();
     let stops_at_event = matches!(task, Task::Find(_));
     while run.advance(to, &mut frames) {
-        if stops_at_event && frames.last().is_some_and(|frame| !frame.chapter.marks.is_empty()) {
+        if stops_at_event && frames.last().is_some_and(|frame| !frame.base.chapter.marks.is_empty()) {
             return (frames, true);
         }
         let is_full = frames.len() >= MAX_SLICE_FRAMES;

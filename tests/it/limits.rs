@@ -203,7 +203,12 @@ fn the_page_gives_up_on_a_script_or_command_that_takes_too_long() {
     assert!(error.line == 3 && error.message.contains("after 5,000 events"), "{error}");
 
     let mut session = run_to_end(TOPIC);
-    let error = limits::command_within(&mut session, "run until lost() > 0 within 1000000h", 5_000).unwrap_err();
+    let error = limits::command_within(
+        &mut session,
+        &terrarium_sim::script::TypedLine::parse("run until lost() > 0 within 1000000h").unwrap(),
+        5_000,
+    )
+    .unwrap_err();
     assert!(error.message.starts_with("cannot simulate more than 5,000 events"), "{error}");
     assert_eq!(session.command("run 1s"), Ok(Reply::Done));
 }

@@ -1,5 +1,6 @@
 //! The tests that need a whole world or the `terrarium` program. They share one binary, so the engine is linked only once.
 
+mod annotations;
 mod apis;
 mod branches;
 mod cli;

@@ -1,13 +1,13 @@
 //! Tests `drop next`, `delay next`, and `fail next` on simulated clients.
 
 use kafka_terrarium::base::Rng;
-use kafka_terrarium::script::{CommandResult, Line};
+use kafka_terrarium::script::CommandResult;
 use kafka_terrarium::session::Session;
 use kafka_terrarium::sim::TraceKind;
 use kafka_terrarium::wire::{Message, Response, all_apis, api_name};
 use std::collections::BTreeSet;
 use terrarium_protocol::wire::failures::{self, possible_errors};
-use terrarium_sim::script::request_fault_of;
+use terrarium_sim::script::{Line, Statement};
 use terrarium_sim::sim::request_faults::unfired_faults;
 
 const CLUSTER: &str = "cluster --brokers 1 --controllers combined --set offsets.topic.num.partitions=1 \
@@ -185,7 +185,8 @@ fn random_commands_are_rejected_or_survive_formatting() {
             text = format!("{text} {}", words[rng.below(words.len() as u64) as usize]);
         }
         let Ok(line) = Line::parse(&text) else { continue };
-        assert_eq!(Line::parse(&request_fault_of(&line.kind).unwrap().to_string()).unwrap().kind, line.kind, "{text}");
+        let Statement::RequestFault(fault) = &line.kind else { panic!("{text}") };
+        assert_eq!(Line::parse(&fault.to_string()).unwrap().kind, line.kind, "{text}");
         accepted += 1;
     }
     assert!(accepted > 300, "{accepted}");

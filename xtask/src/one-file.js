@@ -1,5 +1,5 @@
 // Starts the single-file page. Browsers don't let such a page load other files, even for a worker. So the worker is
-// created from the embedded engine script, and gets the compiled engine as its first message.
+// created from the embedded engine script, and gets the compiled engine in a message.
 (async () => {
   const take = (id) => {
     const element = document.getElementById(id);
@@ -9,8 +9,14 @@
   // Move the icons out of the body, which the app replaces.
   document.head.append(take("icons"));
   const glue = take("engine-script").textContent;
+  // As in www/worker.js, requests that arrive before the engine has started wait for it.
   const start = `onunhandledrejection = ({ reason }) => reportError(reason);
-    onmessage = ({ data }) => { onmessage = null; wasm_bindgen({ module_or_path: data }); };`;
+    const earlyRequests = [];
+    onmessage = async ({ data }) => {
+      if (data instanceof Uint8Array) return earlyRequests.push(data);
+      await wasm_bindgen({ module_or_path: data });
+      for (const request of earlyRequests) dispatchEvent(new MessageEvent("message", { data: request }));
+    };`;
   const source = URL.createObjectURL(new Blob([glue, "\n", start], { type: "text/javascript" }));
   const unpack = (id) => {
     const packed = Uint8Array.from(atob(take(id).textContent), (letter) => letter.charCodeAt(0));

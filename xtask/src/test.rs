@@ -78,6 +78,9 @@ const PARTS: [Part; 20] = [
 /// wait for clients and the browser.
 const IN_BACKGROUND: [&str; 5] = ["clippy", "clippy-wasm", "core", "docs", "deny"];
 
+/// The parts that run more tests in a higher tier.
+const GROWS_WITH_TIER: [&str; 7] = ["core", "rust", "swarm", "determinism", "clients", "browser", "packages"];
+
 /// A fixture with one line for each item that the core must not use.
 const FORBIDDEN_FIXTURE: &str = "xtask/fixtures/outside.rs";
 
@@ -171,7 +174,9 @@ impl Options {
                 text += &format!("  {command:<25}parts: {names}\n");
             }
 
-            let ran_in_lower_tier = |part: &Part| self.includes(part) && self.tier_of(part.0).max(part.1) < tier;
+            let ran_in_lower_tier = |part: &Part| {
+                self.includes(part) && GROWS_WITH_TIER.contains(&part.0) && self.tier_of(part.0).max(part.1) < tier
+            };
             if PARTS.iter().any(ran_in_lower_tier) {
                 text += &format!("  {command:<25}{more_tests}\n");
             }

@@ -5,11 +5,13 @@
 
 use crate::Watcher;
 use crate::base::SimTime;
+use crate::script::EventDetails;
 use crate::script::{CommandResult, Output};
 use crate::session::Session;
 use crate::sim::{TraceEvent, TraceKind};
 use terrarium_model::timeline::Weight;
-use terrarium_watch::narrate::{PreviousPartitions, narrate};
+use terrarium_watch::narrate::PreviousPartitions;
+use terrarium_watch::narrate::event_line;
 use terrarium_watch::observe::Observer;
 
 /// The maximum number of lines per simulated second. The rest are only counted.
@@ -66,7 +68,7 @@ impl Watcher for Narrator {
         // The narrator doesn't track partitions, so it describes a change by its new state only.
         let before = PreviousPartitions::new();
         for event in events {
-            match narrate(event, self.observer.scene(), &before) {
+            match event_line(event, &EventDetails::of(event, session.world()), self.observer.scene(), &before) {
                 Some(line) if line.weight > Weight::Routine => self.print_rate_limited(line.at, &line.text),
                 _ => {}
             }

@@ -14,6 +14,7 @@ use terrarium_model::stage::Selection;
 use terrarium_model::timeline::{Line, TimelineDelta, Write};
 use terrarium_sim::check::GuaranteeReport;
 use terrarium_sim::check::jepsen::{Op, analyze_history};
+use terrarium_sim::script::EventDetails;
 use terrarium_sim::session::Observation;
 use terrarium_sim::sim::{TraceEvent, World};
 use terrarium_watch::narrate::{self, PreviousPartitions};
@@ -53,7 +54,7 @@ moved! {
     Write, 0, (event: &'a TraceEvent) -> Option<(TopicPartition, Write)> = narrate::write_of(event);
     TimelineDelta, 0, (event: &'a TraceEvent) -> bool = narrate::is_marked(event);
     TimelineDelta, 1, (chapter: &'a mut TimelineDelta, event: &'a TraceEvent, line: Option<&'a Line>, scene: &'a Scene, before: &'a PreviousPartitions) -> () =
-        narrate::mark_event(chapter, event, line, scene, before);
+        narrate::mark_event(chapter, event, &EventDetails::without_world(event), line, scene, before);
     TimelineDelta, 2, (chapter: &'a mut TimelineDelta, law: &'a GuaranteeReport, at: SimTime) -> () = narrate::mark_breach(chapter, law, at);
 }
 

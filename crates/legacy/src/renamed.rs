@@ -223,10 +223,10 @@ pub mod tools {
 pub mod view {
     pub use terrarium_model::caption::CaptionSpan as Words;
     pub use terrarium_model::compare::PairRequest as PairWish;
-    pub use terrarium_model::compare::PairResponse as PairNews;
     pub use terrarium_model::inspector::format_bytes as shown;
     pub use terrarium_model::playback::NotableEvent as News;
     pub use terrarium_model::playback::ToolOutputUpdate as Printed;
+    pub use terrarium_model::released::PairResponse as PairNews;
     pub use terrarium_model::scene::AssignmentStatus as Holding;
     pub use terrarium_model::scene::MAX_DRAWN_RECORDS as RIDERS;
     pub use terrarium_model::scene::MessagePayload as Cargo;
@@ -237,7 +237,7 @@ pub mod view {
     pub use terrarium_model::terms::position_card as beside;
     pub use terrarium_model::terms::term_for_guarantee as term_of_law;
     pub use terrarium_watch::history::ReplayProgress as Replayed;
-    pub use terrarium_watch::narrate::confirmation as done;
+    pub use terrarium_watch::released::confirmation as done;
     #[deprecated(note = "renamed to `TraceDigest`")]
     pub type Annals = terrarium_watch::observe::TraceDigest;
     #[deprecated(note = "renamed to `HeartbeatFigure`")]
@@ -263,7 +263,7 @@ pub mod view {
     #[deprecated(note = "renamed to `MemberFigure`")]
     pub type Share = terrarium_model::terms::MemberFigure;
     #[deprecated(note = "renamed to `SeekResult`")]
-    pub type Sought = terrarium_model::playback::SeekResult;
+    pub type Sought = terrarium_model::released::SeekResult;
     #[deprecated(note = "renamed to `BrowsedRecord`")]
     pub type Stored = terrarium_model::inspector::BrowsedRecord;
     #[deprecated(note = "renamed to `HistoryCollector`")]

@@ -102,3 +102,6 @@ fn before_first_fault(timeline: &TimelineLog, start: SimTime) -> Option<SimTime>
     let fault = marks.find(|mark| mark.at > start && matches!(mark.kind, MarkKind::Fault | MarkKind::Crash))?;
     Some(SimTime(fault.at.0.saturating_sub(1_000_000).max(start.0.midpoint(fault.at.0))))
 }
+
+/// The command that keeps a lesson's or a scenario's later lines from running in a detour.
+pub const CANCEL_SCRIPT: &str = "cancel script";

@@ -2,7 +2,6 @@
 
 use crate::base::format::format_time_of_day;
 use crate::base::reports::Unit;
-use crate::logs::{LogFilter, LogPage};
 use serde::{Deserialize, Serialize};
 
 pub const MAX_FILE_BYTES: usize = 64_000;
@@ -21,30 +20,6 @@ pub struct Attempt {
     /// The seconds since the alert.
     pub elapsed: u32,
     pub gave_up: bool,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum IncidentRequest {
-    /// Opens an incident's file.
-    Open(String, Attempt),
-    Advance(u32),
-    Command(String),
-    GiveUp,
-    /// Asks for the lines around a time, or for the latest ones.
-    Logs(Option<u32>, LogFilter),
-    Complete(String),
-    Postmortem,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum IncidentResponse {
-    Failed(String),
-    Briefing(Briefing),
-    Console(Console),
-    Logs(LogPage),
-    /// The line with its last word extended, and the words that could complete it.
-    Completed(String, Vec<String>),
-    Postmortem(Postmortem),
 }
 
 /// The parts of an incident that don't change.

@@ -1,13 +1,12 @@
 //! What the page shows and how it behaves, as plain data without the engine or the DOM.
 //!
-//! The `watch` crate reads a world and produces [`playback::Frame`]s. The page's [`playback::Player`] shows each frame at its
+//! The `watch` crate reads a world and produces [`playback::StageFrame`]s. The page's [`playback::Player`] shows each frame at its
 //! moment, and [`picture::draw`] draws it. Every number in a [`scene::Scene`] is read from a machine's state, and
 //! every packet is one message of the trace.
 
 pub mod activity;
 pub mod caption;
 pub mod compare;
-pub mod detour;
 pub mod experiment;
 pub mod filter;
 pub mod forms;
@@ -22,7 +21,7 @@ pub mod open_task;
 pub mod picture;
 pub mod playback;
 pub mod presentation;
-mod released;
+pub mod released;
 pub mod route;
 pub mod save;
 pub mod scenarios;

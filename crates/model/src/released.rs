@@ -1,10 +1,14 @@
-//! Keeps released methods working under their old names. Live code doesn't call them.
+//! The released types and methods that live code has replaced. They convert their arguments, and call the live code.
 
+mod frames;
 mod moved;
 mod stills;
 
+pub(crate) use frames::refresh_details_client;
+pub use frames::{PairResponse, SeekResult, with_details_client};
+
 use crate::caption::{Caption, Captioner};
-use crate::compare::{PairPlayer, PairResponse};
+use crate::compare::PairPlayer;
 use crate::inspector::{BrowsedRecord, CauseKind, SegmentView};
 use crate::lesson::{Draft, DraftProblem, LessonFinding, ResolvedLesson, Slide, Step};
 use crate::metrics::Gauges;

@@ -2,7 +2,7 @@
 
 pub mod check;
 pub mod explore;
-mod released;
+pub mod released;
 pub mod script;
 pub mod session;
 pub mod sim;

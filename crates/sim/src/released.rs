@@ -1,9 +1,44 @@
-//! Keeps released methods working under their old names. Live code doesn't call them.
+//! The released types and methods that live code has replaced. They convert their arguments, and call the live code.
+
+/// Converts between a released enum and its live version, given the variants that they share and the other match arms.
+macro_rules! conversions {
+    (
+        $released:ident, $live:ident,
+        same { $($variant:ident $(($($item:ident),*))? $({ $($field:ident),* })?,)* }
+        to_live { $($to_live:tt)* }
+        to_released { $($to_released:tt)* }
+    ) => {
+        impl $released {
+            pub(super) fn into_live(self) -> $live {
+                match self {
+                    $(Self::$variant $(($($item),*))? $({ $($field),* })? =>
+                        $live::$variant $(($($item),*))? $({ $($field),* })?,)*
+                    $($to_live)*
+                }
+            }
+
+            /// Returns `None` if the released type has no variant for the value.
+            pub(super) fn from_live(live: $live) -> Option<Self> {
+                match live {
+                    $($live::$variant $(($($item),*))? $({ $($field),* })? =>
+                        Some(Self::$variant $(($($item),*))? $({ $($field),* })?),)*
+                    $($to_released)*
+                }
+            }
+        }
+    };
+}
+
+mod command;
+mod script;
+
+pub use command::Command;
+pub use script::{Line, Script, Statement};
 
 use crate::check::jepsen::HistoryAnalysis;
 use crate::check::{GuaranteeReport, Guarantees};
-use crate::script;
 use crate::script::{Breakpoints, Expression, Hit, Origin, Runner};
+use crate::script::{Error, EventDetails};
 use crate::session::{Observation, Session, TrialResult};
 use crate::sim::program::Program;
 use crate::sim::{BrokerSpec, ClusterSpec, History, NetworkLocation, Scheduler, TraceEvent, World};
@@ -77,7 +112,7 @@ impl Session {
 
 impl Observation {
     #[deprecated(note = "renamed to `advance`")]
-    pub fn go_on(&mut self) -> Result<Option<TrialResult>, script::Error> {
+    pub fn go_on(&mut self) -> Result<Option<TrialResult>, Error> {
         self.advance()
     }
 }
@@ -149,6 +184,11 @@ impl World {
 }
 
 impl History {
+    /// Processes the next trace event.
+    pub fn read(&mut self, event: &TraceEvent) {
+        EventDetails::without_world(event).add_to_history(event, self);
+    }
+
     #[deprecated(note = "renamed to `analyze`")]
     pub fn judge(self, world: &World) -> HistoryAnalysis {
         self.analyze(world)

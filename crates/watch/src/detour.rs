@@ -1,7 +1,7 @@
 //! Copies a session for a detour.
 
 use crate::session::Session;
-use terrarium_model::detour::CANCEL_SCRIPT;
+use terrarium_model::activity::CANCEL_SCRIPT;
 
 /// Returns a session with the same past as `session`, and with nothing scripted in its future.
 pub fn fork(session: &Session, title: &str) -> Session {

@@ -12,7 +12,7 @@ mod messages;
 pub mod narrate;
 pub mod observe;
 pub mod queries;
-mod released;
+pub mod released;
 #[cfg(test)]
 mod tests;
 pub mod text;

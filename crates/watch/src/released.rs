@@ -1,19 +1,36 @@
-//! Keeps released methods working under their old names. Live code doesn't call them.
+//! The released types and methods that live code has replaced. They convert their arguments, and call the live code.
+
+mod frames;
 
 use crate::branches::{Branches, BranchesLoader};
 use crate::compare::Pair;
 use crate::history::{HistoryAnalyzer, HistoryCollector, Replay, ReplayProgress, Watch};
+use crate::narrate::{PreviousPartitions, confirm, event_line};
 use crate::observe::{Observer, TraceDigest};
+use crate::script::{EventDetails, Line};
 use crate::text::Text;
 use crate::why::{About, Causes};
 use terrarium_base::SimTime;
 use terrarium_base::syntax::Error;
-use terrarium_model::compare::PairResponse;
-use terrarium_model::playback::{Frame, Goal, SeekResult};
+use terrarium_model::playback::{Frame, Goal};
+use terrarium_model::released::{PairResponse, SeekResult};
+use terrarium_model::scene::Scene;
+use terrarium_model::timeline;
 use terrarium_sim::check::jepsen::HistoryAnalysis;
 use terrarium_sim::script::Breakpoints;
 use terrarium_sim::session::{LoadError, Session};
 use terrarium_sim::sim::{TraceEvent, World};
+
+/// Returns the sentence for an event, if it's worth one. `before` has the previous state of the partitions that it
+/// changes.
+pub fn narrate(event: &TraceEvent, scene: &Scene, before: &PreviousPartitions) -> Option<timeline::Line> {
+    event_line(event, &EventDetails::without_world(event), scene, before)
+}
+
+/// Returns the confirmation for a line that just ran and printed nothing, or `None` if it had no effect.
+pub fn confirmation(line: &str, session: &Session) -> Option<String> {
+    confirm(&Line::parse(line).ok()?.kind, session)
+}
 
 impl BranchesLoader {
     #[deprecated(note = "renamed to `advance`")]

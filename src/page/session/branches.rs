@@ -3,9 +3,9 @@
 use super::{Event, Session};
 use crate::base::SimTime;
 use std::cell::{Cell, RefCell};
+use terrarium_model::activity::CANCEL_SCRIPT;
 use terrarium_model::compare::{BranchEdit, BranchList, PairRequest, PairResponse, WhatIf};
-use terrarium_model::detour::CANCEL_SCRIPT;
-use terrarium_model::link::ToWorker;
+use terrarium_model::link::Instruction;
 use terrarium_model::playback::{Goal, Player};
 use yew::Callback;
 
@@ -71,7 +71,7 @@ impl Session {
 
     /// Renames or removes a branch.
     pub(crate) fn edit_branch(&self, edit: BranchEdit) {
-        self.send(&ToWorker::EditBranch(edit));
+        self.send(&Instruction::EditBranch(edit));
     }
 
     /// Sends the worker's comparison updates to `listener` from now on, and `None` when another session opens.
@@ -85,7 +85,7 @@ impl Session {
     }
 
     pub(crate) fn send_comparison_request(&self, request: PairRequest) {
-        self.send(&ToWorker::Pair(request));
+        self.send(&Instruction::Pair(request));
     }
 
     pub(crate) fn pause_if_playing(&self) {
@@ -98,7 +98,7 @@ impl Session {
     pub(crate) fn start_what_if(&self, what_if: WhatIf) {
         self.pause_if_playing();
         self.branching.origin.set(Some((self.branches().open, SimTime(self.playhead() as u64))));
-        self.send(&ToWorker::WhatIf(what_if));
+        self.send(&Instruction::WhatIf(what_if));
         self.emit(&Event::Changed);
     }
 

@@ -5,9 +5,10 @@ use crate::base::{SimTime, SortedMap};
 use js_sys::Function;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
-use terrarium_model::link::{CommandRejection, ToWorker};
+use terrarium_model::link::requests::{ChangeBreakpoints, RunCommand};
+use terrarium_model::link::{CommandRejection, Instruction};
 use terrarium_model::playback::Player;
-use terrarium_model::terminal::TimeCommand;
+use terrarium_model::terminal::CommandKind;
 use terrarium_model::terminal::changes;
 use wasm_bindgen::JsValue;
 
@@ -16,6 +17,7 @@ use wasm_bindgen::JsValue;
 pub(crate) struct TerminalEntry {
     pub(crate) id: u32,
     pub(crate) line: String,
+    pub(crate) kind: CommandKind,
     /// The simulated time at which it was entered.
     pub(crate) at: SimTime,
     /// The result, once it has arrived.
@@ -167,6 +169,7 @@ impl Session {
         for (at, line, result) in lines.into_iter().skip(skipped) {
             self.commands.push(TerminalEntry {
                 id: self.next_request_id(),
+                kind: CommandKind::of(&line),
                 line,
                 at,
                 result: Some(result),
@@ -182,7 +185,7 @@ impl Session {
             return;
         }
         if self.lesson_state.is_some()
-            && let Some(TimeCommand::Run(span)) = TimeCommand::parse(line)
+            && let CommandKind::Run(span) = CommandKind::of(line)
         {
             let id = self.add_terminal_entry(line);
             self.fast_forward(span);
@@ -194,17 +197,19 @@ impl Session {
 
     /// Runs a script command and returns its ID. In the past, it runs only if `starts_branch` is set.
     pub(crate) fn send_command(&self, line: &str, starts_branch: bool) -> u32 {
+        let kind = CommandKind::of(line);
         if self.is_playing() {
             self.set_stop(None);
             // Commands apply at the playhead, so a fast-forward has to start there too.
-            if line.trim_start().starts_with("run ") { self.set_playing(false) } else { self.rewind_to_playhead() }
+            if kind.is_wait() { self.set_playing(false) } else { self.rewind_to_playhead() }
         }
         let id = self.add_terminal_entry(line);
         self.record_challenge_command(line);
-        self.send(&match TimeCommand::parse(line) {
-            Some(TimeCommand::Break) => ToWorker::Break { id, line: line.into() },
-            _ => ToWorker::Command { id, line: line.into(), anew: starts_branch },
-        });
+        let reply = move |session: &Self, result| session.on_command_result(id, result);
+        match kind {
+            CommandKind::Break => self.request(ChangeBreakpoints { line: line.into() }, reply),
+            _ => self.request(RunCommand { entry: id, line: line.into(), starts_branch }, reply),
+        }
         self.emit(&Event::Changed);
         id
     }
@@ -212,23 +217,24 @@ impl Session {
     /// Adds a command to the terminal and returns its ID.
     pub(super) fn add_terminal_entry(&self, line: &str) -> u32 {
         let (id, at) = (self.next_request_id(), SimTime(self.with_player(Player::now).unwrap_or_default() as u64));
-        let until = match TimeCommand::parse(line) {
+        let kind = CommandKind::of(line);
+        let until = match kind {
             // On a copy of the cluster, it finishes immediately.
-            Some(TimeCommand::Run(span)) if !self.is_before_prediction() => Some(at + span),
+            CommandKind::Run(span) if !self.is_before_prediction() => Some(at + span),
             _ => None,
         };
-        if !self.is_typed_into_tool(line) {
-            self.commands.push(TerminalEntry { id, line: line.into(), at, until, ..TerminalEntry::default() });
+        if !self.is_typed_into_tool(&kind) {
+            self.commands.push(TerminalEntry { id, line: line.into(), kind, at, until, ..TerminalEntry::default() });
         }
         id
     }
 
-    /// Returns whether `line` is input for a running tool. If it's text, it's recorded with that tool.
-    fn is_typed_into_tool(&self, line: &str) -> bool {
-        if matches!(line, "interrupt" | "input --end") {
+    /// Returns whether a command is input for a running tool. If it's text, it's recorded with that tool.
+    fn is_typed_into_tool(&self, kind: &CommandKind) -> bool {
+        if *kind == CommandKind::EndInput {
             return self.running_tool().is_some();
         }
-        let (Some(text), Some(tool)) = (line.strip_prefix("input "), self.input_tool()) else { return false };
+        let (CommandKind::Input(text), Some(tool)) = (kind, self.input_tool()) else { return false };
         let mut entries = self.commands.entries.borrow_mut();
         let found = entries.iter_mut().find(|entry| entry.id == tool.id);
         if let Some(entry) = found {

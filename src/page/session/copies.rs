@@ -5,29 +5,15 @@ use crate::browser::tab_storage;
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::rc::Rc;
-use terrarium_model::detour::Request;
-use terrarium_model::link::{SaveStatus, Shared, ToWorker};
+use terrarium_model::link::Request;
+use terrarium_model::link::requests::{ExportSave, Fork, RecordLesson, Share};
+use terrarium_model::link::{Instruction, SaveStatus, Shared};
 use wasm_bindgen::JsValue;
-
-type LinkReply = Box<dyn FnOnce(&Session, Shared)>;
-type FileReply = Box<dyn FnOnce(Vec<u8>)>;
 
 #[derive(Default)]
 pub(super) struct Copies {
-    /// The callbacks that are waiting for a link, oldest first.
-    links: RefCell<VecDeque<LinkReply>>,
-    /// The callback that gets the next exported file, instead of the user's downloads.
-    file: Cell<Option<FileReply>>,
     /// The share link, once it's ready.
     shared: RefCell<Option<Shared>>,
-}
-
-impl Copies {
-    /// Drops the pending requests after the worker has stopped.
-    pub(super) fn drop_pending(&self) {
-        self.links.take();
-        self.file.take();
-    }
 }
 
 /// A session that lasts as long as the browser tab.
@@ -76,7 +62,7 @@ impl Session {
         if self.tab.is_none() || self.phase() != Phase::Open || self.is_computing_what_if() {
             return self.resolve_save(request);
         }
-        self.request_link(&Request::Session(Box::new(ToWorker::Share)), move |session, shared| {
+        self.request_link(Share {}, move |session, shared| {
             let Some(tab) = &session.tab else { return };
             let is_stored = tab_storage::set(&tab.key, &shared.link);
             tab_storage::set(&changed_key(&tab.key), session.has_changes());
@@ -104,7 +90,7 @@ impl Session {
         if self.is_playing() {
             self.rewind_to_playhead();
         }
-        self.request_link(&Request::Session(Box::new(ToWorker::Share)), |session, shared| {
+        self.request_link(Share {}, |session, shared| {
             session.copies.shared.replace(Some(shared));
         });
     }
@@ -119,34 +105,25 @@ impl Session {
         if self.is_playing() {
             self.rewind_to_playhead();
         }
-        self.request_link(&Request::Fork { title }, |_, shared| reply(shared));
+        self.request_link(Fork { title }, |_, shared| reply(shared));
     }
 
-    fn request_link(&self, request: &Request, reply: impl FnOnce(&Self, Shared) + 'static) {
-        if let Some(host) = self.host.borrow().as_ref().filter(|_| self.phase() == Phase::Open) {
-            self.copies.links.borrow_mut().push_back(Box::new(reply));
-            host.send_immediately(request);
+    fn request_link(&self, request: impl Request<Response = Shared>, reply: impl FnOnce(&Self, Shared) + 'static) {
+        if self.phase() == Phase::Open {
+            self.request(request, |session, shared| {
+                reply(session, shared);
+                session.emit(&Event::Changed);
+            });
         }
-    }
-
-    pub(super) fn on_link(&self, shared: Shared) {
-        let reply = self.copies.links.borrow_mut().pop_front();
-        if let Some(reply) = reply {
-            reply(self, shared);
-        }
-        self.emit(&Event::Changed);
     }
 
     /// Calls `reply` with the session as a save file.
     pub(crate) fn export_save_file(&self, reply: impl FnOnce(Vec<u8>) + 'static) {
-        self.copies.file.set(Some(Box::new(reply)));
-        self.send(&ToWorker::ExportCurrent);
+        self.request(ExportSave { key: None }, |_, (_, bytes)| reply(bytes));
     }
 
-    pub(super) fn on_file(&self, key: String, bytes: Vec<u8>) {
-        match self.copies.file.take() {
-            Some(reply) => reply(bytes),
-            None => self.emit(&Event::Download(key, bytes)),
-        }
+    /// Turns the session into a draft lesson, and tells the listeners.
+    pub(crate) fn record_lesson(&self) {
+        self.request(RecordLesson {}, |session, lesson| session.emit(&Event::Recorded(lesson)));
     }
 }

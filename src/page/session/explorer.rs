@@ -7,7 +7,8 @@ use crate::base::{SimDuration, SimTime};
 use gloo::timers::callback::Timeout;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
-use terrarium_model::link::{SetUp, ToPage, ToWorker};
+use terrarium_model::link::requests::GetSetup;
+use terrarium_model::link::{Instruction, Notification, SetUp};
 use terrarium_model::playback::Goal;
 
 /// How long before its first fault a found script starts playing.
@@ -24,7 +25,7 @@ pub(super) struct Explorer {
 
 impl Session {
     pub(crate) fn request_setup(&self) {
-        self.send(&ToWorker::SetUp);
+        self.request(GetSetup {}, Self::on_setup);
     }
 
     /// Stores the setup. If it has changed, the search results no longer apply and are dropped.
@@ -56,13 +57,14 @@ impl Session {
             sentence: "Setting up the cluster…".into(),
             outcome: None,
         });
-        let (session, task) = (self.weak_self.clone(), ToWorker::Explore { set_up: (*setup).clone(), never, options });
+        let (session, task) =
+            (self.weak_self.clone(), Instruction::Explore { setup: (*setup).clone(), never, options });
         let on_message = move |message| {
             let Some(session) = session.upgrade() else { return };
             match message {
-                ToPage::Ready => session.send_to_explorer(&task),
-                ToPage::Explored(progress) => session.on_search_progress(progress),
-                ToPage::Failed { message } => session.on_search_progress(Outcome::Unfit(message).into()),
+                Notification::Ready => session.send_to_explorer(&task),
+                Notification::ExplorerProgress(progress) => session.on_search_progress(progress),
+                Notification::Failed { message } => session.on_search_progress(Outcome::Unfit(message).into()),
                 _ => {}
             }
         };
@@ -74,7 +76,7 @@ impl Session {
         }
     }
 
-    fn send_to_explorer(&self, message: &ToWorker) {
+    fn send_to_explorer(&self, message: &Instruction) {
         if let Some(host) = &*self.explorer.host.borrow() {
             host.send(message);
         }
@@ -97,7 +99,7 @@ impl Session {
 
     /// Stops the search and keeps the results so far.
     pub(crate) fn stop_exploring(&self) {
-        self.send_to_explorer(&ToWorker::StopExploring);
+        self.send_to_explorer(&Instruction::StopExploring);
     }
 
     /// Stops the search and discards its results.
@@ -116,7 +118,7 @@ impl Session {
     /// Makes a session that hasn't started open with this title, paused just before its first fault.
     pub(crate) fn open_before_fault(&self, first_fault: SimTime, title: String) {
         self.explorer.first_fault.set(Some((first_fault, false)));
-        self.send(&ToWorker::Rename { key: None, title });
+        self.send(&Instruction::Rename { key: None, title });
     }
 
     /// Call this when a session has opened at the end of its script. If the script came from the explorer or an

@@ -3,7 +3,8 @@
 use super::{Event, Session};
 use std::cell::RefCell;
 use std::rc::Rc;
-use terrarium_model::link::{File, Format, ToWorker};
+use terrarium_model::link::requests::ExportFiles;
+use terrarium_model::link::{File, Format, Instruction};
 
 /// The last exported files and their format.
 #[derive(Default)]
@@ -13,7 +14,7 @@ impl Session {
     /// Requests an export. Drops the previous files, which may be from another session.
     pub(crate) fn export_as(&self, format: Format) {
         self.exported.0.take();
-        self.send(&ToWorker::ExportAs(format));
+        self.request(ExportFiles { format }, move |session, files| session.on_exported(format, files));
     }
 
     pub(super) fn on_exported(&self, format: Format, files: Vec<File>) {

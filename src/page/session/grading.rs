@@ -4,7 +4,7 @@ use super::{Event, Session};
 use js_sys::{Function, Promise, Reflect};
 use std::cell::RefCell;
 use std::rc::Rc;
-use terrarium_model::detour::Request;
+use terrarium_model::link::requests::GradeTask;
 use terrarium_model::open_task::{Grade, OpenTask, REQUIRED_RUNS};
 use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::JsFuture;
@@ -61,7 +61,7 @@ impl Session {
 
     fn request_grade(&self, file: String, seed: u64) {
         self.grading.file.replace(Some(file.clone()));
-        self.request_report(&Request::Grade { file, seed });
+        self.request(GradeTask { file, seed }, Self::on_grade);
     }
 }
 

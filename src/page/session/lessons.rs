@@ -12,7 +12,8 @@ use terrarium_course::Outline;
 use terrarium_model::lesson::ResolvedLesson;
 use terrarium_model::lesson::{substitute_choices, text_for_seed};
 use terrarium_model::link::LessonDetails;
-use terrarium_model::link::{Question, ToWorker};
+use terrarium_model::link::requests::{Ask, RunPreviewCommand};
+use terrarium_model::link::{Instruction, Question};
 use terrarium_model::playback::{Goal, Player};
 use terrarium_model::presentation::Subject;
 
@@ -53,10 +54,10 @@ pub(crate) type Sample = (SimTime, Vec<(String, bool)>);
 
 impl LessonState {
     /// The request to send to the worker. `None` while the lesson is still downloading.
-    pub(super) fn open_request(&self) -> Option<ToWorker> {
+    pub(super) fn open_request(&self) -> Option<Instruction> {
         self.maker.is_worker_ready.set(true);
         if let Some((text, at_end)) = self.maker.text.borrow().clone() {
-            return Some(ToWorker::Make { text, at_end });
+            return Some(Instruction::RunDraft { text, at_end });
         }
         let picks = self.picks.borrow();
         let text = self
@@ -65,7 +66,7 @@ impl LessonState {
             .as_ref()
             .map(|text| if picks.is_empty() { text.clone() } else { substitute_choices(text, &picks) });
         let (id, seed, reduced_motion) = (self.id.borrow().clone(), self.seed.get(), self.reduced_motion.get());
-        (!self.is_downloading.get()).then_some(ToWorker::Teach { id, seed, still: reduced_motion, text })
+        (!self.is_downloading.get()).then_some(Instruction::OpenLesson { id, seed, reduced_motion, text })
     }
 
     /// Resets the state for another lesson.
@@ -253,7 +254,9 @@ impl Session {
             return false;
         }
         let id = self.add_terminal_entry(line);
-        self.send(&ToWorker::LookAround { id, line: line.into() });
+        self.request(RunPreviewCommand { line: line.into() }, move |session, result| {
+            session.on_command_result(id, result)
+        });
         self.emit(&Event::Changed);
         true
     }
@@ -333,7 +336,10 @@ impl Session {
     pub(crate) fn request_sample_at(&self, at: SimTime, predicates: Vec<String>) {
         let Some(state) = &self.lesson_state else { return };
         state.pending_samples.borrow_mut().push_back(at);
-        self.send(&ToWorker::Ask(Question::At(at, Box::new(Question::Holds(predicates)))));
+        self.request(
+            Ask { question: Question::At(at, Box::new(Question::Holds(predicates))) },
+            Self::on_query_response,
+        );
     }
 
     /// Whether [`Self::request_sample`] is waiting for the worker.

@@ -6,8 +6,9 @@ use crate::browser::url;
 use gloo::timers::callback::Timeout;
 use std::cell::Cell;
 use std::rc::Rc;
-use terrarium_model::detour::Request;
-use terrarium_model::link::{Notice, ToWorker};
+use terrarium_model::link::AnyRequest;
+use terrarium_model::link::requests::Ping;
+use terrarium_model::link::{Instruction, Notice};
 use wasm_bindgen::JsValue;
 
 /// How far the current worker has gotten.
@@ -29,7 +30,7 @@ pub(super) struct WorkerHealth {
     /// Whether another session was requested before the first one opened, and hasn't replaced it yet.
     pub(super) is_restart_queued: Cell<bool>,
     /// Whether the next worker sets the saved session aside.
-    should_skip_save: Cell<bool>,
+    pub(super) should_skip_save: Cell<bool>,
     /// When the page started waiting for a response, in `performance.now()` milliseconds. `None` if it isn't waiting.
     waiting_since_ms: Cell<Option<f64>>,
     /// How much of the engine has arrived, in thousandths, while it's downloading.
@@ -42,11 +43,26 @@ pub(super) struct WorkerHealth {
 }
 
 impl WorkerHealth {
-    /// Starts the response timer if `message` needs a response and the timer isn't already running.
-    pub(super) fn on_request(&self, message: &ToWorker) {
-        if self.waiting_since_ms.get().is_none() && expects_response(message) {
-            self.waiting_since_ms.set(Some(now_ms()));
+    /// Starts the response timer if a healthy worker responds to the request promptly.
+    pub(super) fn on_request(&self, request: &AnyRequest) {
+        if matches!(request, AnyRequest::Ping(_) | AnyRequest::RunCommand(_) | AnyRequest::Ask(_) | AnyRequest::Save(_))
+        {
+            self.start_waiting();
         }
+    }
+
+    /// Starts the response timer if a healthy worker reports on the instruction promptly.
+    pub(super) fn on_instruction(&self, instruction: &Instruction) {
+        if matches!(
+            instruction,
+            Instruction::Advance { .. } | Instruction::FindEvent { .. } | Instruction::Step | Instruction::Seek { .. }
+        ) {
+            self.start_waiting();
+        }
+    }
+
+    fn start_waiting(&self) {
+        self.waiting_since_ms.update(|since| since.or_else(|| Some(now_ms())));
     }
 
     /// Resets the response timer.
@@ -111,15 +127,6 @@ impl Session {
     /// Asks a worker that has just started to open the session.
     pub(super) fn on_ready(&self) {
         self.lifecycle.stage.set(WorkerStage::Opening);
-        if self.lifecycle.should_skip_save.take()
-            && let Some(host) = &*self.host.borrow()
-        {
-            host.skip_saved_session();
-        }
-        let link = self.tab.as_ref().and_then(|tab| tab.link.borrow().clone());
-        if let (Some(host), Some(link)) = (&*self.host.borrow(), link) {
-            host.send_immediately(&Request::Resume { link });
-        }
         if let Some(message) = self.open_request() {
             self.send(&message);
         }
@@ -140,7 +147,8 @@ impl Session {
         if stage == WorkerStage::Opened && self.lifecycle.is_opening_link.take() {
             url::clear_fragment();
         }
-        let was_request = stage == WorkerStage::Opened || stage == WorkerStage::Opening && self.parsing.is_waiting();
+        let is_parsing = self.host.borrow().as_ref().is_some_and(Host::has_request_without_session);
+        let was_request = stage == WorkerStage::Opened || stage == WorkerStage::Opening && is_parsing;
         if !was_request || !(self.is_stored() || self.tab.is_some()) || is_too_soon {
             self.set_player_playing(false);
             self.abandon_requests(&message);
@@ -208,8 +216,6 @@ impl Session {
     fn replace_worker(&self) {
         self.host.replace(None);
         self.lifecycle.stage.take();
-        self.parsing.drop_pending();
-        self.copies.drop_pending();
         if let Some(state) = &self.lesson_state {
             state.maker.is_worker_ready.set(false);
         }
@@ -235,25 +241,9 @@ impl Session {
         if waited_ms > 2.0 * PING_AFTER_MS {
             self.on_worker_failure("The simulator stopped responding.".into());
         } else if waited_ms > PING_AFTER_MS && !self.lifecycle.is_pinged.replace(true) {
-            self.send(&ToWorker::Ping);
+            self.request(Ping {}, |_, ()| {});
         }
     }
-}
-
-/// Returns whether a healthy worker responds to `message` promptly.
-fn expects_response(message: &ToWorker) -> bool {
-    matches!(
-        message,
-        ToWorker::Advance { .. }
-            | ToWorker::Find { .. }
-            | ToWorker::Step
-            | ToWorker::Seek { .. }
-            | ToWorker::Ping
-            | ToWorker::Command { .. }
-            | ToWorker::Ask(_)
-            | ToWorker::Browse(_)
-            | ToWorker::Save { .. }
-    )
 }
 
 pub(super) fn now_ms() -> f64 {

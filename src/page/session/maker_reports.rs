@@ -4,7 +4,7 @@ use super::{Event, Session};
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use terrarium_model::lesson::{DraftProblem, DraftReport, OptionVariant};
-use terrarium_model::link::ToWorker;
+use terrarium_model::link::Instruction;
 
 #[derive(Default)]
 pub(super) struct MakerReports {
@@ -58,7 +58,7 @@ impl Session {
         // A worker that's still starting asks for the lesson when it's ready.
         self.start_once();
         if maker.is_worker_ready.get() {
-            self.send(&ToWorker::Make { text, at_end });
+            self.send(&Instruction::RunDraft { text, at_end });
         }
     }
 
@@ -73,13 +73,13 @@ impl Session {
             is_finished: false,
             problems: Vec::new(),
         });
-        self.send(&ToWorker::CheckLesson { text });
+        self.send(&Instruction::CheckLesson { text });
     }
 
     /// Searches for changes that would make the other options correct.
     pub(crate) fn search_lesson_variants(&self, text: String) {
         self.on_lesson_search_progress(LessonSearchProgress { permille: 0, is_finished: false, found: Vec::new() });
-        self.send(&ToWorker::Search { text });
+        self.send(&Instruction::SearchOptions { text });
     }
 
     pub(super) fn on_draft_report(&self, report: DraftReport) {

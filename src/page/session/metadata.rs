@@ -6,7 +6,8 @@ use super::{Event, Session};
 use crate::base::SortedSet;
 use gloo::timers::callback::Timeout;
 use std::cell::{Cell, RefCell};
-use terrarium_model::link::{Notice, Opened, SaveStatus, SavedSessionEntry, ToWorker};
+use terrarium_model::link::requests::{ExportSave, OpenLink, Save};
+use terrarium_model::link::{Instruction, Notice, Opened, SaveStatus, SavedSessionEntry};
 use terrarium_model::save::REPLACED;
 use terrarium_model::scenarios::Scenario;
 
@@ -63,20 +64,22 @@ impl SessionMetadata {
 }
 
 impl Session {
-    pub(super) fn on_saved(&self, id: Option<u32>, status: SaveStatus) {
+    pub(super) fn on_saved(&self, status: SaveStatus) {
         self.metadata.save_status.set(Some(status));
-        self.store_in_tab(id);
-        if id.is_some() && id == self.metadata.go_back_save_id.get() {
-            self.metadata.go_back_save_id.take();
-            self.send(&ToWorker::OpenKept { key: REPLACED.into() });
-        }
+        self.store_in_tab(None);
         self.emit(&Event::Changed);
     }
 
     /// Saves the session, and returns the request's ID.
     pub(crate) fn save(&self) -> u32 {
         let id = self.next_request_id();
-        self.send(&ToWorker::Save { id });
+        self.request(Save {}, move |session, ()| {
+            session.store_in_tab(Some(id));
+            if session.metadata.go_back_save_id.get() == Some(id) {
+                session.metadata.go_back_save_id.take();
+                session.send(&Instruction::OpenSave { key: REPLACED.into() });
+            }
+        });
         id
     }
 
@@ -90,16 +93,16 @@ impl Session {
         self.metadata.pending_replaced.replace(Some(replaced));
         self.stepping.stops_at_last_step.take();
         self.lifecycle.is_restart_queued.set(self.lifecycle.stage.get() != WorkerStage::Opened);
-        self.send(&ToWorker::Restart { script: script.unwrap_or_else(|| FIRST_SCRIPT.into()), seed });
+        self.send(&Instruction::Restart { script: script.unwrap_or_else(|| FIRST_SCRIPT.into()), seed });
     }
 
     /// Runs a script as a new session and shows its output. `title` names a session whose script has no title.
     pub(crate) fn open_script(&self, script: String, seed: u64, title: Option<String>) {
         self.start_new_session(Some(script), Some(seed));
         if let Some(title) = title {
-            self.send(&ToWorker::Rename { key: None, title });
+            self.send(&Instruction::Rename { key: None, title });
         }
-        self.send(&ToWorker::ScriptOutput);
+        self.send(&Instruction::ShowScriptOutput);
     }
 
     /// Abandons a switch to another session, so that the open one continues.
@@ -122,7 +125,7 @@ impl Session {
             // The previous session isn't in the saved list until this one has been saved.
             Some(ReplacedSession::Saved) => self.metadata.go_back_save_id.set(Some(self.save())),
             Some(ReplacedSession::Fresh(scenario, seed)) => {
-                self.send(&ToWorker::Restart { script: scenario.script.into(), seed: Some(seed) });
+                self.send(&Instruction::Restart { script: scenario.script.into(), seed: Some(seed) });
             }
         }
         true
@@ -133,30 +136,37 @@ impl Session {
         self.metadata.saved_sessions.borrow().clone()
     }
 
-    pub(crate) fn send_saves_request(&self, request: &ToWorker) {
+    pub(crate) fn send_saves_request(&self, request: &Instruction) {
         self.send(request);
     }
 
     /// Adds a save file to the saved sessions, and calls `reply` with whether it will outlast the page.
     pub(crate) fn import(&self, bytes: Vec<u8>, reply: impl FnOnce(Result<SaveStatus, String>) + 'static) {
         self.metadata.import_reply.set(Some(Box::new(reply)));
-        self.send(&ToWorker::Import { bytes });
+        self.send(&Instruction::ImportSave { bytes, title: None });
     }
 
     pub(crate) fn import_file(&self, bytes: Vec<u8>, title: String) {
-        self.start_once();
-        self.request_report(&terrarium_model::detour::Request::Import { bytes, title });
+        self.send(&Instruction::ImportSave { bytes, title: Some(title) });
     }
 
     /// Opens the session encoded in a link.
     pub(crate) fn open_link(&self, link: String) {
         self.lifecycle.is_opening_link.set(true);
-        self.send(&ToWorker::Follow { link });
+        if self.phase() == super::Phase::Open {
+            self.start_switch();
+        }
+        self.request(OpenLink { link }, |session, can_discard| {
+            session.lifecycle.is_opening_link.set(false);
+            if can_discard {
+                crate::browser::url::clear_fragment();
+            }
+        });
     }
 
-    /// Requests the bytes of a save that was set aside.
-    pub(crate) fn export(&self, key: &str) {
-        self.send(&ToWorker::Export { key: key.into() });
+    /// Downloads the save with this storage key, or else the current session.
+    pub(crate) fn export(&self, key: Option<String>) {
+        self.request(ExportSave { key }, |session, (name, bytes)| session.emit(&Event::Download(name, bytes)));
     }
 
     pub(crate) fn seed(&self) -> u64 {

@@ -6,8 +6,10 @@ use crate::browser::local_storage;
 use gloo::timers::callback::Timeout;
 use js_sys::{Function, Promise};
 use std::cell::{Cell, RefCell};
-use terrarium_model::detour::CANCEL_SCRIPT;
-use terrarium_model::link::{CommandRejection, ToWorker};
+use terrarium_model::activity::CANCEL_SCRIPT;
+use terrarium_model::link::requests::Save;
+use terrarium_model::link::{CommandRejection, Instruction};
+use terrarium_model::playback::PlayerExt;
 use terrarium_model::playback::{Goal, Player, SeekResult, Speed, ToolOutputUpdate, Undoable};
 use wasm_bindgen::JsValue;
 
@@ -57,14 +59,14 @@ impl PlaybackState {
     }
 
     /// Counts a request that makes the worker compute time.
-    pub(super) fn on_request(&self, message: &ToWorker) {
+    pub(super) fn on_request(&self, message: &Instruction) {
         if matches!(
             message,
-            ToWorker::Advance { .. }
-                | ToWorker::Find { .. }
-                | ToWorker::Step
-                | ToWorker::Seek { .. }
-                | ToWorker::WhatIf(_)
+            Instruction::Advance { .. }
+                | Instruction::FindEvent { .. }
+                | Instruction::Step
+                | Instruction::Seek { .. }
+                | Instruction::WhatIf(_)
         ) {
             self.outstanding.set(self.outstanding.get() + 1);
         }
@@ -134,7 +136,7 @@ impl Session {
         self.update_min_speed();
         let to = self.player.borrow_mut().as_mut().and_then(|player| player.tick(ms));
         if let Some(to) = to {
-            self.send(&ToWorker::Advance { to });
+            self.send(&Instruction::Advance { to });
         }
         self.show_tool_output();
         self.pause_at_breakpoint();
@@ -172,7 +174,7 @@ impl Session {
         self.store_setting(PLAYING_KEY, play);
         if !play {
             self.rewind_to_playhead();
-            self.send(&ToWorker::Save { id: 0 });
+            self.request(Save {}, |_, ()| {});
         }
         self.emit(&Event::Changed);
     }
@@ -204,7 +206,7 @@ impl Session {
         let Some(player) = player.as_mut() else { return };
         player.hold();
         let at = SimTime(player.now() as u64);
-        self.send(&ToWorker::Seek { goal: Goal::Unseen(at) });
+        self.send(&Instruction::Seek { goal: Goal::Unseen(at) });
     }
 
     /// Pauses, and rewinds or advances the session to a moment, as when the user scrubs the timeline.
@@ -216,7 +218,7 @@ impl Session {
             self.playback.queued_seek.set(Some(goal));
         } else {
             self.playback.seeking.set(Some(goal));
-            self.send(&ToWorker::Seek { goal });
+            self.send(&Instruction::Seek { goal });
         }
     }
 
@@ -240,7 +242,7 @@ impl Session {
         }
         if let (Some(player), Some(mut result)) = (self.player.borrow_mut().as_mut(), seek_result) {
             result.tour.take_if(|_| self.is_fork());
-            player.jump(result);
+            player.finish_seek(result);
             if goal == Goal::Redo && !has_switched {
                 player.redo();
             }
@@ -250,7 +252,7 @@ impl Session {
         } else if !matches!(goal, Goal::Unseen(_)) {
             self.playback.seeking.set(self.playback.queued_seek.take());
             match self.playback.seeking.get() {
-                Some(goal) => self.send(&ToWorker::Seek { goal }),
+                Some(goal) => self.send(&Instruction::Seek { goal }),
                 None => {
                     if let Some(id) = self.playback.message_to_decode.take() {
                         self.dissect(id);
@@ -281,7 +283,7 @@ impl Session {
             None if next => {
                 self.pause_if_playing();
                 let now = self.with_player(Player::now).unwrap_or_default();
-                self.send(&ToWorker::Find { within: SimTime(now as u64) + MARK_SEARCH_RANGE });
+                self.send(&Instruction::FindEvent { within: SimTime(now as u64) + MARK_SEARCH_RANGE });
             }
             None => self.seek(Goal::Time(SimTime::ZERO)),
         }
@@ -326,7 +328,7 @@ impl Session {
     /// Pauses and steps forward one event.
     pub(crate) fn step(&self) {
         self.pause_if_playing();
-        self.send(&ToWorker::Step);
+        self.send(&Instruction::Step);
     }
 
     /// Pauses and fast-forwards by `seconds` of simulated time.
@@ -338,7 +340,7 @@ impl Session {
         }
         let now = self.with_player(Player::now).unwrap_or_default();
         let to = SimTime((now + seconds.max(0.0) * 1e6) as u64);
-        self.send(&ToWorker::Advance { to });
+        self.send(&Instruction::Advance { to });
     }
 
     pub(crate) fn set_speed(&self, speed: Speed) {

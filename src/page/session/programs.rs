@@ -4,7 +4,8 @@ use super::Session;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use terrarium_model::inspector::Instance;
-use terrarium_model::link::{Question, ToWorker};
+use terrarium_model::link::requests::AllowProgram;
+use terrarium_model::link::{Instruction, Question};
 use terrarium_model::playback::Player;
 
 /// The worker's latest report on the programs.
@@ -47,7 +48,9 @@ impl Session {
     /// ID.
     pub(crate) fn allow_program(&self, source: &str) -> u32 {
         let id = self.next_request_id();
-        self.send(&ToWorker::Allow { id, source: source.into() });
+        self.request(AllowProgram { source: source.into() }, move |session, result| {
+            session.on_command_result(id, result)
+        });
         id
     }
 }

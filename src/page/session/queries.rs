@@ -8,7 +8,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 use terrarium_model::forms::{ConfigCatalog, Owner, Settings, Verdict};
 use terrarium_model::inspector::{Dissection, Query, Rebalances, RecordView, Records, Why};
-use terrarium_model::link::{Answer, Question, ToWorker};
+use terrarium_model::link::requests::{AnalyzeHistory, Ask};
+use terrarium_model::link::{Answer, Instruction, Question};
 
 /// The worker's latest response to each kind of query.
 #[derive(Default)]
@@ -97,12 +98,6 @@ impl Session {
         self.send_query(Question::Message(id));
     }
 
-    /// Stores a decoded message.
-    pub(super) fn on_dissection(&self, dissection: Option<Dissection>) {
-        self.queries.dissection.replace(dissection.map(Rc::new));
-        self.emit(&Event::Changed);
-    }
-
     /// Returns the last decoded message.
     pub(crate) fn dissection(&self) -> Option<Rc<Dissection>> {
         self.queries.dissection.borrow().clone()
@@ -121,12 +116,6 @@ impl Session {
         }
     }
 
-    /// Stores the requested records.
-    pub(super) fn on_records(&self, records: Records) {
-        self.queries.records.replace(Some(Rc::new(records)));
-        self.emit(&Event::Changed);
-    }
-
     /// Returns the last requested records.
     pub(crate) fn records(&self) -> Option<Rc<Records>> {
         self.queries.records.borrow().clone()
@@ -135,10 +124,11 @@ impl Session {
     /// Sends a query about the moment at the playhead. The worker may have computed further ahead.
     pub(crate) fn send_query(&self, question: Question) {
         let now = self.with_player(|player| player.playing().then(|| SimTime(player.now() as u64))).flatten();
-        self.send(&ToWorker::Ask(match now {
+        let question = match now {
             Some(now) => Question::At(now, Box::new(question)),
             None => question,
-        }));
+        };
+        self.request(Ask { question }, Self::on_query_response);
     }
 
     /// Returns the last requested config values.
@@ -210,7 +200,7 @@ impl Session {
     /// Requests a Jepsen-style check of the history.
     pub(crate) fn request_analysis(&self) {
         self.queries.analysis.take();
-        self.send(&ToWorker::Judge);
+        self.request(AnalyzeHistory {}, Self::on_analysis);
     }
 
     /// Returns the result of the last history check, once it has arrived.
@@ -228,7 +218,7 @@ impl Session {
     pub(crate) fn run_trial(&self, trial: Trial, group: Option<String>) {
         self.queries.trial.set(Some(trial));
         self.queries.trial_results.take();
-        self.send(&group.map_or(ToWorker::Compare(trial), |group| ToWorker::CompareGroup(trial, group)));
+        self.send(&Instruction::RunTrial(trial, group));
     }
 
     /// Returns the trial's results so far, one per protocol.

@@ -7,7 +7,7 @@ use crate::base::{SimTime, TopicPartition};
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use terrarium_model::activity::Activity;
-use terrarium_model::detour::Request;
+use terrarium_model::link::requests::{GetActivity, GetLag, GetLogs, GetOperatorMetrics};
 use terrarium_model::logs::{LogFilter, LogPage};
 use terrarium_model::metrics::LagHistory;
 use terrarium_model::playback::{Player, Position};
@@ -59,7 +59,10 @@ impl Session {
     pub(crate) fn activity(&self) -> Rc<Activity> {
         let version = self.report_version(ACTIVITY_INTERVAL_MS).filter(|_| !self.is_for_lessons());
         if self.reports.activity_version.replace(version) != version && version.is_some() {
-            self.request_report(&Request::Activity(SimTime(self.with_player(Player::now).unwrap_or(0.0) as u64)));
+            self.request(
+                GetActivity { at: SimTime(self.with_player(Player::now).unwrap_or(0.0) as u64) },
+                Self::on_activity,
+            );
         }
         self.reports.activity.borrow().clone()
     }
@@ -68,7 +71,7 @@ impl Session {
     pub(crate) fn lag_history(&self, group: &str, partitions: Vec<TopicPartition>) -> Option<Rc<LagHistory>> {
         let version = Some((self.report_version(LAG_INTERVAL_MS)?, group.to_owned()));
         if self.reports.lag_version.replace(version.clone()) != version {
-            self.request_report(&Request::Lag(group.to_owned(), partitions));
+            self.request(GetLag { group: group.to_owned(), partitions }, Self::on_lag_history);
         }
         Some(self.reports.lag.borrow().clone()).filter(|history| &*history.group == group)
     }
@@ -76,7 +79,7 @@ impl Session {
     pub(crate) fn operator_metrics(&self) -> Rc<OperatorMetrics> {
         let version = self.report_version(METRICS_INTERVAL_MS);
         if self.reports.operators_version.replace(version) != version && version.is_some() {
-            self.request_report(&Request::OperatorMetrics);
+            self.request(GetOperatorMetrics {}, Self::on_operator_metrics);
         }
         self.reports.operators.borrow().clone()
     }
@@ -85,7 +88,7 @@ impl Session {
     pub(crate) fn logs(&self, filter: &LogFilter) -> Rc<LogPage> {
         let version = self.report_version(LOGS_INTERVAL_MS).map(|version| (version, filter.clone()));
         if self.reports.logs_version.replace(version.clone()) != version && version.is_some() {
-            self.request_report(&Request::Logs(SimTime(self.playhead() as u64), filter.clone()));
+            self.request(GetLogs { at: SimTime(self.playhead() as u64), filter: filter.clone() }, Self::on_logs);
         }
         self.reports.logs.borrow().clone()
     }
@@ -123,11 +126,5 @@ impl Session {
             false => Version::Paused { branch: self.branches().open, position: player.position(), tip: player.tip() },
         });
         version.filter(|_| self.phase() == Phase::Open)
-    }
-
-    pub(super) fn request_report(&self, request: &Request) {
-        if let Some(host) = self.host.borrow().as_ref() {
-            host.send_immediately(request);
-        }
     }
 }

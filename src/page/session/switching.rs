@@ -5,7 +5,7 @@
 use super::lifecycle::{WorkerStage, now_ms};
 use super::{Event, Phase, Session};
 use crate::browser::url;
-use terrarium_model::link::ToWorker;
+use terrarium_model::link::Instruction;
 
 /// How long a switch may take, in milliseconds, before the page says that it's working on it.
 const SLOW_SWITCH_MS: f64 = 1_000.0;
@@ -21,17 +21,23 @@ pub(super) struct Switch {
 
 impl Session {
     /// Starts a switch if `message` asks for another session.
-    pub(super) fn expect_switch(&self, message: &ToWorker) {
-        use terrarium_model::link::ToWorker::{Follow, OpenKept, Restart, Teach};
-        if matches!(message, Restart { .. } | OpenKept { .. } | Follow { .. } | Teach { .. }) {
-            self.switch.set(Some(Switch { last_line: self.next_request_id(), since_ms: now_ms(), is_slow: false }));
+    pub(super) fn expect_switch(&self, message: &Instruction) {
+        if matches!(
+            message,
+            Instruction::Restart { .. } | Instruction::OpenSave { .. } | Instruction::OpenLesson { .. }
+        ) {
+            self.start_switch();
         }
+    }
+
+    pub(super) fn start_switch(&self) {
+        self.switch.set(Some(Switch { last_line: self.next_request_id(), since_ms: now_ms(), is_slow: false }));
     }
 
     /// Starts a switch for a link or a file that was sent before the worker's first session had opened.
     pub(super) fn expect_replay(&self) {
         if self.switch.get().is_none() && self.lifecycle.stage.get() == WorkerStage::Opened {
-            self.switch.set(Some(Switch { last_line: self.next_request_id(), since_ms: now_ms(), is_slow: false }));
+            self.start_switch();
         }
     }
 

@@ -27,7 +27,7 @@ use gloo::events::EventListener;
 use opening::Location;
 use std::rc::Rc;
 use terrarium_model::experiment::ClusterNumbers;
-use terrarium_model::link::{Parsed, ToPage};
+use terrarium_model::link::Notification;
 use workspace::{Editor, Workspace};
 use yew::prelude::*;
 
@@ -45,10 +45,10 @@ enum Action {
     /// The file with a workspace's default results arrived, or failed to.
     Downloaded(usize, Option<String>),
     /// The engine responded to a workspace's request.
-    Parsed(usize, engine::Request, Parsed),
+    Parsed(usize, engine::Parsed),
     ParserChanged,
     /// A message for a workspace from the pool's worker at the second index.
-    Worker(usize, usize, Box<ToPage>),
+    Worker(usize, usize, pool::WorkerEvent),
     ShowForm(bool),
     Edit(Edit),
     Reset,
@@ -132,13 +132,13 @@ impl Component for Experiments {
             Action::FragmentChanged => self.open_route(page),
             Action::Leaving => self.save_unfinished_runs(),
             Action::Downloaded(question, text) => self.on_download(question, text),
-            Action::Parsed(question, request, parsed) => self.on_parsed(question, request, parsed, shell),
+            Action::Parsed(question, parsed) => self.on_parsed(question, parsed, shell),
             Action::ParserChanged => {
                 if !self.on_parser_change() {
                     return false;
                 }
             }
-            Action::Worker(question, worker, message) => self.on_worker_message(question, worker, *message),
+            Action::Worker(question, worker, message) => self.on_worker_message(question, worker, message),
             Action::ShowForm(is_open) => {
                 self.location.is_form_open = is_open;
                 self.focus =

@@ -22,18 +22,20 @@ use gloo::timers::callback::Interval;
 use logs::{Logs, LogsAction};
 use std::rc::Rc;
 use terminal::{Terminal, TerminalAction};
-use terrarium_model::detour::Request;
-use terrarium_model::incident::{
-    AlertState, Attempt, Briefing, Console, IncidentRequest, IncidentResponse, Postmortem,
-};
-use terrarium_model::link::{Parsed, ToPage};
+use terrarium_model::incident::{AlertState, Attempt, Briefing, Console, Postmortem};
+use terrarium_model::link::Notification;
+use terrarium_model::link::Request;
+use terrarium_model::link::requests::ParseResult;
+use terrarium_model::link::requests::{AdvanceIncident, GetPostmortem, GiveUpIncident, OpenIncident};
+use terrarium_model::logs::LogPage;
 use terrarium_model::route::{Dialog, Route};
 use yew::prelude::*;
 
 #[derive(Clone)]
 pub(crate) enum Msg {
     File(Result<String, String>),
-    Worker(Box<ToPage>),
+    WorkerFailed(String),
+    Response(Box<Response>),
     Tick,
     Key(String),
     TogglePause,
@@ -74,10 +76,21 @@ const CAUSE_STEP: u32 = 0;
 const REPLAY_STEP: u32 = 1;
 const REVIEW_STEP: u32 = 2;
 
+/// A response from the incident's worker.
+#[derive(Clone)]
+pub(crate) enum Response {
+    Opened(ParseResult<(Briefing, Console)>),
+    Console(Console),
+    Logs(LogPage),
+    Completions((String, Vec<String>)),
+    Postmortem(ParseResult<Postmortem>),
+}
+
 #[derive(Default)]
 pub(crate) struct IncidentView {
     file: Option<String>,
     host: Option<Host>,
+    on_response: Callback<Response>,
     failure: Option<String>,
     progress: Progress,
     is_unsaved: bool,
@@ -151,18 +164,19 @@ impl Component for IncidentView {
         match msg {
             Msg::File(Ok(file)) => self.start_worker(ctx, file),
             Msg::File(Err(_)) => self.failure = Some("The download failed. Check your connection.".into()),
-            Msg::Worker(message) => self.on_worker_message(ctx, *message),
+            Msg::WorkerFailed(message) => self.failure = Some(message),
+            Msg::Response(response) => self.handle_response(ctx, *response),
             Msg::Tick => {
                 let is_visible = !gloo::utils::document().hidden() && route.dialog.is_none();
                 if self.is_live() && is_visible && !self.is_paused && !self.is_busy {
                     self.is_busy = true;
-                    self.request(IncidentRequest::Advance(1));
+                    self.request(AdvanceIncident { seconds: 1 }, Response::Console);
                 }
                 return false;
             }
             Msg::Key(key) => presenting::on_key(self, ctx, &key),
             Msg::TogglePause => self.is_paused = !self.is_paused,
-            Msg::Skip => self.request(IncidentRequest::Advance(60)),
+            Msg::Skip => self.request(AdvanceIncident { seconds: 60 }, Response::Console),
             Msg::Show(pane) => {
                 self.pane = pane;
                 self.terminal.needs_scroll = true;
@@ -176,7 +190,7 @@ impl Component for IncidentView {
             Msg::Present(present) => shell.send(ShellAction::Update(Route { present, ..route.clone() })),
             Msg::GiveUp => {
                 shell.notify("You gave up.".into(), "Keep trying", send(ctx, Msg::Restore(self.progress.clone())));
-                self.request(IncidentRequest::GiveUp);
+                self.request(GiveUpIncident {}, Response::Console);
             }
             Msg::StartOver => {
                 shell.notify("You started over.".into(), "Undo", send(ctx, Msg::Restore(self.progress.clone())));
@@ -263,52 +277,54 @@ impl IncidentView {
 
     fn start_worker(&mut self, ctx: &Ctx, file: String) {
         let link = ctx.link().clone();
-        self.file = Some(file);
-        self.host = Host::start(move |message| link.send_message(Msg::Worker(Box::new(message))), false).ok();
+        let notify = move |notification| {
+            if let Notification::Failed { message } = notification {
+                link.send_message(Msg::WorkerFailed(message));
+            }
+        };
+        self.host = Host::start(notify, false).ok();
         self.failure = self.host.is_none().then(|| "This browser can’t start a worker.".into());
+        self.on_response = ctx.link().callback(|response| Msg::Response(Box::new(response)));
+
+        self.file = Some(file.clone());
+        self.request(OpenIncident { file, attempt: self.progress.attempt.clone() }, Response::Opened);
     }
 
     fn is_live(&self) -> bool {
         self.failure.is_none() && self.console.as_ref().is_some_and(|console| !console.state.is_over())
     }
 
-    fn request(&self, request: IncidentRequest) {
+    fn request<R: Request>(&self, request: R, wrap: fn(R::Response) -> Response) {
         if let Some(host) = &self.host {
-            host.send_immediately(&Request::Incident(request));
+            let on_response = self.on_response.clone();
+            host.request(request, move |response| on_response.emit(wrap(response)));
         }
     }
 
-    fn on_worker_message(&mut self, ctx: &Ctx, message: ToPage) {
-        match message {
-            ToPage::Ready => {
-                self.request(IncidentRequest::Open(
-                    self.file.clone().unwrap_or_default(),
-                    self.progress.attempt.clone(),
-                ));
+    fn handle_response(&mut self, ctx: &Ctx, response: Response) {
+        match response {
+            Response::Opened(Err((line, message))) | Response::Postmortem(Err((line, message))) => {
+                self.failure = Some(format!("Line {line}: {message}"));
+                // A file that doesn't open mustn't end up in a class.
+                let route = &ctx.props().route;
+                if incidents::load(&route.view.clone().into()).is_none()
+                    && route.rest.is_empty()
+                    && route.seed.is_none()
+                {
+                    incidents::replace(id(ctx), None);
+                }
             }
-            ToPage::Failed { message } => self.failure = Some(message),
-            ToPage::Parsed(Parsed::Incident(response)) => match *response {
-                IncidentResponse::Failed(message) => {
-                    self.failure = Some(message);
-                    // A file that doesn't open mustn't end up in a class.
-                    let route = &ctx.props().route;
-                    if incidents::load(&route.view.clone().into()).is_none()
-                        && route.rest.is_empty()
-                        && route.seed.is_none()
-                    {
-                        incidents::replace(id(ctx), None);
-                    }
-                }
-                IncidentResponse::Briefing(briefing) => self.briefing = briefing,
-                IncidentResponse::Console(console) => self.on_console(ctx, console),
-                IncidentResponse::Logs(page) => self.logs.show(page),
-                IncidentResponse::Completed(line, completions) => self.terminal.complete(&line, &completions),
-                IncidentResponse::Postmortem(postmortem) => {
-                    self.postmortem = Some(Rc::new(postmortem));
-                    self.save(ctx);
-                }
-            },
-            _ => {}
+            Response::Opened(Ok((briefing, console))) => {
+                self.briefing = briefing;
+                self.on_console(ctx, console);
+            }
+            Response::Console(console) => self.on_console(ctx, console),
+            Response::Logs(page) => self.logs.show(page),
+            Response::Completions((line, completions)) => self.terminal.complete(&line, &completions),
+            Response::Postmortem(Ok(postmortem)) => {
+                self.postmortem = Some(Rc::new(postmortem));
+                self.save(ctx);
+            }
         }
     }
 
@@ -321,7 +337,7 @@ impl IncidentView {
         }
         self.follow_logs();
         if is_over && (is_first || self.is_live()) {
-            self.request(IncidentRequest::Postmortem);
+            self.request(GetPostmortem {}, Response::Postmortem);
             self.pane = Pane::default();
             self.next_focus = Some(".incident h1");
         } else if is_first && !ctx.props().route.embed {

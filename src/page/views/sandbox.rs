@@ -24,7 +24,7 @@ use gloo::events::EventListener;
 use gloo::utils::{document, window};
 use std::rc::Rc;
 use terrarium_model::caption::Caption;
-use terrarium_model::link::ToWorker;
+use terrarium_model::link::Instruction;
 use terrarium_model::open_task::OpenTask;
 use terrarium_model::playback::Player;
 use terrarium_model::presentation::Cues;
@@ -292,7 +292,7 @@ impl SandboxView {
         let buttons = html! {
             <>
                 if matches!(route.view, View::Make(_)) {
-                    <button class="btn line" onclick={sender.callback(|_| Action::Saves(ToWorker::Record))} {disabled}
+                    <button class="btn line" onclick={sender.callback(|_| Action::RecordLesson)} {disabled}
                         title="Replace the draft’s commands with what happened here">{ "Use in the lesson" }</button>
                 }
                 <button class="btn line" onclick={keep} {disabled}>{ "Keep as a session" }</button>

@@ -19,7 +19,7 @@ use managing::ClassAction;
 use std::rc::Rc;
 use terrarium_course::gradebook::Gradebook;
 use terrarium_course::{ClassPlan, MAX_PLAYLIST_ITEMS};
-use terrarium_model::link::ToWorker;
+use terrarium_model::link::Instruction;
 use terrarium_model::route::View;
 use yew::prelude::*;
 
@@ -161,7 +161,7 @@ impl Component for Teach {
             }
             Msg::CopiedFromField(link) => self.assign_if_homework(&link),
             Msg::Copied(text) => self.copied = text,
-            Msg::WriteLesson(None) => self.shell.inboxes.sandbox.send(Action::Saves(ToWorker::Record)),
+            Msg::WriteLesson(None) => self.shell.inboxes.sandbox.send(Action::RecordLesson),
             Msg::WriteLesson(Some(template)) => {
                 let (send, shell) = (self.send.clone(), self.shell.clone());
                 files::fetch_static_file(&format!("teach/{template}.lesson"), move |text| match text {

@@ -22,6 +22,7 @@ use gloo::render::{AnimationFrame, request_animation_frame};
 use parts::CachedMarkup;
 use stage::Stage;
 use std::rc::Rc;
+use terrarium_model::compare::PairPlayerExt;
 use terrarium_model::compare::{PairPlayer, PairRequest, PairResponse, PairSpeed, Side, Sides};
 use terrarium_model::picture::Detail;
 use terrarium_model::playback::Goal;
@@ -174,7 +175,7 @@ impl Component for Compare {
                 (self.player, self.rejection) = (None, Some(reason))
             }
             (CompareMsg::Response(Some(response @ PairResponse::Opened(..))), _) => {
-                self.player = PairPlayer::new(response);
+                self.player = PairPlayer::open(response);
                 self.rebuild(ctx);
             }
             (CompareMsg::Share, _) => {
@@ -189,7 +190,7 @@ impl Component for Compare {
             }
             (_, None) | (CompareMsg::Flip, _) => {}
             (CompareMsg::Response(Some(response)), Some(player)) => {
-                player.handle_response(response);
+                player.apply(response);
                 if player.playing() {
                     return false;
                 }

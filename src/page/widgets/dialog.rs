@@ -26,7 +26,7 @@ use explorer::Explorer;
 use terrarium_model::compare::Sides;
 use terrarium_model::forms::{Addition, Draft};
 use terrarium_model::lesson::changes_setting;
-use terrarium_model::link::{Format, Question, ToWorker};
+use terrarium_model::link::{Format, Instruction, Question};
 use terrarium_model::route::{Dialog, Route};
 use wasm_bindgen::JsCast;
 use web_sys::HtmlElement;
@@ -79,7 +79,7 @@ pub(crate) fn request_data(dialog: &Dialog, cluster: &Cluster) {
         | Dialog::Task => {}
         Dialog::Explorer => session.request_setup(),
         Dialog::Branches | Dialog::WhatIf | Dialog::Compare(_) => session.pause_if_playing(),
-        Dialog::Sessions => session.send_saves_request(&ToWorker::Saves),
+        Dialog::Sessions => session.send_saves_request(&Instruction::ListSaves),
         Dialog::Share if session.is_for_lessons() => {
             if let Some(text) = share::custom_lesson_source(cluster).filter(|text| !custom_lessons::has_passed(text)) {
                 session.check_lesson(text);

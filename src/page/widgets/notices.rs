@@ -165,7 +165,7 @@ fn render_notice(cluster: &Cluster, n: usize, notice: &Notice) -> Html {
     let action_button = match notice {
         Notice::SetAside { key, .. } | Notice::HistoryDiffers { key, .. } => {
             let key = key.clone();
-            let export = Callback::from(move |_| session.export(&key));
+            let export = Callback::from(move |_| session.export(Some(key.clone())));
             let label = if matches!(notice, Notice::SetAside { .. }) { "Download it" } else { "Export the original" };
             html! { <button class="btn line" onclick={export}>{ label }</button> }
         }

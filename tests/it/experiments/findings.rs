@@ -5,7 +5,6 @@ use kafka_terrarium::base::{Rng, SimDuration};
 use kafka_terrarium::explore::experiment::{measure, plan, question};
 use terrarium_base::reports::{Blocker, Bottleneck, Diagnosis, Overload, Problem};
 use terrarium_model::experiment::Results;
-use terrarium_model::link::{Parse, Parsed};
 
 /// Returns results with these values of the first reported metric, for each variant's seeds.
 fn results<const SEEDS: usize>(flags: &str, values: &[[u64; SEEDS]]) -> Results {

@@ -3,7 +3,6 @@
 use kafka_terrarium::base::reports::Experiment;
 use kafka_terrarium::explore::experiment::{plan, question};
 use terrarium_model::experiment::{Field, FormCheck, differing_numbers, main_numbers};
-use terrarium_model::link::{Parse, Parsed};
 use terrarium_watch::queries::check_experiment_form;
 
 fn deploy(values: &[(&str, &str)]) -> Experiment {

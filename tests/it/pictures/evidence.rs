@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 use terrarium_model::caption::{CaptionContext, caption, latest_event};
 use terrarium_model::picture::{Detail, Mark, Moment, Picture, Reading, Setup, Shape, draw, find_flaws};
 use terrarium_model::playback::Player;
+use terrarium_model::playback::PlayerExt;
 use terrarium_model::scenarios::Scenario;
 use terrarium_model::scene::{Signal, Token, is_unchecked};
 use terrarium_model::stage::Selection;
@@ -677,7 +678,7 @@ consumer c --topic orders --group g --command-property group.protocol=consumer\n
 #: cast c orders partition.assignment.strategy\n",
         1,
     );
-    let readouts = &terrarium_model::scene::StageDetails::of(player.scene()).unwrap().readouts;
+    let readouts = &player.details().unwrap().readouts;
     assert_eq!(Vec::from_iter(readouts.iter().map(|readout| &readout.text)), ["group.protocol=consumer"]);
 }
 

@@ -16,6 +16,7 @@ use std::sync::{LazyLock, OnceLock};
 use std::{fs, path::Path};
 use terrarium_model::picture::{Detail, MIN_FONT_SIZE, Moment, Picture, Setup, Shape, draw, has_words};
 use terrarium_model::playback::Player;
+use terrarium_model::playback::PlayerExt;
 use terrarium_model::presentation::Subject;
 use terrarium_model::scenarios::{HOME, STORY_SEED, Scenario};
 use terrarium_model::scene::Signal;
@@ -23,6 +24,7 @@ use terrarium_model::stage::Selection;
 use terrarium_model::terms::term;
 use terrarium_model::tour::Cast;
 use terrarium_watch::history::Watch;
+use terrarium_watch::history::WatchExt;
 
 const LESSON_SIZE: (f64, f64) = (SIZES[0].1, SIZES[0].2);
 const DETAILS: [Detail; 3] = [Detail::Simple, Detail::Standard, Detail::Expert];
@@ -67,11 +69,11 @@ fn play(name: &str, (from, to): (SimTime, SimTime), stride: SimDuration, mut on_
         now = (now + stride).min(to);
         let (mut frames, mut arrived) = (Vec::new(), false);
         while !arrived {
-            let (frame, has_arrived) = watch.advance(now);
+            let (frame, has_arrived) = watch.advance_within(now, SimDuration::ZERO);
             frames.extend(frame);
             arrived = has_arrived;
         }
-        player.receive(frames, watch.position(), watch.tip(), true);
+        player.receive_frames(frames, watch.position(), watch.tip(), true);
         on_frame(&player);
     }
 }

@@ -4,11 +4,13 @@ use kafka_terrarium::base::SimTime;
 use kafka_terrarium::session::Session;
 use terrarium_model::lesson::ResolvedLesson;
 use terrarium_model::picture::{Detail, Moment, Picture, Setup, draw};
+use terrarium_model::playback::PlayerExt;
 use terrarium_model::playback::{Goal, Player};
 use terrarium_model::scenarios::{SCENARIOS, STORY_SEED};
 use terrarium_model::tour::Tour;
 use terrarium_teach::lesson::Lesson;
 use terrarium_watch::history::Watch;
+use terrarium_watch::history::WatchExt;
 
 /// The stage of each layout, in the picture's units: a large lesson, a wide slide, the sandbox, and a phone. `lesson
 /// check` has its own sizes, and only draws the Simple level.
@@ -63,11 +65,11 @@ pub(crate) fn watch(name: &str) -> Option<Watch> {
 /// A player that has scrubbed to a moment.
 pub(crate) fn seek(watch: &mut Watch, at: SimTime) -> Player {
     let hop = watch.session().world().spec().network.typical_hop();
-    let mut player = Player::new(watch.scene().clone(), watch.position(), hop);
+    let mut player = Player::new(watch.stage_scene().clone(), watch.position(), hop);
     watch.seek(Goal::Time(at));
     while watch.is_seeking() {
-        if let Some(seek_result) = watch.continue_seek(1_000) {
-            player.jump(seek_result);
+        if let Some(seek_result) = watch.poll_seek(1_000) {
+            player.finish_seek(seek_result);
         }
     }
     player

@@ -15,8 +15,10 @@ enum AllowedImports {
 }
 
 /// The top-level modules of the engine's crates and of the root crate, in order.
-const LAYERS: [(&str, AllowedImports); 28] = [
+const LAYERS: [(&str, AllowedImports); 29] = [
     ("base", AllowedImports::Above),
+    // The released types, which a live type may cache.
+    ("released", AllowedImports::Above),
     ("wire", AllowedImports::Above),
     // The interface of all machines (input, context, effect, and fact), which doesn't depend on any of them.
     ("machine", AllowedImports::Only(&["base", "wire"])),

@@ -102,7 +102,7 @@ fn header_violation(path: &str, text: &str) -> Option<String> {
 
 /// Returns `true` if a file's crate is made of layers. In other crates, a top-level module is just one small part.
 fn has_layers(path: &str) -> bool {
-    let flat_crates = ["base", "course", "errors", "legacy", "model", "watch"];
+    let flat_crates = ["base", "course", "errors", "legacy", "model", "teach", "watch"];
     !flat_crates.iter().any(|name| path.starts_with(&format!("crates/{name}/")))
 }
 

@@ -20,6 +20,7 @@ pub mod process;
 mod producer;
 pub mod registry;
 mod request_fields;
+mod settings;
 pub(crate) mod storage_topics;
 
 pub use application::{ApplicationKind, ApplicationProcess, ProcessReport, TaskHealth, TaskReport};
@@ -39,5 +40,6 @@ pub use producer::{
     TransactionStatus, TransactionalRequest, WaitingWrites, Workload, key_hash, last_failure, producer_memory,
     retry_queue, sample_workload, write_backlog,
 };
+pub use settings::{ConsumerSettings, ProducerSettings};
 
 use crate::base::{earlier, exponential_backoff};

@@ -8,9 +8,9 @@ use crate::clock::Clock;
 use crate::control::{ControlConnection, ControlInput};
 use crate::requests::{self, Request};
 use crate::response::{Answer, Refusal, answer_line, build_response, value_line};
-use crate::script::{
-    CommandResult, Error, Expression, Line, Origin, Output, ReadOffsets, Reply, Statement, expression_note,
-};
+use crate::script::TypedLine;
+use crate::script::{CommandResult, Error, Expression, Origin, Output, ReadOffsets, Reply, Statement, expression_note};
+use crate::session::SessionExt;
 use crate::setup::{NO_PORT_ERROR, adds_broker};
 use terrarium_watch::queries::vocabulary;
 
@@ -221,24 +221,24 @@ impl<S: System> Driver<S> {
         if text.split_whitespace().next() == Some("wait") {
             return self.start_wait(text, reply_to);
         }
-        let statement = match Line::parse(text) {
-            Ok(line) if adds_broker(&line.kind) => {
+        let typed = match TypedLine::parse(text) {
+            Ok(TypedLine { line, .. }) if adds_broker(&line.kind) => {
                 return self.reply(reply_to, Err(Error::new(line.at, NO_PORT_ERROR).into()));
             }
-            Ok(line) => line.kind,
+            Ok(typed) => typed,
             Err(_) if let Some(help) = help(text) => {
                 return self.reply(reply_to, build_response(now, Some(&CommandResult::Status(help))));
             }
             Err(error) => return self.reply(reply_to, Err(error.into())),
         };
-        let expression = match statement {
+        let expression = match typed.statement().clone() {
             Statement::Run(span) => return self.start_skip(span, None, reply_to),
             Statement::RunUntil { predicate, within } => return self.start_skip(within, Some(predicate), reply_to),
             Statement::Show(expression) | Statement::Expect(expression) => Some(expression),
             _ => None,
         };
         let service_count = self.session.world().http_servers().count();
-        let reply = self.session.command(text);
+        let reply = self.session.run_typed(&typed);
         if let Some(service) = self.services().get(service_count) {
             let name = &service.name;
             self.notify(&format!("The {name} has no real port. To give it one, start it in the gateway's script."));

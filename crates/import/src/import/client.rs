@@ -3,7 +3,7 @@
 use super::checks::{address_suggestion, bootstrap_problem, config_number, config_value, parse_endpoints};
 use super::node::{Node, Setting, parse_settings};
 use super::{Report, comma_separated, pluralize};
-use crate::client::{ConfigErrorKind, ConsumerConfig, ProducerConfig, ShareConfig};
+use crate::client::{ConfigErrorKind, ConsumerSettings, ProducerSettings, ShareConfig};
 use crate::sim::{ClusterSpec, NetworkLocation, is_loopback};
 use std::cmp::Ordering::{Greater, Less};
 
@@ -20,7 +20,7 @@ pub fn check_client(text: &str, spec: &ClusterSpec) -> Report {
 }
 
 fn check_configs(client: &Node, report: &mut Report) {
-    let (mut producer, mut consumer) = (ProducerConfig::default(), ConsumerConfig::default());
+    let (mut producer, mut consumer) = (ProducerSettings::default(), ConsumerSettings::default());
     for Setting { name, value, line } in &client.settings {
         let results = [producer.set(name, value), consumer.set(name, value)];
         let errors: Vec<String> = results.into_iter().filter_map(|result| Some(result.err()?.0)).collect();

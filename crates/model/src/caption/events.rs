@@ -4,11 +4,12 @@ use super::phrases::{brokers, brokers_are, format_partitions, is_internal, name,
 use super::steady_state::{REASSIGNMENT_DETAIL, reassignment_headline};
 use super::{Caption, CaptionContext, CaptionWeight, zookeeper};
 use crate::base::format::format_short_seconds;
+use crate::base::reports::ElectionTrigger;
 use crate::base::reports::{Allowance, ApplicationKind, Loss, MemberInfo};
 use crate::base::{SimDuration, Sort, TopicPartition};
 use crate::inspector::{deletion_reason, oldest_segments_text};
 use crate::scene::records_text;
-use crate::scene::{BrokerPhase, BrokerView, Process, Scene};
+use crate::scene::{BrokerPhase, Process, Scene};
 use crate::stage::Selection;
 use crate::text::{capitalize, count};
 use crate::timeline::{Mark, MarkKind};
@@ -28,9 +29,7 @@ pub(super) fn event_caption(context: &CaptionContext<'_>) -> Option<Caption> {
     let caption = match kind {
         MarkKind::Broken => Some(guarantee_violated(context, last)),
         MarkKind::Cut => truncated(context, last.about.as_ref()?),
-        MarkKind::UncleanElection | MarkKind::Election => {
-            leader_elected(context, &tps, kind == MarkKind::UncleanElection)
-        }
+        MarkKind::UncleanElection | MarkKind::Election => leader_elected(context, &tps, last),
         MarkKind::IsrShrinks => out_of_sync(context, &tps),
         MarkKind::IsrGrows => in_sync(context, &tps),
         MarkKind::Moving => reassignment_started(context, &tps),
@@ -148,7 +147,8 @@ fn marked_brokers(marks: &[&Mark]) -> Vec<i32> {
     out
 }
 
-fn leader_elected(context: &CaptionContext<'_>, tps: &[TopicPartition], is_unclean: bool) -> Option<Caption> {
+fn leader_elected(context: &CaptionContext<'_>, tps: &[TopicPartition], mark: &Mark) -> Option<Caption> {
+    let is_unclean = mark.kind == MarkKind::UncleanElection;
     let view = |tp: &TopicPartition| context.scene.partitions.get(tp);
     let led: Vec<(&TopicPartition, i32)> = tps.iter().filter_map(|tp| Some((tp, view(tp)?.leader?))).collect();
     let (first, id) = *led.first()?;
@@ -167,22 +167,17 @@ fn leader_elected(context: &CaptionContext<'_>, tps: &[TopicPartition], is_uncle
         return Some(Caption::new(CaptionWeight::Loss, headline, "No up-to-date replica was available."));
     }
     let from = partition.election.and_then(|election| election.from);
-    // A broker that is cut off is still running, but it didn't hand over leadership.
-    let is_responsive = |id: i32| {
-        let is_in_contact = |view: &BrokerView| view.phase == BrokerPhase::Stopping || !view.fenced;
-        context.scene.broker_process(id) == Process::Running
-            && context.scene.brokers.get(&id).is_some_and(is_in_contact)
-    };
-    let has_lost_disk = |id: i32| {
-        let host = context.scene.brokers.get(&id).and_then(|broker| context.scene.hosts.get(&broker.host));
-        !partition.isr.contains(&id) && host.is_some_and(|host| host.dirs.iter().any(|dir| dir.offline))
-    };
-    let (is_back, detail) = match (partition.replicas.first() == Some(&id), from) {
+    let trigger = if let MarkDetail::Elected(reason) = mark.detail { Some(reason.trigger) } else { None };
+    let (is_back, detail) = match (trigger, from) {
         _ if is_unclean => (false, "It wasn’t in sync, so the election was unclean.".to_owned()),
-        (_, Some(from)) if has_lost_disk(from) => (false, format!("Broker {from} lost a disk.")),
-        (true, Some(from)) if is_responsive(from) => (true, "It’s the preferred leader.".to_owned()),
-        (true, None) => (true, String::new()),
-        (false, Some(from)) if is_responsive(from) => (false, format!("Broker {from} handed over leadership.")),
+        (Some(ElectionTrigger::LogDirFailed), Some(from)) => (false, format!("Broker {from} lost a disk.")),
+        (Some(ElectionTrigger::ImbalanceCheck | ElectionTrigger::PreferredRequest), _) => {
+            (true, "It’s the preferred leader.".to_owned())
+        }
+        (Some(ElectionTrigger::ControlledShutdown | ElectionTrigger::Reassignment), Some(from)) => {
+            (false, format!("Broker {from} handed over leadership."))
+        }
+        (_, None) if partition.replicas.first() == Some(&id) => (true, String::new()),
         _ => (false, "Its replica was in sync.".to_owned()),
     };
     let headline = match is_back {

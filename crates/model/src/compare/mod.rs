@@ -9,5 +9,5 @@ mod what_if;
 pub use branches::{BranchEdit, BranchList, BranchView};
 pub use lane::{PairLane, outages};
 pub use pair::{Comparison, Contrast, PairRequest, PairResponse, Side, Sides};
-pub use player::{PairPlayer, PairSpeed, shared_producer};
+pub use player::{PairPlayer, PairPlayerExt, PairSpeed, shared_producer};
 pub use what_if::{WhatIf, WhatIfChoices};

@@ -1,7 +1,7 @@
 //! The messages that the page and the worker exchange about a comparison of two histories.
 
 use crate::base::{SimDuration, SimTime};
-use crate::playback::{Frame, Position, SeekResult};
+use crate::playback::{Position, SeekResult, StageFrame};
 use crate::presentation::Subject;
 use crate::scene::{Scene, Tone};
 use crate::stage::Selection;
@@ -39,7 +39,7 @@ pub enum PairResponse {
     /// The comparison, each side's scene, position, and full history, and the typical network latency.
     Opened(Box<Comparison>, Vec<(Scene, Position, TimelineDelta)>, SimDuration),
     /// Both sides reached this time. Each has the result of its seek, if any, the frames since then, and its position.
-    Moved(SimTime, Vec<(Option<SeekResult>, Vec<Frame>, Position)>),
+    Moved(SimTime, Vec<(Option<SeekResult>, Vec<StageFrame>, Position)>),
     /// A sentence that explains why the two can't be compared.
     Refused(String),
 }

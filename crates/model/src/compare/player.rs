@@ -3,7 +3,8 @@
 use super::lane::PairLane;
 use super::pair::{Comparison, PairRequest, PairResponse};
 use crate::base::{SimTime, TopicPartition};
-use crate::playback::{Frame, Player, Speed};
+use crate::playback::PlayerExt;
+use crate::playback::{Player, Speed, StageFrame};
 use crate::presentation::Subject;
 use crate::scene::Scene;
 use std::sync::Arc;
@@ -47,49 +48,6 @@ pub struct PairPlayer {
 }
 
 impl PairPlayer {
-    /// Creates a player from `PairResponse::Opened`. Returns `None` for any other variant.
-    pub fn new(response: PairResponse) -> Option<Self> {
-        let PairResponse::Opened(comparison, sides, latency) = response else { return None };
-        let (mut players, mut last) = (Vec::new(), Vec::new());
-        for (scene, position, history) in sides {
-            let mut player = Player::new(scene.clone(), position, latency);
-            player.load_history(Frame::default(), history);
-            // A paused player would show frames as soon as it got them.
-            player.play();
-            players.push(player);
-            last.push(scene);
-        }
-        let (now, queued_seek) = (comparison.end.0 as f64, Some(comparison.start));
-        let (comparison, speed) = (*comparison, PairSpeed::Story);
-        Some(Self {
-            comparison,
-            speed,
-            players,
-            final_scenes: last,
-            now,
-            computed: now,
-            playing: false,
-            pause_left_ms: 0.0,
-            in_flight: None,
-            queued_seek,
-        })
-    }
-
-    /// Applies a response from the worker.
-    pub fn handle_response(&mut self, response: PairResponse) {
-        let PairResponse::Moved(to, sides) = response else { return };
-        self.computed = to.0 as f64;
-        for (player, (seek_result, frames, position)) in self.players.iter_mut().zip(sides) {
-            if let Some(seek_result) = seek_result {
-                player.jump(seek_result);
-            }
-            player.receive(frames, position, None, true);
-        }
-        if let Some(PairRequest::Seek(_)) = self.in_flight.take() {
-            self.show(self.computed);
-        }
-    }
-
     /// Advances by `ms` milliseconds of real time. Returns the next request for the worker, if any.
     pub fn tick(&mut self, ms: f64) -> Option<PairRequest> {
         let end = self.comparison.end.0 as f64;
@@ -206,6 +164,58 @@ impl PairPlayer {
             comparison.subject.as_ref(),
             width,
         )
+    }
+}
+
+/// The methods of [`PairPlayer`] that other crates need, but that aren't released.
+pub trait PairPlayerExt: Sized {
+    /// Creates a player from `PairResponse::Opened`. Returns `None` for any other variant.
+    fn open(response: PairResponse) -> Option<Self>;
+
+    /// Applies a response from the worker.
+    fn apply(&mut self, response: PairResponse);
+}
+
+impl PairPlayerExt for PairPlayer {
+    fn open(response: PairResponse) -> Option<Self> {
+        let PairResponse::Opened(comparison, sides, latency) = response else { return None };
+        let (mut players, mut last) = (Vec::new(), Vec::new());
+        for (scene, position, history) in sides {
+            let mut player = Player::new(scene.clone(), position, latency);
+            player.load_past(StageFrame::default(), history);
+            // A paused player would show frames as soon as it got them.
+            player.play();
+            players.push(player);
+            last.push(scene);
+        }
+        let (now, queued_seek) = (comparison.end.0 as f64, Some(comparison.start));
+        let (comparison, speed) = (*comparison, PairSpeed::Story);
+        Some(Self {
+            comparison,
+            speed,
+            players,
+            final_scenes: last,
+            now,
+            computed: now,
+            playing: false,
+            pause_left_ms: 0.0,
+            in_flight: None,
+            queued_seek,
+        })
+    }
+
+    fn apply(&mut self, response: PairResponse) {
+        let PairResponse::Moved(to, sides) = response else { return };
+        self.computed = to.0 as f64;
+        for (player, (seek_result, frames, position)) in self.players.iter_mut().zip(sides) {
+            if let Some(seek_result) = seek_result {
+                player.finish_seek(seek_result);
+            }
+            player.receive_frames(frames, position, None, true);
+        }
+        if let Some(PairRequest::Seek(_)) = self.in_flight.take() {
+            self.show(self.computed);
+        }
     }
 }
 

@@ -3,6 +3,7 @@
 use super::ResolvedTask;
 use crate::base::{SimDuration, SimTime, TopicPartition};
 use crate::scene::{ConsumerView, Process, Scene};
+use crate::terminal::CommandKind;
 
 /// The time that passes after an action on the stage, so that it has an effect.
 const WAIT_AFTER_ACTION: &str = "run 5s";
@@ -19,8 +20,8 @@ pub fn always_offered(file: &str) -> Vec<bool> {
 pub fn stage_action_commands(task: &ResolvedTask, line: &str) -> String {
     let wait_commands = |(_, commands): &(String, String)| {
         let (first, rest) = commands.split_once('\n')?;
-        let is_same = first == line || [first, line].iter().all(|it| it.starts_with("clone "));
-        (is_same && rest.lines().all(|it| it.starts_with("run "))).then(|| rest.to_owned())
+        let is_same = first == line || [first, line].iter().all(|it| CommandKind::of(it) == CommandKind::CloneConsumer);
+        (is_same && rest.lines().all(|it| CommandKind::of(it).is_wait())).then(|| rest.to_owned())
     };
     format!("{line}\n{}", task.offers.iter().find_map(wait_commands).as_deref().unwrap_or(WAIT_AFTER_ACTION))
 }
@@ -48,8 +49,10 @@ pub fn verdict_time(scene: &Scene, now: SimTime) -> Option<SimTime> {
 /// Returns whether any prepared move changes a setting, whether or not that helps.
 pub fn changes_setting(task: &ResolvedTask, name: &str) -> bool {
     let lines = task.offers.iter().flat_map(|(_, commands)| commands.lines());
-    let changes =
-        lines.filter(|line| line.starts_with("restart ") || line.contains("--add-config") && !name.starts_with('-'));
+    let changes = lines.filter(|line| {
+        CommandKind::of(line.trim_end_matches('\\')) == CommandKind::Restart
+            || line.contains("--add-config") && !name.starts_with('-')
+    });
     changes
         .flat_map(|line| line.split([' ', '=', ',', '"']))
         .any(|word| word == name || (word, name) == ("--group", "group.id"))

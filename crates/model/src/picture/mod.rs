@@ -33,6 +33,8 @@ pub use sketch::has_words;
 
 use crate::base::{SimDuration, TopicPartition};
 use crate::playback::Player;
+use crate::playback::PlayerExt;
+use crate::scene::StageDetails;
 use crate::scene::{PacketView, Scene};
 use crate::stage::{Rect, Selection};
 use crate::tour::Cast;
@@ -66,6 +68,8 @@ pub enum Detail {
 pub struct Moment<'a> {
     /// The state of every actor.
     pub scene: &'a Scene,
+    /// What a lesson shows besides the scene.
+    pub details: Option<&'a StageDetails>,
     /// The messages in flight.
     pub in_flight: &'a [PacketView],
     /// The time in microseconds.
@@ -77,7 +81,13 @@ pub struct Moment<'a> {
 impl<'a> Moment<'a> {
     /// Returns the moment that a player is showing.
     pub fn of(player: &'a Player) -> Self {
-        Self { scene: player.scene(), in_flight: player.flights(), now: player.now(), hop: player.hop() }
+        Self {
+            scene: player.scene(),
+            details: player.details(),
+            in_flight: player.flights(),
+            now: player.now(),
+            hop: player.hop(),
+        }
     }
 }
 

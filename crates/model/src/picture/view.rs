@@ -105,7 +105,7 @@ impl<'a> View<'a> {
             is_phone: setup.width < PHONE_MAX_WIDTH + if setup.height < 420.0 { 0.0 } else { 125.0 }
                 || setup.width < setup.height * 0.9,
             is_dense: setup.height < 400.0,
-            details: StageDetails::of(scene),
+            details: moment.details,
             is_single_partition: user_partitions().count() == 1,
             focus,
             partitions,

@@ -1,6 +1,6 @@
 //! The frames that the worker has computed but playback hasn't reached yet.
 
-use super::frame::{Frame, Position};
+use super::frame::{Frame, Position, StageFrame};
 use super::tempo::NotableEvent;
 use super::time::SimInstant;
 use crate::base::SimTime;
@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 
 #[derive(Clone, Debug)]
 pub(super) struct FrameBuffer {
-    frames: VecDeque<Frame>,
+    frames: VecDeque<StageFrame>,
     /// The notable events in `frames`, so that pacing doesn't have to search for them.
     notable_events: VecDeque<(SimInstant, NotableEvent)>,
     /// How far the worker has computed.
@@ -23,29 +23,30 @@ impl FrameBuffer {
     }
 
     /// Adds frames. `is_last` marks the last batch for a request.
-    pub(super) fn push(&mut self, frames: Vec<Frame>, computed: Position, is_last: bool) {
-        self.notable_events.extend(frames.iter().filter_map(|frame| Some((frame.position.at.into(), frame.news?))));
+    pub(super) fn push(&mut self, frames: Vec<StageFrame>, computed: Position, is_last: bool) {
+        self.notable_events
+            .extend(frames.iter().filter_map(|frame| Some((frame.base.position.at.into(), frame.base.news?))));
         self.frames.extend(frames);
         self.computed = computed;
         self.is_filling &= !is_last;
     }
 
-    pub(super) fn pop(&mut self) -> Option<Frame> {
+    pub(super) fn pop(&mut self) -> Option<StageFrame> {
         let frame = self.frames.pop_front()?;
-        if frame.news.is_some() {
+        if frame.base.news.is_some() {
             self.notable_events.pop_front();
         }
         Some(frame)
     }
 
     /// Takes the next frame if it's due by `now`.
-    pub(super) fn pop_due(&mut self, now: SimInstant) -> Option<Frame> {
-        if now >= self.frames.front()?.position.at.into() { self.pop() } else { None }
+    pub(super) fn pop_due(&mut self, now: SimInstant) -> Option<StageFrame> {
+        if now >= self.frames.front()?.base.position.at.into() { self.pop() } else { None }
     }
 
     /// Returns whether the worker can take a request. It must not compute past a breakpoint.
     pub(super) fn can_request(&self) -> bool {
-        !self.is_filling && self.frames.back().is_none_or(|frame| frame.hit.is_none())
+        !self.is_filling && self.frames.back().is_none_or(|frame| frame.base.hit.is_none())
     }
 
     /// Starts a request, and returns the time to ask the worker for. Returns `None` if `until` is already covered.
@@ -55,7 +56,7 @@ impl FrameBuffer {
     }
 
     pub(super) fn frames(&self) -> impl Iterator<Item = &Frame> {
-        self.frames.iter()
+        self.frames.iter().map(|frame| &frame.base)
     }
 
     pub(super) fn notable_events(&self) -> impl Iterator<Item = (SimInstant, NotableEvent)> + Clone {

@@ -3,7 +3,7 @@
 use super::frame::Position;
 use super::time::SimInstant;
 use crate::base::{EventId, SimTime};
-use crate::scene::{Delta, LOST, PacketView, Scene, Wait, is_real_client, waits};
+use crate::scene::{Delta, LOST, PacketView, Scene, StageDetails, Wait, is_real_client, waits};
 use crate::timeline::Line;
 use std::collections::VecDeque;
 
@@ -16,6 +16,7 @@ pub(super) struct Display {
     /// The position of the last step shown.
     pub(super) position: Position,
     pub(super) scene: Scene,
+    pub(super) details: Option<Box<StageDetails>>,
     /// Changes whenever the scene does.
     pub(super) scene_version: u64,
     /// Changes whenever the stage's layout may have changed.
@@ -35,6 +36,15 @@ impl Display {
     pub(super) fn apply_unseen(&mut self, delta: Delta) {
         self.scene_version += u64::from(!delta.is_empty());
         delta.apply(&mut self.scene);
+    }
+
+    /// Shows a frame's details, if they changed.
+    pub(super) fn set_details(&mut self, details: Option<Box<StageDetails>>) {
+        if let Some(details) = details {
+            crate::released::refresh_details_client(&mut self.scene, &details);
+            self.details = Some(details);
+            self.scene_version += 1;
+        }
     }
 
     /// Moves to another time, and clears the lists.

@@ -3,9 +3,23 @@
 use super::tempo::NotableEvent;
 use crate::base::reports::Hit;
 use crate::base::{EventId, SimTime};
-use crate::scene::{Delta, PacketView};
+use crate::scene::{Delta, PacketView, StageDetails};
 use crate::timeline::{Line, TimelineDelta};
 use serde::{Deserialize, Serialize};
+
+/// Everything that a step changes on the stage. [`Frame`] is released and can't grow, so new data goes here.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct StageFrame {
+    pub base: Frame,
+    /// The new details, or `None` if they haven't changed.
+    pub details: Option<Box<StageDetails>>,
+}
+
+impl From<Frame> for StageFrame {
+    fn from(base: Frame) -> Self {
+        Self { base, ..Self::default() }
+    }
+}
 
 /// The changes made by one simulation step.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -13,8 +13,8 @@ mod tempo;
 mod time;
 mod transport;
 
-pub use frame::{Frame, Position, ToolOutputUpdate};
-pub use player::Player;
+pub use frame::{Frame, Position, StageFrame, ToolOutputUpdate};
+pub use player::{Player, PlayerExt};
 pub use ribbon::{Piece, Ribbon};
 pub use seeking::{Goal, SeekResult, Undoable};
 pub use speed::{HOP_MS, Speed};

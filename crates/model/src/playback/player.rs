@@ -2,10 +2,11 @@
 
 use super::time::{Rate, RealSpan, SimInstant};
 use super::transport::Transport;
-use super::{Frame, Pace, Position, Ribbon, SeekResult, Speed, ToolOutputUpdate};
+use super::{Pace, Position, Ribbon, SeekResult, Speed, StageFrame, ToolOutputUpdate};
 use crate::base::reports::Hit;
 use crate::base::{SimDuration, SimTime};
 use crate::metrics::Gauges;
+use crate::scene::StageDetails;
 use crate::scene::{PacketView, Scene, Wait};
 use crate::timeline::{Line, TimelineDelta, TimelineLog};
 use crate::tour::Tour;
@@ -21,21 +22,10 @@ impl Player {
         Self(Transport::new(scene, position, hop))
     }
 
-    /// Loads the messages and log lines from before the scene, and the full history so far.
-    pub fn load_history(&mut self, recent: Frame, history: TimelineDelta) {
-        self.0.load_past(recent, history);
-    }
-
     /// Advances playback by `real_ms` of real time. Returns the time that the worker should compute up to, if more
     /// frames are needed.
     pub fn tick(&mut self, real_ms: f64) -> Option<SimTime> {
         self.0.tick(RealSpan::from_millis(real_ms))
-    }
-
-    /// Queues frames from the worker. `tip` is the end of history if it's after `computed`, and `done` marks the last
-    /// batch for a request.
-    pub fn receive(&mut self, frames: Vec<Frame>, computed: Position, tip: Option<Position>, done: bool) {
-        self.0.receive(frames, computed, tip, done);
     }
 
     /// Advances to `now` on an external clock that runs at `rate` simulated microseconds per real millisecond.
@@ -47,7 +37,7 @@ impl Player {
         self.0.is_playing = true;
     }
 
-    /// Pauses playback. The caller must rewind the worker to [`Player::now`] and pass the result to [`Player::jump`].
+    /// Pauses playback. The caller must rewind the worker to [`Player::now`] and pass the result to [`PlayerExt::finish_seek`].
     pub fn pause(&mut self) {
         self.0.is_playing = false;
     }
@@ -55,11 +45,6 @@ impl Player {
     /// Freezes the display until the worker finishes its seek.
     pub fn hold(&mut self) {
         self.0.is_seeking = true;
-    }
-
-    /// Shows the result of a seek. Frames that were computed ahead but never shown aren't part of history.
-    pub fn jump(&mut self, result: SeekResult) {
-        self.0.finish_seek(result);
     }
 
     /// Discards everything after the first `events` events, because history branches there.
@@ -246,5 +231,39 @@ impl Player {
     /// Sets the tour. Between its start and its end, the player follows its pace unless auto-tempo is off.
     pub fn set_tour(&mut self, tour: Option<Tour>) {
         self.0.pacer.tour = tour;
+    }
+}
+
+/// The methods of [`Player`] that other crates need, but that aren't released.
+pub trait PlayerExt {
+    /// Loads the messages and log lines from before the scene, and the full history so far.
+    fn load_past(&mut self, recent: StageFrame, history: TimelineDelta);
+
+    /// Queues frames from the worker. `tip` is the end of history if it's after `computed`, and `done` marks the last
+    /// batch for a request.
+    fn receive_frames(&mut self, frames: Vec<StageFrame>, computed: Position, tip: Option<Position>, done: bool);
+
+    /// Shows the result of a seek. Frames that were computed ahead but never shown aren't part of history.
+    fn finish_seek(&mut self, result: SeekResult);
+
+    /// Returns what a lesson's picture needs besides the scene.
+    fn details(&self) -> Option<&StageDetails>;
+}
+
+impl PlayerExt for Player {
+    fn load_past(&mut self, recent: StageFrame, history: TimelineDelta) {
+        self.0.load_past(recent, history);
+    }
+
+    fn receive_frames(&mut self, frames: Vec<StageFrame>, computed: Position, tip: Option<Position>, done: bool) {
+        self.0.receive(frames, computed, tip, done);
+    }
+
+    fn finish_seek(&mut self, result: SeekResult) {
+        self.0.finish_seek(result);
+    }
+
+    fn details(&self) -> Option<&StageDetails> {
+        self.0.display.details.as_deref()
     }
 }

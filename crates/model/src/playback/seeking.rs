@@ -1,6 +1,6 @@
 //! Seek targets, and the worker's response to a seek.
 
-use super::frame::{Frame, Position};
+use super::frame::{Position, StageFrame};
 use crate::base::SimTime;
 use crate::timeline::TimelineDelta;
 use crate::tour::Tour;
@@ -29,7 +29,7 @@ pub enum Goal {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct SeekResult {
     /// The scene's changes since the last frame, and the most recent messages and log lines.
-    pub frame: Frame,
+    pub frame: StageFrame,
     /// The end of history, if it's after this point.
     pub tip: Option<Position>,
     /// After an undo, the number of events that remain in history.

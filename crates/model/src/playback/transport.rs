@@ -7,7 +7,7 @@
 
 use super::buffer::FrameBuffer;
 use super::display::Display;
-use super::frame::{Frame, Position, ToolOutputUpdate};
+use super::frame::{Position, StageFrame, ToolOutputUpdate};
 use super::history::History;
 use super::pacer::Pacer;
 use super::seeking::SeekResult;
@@ -74,7 +74,7 @@ impl Transport {
     }
 
     /// Loads the messages, log lines, and timeline from before the first scene.
-    pub(super) fn load_past(&mut self, recent: Frame, timeline: TimelineDelta) {
+    pub(super) fn load_past(&mut self, recent: StageFrame, timeline: TimelineDelta) {
         let position = self.display.position;
         self.show(recent);
         self.history.timeline.apply(timeline);
@@ -112,7 +112,13 @@ impl Transport {
     }
 
     /// Queues frames from the worker. While paused, it shows them right away.
-    pub(super) fn receive(&mut self, frames: Vec<Frame>, computed: Position, tip: Option<Position>, is_last: bool) {
+    pub(super) fn receive(
+        &mut self,
+        frames: Vec<StageFrame>,
+        computed: Position,
+        tip: Option<Position>,
+        is_last: bool,
+    ) {
         self.buffer.push(frames, computed, is_last);
         // The worker runs ahead, so it passes the end of history before playback does.
         self.history.tip = tip.or(self.tip().filter(|_| self.is_playing));
@@ -124,7 +130,7 @@ impl Transport {
     /// Moves playback to the moment that the worker reached in a seek, an undo, or a branch switch.
     pub(super) fn finish_seek(&mut self, result: SeekResult) {
         let SeekResult { frame, tip, undone, branch, tour } = result;
-        let now = SimInstant::from(frame.position.at);
+        let now = SimInstant::from(frame.base.position.at);
         if let Some((timeline, undone)) = branch {
             self.history = History::of_branch(timeline, undone);
             self.pacer.tour = tour;
@@ -138,9 +144,10 @@ impl Transport {
 
         // The result's changes are relative to the last frame that the worker sent.
         while let Some(skipped) = self.buffer.pop() {
-            self.display.apply_unseen(skipped.delta);
+            self.display.apply_unseen(skipped.base.delta);
+            self.display.set_details(skipped.details);
         }
-        self.buffer = FrameBuffer::empty_at(frame.position);
+        self.buffer = FrameBuffer::empty_at(frame.base.position);
         self.is_seeking = false;
 
         self.pacer.tempo.reset();
@@ -199,7 +206,7 @@ impl Transport {
     fn show_until(&mut self, now: SimInstant) {
         self.display.now = now;
         while let Some(frame) = self.buffer.pop_due(now) {
-            self.sample_gauges(frame.position.at.into());
+            self.sample_gauges(frame.base.position.at.into());
             self.show(frame);
         }
         self.sample_gauges(now);
@@ -210,12 +217,13 @@ impl Transport {
         self.history.gauges.observe(&self.display.scene, at.as_micros());
     }
 
-    fn show(&mut self, frame: Frame) {
+    fn show(&mut self, StageFrame { base: frame, details }: StageFrame) {
         self.pacer.observe(&frame);
         self.outbox.tool_output.extend(frame.said);
         self.outbox.breakpoint = frame.hit.or(self.outbox.breakpoint.take());
         self.display.position = frame.position;
         self.display.apply(frame.delta);
+        self.display.set_details(details);
         self.display.traffic.record(self.display.now, frame.sent, &frame.delayed, &frame.lost);
         self.display.log.extend(frame.lines);
         self.history.timeline.apply(frame.chapter);

@@ -1,12 +1,9 @@
 //! What a lesson's picture needs besides the ordinary scene. A sandbox has none of it, and pays nothing for it.
 
-use super::{Cell, Scene, Tone};
+use super::{Cell, Tone};
 use crate::base::TopicPartition;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
-
-/// [`Scene`] is released and can't get a new field, so the details are stored in `Scene::clients` under this unused ID.
-pub const DETAILS_HOST: u32 = u32::MAX;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StageDetails {
@@ -35,10 +32,4 @@ pub struct Readout {
     pub is_for_verdict: bool,
     /// Whether only the prediction depends on it.
     pub is_for_prediction: bool,
-}
-
-impl StageDetails {
-    pub fn of(scene: &Scene) -> Option<&Self> {
-        scene.clients.get(&DETAILS_HOST)?.details.as_deref()
-    }
 }

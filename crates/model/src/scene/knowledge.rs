@@ -65,7 +65,7 @@ pub struct ClientKnowledge {
     /// Whether the application is set up to fail on some records.
     pub can_fail: bool,
     pub transactional_id: Option<String>,
-    /// Only the entry for [`super::DETAILS_HOST`] has these.
+    /// Only released methods fill this in, for the host `u32::MAX`.
     pub details: Option<Box<super::StageDetails>>,
 }
 

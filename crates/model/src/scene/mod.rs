@@ -31,7 +31,7 @@ pub use data::{
     SetConfig, TAIL, TopicView, TransactionPart, is_internal_topic, is_system_topic,
 };
 pub use delta::{Delta, MapDelta};
-pub use details::{DETAILS_HOST, Readout, StageDetails};
+pub use details::{Readout, StageDetails};
 pub use groups::{AssignmentStatus, GroupState, GroupView, is_lag_complete, lag_text};
 pub use hosts::{
     BrokerPhase, BrokerView, ControllerView, HostView, LinkView, Process, ProgramView, QuorumRecord, QuorumView,

@@ -4,9 +4,9 @@ mod changes;
 mod complete;
 mod help;
 
-mod time_command;
+mod command_kind;
 mod vocabulary;
 pub use changes::changes;
+pub use command_kind::CommandKind;
 pub use complete::{Completion, Completions, complete, is_command, reads_lines, tool_called};
-pub use time_command::TimeCommand;
 pub use vocabulary::{Usage, Vocabulary};

@@ -1,6 +1,7 @@
 //! The facts behind a mark. Captions and comparisons use these, and never read a mark's text.
 
 use crate::base::TopicPartition;
+use crate::base::reports::ElectionReason;
 use crate::base::reports::SegmentDeletion;
 use serde::{Deserialize, Serialize};
 
@@ -58,6 +59,8 @@ pub enum MarkDetail {
     },
     /// Something happened to a share group's records, from the first offset through the second.
     Shared(i64, i64, ShareEvent),
+    /// A partition got a new leader.
+    Elected(ElectionReason),
 }
 
 /// What happened to a share group's records.

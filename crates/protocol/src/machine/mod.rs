@@ -15,6 +15,7 @@
 
 mod cluster_names;
 mod connect_fact;
+pub mod events;
 mod fact;
 pub mod logging;
 mod mirror_fact;
@@ -108,6 +109,7 @@ pub struct Ctx<'a> {
     mutant: Option<Mutant>,
     measurements: Option<&'a mut Vec<Measurement>>,
     outbox: Option<&'a mut logging::Outbox>,
+    events: Option<&'a mut Vec<events::MachineEvent>>,
 }
 
 impl<'a> Ctx<'a> {
@@ -119,7 +121,7 @@ impl<'a> Ctx<'a> {
         next_conn: &'a mut u32,
         effects: &'a mut Vec<Effect>,
     ) -> Self {
-        Self { now, start_ms, rng, next_conn, effects, mutant: None, measurements: None, outbox: None }
+        Self { now, start_ms, rng, next_conn, effects, mutant: None, measurements: None, outbox: None, events: None }
     }
 
     /// Collects the machine's measurements, which are otherwise discarded.

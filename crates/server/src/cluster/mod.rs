@@ -31,6 +31,7 @@ mod controller;
 mod create_topics;
 mod describe_configs;
 mod directories;
+mod election_reasons;
 mod elections;
 mod features;
 mod fencing;

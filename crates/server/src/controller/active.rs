@@ -2,6 +2,7 @@
 //! responses that are waiting for their records to commit.
 
 use super::{Node, QuorumController};
+use crate::base::reports::ElectionTrigger;
 use crate::base::{SimTime, SortedMap, earlier};
 use crate::cluster::{Controller, FeatureControl, Heartbeats, Outcome};
 use crate::machine::logging::loggers::QUORUM_CONTROLLER;
@@ -69,7 +70,7 @@ impl QuorumController {
         let is_new = epoch_start == 0 && node.raft.replica().log().batches_from(0).nth(1).is_none();
         if is_new {
             // The log is empty, so write the records that the cluster was formatted with (`bootstrap.checkpoint`).
-            self.append(FeatureControl::bootstrap(self.config.min_insync_replicas), node);
+            self.append(FeatureControl::bootstrap(self.config.min_insync_replicas), None, node);
         }
     }
 
@@ -107,7 +108,13 @@ impl QuorumController {
     }
 
     /// Appends and replays records. Returns the last record's offset, or `None` if this node is no longer the leader.
-    pub(crate) fn append(&mut self, mut records: Vec<VersionedRecord>, node: &mut Node<'_, '_>) -> Option<i64> {
+    /// `trigger` is the reason for any elections among them.
+    pub(crate) fn append(
+        &mut self,
+        mut records: Vec<VersionedRecord>,
+        trigger: Option<ElectionTrigger>,
+        node: &mut Node<'_, '_>,
+    ) -> Option<i64> {
         self.refresh_write_offset(node);
         if node.ctx.is_mutant(Mutant::UncleanElectionKeepsIsr) {
             for record in &mut records {
@@ -132,6 +139,7 @@ impl QuorumController {
             node.ctx.now()
         );
         for (offset, record) in (active.next_write_offset..).zip(&records) {
+            active.state.report_election(&record.record, trigger, node.ctx);
             active.state.replay(&record.record, offset);
             active.heartbeats.replay(&record.record, active.state.brokers());
         }
@@ -144,6 +152,7 @@ impl QuorumController {
         &mut self,
         pending: Pending,
         outcome: Outcome<ResponseKind>,
+        trigger: Option<ElectionTrigger>,
         node: &mut Node<'_, '_>,
     ) {
         let wait_for = match outcome.records.is_empty() {
@@ -155,7 +164,7 @@ impl QuorumController {
                 .map(|active| active.next_write_offset)
                 .filter(|next| *next > self.next_offset)
                 .map(|next| next - 1),
-            false => match self.append(outcome.records, node) {
+            false => match self.append(outcome.records, trigger, node) {
                 Some(last) => Some(last),
                 None => {
                     let rejection = super::requests::not_controller_response(&pending, &outcome.response);

@@ -62,7 +62,10 @@ impl QuorumController {
             }
             body if RaftManager::serves(body) => node.raft.request(pending, request, node.ctx, node.events),
             body => match self.run_within_quota(caller, request, node) {
-                Ok(outcome) => self.append_and_respond(pending, outcome, node),
+                Ok(outcome) => {
+                    let trigger = self.active_metadata().and_then(|state| state.election_trigger(body));
+                    self.append_and_respond(pending, outcome, trigger, node);
+                }
                 Err(error) => {
                     let rejection = error_response(body, request.version, error.error, error.message.as_deref());
                     self.server.respond(&pending, rejection, node.ctx);

@@ -2,6 +2,7 @@
 
 use super::{ControllerConfig, Node, QuorumController};
 use crate::base::SimDuration;
+use crate::base::reports::ElectionTrigger;
 use crate::wire::VersionedRecord;
 use crate::wire::metadata_records::NoOpRecord;
 
@@ -16,7 +17,7 @@ impl QuorumController {
     pub(super) fn run_tasks(&mut self, node: &mut Node<'_, '_>) {
         let now = node.ctx.now();
         if self.active.as_ref().is_some_and(|active| active.next_no_op <= now) {
-            self.append(vec![VersionedRecord::new(NoOpRecord {}, 0)], node);
+            self.append(vec![VersionedRecord::new(NoOpRecord {}, 0)], None, node);
             self.reschedule(|active, config| active.next_no_op = config.next_no_op(now));
         }
         if self.active.as_ref().is_some_and(|active| active.next_fence_check <= now) {
@@ -24,13 +25,17 @@ impl QuorumController {
             self.reschedule(|active, config| active.next_fence_check = now + fence_check_interval(config));
         }
         if self.active.as_ref().is_some_and(|active| active.next_balance.is_some_and(|at| at <= now)) {
-            self.elect_until_done(node, |active| active.state.maybe_balance_partition_leaders());
+            self.elect_until_done(node, ElectionTrigger::ImbalanceCheck, |active| {
+                active.state.maybe_balance_partition_leaders()
+            });
             self.reschedule(|active, config| {
                 active.next_balance = Some(now + config.leader_imbalance_check_interval);
             });
         }
         if self.active.as_ref().is_some_and(|active| active.next_unclean_election <= now) {
-            self.elect_until_done(node, |active| active.state.maybe_elect_unclean_leaders());
+            self.elect_until_done(node, ElectionTrigger::UncleanCheck, |active| {
+                active.state.maybe_elect_unclean_leaders()
+            });
             self.reschedule(|active, config| {
                 active.next_unclean_election = now + config.unclean_leader_election_interval;
             });
@@ -52,7 +57,7 @@ impl QuorumController {
             super::logging::log_fencing(&outcome.records, node.ctx);
             let has_more = outcome.response;
             if !outcome.records.is_empty() {
-                self.append(outcome.records, node);
+                self.append(outcome.records, Some(ElectionTrigger::BrokerFailed), node);
             }
             if !has_more {
                 return;
@@ -63,6 +68,7 @@ impl QuorumController {
     fn elect_until_done(
         &mut self,
         node: &mut Node<'_, '_>,
+        trigger: ElectionTrigger,
         elect: impl Fn(&super::ActiveState) -> crate::cluster::Outcome<bool>,
     ) {
         loop {
@@ -70,7 +76,7 @@ impl QuorumController {
             let outcome = elect(active);
             let has_more = outcome.response && !outcome.records.is_empty();
             if !outcome.records.is_empty() {
-                self.append(outcome.records, node);
+                self.append(outcome.records, Some(trigger), node);
             }
             if !has_more {
                 return;

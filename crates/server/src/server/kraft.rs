@@ -3,6 +3,7 @@
 //! The process runs a broker, a controller, or both. They share one replica of the metadata log.
 
 use super::{ServerSetup, broker_setup, controller_settings};
+use crate::base::reports::ElectionTrigger;
 use crate::base::{SimDuration, SimTime, earlier};
 use crate::broker::{Broker, ConfigLayers, Serving};
 use crate::cluster::Controller;
@@ -120,7 +121,11 @@ impl KraftProcess {
     pub(super) fn append(&mut self, records: Vec<VersionedRecord>, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
         let mut events = Vec::new();
         if let Some(controller) = &mut self.controller {
-            controller.append(records, &mut Node { ctx, raft: &mut self.raft, events: &mut events });
+            controller.append(
+                records,
+                Some(ElectionTrigger::Command),
+                &mut Node { ctx, raft: &mut self.raft, events: &mut events },
+            );
         }
         self.dispatch_raft_events(events, ctx, disk)
     }

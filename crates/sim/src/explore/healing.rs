@@ -348,11 +348,11 @@ mod tests {
     use super::super::recovery_checks::{group_problems, replica_problems};
     use super::super::shares::lag_problems;
     use super::*;
-    use crate::script::{Runner, Script};
+    use crate::script::Script;
     use crate::wire::share::SHARE_STATE_TOPIC;
 
     fn explorer_after(script: &mut String, seed: u64) -> Explorer<'_> {
-        let mut runner = Runner::new(Script::parse(script).unwrap(), seed);
+        let mut runner = Script::parse(script).unwrap().into_runner(seed);
         runner.finish();
         assert_eq!(runner.stopped(), None);
         Explorer::new(runner, script)

@@ -27,6 +27,7 @@ pub use incident::{Clue, IncidentCase, IncidentCause, Verdict, check_durability}
 pub use search::{Counterexample, FaultKind, Options, Outcome, Progress, Search, SearchGoal, suggested_goals};
 
 use crate::base::{HostId, Rng, SimDuration, SimTime, SortedSet};
+use crate::script::EventDetails;
 use crate::script::{Line, Runner, Script, Statement};
 use crate::sim::{History, TraceEvent, World};
 use exemptions::{SkippedMarkers, TopicChanges};
@@ -84,7 +85,7 @@ pub fn explore_with_exemptions(seed: u64, script: &mut String) -> (Finding, Sort
         shares::add_share_groups(&mut rng, script);
     }
     let setup = Script::parse(script).unwrap_or_else(|error| panic!("{error}\n{script}"));
-    let mut runner = Runner::new(setup, seed);
+    let mut runner = setup.into_runner(seed);
     runner.finish();
     let mut explorer = Explorer::new(runner, script);
     let started_at = explorer.world().now();
@@ -120,7 +121,7 @@ impl<'a> Explorer<'a> {
     fn take_trace(&mut self) -> Vec<TraceEvent> {
         let trace = self.runner.world_mut().take_trace();
         for event in trace.iter() {
-            self.history.read(event);
+            EventDetails::of(event, self.runner.world()).add_to_history(event, &mut self.history);
             self.topic_changes.on_event(event);
             self.skipped_markers.on_event(event, &self.topic_changes);
             self.late_share_deletions.on_event(event);
@@ -159,7 +160,7 @@ impl<'a> Explorer<'a> {
         // Process the events due at this instant first, as a replay does before it runs an `at` line.
         self.advance_by(SimDuration::ZERO);
         let now = self.world().now().since(SimTime::ZERO);
-        let result = self.runner.type_line(&parsed);
+        let result = self.runner.run_typed(&parsed);
         if let (Err(error), false) = (result, is_tool) {
             panic!("{line} at {now}: {error}\n{}", self.script);
         }

@@ -104,7 +104,7 @@ impl Backlog {
 mod tests {
     use super::*;
     use crate::base::SimTime;
-    use crate::script::{Runner, Script};
+    use crate::script::Script;
 
     /// Returns the actual and the allowed time for a consumer to read 100 single-record batches.
     fn actual_and_allowed_secs(flags: &str) -> (f64, f64) {
@@ -118,7 +118,7 @@ mod tests {
              consumer c --topic t --consumer-property auto.offset.reset=earliest {flags}\n\
              run until position(c, t-0) != none within 60s\n"
         );
-        let mut runner = Runner::new(Script::parse(&script).expect("a script"), 1);
+        let mut runner = Script::parse(&script).expect("a script").into_runner(1);
         runner.finish();
         assert_eq!(runner.stopped(), None, "{flags}");
         let (started, allowed) = (runner.world().now(), time_to_catch_up(runner.world()));
@@ -162,7 +162,7 @@ mod tests {
                  kafka-topics.sh --delete --topic t\n\
                  run {duration}\n"
             );
-            let mut runner = Runner::new(Script::parse(&script).expect("a script"), 1);
+            let mut runner = Script::parse(&script).expect("a script").into_runner(1);
             runner.finish();
             assert_eq!(runner.stopped(), None, "{flags}");
             assert_eq!(runner.world().topics().iter().filter(|topic| &*topic.name == "t").count(), 1, "made again");

@@ -1,7 +1,7 @@
 //! Separates the commands that an operator could run on a real cluster from those that only a simulator has.
 
 use super::ast::{Fault, Line, Node, Statement};
-use super::shell::{Part, Pipeline, ScriptCommand};
+use super::shell::{Part, Pipeline};
 use crate::client::{ConsumerChanges, ProducerChanges};
 use crate::sim::{Command, Restart};
 use crate::storage::DiskFault;
@@ -55,7 +55,36 @@ pub fn access(statement: &Statement) -> Access {
             | Fault::Restart(target)
             | Fault::Disk(target, _, DiskFault::Repair | DiskFault::Replace),
         ) if !matches!(target.node, Node::Found(_)) => Access::Changes,
-        _ => Access::SimulatorOnly,
+        Statement::Metrics => Access::Reads,
+        Statement::ScaleGroup(..) | Statement::RollBack(..) | Statement::ForceRestart(_) | Statement::Rollout(_) => {
+            Access::Changes
+        }
+        Statement::SetUp { .. }
+        | Statement::Change(..)
+        | Statement::Fault(..)
+        | Statement::RunUntil { .. }
+        | Statement::At { .. }
+        | Statement::Show(..)
+        | Statement::Status
+        | Statement::Allow(..)
+        | Statement::Expect(..)
+        | Statement::ExpectOutput(..)
+        | Statement::ExpectOutputMatches(..)
+        | Statement::ExpectError(..)
+        | Statement::Break(..)
+        | Statement::Several(..)
+        | Statement::ResetMetrics
+        | Statement::SetPartition(..)
+        | Statement::CancelScript
+        | Statement::HealPartition(..)
+        | Statement::LimitMemory(..)
+        | Statement::CloneConsumer { .. }
+        | Statement::Override(..)
+        | Statement::Settle { .. }
+        | Statement::ScaleTraffic(..)
+        | Statement::Backlog(..)
+        | Statement::LimitBandwidth { .. }
+        | Statement::RequestFault(..) => Access::SimulatorOnly,
     }
 }
 
@@ -110,15 +139,8 @@ fn shell_access(line: &[Pipeline]) -> Access {
     let part_access = |part: &Part| match part {
         Part::Tool(tool, _) => tool_access(tool),
         Part::Subshell(inner) => shell_access(inner),
-        Part::Command(ScriptCommand::Metrics) => Access::Reads,
-        Part::Containers(_)
-        | Part::Command(
-            ScriptCommand::ScaleGroup(..)
-            | ScriptCommand::RollBack(..)
-            | ScriptCommand::ForceRestart(_)
-            | ScriptCommand::Rollout(_),
-        ) => Access::Changes,
-        Part::Command(_) => Access::SimulatorOnly,
+        Part::Containers(_) => Access::Changes,
+        Part::Wrapped(statement) => access(statement),
         Part::Utility(_) | Part::Skipped(_) | Part::Omitted(_) | Part::Launch(_) | Part::Logs(_) | Part::Sleep(_) => {
             Access::Reads
         }

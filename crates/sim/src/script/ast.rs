@@ -3,9 +3,15 @@
 use super::breakpoints::BreakCommand;
 use super::error::{Error, Position};
 use super::expression::Expression;
+use super::overrides::Override;
+use super::runner::RolloutPlan;
 use super::shell::Pipeline;
+use crate::base::TopicPartition;
 use crate::base::reports::Experiment;
 use crate::base::{EventId, HostId, SimDuration, SimTime, SortedSet};
+use crate::cluster::PartitionState;
+use crate::sim::Backlog;
+use crate::sim::request_faults::RequestFault;
 use crate::sim::{ClusterSpec, Command, LinkLimits, World};
 use crate::storage::DiskFault;
 use crate::tools::{Invocation, ToolInput};
@@ -70,7 +76,29 @@ impl Line {
     }
 }
 
-/// The meaning of a script line.
+/// A typed command, parsed once for everything that needs it. Cloning is cheap.
+#[derive(Clone, Debug, PartialEq)]
+pub struct TypedLine {
+    /// Everything that was typed, which is what a save stores.
+    pub source: Arc<str>,
+    pub line: Arc<Line>,
+}
+
+impl TypedLine {
+    /// Parses a typed command.
+    ///
+    /// # Errors
+    /// Fails if `source` isn't exactly one valid command or note.
+    pub fn parse(source: &str) -> Result<Self, Error> {
+        Ok(Self { source: source.into(), line: Arc::new(Line::parse(source)?) })
+    }
+
+    pub fn statement(&self) -> &Statement {
+        &self.line.kind
+    }
+}
+
+/// The meaning of a script line. Where a new command needs a decision, match on it without a wildcard.
 #[derive(Clone, Debug, PartialEq)]
 #[allow(clippy::large_enum_variant, reason = "scripts are short, and most lines use the large variant")]
 pub enum Statement {
@@ -134,6 +162,55 @@ pub enum Statement {
     Roll(Roll),
     /// `reset metrics`.
     ResetMetrics,
+    /// `partition orders-0 --leader 2 --isr 2,3`.
+    SetPartition(TopicPartition, Box<PartitionState>),
+    /// `cancel script`.
+    CancelScript,
+    /// `heal partition orders-0`.
+    HealPartition(TopicPartition),
+    /// `limit memory 4GB`, in bytes.
+    LimitMemory(u64),
+    /// `clone consumer c1 c2`.
+    CloneConsumer {
+        original: String,
+        name: String,
+    },
+    /// `override producer shop --command-property acks=1`.
+    Override(Arc<Override>),
+    /// `settle --within 2m --jitter 5s`.
+    Settle {
+        within: SimDuration,
+        jitter: SimDuration,
+    },
+    /// `roll group billing --as deployment`.
+    Rollout(Box<RolloutPlan>),
+    /// `scale traffic 10`. The factor is `None` for `auto`, until the whole script is parsed.
+    ScaleTraffic(Option<u64>),
+    /// `backlog orders 50000`.
+    Backlog(String, Backlog),
+    /// `limit bandwidth broker 1 100Mbit`. Without a broker, it's for each one.
+    LimitBandwidth {
+        broker: Option<i32>,
+        bytes_per_second: Option<u64>,
+    },
+    /// `metrics`.
+    Metrics,
+    /// `scale group billing 6`.
+    ScaleGroup(String, usize),
+    /// `rollback group billing`.
+    RollBack(RollbackTarget, String),
+    /// `restart --force c1`.
+    ForceRestart(String),
+    /// `drop next Produce --response`.
+    RequestFault(Box<RequestFault>),
+}
+
+/// What the name in a `rollback` command refers to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RollbackTarget {
+    Producer,
+    Consumer,
+    Group,
 }
 
 /// A rolling restart.

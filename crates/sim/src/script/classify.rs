@@ -1,9 +1,10 @@
-//! Classifies statements for other crates, which can't see the script commands inside [`Statement::Shell`].
+//! Classifies statements by what they affect.
 
 use super::ast::{Node, Statement};
 use super::overrides::Override;
-use super::shell::{RollbackTarget, ScriptCommand};
+use super::shell::only_reads_text;
 use crate::client::Call;
+use crate::script::ast::RollbackTarget;
 use crate::sim::{Command, Restart};
 
 /// A client or a group that a command disrupts or reconfigures.
@@ -26,7 +27,46 @@ pub fn targets(statement: &Statement) -> Vec<Target> {
         )
         | Statement::RestartGroup { .. } => vec![Target::Consumers],
         Statement::Roll(roll) if roll.group.is_some() => vec![Target::Consumers],
-        _ => statement.script_command().and_then(command_target).into_iter().collect(),
+        Statement::Override(change) => vec![match &**change {
+            Override::Producer(name, _) => Target::Producer(name.clone()),
+            Override::Consumer(..) | Override::Group(..) => Target::Consumers,
+        }],
+        Statement::RollBack(RollbackTarget::Producer, name) => vec![Target::Producer(name.clone())],
+        Statement::RollBack(..)
+        | Statement::CloneConsumer { .. }
+        | Statement::Rollout(_)
+        | Statement::ScaleGroup(..) => vec![Target::Consumers],
+        Statement::Note(..)
+        | Statement::SetUp { .. }
+        | Statement::Change(..)
+        | Statement::Tool(..)
+        | Statement::Shell(..)
+        | Statement::Input(..)
+        | Statement::Front(..)
+        | Statement::Run(..)
+        | Statement::RunUntil { .. }
+        | Statement::Show(..)
+        | Statement::Status
+        | Statement::Allow(..)
+        | Statement::Expect(..)
+        | Statement::ExpectOutput(..)
+        | Statement::ExpectOutputMatches(..)
+        | Statement::ExpectError(..)
+        | Statement::Break(..)
+        | Statement::Several(..)
+        | Statement::Roll(..)
+        | Statement::ResetMetrics
+        | Statement::SetPartition(..)
+        | Statement::CancelScript
+        | Statement::HealPartition(..)
+        | Statement::LimitMemory(..)
+        | Statement::Settle { .. }
+        | Statement::ScaleTraffic(..)
+        | Statement::Backlog(..)
+        | Statement::LimitBandwidth { .. }
+        | Statement::Metrics
+        | Statement::ForceRestart(..)
+        | Statement::RequestFault(..) => Vec::new(),
     }
 }
 
@@ -38,45 +78,57 @@ fn node_target(node: &Node) -> Option<Target> {
     }
 }
 
-fn command_target(command: &ScriptCommand) -> Option<Target> {
-    match command {
-        ScriptCommand::Override(change) => Some(match &**change {
-            Override::Producer(name, _) => Target::Producer(name.clone()),
-            Override::Consumer(..) | Override::Group(..) => Target::Consumers,
-        }),
-        ScriptCommand::RollBack(RollbackTarget::Producer, name) => Some(Target::Producer(name.clone())),
-        ScriptCommand::RollBack(..)
-        | ScriptCommand::CloneConsumer { .. }
-        | ScriptCommand::Rollout(_)
-        | ScriptCommand::ScaleGroup(..) => Some(Target::Consumers),
-        _ => None,
+impl Statement {
+    /// Returns whether the statement acts on the cluster or its clients, rather than on time or the script. Any tool counts.
+    pub fn acts_on_cluster(&self) -> bool {
+        match self {
+            Self::Change(..)
+            | Self::Tool(..)
+            | Self::Shell(..)
+            | Self::Fault(..)
+            | Self::Several(..)
+            | Self::RestartGroup { .. }
+            | Self::Roll(..)
+            | Self::SetPartition(..)
+            | Self::HealPartition(..)
+            | Self::LimitMemory(..)
+            | Self::CloneConsumer { .. }
+            | Self::Override(..)
+            | Self::Settle { .. }
+            | Self::Rollout(..)
+            | Self::ScaleTraffic(..)
+            | Self::Backlog(..)
+            | Self::LimitBandwidth { .. }
+            | Self::ScaleGroup(..)
+            | Self::RollBack(..)
+            | Self::ForceRestart(..)
+            | Self::RequestFault(..) => true,
+            Self::Note(..)
+            | Self::SetUp { .. }
+            | Self::Input(..)
+            | Self::Front(..)
+            | Self::Run(..)
+            | Self::RunUntil { .. }
+            | Self::At { .. }
+            | Self::Show(..)
+            | Self::Status
+            | Self::Allow(..)
+            | Self::Expect(..)
+            | Self::ExpectOutput(..)
+            | Self::ExpectOutputMatches(..)
+            | Self::ExpectError(..)
+            | Self::Break(..)
+            | Self::ResetMetrics
+            | Self::CancelScript
+            | Self::Metrics => false,
+        }
     }
-}
 
-/// What a `limit bandwidth` command does.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum BandwidthChange {
-    Limit,
-    RemoveLimit,
-}
-
-/// Returns what a statement does to the brokers' bandwidth, if it's `limit bandwidth`.
-pub fn bandwidth_change(statement: &Statement) -> Option<BandwidthChange> {
-    match statement.script_command()? {
-        ScriptCommand::LimitBandwidth { bytes_per_second: Some(_), .. } => Some(BandwidthChange::Limit),
-        ScriptCommand::LimitBandwidth { .. } => Some(BandwidthChange::RemoveLimit),
-        _ => None,
+    /// Returns whether typing the statement in the past has to start a branch.
+    pub fn changes_history(&self) -> bool {
+        !matches!(self, Self::Run(_) | Self::RunUntil { .. } | Self::Show(_) | Self::Status | Self::Metrics)
+            && !only_reads_text(self)
     }
-}
-
-/// Returns `true` for an `override` command.
-pub fn is_override(statement: &Statement) -> bool {
-    matches!(statement.script_command(), Some(ScriptCommand::Override(_)))
-}
-
-/// Returns `true` for the `metrics` command.
-pub fn is_metrics(statement: &Statement) -> bool {
-    matches!(statement.script_command(), Some(ScriptCommand::Metrics))
 }
 
 #[cfg(test)]

@@ -18,7 +18,7 @@
 //! | `functions` | Lists the functions that expressions can call |
 //! | `evaluate` | Evaluates expressions |
 //! | `coverage` | Reports what can't be measured, such as a real consumer's work |
-//! | `classify` | Tells other crates what a statement does |
+//! | `classify` | Says what a statement affects |
 //! | `breakpoints` | Defines breakpoints and detects hits |
 //! | `runner` | Runs a script and its simulation, one turn at a time |
 
@@ -31,6 +31,7 @@ mod cursor;
 mod date;
 mod docker;
 mod evaluate;
+mod event_details;
 mod expression;
 mod extended;
 mod functions;
@@ -55,22 +56,22 @@ use crate::base::syntax::{error, pasted, source};
 pub use crate::tools::ToolOutput;
 pub(crate) use access::changes_cluster_config;
 pub use access::{Access, access};
-pub use ast::{ExplicitSettings, Fault, Line, LocatedNode, Node, Pattern, Roll, Script, Statement};
+pub use ast::{ExplicitSettings, Fault, Line, LocatedNode, Node, Pattern, Roll, Script, Statement, TypedLine};
 pub use breakpoints::{BREAKPOINTS, BreakCommand, Breakpoint, Breakpoints, Hit};
-pub use classify::{BandwidthChange, Target, bandwidth_change, is_metrics, is_override, targets};
+pub use classify::{Target, targets};
 pub use coverage::{coverage_notes, expression_note, unchecked_reason};
 pub use date::format_utc;
 pub use error::{Error, Position};
 pub use evaluate::Evaluated;
+pub(crate) use event_details::command_line;
+pub use event_details::{EventDetails, statement_of};
 pub use expression::{Comparison, Expression, ExpressionKind, Kind, Operator, Query, Value};
 pub use functions::{FUNCTIONS, Function, all_functions};
 pub(crate) use grammar::{DEFAULT_RUN_UNTIL_TIMEOUT, MAX_ACCURATE_WORK};
 pub use output::{CommandResult, Origin, Output, Summary};
 pub use runner::{NodeChoice, ReadOffsets, Reply, Runner, Turn};
 pub use shares::ShareQuery;
-pub use shell::{
-    Pipeline, is_omitted, only_reads_text, partition_healed_by, partition_set_by, request_fault_of, with_heredoc,
-};
+pub use shell::{Pipeline, is_omitted, only_reads_text, with_heredoc};
 pub use shell_utilities::Program;
 pub use source::{Continuation, MAX_SCRIPT_BYTES, is_incomplete, quoted, text_of_file};
 pub use verbs::{VERBS, Verb};

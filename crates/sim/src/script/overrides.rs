@@ -6,7 +6,7 @@ use crate::sim::Command;
 
 /// The name of a client or a group, and the settings to change.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) enum Override {
+pub enum Override {
     Producer(String, ProducerChanges),
     Consumer(String, ConsumerChanges),
     Group(String, ConsumerChanges),
@@ -19,7 +19,7 @@ impl Override {
             (Self::Producer(target, changes), Command::Producer { name, topic, config, workload })
                 if target == name =>
             {
-                *config = changes.config(config)?;
+                **config = config.with_changes(changes)?;
                 *workload = changes.workload(workload.as_ref())?;
                 if let Some(new) = &changes.topic {
                     topic.clone_from(new);
@@ -30,7 +30,7 @@ impl Override {
             {
                 // Unlike a restart, this keeps a planned crash.
                 let changes = ConsumerChanges { dies: changes.dies.or(config.application.dies), ..changes.clone() };
-                *config = changes.config(config)?;
+                **config = config.with_changes(&changes)?;
                 if let Some(new) = changes.reads(Some(reads), config)? {
                     *reads = new;
                 }

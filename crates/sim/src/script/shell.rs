@@ -12,9 +12,7 @@ use super::shell_utilities::Program;
 use super::source::{self, Item};
 use super::{pasted, tools};
 use crate::base::syntax::commands::{SHELL_PROGRAMS, tool_named};
-use crate::base::{SimDuration, SortedSet, TopicPartition};
-use crate::cluster::PartitionState;
-use crate::sim::request_faults::RequestFault;
+use crate::base::{SimDuration, SortedSet};
 use crate::tools::Invocation;
 use std::sync::Arc;
 
@@ -53,58 +51,21 @@ pub(super) enum Part {
     Subshell(Arc<[Pipeline]>),
     /// `sleep 5`, in a line with other commands.
     Sleep(SimDuration),
-    /// A command of the script language.
-    Command(ScriptCommand),
+    /// A command that the released `Statement` has no variant for. The parser never produces it.
+    Wrapped(Arc<Statement>),
 }
 
-/// The script commands that have no variant in [`Statement`], which is released and can't get new ones.
-#[derive(Clone, Debug, PartialEq)]
-pub(super) enum ScriptCommand {
-    /// `partition orders-0 --leader 2 --isr 2,3`.
-    SetPartition(TopicPartition, Box<PartitionState>),
-    /// `cancel script`.
-    CancelScript,
-    /// `heal partition orders-0`.
-    HealPartition(TopicPartition),
-    /// `limit memory 4GB`, in bytes.
-    LimitMemory(u64),
-    /// `clone consumer c1 c2`.
-    CloneConsumer { original: String, name: String },
-    /// `override producer shop --command-property acks=1`.
-    Override(Arc<super::overrides::Override>),
-    /// `settle --within 2m --jitter 5s`.
-    Settle { within: SimDuration, jitter: SimDuration },
-    /// `roll group billing --as deployment`.
-    Rollout(Box<super::runner::RolloutPlan>),
-    /// `scale traffic 10`. The factor is `None` for `auto`, until the whole script is parsed.
-    ScaleTraffic(Option<u64>),
-    /// `backlog orders 50000`.
-    Backlog(String, crate::sim::Backlog),
-    /// `limit bandwidth broker 1 100Mbit`. Without a broker, it's for each one.
-    LimitBandwidth { broker: Option<i32>, bytes_per_second: Option<u64> },
-    /// `metrics`.
-    Metrics,
-    /// `scale group billing 6`.
-    ScaleGroup(String, usize),
-    /// `rollback group billing`.
-    RollBack(RollbackTarget, String),
-    /// `restart --force c1`.
-    ForceRestart(String),
-    /// `drop next Produce --response`.
-    RequestFault(Box<RequestFault>),
-}
+impl Pipeline {
+    /// Returns a shell line that only runs `statement`.
+    pub(crate) fn wrap_statement(statement: Statement) -> Arc<[Self]> {
+        [Self { parts: vec![Part::Wrapped(Arc::new(statement))], ..Self::default() }].into()
+    }
 
-/// What the name in a `rollback` command refers to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum RollbackTarget {
-    Producer,
-    Consumer,
-    Group,
-}
-
-impl ScriptCommand {
-    pub(super) fn into_statement(self) -> Statement {
-        Part::Command(self).into_statement()
+    /// Undoes [`Self::wrap_statement`].
+    pub(crate) fn unwrap_statement(line: &[Self]) -> Option<Statement> {
+        let [pipeline] = line else { return None };
+        let [Part::Wrapped(statement)] = &pipeline.parts[..] else { return None };
+        Some(Statement::clone(statement))
     }
 }
 
@@ -219,15 +180,6 @@ impl Statement {
         self.parts().next().is_some_and(prepares)
     }
 
-    /// Returns the script command that this statement wraps, if any.
-    pub(super) fn script_command(&self) -> Option<&ScriptCommand> {
-        self.parts().find_map(|part| if let Part::Command(command) = part { Some(command) } else { None })
-    }
-
-    pub(crate) fn is_settle(&self) -> bool {
-        matches!(self.script_command(), Some(ScriptCommand::Settle { .. }))
-    }
-
     /// Returns `true` if the line ends with a console producer that has no input but the keyboard.
     pub(super) fn waits_for_records(&self) -> bool {
         let is_producer = |tool: &Invocation| tool.tool.ends_with("console-producer");
@@ -265,21 +217,6 @@ pub fn with_heredoc(line: &super::Line) -> Option<String> {
         .map(|n| format!("END{}", "_".repeat(n)))
         .find(|tag| !used_tags.contains(&tag.as_str()))?;
     Some(format!("{} <<{tag}\n{input}{tag}", line.text))
-}
-
-/// Returns the fault of a `drop next`, `delay next`, or `fail next` command.
-pub fn request_fault_of(statement: &Statement) -> Option<&RequestFault> {
-    if let ScriptCommand::RequestFault(fault) = statement.script_command()? { Some(fault) } else { None }
-}
-
-/// Returns the partition of a `partition` command.
-pub fn partition_set_by(statement: &Statement) -> Option<&TopicPartition> {
-    if let ScriptCommand::SetPartition(tp, _) = statement.script_command()? { Some(tp) } else { None }
-}
-
-/// Returns the partition of a `heal partition` command.
-pub fn partition_healed_by(statement: &Statement) -> Option<&TopicPartition> {
-    if let ScriptCommand::HealPartition(tp) = statement.script_command()? { Some(tp) } else { None }
 }
 
 /// Returns `true` for a part of a pasted tutorial that doesn't run, such as its sample output.
@@ -484,7 +421,7 @@ mod tests {
     /// Types a line and waits for it to finish. Returns its output or its error.
     fn run_typed_line(runner: &mut Runner, line: &str) -> String {
         let before = runner.outputs().len();
-        let reply = Line::parse(line).and_then(|line| runner.type_line(&line));
+        let reply = Line::parse(line).and_then(|line| runner.run_typed(&line));
         let limit = runner.world().now() + SimDuration::from_secs(5);
         runner.advance_to(limit);
         let outputs = runner.outputs().iter().skip(before);
@@ -498,7 +435,7 @@ mod tests {
     fn runner_with_topics() -> Runner {
         let script =
             "cluster --brokers 1\nkafka-topics.sh --create --topic orders\nkafka-topics.sh --create --topic pay\n";
-        let mut runner = Runner::new(Script::parse(script).expect("a script"), 1);
+        let mut runner = Script::parse(script).expect("a script").into_runner(1);
         runner.finish();
         runner
     }
@@ -551,7 +488,7 @@ mod tests {
         let script = "cluster --brokers 1\necho '{\n  \"a\": 1\n}' > a.json\ncat a.json\nexpect output <<END\n{\n  \"a\": 1\n}\nEND\n\
                       at 20s kafka-topics.sh --create --topic late > late.txt\nrun 20s\ncat late.txt\n\
                       expect output matches \"Created topic late\"\n";
-        let mut runner = Runner::new(Script::parse(script).expect("a script"), 1);
+        let mut runner = Script::parse(script).expect("a script").into_runner(1);
         runner.finish();
         let outputs: Vec<_> = runner.outputs().iter().map(|output| &output.said).collect();
         assert_eq!((runner.stopped(), runner.summary().met, runner.summary().failed), (None, 2, 0), "{outputs:?}");

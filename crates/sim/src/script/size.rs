@@ -1,6 +1,5 @@
 //! Estimates how much a script simulates, from its text. Limits are enforced during the run, not from this.
 
-use super::shell::ScriptCommand;
 use super::{Line, Script, Statement};
 use crate::base::{SimDuration, SimTime};
 use crate::sim::Command;
@@ -54,15 +53,45 @@ impl SizeEstimate {
                     size.rate += workload.interval.map_or(0, |interval| 1_000_000 / interval.0.max(1));
                     workloads.push((now, workload));
                 }
-                _ => match kind.script_command() {
-                    Some(ScriptCommand::Settle { within, .. }) => {
-                        now += size.catch_up_time(consumers).min(*within).max(TYPICAL_SETTLE_TIME)
-                    }
-                    Some(ScriptCommand::Rollout(plan)) => now += plan.duration(consumers.max(1) as usize),
-                    Some(ScriptCommand::Backlog(_, backlog)) => size.backlog += backlog.total(),
-                    Some(ScriptCommand::ScaleTraffic(Some(factor))) => size.scale = *factor,
-                    _ => {}
-                },
+                Statement::Settle { within, .. } => {
+                    now += size.catch_up_time(consumers).min(*within).max(TYPICAL_SETTLE_TIME)
+                }
+                Statement::Rollout(plan) => now += plan.duration(consumers.max(1) as usize),
+                Statement::Backlog(_, backlog) => size.backlog += backlog.total(),
+                Statement::ScaleTraffic(Some(factor)) => size.scale = *factor,
+                Statement::Note(..)
+                | Statement::SetUp { .. }
+                | Statement::Change(..)
+                | Statement::Tool(..)
+                | Statement::Shell(..)
+                | Statement::Input(..)
+                | Statement::Front(..)
+                | Statement::Fault(..)
+                | Statement::RunUntil { .. }
+                | Statement::Show(..)
+                | Statement::Status
+                | Statement::Allow(..)
+                | Statement::Expect(..)
+                | Statement::ExpectOutput(..)
+                | Statement::ExpectOutputMatches(..)
+                | Statement::ExpectError(..)
+                | Statement::Break(..)
+                | Statement::Several(..)
+                | Statement::RestartGroup { .. }
+                | Statement::ResetMetrics
+                | Statement::SetPartition(..)
+                | Statement::CancelScript
+                | Statement::HealPartition(..)
+                | Statement::LimitMemory(..)
+                | Statement::CloneConsumer { .. }
+                | Statement::Override(..)
+                | Statement::ScaleTraffic(..)
+                | Statement::LimitBandwidth { .. }
+                | Statement::Metrics
+                | Statement::ScaleGroup(..)
+                | Statement::RollBack(..)
+                | Statement::ForceRestart(..)
+                | Statement::RequestFault(..) => {}
             }
         }
         let end = end.max(now);

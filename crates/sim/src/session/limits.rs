@@ -7,6 +7,7 @@ use super::save::Save;
 use super::{LoadError, Loading, Session, SessionLoader, SnapshotLadder};
 use crate::base::SimTime;
 use crate::base::reports::Unit;
+use crate::script::TypedLine;
 use crate::script::{Error, Expression, Reply, Turn};
 use crate::sim::World;
 use crate::sim::usage::{MEGABYTE, WORK_PER_EVENT, default_memory_limit};
@@ -84,8 +85,8 @@ pub fn skip_to(session: &mut Session, time: SimTime) {
 ///
 /// # Errors
 /// Fails if the command is invalid or rejected.
-pub fn command(session: &mut Session, text: &str) -> Result<Reply, Error> {
-    session.command_with(text, &mut |session| {
+pub fn command(session: &mut Session, typed: &TypedLine) -> Result<Reply, Error> {
+    session.command_with(typed, &mut |session| {
         if has_large_trace(session) {
             session.take_trace();
         }
@@ -128,9 +129,9 @@ pub fn skip_bounded(
 ///
 /// # Errors
 /// Also fails once a `run` has taken `max_events`. The session can continue from there.
-pub fn command_within(session: &mut Session, text: &str, max_events: u64) -> Result<Reply, Error> {
+pub fn command_within(session: &mut Session, typed: &TypedLine, max_events: u64) -> Result<Reply, Error> {
     let start = session.world().work();
-    session.command_with(text, &mut |session| {
+    session.command_with(typed, &mut |session| {
         if (session.world().work() - start) / WORK_PER_EVENT <= max_events {
             return Ok(());
         }

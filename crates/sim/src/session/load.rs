@@ -9,7 +9,8 @@ use super::run_input::{RunInput, merge_inputs};
 use super::save::{FORMAT_VERSION, ReplayInfo, Save};
 use super::{Difference, External, Session};
 use crate::base::{ConnId, SimDuration, SimTime, SortedMap};
-use crate::script::{self, Continuation, Line, Statement, Turn};
+use crate::script::TypedLine;
+use crate::script::{self, Continuation, Statement, Turn};
 use crate::sim::TraceEvent;
 use std::fmt;
 use std::sync::Arc;
@@ -165,7 +166,7 @@ impl SessionLoader {
     fn from_parts(save: Save, mut session: Session, skipped: Vec<String>) -> Self {
         session.rename(save.title);
         session.runner.choose_again(save.known.iter().flat_map(|info| &info.chosen).cloned());
-        let mut inputs = merge_inputs(0, save.log, save.outside).into_iter();
+        let mut inputs = merge_inputs(0, save.log.into_iter().map(|command| (command, None)), save.outside).into_iter();
         let mut checkpoints = save.checkpoints.into_iter();
         Self {
             session: Some(session),
@@ -315,9 +316,9 @@ impl SessionLoader {
     /// because typed commands depend on it. The script then only waits, briefly, for work in the cluster, such as a
     /// tool creating a topic.
     fn catch_up_script(&mut self, session: &mut Session) -> bool {
-        let (total, done) = (session.script().lines.len(), session.runner.lines_done());
+        let (total, done) = (session.runner.parsed_script().lines.len(), session.runner.lines_done());
         let original_done = match (&self.next_input, &self.replay_info) {
-            (Some(RunInput::Typed(typed)), Some(_)) => typed.script as usize,
+            (Some(RunInput::Typed(typed, _)), Some(_)) => typed.script as usize,
             (Some(RunInput::External(input)), _) if input.what != External::Arrive => 0,
             (None, Some(info)) => info.script as usize,
             (None, None) => 0,
@@ -346,14 +347,15 @@ impl SessionLoader {
     /// Replays one input.
     fn replay_input(&mut self, input: RunInput, session: &mut Session) {
         let (input, saved_conn) = match input {
-            RunInput::Typed(typed) => {
+            RunInput::Typed(typed, _) => {
+                let parsed = TypedLine::parse(&typed.line).ok();
+                let is_show = parsed.as_ref().is_some_and(|it| matches!(it.statement(), Statement::Show(_)));
                 let line = typed.line.clone();
                 let had_succeeded = self.replay_info.is_some() && typed.refused.is_none();
-                RunInput::Typed(typed).apply(session).expect("a rejected command is logged, not returned as an error");
-                if had_succeeded
-                    && session.log().last().is_some_and(|typed| typed.refused.is_some())
-                    && !Line::parse(&line).is_ok_and(|line| matches!(line.kind, Statement::Show(_)))
-                {
+                RunInput::Typed(typed, parsed)
+                    .apply(session)
+                    .expect("a rejected command is logged, not returned as an error");
+                if had_succeeded && session.log().last().is_some_and(|typed| typed.refused.is_some()) && !is_show {
                     self.difference.refused.push(line);
                 }
                 return;

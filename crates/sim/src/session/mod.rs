@@ -34,8 +34,9 @@ pub use time_travel::SnapshotLadder;
 pub use tree::{Branch, ChangedSetting, Fork, Tree};
 
 use crate::base::{SimDuration, SimTime, Vector};
+use crate::script::TypedLine;
 use crate::script::{
-    self, CommandResult, Expression, Line, NodeChoice, Origin, Output, ReadOffsets, Reply, Runner, Script, Statement,
+    self, CommandResult, Expression, NodeChoice, Origin, Output, ReadOffsets, Reply, Runner, Script, Statement,
     Summary, Turn,
 };
 use crate::sim::{TraceEvent, World};
@@ -52,8 +53,10 @@ use std::sync::Arc;
 pub struct Session {
     title: Option<String>,
     source: Arc<str>,
-    runner: Runner,
+    pub(crate) runner: Runner,
     log: Vector<TypedCommand>,
+    /// The parsed form of each command in `log`, or `None` if it was rejected.
+    parsed_log: Vector<Option<TypedLine>>,
     /// Input from external clients, or `None` if it isn't being recorded.
     external_inputs: Option<Vector<ExternalInput>>,
     responses: ResponseTracker,
@@ -102,8 +105,9 @@ impl Session {
         Ok(Self {
             title: parsed.title.clone(),
             source: script.into(),
-            runner: Runner::new(parsed, seed),
+            runner: parsed.into_runner(seed),
             log: Vector::new(),
+            parsed_log: Vector::new(),
             external_inputs: Some(Vector::new()),
             responses: ResponseTracker::default(),
             checkpoints: Checkpoints::default(),
@@ -125,11 +129,6 @@ impl Session {
     /// Returns the script's text.
     pub fn source(&self) -> &str {
         &self.source
-    }
-
-    /// Returns the parsed script.
-    pub fn script(&self) -> &Script {
-        self.runner.script()
     }
 
     /// Returns the index of the script line that is waiting or will run next.
@@ -281,12 +280,12 @@ impl Session {
     /// Fails if the command is invalid or rejected. The simulation is left unchanged. Also fails once the simulation
     /// has reached its memory limit.
     pub fn command(&mut self, text: &str) -> Result<Reply, script::Error> {
-        self.command_with(text, &mut |_| Ok(()))
+        self.run_typed(&TypedLine::parse(text)?)
     }
 
     /// Runs a typed command, and calls `after_turn` after each turn of a `run`. An error from it ends the `run`.
-    fn command_with(&mut self, text: &str, after_turn: AfterTurn<'_>) -> Result<Reply, script::Error> {
-        let line = Line::parse(text)?;
+    fn command_with(&mut self, typed: &TypedLine, after_turn: AfterTurn<'_>) -> Result<Reply, script::Error> {
+        let line = &typed.line;
         let failed = |message: String| script::Error::new(line.at, message);
         let reply = match &line.kind {
             Statement::Run(duration) => {
@@ -302,18 +301,19 @@ impl Session {
             _ => {
                 self.stop_following();
                 self.runner.settle();
-                return self.type_line(text, &line);
+                return self.type_line(typed);
             }
         };
         self.runner.memory_limit_error().map_or(Ok(reply), |error| Err(failed(error.message.clone())))
     }
 
     /// Runs a command and records it in the log.
-    fn type_line(&mut self, text: &str, line: &Line) -> Result<Reply, script::Error> {
+    fn type_line(&mut self, typed: &TypedLine) -> Result<Reply, script::Error> {
         let (at, steps, script) = (self.world().now(), self.world().steps(), self.runner.lines_done() as u32);
-        let reply = self.runner.type_line(line);
+        let reply = self.runner.run_typed(&typed.line);
         let rejection = reply.as_ref().err().map(|error| error.message.clone());
-        self.log.push_back(TypedCommand { at, steps, line: text.to_owned(), script, refused: rejection });
+        self.log.push_back(TypedCommand { at, steps, line: typed.source.to_string(), script, refused: rejection });
+        self.parsed_log.push_back(reply.is_ok().then(|| typed.clone()));
         reply
     }
 
@@ -369,5 +369,37 @@ impl Session {
             self.checkpoints.take_if_due(self.runner.world());
         }
         turn
+    }
+}
+
+/// The methods of [`Session`] that other crates need, but that aren't released.
+pub trait SessionExt {
+    fn parsed_script(&self) -> &Script;
+
+    /// Like [`Session::command`], for a command that's already parsed.
+    fn run_typed(&mut self, typed: &TypedLine) -> Result<Reply, script::Error>;
+
+    /// Returns the parsed form of the `nth` command in the log, unless it was rejected.
+    fn typed_line(&self, nth: usize) -> Option<&TypedLine>;
+
+    /// Returns the accepted commands in the log, starting at index `from`, each with its time.
+    fn accepted_commands(&self, from: usize) -> impl Iterator<Item = (SimTime, &TypedLine)>;
+}
+
+impl SessionExt for Session {
+    fn parsed_script(&self) -> &Script {
+        self.runner.parsed_script()
+    }
+
+    fn run_typed(&mut self, typed: &TypedLine) -> Result<Reply, script::Error> {
+        self.command_with(typed, &mut |_| Ok(()))
+    }
+
+    fn typed_line(&self, nth: usize) -> Option<&TypedLine> {
+        self.parsed_log.get(nth)?.as_ref()
+    }
+
+    fn accepted_commands(&self, from: usize) -> impl Iterator<Item = (SimTime, &TypedLine)> {
+        (from..self.log.len()).filter_map(|nth| Some((self.log[nth].at, self.typed_line(nth)?)))
     }
 }

@@ -2,13 +2,15 @@
 
 use super::{ExternalInput, Session, TypedCommand};
 use crate::base::{ConnId, SimTime};
-use crate::script::{Line, Statement};
+use crate::script::Statement;
+use crate::script::TypedLine;
 use crate::sim::CommandError;
 
 /// An input to a run.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq)]
 pub(super) enum RunInput {
-    Typed(TypedCommand),
+    /// A command, and its parsed form if this run has already accepted it.
+    Typed(TypedCommand, Option<TypedLine>),
     /// An action by an external client.
     External(ExternalInput),
 }
@@ -17,7 +19,7 @@ impl RunInput {
     /// Returns the step count and time at which the input occurred.
     pub(super) fn position(&self) -> (u64, SimTime) {
         match self {
-            Self::Typed(typed) => (typed.steps, typed.at),
+            Self::Typed(typed, _) => (typed.steps, typed.at),
             Self::External(input) => (input.steps, input.at),
         }
     }
@@ -35,7 +37,7 @@ impl RunInput {
     /// Fails if it connects to a broker that doesn't exist.
     pub(super) fn apply(self, session: &mut Session) -> Result<Option<ConnId>, CommandError> {
         match self {
-            Self::Typed(typed) => typed.replay(session),
+            Self::Typed(typed, parsed) => typed.replay(parsed, session),
             Self::External(input) => return session.replay_external(input.what),
         }
         Ok(None)
@@ -45,17 +47,18 @@ impl RunInput {
 impl TypedCommand {
     /// Replays the command. If it was rejected originally, it is rejected again even if it would now succeed, because
     /// later commands depend on that.
-    fn replay(self, session: &mut Session) {
-        let line = match Line::parse(&self.line) {
-            Ok(line) if !matches!(line.kind, Statement::Run(_) | Statement::RunUntil { .. }) => line,
+    fn replay(self, parsed: Option<TypedLine>, session: &mut Session) {
+        let line = match parsed.map_or_else(|| TypedLine::parse(&self.line), Ok) {
+            Ok(line) if !matches!(line.statement(), Statement::Run(_) | Statement::RunUntil { .. }) => line,
             Ok(_) => return self.reject("cannot replay `run`: a session's log never contains it", session),
             Err(error) => return self.reject(&error.message, session),
         };
         let runner_before = self.refused.is_some().then(|| session.runner.clone());
-        let succeeded = session.type_line(&self.line, &line).is_ok();
+        let succeeded = session.type_line(&line).is_ok();
         if let (Some(runner_before), Some(message), true) = (runner_before, &self.refused, succeeded) {
             session.runner = runner_before;
             session.log.pop_back();
+            session.parsed_log.pop_back();
             self.reject(message, session);
         }
     }
@@ -65,22 +68,23 @@ impl TypedCommand {
         let (script, refused) = (session.runner.lines_done() as u32, Some(message.to_owned()));
         session.runner.reject_typed(message);
         session.log.push_back(Self { at, steps, line: self.line.clone(), script, refused });
+        session.parsed_log.push_back(None);
     }
 }
 
 /// Merges typed commands and external inputs into one sequence. `typed` is the number of commands that precede `log`.
 pub(super) fn merge_inputs(
     typed: usize,
-    log: impl IntoIterator<Item = TypedCommand>,
+    log: impl IntoIterator<Item = (TypedCommand, Option<TypedLine>)>,
     external: impl IntoIterator<Item = ExternalInput>,
 ) -> Vec<RunInput> {
     let mut external = external.into_iter().peekable();
     let mut inputs = Vec::new();
-    for (index, line) in log.into_iter().enumerate() {
+    for (index, (line, parsed)) in log.into_iter().enumerate() {
         while let Some(input) = external.next_if(|input| input.typed as usize <= typed + index) {
             inputs.push(RunInput::External(input));
         }
-        inputs.push(RunInput::Typed(line));
+        inputs.push(RunInput::Typed(line, parsed));
     }
     inputs.extend(external.map(RunInput::External));
     inputs

@@ -71,7 +71,8 @@ impl Session {
     /// Makes this session, which must be an earlier snapshot of `full_run`, replay the later inputs of `full_run` as
     /// time advances.
     pub fn follow(&mut self, full_run: &Self) {
-        let log = full_run.log.iter().skip(self.log.len()).cloned();
+        let log = full_run.log.iter().zip(full_run.parsed_log.iter()).skip(self.log.len());
+        let log = log.map(|(command, parsed)| (command.clone(), parsed.clone()));
         let external = full_run.outside().skip(self.external_input_count()).cloned();
         self.pending_inputs = merge_inputs(self.log.len(), log, external).into();
         self.programs.recorded_until = full_run.world().steps();

@@ -1,5 +1,6 @@
 //! Applies commands to a world.
 
+use super::Annotation;
 use super::command::{Applied, Command, CommandError, Restart};
 use super::faults::Fault;
 use super::host::{Host, Node};
@@ -11,6 +12,7 @@ use crate::client::{
     Call, ConfigError, Consumer, Copier, GroupMetadata, Producer, ProducerRecord, SendError, TransactionOffset,
 };
 use crate::machine::{Ctx, Input, qualified};
+use crate::sim::CommandLine;
 use crate::storage::{AbortedTransaction, Entry};
 use crate::tools::{Invocation, Tool, ToolInput};
 use crate::wire::records::Record;
@@ -21,22 +23,21 @@ impl World {
     /// # Errors
     /// Fails if the command can't be applied. Most failures leave the world unchanged. But if a producer or consumer
     /// rejects a call, the command is already in the trace, and may have updated the guarantee checks and the markers.
-    pub fn apply(&mut self, line: &str, command: &Command) -> Result<Applied, CommandError> {
-        let command = self.addressed(command)?;
+    pub(crate) fn run_command(&mut self, line: &CommandLine, command: &Command) -> Result<Applied, CommandError> {
+        let command = command.addressed(self)?;
         let applied = self.apply_command(line, &command);
         self.drop_stale_alarms();
         applied
     }
 
     /// Applies a command to the world, such as adding a producer or a consumer.
-    fn apply_command(&mut self, line: &str, command: &Command) -> Result<Applied, CommandError> {
+    fn apply_command(&mut self, line: &CommandLine, command: &Command) -> Result<Applied, CommandError> {
         match command {
             Command::Producer { name, topic, config, workload } => {
                 self.check_new_client(name)?;
-                let producer = Producer::new(
+                let producer = config.clone().into_producer(
                     name,
                     topic,
-                    config.clone(),
                     workload.clone(),
                     self.bootstrap_for(config.common.is_in_docker),
                 );
@@ -45,7 +46,7 @@ impl World {
             Command::Consumer { name, reads, config } => {
                 self.check_new_client(name)?;
                 let consumer =
-                    Consumer::new(name, reads.clone(), config.clone(), self.bootstrap_for(config.common.is_in_docker));
+                    config.clone().into_consumer(name, reads.clone(), self.bootstrap_for(config.common.is_in_docker));
                 let applied = self.start_client(line, format!("consumer {name}"), Node::Consumer(consumer));
                 self.meter.on_consumer_added(self.now());
                 Ok(applied)
@@ -101,7 +102,7 @@ impl World {
         }
     }
 
-    pub(super) fn start_client(&mut self, line: &str, name: String, node: Node) -> Applied {
+    pub(super) fn start_client(&mut self, line: &CommandLine, name: String, node: Node) -> Applied {
         let cause = self.record_command(line);
         let host = self.add_host_with_cause(Host::new(name, node, self.seed(), self.now()), Some(cause));
         self.run_process(host, cause);
@@ -122,7 +123,7 @@ impl World {
         }
     }
 
-    fn start_tool(&mut self, line: &str, invocation: &Invocation) -> Applied {
+    fn start_tool(&mut self, line: &CommandLine, invocation: &Invocation) -> Applied {
         let cause = self.record_command(line);
         let mut invocation = invocation.clone();
         invocation.files.extend(self.controller_files(&invocation.args));
@@ -171,7 +172,7 @@ impl World {
         }
     }
 
-    fn type_into_tool(&mut self, line: &str, host: HostId, input: &ToolInput) -> Result<Applied, CommandError> {
+    fn type_into_tool(&mut self, line: &CommandLine, host: HostId, input: &ToolInput) -> Result<Applied, CommandError> {
         if !self.is_running(host) || !matches!(self.host(host).node, Node::Tool(_)) {
             return Err(CommandError("the tool has already exited".into()));
         }
@@ -200,7 +201,7 @@ impl World {
     /// Makes a call on a producer, as its application would.
     fn with_producer<E: std::error::Error>(
         &mut self,
-        line: &str,
+        line: &CommandLine,
         name: &str,
         call: impl FnOnce(&mut Producer, &mut Ctx<'_>) -> Result<(), E>,
     ) -> Result<Applied, CommandError> {
@@ -215,7 +216,7 @@ impl World {
         result.map(|()| Applied::Done).map_err(|error| CommandError(error.to_string()))
     }
 
-    fn call_consumer(&mut self, line: &str, consumer: &str, call: &Call) -> Result<Applied, CommandError> {
+    fn call_consumer(&mut self, line: &CommandLine, consumer: &str, call: &Call) -> Result<Applied, CommandError> {
         let found = self.consumers().find(|(_, c)| c.name() == consumer).map(|(host, _)| host);
         let host = found.ok_or_else(|| CommandError(format!("consumer {consumer} is not running")))?;
         self.check_directly_controlled(host)?;
@@ -236,7 +237,7 @@ impl World {
         result.map(|()| Applied::Done).map_err(CommandError)
     }
 
-    fn close_client(&mut self, line: &str, client: &str) -> Result<Applied, CommandError> {
+    fn close_client(&mut self, line: &CommandLine, client: &str) -> Result<Applied, CommandError> {
         let is_client = |(_, host): &(HostId, &Host)| host.is_running && host.node.client_name() == Some(client);
         let found = self.hosts().find(is_client).map(|(id, _)| id);
         let host = found.ok_or_else(|| CommandError(format!("client {client} is not running")))?;
@@ -304,7 +305,7 @@ impl World {
         self.plan_restart(restart).map(drop)
     }
 
-    fn restart(&mut self, line: &str, restart: &Restart) -> Result<Applied, CommandError> {
+    fn restart(&mut self, line: &CommandLine, restart: &Restart) -> Result<Applied, CommandError> {
         let (id, node) = self.plan_restart(restart)?;
         let cause = self.record_command(line);
         self.remember_version(id, &node);
@@ -380,8 +381,12 @@ impl World {
         self.located_bootstrap_servers(is_in_docker).unwrap_or_else(|| self.bootstrap())
     }
 
-    pub(super) fn record_command(&mut self, line: &str) -> EventId {
-        self.meter.on_command(line);
-        self.emit(None, None, TraceKind::Commanded { line: line.to_string() })
+    pub(super) fn record_command(&mut self, line: &CommandLine) -> EventId {
+        self.meter.on_command(&line.text);
+        let event = self.emit(None, None, TraceKind::Commanded { line: line.text.to_string() });
+        if let Some(meaning) = &line.meaning {
+            self.annotations.add(event, Annotation::Command(meaning.clone()));
+        }
+        event
     }
 }

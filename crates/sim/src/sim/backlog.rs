@@ -4,10 +4,11 @@ use super::host::Node;
 use super::{CommandError, World};
 use crate::base::{HostId, SimDuration, TopicPartition};
 use crate::client::{Producer, ProducerConfig, write_backlog};
+use crate::sim::CommandLine;
 
 /// How many records each partition gets.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Backlog {
+pub enum Backlog {
     PerPartition(Vec<u64>),
     /// The first partition gets at least `largest`, and the range that the first of `consumers` would read gets at
     /// least `busiest`. The other partitions split the rest.
@@ -49,7 +50,7 @@ impl World {
     /// Starts a producer that writes a backlog and exits. Returns its host, unless there's nothing to write.
     pub(crate) fn start_backlog(
         &mut self,
-        line: &str,
+        line: &CommandLine,
         topic: &str,
         backlog: &Backlog,
     ) -> Result<Option<HostId>, CommandError> {

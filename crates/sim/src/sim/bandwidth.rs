@@ -2,6 +2,7 @@
 
 use super::{CommandError, World};
 use crate::base::{ConnId, HostId, SimDuration, SimTime, SortedMap};
+use crate::sim::CommandLine;
 
 /// How many bytes a busy connection keeps queued in front of the others: the default `socket.send.buffer.bytes`.
 const SOCKET_BUFFER_BYTES: u64 = 102_400;
@@ -47,7 +48,7 @@ impl World {
     /// Sets or removes the limit of one broker, or of each one.
     pub(crate) fn limit_bandwidth(
         &mut self,
-        line: &str,
+        line: &CommandLine,
         broker: Option<i32>,
         limit: Option<u64>,
     ) -> Result<(), CommandError> {

@@ -13,10 +13,12 @@ use super::host::Node;
 use super::spec::ClusterSpec;
 use super::world::World;
 use crate::base::{Endpoint, HostId, SimDuration, TopicPartition};
+use crate::client::ConsumerConfig;
 use crate::client::{ApplicationKind, CommonClientConfigs, Reads};
 use crate::cluster::Controller;
 use crate::machine::qualified;
 use crate::server::Server;
+use crate::sim::CommandLine;
 use crate::tools::Invocation;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -177,47 +179,6 @@ impl World {
         if joins_second { Cluster::Second } else { Cluster::First }
     }
 
-    /// Fills in the addresses of the cluster that a command refers to, whether by `--cluster B`, a topic such as
-    /// `B/orders`, or the bootstrap server `B:9092`.
-    ///
-    /// # Errors
-    /// Fails if the command names an unknown cluster, or both clusters.
-    pub fn addressed<'a>(&self, command: &'a Command) -> Result<Cow<'a, Command>, CommandError> {
-        let names_cluster = match command {
-            Command::Producer { config, .. } => config.common.cluster.is_some(),
-            Command::Consumer { config, .. } => config.common.cluster.is_some(),
-            Command::Restart(Restart::Producer(_, changes)) => changes.cluster.is_some(),
-            Command::Restart(Restart::Consumer(_, changes)) => changes.cluster.is_some(),
-            _ => false,
-        };
-        if !names_cluster && self.spec().second.is_none() {
-            return Ok(Cow::Borrowed(command));
-        }
-        let mut command = command.clone();
-        match &mut command {
-            Command::Producer { topic, config, .. } => self.resolve_client_cluster(vec![topic], &mut config.common)?,
-            Command::Consumer { reads, config, .. } => {
-                self.resolve_client_cluster(
-                    topics(reads).into_iter().chain(&mut config.group_id).collect(),
-                    &mut config.common,
-                )?;
-            }
-            Command::Restart(Restart::Producer(_, changes)) => {
-                let servers =
-                    self.resolve_bootstrap_servers(changes.topic.iter_mut().collect(), changes.cluster.as_deref())?;
-                changes.properties.extend(servers.map(|servers| ("bootstrap.servers".into(), servers)));
-            }
-            Command::Restart(Restart::Consumer(_, changes)) => {
-                let names = changes.reads.iter_mut().flat_map(topics).chain(&mut changes.group).collect();
-                let servers = self.resolve_bootstrap_servers(names, changes.cluster.as_deref())?;
-                changes.properties.extend(servers.map(|servers| ("bootstrap.servers".into(), servers)));
-            }
-            Command::Tool(invocation) => self.resolve_tool_cluster(invocation)?,
-            _ => {}
-        }
-        Ok(Cow::Owned(command))
-    }
-
     fn resolve_client_cluster(
         &self,
         names: Vec<&mut String>,
@@ -270,7 +231,7 @@ impl World {
 
     pub(super) fn apply_cluster_command(
         &mut self,
-        line: &str,
+        line: &CommandLine,
         command: &ClusterCommand,
     ) -> Result<Applied, CommandError> {
         let faults = match command {
@@ -340,5 +301,49 @@ fn topics(reads: &mut Reads) -> Vec<&mut String> {
     match reads {
         Reads::All(topics) | Reads::Topics(topics) => topics.iter_mut().collect(),
         _ => Vec::new(),
+    }
+}
+
+impl Command {
+    /// Fills in the addresses of the cluster that a command refers to, whether by `--cluster B`, a topic such as
+    /// `B/orders`, or the bootstrap server `B:9092`.
+    ///
+    /// # Errors
+    /// Fails if the command names an unknown cluster, or both clusters.
+    pub fn addressed(&self, world: &World) -> Result<Cow<'_, Self>, CommandError> {
+        let names_cluster = match self {
+            Self::Producer { config, .. } => config.common.cluster.is_some(),
+            Self::Consumer { config, .. } => config.common.cluster.is_some(),
+            Self::Restart(Restart::Producer(_, changes)) => changes.cluster.is_some(),
+            Self::Restart(Restart::Consumer(_, changes)) => changes.cluster.is_some(),
+            _ => false,
+        };
+        if !names_cluster && world.spec().second.is_none() {
+            return Ok(Cow::Borrowed(self));
+        }
+        let mut command = self.clone();
+        match &mut command {
+            Self::Producer { topic, config, .. } => world.resolve_client_cluster(vec![topic], &mut config.common)?,
+            Self::Consumer { reads, config, .. } => {
+                let config: &mut ConsumerConfig = config;
+                world.resolve_client_cluster(
+                    topics(reads).into_iter().chain(&mut config.group_id).collect(),
+                    &mut config.common,
+                )?;
+            }
+            Self::Restart(Restart::Producer(_, changes)) => {
+                let servers =
+                    world.resolve_bootstrap_servers(changes.topic.iter_mut().collect(), changes.cluster.as_deref())?;
+                changes.properties.extend(servers.map(|servers| ("bootstrap.servers".into(), servers)));
+            }
+            Self::Restart(Restart::Consumer(_, changes)) => {
+                let names = changes.reads.iter_mut().flat_map(topics).chain(&mut changes.group).collect();
+                let servers = world.resolve_bootstrap_servers(names, changes.cluster.as_deref())?;
+                changes.properties.extend(servers.map(|servers| ("bootstrap.servers".into(), servers)));
+            }
+            Self::Tool(invocation) => world.resolve_tool_cluster(invocation)?,
+            _ => {}
+        }
+        Ok(Cow::Owned(command))
     }
 }

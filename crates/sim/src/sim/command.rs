@@ -5,7 +5,7 @@ use super::{Fault, NewBroker, NewController};
 use crate::base::{HostId, TopicPartition};
 use crate::client::registry::RegistryConfig;
 use crate::client::{
-    Call, ConsumerChanges, ConsumerConfig, CopierChanges, CopierConfig, ProducerChanges, ProducerConfig, Reads,
+    Call, ConsumerChanges, ConsumerSettings, CopierChanges, CopierConfig, ProducerChanges, ProducerSettings, Reads,
     Workload,
 };
 use crate::tools::{Invocation, ToolInput};
@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 
 /// A requested change to a world. The `script` module parses it from a line, and the session's log stores that line.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Command {
     /// Starts a producer.
     Producer {
@@ -21,7 +21,7 @@ pub enum Command {
         name: String,
         /// The default topic for `send`.
         topic: String,
-        config: ProducerConfig,
+        config: Box<ProducerSettings>,
         /// Records to send automatically. With `None`, the producer only sends on `send`.
         workload: Option<Workload>,
     },
@@ -31,7 +31,7 @@ pub enum Command {
         name: String,
         /// The topics or partitions to consume.
         reads: Reads,
-        config: ConsumerConfig,
+        config: Box<ConsumerSettings>,
     },
     /// Makes a call on a consumer, as its application would.
     Call { consumer: String, call: Call },

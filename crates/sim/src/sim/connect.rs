@@ -6,6 +6,7 @@ use super::{Applied, CommandError};
 use crate::base::Files;
 use crate::client::ApplicationKind;
 use crate::connect::{Feed, Sql, Systems, Worker, WorkerConfig};
+use crate::sim::CommandLine;
 use serde::{Deserialize, Serialize};
 use std::any::Any;
 
@@ -43,7 +44,7 @@ impl Node {
 impl World {
     pub(super) fn apply_connect_command(
         &mut self,
-        line: &str,
+        line: &CommandLine,
         command: &ConnectCommand,
     ) -> Result<Applied, CommandError> {
         let mut systems = self.systems();
@@ -60,7 +61,7 @@ impl World {
 
     fn start_worker(
         &mut self,
-        line: &str,
+        line: &CommandLine,
         name: &str,
         port: Option<u16>,
         config: &WorkerConfig,

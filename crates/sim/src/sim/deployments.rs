@@ -3,7 +3,8 @@
 use super::host::Node;
 use super::{Command, CommandError, Fault, Restart, World};
 use crate::base::{HostId, SimTime};
-use crate::client::{Consumer, ConsumerChanges, ConsumerConfig, ProducerChanges};
+use crate::client::{Consumer, ConsumerChanges, ConsumerSettings, ProducerChanges};
+use crate::sim::CommandLine;
 use std::cmp::Reverse;
 use std::sync::Arc;
 
@@ -86,10 +87,10 @@ pub fn status_since(world: &World, host: HostId) -> SimTime {
 }
 
 /// Returns a consumer's config for another instance of its application.
-pub(crate) fn cloned_config(consumer: &Consumer, name: &str) -> ConsumerConfig {
-    let mut config = consumer.config().clone();
+pub(crate) fn cloned_config(consumer: &Consumer, name: &str) -> ConsumerSettings {
+    let mut config = ConsumerSettings::of(consumer).clone();
     // Two members with one instance ID would fence each other.
-    config.group_instance_id = config.group_instance_id.map(|_| name.into());
+    config.group_instance_id = config.group_instance_id.as_ref().map(|_| name.into());
     config.common.client_id = None;
     config.application.dies = None;
     config
@@ -124,10 +125,9 @@ impl World {
         let Some((from, to)) = host(original).zip(host(name)) else { return };
         let rename = |consumer: &Consumer| {
             let bootstrap = self.bootstrap_for(consumer.config().common.is_in_docker);
-            Arc::new(Node::Consumer(Consumer::new(
+            Arc::new(Node::Consumer(cloned_config(consumer, name).into_consumer(
                 name,
                 consumer.reads().clone(),
-                cloned_config(consumer, name),
                 bootstrap,
             )))
         };
@@ -136,7 +136,7 @@ impl World {
     }
 
     /// Restarts the clients that have an earlier version with that version.
-    pub(crate) fn roll_back(&mut self, line: &str, clients: &[Instance]) -> Result<(), CommandError> {
+    pub(crate) fn roll_back(&mut self, line: &CommandLine, clients: &[Instance]) -> Result<(), CommandError> {
         let newest = clients.iter().map(|it| it.earlier_versions).max().unwrap_or(0);
         if newest == 0 {
             return Err(CommandError("cannot roll back: there is no earlier version".into()));
@@ -153,12 +153,15 @@ impl World {
     }
 
     /// Kills a client whose restart is waiting for it to close. Unlike a crash, this lets the restart continue.
-    pub(crate) fn force_restart(&mut self, line: &str, name: &str) -> Result<(), CommandError> {
+    pub(crate) fn force_restart(&mut self, line: &CommandLine, name: &str) -> Result<(), CommandError> {
         let host = instances(self).find(|it| it.name == name).map(|it| it.host);
         let pending = host.and_then(|host| Some((host, self.host(host).next_node.clone()?)));
         let (host, next) =
             pending.ok_or_else(|| CommandError(format!("cannot force a restart: {name} isn't restarting")))?;
-        self.apply(&format!("crash {}", self.host_name(host)), &Command::Fault(Fault::Crash(host)))?;
+        self.run_command(
+            &CommandLine::generated(format!("crash {}", self.host_name(host))),
+            &Command::Fault(Fault::Crash(host)),
+        )?;
         let cause = self.record_command(line);
         self.host_mut(host).next_node = Some(next);
         self.start_next(host, cause);

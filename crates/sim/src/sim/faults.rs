@@ -16,6 +16,7 @@ use crate::base::{ConnId, EventId, HostId, SimDuration, SimTime, SortedMap, Topi
 use crate::check::Allowance;
 use crate::machine::Input;
 use crate::server::End;
+use crate::sim::CommandLine;
 use crate::storage::{Disk, DiskFault};
 use serde::{Deserialize, Serialize};
 
@@ -113,7 +114,7 @@ impl Link {
 }
 
 impl World {
-    pub(super) fn apply_fault_command(&mut self, line: &str, fault: &Fault) -> Result<Applied, CommandError> {
+    pub(super) fn apply_fault_command(&mut self, line: &CommandLine, fault: &Fault) -> Result<Applied, CommandError> {
         self.check_fault(fault)?;
         let cause = self.record_command(line);
         self.inject_fault(fault, cause);

@@ -7,9 +7,11 @@
 //! Records are identified by their batch. If a producer resends an unacknowledged record in a different batch, it's
 //! recognized by its key, value, and timestamp.
 
+use super::Command;
 use super::{TraceEvent, TraceKind, World, client_of};
 use crate::base::{HostId, Sort, SortedMap, SortedSet, TopicPartition};
 use crate::check::jepsen::{Action, HistoryAnalysis, Kind, Moment, Op, Outcome};
+use crate::client::Call;
 use crate::machine::Fact;
 use crate::wire::messages::{FetchResponse, ProduceRequest};
 use crate::wire::records::{self, BatchHeader};
@@ -66,15 +68,15 @@ pub struct History {
 }
 
 impl History {
-    /// Processes the next trace event.
-    pub fn read(&mut self, event: &TraceEvent) {
+    /// Processes the next trace event. `command` is what it applied, if anything.
+    pub(crate) fn on_event(&mut self, event: &TraceEvent, command: Option<&Command>) {
         if self.seen_values.len() > MAX_VALUES {
             return;
         }
         self.now = (event.id.0, event.at.0);
         match (&event.kind, event.host) {
             (TraceKind::Started { name }, Some(host)) => self.on_started(host, name),
-            (TraceKind::Commanded { line }, _) => self.on_command(line),
+            _ if let Some(command) = command => self.on_command(command),
             (TraceKind::Sent { packet, message: Message::Request(request) }, _) => {
                 if let (RequestKind::Produce(body), Some(process)) = (&request.body, self.process(packet.from)) {
                     self.on_produce_request(process, body);
@@ -119,16 +121,11 @@ impl History {
     }
 
     /// Handles `seek`, which moves a consumer on purpose, so the jump isn't an anomaly.
-    fn on_command(&mut self, line: &str) {
-        let mut words = line.split_whitespace();
-        if words.next() != Some("seek") {
-            return;
-        }
-        let (name, tp) = (words.next().unwrap_or_default(), words.next().unwrap_or_default());
-        let process = self.clients.values().find(|(client, _)| &**client == name).map(|(_, process)| *process);
-        if let (Some(process), Some((topic, index))) = (process, tp.rsplit_once('-')) {
-            let tp = TopicPartition::new(topic, index.parse().unwrap_or(-1));
-            self.forget_positions(process, &[tp]);
+    fn on_command(&mut self, command: &Command) {
+        let Command::Call { consumer, call: Call::Seek(tp, _) } = command else { return };
+        let client = self.clients.values().find(|(client, _)| **client == **consumer);
+        if let Some(&(_, process)) = client {
+            self.forget_positions(process, std::slice::from_ref(tp));
         }
     }
 

@@ -6,11 +6,12 @@ use super::world::World;
 use crate::base::{Endpoint, HostId};
 use crate::client::{ApplicationKind, CommonClientConfigs};
 use crate::mirror::{MirrorConfig, MirrorMaker, Site};
+use crate::sim::CommandLine;
 
 impl World {
     pub(super) fn start_mirror(
         &mut self,
-        line: &str,
+        line: &CommandLine,
         name: &str,
         properties: &[(String, String)],
     ) -> Result<Applied, CommandError> {

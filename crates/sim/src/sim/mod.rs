@@ -7,6 +7,7 @@
 //!
 //! Cloning a `World` takes a snapshot. Hosts, logs, and connections are shared until either world changes them.
 
+mod annotations;
 mod application;
 mod apply;
 mod backlog;
@@ -49,6 +50,8 @@ mod trace;
 pub(crate) mod usage;
 mod world;
 
+pub use annotations::election_reason;
+pub(crate) use annotations::{Annotation, CommandLine};
 pub use application::process_of;
 pub(crate) use backlog::Backlog;
 pub use bandwidth::bandwidth_limits;

@@ -10,6 +10,7 @@ use crate::cluster::ConfigMap;
 use crate::machine::Input;
 use crate::quorum::{ReplicaKey, Voter, Voters};
 use crate::server::{Server, ServerSetup};
+use crate::sim::CommandLine;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -40,7 +41,7 @@ pub struct NewController {
 impl World {
     /// Adds a broker. Like any other, it starts, registers, reads the metadata log, and is unfenced. It has no replicas
     /// until partitions are assigned to it, and the quorum doesn't change.
-    pub(super) fn add_broker(&mut self, line: &str, new_broker: &NewBroker) -> Result<Applied, CommandError> {
+    pub(super) fn add_broker(&mut self, line: &CommandLine, new_broker: &NewBroker) -> Result<Applied, CommandError> {
         let id = new_broker.id;
         self.check_new_node(id)?;
         let cluster = self.cluster_for_new_node(id, |spec| spec.brokers.iter().map(|broker| broker.id).min());
@@ -57,7 +58,7 @@ impl World {
     /// Adds a controller. It follows the metadata log as an observer until an admin makes it a voter.
     pub(super) fn add_controller(
         &mut self,
-        line: &str,
+        line: &CommandLine,
         new_controller: &NewController,
     ) -> Result<Applied, CommandError> {
         self.check_new_node(new_controller.id)?;
@@ -105,7 +106,7 @@ impl World {
 
     fn start_node(
         &mut self,
-        line: &str,
+        line: &CommandLine,
         (name, cluster): (String, Cluster),
         listener: Endpoint,
         setup: ServerSetup,

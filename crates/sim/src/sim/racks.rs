@@ -5,6 +5,7 @@
 
 use super::{Applied, Cluster, ClusterSpec, CommandError, Controllers, Fault, LinkLimits, World};
 use crate::base::HostId;
+use crate::sim::CommandLine;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -29,7 +30,7 @@ pub enum RackFault {
 impl World {
     pub(super) fn apply_rack_fault(
         &mut self,
-        line: &str,
+        line: &CommandLine,
         rack: &str,
         fault: RackFault,
     ) -> Result<Applied, CommandError> {

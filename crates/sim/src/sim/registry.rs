@@ -5,6 +5,7 @@ use super::world::World;
 use super::{Applied, CommandError};
 use crate::base::{HostId, Json};
 use crate::client::registry::{Registry, RegistryConfig};
+use crate::sim::CommandLine;
 use crate::wire::avro::{Unions, unframed};
 
 /// The name of the registry's host.
@@ -28,7 +29,7 @@ impl World {
 
     pub(super) fn start_registry(
         &mut self,
-        line: &str,
+        line: &CommandLine,
         name: &str,
         config: &RegistryConfig,
     ) -> Result<Applied, CommandError> {

@@ -3,6 +3,7 @@
 //! A fault fires when a matching request or its response is sent. The trace shows that as a second `Commanded` event,
 //! whose cause is the command, and whose line names the client.
 
+use super::Annotation;
 use super::TraceKind;
 use super::host::Node;
 use super::net::Side;
@@ -10,6 +11,7 @@ use super::world::World;
 use crate::base::syntax::source::quoted;
 use crate::base::{ConnId, EventId, HostId, SimDuration};
 use crate::broker::with_session_partitions;
+use crate::sim::CommandLine;
 use crate::wire::failures::failed_response;
 use crate::wire::messages::{ApiVersionsRequest, MetadataRequest};
 use crate::wire::{ApiKey, ErrorCode, Message, Request, RequestKind, Response, ResponseKind, api_name, subjects};
@@ -112,10 +114,10 @@ pub fn unfired_warning(command: &str) -> String {
 }
 
 impl World {
-    pub(crate) fn add_request_fault(&mut self, line: &str, fault: RequestFault) {
+    pub(crate) fn add_request_fault(&mut self, line: &CommandLine, fault: RequestFault) {
         let command = self.record_command(line);
         self.request_faults.pending.push((command, fault));
-        self.request_faults.unfired.push((command, line.into()));
+        self.request_faults.unfired.push((command, line.text.clone()));
     }
 
     pub(crate) fn pending_faults(&self) -> impl Iterator<Item = &RequestFault> {
@@ -223,7 +225,11 @@ impl World {
         let (line, now) = (fired.to_string(), self.now());
         self.meter.on_command(&line);
         self.meter.markers.add(now, Some(now));
-        (fired.action, self.emit(None, Some(command), TraceKind::Commanded { line }))
+
+        let action = fired.action;
+        let event = self.emit(None, Some(command), TraceKind::Commanded { line });
+        self.annotations.add(event, Annotation::Command(std::sync::Arc::new(fired)));
+        (action, event)
     }
 
     fn connection_faults_mut(&mut self, conn: ConnId) -> &mut ConnectionFaults {

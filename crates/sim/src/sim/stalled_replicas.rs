@@ -7,6 +7,7 @@ use crate::base::{EventId, HostId, TopicPartition};
 use crate::cluster::{DIRECTORY_LOST, PartitionState};
 use crate::server::Server;
 use crate::server::partition_state::{self, PartitionId, StateChange};
+use crate::sim::CommandLine;
 use crate::wire::VersionedRecord;
 
 /// Returns whether a broker's replica is waiting to be healed.
@@ -30,7 +31,7 @@ impl World {
     /// Puts a partition into `state`, and returns the replicas that are now stalled.
     pub(crate) fn set_partition_state(
         &mut self,
-        line: &str,
+        line: &CommandLine,
         tp: &TopicPartition,
         state: &PartitionState,
     ) -> Result<Vec<i32>, CommandError> {
@@ -55,7 +56,7 @@ impl World {
     }
 
     /// Heals one partition's stalled replicas.
-    pub(crate) fn heal_partition(&mut self, line: &str, tp: &TopicPartition) -> Result<(), CommandError> {
+    pub(crate) fn heal_partition(&mut self, line: &CommandLine, tp: &TopicPartition) -> Result<(), CommandError> {
         let error = |reason: &str| Err(CommandError(format!("cannot heal {tp}: {reason}")));
         if self.partition_registration(tp).is_none() {
             return error("it doesn't exist");

@@ -5,6 +5,7 @@ use super::world::World;
 use super::{Applied, CommandError};
 use crate::base::{EventId, HostId, Sort, SortedMap, TopicPartition};
 use crate::client::ApplicationKind;
+use crate::sim::CommandLine;
 use crate::storage::{DiskFault, Log};
 use crate::streams::{self, Instance, InstanceState, Store, StreamsConfig, TaskState};
 use crate::wire::control;
@@ -45,7 +46,7 @@ impl World {
 
     pub(super) fn apply_streams_command(
         &mut self,
-        line: &str,
+        line: &CommandLine,
         command: &StreamsCommand,
     ) -> Result<Applied, CommandError> {
         let (config, instances, should_restart) = match command {

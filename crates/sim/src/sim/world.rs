@@ -2,6 +2,7 @@
 
 mod transport;
 
+use super::annotations::Annotations;
 use super::bandwidth::NetworkInterface;
 use super::clusters::Cluster;
 use super::ensemble::Ensemble;
@@ -26,6 +27,7 @@ use crate::base::{
 };
 use crate::broker::{Broker, BrokerProcess};
 use crate::check::{Allowance, Guarantees};
+use crate::machine::events::{MachineEvent, with_events};
 use crate::machine::logging::with_outbox;
 use crate::machine::{Ctx, Effect, Fact, Input, Measurement, Mutant, qualified_partition};
 use crate::server::Server;
@@ -88,6 +90,8 @@ pub struct World {
     pub(super) systems: crate::connect::Systems,
     effects: Vec<Effect>,
     measurements: Vec<Measurement>,
+    pub(super) machine_events: Vec<MachineEvent>,
+    pub(crate) annotations: Annotations,
     pub(super) meter: Meter,
     pub(super) shares: Shares,
     pub(crate) real_clients: RealClients,
@@ -142,6 +146,8 @@ impl World {
             systems: Default::default(),
             effects: Vec::new(),
             measurements: Vec::new(),
+            machine_events: Vec::new(),
+            annotations: Annotations::default(),
             meter: Meter::default(),
             shares: Shares::new(),
             real_clients: RealClients::default(),
@@ -372,6 +378,7 @@ impl World {
         let ctx = Ctx::new(self.now, start_ms, &mut rng, &mut self.next_conn, &mut effects);
         let mut outbox = host.log.outbox.take();
         let ctx = with_outbox(ctx, outbox.as_deref_mut().filter(|_| !self.is_lean));
+        let ctx = with_events(ctx, &mut self.machine_events);
         let mut ctx = ctx.with_mutant(self.mutant).with_measurements(&mut self.measurements);
         host.node.swap_systems(&mut self.systems);
         let before = Counters::of(&host.node);
@@ -392,6 +399,9 @@ impl World {
         }
         while let Some(measurement) = self.measurements.pop() {
             self.meter_measurement(id, measurement);
+        }
+        if !self.machine_events.is_empty() {
+            self.record_machine_events(id);
         }
         for effect in effects.drain(..) {
             self.perform_effect(id, effect, cause);
@@ -472,6 +482,7 @@ impl World {
         }
         self.meter_fact(host, &fact);
         self.observe_share_fact(&fact);
+        self.annotations.on_fact(EventId(self.event_count), host, &fact);
         self.check_fact(EventId(self.event_count), host, &fact);
         self.emit(Some(host), cause, TraceKind::Fact(fact));
     }

@@ -1,10 +1,12 @@
 //! Extracts a session's commands and their times from its trace, whether they came from a script, `at`, or the user.
 
 use crate::base::{HostId, SimTime};
-use crate::script::{Line, Statement};
+use crate::script::Statement;
+use crate::script::statement_of;
 use crate::session::Session;
 use crate::sim::{TraceEvent, TraceKind};
 use crate::tools::{Invocation, ToolInput};
+use std::sync::Arc;
 use terrarium_watch::history::replay_from_start;
 
 /// How many turns to run between reads of the trace.
@@ -14,6 +16,7 @@ const TURNS_PER_SLICE: u64 = 128;
 pub(super) struct ExecutedCommand {
     pub(crate) at: SimTime,
     pub(crate) text: String,
+    pub(crate) statement: Option<Statement>,
     /// The tool that the command started, including its files and all its input.
     pub(crate) tool: Option<(HostId, Invocation)>,
     /// When that tool exited.
@@ -35,16 +38,20 @@ pub(super) fn executed_commands(original: &Session) -> Vec<ExecutedCommand> {
 fn record_event(commands: &mut Vec<ExecutedCommand>, event: TraceEvent, session: &Session) {
     match (event.kind, event.host) {
         // With a cause, it's a request fault that fires.
-        (TraceKind::Commanded { line }, _) if event.cause.is_none() => match Line::parse(&line).map(|line| line.kind) {
-            Ok(Statement::Input(ToolInput::Line(typed))) => {
-                let mut tools = commands.iter_mut().filter_map(|command| command.tool.as_mut());
-                if let Some((_, tool)) = tools.rfind(|(_, tool)| tool.reads_input()) {
-                    *tool.stdin.get_or_insert_default() += &format!("{typed}\n");
+        (TraceKind::Commanded { line }, _) if event.cause.is_none() => {
+            match statement_of(session.world(), event.id).map(Arc::unwrap_or_clone) {
+                Some(Statement::Input(ToolInput::Line(typed))) => {
+                    let mut tools = commands.iter_mut().filter_map(|command| command.tool.as_mut());
+                    if let Some((_, tool)) = tools.rfind(|(_, tool)| tool.reads_input()) {
+                        *tool.stdin.get_or_insert_default() += &format!("{typed}\n");
+                    }
+                }
+                Some(Statement::Input(_)) => {}
+                statement => {
+                    commands.push(ExecutedCommand { at: event.at, text: line, statement, tool: None, exited_at: None })
                 }
             }
-            Ok(Statement::Input(_)) => {}
-            _ => commands.push(ExecutedCommand { at: event.at, text: line, tool: None, exited_at: None }),
-        },
+        }
         (TraceKind::Started { .. }, Some(host)) => {
             if let (Some(tool), Some(command)) = (session.world().tool_invocation(host), commands.last_mut()) {
                 command.tool.get_or_insert((host, tool.clone()));

@@ -8,7 +8,7 @@ use super::history::ExecutedCommand;
 use super::{comment, compose, history, not_exported_comment};
 use crate::base::{Endpoint, SimDuration, SimTime};
 use crate::client::{CommonClientConfigs, ConsumerConfig, Keys, ProducerConfig, Reads, Workload};
-use crate::script::{Fault, Line, LocatedNode, Node, NodeChoice, Statement, quoted};
+use crate::script::{Fault, LocatedNode, Node, NodeChoice, Statement, quoted};
 use crate::session::Session;
 use crate::sim::{Cluster, ClusterCommand, Command, NodesFault, World, is_loopback};
 use crate::tools::Invocation;
@@ -183,10 +183,10 @@ fn property_flags(flag: &str, configs: Vec<(&str, String)>, defaults: &[(&str, S
 impl ScriptWriter<'_> {
     fn command(&mut self, executed: &ExecutedCommand) -> Lines {
         let header = comment("#", &executed.text);
-        let lines = match Line::parse(&executed.text).map(|line| line.kind) {
-            Ok(Statement::Fault(fault)) => self.fault(&fault, executed.at),
-            Ok(Statement::Change(command)) => {
-                let addressed = self.session.world().addressed(&command).map(Cow::into_owned);
+        let lines = match executed.statement.clone() {
+            Some(Statement::Fault(fault)) => self.fault(&fault, executed.at),
+            Some(Statement::Change(command)) => {
+                let addressed = command.addressed(self.session.world()).map(Cow::into_owned);
                 self.change(addressed.unwrap_or(command))
             }
             _ => Err("it only exists in the simulation"),

@@ -8,6 +8,7 @@ use super::{comment, literal, not_exported_comment};
 use crate::lesson::Recorded;
 use crate::script::{CommandResult, Fault, Line, Statement};
 use crate::session::Session;
+use crate::session::SessionExt;
 use crate::sim::Command;
 use terrarium_model::link::Format;
 
@@ -88,13 +89,13 @@ fn steps(session: &Session) -> Vec<Step> {
     let mut steps: Vec<Step> = Vec::new();
     let mut lines = Recorded::with_checks(session).lines;
     // By default, the gateway uses a faster network than the session did.
-    if !session.script().stated.network {
+    if !session.parsed_script().stated.network {
         match lines.iter_mut().find_map(|line| Some((line.trim_start().strip_prefix("cluster")?.to_owned(), line))) {
             Some((rest, line)) => *line = format!("cluster --network teaching{rest}"),
             None => lines.insert(0, "cluster --network teaching".into()),
         }
     }
-    if !session.script().spec.has_listeners() {
+    if !session.parsed_script().spec.has_listeners() {
         for line in lines.iter_mut() {
             *line = make_port_independent(line);
         }

@@ -7,7 +7,8 @@ use super::run::{Run, TIME_LIMIT_SECS, sim_time};
 use super::{damage, menus, tools};
 use crate::base::Sort;
 use crate::base::logs::LogLine;
-use crate::script::{Access, CommandResult, Error, Line, Origin, ReadOffsets, Reply, Statement, access};
+use crate::script::TypedLine;
+use crate::script::{Access, CommandResult, Error, Origin, ReadOffsets, Reply, Statement, access};
 use crate::session::limits;
 use crate::sim::deployments;
 use terrarium_model::incident::{AlertState, Attempt, Briefing, Console, Marker, MarkerKind, format_reading};
@@ -127,20 +128,20 @@ impl OnCall {
     fn execute(&mut self, text: &str, entry: usize) -> Result<(), String> {
         let is_input = self.running.iter().any(|(origin, _)| self.run.session.reads_input(*origin));
         let text = &if is_input && text != "interrupt" { format!("input {text}") } else { text.into() };
-        let statement = Line::parse(text).map_err(|error| without_command_list(error.message))?.kind;
-        if let Statement::Run(span) = statement {
+        let typed = TypedLine::parse(text).map_err(|error| without_command_list(error.message))?;
+        if let Statement::Run(span) = typed.statement() {
             self.advance(span.0.div_ceil(1_000_000));
             self.print(entry, &format!("It's now {}.", self.briefing.clock(self.run.now)));
             return Ok(());
         }
         let before = self.run.clone();
-        let reply = self.run.command(text, &statement)?;
+        let reply = self.run.command(&typed)?;
         let clients = |run: &Run| deployments::instances(run.world()).count();
         if clients(&self.run) > clients(&before).max(MAX_CLIENTS) {
             self.run = before;
             return Err(format!("cannot start more than {MAX_CLIENTS} clients during an incident"));
         }
-        if access(&statement) == Access::Changes {
+        if access(typed.statement()) == Access::Changes {
             let groups = damage::groups(self.run.world());
             let abandoned = damage::groups(before.world()).into_iter().find(|group| !groups.contains(group));
             let note = abandoned.map(|group| format!(" The charts and the alert still follow the group {group}."));

@@ -1,8 +1,10 @@
 //! Manages an incident's applications as Kubernetes would, with ordinary script commands.
 
 use crate::base::SimDuration;
+use crate::script::TypedLine;
 use crate::script::{Fault, Node, Reply, Statement};
 use crate::session::Session;
+use crate::session::SessionExt;
 use crate::sim::deployments::{Instance, group_instances, instances};
 use crate::sim::{Command, World};
 use crate::storage::DiskFault;
@@ -37,10 +39,10 @@ pub(super) fn due_commands(world: &World) -> Vec<String> {
 }
 
 /// Runs an operator's command in a copy of the session.
-pub(super) fn apply(before: &Session, text: &str, statement: &Statement) -> Result<(Session, Reply), String> {
+pub(super) fn apply(before: &Session, typed: &TypedLine) -> Result<(Session, Reply), String> {
     let (world, mut session) = (before.world(), before.clone());
-    let lines = script_commands(world, text, statement)?;
-    let message = match lines.iter().try_fold(Reply::Done, |_, line| session.command(line)) {
+    let lines = script_commands(world, typed)?;
+    let message = match lines.iter().try_fold(Reply::Done, |_, line| session.run_typed(line)) {
         Ok(reply) => return Ok((session, reply)),
         Err(error) => error.message,
     };
@@ -49,29 +51,31 @@ pub(super) fn apply(before: &Session, text: &str, statement: &Statement) -> Resu
     let frozen = frozen.ok_or_else(|| message.replace("`status`", "`ps`"))?;
     session.clone_from(before);
     session.command(&kill_command(world, &frozen)).map_err(|error| error.message)?;
-    apply(&session, text, statement)
+    apply(&session, typed)
 }
 
 /// Returns the script commands that do what an operator means by a command.
-fn script_commands(world: &World, text: &str, statement: &Statement) -> Result<Vec<String>, String> {
+fn script_commands(world: &World, typed: &TypedLine) -> Result<Vec<TypedLine>, String> {
     let find_instance = |name: &str| instances(world).find(|it| it.name == name);
-    Ok(match statement {
+    let parse = |text: String| TypedLine::parse(&text).map_err(|error| error.message);
+    Ok(match typed.statement() {
         // The script command skips consumers that have exited, but a deploy replaces those too.
-        Statement::RestartGroup { group, flags } => {
-            group_instances(world, group)?.iter().map(|it| format!("restart consumer {} {flags}", it.name)).collect()
-        }
+        Statement::RestartGroup { group, flags } => group_instances(world, group)?
+            .iter()
+            .map(|it| parse(format!("restart consumer {} {flags}", it.name)))
+            .collect::<Result<_, _>>()?,
         // Only a running client can be closed, and closing is what ends a crash loop.
         Statement::Change(Command::Close { client })
             if find_instance(client).is_some_and(|it| has_exited(world, &it)) =>
         {
-            vec![format!("restart consumer {client}"), text.into()]
+            vec![parse(format!("restart consumer {client}"))?, typed.clone()]
         }
         Statement::Fault(Fault::Crash(target)) if let Node::Consumer(name) | Node::Producer(name) = &target.node => {
-            vec![find_instance(name).map_or(text.into(), |target| kill_command(world, &target))]
+            vec![find_instance(name).map_or(Ok(typed.clone()), |target| parse(kill_command(world, &target)))?]
         }
         Statement::Fault(Fault::Disk(target, _, DiskFault::Replace)) if let Node::Broker(id) = target.node => {
-            vec![text.into(), format!("slow disk broker {id} x1")]
+            vec![typed.clone(), parse(format!("slow disk broker {id} x1"))?]
         }
-        _ => vec![text.into()],
+        _ => vec![typed.clone()],
     })
 }

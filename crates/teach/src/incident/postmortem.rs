@@ -8,6 +8,7 @@ use super::run::Run;
 use crate::base::format::{format_stopwatch, plural, serial_list};
 use crate::base::reports::Unit;
 use crate::script::{Error, Statement};
+use crate::session::SessionExt;
 use crate::sim::deployments;
 use terrarium_model::incident::{Marker, MarkerKind, Postmortem, format_reading};
 use terrarium_model::text::capitalize;
@@ -32,7 +33,8 @@ pub(super) fn run_best_fix(run: &Run) -> Result<Run, Error> {
 /// Returns a script that repeats a history, with every command that isn't in the incident's script scheduled by `at`.
 pub(super) fn replay_script(run: &Run) -> String {
     let is_setup = |kind: &Statement| matches!(kind, Statement::SetUp { .. });
-    let first = run.session.script().lines.iter().find(|line| !is_setup(&line.kind)).map_or(1, |line| line.at.line);
+    let first =
+        run.session.parsed_script().lines.iter().find(|line| !is_setup(&line.kind)).map_or(1, |line| line.at.line);
     let mut script = format!("> # {}\n", run.incident.title);
     for (line, number) in run.incident.script.lines().zip(1..) {
         for typed in run.session.log().iter().filter(|it| number == first && it.refused.is_none()) {

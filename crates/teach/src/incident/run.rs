@@ -5,7 +5,9 @@ use super::metric::Metric;
 use super::orchestrator;
 use super::unstored::Unstored;
 use crate::base::{HostId, SimTime};
-use crate::script::{Access, CommandResult, Error, Line, Origin, Reply, Statement, access};
+use crate::script::TypedLine;
+use crate::script::{Access, CommandResult, Error, Origin, Reply, Statement, access};
+use crate::session::SessionExt;
 use crate::session::{Session, limits};
 use crate::sim::{World, deployments, monitoring};
 use std::collections::{BTreeMap, BTreeSet};
@@ -68,7 +70,7 @@ impl Run {
         run.sample();
         while !run.session.lines_are_over() {
             run.tick();
-            let latest = run.session.next_line().checked_sub(1).and_then(|n| run.session.script().lines.get(n));
+            let latest = run.session.next_line().checked_sub(1).and_then(|n| run.session.parsed_script().lines.get(n));
             let at = latest.map_or(FILE_START, |line| line.at);
             run.line_by_second.push(at.line);
             limits::check_work(&run.session, MAX_LEAD_EVENTS)?;
@@ -214,13 +216,13 @@ impl Run {
     }
 
     /// Runs an operator's command, other than `run`. If it fails, nothing has changed.
-    pub(super) fn command(&mut self, text: &str, statement: &Statement) -> Result<Reply, String> {
-        match access(statement) {
+    pub(super) fn command(&mut self, typed: &TypedLine) -> Result<Reply, String> {
+        match access(typed.statement()) {
             Access::SimulatorOnly => return Err(super::tools::UNAVAILABLE.into()),
             Access::Rewrites => return Err(super::tools::ONLY_SETTINGS.into()),
             Access::Reads | Access::Changes => {}
         }
-        let (session, reply) = orchestrator::apply(&self.session, text, statement)?;
+        let (session, reply) = orchestrator::apply(&self.session, typed)?;
         if let Some((node, reason)) = self.running_destroyed_node(session.world()) {
             return Err(format!("cannot start {node}: {reason}"));
         }
@@ -238,10 +240,10 @@ impl Run {
     pub(super) fn apply(&mut self, remedy: &Remedy) -> Result<(), Error> {
         for text in &remedy.commands {
             let failed = |reason: &str| error_at(remedy.line, format!("`{text}` failed: {reason}"));
-            let statement = Line::parse(text).map_err(|error| failed(&error.message))?.kind;
-            if let Statement::Run(span) = statement {
+            let typed = TypedLine::parse(text).map_err(|error| failed(&error.message))?;
+            if let Statement::Run(span) = typed.statement() {
                 self.advance_to(self.time_after(span.0.div_ceil(1_000_000)));
-            } else if let Reply::Waits(origin) = self.command(text, &statement).map_err(|reason| failed(&reason))? {
+            } else if let Reply::Waits(origin) = self.command(&typed).map_err(|reason| failed(&reason))? {
                 let deadline = self.time_after(TOOL_TIMEOUT_SECS.into());
                 while self.session.is_waiting(origin) && self.now < deadline {
                     self.tick();

@@ -2,10 +2,11 @@
 
 use super::parts::Task;
 use crate::base::SimDuration;
+use crate::script::TypedLine;
 use crate::script::{CommandResult, Error, Reply};
 use crate::session::{Session, limits};
 use terrarium_model::lesson::{Attempt, ResolvedTask, sample_times, split_commands};
-use terrarium_model::terminal::TimeCommand;
+use terrarium_model::terminal::CommandKind;
 
 /// How long a tool may take to respond.
 const TOOL_TIMEOUT: SimDuration = SimDuration::from_secs(120);
@@ -89,7 +90,7 @@ impl Trial<'_> {
     fn run(&mut self, line: &str) -> Result<(), String> {
         let mut end = self.session.clone();
         run_successfully(&mut end, line)?;
-        if TimeCommand::parse(line).is_some() {
+        if CommandKind::of(line).controls_time() {
             for at in sample_times(self.session.world().now(), end.world().now()) {
                 limits::skip_to(&mut self.session, at);
                 self.observe();
@@ -126,7 +127,7 @@ impl Trial<'_> {
 /// # Errors
 /// Why the command was rejected.
 pub fn run_to_completion(session: &mut Session, line: &str) -> Result<Option<CommandResult>, Error> {
-    let origin = match limits::command(session, line)? {
+    let origin = match limits::command(session, &TypedLine::parse(line)?)? {
         Reply::Done => return Ok(None),
         Reply::Said(result) => return Ok(Some(result)),
         Reply::Waits(origin) => origin,

@@ -7,6 +7,7 @@ use crate::script::Error;
 use terrarium_model::picture::{Detail, Moment, Picture, Setup, draw};
 use terrarium_model::tour::TourStep;
 use terrarium_watch::history::Playback;
+use terrarium_watch::history::PlaybackExt;
 use terrarium_watch::tour::PlanExt;
 use terrarium_watch::tour::calls_in;
 
@@ -31,7 +32,7 @@ impl Lesson {
             cast: tour.cast,
             ..Setup::default()
         };
-        let mut playback = Playback::of(watched);
+        let mut playback = Playback::start(watched);
         let mut picture_at = |at: SimTime| -> Picture {
             playback.go_to(at);
             draw(Moment::of(playback.player()), &setup)

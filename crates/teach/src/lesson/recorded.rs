@@ -5,10 +5,11 @@
 //! commands, and the script's notes and expectations are left out.
 
 use crate::base::{SimDuration, SimTime};
-use crate::script::{Continuation, Fault, Line, Origin, Statement};
+use crate::script::TypedLine;
+use crate::script::{Continuation, Fault, Origin, Statement};
 use crate::session::Session;
+use crate::session::SessionExt;
 use crate::tools::ToolInput;
-use terrarium_model::detour::cancels_script;
 use terrarium_model::lesson::{Draft, Field, Phase};
 use terrarium_sim::script::only_reads_text;
 use terrarium_watch::history::replay_from_start;
@@ -40,6 +41,8 @@ struct RecordedCommand {
     /// When the next command could start.
     finished_at: SimTime,
     text: String,
+    /// The time in an `at` command.
+    scheduled_for: Option<SimTime>,
     is_wait: bool,
     is_typed: bool,
     is_disruptive: bool,
@@ -134,7 +137,7 @@ fn stage_of(session: &Session) -> String {
 fn recorded_commands(original: &Session, with_checks: bool) -> Vec<RecordedCommand> {
     let end = original.world().now();
     let mut session = replay_from_start(original);
-    let lines = session.script().lines.clone();
+    let lines = session.parsed_script().lines.clone();
     let source: Vec<&str> = original.source().lines().collect();
     let (mut commands, mut script_index, mut typed_index): (Vec<RecordedCommand>, usize, usize) = (Vec::new(), 0, 0);
     // The script line that's currently running.
@@ -149,8 +152,9 @@ fn recorded_commands(original: &Session, with_checks: bool) -> Vec<RecordedComma
             commands[n].finished_at = now;
         }
         // The lines that a cancellation skipped never ran.
-        let canceled = session.log().iter().skip(typed_index).find(|command| cancels_script(&command.line));
-        while script_index < canceled.map_or(session.next_line(), |command| command.script as usize) {
+        let statement = |nth: usize| session.typed_line(nth).map(TypedLine::statement);
+        let canceled = (typed_index..session.log().len()).find(|nth| statement(*nth) == Some(&Statement::CancelScript));
+        while script_index < canceled.map_or(session.next_line(), |nth| session.log()[nth].script as usize) {
             let line = &lines[script_index];
             // `consumer --count` expands to several lines with one position.
             let is_expanded = [script_index.wrapping_sub(1), script_index + 1]
@@ -174,15 +178,15 @@ fn recorded_commands(original: &Session, with_checks: bool) -> Vec<RecordedComma
         }
         script_index = session.next_line();
         for line in session.log().iter().skip(typed_index) {
+            let kind = statement(typed_index);
             typed_index += 1;
-            let kind = Line::parse(&line.line).ok().filter(|_| line.refused.is_none()).map(|line| line.kind);
             match kind {
-                _ if cancels_script(&line.line) => {
-                    commands.retain(|command| command.is_typed || !is_scheduled_after(&command.text, line.at));
+                Some(Statement::CancelScript) => {
+                    commands.retain(|command| command.is_typed || command.scheduled_for <= Some(line.at));
                 }
-                Some(Statement::Input(input)) => append_tool_input(&mut commands, input),
+                Some(Statement::Input(input)) => append_tool_input(&mut commands, input.clone()),
                 Some(kind) => {
-                    commands.extend(record_command(&kind, &line.line, line.at, true, with_checks).map(|command| {
+                    commands.extend(record_command(kind, &line.line, line.at, true, with_checks).map(|command| {
                         let origin = Origin::Typed(typed_index as u32 - 1);
                         let result = original.outputs().iter().find(|output| output.origin == origin);
                         RecordedCommand { finished_at: result.map_or(command.at, |result| result.time), ..command }
@@ -195,10 +199,6 @@ fn recorded_commands(original: &Session, with_checks: bool) -> Vec<RecordedComma
             return commands;
         }
     }
-}
-
-fn is_scheduled_after(line: &str, now: SimTime) -> bool {
-    Line::parse(line).is_ok_and(|line| matches!(line.kind, Statement::At { time, .. } if time > now))
 }
 
 /// Returns a command as written, including its continuation lines.
@@ -237,7 +237,16 @@ fn record_command(
         }
         _ => kind.disrupts_containers(),
     };
-    Some(RecordedCommand { at, finished_at: at, text: text.to_owned(), is_wait, is_typed, is_disruptive })
+    let scheduled_for = if let Statement::At { time, .. } = kind { Some(*time) } else { None };
+    Some(RecordedCommand {
+        at,
+        finished_at: at,
+        scheduled_for,
+        text: text.to_owned(),
+        is_wait,
+        is_typed,
+        is_disruptive,
+    })
 }
 
 /// Appends input that was typed into a tool to the tool's command, as a here-document.

@@ -4,6 +4,7 @@ use super::parts::{Choice, Lesson, Task};
 use super::stops::success_predicate;
 use crate::base::{EventId, SimDuration, SimTime};
 use crate::script::{CommandResult, Error, Line, Output, Position, Statement};
+use crate::session::SessionExt;
 use crate::session::{Session, limits};
 use crate::sim::{Command, TraceEvent, World};
 use terrarium_model::inspector::{Cause, CauseKind};
@@ -125,7 +126,7 @@ impl Lesson {
     ) -> Result<LessonRun, Error> {
         let mut session = Session::start(&self.script, seed)?;
         on_turn(&session, Vec::new());
-        let lines = session.script().lines.clone();
+        let lines = session.parsed_script().lines.clone();
         let act = lines.iter().position(|line| line.at.line == self.act).expect("the script contains the act line");
         let (mut causes, mut moments) = (Causes::default(), Moments::default());
         let (mut before, mut lines_started) = (None, 0);

@@ -4,11 +4,12 @@ use super::challenge::run_to_completion;
 use super::parts::{Lesson, Task};
 use super::run::StartedLesson;
 use crate::base::SimTime;
+use crate::script::TypedLine;
 use crate::script::{Error, Position};
 use crate::sim::World;
 use terrarium_model::picture::{Moment, Picture, Setup, draw};
 use terrarium_model::playback::Player;
-use terrarium_model::terminal::TimeCommand;
+use terrarium_model::terminal::CommandKind;
 use terrarium_model::timeline::TimelineDelta;
 use terrarium_model::tour::Cast;
 use terrarium_watch::history::{HistoryCollector, Playback, Watch};
@@ -129,7 +130,7 @@ impl Stop {
         for (choice, option) in choices.filter(|(_, option)| option.holds_elsewhere && !option.holds) {
             let mut history = HistoryCollector::from(lesson.recorder());
             let run = lesson.changed(&choice.elsewhere)?.run(seed, |run, events| history.record_turn(run, events))?;
-            let playback = Playback::of(Watch::after(run.session, history));
+            let playback = Playback::start(Watch::after(run.session, history));
             let name = format!("the run for \"{}\"", option.answer);
             stops.push(Self {
                 text: [option.elsewhere.clone().unwrap_or_default(), String::new()],
@@ -171,7 +172,7 @@ pub(super) fn success_predicate(task: &Task) -> String {
 }
 
 fn playback_of(watch: Watch) -> Playback {
-    Playback::of((watch, TimelineDelta::default()))
+    Playback::start((watch, TimelineDelta::default()))
 }
 
 /// Plays a challenge's commands as the page does: each wait's end is worked out first, and then watched.
@@ -180,8 +181,8 @@ fn play_commands(start: &Watch, lines: &[String]) -> Result<Watch, Error> {
     for line in lines {
         let mut ahead = watch.session().clone();
         run_to_completion(&mut ahead, line)?;
-        if TimeCommand::parse(line).is_none() {
-            watch.command(line, false)?;
+        if !CommandKind::of(line).controls_time() {
+            watch.run_typed(&TypedLine::parse(line)?, false)?;
         }
         let until: SimTime = ahead.world().now();
         if until > watch.position().at {

@@ -2,10 +2,12 @@
 
 use crate::lesson::Lesson;
 use crate::script::{Line, Statement};
+use crate::sim::Command;
+use crate::tools::ToolInput;
 use std::sync::OnceLock;
 use terrarium_course::Outline;
 pub(crate) use terrarium_course::lesson_source;
-use terrarium_model::terminal::TimeCommand;
+use terrarium_model::terminal::CommandKind;
 use terrarium_watch::text::shortest_form;
 
 pub(crate) fn lessons() -> &'static [Lesson] {
@@ -72,16 +74,30 @@ fn the_page_classifies_lines_as_the_parser_does() {
     let mut timed = 0;
     for line in scripts.flat_map(str::lines).chain(edge_cases) {
         let Ok(parsed) = Line::parse(line) else { continue };
-        let expected = match parsed.kind {
-            Statement::Run(span) => Some(TimeCommand::Run(span)),
-            Statement::RunUntil { predicate, .. } => Some(TimeCommand::Until(predicate.text)),
-            Statement::Break(_) => Some(TimeCommand::Break),
-            _ => None,
+        let kind = CommandKind::of(line);
+        let agrees = match parsed.kind {
+            Statement::Run(span) => kind == CommandKind::Run(span),
+            Statement::RunUntil { predicate, .. } => kind == CommandKind::Until(predicate.text),
+            Statement::Break(_) => kind == CommandKind::Break,
+            Statement::Input(ToolInput::Line(text)) => kind == CommandKind::Input(text),
+            Statement::Input(_) => kind == CommandKind::EndInput,
+            Statement::Show(_)
+            | Statement::Expect(_)
+            | Statement::ExpectOutputMatches(_)
+            | Statement::ExpectError(_) => kind == CommandKind::Inspect,
+            Statement::Change(Command::Consumer { .. }) | Statement::Several(_) => kind == CommandKind::AddConsumer,
+            Statement::CloneConsumer { .. } => kind == CommandKind::CloneConsumer,
+            Statement::Change(Command::Restart(_)) | Statement::RestartGroup { .. } => kind == CommandKind::Restart,
+            Statement::Tool(tool) if line.starts_with("kafka-") => {
+                matches!(kind, CommandKind::Tool(name) if tool.tool == name)
+            }
+            Statement::Tool(_) | Statement::Shell(_) => matches!(kind, CommandKind::Tool(_) | CommandKind::Other),
+            _ => matches!(kind, CommandKind::Restart | CommandKind::Other),
         };
-        timed += usize::from(expected.is_some());
-        assert_eq!(TimeCommand::parse(line), expected, "{line}");
+        timed += usize::from(kind.controls_time());
+        assert!(agrees, "{line}: {kind:?}");
         for end in (0..line.len()).filter(|end| line.starts_with("run") && line.is_char_boundary(*end)) {
-            if let Some(TimeCommand::Run(span)) = TimeCommand::parse(&line[..end]) {
+            if let CommandKind::Run(span) = CommandKind::of(&line[..end]) {
                 assert_eq!(Line::parse(&line[..end]).map(|it| it.kind), Ok(Statement::Run(span)));
             }
         }

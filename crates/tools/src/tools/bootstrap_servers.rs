@@ -4,7 +4,9 @@ use super::UnsimulatedFeature;
 use super::java::split;
 use crate::base::Endpoint;
 use crate::client::admin::Throwable;
-use crate::client::{CommonClientConfigs, ConfigError, ConfigErrorKind, ConsumerConfig, ProducerConfig, ShareConfig};
+use crate::client::{
+    CommonClientConfigs, ConfigError, ConfigErrorKind, ConsumerSettings, ProducerSettings, ShareConfig,
+};
 
 const LOOPBACK_HOSTS: [&str; 4] = ["localhost", "127.0.0.1", "[::1]", "0.0.0.0"];
 
@@ -118,10 +120,10 @@ fn apply_properties<T>(
 pub(super) fn producer_config(
     properties: &[(String, String)],
     brokers: &[Endpoint],
-) -> Result<ProducerConfig, Throwable> {
-    let (set, validate) = (ProducerConfig::set, ProducerConfig::validate);
+) -> Result<ProducerSettings, Throwable> {
+    let (set, validate) = (ProducerSettings::set, ProducerSettings::validate);
     let (mut config, bootstrap) =
-        apply_properties(properties, ProducerConfig::default(), set, validate, "producer", brokers)?;
+        apply_properties(properties, ProducerSettings::default(), set, validate, "producer", brokers)?;
     config.common.bootstrap = bootstrap;
     Ok(config)
 }
@@ -133,28 +135,28 @@ pub(super) fn producer_config(
 pub(super) fn consumer_config(
     properties: &[(String, String)],
     brokers: &[Endpoint],
-) -> Result<ConsumerConfig, Throwable> {
-    consumer_config_from(ConsumerConfig::default(), properties, brokers, "consumer")
+) -> Result<ConsumerSettings, Throwable> {
+    consumer_config_from(ConsumerSettings::default(), properties, brokers, "consumer")
 }
 
 /// Like [`consumer_config`], for a share consumer.
 pub(super) fn share_consumer_config(
     properties: &[(String, String)],
     brokers: &[Endpoint],
-) -> Result<ConsumerConfig, Throwable> {
+) -> Result<ConsumerSettings, Throwable> {
     ShareConfig::check_properties(properties).map_err(config_exception)?;
-    let mut config = ConsumerConfig::default();
+    let mut config = ConsumerSettings::default();
     config.share.enabled = true;
     consumer_config_from(config, properties, brokers, "share consumer")
 }
 
 fn consumer_config_from(
-    config: ConsumerConfig,
+    config: ConsumerSettings,
     properties: &[(String, String)],
     brokers: &[Endpoint],
     client: &str,
-) -> Result<ConsumerConfig, Throwable> {
-    let (set, validate) = (ConsumerConfig::set, ConsumerConfig::validate);
+) -> Result<ConsumerSettings, Throwable> {
+    let (set, validate) = (ConsumerSettings::set, ConsumerSettings::validate);
     let (mut config, bootstrap) = apply_properties(properties, config, set, validate, client, brokers)?;
     config.common.bootstrap = bootstrap;
     Ok(config)

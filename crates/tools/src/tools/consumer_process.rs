@@ -4,7 +4,7 @@ use super::console::avro::SERIALIZATION_EXCEPTION;
 use super::out::Out;
 use crate::base::{Endpoint, SimDuration, SimTime, earlier};
 use crate::client::admin::Throwable;
-use crate::client::{Consumer, ConsumerConfig, ConsumerRecord, Reads, SeekTo, last_exception};
+use crate::client::{Consumer, ConsumerRecord, ConsumerSettings, Reads, SeekTo, last_exception};
 use crate::machine::{Ctx, Input};
 use crate::wire::share::AcknowledgeType;
 use std::fmt;
@@ -59,7 +59,7 @@ impl Clone for Box<dyn ConsumerTool> {
 
 pub(super) struct ConsumerSetup {
     pub(super) reads: Reads,
-    pub(super) config: ConsumerConfig,
+    pub(super) config: ConsumerSettings,
     /// The starting position for manually assigned partitions.
     pub(super) seek: Option<SeekTo>,
     /// The tool exits after reading this many records.
@@ -98,7 +98,7 @@ impl ConsumerToolProcess {
             .map_err(|thrown| tool.on_startup_error(&thrown, ctx, out))
             .ok()?;
         let ConsumerSetup { reads, config, seek, max_records, finishes_last_poll, timeout } = setup;
-        let consumer = Consumer::new(name, reads, config, brokers.to_vec());
+        let consumer = config.into_consumer(name, reads, brokers.to_vec());
         let consumer = consumer.reading(max_records.unwrap_or(usize::MAX), finishes_last_poll);
         let consumer = match seek {
             Some(seek) => consumer.seeking(seek),

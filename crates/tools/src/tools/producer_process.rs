@@ -3,7 +3,7 @@
 use super::out::Out;
 use crate::base::{Endpoint, SimTime, earlier};
 use crate::client::admin::Throwable;
-use crate::client::{Outcome, Produced, Producer, ProducerConfig, ProducerRecord};
+use crate::client::{Outcome, Produced, Producer, ProducerRecord, ProducerSettings};
 use crate::machine::{Ctx, Input};
 use std::fmt;
 
@@ -19,7 +19,7 @@ pub(super) trait ProducerTool: fmt::Debug + Send + Sync {
     ///
     /// # Errors
     /// Returns the exception for an invalid config.
-    fn producer_setup(&self, brokers: &[Endpoint]) -> Result<(String, ProducerConfig), Throwable>;
+    fn producer_setup(&self, brokers: &[Endpoint]) -> Result<(String, ProducerSettings), Throwable>;
 
     /// Returns the next step, once the producer can accept a record. `pending` is the number of records that haven't
     /// been acknowledged or failed yet.
@@ -61,7 +61,7 @@ pub(super) struct ProducerToolProcess {
 impl ProducerToolProcess {
     pub(super) fn new(tool: Box<dyn ProducerTool>, name: &str, brokers: &[Endpoint]) -> Result<Self, Throwable> {
         let (topic, config) = tool.producer_setup(brokers)?;
-        let producer = Producer::new(name, &topic, config, None, brokers.to_vec()).reporting();
+        let producer = config.into_producer(name, &topic, None, brokers.to_vec()).reporting();
         Ok(Self { tool, producer, next_at: None, exit: None })
     }
 

@@ -1,14 +1,16 @@
 //! Answers the questions that the sandbox's suggestions ask.
 
 use crate::base::reports::Allowance;
+use crate::base::reports::{ElectionTrigger, ElectionWinner};
 use crate::base::{SimDuration, SimTime, SortedMap, SortedSet, TopicPartition};
 use crate::branches::Track;
+use crate::history::WatchExt;
 use crate::machine::Fact;
 use crate::narrate::member_client;
+use crate::sim::election_reason;
 use std::fmt::Display;
 use terrarium_model::activity::Answer;
 use terrarium_model::scene::is_system_topic;
-use terrarium_model::stage::Selection;
 use terrarium_model::text::{count, format_duration, format_ids};
 use terrarium_model::timeline::{Leadership, MarkKind};
 
@@ -17,7 +19,7 @@ pub(super) fn takeover(track: &Track, at: SimTime, now: SimTime) -> Option<Answe
     let has_crashed = |id: &&i32| track.chronicle.processes(**id).iter().any(|it| it.at == at && !it.up);
     let text = track
         .watch
-        .scene()
+        .stage_scene()
         .brokers
         .keys()
         .filter(has_crashed)
@@ -29,7 +31,7 @@ pub(super) fn takeover(track: &Track, at: SimTime, now: SimTime) -> Option<Answe
 type Takeover<'a> = (&'a TopicPartition, i32, SimTime);
 
 fn describe_successors(track: &Track, broker: i32, at: SimTime, now: SimTime) -> Option<String> {
-    let (scene, timeline) = (track.watch.scene(), &track.chronicle);
+    let (scene, timeline) = (track.watch.stage_scene(), &track.chronicle);
     let (mut offline, mut waiting, mut regained, mut misled) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
     let mut takeovers_by_reason: SortedMap<String, Vec<Takeover<'_>>> = SortedMap::new();
     let is_up = |id: i32, time: SimTime| timeline.processes(id).iter().rfind(|it| it.at <= time).is_none_or(|it| it.up);
@@ -41,7 +43,7 @@ fn describe_successors(track: &Track, broker: i32, at: SimTime, now: SimTime) ->
         match later().find_map(|it| Some((it.leader.filter(|id| is_up(*id, it.at))?, it))) {
             Some((leader, _)) if leader == broker => regained.push(tp),
             Some((leader, election)) => {
-                let reason = takeover_reason(track, tp, (broker, at), (leader, election));
+                let reason = takeover_reason(track, tp, (broker, at), election);
                 takeovers_by_reason.entry(reason).or_default().push((tp, leader, election.at));
             }
             None => match later().next_back().map_or(Some(broker), |it| it.leader) {
@@ -91,34 +93,27 @@ fn takeover_reason(
     track: &Track,
     tp: &TopicPartition,
     (crashed, crashed_at): (i32, SimTime),
-    (leader, election): (i32, &Leadership),
+    election: &Leadership,
 ) -> String {
-    let (scene, timeline) = (track.watch.scene(), &track.chronicle);
+    let (scene, timeline) = (track.watch.stage_scene(), &track.chronicle);
     let is_in_between = |at: SimTime| (crashed_at..=election.at).contains(&at);
     let marks = || timeline.marks().iter().filter(|mark| is_in_between(mark.at));
-    let was_marked =
-        |kind: MarkKind, id: i32| marks().any(|mark| mark.kind == kind && mark.about == Some(Selection::Broker(id)));
-    let kind = marks().find(|mark| mark.id == election.id).map(|mark| mark.kind);
     let changes = || timeline.leaderships(tp).iter().filter(|it| it.at > crashed_at && it.id < election.id);
-    let guarantees = track.watch.full_session().world().guarantee_state();
-    let reason = match guarantees.unclean_election(tp, election.epoch) {
-        Some(Allowance::ForcedElection) => {
+    let Some(reported) = election_reason(track.watch.full_session().world(), election.id) else { return String::new() };
+    let reason = match (reported.trigger, reported.winner) {
+        (ElectionTrigger::UncleanRequest, ElectionWinner::OutOfSync) => {
             "No in-sync replica was available, and an operator forced an unclean election."
         }
-        Some(Allowance::UncleanElection) => {
+        (trigger, ElectionWinner::OutOfSync) if trigger != ElectionTrigger::Command => {
             "No in-sync replica was available, and `unclean.leader.election.enable=true` allowed an unclean election."
         }
-        _ if kind == Some(MarkKind::UncleanElection) => {
-            "No in-sync replica was available, so the election was unclean."
-        }
-        _ if kind == Some(MarkKind::Moved) => "A reassignment moved the leadership.",
-        _ if changes().any(|it| it.leader.is_none()) && was_marked(MarkKind::Unfenced, leader) => {
-            "There was no leader until an eligible replica came back."
-        }
+        _ if reported.is_unclean() => "No in-sync replica was available, so the election was unclean.",
+        (ElectionTrigger::Reassignment, _) => "A reassignment moved the leadership.",
+        (ElectionTrigger::BrokerReturned, _) => "There was no leader until an eligible replica came back.",
         _ if changes().any(|it| it.leader.is_some_and(|id| id != crashed)) => {
             "The controller first elected a broker that was down too."
         }
-        _ if was_marked(MarkKind::Fenced, crashed) => {
+        (ElectionTrigger::BrokerFailed | ElectionTrigger::ControllerFailover, _) => {
             let config_prefix = if scene.ensemble.is_some() { "zookeeper" } else { "broker" };
             let wait = format!("The controller first waited for `{config_prefix}.session.timeout.ms`.");
             // A controller's mark doesn't say which cluster it's in.
@@ -146,7 +141,7 @@ pub(super) fn rebalance(
     if let Some(text) = describe_pauses(track, name, group, at, now) {
         return (answer(text), None);
     }
-    let scene = track.watch.scene();
+    let scene = track.watch.stage_scene();
     if scene.hosts.values().any(|host| &*host.name == name && host.process.is_up()) {
         let headline = format!("`{name}` is *joining* group `{group}`.");
         (answer(format!("`{name}` is still joining. Watch the consumers in `{group}`.")), Some(headline))
@@ -157,7 +152,7 @@ pub(super) fn rebalance(
 
 /// Describes the rebalance that added a consumer, once every partition is being read again.
 fn describe_pauses(track: &Track, name: &str, group: &str, at: SimTime, now: SimTime) -> Option<String> {
-    let (scene, history) = (track.watch.scene(), track.chronicle.assignments_of(group));
+    let (scene, history) = (track.watch.stage_scene(), track.chronicle.assignments_of(group));
     let member = scene.consumers.get(name).and_then(|it| it.member.as_deref()).map_or(name, member_client);
     let before = history.iter().rev().filter(|it| it.at <= at).find_map(|it| it.assigned.as_ref());
     let owned_before = || before.into_iter().flatten().map(|(_, partitions)| partitions);
@@ -215,7 +210,7 @@ fn describe_pauses(track: &Track, name: &str, group: &str, at: SimTime, now: Sim
 pub(super) fn acks(track: &Track) -> Option<Answer> {
     let world = track.watch.full_session().world();
     let most_lost = |acks: i16| {
-        let producers = track.watch.scene().producers.iter().filter(|(_, view)| view.acks == acks);
+        let producers = track.watch.stage_scene().producers.iter().filter(|(_, view)| view.acks == acks);
         producers.filter_map(|(name, _)| Some((world.lost_of(name)?, name))).max()
     };
     let (lost, name) = most_lost(1)?;

@@ -7,11 +7,12 @@ use crate::branches::Track;
 use crate::client::Reads;
 use crate::narrate::{command_kind, node_name};
 use crate::narrate::{describe_command, describe_fault};
+use crate::script::TypedLine;
 use crate::script::{Fault, Line, LocatedNode, Statement};
+use crate::session::SessionExt;
 use crate::session::{Session, TypedCommand};
 use crate::sim::Command;
 use terrarium_model::activity::{Activity, UserAction};
-use terrarium_model::detour::cancels_script;
 use terrarium_model::timeline::MarkKind;
 use terrarium_sim::script::only_reads_text;
 
@@ -28,40 +29,38 @@ pub fn activity(track: &Track, now: SimTime) -> Activity {
     let mut crash_times = Vec::new();
     for (nth, typed) in session.log().iter().enumerate().skip(session.log().len().saturating_sub(MAX_REPORTED_COMMANDS))
     {
-        let (None, Ok(line)) = (&typed.refused, Line::parse(&typed.line)) else { continue };
+        let Some(TypedLine { line, .. }) = session.typed_line(nth) else { continue };
         activity.actions.extend(action(session, nth, typed, &line.kind));
         if typed.at <= now && command_kind(&line.kind) == MarkKind::Crash {
             crash_times.push(typed.at);
         }
-        if let Statement::Change(Command::Consumer { name, config, reads }) = line.kind
+        if let Statement::Change(Command::Consumer { name, config, reads }) = &line.kind
             && !matches!(reads, Reads::All(_) | Reads::Partitions(_))
-            && let Some(group) = config.group_id.filter(|_| typed.at <= now)
+            && let Some(group) = config.group_id.as_ref().filter(|_| typed.at <= now)
         {
             newest_consumer = Some((name, group, typed.at));
         }
     }
     activity.takeover = crash_times.into_iter().rev().find_map(|at| answers::takeover(track, at, now));
     if let Some((name, group, at)) = newest_consumer {
-        (activity.rebalance, activity.joining) = answers::rebalance(track, &name, &group, at, now);
+        (activity.rebalance, activity.joining) = answers::rebalance(track, name, group, at, now);
     }
     Activity { acks: answers::acks(track), has_script_left: has_script_left(session), ..activity }
 }
 
 fn has_script_left(session: &Session) -> bool {
-    let is_canceled = session.log().iter().any(|typed| typed.refused.is_none() && cancels_script(&typed.line));
+    let is_canceled = session.accepted_commands(0).any(|(_, typed)| *typed.statement() == Statement::CancelScript);
     let changes_later = |(index, line): (usize, &Line)| match &line.kind {
         Statement::At { time, then } => *time > session.world().now() && changes_cluster(then),
         _ => index >= session.next_line() && changes_cluster(line),
     };
-    !is_canceled && !session.is_done() && session.script().lines.iter().enumerate().any(changes_later)
+    !is_canceled && !session.is_done() && session.parsed_script().lines.iter().enumerate().any(changes_later)
 }
 
 fn changes_cluster(line: &Line) -> bool {
     match &line.kind {
-        Statement::Fault(_) | Statement::Change(_) | Statement::RestartGroup { .. } | Statement::Roll(_) => true,
         Statement::Tool(_) | Statement::Shell(_) => !is_read_only(&line.kind, &line.text),
-        Statement::Several(lines) => lines.iter().any(changes_cluster),
-        _ => false,
+        other => other.acts_on_cluster(),
     }
 }
 
@@ -77,8 +76,9 @@ fn action(session: &Session, nth: usize, typed: &TypedCommand, statement: &State
         Statement::Fault(fault) => Some(describe_fault(fault, &name)),
         Statement::Change(Command::Connect(_)) => None,
         Statement::Change(command) => describe_command(command),
-        Statement::Tool(_) | Statement::Shell(_) if !read_only && !cancels_script(&typed.line) => None,
-        Statement::At { .. } | Statement::Several(_) | Statement::RestartGroup { .. } | Statement::Roll(_) => None,
+        Statement::Tool(_) | Statement::Shell(_) if read_only => return None,
+        Statement::At { .. } => None,
+        _ if statement.acts_on_cluster() => None,
         _ => return None,
     };
     let start: String = typed.line.chars().take_while(|c| !matches!(c, '\n' | '`')).take(MAX_QUOTED_CHARS).collect();

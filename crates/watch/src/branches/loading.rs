@@ -1,6 +1,7 @@
 //! Loads a save with all of its branches.
 
 use super::Branches;
+use super::track::BranchChange;
 use super::track::Track;
 use crate::history::{Replay, ReplayProgress};
 use crate::session::{Branch, LoadError, Tree};
@@ -49,7 +50,8 @@ impl BranchesLoader {
         match replay.advance(turns)? {
             ReplayProgress::Part(permille) => self.permille = ((done * 1_000 + usize::from(permille)) / total) as u16,
             ReplayProgress::Whole(watched) => {
-                self.tracks.push(Track { branch: branch.clone(), ..Track::new(*watched) });
+                let change = branch.fork.as_ref().and_then(BranchChange::load);
+                self.tracks.push(Track { branch: branch.clone(), change, ..Track::new(*watched) });
                 self.remaining.pop_front();
             }
         }

@@ -13,11 +13,12 @@ pub(crate) use what_if::{UNSET, settling_time};
 
 use crate::base::SimTime;
 use crate::history::Watch;
-use crate::queries::check_line;
+use crate::history::WatchExt;
+use crate::script::TypedLine;
 use crate::script::{Error, Reply};
 use crate::session::{Branch, Fork, Tree};
 use terrarium_model::compare::{BranchEdit, BranchList, BranchView, WhatIf};
-use terrarium_model::playback::{Frame, Goal, SeekResult, Undoable};
+use terrarium_model::playback::{Goal, SeekResult, StageFrame, Undoable};
 use terrarium_model::scene::Delta;
 use terrarium_model::timeline::TimelineDelta;
 use what_if::Rerun;
@@ -91,30 +92,6 @@ impl Branches {
         let tree = Tree { branches: self.tracks.iter().map(save_entry).collect(), next: self.next_id };
         let watch = &self.open().watch;
         watch.full_session().to_save_with(Some(watch.position().at), tree)
-    }
-
-    /// Runs a user command.
-    ///
-    /// In the past, the command is rejected unless `branch` is set. If it starts a branch, that branch becomes the open
-    /// one, and the result includes the number of events it shares with its parent.
-    ///
-    /// # Errors
-    /// Fails if the command is rejected, in which case no branch is started.
-    pub fn command(&mut self, line: &str, branch: bool) -> Result<(Reply, Option<Frame>, Option<u64>), Error> {
-        let changes = check_line(line).changes;
-        if !(branch && changes && self.open().watch.tip().is_some()) {
-            let outcome = self.open_mut().command(line, false)?;
-            if changes {
-                self.undone.clear();
-            }
-            return Ok(outcome);
-        }
-        let mut track = self.open().clone();
-        let outcome = track.command(line, true)?;
-        let (at, commands) = (track.end(), track.watch.full_session().log().len() as u32);
-        track.branch.fork = Some(Fork { parent: self.open_id, at, line: line.to_owned(), setting: None, commands });
-        self.open_id = self.add(track);
-        Ok(outcome)
     }
 
     /// Adds a branch and returns its ID.
@@ -211,23 +188,6 @@ impl Branches {
         }
     }
 
-    /// Continues the seek for about `turns` turns, and returns its result once it arrives.
-    pub fn continue_seek(&mut self, goal: Goal, turns: u64) -> Option<SeekResult> {
-        match goal {
-            Goal::WhatIf => self.continue_rerun(turns),
-            Goal::Branch(id) => Some(self.switch(id, self.open().watch.position().at)),
-            Goal::Undo if self.fork_to_undo().is_some() => {
-                let (id, fork) = (self.open_id, self.fork_to_undo()?.clone());
-                let seek_result = self.switch(fork.parent, fork.at);
-                let undone = self.remove(id);
-                self.undone.extend(undone);
-                Some(seek_result)
-            }
-            Goal::Redo if self.branch_to_redo().is_some() => self.undone.pop().map(|it| self.restore(it)),
-            _ => self.open_mut().continue_seek(goal, turns),
-        }
-    }
-
     fn restore(&mut self, RemovedBranch { mut track, children, .. }: RemovedBranch) -> SeekResult {
         let (id, at) = (track.branch.id, track.watch.position().at);
         track.branch.name = self.unique_name(&track.branch.name, id);
@@ -261,16 +221,73 @@ impl Branches {
     /// Opens a branch at `at`, or at its end if that's earlier.
     fn switch(&mut self, id: u32, at: SimTime) -> SeekResult {
         let before = &self.open().watch;
-        let (scene, title) = (before.scene().clone(), before.session().title().map(str::to_owned));
+        let (scene, title) = (before.stage_scene().clone(), before.session().title().map(str::to_owned));
         self.open_id = id;
         let track = self.open_mut();
         if let Some(title) = &title {
             track.watch.rename(title);
         }
         let mut seek_result = track.seek_to(at);
-        seek_result.frame.delta = Delta::between(&scene, track.watch.scene());
+        seek_result.frame.base.delta = Delta::between(&scene, track.watch.stage_scene());
         seek_result.branch = Some((track.chronicle.whole(), track.undone.clone()));
         seek_result.tour = track.watch.tour().cloned();
         seek_result
+    }
+}
+
+/// The methods of [`Branches`] that other crates need, but that aren't released.
+pub trait BranchesExt {
+    /// Runs a user command.
+    ///
+    /// In the past, the command is rejected unless `branch` is set. If it starts a branch, that branch becomes the open
+    /// one, and the result includes the number of events it shares with its parent.
+    ///
+    /// # Errors
+    /// Fails if the command is rejected, in which case no branch is started.
+    fn run_typed(&mut self, typed: &TypedLine, branch: bool)
+    -> Result<(Reply, Option<StageFrame>, Option<u64>), Error>;
+
+    /// Continues the seek for about `turns` turns, and returns its result once it arrives.
+    fn poll_seek(&mut self, goal: Goal, turns: u64) -> Option<SeekResult>;
+}
+
+impl BranchesExt for Branches {
+    fn run_typed(
+        &mut self,
+        typed: &TypedLine,
+        branch: bool,
+    ) -> Result<(Reply, Option<StageFrame>, Option<u64>), Error> {
+        let changes = typed.statement().changes_history();
+        if !(branch && changes && self.open().watch.tip().is_some()) {
+            let outcome = self.open_mut().command(typed, false)?;
+            if changes {
+                self.undone.clear();
+            }
+            return Ok(outcome);
+        }
+        let mut track = self.open().clone();
+        let outcome = track.command(typed, true)?;
+        let (at, commands) = (track.end(), track.watch.full_session().log().len() as u32);
+        track.branch.fork =
+            Some(Fork { parent: self.open_id, at, line: typed.source.to_string(), setting: None, commands });
+        track.change = Some(track::BranchChange { line: typed.line.clone(), is_omitted: false });
+        self.open_id = self.add(track);
+        Ok(outcome)
+    }
+
+    fn poll_seek(&mut self, goal: Goal, turns: u64) -> Option<SeekResult> {
+        match goal {
+            Goal::WhatIf => self.continue_rerun(turns),
+            Goal::Branch(id) => Some(self.switch(id, self.open().watch.position().at)),
+            Goal::Undo if self.fork_to_undo().is_some() => {
+                let (id, fork) = (self.open_id, self.fork_to_undo()?.clone());
+                let seek_result = self.switch(fork.parent, fork.at);
+                let undone = self.remove(id);
+                self.undone.extend(undone);
+                Some(seek_result)
+            }
+            Goal::Redo if self.branch_to_redo().is_some() => self.undone.pop().map(|it| self.restore(it)),
+            _ => self.open_mut().continue_seek(goal, turns),
+        }
     }
 }

@@ -3,9 +3,14 @@
 use crate::base::SimTime;
 use crate::history::Watch;
 use crate::history::WatchExt;
+use crate::script::TypedLine;
 use crate::script::{Error, Reply};
+use crate::script::{Line, Statement};
 use crate::session::Branch;
-use terrarium_model::playback::{Frame, Goal, SeekResult};
+use crate::session::Fork;
+use std::sync::Arc;
+use terrarium_model::activity::WITHOUT_PREFIX;
+use terrarium_model::playback::{Goal, SeekResult, StageFrame};
 use terrarium_model::timeline::{TimelineDelta, TimelineLog};
 
 /// A branch with its session and its timeline.
@@ -16,6 +21,24 @@ pub struct Track {
     /// The branch's full history. Any caller that takes a frame from `watch` must apply its timeline delta to this.
     pub chronicle: TimelineLog,
     pub(super) undone: Vec<TimelineDelta>,
+    /// The parsed line of the branch's fork.
+    pub(super) change: Option<BranchChange>,
+}
+
+/// The command that sets a branch apart from its parent.
+#[derive(Clone, Debug)]
+pub(super) struct BranchChange {
+    pub(super) line: Arc<Line>,
+    /// Whether the branch leaves the command out instead of adding it.
+    pub(super) is_omitted: bool,
+}
+
+impl BranchChange {
+    /// Parses a saved fork's line.
+    pub(super) fn load(fork: &Fork) -> Option<Self> {
+        let omitted = fork.line.strip_prefix(WITHOUT_PREFIX);
+        Some(Self { line: Arc::new(Line::parse(omitted.unwrap_or(&fork.line)).ok()?), is_omitted: omitted.is_some() })
+    }
 }
 
 impl Track {
@@ -23,7 +46,12 @@ impl Track {
     pub fn new((watch, history): (Watch, TimelineDelta)) -> Self {
         let mut timeline = TimelineLog::default();
         timeline.apply(history);
-        Self { branch: Branch::default(), watch, chronicle: timeline, undone: Vec::new() }
+        Self { branch: Branch::default(), watch, chronicle: timeline, undone: Vec::new(), change: None }
+    }
+
+    /// Returns the command that the branch adds or leaves out.
+    pub(crate) fn changed_statement(&self) -> Option<&Statement> {
+        self.change.as_ref().map(|change| &change.line.kind)
     }
 
     /// Returns the time at which its history ends.
@@ -34,12 +62,13 @@ impl Track {
     /// Seeks to `at` in a single call, stopping at the end of history.
     pub(crate) fn seek_to(&mut self, at: SimTime) -> SeekResult {
         self.watch.seek(Goal::Time(at));
-        self.watch.continue_seek(u64::MAX).unwrap_or_else(|| self.current_seek_result())
+        self.watch.poll_seek(u64::MAX).unwrap_or_else(|| self.current_seek_result())
     }
 
     /// Returns the current moment as if it were the result of a seek.
     pub(super) fn current_seek_result(&self) -> SeekResult {
-        let frame = Frame { position: self.watch.position(), ..self.watch.recent() };
+        let mut frame = self.watch.recent_frame();
+        frame.base.position = self.watch.position();
         SeekResult { frame, tip: self.watch.tip(), ..SeekResult::default() }
     }
 
@@ -47,14 +76,14 @@ impl Track {
     pub(crate) fn fast_forward(&mut self, to: SimTime) -> bool {
         let (frame, arrived) = self.watch.advance_unwatched(to);
         if let Some(frame) = frame {
-            self.chronicle.apply(frame.chapter);
+            self.chronicle.apply(frame.base.chapter);
         }
         arrived
     }
 
-    /// Like [`Watch::continue_seek`], but also updates the timeline log.
+    /// Like [`WatchExt::poll_seek`], but also updates the timeline log.
     pub(super) fn continue_seek(&mut self, goal: Goal, turns: u64) -> Option<SeekResult> {
-        let seek_result = self.watch.continue_seek(turns)?;
+        let seek_result = self.watch.poll_seek(turns)?;
         let events = self.watch.position().events;
         match goal {
             Goal::Undo => self.undone.push(self.chronicle.cut(events)),
@@ -71,19 +100,19 @@ impl Track {
         Some(seek_result)
     }
 
-    /// Like [`Watch::command`], but also updates the timeline log.
+    /// Like [`WatchExt::run_typed`], but also updates the timeline log.
     pub(crate) fn command(
         &mut self,
-        line: &str,
+        typed: &TypedLine,
         starts_branch: bool,
-    ) -> Result<(Reply, Option<Frame>, Option<u64>), Error> {
-        let (reply, frame, truncated_at) = self.watch.command(line, starts_branch)?;
+    ) -> Result<(Reply, Option<StageFrame>, Option<u64>), Error> {
+        let (reply, frame, truncated_at) = self.watch.run_typed(typed, starts_branch)?;
         if let Some(events) = truncated_at {
             self.chronicle.cut(events);
             self.undone.clear();
         }
         if let Some(frame) = &frame {
-            self.chronicle.apply(frame.chapter.clone());
+            self.chronicle.apply(frame.base.chapter.clone());
         }
         Ok((reply, frame, truncated_at))
     }

@@ -1,9 +1,14 @@
 //! What-ifs: makes one change at an earlier moment and then reruns the commands that followed.
 
+use super::track::BranchChange;
 use super::track::Track;
 use crate::base::{SimDuration, SimTime};
-use crate::queries::{check_line, effective_setting};
-use crate::script::{CommandResult, Line, Origin, Target, is_override, targets};
+use crate::history::WatchExt;
+use crate::queries::effective_setting;
+use crate::script::Statement;
+use crate::script::TypedLine;
+use crate::script::{CommandResult, Origin, Target, targets};
+use crate::session::SessionExt;
 use crate::session::{ChangedSetting, Fork, TypedCommand};
 use std::collections::VecDeque;
 use terrarium_model::activity::WITHOUT_PREFIX;
@@ -17,13 +22,9 @@ pub(crate) const UNSET: &str = "no value";
 
 /// Returns the minimum time to simulate after a change. By default, Kafka detects a dead broker after 9 s and a dead
 /// consumer after 45 s.
-pub(crate) fn settling_time(line: &str) -> SimDuration {
-    let affects_consumers = Line::parse(line).is_ok_and(|line| targets(&line.kind).contains(&Target::Consumers));
+pub(crate) fn settling_time(change: Option<&Statement>) -> SimDuration {
+    let affects_consumers = change.is_some_and(|change| targets(change).contains(&Target::Consumers));
     SimDuration::from_secs(if affects_consumers { 60 } else { 20 })
-}
-
-fn is_override_line(line: &str) -> bool {
-    Line::parse(line).is_ok_and(|line| is_override(&line.kind))
 }
 
 /// Returns a moment just before a client or a group's first consumer started, and one just after.
@@ -32,7 +33,7 @@ fn bisect_start_time(track: &mut Track, owner: &Owner) -> (SimTime, SimTime) {
     while after.since(before) > SimDuration::from_millis(10) {
         let middle = SimTime(before.0.midpoint(after.0));
         track.seek_to(middle);
-        let scene = track.watch.scene();
+        let scene = track.watch.stage_scene();
         let has_started = match owner {
             Owner::Producer(name) | Owner::Consumer(name) => scene.hosts.values().any(|host| host.name == *name),
             Owner::Group(id) => scene.groups.contains_key(id) || scene.consumers_of(id).next().is_some(),
@@ -50,7 +51,7 @@ pub(super) struct Rerun {
     fork: Fork,
     /// Identifies the change's output, which shows whether it failed. `None` if a command was left out.
     change_origin: Option<Origin>,
-    later_commands: VecDeque<TypedCommand>,
+    later_commands: VecDeque<(SimTime, TypedLine)>,
     end: SimTime,
     /// The script line at which the parent stopped, if it did.
     stopped_line: Option<u32>,
@@ -62,12 +63,12 @@ impl Rerun {
         if let Some(line) = what_if.line.strip_prefix(WITHOUT_PREFIX) {
             return Self::without_command(parent, what_if, line);
         }
-        let verdict = check_line(&what_if.line);
-        if !verdict.changes {
-            return Err(verdict.wrong.unwrap_or_else(|| "this command changes nothing in the cluster".into()));
+        let change = TypedLine::parse(&what_if.line).map_err(|error| error.message)?;
+        if !change.statement().changes_history() {
+            return Err("this command changes nothing in the cluster".into());
         }
         let mut track = parent.clone();
-        let client = what_if.setting.as_ref().filter(|_| is_override_line(&what_if.line));
+        let client = what_if.setting.as_ref().filter(|_| matches!(change.statement(), Statement::Override(_)));
         let (fork_at, started) =
             client.map_or((what_if.at, what_if.at), |(owner, ..)| bisect_start_time(&mut track, owner));
         track.seek_to(started);
@@ -81,12 +82,15 @@ impl Rerun {
         }
         if let Some((owner, name, value)) = client {
             // A restart finds out whether this client can have the setting.
-            track.clone().command(&owner.set_line(name, value), true).map_err(|error| error.message)?;
+            TypedLine::parse(&owner.set_line(name, value))
+                .and_then(|restart| track.clone().command(&restart, true))
+                .map_err(|error| error.message)?;
             track.seek_to(fork_at);
         }
         let (at, before) = (track.watch.session().world().now(), track.watch.session().log().len());
-        track.command(&what_if.line, true).map_err(|error| error.message)?;
+        track.command(&change, true).map_err(|error| error.message)?;
         let fork = Fork { parent: parent.branch.id, at, line: what_if.line.clone(), setting, commands: 0 };
+        track.change = Some(BranchChange { line: change.line, is_omitted: false });
         Ok(Self { change_origin: Some(Origin::Typed(before as u32)), ..Self::continuing(parent, track, fork, before) })
     }
 
@@ -109,6 +113,8 @@ impl Rerun {
         track.undone.clear();
         let fork =
             Fork { parent: parent.branch.id, at: what_if.at, line: what_if.line.clone(), setting: None, commands: 0 };
+        let omitted = parent.watch.full_session().typed_line(nth);
+        track.change = omitted.map(|typed| BranchChange { line: typed.line.clone(), is_omitted: true });
         Ok(Self::continuing(parent, track, fork, nth + 1))
     }
 
@@ -116,16 +122,18 @@ impl Rerun {
     fn continuing(parent: &Track, track: Track, fork: Fork, next: usize) -> Self {
         let session = parent.watch.full_session();
         // An override starts to matter only when something goes wrong.
-        let waits_for_fault = is_override_line(&fork.line);
+        let waits_for_fault = track
+            .change
+            .as_ref()
+            .is_some_and(|change| !change.is_omitted && matches!(change.line.kind, Statement::Override(_)));
+        let settling_time = settling_time(track.changed_statement());
         let mut marks = parent.chronicle.marks().iter().filter(|_| waits_for_fault);
         let fault = marks.rfind(|mark| mark.at > fork.at && matches!(mark.kind, MarkKind::Fault | MarkKind::Crash));
         Self {
             track,
             change_origin: None,
-            later_commands: session.log().iter().skip(next).filter(|typed| typed.refused.is_none()).cloned().collect(),
-            end: parent.end().max(
-                fault.map_or(fork.at, |mark| mark.at) + settling_time(fork.line.trim_start_matches(WITHOUT_PREFIX)),
-            ),
+            later_commands: session.accepted_commands(next).map(|(at, typed)| (at, typed.clone())).collect(),
+            end: parent.end().max(fault.map_or(fork.at, |mark| mark.at) + settling_time),
             stopped_line: session.stopped().map(|error| error.line),
             fork,
         }
@@ -137,10 +145,12 @@ impl Rerun {
         while self.track.watch.position().steps < until {
             // The change may make a script line fail. The lines after it are still part of the scenario.
             self.track.watch.skip_rejected_lines(self.stopped_line);
-            if self.track.fast_forward(self.later_commands.front().map_or(self.end, |typed| typed.at)) {
-                let Some(typed) = self.later_commands.pop_front() else { return self.failure().map_or(Ok(true), Err) };
+            if self.track.fast_forward(self.later_commands.front().map_or(self.end, |(at, _)| *at)) {
+                let Some((_, typed)) = self.later_commands.pop_front() else {
+                    return self.failure().map_or(Ok(true), Err);
+                };
                 // The log records a rejected command, and the comparison reports it.
-                let _ = self.track.command(&typed.line, false);
+                let _ = self.track.command(&typed, false);
             }
         }
         self.failure().map_or(Ok(false), Err)

@@ -7,6 +7,7 @@
 use crate::base::format::format_seconds;
 use crate::base::{SimTime, Sort};
 use crate::branches::Track;
+use crate::history::WatchExt;
 use crate::script::CommandResult;
 use terrarium_model::compare::{Contrast, outages};
 use terrarium_model::scene::Health;
@@ -128,7 +129,7 @@ fn describe_other_side(track: &Track, event: &Event) -> String {
             leader.map_or_else(|| format!("`{tp}` has no leader"), |id| format!("Broker {id} is still the leader"))
         }
         (MarkKind::Resumed, Some(tp)) => {
-            let write_outages = outages(&track.chronicle, track.watch.scene(), tp, track.end());
+            let write_outages = outages(&track.chronicle, track.watch.stage_scene(), tp, track.end());
             if write_outages.iter().any(|(from, to)| (*from..=*to).contains(&at)) {
                 return "Still no writes".into();
             }
@@ -147,14 +148,14 @@ fn describe_other_side(track: &Track, event: &Event) -> String {
 
 fn events(tracks: &[Track; 2], side: usize, fork: SimTime) -> Vec<Event> {
     let (track, other) = (&tracks[side], &tracks[1 - side]);
-    let (session, scene) = (track.watch.session(), track.watch.scene());
+    let (session, scene) = (track.watch.session(), track.watch.stage_scene());
     let mut events = Vec::new();
     let mut add = |at, kind, about, text| events.extend((at >= fork).then_some(Event { side, at, kind, about, text }));
     for mark in track.chronicle.marks().iter().filter(|mark| !mark.is_internal()) {
         add(mark.at, mark.kind, mark.about.clone(), describe_mark(mark, track));
     }
     for tp in scene.partitions.keys() {
-        let other_outages = outages(&other.chronicle, other.watch.scene(), tp, other.end());
+        let other_outages = outages(&other.chronicle, other.watch.stage_scene(), tp, other.end());
         for (from, _) in outages(&track.chronicle, scene, tp, track.end()) {
             // It's no difference if the other side has stopped too, or is about to.
             let is_idle = other.chronicle.writes().of(tp).last().is_none_or(|write| write.at < from);
@@ -184,7 +185,7 @@ fn describe_mark(mark: &Mark, track: &Track) -> String {
             let fork = track.branch.fork.as_ref().filter(|fork| fork.line == mark.text);
             format!("`{}`", fork.map_or_else(|| mark.text.clone(), |fork| fork.change()))
         }
-        (MarkKind::Fenced, Some(Selection::Broker(id))) if track.watch.scene().ensemble.is_some() => {
+        (MarkKind::Fenced, Some(Selection::Broker(id))) if track.watch.stage_scene().ensemble.is_some() => {
             format!("Broker {id}’s session ends")
         }
         (MarkKind::Fenced, Some(Selection::Broker(id))) => format!("Broker {id} is fenced"),

@@ -5,6 +5,7 @@ use super::{causes, reruns};
 use crate::base::reports::Series;
 use crate::base::{HostId, SimDuration, SimTime, Sort, SortedMap, TopicPartition};
 use crate::branches::Track;
+use crate::history::WatchExt;
 use crate::sim::World;
 use terrarium_model::compare::outages;
 use terrarium_model::scene::{Process, Scene};
@@ -23,7 +24,7 @@ pub(super) struct Run<'a> {
 
 impl<'a> Run<'a> {
     pub(super) fn scene(self) -> &'a Scene {
-        self.track.watch.scene()
+        self.track.watch.stage_scene()
     }
 
     pub(super) fn world(self) -> &'a World {

@@ -4,6 +4,7 @@
 //! `PairPlayer`. A [`Comparison`] summarizes the two.
 
 mod causes;
+mod command_names;
 mod contrasts;
 mod measures;
 mod modes;
@@ -14,9 +15,13 @@ mod survey;
 use crate::base::reports::ChangedSetting;
 use crate::base::{SimDuration, SimTime};
 use crate::branches::{Branches, Track, UNSET, settling_time};
-use crate::script::{Line, Statement, Target, targets};
-use crate::session::{Fork, TypedCommand};
+use crate::history::WatchExt;
+use crate::script::TypedLine;
+use crate::script::{Statement, Target, targets};
+use crate::session::Fork;
+use crate::session::SessionExt;
 use crate::sim::Command;
+use command_names::command_name;
 use measures::{Measure, Run};
 use reruns::Rerun;
 use std::sync::Arc;
@@ -39,7 +44,7 @@ const MAX_QUOTED_LEN: usize = 20;
 /// Two runs and their comparison.
 #[derive(Debug)]
 pub struct Pair {
-    tracks: [Track; 2],
+    pub(crate) tracks: [Track; 2],
     comparison: Comparison,
     /// How the summary sentence refers to each side. `None` once the sentence has been written.
     side_names: Option<[String; 2]>,
@@ -60,7 +65,8 @@ impl Pair {
         let diverging = diverging_commands(&tracks);
         let first = diverging.iter().flatten().min_by_key(|typed| typed.at);
         let fork = first.map_or(tracks[0].end().min(tracks[1].end()), |typed| typed.at);
-        let end = tracks[0].end().max(tracks[1].end()).max(first.map_or(fork, |it| fork + settling_time(&it.line)));
+        let end =
+            tracks[0].end().max(tracks[1].end()).max(first.map_or(fork, |it| fork + settling_time(it.statement())));
         let mut sides = [0, 1].map(|n| Side {
             name: tracks[n].branch.name.clone(),
             change: describe_extra_commands(&diverging[n], &diverging[1 - n]),
@@ -76,12 +82,12 @@ impl Pair {
             }
             names = setting_names(setting);
         } else if let Some(fork) = change {
-            names = [format!("without {}", command_name(&fork.line)), "with it".into()];
+            names = [format!("without {}", command_name(&fork.line, tracks[1].changed_statement())), "with it".into()];
         } else if let ([left_out], []) =
             (&commands_only_in(&diverging[0], &diverging[1])[..], &commands_only_in(&diverging[1], &diverging[0])[..])
             && !outcome::external_input_differs(tracks.each_ref())
         {
-            names = [format!("with {}", command_name(&left_out.line)), "without it".into()];
+            names = [format!("with {}", command_name(&left_out.line, left_out.statement())), "without it".into()];
             sides[1].change = format!("{WITHOUT_PREFIX}{}", left_out.line);
         }
         let from = SimTime(fork.0.saturating_sub(LEAD_IN_MICROS));
@@ -108,9 +114,19 @@ impl Pair {
     pub fn of_runs(tracks: [Track; 2], comparison: Comparison) -> Self {
         Self { tracks, comparison, side_names: None, modes: None, surveys: None }
     }
+}
 
+/// The methods of [`Pair`] that other crates need, but that aren't released.
+pub trait PairExt {
     /// Does one slice of the initial computation. Returns the comparison when it's ready.
-    pub fn prepare(&mut self) -> Option<PairResponse> {
+    fn poll(&mut self) -> Option<PairResponse>;
+
+    /// Moves both sides to `to`, directly if `jump` is set and frame by frame otherwise.
+    fn move_sides(&mut self, to: SimTime, jump: bool) -> PairResponse;
+}
+
+impl PairExt for Pair {
+    fn poll(&mut self) -> Option<PairResponse> {
         let comparison = &mut self.comparison;
         if self.modes.as_mut().is_some_and(|modes| !modes.advance(&mut self.tracks, comparison.end)) {
             return None;
@@ -146,7 +162,7 @@ impl Pair {
             let most_severe = shown.max_by_key(|row| (has_loss && row.kind == MarkKind::Cut, row.kind));
             let first_partition = self.tracks[0]
                 .watch
-                .scene()
+                .stage_scene()
                 .partitions
                 .keys()
                 .find(|tp| !terrarium_model::scene::is_system_topic(&tp.topic));
@@ -170,13 +186,12 @@ impl Pair {
             });
         }
         let initial_state =
-            |track: &Track| (track.watch.scene().clone(), track.watch.position(), track.chronicle.whole());
+            |track: &Track| (track.watch.stage_scene().clone(), track.watch.position(), track.chronicle.whole());
         let hop = self.tracks[0].watch.session().world().spec().network.typical_hop();
         Some(PairResponse::Opened(Box::new(comparison.clone()), self.tracks.iter().map(initial_state).collect(), hop))
     }
 
-    /// Moves both sides to `to`, directly if `jump` is set and frame by frame otherwise.
-    pub fn move_to(&mut self, to: SimTime, jump: bool) -> PairResponse {
+    fn move_sides(&mut self, to: SimTime, jump: bool) -> PairResponse {
         let move_side = |(track, side): (&mut Track, &Side)| {
             let to = to.min(side.end);
             let seek_result = jump.then(|| track.seek_to(before_loss(track, to)));
@@ -191,26 +206,6 @@ impl Pair {
             }
         };
         PairResponse::Moved(to, self.tracks.iter_mut().zip(&self.comparison.sides).map(move_side).collect())
-    }
-}
-
-/// Returns how the summary refers to a command. The command itself is above its stage.
-fn command_name(line: &str) -> String {
-    let (verb, target) = line.split_once(' ').unwrap_or((line, ""));
-    let event = match verb {
-        "crash" | "restart" | "pause" => verb,
-        "start" => "restart",
-        "stop" | "close" => "shutdown",
-        "power-loss" => "power loss",
-        "cut" => return "the network fault".into(),
-        "producer" | "consumer" => return format!("the new {verb}"),
-        _ if line.len() > 30 => return "the command".into(),
-        _ => return format!("the command `{line}`"),
-    };
-    match target.split(' ').collect::<Vec<_>>()[..] {
-        ["broker" | "controller", id] if id.parse::<i32>().is_ok() => format!("{target}’s {event}"),
-        [role @ ("producer" | "consumer"), _] => format!("the {role}’s {event}"),
-        _ => format!("the {event}"),
     }
 }
 
@@ -238,17 +233,18 @@ fn before_loss(track: &Track, to: SimTime) -> SimTime {
 
 /// Returns the producer that the what-if changed, or else the one that lost the most records.
 fn main_producer(tracks: &[Track; 2]) -> Option<Arc<str>> {
-    let names = || tracks.iter().flat_map(|track| track.watch.scene().producers.keys());
-    let fork = tracks[1].branch.fork.as_ref();
-    let change = fork.and_then(|fork| Line::parse(fork.line.trim_start_matches(WITHOUT_PREFIX)).ok());
-    let changed_clients = match change.map(|line| line.kind) {
-        Some(Statement::Change(Command::Producer { name, .. })) => vec![Target::Producer(name)],
-        Some(statement) => targets(&statement),
+    let names = || tracks.iter().flat_map(|track| track.watch.stage_scene().producers.keys());
+    let changed_clients = match tracks[1].changed_statement() {
+        Some(Statement::Change(Command::Producer { name, .. })) => vec![Target::Producer(name.clone())],
+        Some(statement) => targets(statement),
         None => Vec::new(),
     };
     let changed = names().find(|name| changed_clients.contains(&Target::Producer(name.to_string())));
     let lost = |name: &&Arc<str>| -> u64 {
-        tracks.iter().map(|track| measures::lost_by(track.watch.scene(), track.watch.session().world(), name)).sum()
+        tracks
+            .iter()
+            .map(|track| measures::lost_by(track.watch.stage_scene(), track.watch.session().world(), name))
+            .sum()
     };
     changed.or_else(|| names().filter(|name| lost(name) > 0).max_by_key(lost)).cloned()
 }
@@ -260,26 +256,46 @@ fn subject(about: &Selection) -> Option<Subject> {
     }
 }
 
+/// A command that the user typed on one side.
+struct IssuedCommand {
+    at: SimTime,
+    line: String,
+    /// `None` if it was rejected.
+    parsed: Option<TypedLine>,
+}
+
+impl IssuedCommand {
+    fn statement(&self) -> Option<&Statement> {
+        self.parsed.as_ref().map(TypedLine::statement)
+    }
+}
+
 /// Returns each side's commands after their common prefix.
-fn diverging_commands(tracks: &[Track; 2]) -> [Vec<TypedCommand>; 2] {
+fn diverging_commands(tracks: &[Track; 2]) -> [Vec<IssuedCommand>; 2] {
     let logs = tracks.each_ref().map(|track| track.watch.full_session().log());
     let shared = logs[0].iter().zip(logs[1].iter()).take_while(|(left, right)| left == right).count();
-    logs.map(|log| log.iter().skip(shared).cloned().collect())
+    tracks.each_ref().map(|track| {
+        let session = track.watch.full_session();
+        let commands = session.log().iter().enumerate().skip(shared);
+        commands
+            .map(|(nth, it)| IssuedCommand {
+                at: it.at,
+                line: it.line.clone(),
+                parsed: session.typed_line(nth).cloned(),
+            })
+            .collect()
+    })
 }
 
 /// Returns the commands that took effect on one side and were never issued on the other.
-fn commands_only_in<'a>(commands: &'a [TypedCommand], other: &[TypedCommand]) -> Vec<&'a TypedCommand> {
+fn commands_only_in<'a>(commands: &'a [IssuedCommand], other: &[IssuedCommand]) -> Vec<&'a IssuedCommand> {
     let is_missing =
-        |typed: &&TypedCommand| other.iter().all(|other| (other.at, &other.line) != (typed.at, &typed.line));
-    commands
-        .iter()
-        .filter(|it| it.refused.is_none() && crate::queries::check_line(&it.line).changes)
-        .filter(is_missing)
-        .collect()
+        |typed: &&IssuedCommand| other.iter().all(|other| (other.at, &other.line) != (typed.at, &typed.line));
+    commands.iter().filter(|it| it.statement().is_some_and(Statement::changes_history)).filter(is_missing).collect()
 }
 
 /// Summarizes the result of [`commands_only_in`] in a few words.
-fn describe_extra_commands(commands: &[TypedCommand], other: &[TypedCommand]) -> String {
+fn describe_extra_commands(commands: &[IssuedCommand], other: &[IssuedCommand]) -> String {
     match commands_only_in(commands, other)[..] {
         [] => String::new(),
         [only] => only.line.clone(),
@@ -289,7 +305,7 @@ fn describe_extra_commands(commands: &[TypedCommand], other: &[TypedCommand]) ->
 
 /// Returns the right side's fork if its command is the only difference. Only then may the summary attribute the outcome
 /// to it.
-fn sole_change<'a>(tracks: &'a [Track; 2], [left, right]: &[Vec<TypedCommand>; 2]) -> Option<&'a Fork> {
+fn sole_change<'a>(tracks: &'a [Track; 2], [left, right]: &[Vec<IssuedCommand>; 2]) -> Option<&'a Fork> {
     let fork = tracks[1].branch.fork.as_ref()?;
     let is_sole = commands_only_in(left, right).is_empty()
         && matches!(commands_only_in(right, left)[..], [one] if one.line == fork.line);

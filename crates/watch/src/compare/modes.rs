@@ -6,10 +6,12 @@
 
 use crate::base::{SimDuration, SimTime};
 use crate::branches::Track;
+use crate::history::WatchExt;
 use crate::history::{HistoryCollector, Watch};
-use crate::queries::check_line;
-use crate::script::{Line, Statement, partition_set_by};
+use crate::script::TypedLine;
+use crate::script::{Line, Statement};
 use crate::session::Session;
+use crate::session::SessionExt;
 use crate::sim::{ClusterSpec, Controllers, FIRST_CONTROLLER_ID};
 use std::collections::VecDeque;
 use terrarium_model::compare::{Comparison, Side};
@@ -45,7 +47,7 @@ impl ModeComparison {
         original.seek_to(original.end());
         let session = original.watch.session();
         let spec = session.world().spec();
-        if spec.second.is_some() || original.watch.scene().hosts.values().any(|host| host.program.is_some()) {
+        if spec.second.is_some() || original.watch.stage_scene().hosts.values().any(|host| host.program.is_some()) {
             return Err("A session with two clusters or a code lab application can’t switch modes.".into());
         }
         if uses_partition_command(session) {
@@ -55,9 +57,11 @@ impl ModeComparison {
         }
         let other = Session::start(&translate_script(&original), session.seed())
             .map_err(|error| format!("This session can’t run in the other mode: {}.", error.message))?;
-        let typed = session.log().iter().filter(|it| it.refused.is_none() && check_line(&it.line).changes);
-        let mut pending_commands =
-            [VecDeque::new(), typed.map(|it| (it.at, translate_node_names(&it.line, spec))).collect()];
+        let typed = session.accepted_commands(0).filter(|(_, it)| it.statement().changes_history());
+        let mut pending_commands = [
+            VecDeque::new(),
+            typed.map(|(at, it)| (at, translate_node_names(&it.source, it.statement(), spec))).collect(),
+        ];
         let mut faults: Vec<SimTime> = faults(&original).map(|mark| mark.at).collect();
         if faults.is_empty() {
             let crash = (
@@ -71,7 +75,7 @@ impl ModeComparison {
         }
         let (fork, end) = (faults[0], original.end().max(faults[faults.len() - 1] + SETTLING_TIME));
         let mut stopped_lines = [session.stopped().map(|error| error.line), None];
-        let has_zookeeper = original.watch.scene().ensemble.is_some();
+        let has_zookeeper = original.watch.stage_scene().ensemble.is_some();
         let mut history = HistoryCollector::default();
         history.record_turn(&other, Vec::new());
         let mut tracks = [original, Track::new(Watch::after(other, history))];
@@ -101,7 +105,7 @@ impl ModeComparison {
             }
             if let Some((_, line)) = commands.pop_front() {
                 // The session's log records any rejection.
-                let _ = track.command(&line, false);
+                let _ = TypedLine::parse(&line).and_then(|typed| track.command(&typed, false));
                 return false;
             }
         }
@@ -112,12 +116,11 @@ impl ModeComparison {
 /// Returns whether a session sets a partition's state, so that only one side would have that state.
 fn uses_partition_command(session: &Session) -> bool {
     let sets_partition = |line: &Line| match &line.kind {
-        Statement::At { then, .. } => partition_set_by(&then.kind).is_some(),
-        kind => partition_set_by(kind).is_some(),
+        Statement::At { then, .. } => matches!(then.kind, Statement::SetPartition(..)),
+        kind => matches!(kind, Statement::SetPartition(..)),
     };
-    let mut typed = session.log().iter().filter(|typed| typed.refused.is_none());
-    session.script().lines.iter().take(session.next_line()).any(sets_partition)
-        || typed.any(|typed| Line::parse(&typed.line).is_ok_and(|line| sets_partition(&line)))
+    session.parsed_script().lines.iter().take(session.next_line()).any(sets_partition)
+        || session.accepted_commands(0).any(|(_, typed)| sets_partition(&typed.line))
 }
 
 fn faults(track: &Track) -> impl Iterator<Item = &Mark> {
@@ -131,7 +134,7 @@ fn faults(track: &Track) -> impl Iterator<Item = &Mark> {
 
 /// Returns the crash command for a session with no fault. It targets a leader if there is one.
 fn default_crash_command(track: &Track) -> Option<String> {
-    let scene = track.watch.scene();
+    let scene = track.watch.stage_scene();
     match scene.partitions.keys().find(|tp| !is_system_topic(&tp.topic)) {
         Some(tp) => Some(format!("crash leader({tp})")),
         None => scene.brokers.keys().next_back().map(|id| format!("crash broker {id}")),
@@ -141,7 +144,7 @@ fn default_crash_command(track: &Track) -> Option<String> {
 /// Translates a branch's script to the other mode.
 fn translate_script(track: &Track) -> String {
     let session = track.watch.session();
-    let (spec, lines) = (session.world().spec(), &session.script().lines);
+    let (spec, lines) = (session.world().spec(), &session.parsed_script().lines);
     let source: Vec<&str> = session.source().lines().collect();
     let mut command_marks = track.chronicle.marks().iter().filter(|mark| mark.kind.is_command());
     let flags = lines.iter().find_map(|line| line.text.strip_prefix("cluster"));
@@ -161,7 +164,7 @@ fn translate_script(track: &Track) -> String {
                     command_marks = rest;
                 }
                 out += &std::mem::take(&mut waits);
-                out += &translate_node_names(&full_text, spec);
+                out += &translate_node_names(&full_text, kind, spec);
             }
             _ => {}
         }
@@ -171,8 +174,8 @@ fn translate_script(track: &Track) -> String {
 
 /// Returns whether a line changes the cluster. Expectations don't count, because they apply to only one mode.
 fn changes_cluster(kind: &Statement) -> bool {
-    use crate::script::Statement::{Allow, At, Change, Fault, Front, Input, Shell, Tool};
-    matches!(kind, Change(_) | Tool(_) | Shell(_) | Input(_) | Front(_) | Fault(_) | At { .. } | Allow(_))
+    use crate::script::Statement::{Allow, At, CancelScript, Front, Input};
+    kind.acts_on_cluster() || matches!(kind, Input(_) | Front(_) | At { .. } | Allow(_) | CancelScript)
 }
 
 /// Returns the `cluster` line with these flags for the other mode.
@@ -193,9 +196,8 @@ fn translate_cluster_line(flags: &str, spec: &ClusterSpec) -> String {
 }
 
 /// Rewrites a command to name the other mode's nodes.
-fn translate_node_names(line: &str, spec: &ClusterSpec) -> String {
-    let is_fault = |kind: &Statement| matches!(kind, Statement::Fault(_) | Statement::At { .. });
-    if !Line::parse(line.lines().next().unwrap_or_default()).is_ok_and(|line| is_fault(&line.kind)) {
+fn translate_node_names(line: &str, statement: &Statement, spec: &ClusterSpec) -> String {
+    if !matches!(statement, Statement::Fault(_) | Statement::At { .. }) {
         return line.to_owned();
     }
     let mut words: Vec<String> = line.lines().next().unwrap_or_default().split_whitespace().map(Into::into).collect();
@@ -246,7 +248,7 @@ pub(super) fn summarize_reactions(tracks: &[Track; 2], comparison: &mut Comparis
     // A broker that never came back can't lose anything, so don't give ZooKeeper credit for that.
     let stays_down = |mark: &Mark| match mark.about {
         Some(Selection::Broker(id)) if mark.detail == MarkDetail::OldSession => {
-            (!tracks[0].watch.scene().broker_process(id).is_up()).then_some(id)
+            (!tracks[0].watch.stage_scene().broker_process(id).is_up()).then_some(id)
         }
         _ => None,
     };

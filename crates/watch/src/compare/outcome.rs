@@ -8,7 +8,7 @@ use super::reruns::{RERUNS, is_timing_noise};
 use super::survey::user_partitions;
 use crate::branches::Track;
 use crate::client::Producer;
-use crate::script::{Line, Statement, Target, targets};
+use crate::script::{Statement, Target, targets};
 use crate::session::External;
 use crate::sim::Command;
 use terrarium_model::compare::Comparison;
@@ -193,10 +193,11 @@ impl<'a> Summary<'a> {
 
     /// Returns what the what-if restarted to change a setting, if anything.
     fn restarted_clients(&self) -> Option<Target> {
-        let fork = self.runs[1].track.branch.fork.as_ref().filter(|fork| fork.setting.is_some())?;
-        let statement = Line::parse(&fork.line).ok()?.kind;
+        let track = self.runs[1].track;
+        let sets_config = track.branch.fork.as_ref().is_some_and(|fork| fork.setting.is_some());
+        let statement = track.changed_statement().filter(|_| sets_config)?;
         let is_restart = matches!(statement, Statement::Change(Command::Restart(_)) | Statement::RestartGroup { .. });
-        targets(&statement).pop().filter(|_| is_restart)
+        targets(statement).pop().filter(|_| is_restart)
     }
 
     /// Returns whether a client was restarted to change a setting, and the sides differ in a way that a restart causes.

@@ -5,7 +5,9 @@
 use super::measures::{Measure, Run};
 use crate::base::{SimDuration, SimTime};
 use crate::branches::Track;
-use crate::session::{Session, TypedCommand, limits, reseed};
+use crate::script::TypedLine;
+use crate::session::SessionExt;
+use crate::session::{Session, limits, reseed};
 use std::collections::VecDeque;
 
 /// How many more times each side runs.
@@ -17,7 +19,7 @@ const SLICE: SimDuration = SimDuration::from_secs(1);
 pub(super) struct Rerun {
     session: Session,
     salt: u64,
-    commands: VecDeque<TypedCommand>,
+    commands: VecDeque<(SimTime, TypedLine)>,
     now: SimTime,
     end: SimTime,
     /// The script line at which the original stopped, if it did.
@@ -34,12 +36,10 @@ impl Rerun {
         let mut start = track.clone();
         start.seek_to(fork);
         let session = start.watch.session();
-        let later_commands =
-            || full_session.log().iter().skip(session.log().len()).filter(|typed| typed.refused.is_none());
         let rerun = |salt| Self {
             session: session.clone(),
             salt,
-            commands: later_commands().cloned().collect(),
+            commands: full_session.accepted_commands(session.log().len()).map(|(at, it)| (at, it.clone())).collect(),
             now: fork,
             end: track.end(),
             stopped_line: full_session.stopped().map(|error| error.line),
@@ -56,12 +56,12 @@ impl Rerun {
         // Doing this for every slice also covers the clients that start later.
         reseed(session, self.salt);
         while session.stopped().is_some_and(|error| Some(error.line) != self.stopped_line) && session.resume_script() {}
-        self.now = (self.now + SLICE).min(self.commands.front().map_or(self.end, |typed| typed.at));
+        self.now = (self.now + SLICE).min(self.commands.front().map_or(self.end, |(at, _)| *at));
         limits::skip_to(session, self.now);
         session.take_trace();
-        if let Some(typed) = self.commands.pop_front_if(|typed| typed.at <= self.now) {
+        if let Some((_, typed)) = self.commands.pop_front_if(|(at, _)| *at <= self.now) {
             // Other timing can make a command pointless, such as stopping a client that has already exited.
-            let _ = session.command(&typed.line);
+            let _ = session.run_typed(&typed);
         }
         false
     }

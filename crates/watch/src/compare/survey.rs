@@ -7,6 +7,7 @@ use crate::base::reports::{HistoryAnalysis, Measure, RunMetrics};
 use crate::base::{SimDuration, SimTime, SortedMap, TopicPartition};
 use crate::branches::Track;
 use crate::history::HistoryAnalyzer;
+use crate::history::WatchExt;
 use std::sync::Arc;
 use terrarium_model::scene::{Scene, is_system_topic};
 
@@ -112,7 +113,7 @@ impl Survey {
             step: SimDuration(track.end().since(fork).0 / MAX_SAMPLES).max(MIN_STEP),
             metrics: track.watch.full_session().world().metrics(),
             lost_at_fork: lost_records(track.watch.session().world()),
-            readable_at_fork: readable_records(track.watch.scene()),
+            readable_at_fork: readable_records(track.watch.stage_scene()),
             failed: 0,
             last_failure: None,
             write_stalls: SortedMap::new(),
@@ -152,7 +153,7 @@ impl Survey {
     }
 
     fn sample_producers(&mut self, now: SimTime) {
-        let (scene, world) = (self.track.watch.scene(), self.track.watch.session().world());
+        let (scene, world) = (self.track.watch.stage_scene(), self.track.watch.session().world());
         let previous = SimTime(now.0.saturating_sub(self.step.0));
         for tp in user_partitions(scene) {
             let needs_replicas = scene.producers.values().any(|it| it.acks == -1 && it.topic == tp.topic);
@@ -190,7 +191,7 @@ impl Survey {
     }
 
     fn sample_consumers(&mut self, now: SimTime) {
-        let scene = self.track.watch.scene();
+        let scene = self.track.watch.stage_scene();
         // A member that was removed from its group may still have an old position.
         let mut furthest: SortedMap<_, (i64, bool)> = SortedMap::new();
         for (name, consumer) in scene.consumers.iter() {

@@ -4,6 +4,7 @@
 
 use super::watch::Watch;
 use crate::check::jepsen::HistoryAnalysis;
+use crate::script::EventDetails;
 use crate::session::Session;
 use crate::sim::{History, reordered_records};
 
@@ -35,7 +36,7 @@ impl HistoryAnalyzer {
             let events = self.replay.take_trace();
             let history = self.history.as_mut()?;
             for event in events.iter() {
-                history.read(event);
+                EventDetails::of(event, self.replay.world()).add_to_history(event, history);
             }
             if arrived || !self.replay.is_before(&self.original) {
                 self.reordered = reordered_records(history);

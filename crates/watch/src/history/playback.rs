@@ -4,9 +4,13 @@
 
 use super::watch::Watch;
 use crate::base::SimTime;
+use crate::history::WatchExt;
+use crate::script::Breakpoints;
 use crate::script::Error;
-use crate::session::Session;
+use crate::script::TypedLine;
+use terrarium_model::playback::PlayerExt;
 use terrarium_model::playback::{Goal, Player};
+use terrarium_model::scene::Scene;
 use terrarium_model::timeline::TimelineDelta;
 
 /// The time between two display frames, in milliseconds.
@@ -20,19 +24,11 @@ pub struct Playback {
 }
 
 impl Playback {
-    /// Starts playing from the end of a script.
-    ///
-    /// # Errors
-    /// Fails if the script is invalid.
-    pub fn open(script: &str, seed: u64) -> Result<Self, Error> {
-        Ok(Self::of(Watch::start(Session::start(script, seed)?)))
-    }
-
-    /// Starts playing from a watched session's current moment, such as the end of a lesson's run.
-    pub fn of((watch, history): (Watch, TimelineDelta)) -> Self {
+    /// Starts playing from a watched session's current moment, which `scene` shows.
+    pub(crate) fn with_scene(scene: Scene, (watch, history): (Watch, TimelineDelta)) -> Self {
         let hop = watch.session().world().spec().network.typical_hop();
-        let mut player = Player::new(watch.scene().clone(), watch.position(), hop);
-        player.load_history(watch.recent(), history);
+        let mut player = Player::new(scene, watch.position(), hop);
+        player.load_past(watch.recent_frame(), history);
         player.set_tour(watch.tour().cloned());
         player.play();
         Self { watch, player }
@@ -52,11 +48,11 @@ impl Playback {
         self.watch.start_batch();
         let (mut frames, mut arrived) = (Vec::new(), false);
         while !arrived {
-            let (frame, has_arrived) = self.watch.play_toward(to);
+            let (frame, has_arrived) = self.watch.play(to, &mut Breakpoints::default());
             frames.extend(frame);
             arrived = has_arrived;
         }
-        self.player.receive(frames, self.watch.position(), self.watch.tip(), true);
+        self.player.receive_frames(frames, self.watch.position(), self.watch.tip(), true);
     }
 
     /// Seeks to a time in history.
@@ -68,8 +64,8 @@ impl Playback {
         self.player.hold();
         self.watch.seek(goal);
         while self.watch.is_seeking() {
-            if let Some(seek_result) = self.watch.continue_seek(1_000) {
-                self.player.jump(seek_result);
+            if let Some(seek_result) = self.watch.poll_seek(1_000) {
+                self.player.finish_seek(seek_result);
             }
         }
     }
@@ -80,8 +76,8 @@ impl Playback {
     /// Fails if the command is rejected.
     pub fn command(&mut self, line: &str) -> Result<(), Error> {
         self.seek(Goal::Unseen(SimTime(self.player.now() as u64)));
-        let (_, frame, _) = self.watch.command(line, false)?;
-        self.player.receive(frame.into_iter().collect(), self.watch.position(), self.watch.tip(), true);
+        let (_, frame, _) = self.watch.run_typed(&TypedLine::parse(line)?, false)?;
+        self.player.receive_frames(frame.into_iter().collect(), self.watch.position(), self.watch.tip(), true);
         Ok(())
     }
 
@@ -97,10 +93,17 @@ impl Playback {
 
 /// The methods of [`Playback`] that other crates need, but that aren't released.
 pub trait PlaybackExt {
+    /// Starts playing from a watched session's current moment, such as the end of a lesson's run.
+    fn start(watched: (Watch, TimelineDelta)) -> Self;
+
     fn world(&self) -> &crate::sim::World;
 }
 
 impl PlaybackExt for Playback {
+    fn start(watched: (Watch, TimelineDelta)) -> Self {
+        Self::with_scene(watched.0.stage_scene().clone(), watched)
+    }
+
     fn world(&self) -> &crate::sim::World {
         self.watch.session().world()
     }

@@ -8,12 +8,16 @@ use crate::base::{EventId, SimDuration, SimTime, Vector};
 use crate::narrate::mark_breach_in;
 use crate::narrate::{is_marked, write_of};
 use crate::observe::{Observer, TraceDigest, position};
-use crate::script::{Breakpoints, CommandResult, Error, Line, Reply, Statement};
+use crate::script::EventDetails;
+use crate::script::TypedLine;
+use crate::script::{Breakpoints, CommandResult, Error, Reply, Statement};
+use crate::session::SessionExt;
 use crate::session::{LoadError, Loading, Session, SessionLoader, SnapshotLadder, limits};
 use crate::sim::program::Runtime;
 use crate::sim::{TraceEvent, World};
 use crate::tour::{Recorder, Recording};
 use std::cell::RefCell;
+use terrarium_model::playback::StageFrame;
 use terrarium_model::playback::{Frame, Goal, Position, SeekResult, Undoable};
 use terrarium_model::scene::{Delta, Scene};
 use terrarium_model::timeline::{self, TimelineDelta, Weight, Writes};
@@ -54,7 +58,7 @@ struct PendingSeek {
 #[derive(Clone, Debug)]
 pub struct Watch {
     session: Session,
-    observer: Observer,
+    pub(crate) observer: Observer,
     events: Vector<TraceEvent>,
     ladder: SnapshotLadder<Snapshot>,
     /// The end of history, while the session is in the past.
@@ -134,7 +138,8 @@ impl Watch {
     pub fn after(session: Session, history: HistoryCollector) -> (Self, TimelineDelta) {
         let mut observer = Observer::default();
         observer.rebuild(session.world(), history.digest);
-        let mut timeline_delta = observer.recall(&history.marked_events).chapter;
+        let mut timeline_delta =
+            observer.recall_with(&history.marked_events, |event| EventDetails::of(event, session.world())).chapter;
         timeline_delta.marks.extend(history.recorded.marks);
         timeline_delta.ready = history.recorded.ready;
         timeline_delta.writes = history.writes.clone().cut(EventId(0));
@@ -193,10 +198,6 @@ impl Watch {
         self.session.set_runtime(Some(runtime));
     }
 
-    pub fn scene(&self) -> &Scene {
-        self.observer.scene()
-    }
-
     pub fn position(&self) -> Position {
         position(self.session.world())
     }
@@ -204,19 +205,6 @@ impl Watch {
     /// Returns the end of history, or `None` if the session is already there.
     pub fn tip(&self) -> Option<Position> {
         self.tip.as_ref().map(|tip| position(tip.session.world()))
-    }
-
-    /// Returns the most recent messages and log lines before the current moment.
-    pub fn recent(&self) -> Frame {
-        let Some(first) = self.events.front() else { return Frame::default() };
-        let earlier = self.observer.real_events_before(first.id);
-        let mut frame = self.observer.recall(earlier.iter().copied().chain(&self.events));
-        if !earlier.is_empty() {
-            let notice = timeline::Line { at: first.at, weight: Weight::Routine, text: OMISSION_NOTICE.into() };
-            let index = frame.lines.partition_point(|line| line.at <= first.at);
-            frame.lines.insert(index, notice);
-        }
-        Frame { chapter: TimelineDelta::default(), ..frame }
     }
 
     /// Returns what undo and redo would apply to.
@@ -240,48 +228,14 @@ impl Watch {
         self.recent_snapshots.push(self.snapshot());
     }
 
-    /// Advances toward `to` by one turn, or by several if `to` is far enough away that playback must be
-    /// fast-forwarding. Returns the frame and whether it arrived.
-    pub fn play_toward(&mut self, to: SimTime) -> (Option<Frame>, bool) {
-        self.play_until_breakpoint(to, &mut Breakpoints::default())
-    }
-
-    /// Like [`Watch::play_toward`], but a turn that hits a breakpoint ends the frame and counts as arriving.
-    pub fn play_until_breakpoint(&mut self, to: SimTime, breakpoints: &mut Breakpoints) -> (Option<Frame>, bool) {
-        let max_span = match to.since(self.position().at) {
-            distance if distance > UNWATCHED_THRESHOLD => UNWATCHED_STRIDE,
-            distance if distance > FAST_FORWARD_THRESHOLD => self.stride_length(),
-            _ => SimDuration::ZERO,
-        };
-        self.advance_turns(to, max_span, breakpoints)
-    }
-
     /// Lets the script continue after rejected lines, except for the line `except`.
     pub(crate) fn skip_rejected_lines(&mut self, except: Option<u32>) {
         while self.session.stopped().is_some_and(|error| Some(error.line) != except) && self.session.resume_script() {}
     }
 
-    /// Advances one turn toward `to`. Returns the frame and whether it arrived.
-    pub fn advance(&mut self, to: SimTime) -> (Option<Frame>, bool) {
-        let arrived = self.session.advance_within(to, 1);
-        let events = self.session.take_trace();
-        (self.build_frame(&events), arrived)
-    }
-
-    /// Advances several turns toward `to` as one frame, for a period that playback will fast-forward through. The
-    /// longer it's been since a notable event, the more turns a frame covers.
-    pub fn stride(&mut self, to: SimTime) -> (Option<Frame>, bool) {
-        self.advance_within(to, self.stride_length())
-    }
-
-    fn stride_length(&self) -> SimDuration {
+    pub(crate) fn stride_length(&self) -> SimDuration {
         let quiet = self.session.world().now().since(self.last_notable_at);
         SimDuration(quiet.0 / STRIDE_DIVISOR).min(MAX_STRIDE)
-    }
-
-    /// Advances by at most `max_span`, stopping at the next notable event, and returns the turns as one frame.
-    pub(crate) fn advance_within(&mut self, to: SimTime, max_span: SimDuration) -> (Option<Frame>, bool) {
-        self.advance_turns(to, max_span, &mut Breakpoints::default())
     }
 
     fn advance_turns(
@@ -289,7 +243,7 @@ impl Watch {
         to: SimTime,
         max_span: SimDuration,
         breakpoints: &mut Breakpoints,
-    ) -> (Option<Frame>, bool) {
+    ) -> (Option<StageFrame>, bool) {
         let started_at = self.session.world().now();
         let mut events = Vec::new();
         let was_stopped = self.session.stopped().is_some();
@@ -300,8 +254,10 @@ impl Watch {
             let hit = breakpoints.check(&new_events, self.session.world()).map(|hit| Box::new(hit.into_text()));
             events.extend(new_events);
             if hit.is_some() {
-                let frame = self.build_frame(&events).unwrap_or_default();
-                return (Some(Frame { hit, position: self.position(), ..frame }), true);
+                let mut frame = self.build_frame(&events).unwrap_or_default();
+                frame.base.hit = hit;
+                frame.base.position = self.position();
+                return (Some(frame), true);
             }
             if arrived || is_notable || self.session.world().now().since(started_at) >= max_span {
                 return (self.build_frame(&events), arrived);
@@ -309,81 +265,11 @@ impl Watch {
         }
     }
 
-    /// Advances the simulation by one step.
-    pub fn step(&mut self) -> Option<Frame> {
-        self.session.step();
-        self.shown_until = self.shown_until.max(steps_and_time(&self.session));
-        let events = self.session.take_trace();
-        self.build_frame(&events)
-    }
-
-    /// Runs a user command.
-    ///
-    /// A command in the past rewrites history, so it requires `starts_branch`. The result then includes the number of events
-    /// that remain from the old history.
-    ///
-    /// # Errors
-    /// Fails if the command is rejected.
-    pub fn command(&mut self, line: &str, starts_branch: bool) -> Result<(Reply, Option<Frame>, Option<u64>), Error> {
-        let parsed = Line::parse(line)?;
-        self.question_snapshot.take();
-        let mut truncated_at = None;
-        let is_read_only =
-            matches!(parsed.kind, Statement::Show(_) | Statement::Status) || only_reads_text(&parsed.kind);
-        match parsed.kind {
-            Statement::Run(_) | Statement::RunUntil { .. } => {}
-            // A read-only command shouldn't change history, so run it on a clone.
-            _ if is_read_only && self.tip.is_some() => {
-                let mut reply = self.session.clone().command(line)?;
-                if let Reply::Said(CommandResult::Tool(output)) = &mut reply
-                    && logs::lines(self.full_session().world())
-                        .next_back()
-                        .is_some_and(|last| last.at > self.position().at)
-                {
-                    output.stderr += "The logs end at this moment. The Logs tab also has the later lines.\n";
-                }
-                return Ok((reply, None, None));
-            }
-            _ if self.tip.is_some() && !starts_branch => {
-                return Err(Error::new(parsed.at, "cannot run a command in the past without starting a branch"));
-            }
-            _ => {
-                if self.tip.take().is_some() {
-                    self.ladder.cut(self.session.world().steps());
-                    truncated_at = Some(self.session.world().event_count());
-                    let now = self.session.world().now();
-                    self.tour.take_if(|tour| now < tour.end());
-                }
-                self.undone.clear();
-            }
-        }
-        let reply = match parsed.kind {
-            // The page plays `run 10s` in slices, but this becomes a single frame.
-            Statement::RunUntil { .. } => limits::command_within(&mut self.session, line, limits::MAX_COMMAND_EVENTS),
-            _ => self.session.command(line),
-        };
-        // A `run` that reaches a limit has still moved the clock, so its frame has to be returned.
-        let reply = match (reply, &parsed.kind) {
-            (Err(error), Statement::Run(_) | Statement::RunUntil { .. }) => {
-                Ok(Reply::Said(CommandResult::Failed(error.message)))
-            }
-            (reply, _) => reply,
-        };
-        self.shown_until = if truncated_at.is_some() {
-            steps_and_time(&self.session)
-        } else {
-            self.shown_until.max(steps_and_time(&self.session))
-        };
-        let events = self.session.take_trace();
-        let frame = self.build_frame(&events);
-        reply.map(|reply| (reply, frame, truncated_at))
-    }
-
     /// Builds the next playback frame for the page from new trace events.
-    fn build_frame(&mut self, events: &[TraceEvent]) -> Option<Frame> {
-        let frame = self.observer.frame(self.session.world(), events);
-        if frame.news.is_some() {
-            self.last_notable_at = frame.position.at;
+    fn build_frame(&mut self, events: &[TraceEvent]) -> Option<StageFrame> {
+        let frame = self.observer.next_frame(self.session.world(), events);
+        if frame.base.news.is_some() {
+            self.last_notable_at = frame.base.position.at;
         }
         for event in events {
             push_recent(&mut self.events, event.clone());
@@ -400,7 +286,7 @@ impl Watch {
             events: events_now.clone(),
         });
         limits::trim_snapshots(&mut self.ladder, world);
-        (!events.is_empty() || !frame.delta.is_empty()).then_some(frame)
+        (!events.is_empty() || !frame.base.delta.is_empty() || frame.details.is_some()).then_some(frame)
     }
 
     /// Takes a snapshot of the session, which a seek can return to.
@@ -409,7 +295,7 @@ impl Watch {
         Snapshot { session, digest: annals, events: self.events.clone() }
     }
 
-    /// Starts to rewind or fast-forward the session, replacing any seek in progress. Call [`Watch::continue_seek`] to
+    /// Starts to rewind or fast-forward the session, replacing any seek in progress. Call [`WatchExt::poll_seek`] to
     /// complete it.
     pub fn seek(&mut self, goal: Goal) {
         self.question_snapshot.take();
@@ -460,18 +346,6 @@ impl Watch {
         self.pending_seek.is_some()
     }
 
-    /// Continues the seek for at most `turns` turns, and returns its result once it arrives.
-    pub fn continue_seek(&mut self, turns: u64) -> Option<SeekResult> {
-        let mut seek = self.pending_seek.take()?;
-        for _ in 0..turns {
-            if seek.advance() {
-                return Some(self.finish_seek(seek));
-            }
-        }
-        self.pending_seek = Some(seek);
-        None
-    }
-
     fn finish_seek(&mut self, seek: PendingSeek) -> SeekResult {
         let current = self.snapshot();
         let old = std::mem::take(&mut self.observer);
@@ -507,20 +381,161 @@ impl Watch {
         self.events = events;
         self.last_notable_at = self.session.world().now();
         self.observer.rebuild(self.session.world(), digest);
-        let delta = Delta::between(old.scene(), self.observer.scene());
-        let frame = Frame { position: self.position(), delta, ..self.recent() };
+        let mut frame = self.recent_frame();
+        frame.base.position = self.position();
+        frame.base.delta = Delta::between(old.stage_scene(), self.stage_scene());
         SeekResult { frame, tip: self.tip(), undone, branch: None, tour: None }
     }
 }
 
 /// The methods of [`Watch`] that other crates need, but that aren't released.
 pub trait WatchExt {
+    fn stage_scene(&self) -> &Scene;
+
+    /// Returns the most recent messages and log lines before the current moment, and the current details.
+    fn recent_frame(&self) -> StageFrame;
+
+    /// Advances toward `to` by one turn, or by several if `to` is so far away that playback must be fast-forwarding. Returns
+    /// the frame and whether it arrived. A turn that hits a breakpoint ends the frame and counts as arriving.
+    fn play(&mut self, to: SimTime, breakpoints: &mut Breakpoints) -> (Option<StageFrame>, bool);
+
+    /// Advances the simulation by one step.
+    fn step_frame(&mut self) -> Option<StageFrame>;
+
+    /// Runs a user command.
+    ///
+    /// A command in the past rewrites history, so it requires `starts_branch`. The result then includes the number of events
+    /// that remain from the old history.
+    ///
+    /// # Errors
+    /// Fails if the command is rejected.
+    fn run_typed(
+        &mut self,
+        typed: &TypedLine,
+        starts_branch: bool,
+    ) -> Result<(Reply, Option<StageFrame>, Option<u64>), Error>;
+
+    /// Continues the seek for at most `turns` turns, and returns its result once it arrives.
+    fn poll_seek(&mut self, turns: u64) -> Option<SeekResult>;
+
+    /// Advances by at most `max_span`, stopping at the next notable event, and returns the turns as one frame.
+    fn advance_within(&mut self, to: SimTime, max_span: SimDuration) -> (Option<StageFrame>, bool);
+
     /// Advances many turns toward `to` as one frame, for a period that isn't being watched.
-    fn advance_unwatched(&mut self, to: SimTime) -> (Option<Frame>, bool);
+    fn advance_unwatched(&mut self, to: SimTime) -> (Option<StageFrame>, bool);
 }
 
 impl WatchExt for Watch {
-    fn advance_unwatched(&mut self, to: SimTime) -> (Option<Frame>, bool) {
+    fn stage_scene(&self) -> &Scene {
+        self.observer.stage_scene()
+    }
+
+    fn recent_frame(&self) -> StageFrame {
+        let details = self.observer.details.clone();
+        let Some(first) = self.events.front() else { return StageFrame { base: Frame::default(), details } };
+        let earlier = self.observer.real_events_before(first.id);
+        let mut frame = self.observer.recall_with(earlier.iter().copied().chain(&self.events), |event| {
+            EventDetails::of(event, self.session.world())
+        });
+        if !earlier.is_empty() {
+            let notice = timeline::Line { at: first.at, weight: Weight::Routine, text: OMISSION_NOTICE.into() };
+            let index = frame.lines.partition_point(|line| line.at <= first.at);
+            frame.lines.insert(index, notice);
+        }
+        StageFrame { base: Frame { chapter: TimelineDelta::default(), ..frame }, details }
+    }
+
+    fn play(&mut self, to: SimTime, breakpoints: &mut Breakpoints) -> (Option<StageFrame>, bool) {
+        let max_span = match to.since(self.position().at) {
+            distance if distance > UNWATCHED_THRESHOLD => UNWATCHED_STRIDE,
+            distance if distance > FAST_FORWARD_THRESHOLD => self.stride_length(),
+            _ => SimDuration::ZERO,
+        };
+        self.advance_turns(to, max_span, breakpoints)
+    }
+
+    fn step_frame(&mut self) -> Option<StageFrame> {
+        self.session.step();
+        self.shown_until = self.shown_until.max(steps_and_time(&self.session));
+        let events = self.session.take_trace();
+        self.build_frame(&events)
+    }
+
+    fn run_typed(
+        &mut self,
+        typed: &TypedLine,
+        starts_branch: bool,
+    ) -> Result<(Reply, Option<StageFrame>, Option<u64>), Error> {
+        let parsed = &typed.line;
+        self.question_snapshot.take();
+        let mut truncated_at = None;
+        let is_read_only =
+            matches!(parsed.kind, Statement::Show(_) | Statement::Status) || only_reads_text(&parsed.kind);
+        match parsed.kind {
+            Statement::Run(_) | Statement::RunUntil { .. } => {}
+            // A read-only command shouldn't change history, so run it on a clone.
+            _ if is_read_only && self.tip.is_some() => {
+                let mut reply = self.session.clone().run_typed(typed)?;
+                if let Reply::Said(CommandResult::Tool(output)) = &mut reply
+                    && logs::lines(self.full_session().world())
+                        .next_back()
+                        .is_some_and(|last| last.at > self.position().at)
+                {
+                    output.stderr += "The logs end at this moment. The Logs tab also has the later lines.\n";
+                }
+                return Ok((reply, None, None));
+            }
+            _ if self.tip.is_some() && !starts_branch => {
+                return Err(Error::new(parsed.at, "cannot run a command in the past without starting a branch"));
+            }
+            _ => {
+                if self.tip.take().is_some() {
+                    self.ladder.cut(self.session.world().steps());
+                    truncated_at = Some(self.session.world().event_count());
+                    let now = self.session.world().now();
+                    self.tour.take_if(|tour| now < tour.end());
+                }
+                self.undone.clear();
+            }
+        }
+        let reply = match parsed.kind {
+            // The page plays `run 10s` in slices, but this becomes a single frame.
+            Statement::RunUntil { .. } => limits::command_within(&mut self.session, typed, limits::MAX_COMMAND_EVENTS),
+            _ => self.session.run_typed(typed),
+        };
+        // A `run` that reaches a limit has still moved the clock, so its frame has to be returned.
+        let reply = match (reply, &parsed.kind) {
+            (Err(error), Statement::Run(_) | Statement::RunUntil { .. }) => {
+                Ok(Reply::Said(CommandResult::Failed(error.message)))
+            }
+            (reply, _) => reply,
+        };
+        self.shown_until = if truncated_at.is_some() {
+            steps_and_time(&self.session)
+        } else {
+            self.shown_until.max(steps_and_time(&self.session))
+        };
+        let events = self.session.take_trace();
+        let frame = self.build_frame(&events);
+        reply.map(|reply| (reply, frame, truncated_at))
+    }
+
+    fn poll_seek(&mut self, turns: u64) -> Option<SeekResult> {
+        let mut seek = self.pending_seek.take()?;
+        for _ in 0..turns {
+            if seek.advance() {
+                return Some(self.finish_seek(seek));
+            }
+        }
+        self.pending_seek = Some(seek);
+        None
+    }
+
+    fn advance_within(&mut self, to: SimTime, max_span: SimDuration) -> (Option<StageFrame>, bool) {
+        self.advance_turns(to, max_span, &mut Breakpoints::default())
+    }
+
+    fn advance_unwatched(&mut self, to: SimTime) -> (Option<StageFrame>, bool) {
         self.advance_within(to, UNWATCHED_STRIDE)
     }
 }
@@ -540,7 +555,7 @@ impl PendingSeek {
             (None, Some(at)) => session.advance_within(at, 1),
         };
         for event in session.take_trace() {
-            self.snapshot.digest.on_event(&event);
+            self.snapshot.digest.record(&event, &EventDetails::of(&event, session.world()));
             push_recent(&mut self.snapshot.events, event);
         }
         self.snapshot.digest.lags.sample(self.snapshot.session.world());
@@ -577,7 +592,7 @@ impl HistoryCollector {
         recorder.on_turn(session, &events);
         self.digest.details.wanted.clone_from(&recorder.wanted);
         for event in events {
-            self.digest.on_event(&event);
+            self.digest.record(&event, &EventDetails::of(&event, session.world()));
             if let Some((partition, write)) = write_of(&event) {
                 self.writes.add(partition, write);
             }

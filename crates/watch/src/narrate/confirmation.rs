@@ -1,13 +1,13 @@
 //! Confirms a command in one sentence, in the style of Kafka's tools: `Created topic orders.`
 
 use crate::narrate::{describe_command, describe_fault};
-use crate::script::{Line, LocatedNode, Node, Statement, request_fault_of};
+use crate::script::{LocatedNode, Node, Statement};
 use crate::session::Session;
 use terrarium_model::text::{capitalize, count};
 
 /// Returns the confirmation for a line that just ran and printed nothing, or `None` if it had no effect.
-pub fn confirmation(line: &str, session: &Session) -> Option<String> {
-    let text = match &Line::parse(line).ok()?.kind {
+pub fn confirm(statement: &Statement, session: &Session) -> Option<String> {
+    let text = match statement {
         Statement::Change(command) => describe_command(command)?,
         Statement::Fault(fault) => {
             describe_fault(fault, &|named| node_name(named, session, session.log().len().saturating_sub(1)))
@@ -18,7 +18,10 @@ pub fn confirmation(line: &str, session: &Session) -> Option<String> {
         Statement::Roll(_) => "started the rolling restart".into(),
         Statement::ResetMetrics => "reset the metric totals".into(),
         Statement::Allow(predicate) => format!("allowed {}", predicate.text),
-        other => format!("waiting for a matching {} request", crate::wire::api_name(request_fault_of(other)?.api)),
+        Statement::RequestFault(fault) => {
+            format!("waiting for a matching {} request", crate::wire::api_name(fault.api))
+        }
+        _ => return None,
     };
     Some(format!("{}.", capitalize(&text)))
 }
@@ -49,6 +52,7 @@ pub(crate) fn node_name(named: &LocatedNode, session: &Session, nth: usize) -> S
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::released::confirmation;
     use crate::script::Reply;
 
     /// Every command with no output gets a confirmation that names the nodes it affected.

@@ -11,7 +11,8 @@ use crate::client::Call;
 use crate::machine::LogStartMove;
 use crate::machine::reasons::Halt;
 use crate::machine::{Assigned, Fact, RegistryFact, TransactionCall, ZooKeeperFact};
-use crate::script::{self, BandwidthChange, Fault, LocatedNode, Node, Statement, bandwidth_change, request_fault_of};
+use crate::script::EventDetails;
+use crate::script::{Fault, LocatedNode, Node, Statement};
 use crate::sim::{ClusterCommand, Command, LinkFault, NodesFault, RackFault, TraceEvent, TraceKind, World};
 use crate::storage::DiskFault;
 use std::sync::Arc;
@@ -56,6 +57,7 @@ pub fn is_marked(event: &TraceEvent) -> bool {
 pub fn mark_event(
     delta: &mut TimelineDelta,
     event: &TraceEvent,
+    details: &EventDetails,
     line: Option<&Line>,
     scene: &Scene,
     before: &PreviousPartitions,
@@ -81,7 +83,7 @@ pub fn mark_event(
         TraceKind::Fact(fact) => delta.assignments.extend(assignment(event, fact)),
         _ => {}
     }
-    if let (Some(kind), Some(line)) = (mark_kind(event, before), line) {
+    if let (Some(kind), Some(line)) = (mark_kind(event, details, before), line) {
         let text = match &event.kind {
             TraceKind::Commanded { line } if event.cause.is_none() => line.to_string(),
             _ => line.text.clone(),
@@ -93,7 +95,7 @@ pub fn mark_event(
             kind,
             text,
             about,
-            detail: mark_detail(event, scene).unwrap_or_default(),
+            detail: mark_detail(event, details, scene).unwrap_or_default(),
         });
     }
 }
@@ -141,13 +143,13 @@ pub(crate) fn changed_partition(fact: &Fact) -> Option<PartitionView> {
 }
 
 /// Chooses the timeline marker for an event, if it gets one.
-fn mark_kind(event: &TraceEvent, before: &PreviousPartitions) -> Option<MarkKind> {
+fn mark_kind(event: &TraceEvent, details: &EventDetails, before: &PreviousPartitions) -> Option<MarkKind> {
     Some(match &event.kind {
-        TraceKind::Commanded { line } => match script::Line::parse(line).map(|line| line.kind) {
+        TraceKind::Commanded { .. } => match details.statement.as_deref() {
             // A request fault is marked as a fault when it fires.
-            Ok(statement) if event.cause.is_none() && request_fault_of(&statement).is_some() => MarkKind::Command,
-            Ok(statement) => command_kind(&statement),
-            Err(_) => MarkKind::Command,
+            Some(Statement::RequestFault(_)) if event.cause.is_none() => MarkKind::Command,
+            Some(statement) => command_kind(statement),
+            None => MarkKind::Command,
         },
         TraceKind::Fact(Fact::BrokerFenced { .. }) => MarkKind::Fenced,
         TraceKind::Fact(Fact::BrokerUnfenced { .. }) => MarkKind::Unfenced,
@@ -187,7 +189,9 @@ fn mark_kind(event: &TraceEvent, before: &PreviousPartitions) -> Option<MarkKind
                 None if before.leader.is_some() => MarkKind::NoLeader,
                 _ if moved == Some(ReassignmentStep::Begins) => MarkKind::Moving,
                 _ if moved.is_some() => MarkKind::Moved,
-                Some(_) if before.leader != *leader && *recovering => MarkKind::UncleanElection,
+                Some(_) if before.leader != *leader && details.is_unclean_election(*recovering) => {
+                    MarkKind::UncleanElection
+                }
                 Some(_) if before.leader_epoch != *leader_epoch && before.leader != *leader => MarkKind::Election,
                 _ if isr.len() < before.isr.len() => MarkKind::IsrShrinks,
                 _ if isr.len() > before.isr.len() => MarkKind::IsrGrows,
@@ -273,13 +277,43 @@ pub(crate) fn command_kind(statement: &Statement) -> MarkKind {
         },
         Statement::Change(Command::Call { call: Call::Pause(_), .. }) => MarkKind::Fault,
         Statement::Change(Command::Call { call: Call::Resume(_), .. }) => MarkKind::Repair,
-        _ if request_fault_of(statement).is_some() => MarkKind::Fault,
-        _ if script::partition_healed_by(statement).is_some() => MarkKind::Repair,
-        _ => match bandwidth_change(statement) {
-            Some(BandwidthChange::Limit) => MarkKind::Fault,
-            Some(BandwidthChange::RemoveLimit) => MarkKind::Repair,
-            None => MarkKind::Command,
-        },
+        Statement::RequestFault(_) | Statement::LimitBandwidth { bytes_per_second: Some(_), .. } => MarkKind::Fault,
+        Statement::HealPartition(_) | Statement::LimitBandwidth { bytes_per_second: None, .. } => MarkKind::Repair,
+        Statement::Note(..)
+        | Statement::SetUp { .. }
+        | Statement::Change(..)
+        | Statement::Tool(..)
+        | Statement::Shell(..)
+        | Statement::Input(..)
+        | Statement::Front(..)
+        | Statement::Run(..)
+        | Statement::RunUntil { .. }
+        | Statement::At { .. }
+        | Statement::Show(..)
+        | Statement::Status
+        | Statement::Allow(..)
+        | Statement::Expect(..)
+        | Statement::ExpectOutput(..)
+        | Statement::ExpectOutputMatches(..)
+        | Statement::ExpectError(..)
+        | Statement::Break(..)
+        | Statement::Several(..)
+        | Statement::RestartGroup { .. }
+        | Statement::Roll(..)
+        | Statement::ResetMetrics
+        | Statement::SetPartition(..)
+        | Statement::CancelScript
+        | Statement::LimitMemory(..)
+        | Statement::CloneConsumer { .. }
+        | Statement::Override(..)
+        | Statement::Settle { .. }
+        | Statement::Rollout(..)
+        | Statement::ScaleTraffic(..)
+        | Statement::Backlog(..)
+        | Statement::Metrics
+        | Statement::ScaleGroup(..)
+        | Statement::RollBack(..)
+        | Statement::ForceRestart(..) => MarkKind::Command,
     }
 }
 
@@ -312,9 +346,9 @@ pub(crate) fn znode_changes(fact: &ZooKeeperFact) -> impl Iterator<Item = (Znode
     changes.into_iter().flat_map(|(change, paths)| paths.iter().map(move |path| (change, path.as_str())))
 }
 
-fn mark_detail(event: &TraceEvent, scene: &Scene) -> Option<MarkDetail> {
+fn mark_detail(event: &TraceEvent, details: &EventDetails, scene: &Scene) -> Option<MarkDetail> {
     let fact = match &event.kind {
-        TraceKind::Commanded { line } => return fault_detail(line),
+        TraceKind::Commanded { .. } => return fault_detail(details.statement.as_deref()?),
         TraceKind::Fact(fact) => fact,
         _ => return None,
     };
@@ -324,6 +358,7 @@ fn mark_detail(event: &TraceEvent, scene: &Scene) -> Option<MarkDetail> {
             MarkDetail::TransactionEnded { producer: actor()?, committed: *call == TransactionCall::Commit }
         }
         Fact::SharePartition { event, .. } => share_detail(event)?,
+        Fact::PartitionChanged { .. } => MarkDetail::Elected(details.election?),
         Fact::ProducerFenced { .. } => MarkDetail::ProducerFenced(actor()?),
         Fact::LogCleaned { records: (total, kept), .. } => MarkDetail::Compacted { kept: *kept, of: *total },
         Fact::SegmentsDeleted { segments, cause, .. } => MarkDetail::SegmentsDeleted(*segments, *cause),
@@ -336,15 +371,14 @@ fn mark_detail(event: &TraceEvent, scene: &Scene) -> Option<MarkDetail> {
     })
 }
 
-fn fault_detail(line: &str) -> Option<MarkDetail> {
-    let statement = script::Line::parse(line).ok()?.kind;
-    if bandwidth_change(&statement) == Some(BandwidthChange::Limit) {
+fn fault_detail(statement: &Statement) -> Option<MarkDetail> {
+    if matches!(statement, Statement::LimitBandwidth { bytes_per_second: Some(_), .. }) {
         return Some(MarkDetail::Fault { slows: true, broker: None });
     }
     let Statement::Fault(fault) = statement else { return None };
     let slows =
         matches!(fault, Fault::SlowLink { .. } | Fault::LimitLink { .. } | Fault::SlowDisk(..) | Fault::SlowCpu(..));
-    let broker = match fault_target(&fault) {
+    let broker = match fault_target(fault) {
         Some(LocatedNode { node: Node::Broker(id), .. }) => Some(*id),
         _ => None,
     };
@@ -367,6 +401,7 @@ fn fault_target(fault: &Fault) -> Option<&LocatedNode> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::script;
 
     fn kind_of(line: &str) -> MarkKind {
         command_kind(&script::Line::parse(line).expect(line).kind)
@@ -388,7 +423,13 @@ mod tests {
     fn a_bandwidth_limit_is_a_fault_that_slows() {
         for line in ["limit bandwidth broker 1 1Mbit", "limit bandwidth brokers 1Mbit"] {
             assert_eq!(kind_of(line), MarkKind::Fault, "{line}");
-            assert!(matches!(fault_detail(line), Some(MarkDetail::Fault { slows: true, .. })), "{line}");
+            assert!(
+                matches!(
+                    fault_detail(&script::Line::parse(line).unwrap().kind),
+                    Some(MarkDetail::Fault { slows: true, .. })
+                ),
+                "{line}"
+            );
         }
         assert_eq!(kind_of("limit bandwidth broker 1 none"), MarkKind::Repair);
         assert_eq!(kind_of("limit bandwidth brokers none"), MarkKind::Repair);

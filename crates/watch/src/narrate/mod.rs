@@ -19,9 +19,10 @@ mod streams;
 mod transactions;
 mod zookeeper;
 
+use crate::script::EventDetails;
 use crate::sim::Unreachable;
 pub(crate) use commands::{describe_command, describe_fault};
-pub use confirmation::confirmation;
+pub use confirmation::confirm;
 pub(crate) use confirmation::node_name;
 pub(crate) use groups::{group_text, member_client};
 pub(crate) use marks::{changed_partition, command_kind, mark_breach_in, registration, znode_changes};
@@ -49,14 +50,19 @@ pub type PreviousPartitions = SortedMap<TopicPartition, PartitionView>;
 
 /// Returns the sentence for an event, if it's worth one. `before` has the previous state of the partitions that it
 /// changes.
-pub fn narrate(event: &TraceEvent, scene: &Scene, before: &PreviousPartitions) -> Option<Line> {
+pub fn event_line(
+    event: &TraceEvent,
+    details: &EventDetails,
+    scene: &Scene,
+    before: &PreviousPartitions,
+) -> Option<Line> {
     let actor = event.host.map_or_else(|| "Someone".into(), |host| actor_name(scene, host));
     let (weight, text) =
         match &event.kind {
             TraceKind::Started { name } if name == "outside" => (Notable, "External clients can now connect.".into()),
             TraceKind::Started { name } => (Notable, format!("{} starts.", started_name(scene, event.host, name))),
             TraceKind::Exited => (Notable, format!("{actor} exits.")),
-            TraceKind::Commanded { .. } if let Some(fault) = fired_fault(event) => (Alarm, fired_text(&fault)),
+            TraceKind::Commanded { .. } if let Some(fault) = fired_fault(event, details) => (Alarm, fired_text(fault)),
             TraceKind::Commanded { line } => (Notable, format!("› {line}")),
             TraceKind::Connecting { to: Some(to), .. } => {
                 (Routine, format!("{actor} connects to {}.", host_name(scene, *to)))
@@ -70,7 +76,7 @@ pub fn narrate(event: &TraceEvent, scene: &Scene, before: &PreviousPartitions) -
             TraceKind::Delayed { arrives: Some(_), .. } => (Routine, format!("A message to {actor} arrives late.")),
             TraceKind::Fact(fact @ Fact::PartitionChanged { partition, .. }) => {
                 let actor = if scene.ensemble.is_some() { "The controller" } else { &actor };
-                partition_text(fact, actor, scene, before.get(partition))?
+                partition_text(fact, details, actor, scene, before.get(partition))?
             }
             TraceKind::Fact(Fact::HighWatermark { partition, from, to }) => {
                 high_watermark_text(scene, event, partition, *from, *to)?
@@ -285,7 +291,13 @@ fn high_watermark_text(
 }
 
 /// Describes a partition change that the controller wrote, such as a new leader or ISR.
-fn partition_text(fact: &Fact, actor: &str, scene: &Scene, before: Option<&PartitionView>) -> Option<(Weight, String)> {
+fn partition_text(
+    fact: &Fact,
+    details: &EventDetails,
+    actor: &str,
+    scene: &Scene,
+    before: Option<&PartitionView>,
+) -> Option<(Weight, String)> {
     let Fact::PartitionChanged {
         partition: tp,
         replicas,
@@ -320,7 +332,7 @@ fn partition_text(fact: &Fact, actor: &str, scene: &Scene, before: Option<&Parti
         return Some((Alarm, format!("{tp} has no leader because no eligible replica is alive.")));
     };
     let election = format!("{actor} makes broker {id} the leader of {tp} in epoch {leader_epoch}");
-    Some(if *recovering {
+    Some(if details.is_unclean_election(*recovering) {
         (Alarm, format!("{election}. The election is unclean, so committed records may be lost."))
     } else {
         (Notable, format!("{election}{}.", replacing_clause(before, *id)))
@@ -517,7 +529,7 @@ mod tests {
     fn sentence(host: u32, kind: TraceKind) -> Option<String> {
         let scene = fixture::scene(&[("orders", 3)], &["checkout"], &["audit"]);
         let event = TraceEvent { id: EventId(0), at: SimTime(0), cause: None, host: Some(HostId(host)), kind };
-        narrate(&event, &scene, &PreviousPartitions::new()).map(|line| line.text)
+        event_line(&event, &EventDetails::default(), &scene, &PreviousPartitions::new()).map(|line| line.text)
     }
 
     /// Returns the sentence for a change from `before` (leader, epoch, ISR) in a three-broker cluster.
@@ -540,7 +552,9 @@ mod tests {
         };
         let host = Some(HostId(scene.controllers[&102].host));
         let event = TraceEvent { id: EventId(0), at: SimTime(0), cause: None, host, kind: TraceKind::Fact(fact) };
-        narrate(&event, &scene, &PreviousPartitions::from([(orders(), view)])).expect("the event has a sentence").text
+        event_line(&event, &EventDetails::default(), &scene, &PreviousPartitions::from([(orders(), view)]))
+            .expect("the event has a sentence")
+            .text
     }
 
     #[test]

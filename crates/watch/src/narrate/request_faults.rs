@@ -1,15 +1,17 @@
 //! Describes `drop next`, `delay next`, and `fail next`.
 
-use crate::script::{Line, request_fault_of};
+use crate::script::{EventDetails, Statement};
+use crate::sim::TraceEvent;
 use crate::sim::request_faults::{RequestAction, RequestFault};
-use crate::sim::{TraceEvent, TraceKind};
 use crate::wire::api_name;
 use terrarium_model::text::format_duration;
 
 /// Returns the fault that fires in an event. It names the client that it hits.
-pub(crate) fn fired_fault(event: &TraceEvent) -> Option<RequestFault> {
-    let (TraceKind::Commanded { line }, Some(_)) = (&event.kind, event.cause) else { return None };
-    request_fault_of(&Line::parse(line).ok()?.kind).cloned()
+pub(crate) fn fired_fault<'a>(event: &TraceEvent, details: &'a EventDetails) -> Option<&'a RequestFault> {
+    match details.statement.as_deref()? {
+        Statement::RequestFault(fault) if event.cause.is_some() => Some(fault),
+        _ => None,
+    }
 }
 
 /// Returns the sentence for a fault that has fired.

@@ -4,16 +4,15 @@ use super::Observer;
 use super::partitions::cells;
 use crate::base::{HostId, SimTime, Sort, SortedMap, TopicPartition};
 use crate::machine::{Fact, MirrorFact, RegistryFact};
-use crate::script::{Line, Position, Statement};
+use crate::script::EventDetails;
+use crate::script::{Position, Statement};
 use crate::sim::{Command, TraceEvent, TraceKind, Unreachable, World};
 use crate::text::Text;
 use crate::text::text_at;
 use crate::wire::{ErrorCode, records};
 use std::sync::Arc;
 use terrarium_clients::connect::last_rows;
-use terrarium_model::scene::{
-    Cell, ClientKnowledge, DETAILS_HOST, Delta, RECORD_HISTORY_LEN, StageDetails, TAIL, is_system_topic,
-};
+use terrarium_model::scene::{Cell, RECORD_HISTORY_LEN, StageDetails, TAIL, is_system_topic};
 
 /// How many rows of a table are kept.
 const MAX_ROWS: usize = 4;
@@ -94,10 +93,10 @@ pub(super) enum Operation {
 }
 
 impl DetailHistory {
-    pub(super) fn on_event(&mut self, event: &TraceEvent) {
+    pub(super) fn on_event(&mut self, event: &TraceEvent, details: &EventDetails) {
         let Some(wanted) = &self.wanted else { return };
         match (&event.kind, event.host) {
-            (TraceKind::Commanded { line }, _) if wanted.has("sent") || wanted.has("hashes") => self.record_send(line),
+            (TraceKind::Commanded { .. }, _) if wanted.has("sent") || wanted.has("hashes") => self.record_send(details),
             (TraceKind::Started { name }, Some(host)) => {
                 self.errors.retain(|(error_host, ..)| *error_host != host);
                 if name.starts_with("consumer ") {
@@ -125,9 +124,9 @@ impl DetailHistory {
         }
     }
 
-    fn record_send(&mut self, line: &str) {
-        let Ok(Statement::Change(Command::Send { producer, key, value, partition, .. })) =
-            Line::parse(line).map(|line| line.kind)
+    fn record_send(&mut self, details: &EventDetails) {
+        let Some(Statement::Change(Command::Send { producer, key, value, partition, .. })) =
+            details.statement.as_deref().cloned()
         else {
             return;
         };
@@ -198,9 +197,10 @@ impl DetailHistory {
 }
 
 impl Observer {
-    /// Updates the details. Call this last, because it reads the scene.
-    pub(super) fn update_details(&mut self, world: &World, has_new_settings: bool, delta: &mut Delta) {
-        let Some(wanted) = self.digest.details.wanted.clone() else { return };
+    /// Updates the details, and returns them if they changed. Call this last, because it reads the scene.
+    pub(super) fn update_details(&mut self, world: &World, has_new_settings: bool) -> Option<Box<StageDetails>> {
+        let wanted = self.digest.details.wanted.clone()?;
+        self.released_scene.take();
         if has_new_settings {
             self.settings = self.setting_readouts(world, &wanted);
         }
@@ -220,8 +220,12 @@ impl Observer {
                 details.sequences.extend(sequences(world, tp));
             }
         }
-        let knowledge = ClientKnowledge { details: Some(Box::new(details)), ..ClientKnowledge::default() };
-        delta.clients.put(&mut self.scene.clients, DETAILS_HOST, knowledge);
+
+        if self.details.as_deref() == Some(&details) {
+            return None;
+        }
+        self.details = Some(Box::new(details));
+        self.details.clone()
     }
 
     fn removed_cells(&self, world: &World, tp: &TopicPartition) -> Vec<Cell> {

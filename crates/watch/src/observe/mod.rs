@@ -34,18 +34,22 @@ mod zookeeper;
 
 use crate::messages::{api_label, is_metadata};
 use crate::narrate::{mark_breach_in, mark_event};
-use crate::script::{Fault, Line, Statement, unchecked_reason};
+use crate::script::EventDetails;
+use crate::script::{Fault, Statement, unchecked_reason};
 use crate::storage::DiskFault;
 pub(crate) use details::WantedDetails;
 pub(crate) use readouts::is_setting;
 pub use sampler::Sampler;
 pub(crate) use signal::classify;
+use std::sync::OnceLock;
+use terrarium_model::playback::StageFrame;
+use terrarium_model::scene::StageDetails;
 pub use trace_digest::TraceDigest;
 
 use crate::base::{Countdown, HostId, SortedMap, SortedSet, TopicPartition};
 use crate::check::{Allowance, GuaranteeReport, Loss};
 use crate::machine::Fact;
-use crate::narrate::{PreviousPartitions, changed_partition, narrate};
+use crate::narrate::{PreviousPartitions, changed_partition, event_line};
 use crate::sim::{Packet, TraceEvent, TraceKind, World};
 use crate::wire::{ApiKey, Message};
 use payload::{TopicNames, payload_of};
@@ -62,6 +66,9 @@ use terrarium_model::timeline::TimelineDelta;
 #[derive(Clone, Debug, Default)]
 pub struct Observer {
     scene: Scene,
+    pub(crate) details: Option<Box<StageDetails>>,
+    /// What [`Observer::scene`] returns if there are details, once it has been called.
+    pub(crate) released_scene: OnceLock<Scene>,
     topic_names: TopicNames,
     digest: TraceDigest,
     /// By leader, the followers that are missing some of its records.
@@ -93,7 +100,7 @@ struct Touched {
 
 impl Observer {
     /// Returns the scene as of the last frame.
-    pub fn scene(&self) -> &Scene {
+    pub(crate) fn stage_scene(&self) -> &Scene {
         &self.scene
     }
 
@@ -102,12 +109,12 @@ impl Observer {
     }
 
     /// Builds a frame from the events since the last one.
-    pub fn frame(&mut self, world: &World, events: &[TraceEvent]) -> Frame {
+    pub(crate) fn next_frame(&mut self, world: &World, events: &[TraceEvent]) -> StageFrame {
         self.frame_touching(world, events, Touched::default())
     }
 
-    /// Like [`Observer::frame`], but it also checks what is already in `touched`.
-    fn frame_touching(&mut self, world: &World, events: &[TraceEvent], mut touched: Touched) -> Frame {
+    /// Like [`Observer::next_frame`], but it also checks what is already in `touched`.
+    fn frame_touching(&mut self, world: &World, events: &[TraceEvent], mut touched: Touched) -> StageFrame {
         let mut delta = Delta::default();
         let mut frame = Frame { position: position(world), ..Frame::default() };
         let candidates_before = self.candidate_count();
@@ -174,7 +181,7 @@ impl Observer {
             self.scene.tables.clone_from(&tables);
             delta.tables = Some(tables);
         }
-        self.update_details(world, touched.topics || touched.clusters, &mut delta);
+        let details = self.update_details(world, touched.topics || touched.clusters);
         let reports = world.guarantees();
         let was_holding = |guarantee: &&GuaranteeReport| {
             self.scene.laws.iter().all(|known| known.name != guarantee.name || known.holds)
@@ -189,14 +196,14 @@ impl Observer {
             delta.laws = Some(guarantees);
         }
         for event in events {
-            self.add_to_frame(event, &before, &mut frame);
+            self.add_to_frame(event, &EventDetails::of(event, world), &before, &mut frame);
         }
         frame.chapter.marks.extend(broken.marks);
         frame.news = NotableEvent::greatest(
             [NotableEvent::of(&frame.chapter), producer_event, new_candidate, exited].into_iter().flatten(),
         );
         frame.delta = delta;
-        frame
+        StageFrame { base: frame, details }
     }
 
     /// Rebuilds the whole scene, for a simulation whose steps weren't watched. `digest` must have received its full
@@ -233,14 +240,15 @@ impl Observer {
             self.update_held_request(key, &mut delta);
         }
         self.update_transactions(world, &mut delta);
-        self.update_details(world, true, &mut delta);
+        self.update_details(world, true);
         self.scene.tables = world.tables();
         self.scene.laws = world.guarantees().into_iter().map(|it| guarantee_view(it, world)).collect();
         self.scene.losses = world.losses().to_vec();
     }
 
     fn on_event(&mut self, world: &World, event: &TraceEvent, touched: &mut Touched, delta: &mut Delta) {
-        self.digest.on_event_tracking(event, touched);
+        let details = EventDetails::of(event, world);
+        self.digest.on_event_tracking(event, &details, touched);
         touched.hosts.extend(event.host);
         touched.clusters |= matches!(
             event.kind,
@@ -261,15 +269,12 @@ impl Observer {
                 self.touch_logs(host, touched);
             }
             // A fault can change any host or link.
-            (TraceKind::Commanded { line }, _) => {
+            (TraceKind::Commanded { .. }, _) => {
                 // Healing a replica causes no event on its broker.
                 let unsettled = self.unsettled.keys().filter_map(|id| self.scene.brokers.get(id));
                 touched.hosts.extend(unsettled.map(|broker| HostId(broker.host)));
                 let hosts: Vec<u32> = self.scene.hosts.keys().copied().filter(|host| !is_real_client(*host)).collect();
-                if matches!(
-                    Line::parse(line),
-                    Ok(Line { kind: Statement::Fault(Fault::Disk(.., DiskFault::Replace)), .. })
-                ) {
+                if matches!(details.statement.as_deref(), Some(Statement::Fault(Fault::Disk(.., DiskFault::Replace)))) {
                     for host in hosts.iter() {
                         self.touch_logs(HostId(*host), touched);
                     }
@@ -298,7 +303,7 @@ impl Observer {
     }
 
     /// Adds an event's messages and log lines to a frame.
-    fn add_to_frame(&self, event: &TraceEvent, before: &PreviousPartitions, frame: &mut Frame) {
+    fn add_to_frame(&self, event: &TraceEvent, details: &EventDetails, before: &PreviousPartitions, frame: &mut Frame) {
         let attributed = self.attribute_to_real_client(event);
         let event = attributed.as_ref().unwrap_or(event);
         match &event.kind {
@@ -307,16 +312,20 @@ impl Observer {
             TraceKind::Delayed { sent, arrives } => frame.delayed.push((*sent, *arrives)),
             _ => {}
         }
-        let line = narrate(event, &self.scene, before);
-        mark_event(&mut frame.chapter, event, line.as_ref(), &self.scene, before);
+        let line = event_line(event, details, &self.scene, before);
+        mark_event(&mut frame.chapter, event, details, line.as_ref(), &self.scene, before);
         frame.lines.extend(self.log_line(event, line));
     }
 
     /// Returns the messages and log lines for events that happened before the scene.
-    pub fn recall<'a>(&self, events: impl IntoIterator<Item = &'a TraceEvent>) -> Frame {
+    pub(crate) fn recall_with<'a>(
+        &self,
+        events: impl IntoIterator<Item = &'a TraceEvent>,
+        details_of: impl Fn(&TraceEvent) -> EventDetails,
+    ) -> Frame {
         let (mut frame, mut before) = (Frame::default(), PreviousPartitions::new());
         for event in events {
-            self.add_to_frame(event, &before, &mut frame);
+            self.add_to_frame(event, &details_of(event), &before, &mut frame);
             if let TraceKind::Fact(fact @ Fact::PartitionChanged { partition, .. }) = &event.kind
                 && let Some(view) = changed_partition(fact)
             {

@@ -48,14 +48,14 @@ impl Sampler {
         let mut touched =
             Touched { groups: true, zookeeper: world.spec().has_zookeeper(), ..std::mem::take(&mut self.touched) };
         touched.hosts.extend(world.servers().map(|(host, _)| host).chain(world.application_hosts()));
-        let mut frame = self.observer.frame_touching(world, &std::mem::take(&mut self.events), touched);
+        let mut frame = self.observer.frame_touching(world, &std::mem::take(&mut self.events), touched).base;
         frame.lines.retain(|line| line.weight > Weight::Routine);
         (frame.delta, frame.lines)
     }
 
     /// Returns the scene as of the last sample.
     pub fn scene(&self) -> &Scene {
-        self.observer.scene()
+        self.observer.stage_scene()
     }
 }
 

@@ -11,6 +11,7 @@ use super::traffic::Traffic;
 use crate::base::{EventId, HostId, OrdMap, OrdSet, SimTime, TopicPartition};
 use crate::machine::Fact;
 use crate::queries::{LagLog, RebalanceLog};
+use crate::script::EventDetails;
 use crate::sim::{TraceEvent, TraceKind};
 use crate::why::Causes;
 use crate::wire::{Message, RequestKind};
@@ -113,17 +114,17 @@ const MAX_BATCHES: usize = 256;
 
 impl TraceDigest {
     /// Records an event.
-    pub fn on_event(&mut self, event: &TraceEvent) {
+    pub(crate) fn record(&mut self, event: &TraceEvent, details: &EventDetails) {
         self.clients.on_event(event, &mut |_| {});
         self.requests.on_event(event, &mut |_| {});
-        self.record_event(event);
+        self.record_event(event, details);
     }
 
     /// Records an event, and notes which clients and held requests it changed.
-    pub(super) fn on_event_tracking(&mut self, event: &TraceEvent, touched: &mut Touched) {
+    pub(super) fn on_event_tracking(&mut self, event: &TraceEvent, details: &EventDetails, touched: &mut Touched) {
         self.clients.on_event(event, &mut |host| touched.clients.extend([host]));
         self.requests.on_event(event, &mut |key| touched.held.push(key));
-        self.record_event(event);
+        self.record_event(event, details);
     }
 
     pub(super) fn on_traffic(&mut self, event: &TraceEvent) {
@@ -134,11 +135,11 @@ impl TraceDigest {
         }
     }
 
-    fn record_event(&mut self, event: &TraceEvent) {
+    fn record_event(&mut self, event: &TraceEvent, details: &EventDetails) {
         if !self.is_sampled {
             self.causes.on_event(event);
             self.rebalances.on_event(event);
-            self.details.on_event(event);
+            self.details.on_event(event, details);
             self.on_traffic(event);
             self.real_events.record(event, &self.traffic);
             self.lags.on_event(event);

@@ -9,7 +9,6 @@ use crate::cluster::config_defs::Scope;
 use crate::script::{Line, Statement};
 use crate::sim::{Command, World};
 use terrarium_model::forms::{ConfigCatalog, KnownConfig, Owner, Verdict};
-use terrarium_sim::script::{is_metrics, only_reads_text};
 
 fn read_only_reason(scope: Scope, owner: &Owner) -> Option<&'static str> {
     match (scope, owner) {
@@ -76,13 +75,8 @@ pub fn check_value(world: &World, owner: &Owner, name: &str, value: &str) -> Ver
 
 /// Validates a script line. A line that doesn't parse counts as changing nothing.
 pub fn check_line(line: &str) -> Verdict {
-    let is_read_only = |kind: &Statement| {
-        matches!(kind, Statement::Run(_) | Statement::RunUntil { .. } | Statement::Show(_) | Statement::Status)
-            || only_reads_text(kind)
-            || is_metrics(kind)
-    };
     let (error, changes) = match Line::parse(line) {
-        Ok(parsed) => (None, !is_read_only(&parsed.kind)),
+        Ok(parsed) => (None, parsed.kind.changes_history()),
         Err(error) => (Some(error.message), false),
     };
     Verdict { text: line.to_owned(), wrong: error, changes }

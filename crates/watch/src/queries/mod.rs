@@ -24,7 +24,7 @@ pub(crate) use dissect::with_avro;
 pub use experiment_form::check_experiment_form;
 pub(crate) use lag::LagLog;
 pub use logs::log_page_from_worlds;
-pub use parsing::{check_draft, cluster_numbers, parse};
+pub use parsing::{check_draft, cluster_numbers, parse_config, parse_describe_output, topic_configs_error};
 pub use programs::instances;
 pub(crate) use rebalances::RebalanceLog;
 pub(crate) use record_view::record_view;

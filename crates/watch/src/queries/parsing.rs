@@ -1,6 +1,5 @@
 //! Parses text on the page's behalf.
 
-use super::experiment_form;
 use crate::base::reports::Outage;
 use crate::cluster::config_defs;
 use crate::import::describe::risk::{self, Racks, Risk};
@@ -9,27 +8,8 @@ use crate::import::{FileKind, Imported, Report, Warning, check_client};
 use crate::script::Script;
 use terrarium_model::experiment::ClusterNumbers;
 use terrarium_model::forms::Draft;
-use terrarium_model::link::{ConfigFinding, ConfigReport, Parse, Parsed};
-use terrarium_sim::explore::experiment;
-
-/// Answers a request to parse something.
-pub fn parse(request: &Parse, lesson_of_file: fn(&[u8]) -> Result<String, String>) -> Parsed {
-    match request {
-        Parse::Script(text) => {
-            Parsed::Script(Script::parse(text).map(|script| script.title).map_err(|error| (error.line, error.message)))
-        }
-        Parse::Config { name, text, cluster } => Parsed::Config(parse_config(name, text, cluster.as_deref())),
-        Parse::Described { name, text, racks, outage } => parse_describe_output(name, text, racks, outage.as_ref()),
-        Parse::Lesson(bytes) => Parsed::Lesson(lesson_of_file(bytes)),
-        Parse::TopicConfigs(text) => Parsed::TopicConfigs(topic_configs_error(text)),
-        Parse::Cluster(text) => Parsed::Cluster(cluster_numbers(text)),
-        Parse::ExperimentForm(draft) => Parsed::ExperimentForm(Box::new(experiment_form::check_experiment_form(draft))),
-        Parse::Experiment(text) => {
-            let planned = experiment::plan(experiment::question(text).unwrap_or(text));
-            Parsed::Experiment(planned.map(Box::new).map_err(|error| (error.line, error.message)))
-        }
-    }
-}
+use terrarium_model::link::DescribedCluster;
+use terrarium_model::link::{ConfigFinding, ConfigReport};
 
 /// Returns a form's first invalid field and the reason. Unlike [`Draft::mistake`], this also checks topic configs.
 pub fn check_draft(draft: &Draft) -> Option<(usize, String)> {
@@ -38,7 +18,8 @@ pub fn check_draft(draft: &Draft) -> Option<(usize, String)> {
         .or_else(|| draft.topic_configs().and_then(|(field, text)| Some((field, topic_configs_error(text)?))))
 }
 
-fn parse_config(name: &str, text: &str, cluster: Option<&str>) -> Result<ConfigReport, (u32, String)> {
+/// Reads a config file. A client's properties are checked against the script `cluster`.
+pub fn parse_config(name: &str, text: &str, cluster: Option<&str>) -> Result<ConfigReport, (u32, String)> {
     if FileKind::of(name, text) == FileKind::Client {
         let spec = cluster.and_then(|script| Script::parse(script).ok()).map(|script| script.spec);
         let report = spec.map(|spec| check_client(text, &spec)).unwrap_or_default();
@@ -54,7 +35,8 @@ fn parse_config(name: &str, text: &str, cluster: Option<&str>) -> Result<ConfigR
     Ok(config_report(imported.summary, imported.report, Some(script)))
 }
 
-fn parse_describe_output(name: &str, text: &str, racks: &str, outage: Option<&Outage>) -> Parsed {
+/// Reads the output of `--describe` with a rack map. An `outage` is added to the end of the script.
+pub fn parse_describe_output(name: &str, text: &str, racks: &str, outage: Option<&Outage>) -> DescribedCluster {
     let (racks, rack_error) = Racks::parse(racks).map_or_else(|error| (Racks::default(), Some(error)), |it| (it, None));
     let risk = Risk::assess(text, &racks).ok().map(|risk| risk.summary());
     // The racks' field is part of the assessment, so without one, they're left over from another text.
@@ -67,7 +49,7 @@ fn parse_describe_output(name: &str, text: &str, racks: &str, outage: Option<&Ou
             config_report(imported.summary, imported.report, Some(script))
         }),
     };
-    Parsed::Described { report: report.map_err(|error| (error.line, error.message)), risk, rack_error }
+    DescribedCluster { report: report.map_err(|error| (error.line, error.message)), risk, rack_error }
 }
 
 /// Returns the numbers that the output of `--describe` has for an experiment.
@@ -104,7 +86,8 @@ fn config_report(summary: String, report: Report, script: Option<String>) -> Con
     ConfigReport { summary, warnings, notes, script }
 }
 
-fn topic_configs_error(text: &str) -> Option<String> {
+/// Returns the first error in `name=value` pairs that are separated by spaces.
+pub fn topic_configs_error(text: &str) -> Option<String> {
     text.split_whitespace().find_map(|word| {
         let Some((name, value)) = word.split_once('=') else {
             return Some(format!("Expected name=value, found {word}."));

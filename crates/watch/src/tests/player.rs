@@ -2,7 +2,8 @@
 
 use crate::base::{SimDuration, SimTime, SortedMap, TopicPartition};
 use crate::history::Playback;
-use terrarium_model::playback::{Frame, HOP_MS, Pace, Player, Position, SeekResult, Speed};
+use terrarium_model::playback::{Frame, HOP_MS, Pace, Player, Position, Speed};
+use terrarium_model::released::SeekResult;
 use terrarium_model::scenarios::{STORY_SEED, Scenario};
 use terrarium_model::scene::Scene;
 use terrarium_model::timeline::{Line, beginning};

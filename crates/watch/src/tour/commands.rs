@@ -4,7 +4,7 @@ use super::highlights::{Highlight, HighlightKind};
 use super::roster::Roster;
 use crate::base::HostId;
 use crate::client::{Call, SeekTo};
-use crate::script::{CommandResult, Fault, Line, LocatedNode, Node, Output, Statement};
+use crate::script::{CommandResult, Fault, LocatedNode, Node, Output, Statement};
 use crate::sim::request_faults::{RequestAction, RequestFault};
 use crate::sim::{ClusterCommand, Command, LinkFault, NodesFault, RackFault};
 use crate::storage::DiskFault;
@@ -27,13 +27,13 @@ pub(super) fn caption_name(host: HostId, roster: &Roster) -> String {
 /// Returns the highlight for a command. `selected_hosts` yields the hosts that expressions such as `leader(orders-0)` selected,
 /// in order.
 pub(super) fn command_highlight(
-    line: &str,
+    statement: &Statement,
     roster: &Roster,
     selected_hosts: &mut dyn Iterator<Item = HostId>,
 ) -> Option<Highlight> {
-    match Line::parse(line).ok()?.kind {
-        Statement::Fault(fault) => fault_highlight(&fault, roster, selected_hosts),
-        Statement::Change(command) => change_highlight(&command),
+    match statement {
+        Statement::Fault(fault) => fault_highlight(fault, roster, selected_hosts),
+        Statement::Change(command) => change_highlight(command),
         _ => None,
     }
 }

@@ -9,6 +9,7 @@ use crate::machine::reasons::Removal;
 use crate::machine::{ConnectFact, Fact, MirrorFact, PositionFrom, RegistryFact, SegmentDeletion, StreamsFact};
 use crate::machine::{SharePartitionEvent, ShareRecordEvent, TransactionCall, ZkModeFact, ZooKeeperFact};
 use crate::narrate::member_client;
+use crate::script::EventDetails;
 use crate::sim::{Packet, World};
 use crate::wire::{ApiKey, ErrorCode, Message, ResponseKind};
 use terrarium_model::scene::{Channel, Signal, Tone, is_system_topic};
@@ -59,7 +60,13 @@ pub(super) fn exit_highlight(host: HostId, roster: &Roster) -> Option<Highlight>
 }
 
 /// The highlight for a fact. The roster must not have seen the fact yet.
-pub(super) fn fact_highlight(fact: &Fact, host: HostId, roster: &Roster, world: &World) -> Option<Highlight> {
+pub(super) fn fact_highlight(
+    fact: &Fact,
+    details: &EventDetails,
+    host: HostId,
+    roster: &Roster,
+    world: &World,
+) -> Option<Highlight> {
     let subject = || capitalize(&caption_name(host, roster));
     match roster.client_name(host) {
         // The partition that moved matters more, and only one of them becomes a step.
@@ -71,7 +78,9 @@ pub(super) fn fact_highlight(fact: &Fact, host: HostId, roster: &Roster, world: 
                 .or_else(|| application_highlight(fact, &subject))?;
             Some(Highlight { client: Some(client.into()), ..highlight })
         }
-        None => partition_highlight(fact, &subject, roster).or_else(|| cluster_highlight(fact, &subject, world)),
+        None => {
+            partition_highlight(fact, details, &subject, roster).or_else(|| cluster_highlight(fact, &subject, world))
+        }
     }
 }
 
@@ -210,7 +219,12 @@ fn application_highlight(fact: &Fact, subject: &dyn Fn() -> String) -> Option<Hi
     })
 }
 
-fn partition_highlight(fact: &Fact, subject: &dyn Fn() -> String, roster: &Roster) -> Option<Highlight> {
+fn partition_highlight(
+    fact: &Fact,
+    details: &EventDetails,
+    subject: &dyn Fn() -> String,
+    roster: &Roster,
+) -> Option<Highlight> {
     let (partition, highlight) = match fact {
         Fact::PartitionChanged { partition, leader, isr, recovering, .. } => {
             let before = roster.partitions.get(partition)?;
@@ -223,7 +237,7 @@ fn partition_highlight(fact: &Fact, subject: &dyn Fn() -> String, roster: &Roste
                 }
                 (Some(leader), ..) if before.leader != Some(leader) => {
                     let caption = format!("Broker {leader} *becomes the leader* of `{partition}`.");
-                    match recovering {
+                    match details.is_unclean_election(*recovering) {
                         true => Highlight::new(HighlightKind::Election, "An unclean election", caption)
                             .detail("It wasn't in the ISR, so it may be missing records.")
                             .tone(Tone::Bad),

@@ -11,8 +11,10 @@ use super::{commands, facts};
 use crate::base::{HostId, SimDuration, SimTime, SortedMap};
 use crate::observe::WantedDetails;
 use crate::observe::classify;
+use crate::script::EventDetails;
 use crate::script::{Error, Statement};
 use crate::session::Session;
+use crate::session::SessionExt;
 use crate::sim::{Packet, TraceEvent, TraceKind, World};
 use crate::text::shortest_form;
 use crate::wire::Message;
@@ -131,7 +133,7 @@ impl Recorder {
         if self.is_recording() {
             self.anchor_predicates(world);
         }
-        let new_lines = session.script().lines.get(self.seen_lines..session.next_line()).unwrap_or_default();
+        let new_lines = session.parsed_script().lines.get(self.seen_lines..session.next_line()).unwrap_or_default();
         self.has_reset_metrics |= new_lines.iter().any(|line| matches!(line.kind, Statement::ResetMetrics));
         self.seen_lines = session.next_line();
         let chosen = session.chosen();
@@ -193,6 +195,7 @@ impl Recorder {
 
     fn on_event(&mut self, event: &TraceEvent, world: &World, selected_hosts: &mut dyn Iterator<Item = HostId>) {
         let is_deriving = !self.plan.has_steps() && self.highlights.has_room();
+        let details = EventDetails::of(event, world);
         let highlight = match (&event.kind, event.host) {
             (TraceKind::Sent { packet, message }, _) => {
                 let is_awaited = self.next_step().is_some_and(|step| self.step_matches(step, packet, world));
@@ -203,9 +206,13 @@ impl Recorder {
                 return;
             }
             _ if !is_deriving => return,
-            _ if let Some(fault) = crate::narrate::fired_fault(event) => Some(commands::fired_fault_highlight(&fault)),
-            (TraceKind::Commanded { line }, _) => commands::command_highlight(line, &self.roster, selected_hosts),
-            (TraceKind::Fact(fact), Some(host)) => facts::fact_highlight(fact, host, &self.roster, world),
+            _ if let Some(fault) = crate::narrate::fired_fault(event, &details) => {
+                Some(commands::fired_fault_highlight(fault))
+            }
+            _ if let Some(statement) = &details.statement => {
+                commands::command_highlight(statement, &self.roster, selected_hosts)
+            }
+            (TraceKind::Fact(fact), Some(host)) => facts::fact_highlight(fact, &details, host, &self.roster, world),
             (TraceKind::Exited, Some(host)) => facts::exit_highlight(host, &self.roster)
                 .filter(|exit| !self.highlights.is_exit_commanded(exit, event.at)),
             _ => None,
@@ -350,6 +357,6 @@ fn hop_duration(world: &World) -> SimDuration {
 
 /// Whether the session has started the command on this line of its script.
 fn has_run(session: &Session, line: u32) -> bool {
-    let last = session.next_line().checked_sub(1).and_then(|index| session.script().lines.get(index));
+    let last = session.next_line().checked_sub(1).and_then(|index| session.parsed_script().lines.get(index));
     last.is_some_and(|last| last.at.line >= line)
 }

@@ -3,6 +3,7 @@ use crate::base::{Rng, SimTime};
 use crate::history::{Playback, Replay, ReplayProgress, Watch};
 use crate::session::Session;
 use terrarium_model::playback::Goal;
+use terrarium_model::playback::PlayerExt;
 use terrarium_model::scene::{Signal, StageDetails, Tone};
 use terrarium_model::tour::{Cast, MAX_STEPS, MIN_CAPTION_MS, Tour};
 
@@ -145,7 +146,7 @@ fn health_totals_say_which_other_topics_they_include() {
     let mut playback = Playback::open(&format!("{FAILOVER}{STEPS}#: cast health\n"), 1).expect("the script is valid");
     let key = playback.player().tour().expect("it has steps").end();
     playback.go_to(key);
-    let readouts = &StageDetails::of(playback.player().scene()).expect("it has a cast").readouts;
+    let readouts = &playback.player().details().expect("it has a cast").readouts;
     let texts: Vec<&str> = readouts.iter().map(|it| &*it.text).collect();
     assert!(texts.contains(&"Totals include __consumer_offsets and 1 other topic"), "{texts:?}");
 }

@@ -3,7 +3,9 @@
 use super::explainer::{Explainer, PastEvent, PastEventKind};
 use crate::base::{EventId, HostId};
 use crate::narrate::{describe_command, describe_fault};
-use crate::script::{ExpressionKind, Fault, Line, LocatedNode, Node, Query, Statement};
+use crate::script::statement_of;
+use crate::script::{ExpressionKind, Fault, LocatedNode, Node, Query, Statement};
+use std::sync::Arc;
 use terrarium_model::inspector::{Cause, CauseKind};
 
 /// The maximum number of characters quoted from a tool's command line.
@@ -31,7 +33,7 @@ impl Explainer<'_> {
         id: EventId,
         predicate: impl Fn(&Statement) -> bool,
     ) -> Option<Cause> {
-        let is_match = |event: &&PastEvent| event.statement().is_some_and(|statement| predicate(&statement));
+        let is_match = |event: &&PastEvent| self.statement(event).is_some_and(|statement| predicate(&statement));
         self.before(id).take_while(|event| event.id >= first).find(is_match).map(|event| self.command_cause(event))
     }
 
@@ -47,12 +49,15 @@ impl Explainer<'_> {
         None
     }
 
-    /// Parses `line` as a fault command.
-    pub(super) fn parse_fault(&self, line: &str) -> Option<Fault> {
-        match Line::parse(line).ok()?.kind {
-            Statement::Fault(fault) => Some(fault),
-            _ => None,
-        }
+    /// Returns the parsed command, if the event is one.
+    pub(super) fn statement(&self, event: &PastEvent) -> Option<Statement> {
+        let PastEventKind::Command(_) = event.kind else { return None };
+        statement_of(self.world, event.id).map(Arc::unwrap_or_clone)
+    }
+
+    /// Returns the fault that an event's command applied.
+    pub(super) fn fault(&self, event: &PastEvent) -> Option<Fault> {
+        if let Statement::Fault(fault) = self.statement(event)? { Some(fault) } else { None }
     }
 
     /// Returns the host that a command names.
@@ -81,8 +86,8 @@ impl Explainer<'_> {
 
     /// Describes a script line, as the rest of a sentence that starts with "You".
     fn describe_line(&self, line: &str, id: EventId) -> String {
-        let Ok(parsed) = Line::parse(line) else { return quote_line(line) };
-        match &parsed.kind {
+        let Some(statement) = statement_of(self.world, id) else { return quote_line(line) };
+        match &*statement {
             Statement::Fault(fault) => describe_fault(fault, &|named| self.host_name(self.host_of(named, id))),
             Statement::Change(command) => describe_command(command).unwrap_or_else(|| quote_line(line)),
             Statement::Tool(tool) if tool.tool == "kafka-leader-election" => "requested a leader election".into(),

@@ -73,7 +73,7 @@ impl Explainer<'_> {
 
     /// Returns whether an event is a `send` whose record could go to `tp`.
     fn may_send_to(&self, event: &PastEvent, tp: &TopicPartition) -> bool {
-        let Some(Statement::Change(Command::Send { producer, topic, partition, .. })) = event.statement() else {
+        let Some(Statement::Change(Command::Send { producer, topic, partition, .. })) = self.statement(event) else {
             return false;
         };
         let topic = topic.or_else(|| self.default_topic(&producer, event.id));
@@ -83,7 +83,7 @@ impl Explainer<'_> {
 
     /// Returns the default topic that a command last gave a producer before an event, if that's certain.
     fn default_topic(&self, producer: &str, id: EventId) -> Option<String> {
-        for statement in self.before(id).filter_map(|event| event.statement()) {
+        for statement in self.before(id).filter_map(|event| self.statement(event)) {
             match statement {
                 Statement::Change(Command::Producer { name, topic, .. }) if name == producer => return Some(topic),
                 Statement::Change(Command::Restart(Restart::Producer(name, changes)))
@@ -91,8 +91,7 @@ impl Explainer<'_> {
                 {
                     return changes.topic;
                 }
-                // This may be an `override` or a `rollback`.
-                Statement::Shell(_) => return None,
+                Statement::Override(_) | Statement::RollBack(..) => return None,
                 _ => {}
             }
         }

@@ -7,7 +7,6 @@ use crate::base::{EventId, HostId, OrdMap, SimTime, TopicPartition, Vector};
 use crate::broker::group::coordinator_partition;
 use crate::machine::{Fact, RegistryFact, qualified, split_topic};
 use crate::narrate::member_client;
-use crate::script::{Line, Statement};
 use crate::sim::{TraceEvent, TraceKind, World, client_of};
 use crate::wire::{Message, RequestKind};
 use std::sync::Arc;
@@ -36,12 +35,6 @@ pub(super) struct PastEvent {
 }
 
 impl PastEvent {
-    /// Returns the parsed command, if the event is one.
-    pub(super) fn statement(&self) -> Option<Statement> {
-        let PastEventKind::Command(line) = &self.kind else { return None };
-        Line::parse(line).ok().map(|line| line.kind)
-    }
-
     /// Returns whether a host reported both events while it handled one input.
     pub(super) fn is_in_same_step(&self, other: &Self) -> bool {
         (self.at, self.host, self.cause) == (other.at, other.host, other.cause)
@@ -123,7 +116,6 @@ pub(super) struct PartitionState<'a> {
     pub(super) leader: Option<i32>,
     pub(super) epoch: i32,
     pub(super) isr: &'a [i32],
-    pub(super) recovering: bool,
     /// The replicas that a reassignment is adding, and those that it will remove.
     pub(super) reassignment: (&'a [i32], &'a [i32]),
 }
@@ -137,9 +129,7 @@ impl PartitionState<'_> {
 impl<'a> PartitionState<'a> {
     /// Returns the state of `tp` that a fact reports, if it's about that partition.
     pub(super) fn from_fact(event: &PastEvent, fact: &'a Fact, tp: &TopicPartition) -> Option<Self> {
-        let Fact::PartitionChanged {
-            partition, replicas, leader, leader_epoch, isr, recovering, adding, removing, ..
-        } = fact
+        let Fact::PartitionChanged { partition, replicas, leader, leader_epoch, isr, adding, removing, .. } = fact
         else {
             return None;
         };
@@ -149,7 +139,6 @@ impl<'a> PartitionState<'a> {
             leader: *leader,
             epoch: *leader_epoch,
             isr,
-            recovering: *recovering,
             reassignment: (adding, removing),
         })
     }

@@ -238,7 +238,7 @@ impl Explainer<'_> {
         let left = Cause::new(event.id, event.at, CauseKind::Event, format!("{subject} left its group."));
         if reason != POLL_TIMEOUT {
             let is_close_command = |other: &&PastEvent| match &other.kind {
-                PastEventKind::Command(line) => event.host.is_some_and(|host| self.closes_client(line, host)),
+                PastEventKind::Command(_) => event.host.is_some_and(|host| self.closes_client(other, host)),
                 _ => false,
             };
             let command = self

@@ -3,10 +3,11 @@
 use super::cluster::SortCauses;
 use super::cluster::format_brokers;
 use super::explainer::{Explainer, PartitionState, PastEvent, PastEventKind};
+use crate::base::reports::{ElectionTrigger, ElectionWinner};
 use crate::base::{EventId, HostId, SimDuration, TopicPartition};
-use crate::check::Allowance;
 use crate::machine::Fact;
-use crate::script::{Statement, partition_healed_by, partition_set_by};
+use crate::script::Statement;
+use crate::sim::election_reason;
 use crate::wire::ApiKey;
 use terrarium_model::inspector::{Cause, CauseKind, Setting};
 use terrarium_model::text::{capitalize, format_duration, format_ids};
@@ -45,8 +46,11 @@ impl Explainer<'_> {
         now: &PartitionState<'_>,
     ) -> Option<Vec<Cause>> {
         let tp = changed_partition(event)?;
-        let mut command =
-            self.command_since(before.id, event.id, |statement| partition_set_by(statement) == Some(tp))?;
+        let mut command = self.command_since(
+            before.id,
+            event.id,
+            |statement| matches!(statement, Statement::SetPartition(set, _) if set == tp),
+        )?;
         command.text = format!("An import or a partition command set the leader and the ISR of {tp}.");
         let stalled = missing_from(now.isr, now.replicas);
         let stall = (!stalled.is_empty()).then(|| {
@@ -157,36 +161,39 @@ impl Explainer<'_> {
             causes.extend(self.explain_event(leader_removal));
         }
         causes.extend(self.explain_broker_trigger(event, before, now));
-        let is_unclean = now.recovering && !before.recovering;
-        let is_preferred = now.replicas.first() == Some(&leader);
-        let was_old_leader_in_sync = before.leader.is_some_and(|old| now.isr.contains(&old));
+
         let cause = |text: String| Cause::new(event.id, event.at, CauseKind::Event, text);
-        let allowance = self.world.guarantee_state().unclean_election(tp, epoch);
-        let outcome = if allowance == Some(Allowance::ForcedElection) {
-            causes.extend(self.election_command(event));
-            cause(format!(
-                "An operator forced an unclean election, so broker {leader} became the leader of {tp} in epoch \
-             {epoch}."
-            ))
-        } else if allowance == Some(Allowance::LastKnownLeader) {
-            cause(format!(
+        let outcome = match election_reason(self.world, event.id).map(|reason| (reason.trigger, reason.winner)) {
+            Some((ElectionTrigger::UncleanRequest, ElectionWinner::OutOfSync)) => {
+                causes.extend(self.election_command(event));
+                cause(format!(
+                    "An operator forced an unclean election, so broker {leader} became the leader of {tp} in epoch \
+                     {epoch}."
+                ))
+            }
+            Some((_, ElectionWinner::LastKnownLeader)) => cause(format!(
                 "The ISR and ELR were empty, so the last known leader, broker {leader}, took over {tp} in \
                  epoch {epoch}."
-            ))
-        } else if is_unclean {
-            let setting = self.topic_setting("unclean.leader.election.enable", &tp.topic, event.id);
-            let text =
-                format!("Broker {leader} was out of sync but became the leader of {tp} anyway, in epoch {epoch}.");
-            cause(text).with(setting)
-        } else if is_preferred && was_old_leader_in_sync {
-            causes.push(self.preferred_election_cause(event, leader));
-            cause(format!("Broker {leader}, the preferred leader, took {tp} back in epoch {epoch}."))
-        } else {
-            let rank = match now.isr.first() == Some(&leader) {
-                true => "first in the ISR",
-                false => "the first replica that’s in the ISR",
-            };
-            cause(format!("Broker {leader}, {rank}, became the leader of {tp} in epoch {epoch}."))
+            )),
+            Some((_, ElectionWinner::OutOfSync)) => {
+                let setting = self.topic_setting("unclean.leader.election.enable", &tp.topic, event.id);
+                let text =
+                    format!("Broker {leader} was out of sync but became the leader of {tp} anyway, in epoch {epoch}.");
+                cause(text).with(setting)
+            }
+            Some((trigger @ (ElectionTrigger::ImbalanceCheck | ElectionTrigger::PreferredRequest), _)) => {
+                causes.extend(self.preferred_election_cause(event, leader, trigger));
+                cause(format!("Broker {leader}, the preferred leader, took {tp} back in epoch {epoch}."))
+            }
+            Some(_) => {
+                let rank = match now.isr.first() == Some(&leader) {
+                    true => "first in the ISR",
+                    false => "the first replica that’s in the ISR",
+                };
+                cause(format!("Broker {leader}, {rank}, became the leader of {tp} in epoch {epoch}."))
+            }
+            // No controller chose it, as when a user edits the partition's znode.
+            None => cause(format!("Broker {leader} became the leader of {tp} in epoch {epoch}.")),
         };
         causes.push(outcome);
         causes
@@ -220,13 +227,13 @@ impl Explainer<'_> {
     }
 
     /// Returns the cause of a preferred election: an operator's request, or the controller's periodic check.
-    fn preferred_election_cause(&self, event: &PastEvent, leader: i32) -> Cause {
-        if let Some(command) = self.election_command(event) {
-            return command;
+    fn preferred_election_cause(&self, event: &PastEvent, leader: i32, trigger: ElectionTrigger) -> Option<Cause> {
+        if trigger == ElectionTrigger::PreferredRequest {
+            return self.election_command(event);
         }
         let setting = self.node_setting("leader.imbalance.check.interval.seconds", self.node_id(event), event.id);
         let text = format!("The controller found that broker {leader} could lead again.");
-        Cause::new(event.id, event.at, CauseKind::Event, text).with(setting)
+        Some(Cause::new(event.id, event.at, CauseKind::Event, text).with(setting))
     }
 
     /// Explains every removal from a partition's ISR since it was last full.
@@ -424,7 +431,11 @@ impl Explainer<'_> {
             {
                 removal = earlier;
             }
-            self.command_since(removal.id, event.id, |statement| partition_healed_by(statement) == Some(tp))
+            self.command_since(
+                removal.id,
+                event.id,
+                |statement| matches!(statement, Statement::HealPartition(healed) if healed == tp),
+            )
         });
         if let Some(healed) = healed.filter(|healed| causes.iter().all(|cause| cause.at <= healed.at)) {
             causes = vec![healed];

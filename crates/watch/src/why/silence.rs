@@ -5,8 +5,8 @@ use crate::base::{EventId, HostId};
 use crate::machine::Fact;
 use crate::machine::reasons::Halt;
 use crate::narrate::reasons;
+use crate::script::Statement;
 use crate::script::{Fault, LocatedNode};
-use crate::script::{Line, Statement};
 use crate::sim::Command;
 use terrarium_model::inspector::{Cause, CauseKind};
 
@@ -26,7 +26,7 @@ impl Explainer<'_> {
             match &event.kind {
                 PastEventKind::Started if event.host == Some(host) => return Vec::new(),
                 PastEventKind::Exited if event.host == Some(host) => return self.explain_exit(event),
-                PastEventKind::Command(line) => match self.parse_fault(line) {
+                PastEventKind::Command(_) => match self.fault(event) {
                     Some(Fault::Pause(node)) if self.host_of(&node, event.id) == Some(host) => {
                         return vec![self.command_cause(event)];
                     }
@@ -43,8 +43,7 @@ impl Explainer<'_> {
     /// host.
     fn impairing_command(&self, from: HostId, to: HostId, id: EventId) -> Option<Cause> {
         for event in self.before(id) {
-            let PastEventKind::Command(line) = &event.kind else { continue };
-            let Some(fault) = self.parse_fault(line) else { continue };
+            let Some(fault) = self.fault(event) else { continue };
             let is_host = |node, host| self.host_of(node, event.id) == Some(host);
             let is_link = |a, b| is_host(a, from) && is_host(b, to) || is_host(a, to) && is_host(b, from);
             match &fault {
@@ -69,10 +68,9 @@ impl Explainer<'_> {
     /// Returns the last command that cut or slowed one of a host's links, if it's still in effect.
     pub(super) fn last_link_fault(&self, host: HostId) -> Option<EventId> {
         for event in self.before(EventId(u64::MAX)) {
-            let PastEventKind::Command(line) = &event.kind else { continue };
             let names_host =
                 |a: &LocatedNode, b: &LocatedNode| [a, b].iter().any(|node| self.host_of(node, event.id) == Some(host));
-            match self.parse_fault(line) {
+            match self.fault(event) {
                 Some(
                     Fault::Cut { from: a, to: b, .. }
                     | Fault::SlowLink { from: a, to: b, .. }
@@ -103,10 +101,10 @@ impl Explainer<'_> {
                 PastEventKind::Fact(fact) if before.host == host && matches!(**fact, Fact::FatalFault { .. }) => {
                     return self.explain_fatal_error(before);
                 }
-                PastEventKind::Command(line) if self.parse_fault(line).is_some_and(|fault| stops_host(&fault)) => {
+                PastEventKind::Command(_) if self.fault(before).is_some_and(|fault| stops_host(&fault)) => {
                     return vec![self.command_cause(before)];
                 }
-                PastEventKind::Command(line) if host.is_some_and(|host| self.closes_client(line, host)) => {
+                PastEventKind::Command(_) if host.is_some_and(|host| self.closes_client(before, host)) => {
                     return vec![self.command_cause(before)];
                 }
                 PastEventKind::Started if before.host == host => break,
@@ -117,10 +115,10 @@ impl Explainer<'_> {
     }
 
     /// Returns whether a command closes the client on `host`.
-    pub(super) fn closes_client(&self, line: &str, host: HostId) -> bool {
-        let client = match Line::parse(line).map(|line| line.kind) {
-            Ok(Statement::Change(Command::Close { client })) => client,
-            Ok(Statement::Change(Command::Restart(restart))) => restart.client().into(),
+    pub(super) fn closes_client(&self, event: &PastEvent, host: HostId) -> bool {
+        let client = match self.statement(event) {
+            Some(Statement::Change(Command::Close { client })) => client,
+            Some(Statement::Change(Command::Restart(restart))) => restart.client().into(),
             _ => return false,
         };
         *client == *self.host_name(Some(host))
@@ -139,7 +137,7 @@ impl Explainer<'_> {
         for event in self.before(id) {
             match &event.kind {
                 PastEventKind::Started if event.host == Some(host) => return self.explain_start(event),
-                PastEventKind::Command(line) => match self.parse_fault(line) {
+                PastEventKind::Command(_) => match self.fault(event) {
                     Some(Fault::Resume(node)) if self.host_of(&node, event.id) == Some(host) => {
                         return vec![self.command_cause(event)];
                     }

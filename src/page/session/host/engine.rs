@@ -7,7 +7,7 @@ use gloo::events::EventListener;
 use gloo::timers::callback::Timeout;
 use gloo::utils::window;
 use js_sys::{Promise, Reflect};
-use terrarium_model::link::ToPage;
+use terrarium_model::link::Notification;
 use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::Worker;
@@ -23,8 +23,8 @@ pub(super) struct Download {
 }
 
 impl Download {
-    /// Posts the module to `worker` as its first message, as soon as it's compiled.
-    pub(super) fn post_to(worker: &Worker, notify: impl Fn(ToPage) + Clone + 'static) -> Self {
+    /// Posts the module to `worker` as soon as it's compiled.
+    pub(super) fn post_to(worker: &Worker, notify: impl Fn(Notification) + Clone + 'static) -> Self {
         let (worker, notify_failure) = (worker.clone(), notify.clone());
         spawn_local(async move {
             let posted =
@@ -32,12 +32,12 @@ impl Download {
             if let Err(error) = posted {
                 let reason = js_sys::Error::from(error).message();
                 let message = format!("The download failed ({reason}). Check your connection and try again.");
-                notify_failure(ToPage::Failed { message });
+                notify_failure(Notification::Failed { message });
             }
         });
         let report = move || {
             if let Some(fraction) = progress() {
-                notify(ToPage::Downloading { permille: (fraction * 1_000.0) as u16 });
+                notify(Notification::Downloading { permille: (fraction * 1_000.0) as u16 });
             }
         };
         // The download may have started, and stalled, before the page was listening.

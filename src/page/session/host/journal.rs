@@ -6,7 +6,9 @@
 use crate::base::SimTime;
 use crate::browser::local_storage;
 use serde::{Deserialize, Serialize};
-use terrarium_model::link::{Entry, ToPage, ToWorker};
+use terrarium_model::link::requests::CommandResponse;
+use terrarium_model::link::{AnyRequest, PageMessage, decode};
+use terrarium_model::link::{Entry, Instruction, Notification};
 use terrarium_model::playback::{Goal, Position};
 use terrarium_model::save::Mark;
 
@@ -58,8 +60,8 @@ impl Journal {
     }
 
     /// Returns the leftover entries, which the worker needs before it opens the session.
-    pub(super) fn leftover_request(&self) -> ToWorker {
-        ToWorker::Journal { last: self.stored.last, left: self.stored.entries.clone() }
+    pub(super) fn leftover_request(&self) -> Instruction {
+        Instruction::LoadJournal { last: self.stored.last, unsaved: self.stored.entries.clone() }
     }
 
     fn write(&self) {
@@ -67,19 +69,19 @@ impl Journal {
     }
 
     /// Records a request that's about to be sent.
-    pub(super) fn record_request(&mut self, message: &ToWorker) {
-        if let ToWorker::Seek { goal: Goal::Unseen(at) } = message {
+    pub(super) fn record_request(&mut self, message: &PageMessage) {
+        if let PageMessage::Instruction(Instruction::Seek { goal: Goal::Unseen(at) }) = message {
             self.at = *at;
             self.steps = None;
         }
-        self.is_opening |= matches!(message, ToWorker::Open { .. });
+        self.is_opening |= matches!(message, PageMessage::Instruction(Instruction::Open { .. }));
         let Some(act) = message.journal_action() else { return };
         self.stored.last += 1;
         let number = self.stored.last;
         let starts_branch = match message {
-            ToWorker::Command { id, anew: starts_branch, .. } => {
+            PageMessage::Request { id, request: AnyRequest::RunCommand(command) } => {
                 self.pending_commands.push((*id, number));
-                *starts_branch
+                command.starts_branch
             }
             _ => true,
         };
@@ -93,28 +95,29 @@ impl Journal {
         self.write();
     }
 
-    /// Updates the journal from a worker's message.
-    pub(super) fn on_message(&mut self, message: &ToPage) {
+    /// Removes a command's entry if the worker rejected it.
+    pub(super) fn on_response(&mut self, id: u32, body: &[u8]) {
+        let Some(index) = self.pending_commands.iter().position(|(command, _)| *command == id) else { return };
+        let (_, number) = self.pending_commands.remove(index);
+        if let Some(Err(_)) = decode::<CommandResponse>(body) {
+            self.remove_entries(|entry| entry.number == number);
+        }
+    }
+
+    pub(super) fn on_notification(&mut self, message: &Notification) {
         match message {
-            ToPage::Opened(opened) => {
+            Notification::Opened(opened) => {
                 self.session = None;
                 self.is_opening = false;
                 self.early_entries.clear();
                 self.set_position(opened.position, false);
             }
-            ToPage::Batch { computed, tip, .. } => self.set_position(*computed, tip.is_some()),
-            ToPage::Sought { sought: Some(seek_result), .. } => {
-                self.set_position(seek_result.frame.position, seek_result.tip.is_some())
+            Notification::Frames { computed, tip, .. } => self.set_position(*computed, tip.is_some()),
+            Notification::SeekFinished { result: Some(seek_result), .. } => {
+                self.set_position(seek_result.frame.base.position, seek_result.tip.is_some())
             }
-            ToPage::Commanded { id, result } => {
-                let Some(index) = self.pending_commands.iter().position(|(command, _)| command == id) else { return };
-                let (_, number) = self.pending_commands.remove(index);
-                if result.is_err() {
-                    self.remove_entries(|entry| entry.number == number);
-                }
-            }
-            ToPage::Saved { mark: Some(mark), .. } => self.on_saved(*mark),
-            ToPage::Failed { .. } => self.drop_suspect_entries(),
+            Notification::Saved { mark: Some(mark), .. } => self.on_saved(*mark),
+            Notification::Failed { .. } => self.drop_suspect_entries(),
             _ => {}
         }
     }

@@ -8,7 +8,7 @@ use gloo::events::EventListener;
 use gloo::utils::window;
 use js_sys::{Function, Promise, Reflect};
 use std::rc::Rc;
-use terrarium_model::link::{Notice, ToPage};
+use terrarium_model::link::{Notice, Notification};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 
@@ -22,12 +22,12 @@ pub(super) struct ReleaseListener(#[expect(dead_code, reason = "it listens until
 
 impl ReleaseListener {
     /// Calls `notify` when a new release is ready, or right away if one already is.
-    pub(super) fn listen(notify: impl Fn(ToPage) + Clone + 'static) -> Self {
+    pub(super) fn listen(notify: impl Fn(Notification) + Clone + 'static) -> Self {
         if switch_function().is_some() {
             let notify = notify.clone();
-            gloo::timers::callback::Timeout::new(0, move || notify(ToPage::Notice(Notice::NewVersion))).forget();
+            gloo::timers::callback::Timeout::new(0, move || notify(Notification::Notice(Notice::NewVersion))).forget();
         }
-        Self(EventListener::new(&window(), READY, move |_| notify(ToPage::Notice(Notice::NewVersion))))
+        Self(EventListener::new(&window(), READY, move |_| notify(Notification::Notice(Notice::NewVersion))))
     }
 }
 

@@ -1,13 +1,13 @@
 //! Changes to the form. Any change that replaces what the user entered offers an undo.
 
-use super::engine::Request;
+use super::engine::Parsed;
 use super::opening::with_spaces_after_commas;
 use super::workspace::{Editor, Form, History};
 use super::{Action, Experiments, LINKED_INDEX};
 use crate::base::reports::Experiment;
 use crate::widgets::shell::Shell;
 use terrarium_model::experiment::ClusterNumbers;
-use terrarium_model::link::Parse;
+use terrarium_model::link::requests::{ParseClusterNumbers, ParseExperiment};
 
 #[derive(Clone)]
 pub(super) enum Edit {
@@ -73,11 +73,15 @@ impl Experiments {
 
     pub(super) fn apply_text(&mut self) {
         let Some((editor, text)) = self.current().form.editor.clone() else { return };
-        let input = match editor {
-            Editor::Script => Parse::Experiment(text.clone()),
-            Editor::Cluster => Parse::Cluster(text.clone()),
-        };
-        self.parse(self.location.question, Request::Editor(text), input);
+        let question = self.location.question;
+        match editor {
+            Editor::Script => {
+                self.parse(question, ParseExperiment { text: text.clone() }, |it| Parsed::Script(text, it))
+            }
+            Editor::Cluster => {
+                self.parse(question, ParseClusterNumbers { text: text.clone() }, |it| Parsed::Cluster(text, it))
+            }
+        }
     }
 
     pub(super) fn use_script(&mut self, question: usize, experiment: Experiment, shell: &Shell) {

@@ -3,22 +3,29 @@
 use super::opening::Link;
 use super::outcome::Outcome;
 use super::pool::Pool;
+use super::pool::WorkerEvent;
 use super::{Action, Experiments, LINKED_INDEX};
+use crate::base::reports::Experiment;
 use crate::session::{Phase, Session, SessionOptions};
 use crate::widgets::shell::Shell;
 use std::rc::Rc;
+use terrarium_model::experiment::ClusterNumbers;
 use terrarium_model::experiment::{FormCheck, Results};
-use terrarium_model::link::{Parse, Parsed, ToPage};
+use terrarium_model::link::Notification;
+use terrarium_model::link::Request;
+use terrarium_model::link::requests::CheckExperimentForm;
+use terrarium_model::link::requests::ParseResult;
 use terrarium_model::scenarios::Scenario;
 
-/// What the parser was asked to read. A response about text that has changed since is ignored.
+/// What the parser found, with the text that it read. It's ignored if that text has changed since.
 #[derive(Clone)]
-pub(super) enum Request {
+pub(super) enum Parsed {
     /// A built-in question whose stored results are missing.
-    BuiltIn,
-    Link(String),
-    Editor(String),
-    Form(String),
+    BuiltIn(ParseResult<Box<Experiment>>),
+    Link(String, ParseResult<Box<Experiment>>),
+    Script(String, ParseResult<Box<Experiment>>),
+    Cluster(String, Result<ClusterNumbers, String>),
+    Form(String, Box<FormCheck>),
 }
 
 impl Experiments {
@@ -37,38 +44,38 @@ impl Experiments {
         })
     }
 
-    pub(super) fn parse(&mut self, question: usize, request: Request, input: Parse) {
+    pub(super) fn parse<R: Request>(
+        &mut self,
+        question: usize,
+        request: R,
+        wrap: impl FnOnce(R::Response) -> Parsed + 'static,
+    ) {
         let send = self.send.clone();
-        self.parser().parse(input, move |parsed| send.emit(Action::Parsed(question, request, parsed)));
+        self.parser().request(request, move |_, response| send.emit(Action::Parsed(question, wrap(response))));
     }
 
-    pub(super) fn on_parsed(&mut self, question: usize, request: Request, parsed: Parsed, shell: &Shell) {
+    pub(super) fn on_parsed(&mut self, question: usize, parsed: Parsed, shell: &Shell) {
         let workspace = &mut self.workspaces[question];
-        match (request, parsed) {
-            (Request::BuiltIn, Parsed::Experiment(Ok(experiment))) => self.set_built_in(question, *experiment),
-            (Request::Link(script), Parsed::Experiment(parsed)) if matches!(&self.location.link, Some(Link::Pending(pending)) if *pending == script) => {
-                match parsed {
-                    Ok(experiment) => self.open_link(*experiment, shell),
-                    Err((line, message)) => self.location.link = Some(Link::Failed(format!("Line {line}: {message}."))),
+        let is_in_editor = |text: &str| workspace.form.editor.as_ref().is_some_and(|(_, current)| current == text);
+        let is_opening = |script: &str| matches!(&self.location.link, Some(Link::Pending(it)) if it == script);
+        match parsed {
+            Parsed::BuiltIn(Ok(experiment)) => self.set_built_in(question, *experiment),
+            Parsed::Link(script, result) if is_opening(&script) => match result {
+                Ok(experiment) => self.open_link(*experiment, shell),
+                Err((line, message)) => self.location.link = Some(Link::Failed(format!("Line {line}: {message}."))),
+            },
+            Parsed::Script(text, result) if is_in_editor(&text) => match result {
+                Ok(experiment) => self.use_script(question, *experiment, shell),
+                Err((line, message)) => workspace.editor_error = Some(format!("Line {line}: {message}")),
+            },
+            Parsed::Cluster(text, result) if is_in_editor(&text) => match result {
+                Ok(numbers) => {
+                    workspace.form.editor = None;
+                    self.import(question, &numbers, shell);
                 }
-            }
-            (Request::Editor(text), parsed)
-                if workspace.form.editor.as_ref().is_some_and(|(_, current)| *current == text) =>
-            {
-                match parsed {
-                    Parsed::Experiment(Ok(experiment)) => self.use_script(question, *experiment, shell),
-                    Parsed::Experiment(Err((line, message))) => {
-                        workspace.editor_error = Some(format!("Line {line}: {message}"))
-                    }
-                    Parsed::Cluster(Ok(numbers)) => {
-                        workspace.form.editor = None;
-                        self.import(question, &numbers, shell);
-                    }
-                    Parsed::Cluster(Err(message)) => workspace.editor_error = Some(message),
-                    _ => {}
-                }
-            }
-            (Request::Form(script), Parsed::ExperimentForm(check)) if workspace.script().as_ref() == Some(&script) => {
+                Err(message) => workspace.editor_error = Some(message),
+            },
+            Parsed::Form(script, check) if workspace.script().as_ref() == Some(&script) => {
                 workspace.last_check = Some((script, *check));
                 self.start_if_wanted(question);
             }
@@ -103,7 +110,9 @@ impl Experiments {
         if workspace.form.draft.is_none() {
             workspace.last_check = Some((draft.to_script(), FormCheck { experiment: draft, errors: Vec::new() }));
         } else if workspace.current_check().is_none() {
-            return self.parse(question, Request::Form(draft.to_script()), Parse::ExperimentForm(Box::new(draft)));
+            let script = draft.to_script();
+            let request = CheckExperimentForm { draft: Box::new(draft) };
+            return self.parse(question, request, |check| Parsed::Form(script, check));
         }
         self.start_if_wanted(question);
     }
@@ -132,14 +141,14 @@ impl Experiments {
         for other in 0..=LINKED_INDEX {
             self.stop(other);
         }
-        let on_message = self.send.reform(move |(worker, message)| Action::Worker(question, worker, Box::new(message)));
+        let on_message = self.send.reform(move |(worker, message)| Action::Worker(question, worker, message));
         let workspace = &mut self.workspaces[question];
         workspace.pool = Pool::start(&results, &on_message);
         workspace.run_error = workspace.pool.is_none().then(|| "Cannot start a web worker in this browser.".into());
         workspace.history.latest = Some(results);
     }
 
-    pub(super) fn on_worker_message(&mut self, question: usize, worker: usize, message: ToPage) {
+    pub(super) fn on_worker_message(&mut self, question: usize, worker: usize, message: WorkerEvent) {
         let workspace = &mut self.workspaces[question];
         let (Some(pool), Some(results)) = (&mut workspace.pool, &mut workspace.history.latest) else { return };
         workspace.run_error = pool.on_message(worker, message, Rc::make_mut(results)).err();

@@ -1,6 +1,6 @@
 //! Opens the experiment that the URL names: a built-in question with its stored results, or the script in a link.
 
-use super::engine::Request;
+use super::engine::Parsed;
 use super::workspace::{Defaults, Workspace};
 use super::{Action, Experiments, LINKED_INDEX, pool};
 use crate::base::link::{part_of, unpacked};
@@ -10,7 +10,7 @@ use crate::widgets::shell::{Shell, ViewProps};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 use terrarium_model::experiment::{Results, default_results_path};
-use terrarium_model::link::Parse;
+use terrarium_model::link::requests::ParseExperiment;
 use terrarium_model::route::View;
 use terrarium_model::text::capitalize;
 
@@ -72,7 +72,8 @@ impl Experiments {
         self.location.question = question;
         self.parser().start_once();
         if let Some(Link::Pending(script)) = self.opening_link() {
-            self.parse(LINKED_INDEX, Request::Link(script.clone()), Parse::Experiment(script.clone()));
+            let script = script.clone();
+            self.parse(LINKED_INDEX, ParseExperiment { text: script.clone() }, |it| Parsed::Link(script, it));
         }
         if question != LINKED_INDEX && matches!(self.current().defaults, Defaults::NotRequested | Defaults::Missing) {
             self.current_mut().defaults = Defaults::Loading;
@@ -90,7 +91,7 @@ impl Experiments {
             self.workspaces[question].defaults = Defaults::Loaded(Rc::new(results));
         } else {
             self.workspaces[question].defaults = Defaults::Missing;
-            self.parse(question, Request::BuiltIn, Parse::Experiment(workspace_name(question).into()));
+            self.parse(question, ParseExperiment { text: workspace_name(question).into() }, Parsed::BuiltIn);
         }
     }
 

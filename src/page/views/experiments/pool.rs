@@ -1,10 +1,12 @@
 //! Runs an experiment's simulations in one worker per core. Dropping the pool cancels them.
 
+use crate::base::reports::RunResult;
 use crate::base::reports::{Diagnosis, Experiment};
 use crate::session::host::Host;
 use js_sys::{Date, Reflect};
 use terrarium_model::experiment::Results;
-use terrarium_model::link::{Parsed, ToPage, ToWorker};
+use terrarium_model::link::requests::MeasureRun;
+use terrarium_model::link::{Instruction, Notification};
 use yew::Callback;
 
 /// Each worker has its own copy of the engine's memory.
@@ -13,9 +15,17 @@ const MAX_WORKERS: usize = 16;
 /// Roughly how many times slower the engine is in a browser.
 const SLOWDOWN: u64 = 2;
 
+#[derive(Clone)]
+pub(super) enum WorkerEvent {
+    Ready,
+    Measured(Result<Box<(RunResult, Diagnosis)>, String>),
+    Failed(String),
+}
+
 pub(super) struct Pool {
-    /// Each worker, the run that it's working on, and that run's diagnosis, which arrives just before its result.
-    workers: Vec<(Host, Option<usize>, Diagnosis)>,
+    /// Each worker, and the run that it's working on.
+    workers: Vec<(Host, Option<usize>)>,
+    send: Callback<(usize, WorkerEvent)>,
     /// The runs that no worker has taken yet.
     queue: std::vec::IntoIter<usize>,
     /// How many runs had finished before this pool started.
@@ -36,42 +46,56 @@ pub(super) fn estimated_seconds(experiment: &Experiment) -> u64 {
 
 impl Pool {
     /// Starts the runs that have no result yet. Returns `None` if the browser can't start a worker.
-    pub(super) fn start(results: &Results, send: &Callback<(usize, ToPage)>) -> Option<Self> {
+    pub(super) fn start(results: &Results, send: &Callback<(usize, WorkerEvent)>) -> Option<Self> {
         let start = |worker: usize| {
             let send = send.clone();
-            Some((Host::start(move |message| send.emit((worker, message)), false).ok()?, None, Diagnosis::default()))
+            let notify = move |notification| match notification {
+                Notification::Ready => send.emit((worker, WorkerEvent::Ready)),
+                Notification::Failed { message } => send.emit((worker, WorkerEvent::Failed(message))),
+                _ => {}
+            };
+            Some((Host::start(notify, false).ok()?, None))
         };
         let queue: Vec<_> = (0..results.runs.len()).filter(|run| results.runs[*run].is_none()).collect();
         let workers = (0..worker_count(queue.len())).map(start).collect::<Option<_>>()?;
-        Some(Self { workers, queue: queue.into_iter(), skipped: results.finished_runs(), started_ms: Date::now() })
+        Some(Self {
+            workers,
+            send: send.clone(),
+            queue: queue.into_iter(),
+            skipped: results.finished_runs(),
+            started_ms: Date::now(),
+        })
     }
 
     /// Stores a worker's result, and gives it the next run.
-    pub(super) fn on_message(&mut self, worker: usize, message: ToPage, results: &mut Results) -> Result<(), String> {
-        let Some((host, running, diagnosis)) = self.workers.get_mut(worker) else { return Ok(()) };
+    pub(super) fn on_message(
+        &mut self,
+        worker: usize,
+        message: WorkerEvent,
+        results: &mut Results,
+    ) -> Result<(), String> {
+        let Some((host, running)) = self.workers.get_mut(worker) else { return Ok(()) };
         match (message, *running) {
-            (ToPage::Ready, None) => {}
-            (ToPage::Parsed(Parsed::Diagnosis(received)), _) => {
-                *diagnosis = received;
-                return Ok(());
-            }
-            (ToPage::Measured(Ok(result)), Some(run)) => results.runs[run] = Some((*result, std::mem::take(diagnosis))),
-            (ToPage::Measured(Err(message)), Some(run)) => {
+            (WorkerEvent::Ready, None) => {}
+            (WorkerEvent::Measured(Ok(result)), Some(run)) => results.runs[run] = Some(*result),
+            (WorkerEvent::Measured(Err(message)), Some(run)) => {
                 return Err(format!("{} failed: {message}", results.name(results.experiment.run(run).0)));
             }
-            (ToPage::Failed { message }, Some(run)) => {
+            (WorkerEvent::Failed(message), Some(run)) => {
                 let name = results.name(results.experiment.run(run).0);
                 return Err(format!(
                     "{message} It was running “{name}”. Try again with smaller numbers or a shorter run."
                 ));
             }
-            (ToPage::Failed { message }, None) => return Err(message),
+            (WorkerEvent::Failed(message), None) => return Err(message),
             _ => return Ok(()),
         }
         *running = self.queue.next();
         if let Some(run) = *running {
             let (variant, seed) = results.experiment.run(run);
-            host.send(&ToWorker::Measure { script: results.experiment.variant_script(variant), seed });
+            let request = MeasureRun { script: results.experiment.variant_script(variant), seed };
+            let send = self.send.clone();
+            host.request(request, move |result| send.emit((worker, WorkerEvent::Measured(result))));
         }
         Ok(())
     }

@@ -1,9 +1,10 @@
 //! The logs pane. It follows new lines until the player scrolls up, opens a line, or clicks a chart.
 
+use super::Response;
 use super::{Ctx, IncidentView, Msg, Pane, button};
 use crate::browser::dom;
 use crate::widgets::panels::logs::{filters, line_button};
-use terrarium_model::incident::IncidentRequest;
+use terrarium_model::link::requests::GetIncidentLogs;
 use terrarium_model::logs::{LogFilter, LogPage, LogRow};
 use yew::prelude::*;
 
@@ -52,7 +53,7 @@ impl Logs {
 impl IncidentView {
     pub(super) fn follow_logs(&self) {
         if !self.logs.is_frozen {
-            self.request(IncidentRequest::Logs(None, self.logs.filter.clone()));
+            self.request(GetIncidentLogs { at: None, filter: self.logs.filter.clone() }, Response::Logs);
         }
     }
 
@@ -73,7 +74,7 @@ impl IncidentView {
         }
         logs.is_frozen = !logs.is_awaited || logs.at.is_some();
         if logs.is_awaited {
-            self.request(IncidentRequest::Logs(self.logs.at, self.logs.filter.clone()));
+            self.request(GetIncidentLogs { at: self.logs.at, filter: self.logs.filter.clone() }, Response::Logs);
         }
     }
 }

@@ -1,11 +1,13 @@
 //! The console's terminal, and the menus that insert commands into it.
 
+use super::Response;
 use super::{Ctx, IncidentView, Msg, Pane, button, send, toggle};
 use crate::base::syntax::source::is_incomplete;
 use crate::browser::{clipboard, dom};
 use crate::widgets::rail::use_popup;
-use terrarium_model::incident::{Console, IncidentRequest, as_list, placeholder};
+use terrarium_model::incident::{Console, as_list, placeholder};
 use terrarium_model::lesson::split_commands;
+use terrarium_model::link::requests::{CompleteIncidentCommand, RunIncidentCommand};
 use wasm_bindgen::JsCast;
 use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
@@ -86,7 +88,7 @@ impl IncidentView {
             TerminalAction::Run(text) if placeholder(&text).is_none() => {
                 terminal.recalled = 0;
                 for command in split_commands(&text) {
-                    self.request(IncidentRequest::Command(command));
+                    self.request(RunIncidentCommand { line: command }, Response::Console);
                 }
             }
             TerminalAction::Run(text) | TerminalAction::Insert(text) => {
@@ -97,7 +99,7 @@ impl IncidentView {
                 terminal.inserted = Some(text);
                 self.pane = Pane::Terminal;
             }
-            TerminalAction::Complete(line) => self.request(IncidentRequest::Complete(line)),
+            TerminalAction::Complete(line) => self.request(CompleteIncidentCommand { line }, Response::Completions),
             TerminalAction::Recall(is_older) => {
                 let count = terminal.entries.len();
                 terminal.recalled =

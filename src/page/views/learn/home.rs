@@ -11,7 +11,7 @@ use crate::widgets::links::WATCH_PARAMETER;
 use crate::widgets::terms::figure::shape;
 use crate::widgets::text::plain_prose;
 use terrarium_course::{CORE_PARTS, ExamKind, Module, Outline, Path, lesson, lessons, modules};
-use terrarium_model::link::ToWorker;
+use terrarium_model::link::Instruction;
 use terrarium_model::route::{Route, View};
 use terrarium_model::scene::Shape;
 use yew::prelude::*;
@@ -196,7 +196,7 @@ fn your_lessons(ctx: &Context<LearnView>) -> Html {
         }
     };
     let open = ctx.props().shell.file_chooser(OpenRequest::LessonFile);
-    let make = ctx.props().shell.callback(|shell| shell.inboxes.sandbox.send(Action::Saves(ToWorker::Record)));
+    let make = ctx.props().shell.callback(|shell| shell.inboxes.sandbox.send(Action::RecordLesson));
     let entries = custom_lessons::all();
     html! {
         <section class="yours" aria-label="Your lessons">

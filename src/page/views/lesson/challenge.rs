@@ -13,6 +13,7 @@ use terrarium_model::lesson::{
     Attempt, Goal, ResolvedLesson, ResolvedTask, Step, always_offered, case_seed, split_commands,
 };
 use terrarium_model::scene::GroupView;
+use terrarium_model::terminal::CommandKind;
 use yew::prelude::*;
 
 /// Prints the latest log lines of every broker and client.
@@ -32,7 +33,7 @@ pub(super) fn challenge(
     let is_busy = learner.moves.is_busy() || !view.cluster.session.is_lesson_open();
     let is_finished = (attempt.solved || attempt.broken.is_some()) && !is_busy;
     let move_button = |(label, commands): &(String, String)| {
-        let shown: Vec<&str> = commands.lines().filter(|line| !line.starts_with("run ")).collect();
+        let shown: Vec<&str> = commands.lines().filter(|line| !CommandKind::of(line).is_wait()).collect();
         // A button that became `disabled` would lose the focus.
         let onclick = (!is_busy).then(|| action_callback(ctx, LearnerAction::RunCommand(commands.clone())));
         let is_latest = learner.moves.is_latest(commands).then_some("true");
@@ -149,8 +150,9 @@ pub(super) fn console(view: &LessonView, ctx: &Context<LessonView>) -> Html {
     let mut commands = vec!["kafka-topics.sh --describe".to_owned()];
     commands.extend(tool.map(|tool| format!("{tool} --describe --all-groups")));
     for line in view.cluster.session.lesson_details().commands {
-        let is_tool = |known: &String| known.split(' ').next() == line.split(' ').next();
-        let only_reads = line.starts_with("kafka-") && (line.contains("--describe") || line.contains("--list"));
+        let kind = CommandKind::of(&line);
+        let is_tool = |known: &String| CommandKind::of(known) == kind;
+        let only_reads = kind.is_tool() && (line.contains("--describe") || line.contains("--list"));
         if only_reads && !line.ends_with('\\') && !commands.iter().any(is_tool) {
             commands.push(line);
         }
@@ -174,7 +176,7 @@ pub(super) fn console(view: &LessonView, ctx: &Context<LessonView>) -> Html {
             .any(|task| task.solution.contains(line) || task.offers.iter().any(is_offered))
     };
     let has_output = view.cluster.session.terminal_entries().last().is_some_and(|entry| {
-        let is_question = ["kafka-", "show ", "expect "].iter().any(|start| entry.line.starts_with(start));
+        let is_question = matches!(entry.kind, CommandKind::Tool(_) | CommandKind::Inspect);
         // A move that sends a whole JSON config would fill the terminal, and its effect is on the stage.
         if entry.line.contains(" -d ") && is_prepared(&entry.line) && !matches!(entry.result, Some(Err(_))) {
             return false;

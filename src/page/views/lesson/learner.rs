@@ -19,6 +19,7 @@ use terrarium_course::{Answer, AnsweredQuestion, ExamKind, ItemKind, Progress, h
 use terrarium_model::inspector::CauseKind;
 use terrarium_model::lesson::{Confidence, Reading, ResolvedLesson, SEEDS, Slide, Step, case_seed, split_commands};
 use terrarium_model::route::Route;
+use terrarium_model::terminal::CommandKind;
 
 /// What a challenge says while it repeats the moves of an earlier visit.
 pub(super) const REPLAY_NOTICE: &str = "Replaying your earlier moves…";
@@ -406,7 +407,7 @@ impl Learner {
             }
             LearnerAction::RunCommand(text) if self.step == Step::Task => {
                 // Kafka's tools print their results in the terminal. Everything else happens on the stage.
-                self.show_stage(!text.starts_with("kafka-") || text.contains('\n'));
+                self.show_stage(!CommandKind::of(&text).is_tool() || text.contains('\n'));
                 self.moves.queue(split_commands(&text));
                 self.moves.latest = text;
                 self.moves.latest_at = Some(crate::base::SimTime(session.playhead() as u64));

@@ -9,7 +9,7 @@ use crate::session::Session;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use terrarium_model::lesson::{Attempt, ResolvedLesson, sample_times, verdict_time};
-use terrarium_model::terminal::TimeCommand;
+use terrarium_model::terminal::CommandKind;
 
 /// For this many milliseconds, a wait slows down to show what happens in it. Then it rushes to its end.
 const RUSH_AFTER_MS: f64 = 3_500.0;
@@ -234,18 +234,16 @@ impl Moves {
         }
         let Some(line) = self.lines.pop_front() else {
             // A move that doesn't end with a wait leaves the cluster running, unless it only ran a tool.
-            let is_tool = lesson.format > 1
-                && session.terminal_entries().last().is_some_and(|entry| entry.line.starts_with("kafka-"));
+            let is_tool =
+                lesson.format > 1 && session.terminal_entries().last().is_some_and(|entry| entry.kind.is_tool());
             if last == Waiting::Result && is_tool == session.is_playing() {
                 session.set_playing(!is_tool);
             }
             return;
         };
-        match TimeCommand::parse(&line) {
-            Some(TimeCommand::Run(span)) => {
-                self.wait(SimTime(session.playhead() as u64) + span, RUSH_AFTER_MS, session)
-            }
-            Some(TimeCommand::Until(_)) => {
+        match CommandKind::of(&line) {
+            CommandKind::Run(span) => self.wait(SimTime(session.playhead() as u64) + span, RUSH_AFTER_MS, session),
+            CommandKind::Until(_) => {
                 session.set_playing(false);
                 session.request_until_time(&line);
                 // The line stays queued until its wait is in the log.

@@ -10,6 +10,7 @@ use crate::widgets::stage::{self, menu};
 use terrarium_model::picture::{Moment, Setup, draw};
 use terrarium_model::scene::Scene;
 use terrarium_model::stage::{Rect, Selection};
+use terrarium_model::terminal::CommandKind;
 use terrarium_model::text::capitalize;
 use terrarium_model::tour::Cast;
 use yew::prelude::*;
@@ -40,7 +41,7 @@ impl Live {
                 is_blurred: true,
                 is_moving: true,
             };
-            draw(Moment { scene: &shown.scene, in_flight: &[], now: shown.now, hop: HOP }, &setup)
+            draw(Moment { scene: &shown.scene, details: None, in_flight: &[], now: shown.now, hop: HOP }, &setup)
         };
         self.canvas.screen.with(|screen| screen.show_picture(&look, is_moving, &picture));
     }
@@ -104,7 +105,7 @@ impl Live {
         if self.connection == Connection::Open && self.player.is_live() {
             let run = ctx.link().callback(LiveMsg::Run);
             // The entries that add simulated consumers belong to the sandbox.
-            let is_offered = |line: &str| !line.starts_with("consumer ");
+            let is_offered = |line: &str| CommandKind::of(line) != CommandKind::AddConsumer;
             entries.extend(
                 menu::ranked_actions(&open.subject, scene)
                     .iter()

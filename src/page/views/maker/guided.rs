@@ -3,9 +3,11 @@
 use super::MakerView;
 use super::fields::{Kind, button, dropdown, field, menu};
 use super::{Maker, MakerAction};
+use crate::base::SimDuration;
 use crate::widgets::text::plain_prose;
 use terrarium_course::{best_matching_facts, contradicting_fact};
 use terrarium_model::lesson::{Draft, Fact, Field, Phase};
+use terrarium_model::terminal::CommandKind;
 use terrarium_model::text::capitalize;
 use terrarium_model::tour::MAX_STEPS;
 use yew::prelude::*;
@@ -161,17 +163,17 @@ impl Maker {
         let mut commands = self.draft.commands();
         let end = commands.iter().position(|(phase, _)| *phase == Phase::Task).unwrap_or(commands.len());
         let has_wait =
-            commands[..end].last().is_some_and(|(phase, line)| *phase == Phase::Act && line.starts_with("run "));
+            commands[..end].last().is_some_and(|(phase, line)| *phase == Phase::Act && CommandKind::of(line).is_wait());
         let index = end - usize::from(has_wait);
-        if !has_wait && !line.starts_with("run ") {
+        if !has_wait && !CommandKind::of(&line).is_wait() {
             commands.insert(index, (Phase::Act, "run 20s".into()));
         }
         if let Some((_, needed)) = LONG_EVENTS.iter().find(|(start, _)| line.starts_with(start)) {
             let wait = format!("run {needed}s");
-            match commands[index].1.strip_prefix("run ").and_then(|span| span.strip_suffix('s')?.parse::<u32>().ok()) {
-                Some(seconds) if seconds >= *needed => {}
-                Some(_) => commands[index].1 = wait,
-                None => commands.insert(index, (Phase::Act, wait)),
+            match CommandKind::of(&commands[index].1) {
+                CommandKind::Run(span) if span >= SimDuration::from_secs((*needed).into()) => {}
+                CommandKind::Run(_) => commands[index].1 = wait,
+                _ => commands.insert(index, (Phase::Act, wait)),
             }
         }
         commands.insert(index, (Phase::Act, line));

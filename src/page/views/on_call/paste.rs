@@ -7,8 +7,8 @@ use crate::browser::{clipboard, dom, files};
 use crate::session::host::Host;
 use crate::widgets::shell::ViewProps;
 use terrarium_errors::{MAX_BYTES, TOO_LARGE};
-use terrarium_model::detour::Request;
-use terrarium_model::link::{Parsed, ToPage};
+use terrarium_model::link::Notification;
+use terrarium_model::link::requests::ExplainLog;
 use terrarium_model::logs::Explanation;
 use terrarium_model::route::View;
 use web_sys::HtmlTextAreaElement;
@@ -17,7 +17,8 @@ use yew::prelude::*;
 pub(crate) enum Msg {
     Explain(String),
     Type(String),
-    Worker(Box<ToPage>),
+    Explained(Result<Explanation, String>),
+    WorkerFailed(String),
     /// Highlight a finding's lines, or the unrecognized ones.
     Select(Option<usize>),
     Clear,
@@ -28,7 +29,9 @@ enum State {
     #[default]
     Empty,
     /// The worker, and the log until the worker is ready for it.
-    Reading(Host, String),
+    Reading {
+        _worker: Host,
+    },
     Explained(Explanation),
     Failed(String),
 }
@@ -63,21 +66,22 @@ impl Component for PasteView {
             Msg::Explain(log) => {
                 let link = ctx.link().clone();
                 self.selected = Some(0);
-                self.state = match Host::start(move |message| link.send_message(Msg::Worker(Box::new(message))), false)
-                {
-                    Ok(host) => State::Reading(host, log),
+                let notify = move |notification| {
+                    if let Notification::Failed { message } = notification {
+                        link.send_message(Msg::WorkerFailed(message));
+                    }
+                };
+                self.state = match Host::start(notify, false) {
+                    Ok(host) => {
+                        let reply = ctx.link().callback(Msg::Explained);
+                        host.request(ExplainLog { log }, move |result| reply.emit(result));
+                        State::Reading { _worker: host }
+                    }
                     Err(_) => failed("the browser can’t start a worker"),
                 };
             }
-            Msg::Worker(message) => match (*message, &mut self.state) {
-                (ToPage::Ready, State::Reading(host, log)) => {
-                    host.send_immediately(&Request::Explain(std::mem::take(log)))
-                }
-                (ToPage::Parsed(Parsed::Explanation(Ok(explanation))), state) => *state = State::Explained(explanation),
-                (ToPage::Parsed(Parsed::Explanation(Err(reason))), state) => *state = failed(&reason),
-                (ToPage::Failed { message }, state) => *state = State::Failed(message),
-                _ => return false,
-            },
+            Msg::Explained(result) => self.state = result.map_or_else(|reason| failed(&reason), State::Explained),
+            Msg::WorkerFailed(message) => self.state = State::Failed(message),
             Msg::Type(text) => self.text = text,
             Msg::Select(selected) => self.selected = selected,
             Msg::Clear => *self = Self::default(),
@@ -128,7 +132,7 @@ impl PasteView {
         };
         let text = self.text.clone();
         let prompt = match self.state {
-            State::Reading(..) => "Reading your log…",
+            State::Reading { .. } => "Reading your log…",
             _ => "Paste your log here, or drop a file",
         };
         html! {

@@ -11,7 +11,7 @@ use crate::widgets::stage::zoom::Zoom;
 use crate::widgets::terminal::TerminalAction;
 use std::sync::Arc;
 use terrarium_model::forms::Addition;
-use terrarium_model::link::{Question, ToWorker};
+use terrarium_model::link::{Instruction, Question};
 use terrarium_model::route::{Dialog, Tab};
 use yew::Callback;
 
@@ -68,7 +68,11 @@ pub(crate) enum Action {
     /// Send a query to the worker.
     Query(Question),
     /// Send the worker a request about saved sessions.
-    Saves(ToWorker),
+    Saves(Instruction),
+    /// Download the save with this storage key, or else the current session.
+    ExportSave(Option<String>),
+    /// Turn the session into a draft lesson.
+    RecordLesson,
     /// Add a file to the saved sessions. It gets this title if it has none.
     Import {
         bytes: Vec<u8>,

@@ -6,7 +6,8 @@ use crate::store::custom_lessons;
 use crate::widgets::dialog::{self, script::ScriptSource};
 use crate::widgets::shell::Shell;
 use gloo::file::File;
-use terrarium_model::link::{Parse, Parsed, SaveStatus};
+use terrarium_model::link::SaveStatus;
+use terrarium_model::link::requests::{ParseLesson, ParseScript};
 use terrarium_model::route::{Dialog, Route, View};
 use terrarium_model::scenarios::Scenario;
 use yew::prelude::*;
@@ -120,10 +121,8 @@ impl Cluster {
     /// Has the worker parse a script, and opens what `then` returns for the result.
     fn check_script(&self, source: ScriptSource, then: fn(ScriptSource, ScriptCheck) -> Option<OpenRequest>) {
         let sender = self.sender.clone();
-        self.session.parse(Parse::Script(source.text.clone()), move |parsed| {
-            if let Parsed::Script(result) = parsed
-                && let Some(request) = then(source, result)
-            {
+        self.session.request(ParseScript { text: source.text.clone() }, move |_, result| {
+            if let Some(request) = then(source, result) {
                 sender.send_message(request);
             }
         });
@@ -133,10 +132,9 @@ impl Cluster {
         let (session, name) = (self.session.clone(), file.name());
         self.shell.read_file(file, move |shell, bytes| {
             let shell = shell.clone();
-            session.parse(Parse::Lesson(bytes), move |parsed| match parsed {
-                Parsed::Lesson(Ok(text)) => shell.visit(View::Lesson(custom_lessons::receive(&text))),
-                Parsed::Lesson(Err(reason)) => shell.show_error(format!("Cannot open {name}: {reason}.")),
-                _ => {}
+            session.request(ParseLesson { bytes }, move |_, parsed| match parsed {
+                Ok(text) => shell.visit(View::Lesson(custom_lessons::receive(&text))),
+                Err(reason) => shell.show_error(format!("Cannot open {name}: {reason}.")),
             });
         });
     }

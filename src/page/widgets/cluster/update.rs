@@ -17,10 +17,11 @@ use terrarium_model::compare::Sides;
 use terrarium_model::experiment::ClusterNumbers;
 use terrarium_model::forms::{Addition, Draft};
 use terrarium_model::lesson::Step;
-use terrarium_model::link::{Question, ToWorker};
+use terrarium_model::link::{Instruction, Question};
 use terrarium_model::picture::Detail;
 use terrarium_model::playback::{Goal, Player};
 use terrarium_model::route::{Dialog, Tab, View};
+use terrarium_model::terminal::tool_called;
 
 /// When the open panels and dialogs last asked the worker for their data.
 #[derive(Default)]
@@ -160,8 +161,10 @@ impl Cluster {
             Action::Add(addition) => self.add(addition),
             Action::RunCommand(line) => self.run_command(&line),
             Action::Query(question) => self.session.send_query(question),
+            Action::ExportSave(key) => self.session.export(key),
+            Action::RecordLesson => self.session.record_lesson(),
             Action::Saves(request) => {
-                if matches!(request, ToWorker::OpenKept { .. }) {
+                if matches!(request, Instruction::OpenSave { .. }) {
                     self.route.dialog = None;
                 }
                 self.session.send_saves_request(&request);
@@ -217,7 +220,7 @@ impl Cluster {
         let is_move = action == TerminalAction::Submit && (self.lesson.step == Step::Task || self.route.present);
         self.prompt.update(action, &self.session);
         // A challenge or a slide is paused, and a typed command needs time to have an effect.
-        if is_move && self.session.terminal_entries().last().is_some_and(|entry| !entry.line.contains("kafka-")) {
+        if is_move && self.session.terminal_entries().last().is_some_and(|entry| tool_called(&entry.line).is_none()) {
             self.session.resume();
         }
     }

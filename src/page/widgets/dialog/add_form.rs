@@ -7,7 +7,7 @@ use crate::widgets::dialog;
 use std::rc::Rc;
 use terrarium_model::forms::{Draft, FormField, Verdict};
 use terrarium_model::link::Question;
-use terrarium_model::link::{Parse, Parsed};
+use terrarium_model::link::requests::CheckTopicConfigs;
 use wasm_bindgen::JsCast;
 use web_sys::{EventTarget, HtmlInputElement, HtmlSelectElement};
 use yew::prelude::*;
@@ -39,9 +39,10 @@ pub(crate) fn add_form(props: &Props) -> Html {
     let current_verdict = props.verdict.as_ref().filter(|verdict| verdict.text == line);
     // Errors that the form can detect itself appear immediately.
     let configs = drafts.get(*chosen).and_then(Draft::topic_configs);
-    let (parsed, is_current) = use_parsed(&props.session, configs.map(|(_, text)| Parse::TopicConfigs(text.into())));
+    let (parsed, is_current) =
+        use_parsed(&props.session, configs.map(|(_, text)| CheckTopicConfigs { text: text.into() }));
     let bad_config = match (configs, parsed) {
-        (Some((field, _)), Some(Parsed::TopicConfigs(Some(message)))) => Some((field, message)),
+        (Some((field, _)), Some(Some(message))) => Some((field, message)),
         _ => None,
     };
     let field_error = drafts.get(*chosen).and_then(Draft::mistake).or(bad_config);

@@ -16,8 +16,10 @@ use crate::widgets::dialog;
 use crate::widgets::shell::Shell;
 use std::cell::RefCell;
 use std::rc::Rc;
+use terrarium_model::link::DescribedCluster;
 use terrarium_model::link::SetUp;
-use terrarium_model::link::{ConfigFinding, ConfigReport, Parse, Parsed};
+use terrarium_model::link::requests::{ParseClusterNumbers, ParseConfig, ParseDescribeOutput};
+use terrarium_model::link::{ConfigFinding, ConfigReport};
 use terrarium_model::route::View;
 use terrarium_model::text::capitalize;
 use web_sys::{Element, HtmlTextAreaElement};
@@ -169,15 +171,17 @@ fn outage_opener(props: &Props, error: UseStateSetter<Option<String>>) -> Callba
     Callback::from(move |outage| {
         let ConfigInput { name, text, racks, .. } = INPUT.with_borrow(ConfigInput::clone);
         let (opener, close, error) = (session.clone(), close.clone(), error.clone());
-        session.parse(Parse::Described { name, text, racks, outage: Some(outage) }, move |parsed| match parsed {
-            Parsed::Described { report: Ok(ConfigReport { script: Some(script), .. }), .. } => {
-                close.emit(());
-                opener.set_playing(false);
-                open(&opener, &script);
-                opener.stop_at_last_step();
+        session.request(ParseDescribeOutput { name, text, racks, outage: Some(outage) }, move |_, described| {
+            match described.report {
+                Ok(ConfigReport { script: Some(script), .. }) => {
+                    close.emit(());
+                    opener.set_playing(false);
+                    open(&opener, &script);
+                    opener.stop_at_last_step();
+                }
+                Err((_, message)) => error.set(Some(message)),
+                _ => {}
             }
-            Parsed::Described { report: Err((_, message)), .. } => error.set(Some(message)),
-            _ => {}
         });
     })
 }
@@ -187,13 +191,14 @@ fn catch_up_button(props: &Props) -> Html {
     let (session, shell, close) = (props.session.clone(), props.shell.clone(), props.close.clone());
     let onclick = move |_| {
         let (shell, close) = (shell.clone(), close.clone());
-        session.parse(Parse::Cluster(INPUT.with_borrow(|input| input.text.clone())), move |parsed| {
-            if let Parsed::Cluster(numbers) = parsed {
+        session.request(
+            ParseClusterNumbers { text: INPUT.with_borrow(|input| input.text.clone()) },
+            move |_, numbers| {
                 close.emit(());
                 shell.inboxes.experiments.send(numbers.ok());
                 shell.visit(View::Experiments("scale-out".into()));
-            }
-        });
+            },
+        );
     };
     html! { <p><button class="btn line" {onclick}>{ "Find out when this group will catch up" }</button></p> }
 }
@@ -206,15 +211,17 @@ fn import(props: &Props) -> Html {
     let is_client = FileKind::of(&name, &current.text) == FileKind::Client;
     let cluster = props.setup.as_ref().filter(|_| is_client).map(|setup| setup.script.clone());
     let (text, racks) = (current.text.clone(), current.racks.clone());
-    let request = (!text.trim().is_empty()).then_some(match current.is_describe_output {
-        true => Parse::Described { name, text, racks, outage: None },
-        false => Parse::Config { name, text, cluster },
-    });
-    let (parsed, is_current) = use_parsed(&props.session, request);
+    let (describe_request, config_request) = match current.is_describe_output {
+        _ if text.trim().is_empty() => (None, None),
+        true => (Some(ParseDescribeOutput { name, text, racks, outage: None }), None),
+        false => (None, Some(ParseConfig { name, text, cluster })),
+    };
+    let (described, is_described_current) = use_parsed(&props.session, describe_request);
+    let (config, is_config_current) = use_parsed(&props.session, config_request);
+    let is_current = is_described_current && is_config_current;
     let row_error = use_state(|| None);
-    let (check_result, risk) = match parsed {
-        Some(Parsed::Config(result)) => (Some(result), None),
-        Some(Parsed::Described { report, risk, rack_error }) => {
+    let (check_result, risk) = match described {
+        Some(DescribedCluster { report, risk, rack_error }) => {
             let rerender = rerender.clone();
             let set_racks = Callback::from(move |racks| {
                 edit(|input| {
@@ -234,7 +241,7 @@ fn import(props: &Props) -> Html {
             };
             (Some(report), section)
         }
-        _ => (None, None),
+        None => (config, None),
     };
     let script = check_result.as_ref().and_then(|check_result| check_result.as_ref().ok()?.script.clone());
     {

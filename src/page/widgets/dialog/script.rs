@@ -10,7 +10,7 @@ use crate::widgets::cluster::{Action, Cluster, OpenRequest};
 use crate::widgets::dialog;
 use crate::widgets::shell::Shell;
 use std::rc::Rc;
-use terrarium_model::link::{Parse, Parsed};
+use terrarium_model::link::requests::ParseScript;
 use web_sys::{HtmlInputElement, HtmlTextAreaElement};
 use yew::prelude::*;
 
@@ -123,10 +123,7 @@ fn editor(props: &Props) -> Html {
         text: (*text).clone(),
         seed: entered.clone().and_then(Result::ok),
     };
-    let error = match use_parsed(&props.session, Some(Parse::Script((*text).clone()))) {
-        (Some(Parsed::Script(result)), _) => result.err(),
-        _ => None,
-    };
+    let error = use_parsed(&props.session, Some(ParseScript { text: (*text).clone() })).0.and_then(Result::err);
     let is_bad_seed = matches!(entered, Some(Err(_)));
     let cannot_open = error.is_some() || is_bad_seed || text.trim().is_empty();
     let shown_seed = (*seed).clone().unwrap_or_else(|| source.seed().to_string());

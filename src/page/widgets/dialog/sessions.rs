@@ -4,7 +4,7 @@ use crate::base::format::{count, format_seconds};
 use crate::session::host::persistent_storage;
 use crate::widgets::cluster::{Action, Cluster, OpenRequest, Sender};
 use crate::widgets::dialog;
-use terrarium_model::link::{Notice, SaveStatus, SavedSessionEntry, ToWorker};
+use terrarium_model::link::{Instruction, Notice, SaveStatus, SavedSessionEntry};
 use terrarium_model::route::Dialog;
 use terrarium_model::save::{ORIGINAL, REPLACED};
 use yew::prelude::*;
@@ -13,13 +13,13 @@ pub(crate) fn sessions(cluster: &Cluster) -> Html {
     let (saves, error) = cluster.session.saved_sessions();
     let close = cluster.sender.callback(|()| Action::Close);
     let close_click = cluster.sender.callback(|_: MouseEvent| Action::Close);
-    let action = |make: fn() -> ToWorker| cluster.sender.callback(move |_: MouseEvent| Action::Saves(make()));
+    let action = |make: fn() -> Action| cluster.sender.callback(move |_: MouseEvent| make());
     let save_copy =
         prompt_for_title(&cluster.sender, "Save a copy of this session as", &cluster.session.title(), |title| {
-            ToWorker::Keep { title }
+            Instruction::SaveCopy { title }
         });
     let rename = prompt_for_title(&cluster.sender, "Session title", &cluster.session.title(), |title| {
-        ToWorker::Rename { key: None, title }
+        Instruction::Rename { key: None, title }
     });
     let share = cluster.sender.callback(|_: MouseEvent| Action::Open(Dialog::Share));
     let export_code = cluster.sender.callback(|_: MouseEvent| Action::Step(dialog::Step::Export(Default::default())));
@@ -33,8 +33,8 @@ pub(crate) fn sessions(cluster: &Cluster) -> Html {
                 <button class="btn line" onclick={save_copy}>{ "Save a copy" }</button>
                 <button class="btn line" onclick={rename}>{ "Rename" }</button>
                 <button class="btn line" onclick={share}>{ "Share a link" }</button>
-                <button class="btn line" onclick={action(|| ToWorker::Record)}>{ "Turn into a lesson" }</button>
-                <button class="btn line" onclick={action(|| ToWorker::ExportCurrent)}>{ "Export as a file" }</button>
+                <button class="btn line" onclick={action(|| Action::RecordLesson)}>{ "Turn into a lesson" }</button>
+                <button class="btn line" onclick={action(|| Action::ExportSave(None))}>{ "Export as a file" }</button>
                 <button class="btn line" onclick={export_code} title="Export as Docker files or as a test">{ "Export as code" }</button>
                 <label class="btn line file">{ "Import a file" }<input type="file" accept=".save,.terra" onchange={import} /></label>
             </div>
@@ -89,12 +89,12 @@ fn save_row(sender: &Sender, save: &SavedSessionEntry) -> Html {
         None => format!("this version can’t read it, {}", format_bytes(save.size)),
     };
     let key = save.key.clone();
-    let action = |make: fn(String) -> ToWorker| {
+    let action = |make: fn(String) -> Action| {
         let key = key.clone();
-        sender.callback(move |_: MouseEvent| Action::Saves(make(key.clone())))
+        sender.callback(move |_: MouseEvent| make(key.clone()))
     };
     let renamed_key = key.clone();
-    let rename = prompt_for_title(sender, "Session title", &title, move |title| ToWorker::Rename {
+    let rename = prompt_for_title(sender, "Session title", &title, move |title| Instruction::Rename {
         key: Some(renamed_key.clone()),
         title,
     });
@@ -102,17 +102,17 @@ fn save_row(sender: &Sender, save: &SavedSessionEntry) -> Html {
         let (key, title) = (key.clone(), title.clone());
         sender.batch_callback(move |_: MouseEvent| {
             let is_confirmed = gloo::dialogs::confirm(&format!("Remove “{title}” permanently?"));
-            is_confirmed.then(|| Action::Saves(ToWorker::Remove { key: key.clone() }))
+            is_confirmed.then(|| Action::Saves(Instruction::RemoveSave { key: key.clone() }))
         })
     };
     html! {
         <li key={save.key.clone()}>
             <div><b>{ &title }</b><small>{ description }</small></div>
             if save.at.is_some() {
-                <button class="btn line" onclick={action(|key| ToWorker::OpenKept { key })} aria-label={format!("Open {title}")}>{ "Open" }</button>
+                <button class="btn line" onclick={action(|key| Action::Saves(Instruction::OpenSave { key }))} aria-label={format!("Open {title}")}>{ "Open" }</button>
                 <button class="btn line" onclick={rename} aria-label={format!("Rename {title}")}>{ "Rename" }</button>
             }
-            <button class="btn line" onclick={action(|key| ToWorker::Export { key })} aria-label={format!("Export {title}")}>{ "Export" }</button>
+            <button class="btn line" onclick={action(|key| Action::ExportSave(Some(key)))} aria-label={format!("Export {title}")}>{ "Export" }</button>
             <button class="btn line fault" onclick={remove} aria-label={format!("Remove {title}")}>{ "Remove" }</button>
         </li>
     }
@@ -123,7 +123,7 @@ fn prompt_for_title(
     sender: &Sender,
     message: &'static str,
     old_title: &str,
-    action: impl Fn(String) -> ToWorker + 'static,
+    action: impl Fn(String) -> Instruction + 'static,
 ) -> Callback<MouseEvent> {
     let old_title = old_title.to_owned();
     sender.batch_callback(move |_| {

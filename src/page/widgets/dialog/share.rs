@@ -11,7 +11,7 @@ use crate::widgets::dialog;
 use crate::widgets::stage::export;
 use crate::widgets::text::plain_prose;
 use terrarium_model::lesson::{Step, file_name};
-use terrarium_model::link::ToWorker;
+use terrarium_model::link::Instruction;
 use terrarium_model::route::View;
 use wasm_bindgen::JsCast;
 use web_sys::HtmlInputElement;
@@ -19,7 +19,7 @@ use yew::prelude::*;
 
 /// Renders the Share dialog, with the share link.
 pub(crate) fn share(cluster: &Cluster) -> Html {
-    let save = cluster.sender.callback(|()| Action::Saves(ToWorker::ExportCurrent));
+    let save = cluster.sender.callback(|()| Action::ExportSave(None));
     if let Some(text) = custom_lesson_source(cluster) {
         let save = Callback::from({
             let text = text.clone();

@@ -5,6 +5,7 @@ use crate::base::format::{format_log_time, format_seconds};
 use crate::base::reports::{MemberChange, MemberInfo};
 use crate::base::{Sort, TopicPartition};
 use crate::session::actions::PlaybackAction;
+use crate::session::commands::TerminalEntry;
 use crate::widgets::cluster::{Action, Cluster, Sender};
 use crate::widgets::stage::selection::SelectAction;
 use crate::widgets::terms::{link_terms, term_link};
@@ -16,6 +17,7 @@ use terrarium_model::playback::Player;
 use terrarium_model::route::Dialog;
 use terrarium_model::scene::{AssignmentStatus, GroupState, GroupView, Scene, is_lag_complete, lag_text};
 use terrarium_model::stage::Selection;
+use terrarium_model::terminal::CommandKind;
 use terrarium_model::text::quoted;
 use web_sys::{HtmlInputElement, HtmlSelectElement};
 use yew::prelude::*;
@@ -398,15 +400,12 @@ fn reset(props: &ResetProps) -> Html {
 fn last_output(cluster: &Cluster, group: &str) -> Html {
     // The buttons quote the name if it needs that, and then it can contain spaces.
     let argument = format!(" {} ", quoted(group));
-    let is_for_group = |line: &str| {
-        let mut words = line.split_whitespace();
-        words
-            .next()
-            .is_some_and(|tool| matches!(tool.trim_end_matches(".sh"), "kafka-consumer-groups" | "kafka-share-groups"))
-            && (words.any(|word| word == group) || format!("{line} ").contains(&argument))
+    let is_for_group = |TerminalEntry { line, kind, .. }: &TerminalEntry| {
+        matches!(kind, CommandKind::Tool("kafka-consumer-groups" | "kafka-share-groups"))
+            && (line.split_whitespace().any(|word| word == group) || format!("{line} ").contains(&argument))
     };
     let entries = cluster.session.terminal_entries();
-    let Some(last) = entries.iter().rev().find(|entry| is_for_group(&entry.line)) else { return Html::default() };
+    let Some(last) = entries.iter().rev().find(|entry| is_for_group(entry)) else { return Html::default() };
     let text = match &last.result {
         None => "…".to_owned(),
         Some(Ok(text)) => text.trim_end().to_owned(),

@@ -6,6 +6,7 @@ use crate::session::actions::PlaybackAction;
 use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::dialog;
 use terrarium_model::route::Dialog;
+use terrarium_model::terminal::CommandKind;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
@@ -52,7 +53,7 @@ pub(crate) fn dialog(cluster: &Cluster) -> Html {
         }
     };
     let custom = breakpoints.iter().filter(|text| PRESETS.iter().all(|(preset, _)| preset != text));
-    let last = cluster.session.terminal_entries().pop().filter(|entry| entry.line.starts_with("break "));
+    let last = cluster.session.terminal_entries().pop().filter(|entry| entry.kind == CommandKind::Break);
     let rejection = last.and_then(|entry| entry.result.clone()?.err());
     let body = html! {
         <div class="inquiry">

@@ -15,6 +15,7 @@ use terrarium_model::lesson::Step;
 use terrarium_model::route::Dialog;
 use terrarium_model::scene::{Role, Scene, is_real_client};
 use terrarium_model::stage::{Rect, Selection, StageAction, Tool, available_actions};
+use terrarium_model::terminal::CommandKind;
 use wasm_bindgen::JsCast;
 use web_sys::HtmlElement;
 use yew::prelude::*;
@@ -160,7 +161,9 @@ fn clone_consumer(actions: &mut [StageAction], subject: &Selection, scene: &Scen
         Selection::Group(id) => scene.consumers.iter().find(|(_, it)| it.group.as_ref() == Some(id)).map(|it| it.0),
         _ => None,
     };
-    let Some((original, action)) = original.zip(actions.iter_mut().find(|it| it.line.starts_with("consumer "))) else {
+    let Some((original, action)) =
+        original.zip(actions.iter_mut().find(|it| CommandKind::of(&it.line) == CommandKind::AddConsumer))
+    else {
         return;
     };
     let stem = original.trim_end_matches(|c: char| c.is_ascii_digit());

@@ -3,6 +3,7 @@
 use super::{Commits, Consumer, ConsumerConfig, GroupProtocol, OnClose, OnFailure, PlannedCrash, Reads, ShareConfig};
 use crate::base::{Endpoint, SimDuration};
 use crate::client::ConfigError;
+use crate::client::ConsumerSettings;
 use serde::{Deserialize, Serialize};
 
 /// Consumer settings. Anything left unset keeps its previous value, or the default.
@@ -55,55 +56,7 @@ impl ConsumerChanges {
     /// # Errors
     /// Fails if the result is invalid, with Kafka's message where Kafka has one.
     pub fn config(&self, before: &ConsumerConfig) -> Result<ConsumerConfig, ConfigError> {
-        let mut config = before.clone();
-        if let Some(enabled) = self.share.filter(|enabled| *enabled != before.share.enabled) {
-            config.switch_share(enabled);
-        }
-        if config.share.enabled {
-            ShareConfig::check_properties(&self.properties)?;
-        }
-        config.share.renew = self.renew.or(config.share.renew);
-        if let Some((name, value)) = self.properties.iter().find(|(name, _)| name == "group.protocol") {
-            config.set(name, value)?;
-            if config.group_protocol != before.group_protocol {
-                config.reset_other_protocol_configs();
-            }
-        }
-        self.properties.iter().try_for_each(|(name, value)| config.set(name, value))?;
-        let is_set = |config: &str| self.properties.iter().any(|(name, _)| name == config);
-        if self.commits == Some(Commits::Never) && !is_set("enable.auto.commit") {
-            config.enable_auto_commit = Some(false);
-        }
-        config.group_id = self.group.clone().or(config.group_id);
-        let application = &mut config.application;
-        if let Some(work) = self.work {
-            application.work = work;
-            application.work_spread = self.work_spread;
-        }
-        application.assign_cost = self.assign_cost.unwrap_or(application.assign_cost);
-        application.revoke_cost = self.revoke_cost.unwrap_or(application.revoke_cost);
-        application.commits = self.commits.unwrap_or(application.commits);
-        application.by_hand |= self.by_hand;
-        application.long_polls |= self.by_hand;
-        application.on_close = self.on_close.unwrap_or(application.on_close);
-        application.poison = self.poison.clone().or(application.poison.take());
-        application.dies = self.dies;
-        application.hands_off = self.hands_off.unwrap_or(application.hands_off);
-        application.fail_on = self.fail_on.clone().or(application.fail_on.take());
-        application.fail_times = self.fail_times.or(application.fail_times);
-        let had_share_failure_policy = before.share.enabled && before.application.fail_on.is_some();
-        if config.share.enabled
-            && !had_share_failure_policy
-            && application.fail_on.is_some()
-            && application.on_failure == OnFailure::Retry
-        {
-            application.on_failure = OnFailure::Release;
-        }
-        application.on_failure = self.on_failure.as_ref().unwrap_or(&application.on_failure).clone();
-        config.common.is_in_docker = self.is_in_docker.or(config.common.is_in_docker);
-        config.common.cluster = self.cluster.clone().or(config.common.cluster);
-        config.validate()?;
-        Ok(config)
+        ConsumerSettings::from(before.clone()).with_changes(self).map(|settings| ConsumerConfig::clone(&settings))
     }
 
     /// Returns what the consumer will read after these changes, or `None` if that was never specified.
@@ -130,6 +83,65 @@ impl ConsumerChanges {
     }
 }
 
+impl ConsumerSettings {
+    /// Returns these configs with `changes` applied.
+    ///
+    /// # Errors
+    /// Fails if the result is invalid, with Kafka's message where Kafka has one.
+    pub fn with_changes(&self, changes: &ConsumerChanges) -> Result<Self, ConfigError> {
+        let mut config = self.clone();
+        if let Some(enabled) = changes.share.filter(|enabled| *enabled != self.share.enabled) {
+            config.switch_share(enabled);
+        }
+        if config.share.enabled {
+            ShareConfig::check_properties(&changes.properties)?;
+        }
+        config.share.renew = changes.renew.or(config.share.renew);
+        if let Some((name, value)) = changes.properties.iter().find(|(name, _)| name == "group.protocol") {
+            config.set(name, value)?;
+            if config.group_protocol != self.group_protocol {
+                config.reset_other_protocol_configs();
+            }
+        }
+        changes.properties.iter().try_for_each(|(name, value)| config.set(name, value))?;
+        let is_set = |config: &str| changes.properties.iter().any(|(name, _)| name == config);
+        if changes.commits == Some(Commits::Never) && !is_set("enable.auto.commit") {
+            config.enable_auto_commit = Some(false);
+        }
+        config.group_id = changes.group.clone().or(config.group_id.take());
+        let is_share = config.share.enabled;
+        let application = &mut config.application;
+        if let Some(work) = changes.work {
+            application.work = work;
+            application.work_spread = changes.work_spread;
+        }
+        application.assign_cost = changes.assign_cost.unwrap_or(application.assign_cost);
+        application.revoke_cost = changes.revoke_cost.unwrap_or(application.revoke_cost);
+        application.commits = changes.commits.unwrap_or(application.commits);
+        application.by_hand |= changes.by_hand;
+        application.long_polls |= changes.by_hand;
+        application.on_close = changes.on_close.unwrap_or(application.on_close);
+        application.poison = changes.poison.clone().or(application.poison.take());
+        application.dies = changes.dies;
+        application.hands_off = changes.hands_off.unwrap_or(application.hands_off);
+        application.fail_on = changes.fail_on.clone().or(application.fail_on.take());
+        application.fail_times = changes.fail_times.or(application.fail_times);
+        let had_share_failure_policy = self.share.enabled && self.application.fail_on.is_some();
+        if is_share
+            && !had_share_failure_policy
+            && application.fail_on.is_some()
+            && application.on_failure == OnFailure::Retry
+        {
+            application.on_failure = OnFailure::Release;
+        }
+        application.on_failure = changes.on_failure.as_ref().unwrap_or(&application.on_failure).clone();
+        config.common.is_in_docker = changes.is_in_docker.or(config.common.is_in_docker);
+        config.common.cluster = changes.cluster.clone().or(config.common.cluster.take());
+        config.validate()?;
+        Ok(config)
+    }
+}
+
 impl Consumer {
     /// Returns a fresh copy of this consumer with `changes` applied. Its counters are reset and the effects of calls
     /// are lost, so it reads what it was originally told to read.
@@ -137,8 +149,8 @@ impl Consumer {
     /// # Errors
     /// Fails if the new settings are invalid.
     pub fn with_changes(&self, changes: &ConsumerChanges, bootstrap: Vec<Endpoint>) -> Result<Self, ConfigError> {
-        let config = changes.config(&self.config)?;
+        let config = self.config.with_changes(changes)?;
         let reads = changes.reads(Some(&self.reads), &config)?.expect("the previous subscription was passed in");
-        Ok(Self::new(&self.name, reads, config, bootstrap))
+        Ok(Self::with_settings(&self.name, reads, config, bootstrap))
     }
 }

@@ -55,6 +55,7 @@ use super::network::{NetEvent, NetworkClient, NetworkConfig};
 use super::request_fields::topic_name;
 use super::{earlier, process};
 use crate::base::{ConnId, Countdown, Endpoint, OrdMap, SimTime, SortedMap, SortedSet, TopicPartition, Vector};
+use crate::client::ConsumerSettings;
 use crate::client::admin::Throwable;
 use crate::client::exceptions;
 use crate::machine::logging::WithLogger;
@@ -86,7 +87,7 @@ const MAX_IDLE_ROUNDS: u32 = 1_000;
 #[derive(Clone, Debug)]
 pub struct Consumer {
     name: Arc<str>,
-    config: ConsumerConfig,
+    config: ConsumerSettings,
     /// What it was told to read at startup.
     reads: Reads,
     net: NetworkClient<ConsumerRequestContext>,
@@ -168,9 +169,25 @@ enum ConsumerRequestContext {
     },
 }
 
+impl ConsumerSettings {
+    /// Returns the configs that a consumer runs with.
+    pub fn of(consumer: &Consumer) -> &Self {
+        &consumer.config
+    }
+
+    /// Creates a consumer that hasn't started yet.
+    pub fn into_consumer(self, name: &str, reads: Reads, bootstrap: Vec<Endpoint>) -> Consumer {
+        Consumer::with_settings(name, reads, self, bootstrap)
+    }
+}
+
 impl Consumer {
     /// Creates a consumer that hasn't started yet.
     pub fn new(name: &str, reads: Reads, config: ConsumerConfig, bootstrap: Vec<Endpoint>) -> Self {
+        Self::with_settings(name, reads, config.into(), bootstrap)
+    }
+
+    fn with_settings(name: &str, reads: Reads, config: ConsumerSettings, bootstrap: Vec<Endpoint>) -> Self {
         let failures = failures::Failures::new(name, &config, &bootstrap);
         let network = NetworkConfig {
             max_in_flight: 100,

@@ -9,6 +9,7 @@ use super::config::ProducerConfig;
 use super::partitioner::{Partitioner, QueueSizes};
 use super::transaction_manager::TransactionManager;
 use crate::base::{OrdSet, Rng, SimTime, SortedMap, SortedSet, TopicPartition, Vector, earlier, exponential_backoff};
+use crate::client::ProducerSettings;
 use crate::client::metadata::Metadata;
 use crate::wire::Compression;
 use crate::wire::records::{HEADER_LEN, Record, size_upper_bound};
@@ -39,7 +40,7 @@ struct NodeLatency {
 
 #[derive(Clone, Debug)]
 pub(super) struct Accumulator {
-    config: Arc<ProducerConfig>,
+    config: Arc<ProducerSettings>,
     pub(super) batches: Batches,
     topics: SortedMap<Arc<str>, TopicInfo>,
     available_memory: u64,
@@ -89,7 +90,7 @@ pub(super) struct ReadyCheckResult {
 }
 
 impl Accumulator {
-    pub(super) fn new(config: Arc<ProducerConfig>) -> Self {
+    pub(super) fn new(config: Arc<ProducerSettings>) -> Self {
         Self {
             available_memory: config.buffer_memory,
             config,

@@ -3,6 +3,7 @@
 use super::{Burst, Keys, Producer, ProducerConfig, Workload};
 use crate::base::{Endpoint, SimDuration};
 use crate::client::ConfigError;
+use crate::client::ProducerSettings;
 use serde::{Deserialize, Serialize};
 
 /// Producer settings. Anything left unset keeps its previous value, or the default.
@@ -30,12 +31,7 @@ impl ProducerChanges {
     /// # Errors
     /// Fails with Kafka's message if the result is invalid.
     pub fn config(&self, before: &ProducerConfig) -> Result<ProducerConfig, ConfigError> {
-        let mut config = before.clone();
-        self.properties.iter().try_for_each(|(name, value)| config.set(name, value))?;
-        config.common.is_in_docker = self.is_in_docker.or(config.common.is_in_docker);
-        config.common.cluster = self.cluster.clone().or(config.common.cluster);
-        config.validate()?;
-        Ok(config)
+        ProducerSettings::from(before.clone()).with_changes(self).map(|settings| ProducerConfig::clone(&settings))
     }
 
     /// Returns the workload with these changes applied.
@@ -62,14 +58,29 @@ impl ProducerChanges {
     }
 }
 
+impl ProducerSettings {
+    /// Returns these configs with `changes` applied.
+    ///
+    /// # Errors
+    /// Fails with Kafka's message if the result is invalid.
+    pub fn with_changes(&self, changes: &ProducerChanges) -> Result<Self, ConfigError> {
+        let mut config = self.clone();
+        changes.properties.iter().try_for_each(|(name, value)| config.set(name, value))?;
+        config.common.is_in_docker = changes.is_in_docker.or(config.common.is_in_docker);
+        config.common.cluster = changes.cluster.clone().or(config.common.cluster.take());
+        config.validate()?;
+        Ok(config)
+    }
+}
+
 impl Producer {
     /// Returns a fresh copy of this producer with `changes` applied. Its counters are reset.
     ///
     /// # Errors
     /// Fails if the new settings are invalid.
     pub fn with_changes(&self, changes: &ProducerChanges, bootstrap: Vec<Endpoint>) -> Result<Self, ConfigError> {
-        let (config, workload) = (changes.config(&self.config)?, changes.workload(self.workload())?);
+        let (config, workload) = (self.config.with_changes(changes)?, changes.workload(self.workload())?);
         let topic = changes.topic.as_deref().unwrap_or(&self.topic);
-        Ok(Self::new(&self.name, topic, config, workload, bootstrap))
+        Ok(Self::with_settings(&self.name, topic, config, workload, bootstrap))
     }
 }

@@ -42,6 +42,7 @@ use super::avro::Codec;
 use super::metadata::{CachedLeaders, RequestedTopics};
 use super::network::{NetEvent, NetworkClient, NetworkConfig};
 use crate::base::{ConnId, Countdown, Endpoint, SimDuration, SimTime, SortedMap, TopicPartition, Vector, earlier};
+use crate::client::ProducerSettings;
 use crate::machine::logging::WithLogger;
 use crate::machine::logging::loggers::PRODUCER_NETWORK;
 use crate::machine::{Ctx, Input};
@@ -65,7 +66,7 @@ const RECENT_ACKS: usize = 3;
 pub struct Producer {
     name: Arc<str>,
     topic: Arc<str>,
-    config: Arc<ProducerConfig>,
+    config: Arc<ProducerSettings>,
     running_workload: Option<RunningWorkload>,
     net: NetworkClient<ProducerRequestContext>,
     accumulator: Accumulator,
@@ -145,12 +146,40 @@ pub struct PartitionQueue {
     pub in_flight: usize,
 }
 
+impl ProducerSettings {
+    /// Returns the configs that a producer runs with.
+    pub fn of(producer: &Producer) -> &Self {
+        &producer.config
+    }
+
+    /// Creates a producer that hasn't started yet.
+    pub fn into_producer(
+        self,
+        name: &str,
+        topic: &str,
+        workload: Option<Workload>,
+        bootstrap: Vec<Endpoint>,
+    ) -> Producer {
+        Producer::with_settings(name, topic, self, workload, bootstrap)
+    }
+}
+
 impl Producer {
     /// Creates a producer that hasn't started yet.
     pub fn new(
         name: &str,
         topic: &str,
         config: ProducerConfig,
+        workload: Option<Workload>,
+        bootstrap: Vec<Endpoint>,
+    ) -> Self {
+        Self::with_settings(name, topic, config.into(), workload, bootstrap)
+    }
+
+    fn with_settings(
+        name: &str,
+        topic: &str,
+        config: ProducerSettings,
         workload: Option<Workload>,
         bootstrap: Vec<Endpoint>,
     ) -> Self {

@@ -4,6 +4,7 @@
 //! that must stop. Each broker receives them in that order.
 
 use super::{Change, KafkaController, Repair, Task};
+use crate::base::reports::ElectionTrigger;
 use crate::base::{SortedMap, SortedSet, TopicPartition, by_topic};
 use crate::cluster::{BrokerRegistration, PartitionRegistration, TopicInfo};
 use crate::machine::Ctx;
@@ -248,7 +249,7 @@ impl KafkaController {
         }
         if self.offline_replicas.len() > old_count {
             self.tasks.extend([
-                Task::Repair(Repair::Leaders),
+                Task::Repair(Repair::Leaders(ElectionTrigger::LogDirFailed)),
                 Task::Repair(Repair::Isrs),
                 Task::ResendState(vec![broker]),
             ]);

@@ -17,6 +17,7 @@ use super::channel::{Channel, Outcome};
 use super::election::ControllerEpoch;
 use super::zk_client::{self, Call, KafkaZkClient, create, watch_children, watch_exists};
 use super::znodes::{self, Assignment, Entity};
+use crate::base::reports::ElectionTrigger;
 use crate::base::{ConnId, SimDuration, SimTime, SortedMap, SortedSet, TopicPartition, earlier};
 use crate::broker::{ConfigLayers, Delegated};
 use crate::cluster::{ConfigMap, Controller, ControllerSettings, ResourceType};
@@ -181,7 +182,7 @@ impl KafkaController {
         self.image.replace_configs_of(*kind, name, configs);
         if has_changed {
             // Enabling unclean leader election must trigger elections right away.
-            self.tasks.push_back(Task::Repair(Repair::Leaders));
+            self.tasks.push_back(Task::Repair(Repair::Leaders(ElectionTrigger::UncleanCheck)));
         }
     }
 
@@ -296,7 +297,7 @@ impl KafkaController {
         for topic in self.topics_being_deleted.keys().cloned().collect::<Vec<_>>() {
             self.send_deletion(&topic, &brokers, ctx);
         }
-        let repairs = [Repair::AfterFailover, Repair::Leaders].map(Task::Repair);
+        let repairs = [Repair::AfterFailover, Repair::Leaders(ElectionTrigger::ControllerFailover)].map(Task::Repair);
         // In Kafka, a new controller deletes this znode without checking whether it exists.
         let delete_election_znode = Task::DeleteZnodes(vec![znodes::PREFERRED_ELECTION.into()]);
         let reads = watches::READS_WHEN_READY.map(Task::Read).into_iter().chain([delete_election_znode]);

@@ -9,6 +9,7 @@
 use super::super::zk_client::{Call, create, set_data};
 use super::super::znodes::{self, Assignment};
 use super::{Io, KafkaController, PendingZkCall, Task};
+use crate::base::reports::ElectionTrigger;
 use crate::base::{SortedMap, SortedSet, TopicPartition, by_topic};
 use crate::cluster::{LEADER_NONE, PartitionRegistration, TopicInfo};
 use crate::machine::{Ctx, Fact};
@@ -35,7 +36,7 @@ pub(super) struct Change {
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Repair {
     /// Partitions without a live leader.
-    Leaders,
+    Leaders(ElectionTrigger),
     /// Partitions with an offline follower in the ISR.
     Isrs,
     /// A new controller first removes dead replicas, including leaders, from the ISRs. It elects leaders in a second
@@ -148,10 +149,22 @@ impl KafkaController {
     }
 
     /// Writes changes to ZooKeeper. The brokers are notified once all the writes have completed.
-    pub(super) fn write_changes(&mut self, changes: Vec<Change>, io: &mut Io<'_, '_>) {
+    /// `trigger` is the reason for any elections among them.
+    pub(super) fn write_changes(
+        &mut self,
+        changes: Vec<Change>,
+        trigger: Option<ElectionTrigger>,
+        io: &mut Io<'_, '_>,
+    ) {
         if changes.is_empty() {
             return;
         }
+        for Change { tp, from, to, .. } in &changes {
+            if let Some(from) = from {
+                from.report_election(tp, to, trigger, io.ctx);
+            }
+        }
+
         let (new, reassigned): (Vec<&Change>, Vec<&Change>) =
             changes.iter().filter(|it| it.from.is_none() || it.is_reassigned()).partition(|it| it.from.is_none());
         let topics = by_topic(new.iter().map(|change| &change.tp));
@@ -225,7 +238,7 @@ impl KafkaController {
                 changes.extend(new);
             }
         }
-        self.write_changes(changes, io);
+        self.write_changes(changes, None, io);
     }
 
     /// Elects new leaders or shrinks the ISRs after a broker failure or restart, in ZooKeeper mode.
@@ -235,7 +248,7 @@ impl KafkaController {
             let has_live_leader = from.has_leader() && !offline.contains(&from.leader);
             let live_isr: Vec<i32> = from.isr.iter().copied().filter(|id| !offline.contains(id)).collect();
             let to = match repair {
-                Repair::Leaders if !has_live_leader => {
+                Repair::Leaders(_) if !has_live_leader => {
                     self.image.without_replicas(topic, from, |id| offline.contains(&id))
                 }
                 Repair::Isrs | Repair::AfterFailover if has_live_leader => {
@@ -245,11 +258,13 @@ impl KafkaController {
                     let isr = if live_isr.is_empty() { from.isr.clone() } else { live_isr };
                     PartitionRegistration { leader: LEADER_NONE, isr, ..from.clone() }
                 }
-                Repair::Leaders | Repair::Isrs => return None,
+                Repair::Leaders(_) | Repair::Isrs => return None,
             };
             Some(to).filter(|to| (to.leader, &to.isr) != (from.leader, &from.isr))
         });
-        self.write_changes(changes, io);
+
+        let trigger = if let Repair::Leaders(trigger) = repair { Some(trigger) } else { None };
+        self.write_changes(changes, trigger, io);
     }
 
     /// Runs a preferred leader election for each broker that has lost more than
@@ -269,12 +284,12 @@ impl KafkaController {
         });
         self.next_rebalance_at =
             Some(io.ctx.after(self.config_layers().seconds("leader.imbalance.check.interval.seconds")));
-        self.write_changes(changes, io);
+        self.write_changes(changes, Some(ElectionTrigger::ImbalanceCheck), io);
     }
 
     pub(super) fn resume_reassignments(&mut self, io: &mut Io<'_, '_>) {
         self.run_next([Task::MoveReassignedLeaders]);
-        self.write_changes(self.changes_where(|_, from| from.is_reassigning().then(|| from.clone())), io);
+        self.write_changes(self.changes_where(|_, from| from.is_reassigning().then(|| from.clone())), None, io);
     }
 
     /// Moves leadership to a replica that is staying. This is the first of two steps that complete a reassignment.
@@ -283,7 +298,7 @@ impl KafkaController {
         let changes = self.changes_where(|topic, from| {
             Some(PartitionRegistration { leader: self.image.after_reassignment(topic, from)?.leader, ..from.clone() })
         });
-        self.write_changes(changes, io);
+        self.write_changes(changes, Some(ElectionTrigger::Reassignment), io);
     }
 
     /// Removes the old replicas. This is the second step.
@@ -294,7 +309,7 @@ impl KafkaController {
         if self.reassigned_by_znode.take_if(|listed| !listed.iter().any(|tp| in_progress.contains(tp))).is_some() {
             self.run_next([Task::DeleteZnodes(vec![znodes::REASSIGNMENTS.into()])]);
         }
-        self.write_changes(changes, io);
+        self.write_changes(changes, Some(ElectionTrigger::Reassignment), io);
     }
 
     /// Handles the znode written by the legacy `kafka-reassign-partitions.sh --zookeeper`. The znode is deleted when
@@ -313,7 +328,11 @@ impl KafkaController {
         let records = self.image.alter_partition_reassignments(&request).records;
         self.reassigned_by_znode = Some(listed.into_iter().map(|(tp, _)| tp).collect());
         self.run_next([Task::MoveReassignedLeaders]);
-        self.write_changes(self.changes_from_records(&records, Change::by_controller), io);
+        self.write_changes(
+            self.changes_from_records(&records, Change::by_controller),
+            Some(ElectionTrigger::Reassignment),
+            io,
+        );
     }
 
     /// Handles the znode written by the legacy `kafka-preferred-replica-election.sh --zookeeper`.
@@ -326,7 +345,11 @@ impl KafkaController {
         let outcome = self.image.elect_leaders(&ElectLeadersRequest::default().with_topic_partitions(Some(topics)));
         let records = outcome.map(|outcome| outcome.records).unwrap_or_default();
         self.run_next([Task::DeleteZnodes(vec![znodes::PREFERRED_ELECTION.into()])]);
-        self.write_changes(self.changes_from_records(&records, Change::by_controller), io);
+        self.write_changes(
+            self.changes_from_records(&records, Change::by_controller),
+            Some(ElectionTrigger::PreferredRequest),
+            io,
+        );
     }
 }
 

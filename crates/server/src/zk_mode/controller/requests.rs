@@ -3,6 +3,7 @@
 use super::super::zk_client::{Call, get_data, set_data};
 use super::super::znodes;
 use super::{Change, Io, KafkaController, PendingZkCall, Task};
+use crate::base::reports::ElectionTrigger;
 use crate::base::{ConnId, TopicPartition};
 use crate::broker::Delegated;
 use crate::cluster::{ApiError, Controller, Outcome, PRODUCER_ID_BLOCK_SIZE, PartitionRegistration};
@@ -103,7 +104,7 @@ impl KafkaController {
             self.run_next([Task::MoveReassignedLeaders]);
         }
         self.run_next([Task::Respond(Box::new((delegated, outcome.response)))]);
-        self.write_changes(changes, io);
+        self.write_changes(changes, self.image.election_trigger(&request.body), io);
     }
 
     pub(super) fn allocate_producer_ids(&mut self, block: &Call, io: &mut Io<'_, '_>) {
@@ -181,7 +182,7 @@ impl KafkaController {
             from.isr.contains(&to.leader).then_some(to)
         });
         self.run_next([Task::RespondToShutdown(conn, request)]);
-        self.write_changes(changes, io);
+        self.write_changes(changes, Some(ElectionTrigger::ControlledShutdown), io);
     }
 
     pub(super) fn respond_to_shutdown(&self, conn: ConnId, request: &ControlMessage, ctx: &mut Ctx<'_>) {

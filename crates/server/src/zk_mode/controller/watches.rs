@@ -8,6 +8,7 @@ use super::super::zk_client::{Call, get_data, watch_children, watch_data, watch_
 use super::super::znodes::{self, Assignment};
 use super::{Io, KafkaController, PendingZkCall, Repair, Task};
 use crate::base::TopicPartition;
+use crate::base::reports::ElectionTrigger;
 use crate::cluster::{LEADER_NONE, PartitionRegistration, ResourceType, check_topic_name};
 use crate::machine::logging::log;
 use crate::machine::logging::loggers::KAFKA_CONTROLLER;
@@ -134,7 +135,11 @@ impl KafkaController {
         }
         if !dead.is_empty() {
             let dead = dead.into_iter().map(|(id, _)| id).collect();
-            self.run_next([Task::Repair(Repair::Leaders), Task::Repair(Repair::Isrs), Task::ResendState(dead)]);
+            self.run_next([
+                Task::Repair(Repair::Leaders(ElectionTrigger::BrokerFailed)),
+                Task::Repair(Repair::Isrs),
+                Task::ResendState(dead),
+            ]);
         }
     }
 
@@ -168,7 +173,11 @@ impl KafkaController {
         for topic in self.topics_being_deleted.keys().cloned().collect::<Vec<_>>() {
             self.send_deletion(&topic, &self.live_brokers(), ctx);
         }
-        self.run_next([Task::Repair(Repair::Leaders), Task::CreatePartitions, Task::MoveReassignedLeaders]);
+        self.run_next([
+            Task::Repair(Repair::Leaders(ElectionTrigger::BrokerReturned)),
+            Task::CreatePartitions,
+            Task::MoveReassignedLeaders,
+        ]);
     }
 
     fn read_new_topics(&mut self, names: &[String], io: &mut Io<'_, '_>) {

@@ -131,7 +131,7 @@ pub fn run_while(
     let mut observer = diagnosis::Observer::default();
     let script = Script::parse(script)?;
     let has_breakpoints = script.lines.iter().any(|line| matches!(line.kind, Statement::Break(_)));
-    let mut runner = Runner::new(script, seed);
+    let mut runner = script.into_runner(seed);
     if !has_breakpoints {
         runner.world_mut().keep_only_metrics();
     }

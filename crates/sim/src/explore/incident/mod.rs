@@ -112,6 +112,7 @@ impl IncidentCase {
         match Line::parse(line).map_err(|error| shorten(error.message))?.kind {
             Statement::Tool(_)
             | Statement::Shell(_)
+            | Statement::Metrics
             | Statement::Input(_)
             | Statement::Front(_)
             | Statement::Run(_) => Ok(()),

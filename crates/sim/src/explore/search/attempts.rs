@@ -276,7 +276,7 @@ fn run_schedule(
             return Some(executed);
         }
         // Skip lines that are rejected, such as crashing a node that is already down.
-        if runner.stopped().is_none() && Line::parse(&timed.line).is_ok_and(|line| runner.type_line(&line).is_ok()) {
+        if runner.stopped().is_none() && Line::parse(&timed.line).is_ok_and(|line| runner.run_typed(&line).is_ok()) {
             executed.push(timed);
         }
     }

@@ -24,7 +24,7 @@ impl FirstRun {
     pub(super) fn new(source: &str, seed: u64, typed: &[(SimTime, String)]) -> Result<Self, String> {
         let script = Script::parse(source).map_err(|error| format!("line {}: {}", error.line, error.message))?;
         let source = source.replace("\r\n", "\n").replace('\r', "\n");
-        Ok(Self { runner: Runner::new(script, seed), source, typed: typed.to_vec(), line_start_times: Vec::new() })
+        Ok(Self { runner: script.into_runner(seed), source, typed: typed.to_vec(), line_start_times: Vec::new() })
     }
 
     /// Runs one slice of the script. Once the script is done, returns the plan and its end time.
@@ -54,9 +54,9 @@ impl FirstRun {
         }
         let mut plan = Plan { seed: self.runner.world().seed(), ..Plan::default() };
         let (mut timed, mut is_setup) = (Vec::new(), true);
-        let lines = &self.runner.script().lines;
+        let lines = &self.runner.parsed_script().lines;
         for (index, line) in lines.iter().enumerate() {
-            is_setup &= !line.kind.is_settle()
+            is_setup &= !matches!(line.kind, Statement::Settle { .. })
                 && !matches!(
                     line.kind,
                     Statement::Run(_)
@@ -161,7 +161,7 @@ fn has_effect(statement: &Statement) -> bool {
         Statement::At { then, .. } => has_effect(&then.kind),
         Statement::Run(_) | Statement::RunUntil { .. } => false,
         Statement::Allow(_) => true,
-        other => !other.is_read_only() && !other.is_settle(),
+        other => !other.is_read_only() && !matches!(other, Statement::Settle { .. }),
     }
 }
 
@@ -169,7 +169,7 @@ fn has_effect(statement: &Statement) -> bool {
 pub(super) fn is_configuration(line: &str) -> bool {
     match Line::parse(line).map(|line| line.kind) {
         Ok(Statement::Change(Command::Restart(restart))) => restart.has_changes(),
-        Ok(kind) if crate::script::partition_set_by(&kind).is_some() => true,
+        Ok(Statement::SetPartition(..)) => true,
         Ok(Statement::Shell(_)) if line.contains('>') => true,
         // `cluster` doesn't parse as a typed command.
         Err(_) | Ok(Statement::Change(Command::Broker(_) | Command::Controller(_))) => true,

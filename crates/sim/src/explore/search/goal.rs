@@ -187,7 +187,7 @@ crash broker 1
 run 20s
 send p value=c
 run until lost() > 0 within 30s";
-        let mut runner = Runner::new(Script::parse(script).unwrap(), 1);
+        let mut runner = Script::parse(script).unwrap().into_runner(1);
         runner.finish();
         runner.world_mut().set_traffic_scale(10);
         let loss = runner.world().first_loss().expect("a record was lost");

@@ -64,7 +64,7 @@ impl Plan {
 
     /// Returns a runner that has finished the setup and warm-up, with the timed commands still pending.
     pub(super) fn start(&self) -> Result<Runner, String> {
-        let mut runner = Runner::new(Script::parse(&self.text()).map_err(|error| error.message)?, self.seed);
+        let mut runner = Script::parse(&self.text()).map_err(|error| error.message)?.into_runner(self.seed);
         while !runner.lines_are_over() {
             if runner.turn(SETUP_TIMEOUT) == Turn::Rests {
                 return Err("it never finishes".into());

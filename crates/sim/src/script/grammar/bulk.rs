@@ -3,11 +3,11 @@
 
 use super::{faults, flags, parse_duration};
 use crate::base::SimDuration;
+use crate::script::ast::RollbackTarget;
 use crate::script::ast::{Line, Statement};
 use crate::script::cursor::{Cursor, Word};
 use crate::script::error::Error;
 use crate::script::overrides::Override;
-use crate::script::shell::{RollbackTarget, ScriptCommand};
 use crate::script::source::quoted;
 use crate::sim::{Command, RackFault};
 
@@ -56,14 +56,14 @@ pub(super) fn command(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Option<Sta
         "restart" if ahead.take_word("--force").is_some() => {
             let name = ahead.expect_word("a client name")?.text;
             ahead.expect_end("the `restart` command")?;
-            Some(ScriptCommand::ForceRestart(name).into_statement())
+            Some(Statement::ForceRestart(name))
         }
         "rollback" => Some(rollback(&mut ahead)?),
         "scale" if ahead.take_word("group").is_some() => {
             let group = ahead.expect_word("a group name")?.text;
             let size = flags::number(&ahead.expect_word("a number of consumers")?, 0, MAX_CONSUMERS)?;
             ahead.expect_end("the `scale` command")?;
-            Some(ScriptCommand::ScaleGroup(group, size as usize).into_statement())
+            Some(Statement::ScaleGroup(group, size as usize))
         }
         "consumer" => consumers(verb, &mut ahead)?,
         "restart" if ahead.take_word("group").is_some() => {
@@ -91,7 +91,7 @@ fn rollback(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     };
     let name = cursor.expect_word("a name")?.text;
     cursor.expect_end("the `rollback` command")?;
-    Ok(ScriptCommand::RollBack(target, name).into_statement())
+    Ok(Statement::RollBack(target, name))
 }
 
 /// `clone consumer NAME NEW`.
@@ -103,7 +103,7 @@ fn clone_consumer(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let original = cursor.expect_word("a consumer name")?.text;
     let name = flags::name(cursor.expect_word("a name for the new consumer")?, "consumer name")?;
     cursor.expect_end("the `clone` command")?;
-    Ok(ScriptCommand::CloneConsumer { original, name }.into_statement())
+    Ok(Statement::CloneConsumer { original, name })
 }
 
 /// `override producer|consumer|group NAME …`, with the flags of `restart`.
@@ -116,7 +116,7 @@ fn override_client(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Er
         "group" => Override::Group(name, super::consumers::changes("override", verb, cursor)?),
         other => return Err(kind.error(format!("expected `producer`, `consumer`, or `group`, found `{other}`"))),
     };
-    Ok(ScriptCommand::Override(change.into()).into_statement())
+    Ok(Statement::Override(change.into()))
 }
 
 /// `consumer NAME --count N …`, which stands for one `consumer` line each for `NAME-1` to `NAME-N`.
@@ -188,5 +188,5 @@ fn settle(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
             _ => jitter = jitter.max(duration),
         }
     }
-    Ok(ScriptCommand::Settle { within: within.unwrap_or(SimDuration::from_secs(600)), jitter }.into_statement())
+    Ok(Statement::Settle { within: within.unwrap_or(SimDuration::from_secs(600)), jitter })
 }

@@ -3,7 +3,7 @@
 
 use super::flags::{self, Flag};
 use super::{consumers, copiers, listeners, workload};
-use crate::client::{ProducerChanges, ProducerConfig};
+use crate::client::{ProducerChanges, ProducerSettings};
 use crate::script::ast::Statement;
 use crate::script::cursor::{Cursor, Word};
 use crate::script::date;
@@ -30,7 +30,7 @@ pub(super) struct ProducerFlags {
     pub(super) changes: ProducerChanges,
     compression: Option<()>,
     /// The default config, with only this line's properties applied.
-    config: ProducerConfig,
+    config: ProducerSettings,
     /// The first flag that describes the records for `--rate` or `--burst` to send.
     workload_flag: Option<Word>,
 }
@@ -40,11 +40,11 @@ pub(super) fn producer(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement
     let name = flags::name(cursor.expect_word("a producer name")?, "producer name")?;
     let parsed = ProducerFlags::parse("producer", cursor)?;
     let mut changes = parsed.changes;
-    let config = changes.config(&ProducerConfig::default()).map_err(|error| verb.error(error.to_string()))?;
+    let config = ProducerSettings::default().with_changes(&changes).map_err(|error| verb.error(error.to_string()))?;
     let topic = changes.topic.take().ok_or_else(|| missing_topic(cursor))?;
     let flag = parsed.workload_flag.as_ref().unwrap_or(verb);
     let workload = changes.workload(None).map_err(|error| flag.error(error.to_string()))?;
-    Ok(Statement::Change(Command::Producer { name, topic, config, workload }))
+    Ok(Statement::Change(Command::Producer { name, topic, config: Box::new(config), workload }))
 }
 
 fn missing_topic(cursor: &mut Cursor<'_>) -> Error {

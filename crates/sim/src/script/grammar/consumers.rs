@@ -5,7 +5,7 @@ use super::flags::{self, Flag};
 use super::{listeners, parse_duration};
 use crate::base::{SimDuration, TopicPartition};
 use crate::client::{
-    Call, Commits, ConfigError, ConsumerChanges, ConsumerConfig, OnClose, OnFailure, PlannedCrash, Reads, SeekTo,
+    Call, Commits, ConfigError, ConsumerChanges, ConsumerSettings, OnClose, OnFailure, PlannedCrash, Reads, SeekTo,
     compile_pattern,
 };
 use crate::script::ast::Statement;
@@ -51,7 +51,7 @@ pub(super) struct ConsumerFlags {
     partitions: Option<Vec<TopicPartition>>,
     manual: Option<()>,
     /// The default config, with only this line's properties applied.
-    config: ConsumerConfig,
+    config: ConsumerSettings,
 }
 
 /// `consumer NAME --topic T [--group G] [--work 20ms] …`.
@@ -63,9 +63,9 @@ pub(super) fn consumer(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement
         return Err(Error::new(cursor.position(), message));
     }
     let to_error = |error: ConfigError| verb.error(error.to_string());
-    let config = changes.config(&ConsumerConfig::default()).map_err(to_error)?;
+    let config = ConsumerSettings::default().with_changes(&changes).map_err(to_error)?;
     let reads = changes.reads(None, &config).map_err(to_error)?.expect("`changes.reads` was checked above");
-    Ok(Statement::Change(Command::Consumer { name, reads, config }))
+    Ok(Statement::Change(Command::Consumer { name, reads, config: Box::new(config) }))
 }
 
 /// Parses a consumer's flags.

@@ -150,7 +150,6 @@ fn command(source: &Source, setup: Option<&mut setup::Setup>) -> Result<Line, Er
     let line = statement(&mut Cursor::new(source), setup, false)?;
     let has_input = |kind: &Statement| {
         matches!(kind, Statement::Tool(_) | Statement::Shell(_) | Statement::Change(Command::Program(_)))
-            && kind.script_command().is_none()
     };
     let reads_stdin = match &line.kind {
         Statement::At { then, .. } => has_input(&then.kind),
@@ -268,9 +267,7 @@ fn runtime_command(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Er
         "cancel" => cancel(cursor),
         "scale" => scaling::command(cursor),
         "backlog" => workload::backlog(cursor),
-        "metrics" => {
-            cursor.expect_end("the `metrics` command").map(|()| shell::ScriptCommand::Metrics.into_statement())
-        }
+        "metrics" => cursor.expect_end("the `metrics` command").map(|()| Statement::Metrics),
         "limit" if cursor.take_word("bandwidth").is_some() => limit_bandwidth(cursor),
         "limit" => limit_memory(cursor),
         "allow" => inspection::allow(cursor),
@@ -306,7 +303,7 @@ fn limit_memory(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let invalid =
         || size.error(format!("invalid size `{}`: expected a whole number of MB or GB, such as `4GB`", size.text));
     let bytes = bytes.ok_or_else(invalid)?;
-    cursor.expect_end("the `limit` command").map(|()| shell::ScriptCommand::LimitMemory(bytes).into_statement())
+    cursor.expect_end("the `limit` command").map(|()| Statement::LimitMemory(bytes))
 }
 
 /// `limit bandwidth broker 1 100Mbit` or `limit bandwidth brokers none`.
@@ -320,7 +317,7 @@ fn limit_bandwidth(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let limit = cursor.expect_word("a bandwidth such as `100Mbit`, or `none`")?;
     let bytes_per_second = (limit.text != "none").then(|| setup::parse_bandwidth(&limit)).transpose()?;
     cursor.expect_end("the `limit` command")?;
-    Ok(shell::ScriptCommand::LimitBandwidth { broker, bytes_per_second }.into_statement())
+    Ok(Statement::LimitBandwidth { broker, bytes_per_second })
 }
 
 /// Parses `cancel script`.
@@ -329,7 +326,7 @@ fn cancel(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     if target.text != "script" {
         return Err(target.error(format!("cannot cancel `{}`: expected `script`", target.text)));
     }
-    cursor.expect_end("the `cancel` command").map(|()| shell::ScriptCommand::CancelScript.into_statement())
+    cursor.expect_end("the `cancel` command").map(|()| Statement::CancelScript)
 }
 
 fn unknown_command(verb: &Word) -> Error {

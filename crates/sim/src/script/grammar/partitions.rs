@@ -6,7 +6,6 @@ use crate::cluster::PartitionState;
 use crate::script::ast::Statement;
 use crate::script::cursor::{Cursor, Word};
 use crate::script::error::Error;
-use crate::script::shell::ScriptCommand;
 
 const FLAGS: [&str; 8] =
     ["--leader", "--isr", "--replicas", "--elr", "--last-known-elr", "--adding", "--removing", "--offline"];
@@ -36,14 +35,14 @@ pub(super) fn set_state(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statemen
     let [replicas, elr, last_known_elr, adding, removing, offline] = optional.map(Option::unwrap_or_default);
     let leader = leader.first().copied();
     let state = PartitionState { leader, replicas, isr, elr, last_known_elr, adding, removing, offline };
-    Ok(ScriptCommand::SetPartition(tp, Box::new(state)).into_statement())
+    Ok(Statement::SetPartition(tp, Box::new(state)))
 }
 
 /// `heal partition orders-0`.
 pub(super) fn heal(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let tp = partition(cursor)?;
     cursor.expect_end("the `heal` command")?;
-    Ok(ScriptCommand::HealPartition(tp).into_statement())
+    Ok(Statement::HealPartition(tp))
 }
 
 fn partition(cursor: &mut Cursor<'_>) -> Result<TopicPartition, Error> {

@@ -4,7 +4,6 @@ use super::{duration, expression, flags};
 use crate::script::ast::Statement;
 use crate::script::cursor::Cursor;
 use crate::script::error::{Error, nearest};
-use crate::script::shell::ScriptCommand;
 use crate::sim::request_faults::{RequestAction, RequestFault};
 use crate::wire::{ApiKey, ErrorCode, api_name, failures, subjects};
 
@@ -41,7 +40,7 @@ pub(super) fn command(verb: &str, cursor: &mut Cursor<'_>) -> Result<Statement, 
     }
     let times = times.unwrap_or(1) as u32;
     let fault = RequestFault { action, api, on_response: response.is_some(), client, topic, group, times };
-    Ok(ScriptCommand::RequestFault(Box::new(fault)).into_statement())
+    Ok(Statement::RequestFault(Box::new(fault)))
 }
 
 fn error_code(api: ApiKey, cursor: &mut Cursor<'_>) -> Result<ErrorCode, Error> {

@@ -4,7 +4,6 @@ use super::{flags, parse_duration};
 use crate::base::SimDuration;
 use crate::script::cursor::{Cursor, Word};
 use crate::script::runner::{Pods, RolloutPlan};
-use crate::script::shell::ScriptCommand;
 use crate::script::{Error, Roll, Statement};
 
 /// Any of these makes it a Kubernetes rollout.
@@ -59,7 +58,7 @@ pub(super) fn command(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     }
     match group {
         Some(group) if KUBERNETES_FLAGS.iter().any(|name| parsed.get(name).is_some()) => {
-            Ok(ScriptCommand::Rollout(Box::new(rollout(group, &parsed)?)).into_statement())
+            Ok(Statement::Rollout(Box::new(rollout(group, &parsed)?)))
         }
         _ => Ok(Statement::Roll(Roll {
             group,

@@ -7,7 +7,6 @@ use crate::base::SimDuration;
 use crate::base::reports::Unit;
 use crate::client::{ConsumerConfig, ProducerConfig};
 use crate::script::cursor::{Cursor, Word};
-use crate::script::shell::ScriptCommand;
 use crate::script::size::{MAX_MEGABYTES, MAX_RECORDS, SizeEstimate};
 use crate::script::{Error, Fault, Line, Script, Statement};
 use crate::sim::{ClusterSpec, Command, MEGABYTE};
@@ -57,16 +56,15 @@ pub(super) fn command(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let word = cursor.expect_word("a factor such as `10`, or `auto`")?;
     let factor = (word.text != "auto").then(|| flags::number(&word, 1, MAX_FACTOR as i64)).transpose()?;
     cursor.expect_end("the `scale` command")?;
-    Ok(ScriptCommand::ScaleTraffic(factor.map(|factor| factor as u64)).into_statement())
+    Ok(Statement::ScaleTraffic(factor.map(|factor| factor as u64)))
 }
 
 /// Applies the script's `scale traffic` line, if it has one.
 pub(super) fn apply(script: &mut Script) -> Result<(), Error> {
-    let mut requests =
-        script.lines.iter().enumerate().filter_map(|(index, line)| match line.kind.script_command()? {
-            ScriptCommand::ScaleTraffic(factor) => Some((index, line.at, *factor)),
-            _ => None,
-        });
+    let mut requests = script.lines.iter().enumerate().filter_map(|(index, line)| match &line.kind {
+        Statement::ScaleTraffic(factor) => Some((index, line.at, *factor)),
+        _ => None,
+    });
     let Some((index, at, requested)) = requests.next() else { return Ok(()) };
     if let Some((_, at, _)) = requests.next() {
         return Err(Error::new(at, "cannot use `scale traffic` twice"));
@@ -85,7 +83,7 @@ pub(super) fn apply(script: &mut Script) -> Result<(), Error> {
         Some(factor) => factor,
         None => auto_factor(script, cap, setting).map_err(|message| Error::new(at, message))?,
     };
-    script.lines[index].kind = ScriptCommand::ScaleTraffic(Some(factor)).into_statement();
+    script.lines[index].kind = Statement::ScaleTraffic(Some(factor));
     if factor > 1 {
         scale_cluster(&mut script.spec, factor);
         script.lines.iter_mut().try_for_each(|line| scale_line(line, factor))?;
@@ -223,11 +221,45 @@ fn scale_line(line: &mut Line, factor: u64) -> Result<(), Error> {
             return unsupported("records from anything but a producer's workload");
         }
         Statement::Fault(Fault::SlowDisk(..)) => return unsupported("`slow disk`"),
-        kind if matches!(kind.script_command(), Some(ScriptCommand::LimitBandwidth { .. })) => {
+        Statement::LimitBandwidth { .. } => {
             return unsupported("a bandwidth limit");
         }
-        kind if matches!(kind.script_command(), Some(ScriptCommand::Override(_))) => return unsupported("`override`"),
-        _ => {}
+        Statement::Override(_) => return unsupported("`override`"),
+        Statement::Note(..)
+        | Statement::SetUp { .. }
+        | Statement::Change(..)
+        | Statement::Tool(..)
+        | Statement::Shell(..)
+        | Statement::Input(..)
+        | Statement::Front(..)
+        | Statement::Fault(..)
+        | Statement::Run(..)
+        | Statement::RunUntil { .. }
+        | Statement::Show(..)
+        | Statement::Status
+        | Statement::Allow(..)
+        | Statement::Expect(..)
+        | Statement::ExpectOutput(..)
+        | Statement::ExpectOutputMatches(..)
+        | Statement::ExpectError(..)
+        | Statement::Break(..)
+        | Statement::RestartGroup { .. }
+        | Statement::Roll(..)
+        | Statement::ResetMetrics
+        | Statement::SetPartition(..)
+        | Statement::CancelScript
+        | Statement::HealPartition(..)
+        | Statement::LimitMemory(..)
+        | Statement::CloneConsumer { .. }
+        | Statement::Settle { .. }
+        | Statement::Rollout(..)
+        | Statement::ScaleTraffic(..)
+        | Statement::Backlog(..)
+        | Statement::Metrics
+        | Statement::ScaleGroup(..)
+        | Statement::RollBack(..)
+        | Statement::ForceRestart(..)
+        | Statement::RequestFault(..) => {}
     }
     Ok(())
 }

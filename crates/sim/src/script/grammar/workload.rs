@@ -6,7 +6,6 @@ use crate::client::{Burst, Keys};
 use crate::script::Statement;
 use crate::script::cursor::{Cursor, Word};
 use crate::script::error::Error;
-use crate::script::shell::ScriptCommand;
 use crate::sim::Backlog;
 
 /// The limit for `--value-size`: far above Kafka's default message size limit, but small enough not to exhaust memory.
@@ -131,7 +130,7 @@ pub(super) fn backlog(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
         }
         ref counts => Backlog::PerPartition(counts.into()),
     };
-    cursor.expect_end("the `backlog` command").map(|()| ScriptCommand::Backlog(topic, backlog).into_statement())
+    cursor.expect_end("the `backlog` command").map(|()| Statement::Backlog(topic, backlog))
 }
 
 /// Parses a decimal number into a numerator and a power-of-ten denominator.

@@ -29,7 +29,7 @@ impl Runner {
         }
         let Some(hit) = self.breakpoints.check(self.world.untaken_trace(), &self.world) else { return };
         let line = &self.script.lines[self.next_line - 1];
-        let source = CommandSource { origin: Origin::Script, at: line.at, text: line.text.clone(), line: None };
+        let source = CommandSource { origin: Origin::Script, at: line.at, command: line.command_line(), line: None };
         let sentence = match &self.wait {
             // The predicate is true, too, so the expectation still counts as met.
             Wait::Predicate { expression, .. } if expression.holds(&self.world) => hit.to_string(),

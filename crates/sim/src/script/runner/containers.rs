@@ -5,6 +5,7 @@
 
 use super::Runner;
 use crate::base::{HostId, SimTime};
+use crate::script::command_line;
 use crate::script::docker::{Action, Lifecycle};
 use crate::script::pasted;
 use crate::sim::{BrokerSpec, Command, Fault, World};
@@ -154,7 +155,7 @@ impl Runner {
     fn apply_fault(&mut self, (verb, fault): Step, host: HostId) {
         let line = format!("{verb} {}", self.world.host_name(host));
         // This only fails if a node exits the moment it resumes, and then there's nothing left to stop.
-        let _ = self.world.apply(&line, &Command::Fault(fault(host)));
+        let _ = self.world.run_command(&command_line(&line), &Command::Fault(fault(host)));
     }
 
     fn status_line(&self, host: HostId, status: &str) -> String {

@@ -6,7 +6,7 @@ use crate::cluster::config_defs::is_simulated_broker_config;
 use crate::script::ast::{Fault, Line, Statement};
 use crate::script::error::{Error, Position};
 use crate::script::output::{CommandResult, Origin, Output};
-use crate::script::shell::{Pipeline, ScriptCommand};
+use crate::script::shell::Pipeline;
 use crate::script::unsimulated::no_effect_notice;
 use crate::sim::deployments::cloned_config;
 use crate::sim::{Applied, ClusterCommand, Command, ConnectCommand};
@@ -32,7 +32,8 @@ impl Runner {
         let index = self.next_line;
         let line = &script.lines[index];
         self.next_line += 1;
-        let source = CommandSource { origin: Origin::Script, at: line.at, text: line.text.clone(), line: Some(index) };
+        let source =
+            CommandSource { origin: Origin::Script, at: line.at, command: line.command_line(), line: Some(index) };
         if let Err(error) = self.execute(&line.kind, source.clone()) {
             self.stop(error, source);
         }
@@ -46,11 +47,11 @@ impl Runner {
     ///
     /// # Panics
     /// Panics on `run`, because the caller is responsible for advancing time.
-    pub fn type_line(&mut self, line: &Line) -> Result<Reply, Error> {
+    pub(crate) fn run_typed(&mut self, line: &Line) -> Result<Reply, Error> {
         let origin = Origin::Typed(self.typed_count);
         self.typed_count += 1;
         let outputs_before = self.outputs.len();
-        let source = CommandSource { origin, at: line.at, text: line.text.clone(), line: None };
+        let source = CommandSource { origin, at: line.at, command: line.command_line(), line: None };
         let tools_before = self.tools.len();
         assert!(
             !matches!(line.kind, Statement::Run(_) | Statement::RunUntil { .. }),
@@ -135,7 +136,7 @@ impl Runner {
                 }
             }
             Statement::Tool(invocation) => {
-                let pipeline = Pipeline::from_tool(invocation, source.text.clone());
+                let pipeline = Pipeline::from_tool(invocation, source.command.text.clone());
                 return self.run_shell([pipeline].into(), source);
             }
             Statement::Shell(line) => return self.run_shell(line.clone(), source),
@@ -171,7 +172,7 @@ impl Runner {
                     return self.reject(message, &source);
                 }
                 for line in lines {
-                    self.execute(&line.kind, CommandSource { text: line.text.clone(), ..source.clone() })?;
+                    self.execute(&line.kind, CommandSource { command: line.command_line(), ..source.clone() })?;
                 }
             }
             Statement::RestartGroup { group, flags } => return self.restart_group(group, flags, &source),
@@ -186,6 +187,34 @@ impl Runner {
             Statement::ExpectOutput(text) => self.check_output(text, &source),
             Statement::ExpectOutputMatches(pattern) => self.check_output_matches(pattern, &source),
             Statement::ExpectError(text) => self.check_error(text, &source),
+            Statement::CancelScript => self.cancel_script(),
+            Statement::SetPartition(tp, state) => return self.set_partition(tp, state, &source),
+            Statement::HealPartition(tp) => return self.heal_partition(tp, &source),
+            Statement::Settle { within, jitter } => return self.start_settling(*within, *jitter, source),
+            Statement::CloneConsumer { original, name } => return self.clone_consumer(original, name, source),
+            Statement::ScaleGroup(group, size) => return self.scale_group(group, *size, &source),
+            Statement::RollBack(target, name) => return self.roll_back(*target, name, &source),
+            Statement::Rollout(plan) => return self.start_rollout(plan, source),
+            Statement::Backlog(topic, backlog) => return self.start_backlog(topic, backlog, source),
+            Statement::ScaleTraffic(factor) => return self.scale_traffic(*factor, &source),
+            Statement::Override(change) => self.overrides.push_back(change.clone()),
+            Statement::Metrics => self.push_output(&source, CommandResult::Status(super::status::metrics(&self.world))),
+            Statement::LimitMemory(bytes) => {
+                self.world.usage.memory_limit = *bytes;
+                self.world.usage.has_explicit_limit = true;
+            }
+            Statement::ForceRestart(name) => {
+                let result = self.world.force_restart(&source.command, name);
+                return result.or_else(|error| self.reject(error.0, &source));
+            }
+            Statement::LimitBandwidth { broker, bytes_per_second } => {
+                let result = self.world.limit_bandwidth(&source.command, *broker, *bytes_per_second);
+                return result.or_else(|error| self.reject(error.0, &source));
+            }
+            Statement::RequestFault(fault) => {
+                self.world.add_request_fault(&source.command, (**fault).clone());
+                self.previous_results(source.origin).failure = None;
+            }
             Statement::Fault(Fault::Heal(None)) => return self.heal_all(&source),
             Statement::Fault(fault) => {
                 return match self.resolve_nodes(fault, &source).resolve(&self.world) {
@@ -213,72 +242,39 @@ impl Runner {
     fn check_new_consumer(&self, statement: &Statement) -> Result<(), String> {
         let Statement::Change(command @ Command::Consumer { name, .. }) = statement else { return Ok(()) };
         let command = self.with_overrides(command)?;
-        self.world.addressed(&command).and_then(|_| self.world.check_new_client(name)).map_err(|error| error.0)
+        command.addressed(&self.world).and_then(|_| self.world.check_new_client(name)).map_err(|error| error.0)
     }
 
-    pub(super) fn run_script_command(&mut self, command: &ScriptCommand, source: CommandSource) -> Result<(), Error> {
-        match command {
-            ScriptCommand::CancelScript => {
-                self.cancel_script();
-                Ok(())
-            }
-            ScriptCommand::SetPartition(tp, state) => self.set_partition(tp, state, &source),
-            ScriptCommand::Settle { within, jitter } => self.start_settling(*within, *jitter, source),
-            ScriptCommand::HealPartition(tp) => self.heal_partition(tp, &source),
-            ScriptCommand::CloneConsumer { original, name } => {
-                let Some(consumer) = self.world.upcoming_consumer(original) else {
-                    return self.reject(format!("unknown consumer `{original}`"), &source);
-                };
-                let (reads, config) = (consumer.reads().clone(), cloned_config(consumer, name));
-                let is_new = self.world.upcoming_consumer(name).is_none();
-                self.execute(&Statement::Change(Command::Consumer { name: name.clone(), reads, config }), source)?;
-                if is_new {
-                    self.world.copy_versions(original, name);
-                }
-                Ok(())
-            }
-            ScriptCommand::RequestFault(fault) => {
-                self.world.add_request_fault(&source.text, (**fault).clone());
-                self.previous_results(source.origin).failure = None;
-                Ok(())
-            }
-            ScriptCommand::ScaleGroup(group, size) => self.scale_group(group, *size, &source),
-            ScriptCommand::ForceRestart(name) => {
-                self.world.force_restart(&source.text, name).or_else(|error| self.reject(error.0, &source))
-            }
-            ScriptCommand::RollBack(target, name) => self.roll_back(*target, name, &source),
-            ScriptCommand::Override(change) => {
-                self.overrides.push_back(change.clone());
-                Ok(())
-            }
-            ScriptCommand::Rollout(plan) => self.start_rollout(plan, source),
-            ScriptCommand::Backlog(topic, backlog) => self.start_backlog(topic, backlog, source),
-            ScriptCommand::ScaleTraffic(Some(factor)) if source.origin == Origin::Script => {
-                self.world.set_traffic_scale(*factor);
-                if *factor > 1 {
-                    let text = format!(
-                        "Each simulated record represents {factor} real records. The metrics are scaled back up, but offsets, other counts, and the commands that you type aren't.\n"
-                    );
-                    self.push_output(&source, CommandResult::Status(text));
-                }
-                Ok(())
-            }
-            ScriptCommand::ScaleTraffic(_) => self
-                .reject("cannot use `scale traffic` here: it must directly follow the cluster's setup".into(), &source),
-            ScriptCommand::LimitBandwidth { broker, bytes_per_second } => self
-                .world
-                .limit_bandwidth(&source.text, *broker, *bytes_per_second)
-                .or_else(|error| self.reject(error.0, &source)),
-            ScriptCommand::Metrics => {
-                self.push_output(&source, CommandResult::Status(super::status::metrics(&self.world)));
-                Ok(())
-            }
-            ScriptCommand::LimitMemory(bytes) => {
-                self.world.usage.memory_limit = *bytes;
-                self.world.usage.has_explicit_limit = true;
-                Ok(())
-            }
+    fn clone_consumer(&mut self, original: &str, name: &str, source: CommandSource) -> Result<(), Error> {
+        let Some(consumer) = self.world.upcoming_consumer(original) else {
+            return self.reject(format!("unknown consumer `{original}`"), &source);
+        };
+        let reads = consumer.reads().clone();
+        let config = Box::new(cloned_config(consumer, name));
+        let is_new = self.world.upcoming_consumer(name).is_none();
+
+        self.execute(&Statement::Change(Command::Consumer { name: name.into(), reads, config }), source)?;
+        if is_new {
+            self.world.copy_versions(original, name);
         }
+        Ok(())
+    }
+
+    fn scale_traffic(&mut self, factor: Option<u64>, source: &CommandSource) -> Result<(), Error> {
+        let Some(factor) = factor.filter(|_| source.origin == Origin::Script) else {
+            return self
+                .reject("cannot use `scale traffic` here: it must directly follow the cluster's setup".into(), source);
+        };
+
+        self.world.set_traffic_scale(factor);
+        if factor > 1 {
+            let text = format!(
+                "Each simulated record represents {factor} real records. The metrics are scaled back up, but offsets, \
+                 other counts, and the commands that you type aren't.\n"
+            );
+            self.push_output(source, CommandResult::Status(text));
+        }
+        Ok(())
     }
 
     /// Tells the user about any configs that have no effect in the simulation.
@@ -289,7 +285,7 @@ impl Runner {
     }
 
     pub(super) fn apply_command(&mut self, command: &Command, source: CommandSource) -> Result<Option<Applied>, Error> {
-        match self.world.apply(&source.text, command) {
+        match self.world.run_command(&source.command, command) {
             Ok(applied) => {
                 self.previous_results(source.origin).failure = None;
                 Ok(Some(applied))
@@ -366,7 +362,7 @@ impl Runner {
         }
         let first = self.scheduled.get_min().map(|(key, _)| *key).filter(|(time, _)| *time <= now);
         if let Some(Scheduled { line, origin }) = first.and_then(|key| self.scheduled.remove(&key)) {
-            let source = CommandSource { origin, at: line.at, text: line.text.clone(), line: None };
+            let source = CommandSource { origin, at: line.at, command: line.command_line(), line: None };
             if let Err(error) = self.execute(&line.kind, source.clone()) {
                 self.handle_deferred_failure(error, source);
             }
@@ -432,7 +428,7 @@ impl Runner {
     pub(super) fn end_run_until(&mut self) {
         let Wait::Predicate { line, expression, .. } = std::mem::replace(&mut self.wait, Wait::Nothing) else { return };
         let line = &self.script.clone().lines[line];
-        let source = CommandSource { origin: Origin::Script, at: line.at, text: line.text.clone(), line: None };
+        let source = CommandSource { origin: Origin::Script, at: line.at, command: line.command_line(), line: None };
         self.check_wait_result(&expression, &source);
     }
 
@@ -447,7 +443,7 @@ impl Runner {
             time,
             origin: source.origin,
             at: source.at,
-            text: source.text.clone(),
+            text: source.command.text.clone(),
             said: result,
         });
     }

@@ -6,7 +6,6 @@ use crate::script::coverage::expression_note;
 use crate::script::error::Error;
 use crate::script::expression::{Expression, Value};
 use crate::script::output::{CommandResult, Origin};
-use crate::script::shell::ScriptCommand;
 use crate::tools::ToolOutput;
 
 impl Runner {
@@ -140,7 +139,8 @@ impl Statement {
                 | Self::ExpectOutput(_)
                 | Self::ExpectOutputMatches(_)
                 | Self::ExpectError(_)
-        ) || matches!(self.script_command(), Some(ScriptCommand::Metrics))
+                | Self::Metrics
+        )
     }
 }
 

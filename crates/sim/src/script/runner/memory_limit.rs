@@ -40,6 +40,9 @@ impl Runner {
         self.scheduled = Default::default();
         self.rolling = None;
         let at = self.position();
-        self.stop(Error::new(at, message), CommandSource { origin: Origin::Script, at, text: "".into(), line: None });
+        self.stop(
+            Error::new(at, message),
+            CommandSource { origin: Origin::Script, at, command: Default::default(), line: None },
+        );
     }
 }

@@ -35,16 +35,20 @@ use super::error::{Error, Position};
 use super::expression::Expression;
 use super::output::{Origin, Output, Summary};
 use crate::base::{HostId, OrdMap, SimDuration, SimTime, Vector};
+use crate::sim::CommandLine;
 use crate::sim::World;
 use crate::tools::ToolOutput;
 use replay::{ExpressionKey, Stopped};
 use shell::Job;
 use std::sync::Arc;
+use std::sync::OnceLock;
 
 /// A running script and its simulation. Cloning is cheap.
 #[derive(Clone, Debug)]
 pub struct Runner {
     script: Arc<Script>,
+    /// What [`Runner::script`] returns, once it has been called.
+    pub(crate) released_script: Arc<OnceLock<crate::released::Script>>,
     world: World,
     next_line: usize,
     wait: Wait,
@@ -110,7 +114,7 @@ struct RunningTool {
 struct CommandSource {
     origin: Origin,
     at: Position,
-    text: Arc<str>,
+    command: CommandLine,
     /// The index of the script line, used to check whether an `expect error` follows it.
     line: Option<usize>,
 }
@@ -152,19 +156,22 @@ pub enum Turn {
     Rests,
 }
 
-impl Runner {
-    /// Creates a runner at the start of `script`, in a new simulation with this seed.
-    pub fn new(script: Script, seed: u64) -> Self {
-        let world = World::new(script.spec.clone(), seed);
-        Self::in_world(script, world)
+impl Script {
+    /// Creates a runner at the start of the script, in a new simulation with this seed.
+    pub fn into_runner(self, seed: u64) -> Runner {
+        let world = World::new(self.spec.clone(), seed);
+        Runner::with_world(self, world)
     }
+}
 
+impl Runner {
     /// Creates a runner at the start of `script`. `world` must have been built from the script's spec.
-    pub fn in_world(script: Script, world: World) -> Self {
+    pub(crate) fn with_world(script: Script, world: World) -> Self {
         // A lone ZooKeeper server with no brokers is up before any event occurs.
         let wait = if world.next_at().is_none() { Wait::Nothing } else { Wait::Cluster(SimTime::ZERO + BOOT_TIMEOUT) };
         Self {
             script: Arc::new(script),
+            released_script: Arc::default(),
             world,
             next_line: 0,
             wait,
@@ -195,7 +202,7 @@ impl Runner {
         &mut self.world
     }
 
-    pub fn script(&self) -> &Script {
+    pub(crate) fn parsed_script(&self) -> &Script {
         &self.script
     }
 

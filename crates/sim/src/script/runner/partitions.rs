@@ -14,7 +14,7 @@ impl Runner {
         state: &PartitionState,
         source: &CommandSource,
     ) -> Result<(), Error> {
-        let result = self.world.set_partition_state(&source.text, tp, state).map(|stalled| {
+        let result = self.world.set_partition_state(&source.command, tp, state).map(|stalled| {
             let ids = stalled.iter().map(i32::to_string).collect::<Vec<_>>().join(", ");
             match stalled.len() {
                 0 => format!("Set the state of {tp}.\n"),
@@ -26,7 +26,7 @@ impl Runner {
     }
 
     pub(super) fn heal_partition(&mut self, tp: &TopicPartition, source: &CommandSource) -> Result<(), Error> {
-        let result = self.world.heal_partition(&source.text, tp);
+        let result = self.world.heal_partition(&source.command, tp);
         self.report_result(result.map(|()| format!("Healed the stalled replicas of {tp}.\n")), source)
     }
 

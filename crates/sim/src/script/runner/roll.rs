@@ -8,10 +8,10 @@ use super::settle::{self, Settling};
 use super::{CommandSource, Runner, Wait};
 use crate::base::{HostId, SimDuration, SimTime, Vector};
 use crate::broker::BrokerProcess;
+use crate::script::ast::RollbackTarget;
 use crate::script::ast::{Line, Roll};
 use crate::script::error::Error;
 use crate::script::output::{CommandResult, Origin};
-use crate::script::shell::RollbackTarget;
 use crate::sim::Backlog;
 use crate::sim::deployments::{ScalingPlan, group_instances, instances};
 
@@ -49,7 +49,8 @@ impl Runner {
     /// Runs a command on behalf of the line that `source` refers to.
     fn execute_text(&mut self, text: &str, source: &CommandSource) -> Result<(), Error> {
         let line = Line::parse(text).map_err(|error| Error::new(source.at, error.message))?;
-        let result = self.execute(&line.kind, CommandSource { text: line.text, line: None, ..source.clone() });
+        let result =
+            self.execute(&line.kind, CommandSource { command: line.command_line(), line: None, ..source.clone() });
         result.map_err(|error| Error::new(source.at, error.message))
     }
 
@@ -95,7 +96,8 @@ impl Runner {
             RollbackTarget::Consumer => find_client(false).ok_or_else(|| format!("unknown consumer `{name}`")),
             RollbackTarget::Group => group_instances(&self.world, name),
         };
-        let result = clients.and_then(|clients| self.world.roll_back(&source.text, &clients).map_err(|error| error.0));
+        let result =
+            clients.and_then(|clients| self.world.roll_back(&source.command, &clients).map_err(|error| error.0));
         result.or_else(|message| self.reject(message, source))
     }
 
@@ -143,7 +145,7 @@ impl Runner {
 
     /// Starts writing a backlog. A script waits until it's written.
     pub(super) fn start_backlog(&mut self, topic: &str, backlog: &Backlog, source: CommandSource) -> Result<(), Error> {
-        match self.world.start_backlog(&source.text, topic, backlog) {
+        match self.world.start_backlog(&source.command, topic, backlog) {
             Err(error) => return self.reject(error.0, &source),
             Ok(Some(host)) if source.origin == Origin::Script && self.rolling.is_none() => {
                 self.start_steps([Step::AwaitExit(host)].into_iter().collect(), source);

@@ -21,7 +21,7 @@ impl Pods {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct RolloutPlan {
+pub struct RolloutPlan {
     pub(crate) group: String,
     /// `None` for a StatefulSet, whose pods keep their names and so can't overlap.
     pub(crate) surge: Option<Pods>,

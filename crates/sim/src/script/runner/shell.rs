@@ -3,12 +3,14 @@
 use super::containers::Shutdown;
 use super::{CommandSource, Runner, RunningTool, Wait};
 use crate::base::{Files, HostId};
+use crate::script::Statement;
 use crate::script::error::Error;
 use crate::script::logs::LogsCommand;
 use crate::script::output::{CommandResult, Origin};
 use crate::script::shell::{Part, Pipeline, Source, Target};
 use crate::script::shell_utilities::MAX_TEXT_BYTES;
 use crate::script::unsimulated::{missing_features_notice, no_effect_notice, not_simulated_error};
+use crate::sim::CommandLine;
 use crate::sim::{Applied, Command};
 use crate::tools::{Invocation, Reading, ToolOutput};
 use std::sync::Arc;
@@ -238,7 +240,7 @@ impl Runner {
                         ToolOutput { stderr: message + "\n", ..ToolOutput::default() }
                     }
                 },
-                (Ok(_), Part::Command(command)) => return self.run_script_command(&command, source),
+                (Ok(_), Part::Wrapped(statement)) => return self.execute(&statement, source),
                 (Ok(_), Part::Omitted(notice)) => {
                     self.push_output(&source, CommandResult::Status(format!("{notice}\n")));
                     return Ok(());
@@ -271,8 +273,9 @@ impl Runner {
                         );
                     };
                     let typed = matches!(source.origin, Origin::Typed(_)) && input.is_none();
+                    let command = CommandLine::new(text, Statement::Tool(invocation.clone()));
                     let invocation = Invocation { stdin: input, files, typed, ..invocation };
-                    match self.start_tool(invocation, CommandSource { text, ..source.clone() })? {
+                    match self.start_tool(invocation, CommandSource { command, ..source.clone() })? {
                         ToolStart::Running { host, ignored } => {
                             job.ignored = ignored;
                             self.tools.push_back(RunningTool { host, source, job });

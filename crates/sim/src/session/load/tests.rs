@@ -43,7 +43,7 @@ fn start_on_modified_engine(script: &str, seed: u64, latency: SimDuration) -> Se
     let script = Script::parse(script).expect("a script");
     let mut spec = script.spec.clone();
     spec.network.latency = latency;
-    session.runner = Runner::in_world(script, World::new(spec, seed).with_mutant(Mutant::IsrShrinksAlone));
+    session.runner = Runner::with_world(script, World::new(spec, seed).with_mutant(Mutant::IsrShrinksAlone));
     session
 }
 

@@ -4,6 +4,7 @@ use super::{Act, Program, Reply, Transcript};
 use crate::base::{Endpoint, EventId, HostId};
 use crate::machine::Input;
 use crate::server::End;
+use crate::sim::CommandLine;
 use crate::sim::host::{Host, Node};
 use crate::sim::{Applied, CommandError, Fault, World};
 use serde::{Deserialize, Serialize};
@@ -65,7 +66,10 @@ impl World {
         match reply {
             Some(reply) => self.apply_reply(id, reply),
             None => {
-                self.apply_fault_command(&format!("pause {}", self.host_name(id)), &Fault::Pause(id))?;
+                self.apply_fault_command(
+                    &CommandLine::generated(format!("pause {}", self.host_name(id))),
+                    &Fault::Pause(id),
+                )?;
             }
         }
         self.drop_stale_alarms();
@@ -103,7 +107,11 @@ impl World {
         Some(brokers.iter().find(|(broker_id, _)| Some(*broker_id) == id).unwrap_or(by_port).1.clone())
     }
 
-    pub(in crate::sim) fn deploy(&mut self, line: &str, deployment: &Deployment) -> Result<Applied, CommandError> {
+    pub(in crate::sim) fn deploy(
+        &mut self,
+        line: &CommandLine,
+        deployment: &Deployment,
+    ) -> Result<Applied, CommandError> {
         let mut names = deployment.instance_names();
         self.check_deployment(deployment, &names)?;
         let cause = self.record_command(line);

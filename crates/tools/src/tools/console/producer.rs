@@ -5,7 +5,7 @@ use super::line_reader::LineReader;
 use super::{Properties, get_property, load_properties, parse_options, set_property, startup_failure};
 use crate::base::{Endpoint, SimDuration, SimTime};
 use crate::client::admin::Throwable;
-use crate::client::{Outcome, ProducerConfig};
+use crate::client::{Outcome, ProducerSettings};
 use crate::machine::Ctx;
 use crate::tools::files::Files;
 use crate::tools::options::{BOOTSTRAP_SERVER, HELP, Options, Spec, VERSION, optional, switch, valued};
@@ -205,7 +205,7 @@ impl ProducerTool for ConsoleProducer {
         Box::new(self.clone())
     }
 
-    fn producer_setup(&self, brokers: &[Endpoint]) -> Result<(String, ProducerConfig), Throwable> {
+    fn producer_setup(&self, brokers: &[Endpoint]) -> Result<(String, ProducerSettings), Throwable> {
         Ok((self.topic.clone(), bootstrap_servers::producer_config(&self.properties, brokers)?))
     }
 

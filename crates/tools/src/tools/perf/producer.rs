@@ -3,7 +3,7 @@
 use super::MEGABYTE;
 use crate::base::{Endpoint, Rng, Sort};
 use crate::client::admin::Throwable;
-use crate::client::{Outcome, ProducerConfig, ProducerRecord};
+use crate::client::{Outcome, ProducerRecord, ProducerSettings};
 use crate::machine::Ctx;
 use crate::tools::arguments::{Arguments, Grammar, Parser, double, flag, long, text, texts};
 use crate::tools::console::uncaught_exception;
@@ -184,7 +184,7 @@ impl ProducerTool for ProducerPerformance {
         Box::new(self.clone())
     }
 
-    fn producer_setup(&self, brokers: &[Endpoint]) -> Result<(String, ProducerConfig), Throwable> {
+    fn producer_setup(&self, brokers: &[Endpoint]) -> Result<(String, ProducerSettings), Throwable> {
         Ok((self.topic.clone(), bootstrap_servers::producer_config(&self.properties, brokers)?))
     }
 

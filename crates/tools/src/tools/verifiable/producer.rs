@@ -3,7 +3,7 @@
 use super::{json, print_event};
 use crate::base::{Endpoint, SimDuration};
 use crate::client::admin::Throwable;
-use crate::client::{Outcome, ProducerConfig, ProducerRecord};
+use crate::client::{Outcome, ProducerRecord, ProducerSettings};
 use crate::machine::Ctx;
 use crate::tools::arguments::{Arguments, Grammar, Parser, int, long, text};
 use crate::tools::console::uncaught_exception;
@@ -82,7 +82,7 @@ impl ProducerTool for VerifiableProducer {
         Box::new(self.clone())
     }
 
-    fn producer_setup(&self, brokers: &[Endpoint]) -> Result<(String, ProducerConfig), Throwable> {
+    fn producer_setup(&self, brokers: &[Endpoint]) -> Result<(String, ProducerSettings), Throwable> {
         let value_or = |name: &str, default: &str| self.arguments.value_of(name).unwrap_or(default).to_owned();
         // The tool reports every failure instead of retrying.
         let mut properties =

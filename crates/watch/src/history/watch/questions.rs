@@ -2,6 +2,7 @@
 
 use super::{PendingSeek, Snapshot, Watch};
 use crate::base::{HostId, SimTime};
+use crate::history::WatchExt;
 use crate::observe::TraceDigest;
 use crate::queries::{
     browse, catalog, check_line, check_value, dissect, effective_setting, instances, record_view, settings,
@@ -51,7 +52,7 @@ impl Watch {
     fn answer_from(&self, snapshot: &Snapshot, question: &Question) -> Answer {
         let Snapshot { session, digest, events } = snapshot;
         let world = session.world();
-        let name = |host: HostId| self.scene().host_name(host.0).to_string();
+        let name = |host: HostId| self.stage_scene().host_name(host.0).to_string();
         match question {
             Question::Settings(owner) => Answer::Settings(settings(world, owner)),
             Question::Catalogue(owner) => Answer::Catalogue(catalog(owner)),

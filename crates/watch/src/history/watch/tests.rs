@@ -4,6 +4,7 @@ use super::*;
 use crate::base::SortedMap;
 use terrarium_model::link::Question;
 use terrarium_model::playback::Player;
+use terrarium_model::released::SeekResult;
 
 const SCRIPT: &str = "\
 cluster --brokers 3 --controllers 1 --network teaching

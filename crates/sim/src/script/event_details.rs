@@ -1,0 +1,80 @@
+//! Gives observers the statement or the reason behind a trace event, so that they don't have to work it out.
+
+use super::{Line, Statement};
+use crate::base::EventId;
+use crate::base::reports::ElectionReason;
+use crate::sim::request_faults::RequestFault;
+use crate::sim::{Annotation, CommandLine, History, TraceEvent, TraceKind, World, election_reason};
+use std::sync::Arc;
+
+/// What's known about a trace event besides its own fields.
+#[derive(Clone, Debug, Default)]
+pub struct EventDetails {
+    /// The parsed command, for a `Commanded` event.
+    pub statement: Option<Arc<Statement>>,
+    /// The controller's reason, for a partition change with a new leader.
+    pub election: Option<ElectionReason>,
+}
+
+impl EventDetails {
+    /// Looks up an event in the world where it happened.
+    pub fn of(event: &TraceEvent, world: &World) -> Self {
+        match event.kind {
+            TraceKind::Commanded { .. } => Self { statement: statement_of(world, event.id), election: None },
+            TraceKind::Fact(crate::machine::Fact::PartitionChanged { .. }) => {
+                Self { statement: None, election: election_reason(world, event.id) }
+            }
+            _ => Self::default(),
+        }
+    }
+
+    /// Returns what the event alone shows, for released functions that get no world.
+    pub fn without_world(event: &TraceEvent) -> Self {
+        let TraceKind::Commanded { line } = &event.kind else { return Self::default() };
+        Self { statement: Line::parse(line).ok().map(|line| Arc::new(line.kind)), election: None }
+    }
+
+    /// Returns whether an election was unclean. Without the controller's reason, a recovering leader is the best evidence.
+    pub fn is_unclean_election(&self, is_recovering: bool) -> bool {
+        self.election.map_or(is_recovering, ElectionReason::is_unclean)
+    }
+
+    /// Adds the event to a history of client operations.
+    pub fn add_to_history(&self, event: &TraceEvent, history: &mut History) {
+        let command =
+            if let Some(Statement::Change(command)) = self.statement.as_deref() { Some(command) } else { None };
+        history.on_event(event, command);
+    }
+}
+
+/// Returns the statement of a `Commanded` event. When a request fault fires, the statement names the client that it hit.
+pub fn statement_of(world: &World, event: EventId) -> Option<Arc<Statement>> {
+    let Annotation::Command(meaning) = world.annotations.get(event)? else { return None };
+    if let Some(fired) = meaning.downcast_ref::<RequestFault>() {
+        return Some(Arc::new(Statement::RequestFault(Box::new(fired.clone()))));
+    }
+    if let Some(generated) = meaning.downcast_ref::<String>() {
+        return Line::parse(generated).ok().map(|line| Arc::new(line.kind));
+    }
+    meaning.clone().downcast().ok()
+}
+
+/// Parses a command that the user didn't type, such as one step of a `docker stop`.
+pub(crate) fn command_line(text: &str) -> CommandLine {
+    match Line::parse(text) {
+        Ok(line) => CommandLine::new(text.into(), line.kind),
+        Err(_) => CommandLine { text: text.into(), meaning: None },
+    }
+}
+
+impl CommandLine {
+    pub(super) fn new(text: Arc<str>, statement: Statement) -> Self {
+        Self { text, meaning: Some(Arc::new(statement)) }
+    }
+}
+
+impl Line {
+    pub(super) fn command_line(&self) -> CommandLine {
+        CommandLine::new(self.text.clone(), self.kind.clone())
+    }
+}

@@ -1,0 +1,98 @@
+//! What the world knows about a trace event besides its hashed content: what a command means, and why a leader was elected.
+
+use super::World;
+use crate::base::reports::ElectionReason;
+use crate::base::{EventId, HostId, OrdMap, TopicPartition, Vector};
+use crate::machine::events::{LeaderChoice, MachineEvent};
+use crate::machine::{Fact, qualified};
+use std::any::Any;
+use std::sync::Arc;
+
+/// Beyond this many, the oldest annotations are dropped, so that a gateway can run indefinitely.
+const MAX_ANNOTATIONS: usize = 100_000;
+
+/// A parsed command. The world only stores it, because its type belongs to the script language.
+type Meaning = Arc<dyn Any + Send + Sync>;
+
+/// A command's script form, and what it was parsed into.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct CommandLine {
+    pub(crate) text: Arc<str>,
+    pub(crate) meaning: Option<Meaning>,
+}
+
+impl CommandLine {
+    /// Returns a command that the world issues itself. The world has no parser, so its meaning is its text.
+    pub(super) fn generated(text: String) -> Self {
+        Self { text: text.as_str().into(), meaning: Some(Arc::new(text)) }
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum Annotation {
+    Command(Meaning),
+    Election(ElectionReason),
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Annotations {
+    /// Sorted by event.
+    entries: Vector<(EventId, Annotation)>,
+    /// The leaders that controllers have chosen but not committed yet.
+    choices: OrdMap<TopicPartition, Vec<(HostId, LeaderChoice)>>,
+}
+
+impl Annotations {
+    pub(crate) fn get(&self, event: EventId) -> Option<&Annotation> {
+        let (id, annotation) = self.entries.get(self.entries.partition_point(|(id, _)| *id < event))?;
+        (*id == event).then_some(annotation)
+    }
+
+    pub(super) fn add(&mut self, event: EventId, annotation: Annotation) {
+        if self.entries.len() == MAX_ANNOTATIONS {
+            self.entries.pop_front();
+        }
+        self.entries.push_back((event, annotation));
+    }
+
+    /// Attaches an election's reason to the fact that reports its result.
+    pub(super) fn on_fact(&mut self, event: EventId, host: HostId, fact: &Fact) {
+        let Fact::PartitionChanged { partition, leader, partition_epoch, .. } = fact else { return };
+        let Some(mut choices) = self.choices.remove(partition) else { return };
+
+        // After a failover, the new controller either commits its predecessor's choice or makes its own.
+        let decided = choices.extract_if(.., |(_, choice)| choice.partition_epoch <= *partition_epoch);
+        let committed = decided
+            .filter(|(_, choice)| choice.partition_epoch == *partition_epoch && Some(choice.leader) == *leader)
+            .max_by_key(|(controller, _)| *controller == host);
+        if let Some((_, choice)) = committed {
+            self.add(event, Annotation::Election(choice.reason));
+        }
+
+        if !choices.is_empty() {
+            self.choices.insert(partition.clone(), choices);
+        }
+    }
+}
+
+impl World {
+    /// Takes in the events that a host's machine just reported.
+    pub(super) fn record_machine_events(&mut self, host: HostId) {
+        for event in std::mem::take(&mut self.machine_events) {
+            match event {
+                MachineEvent::LeaderChosen(mut tp, choice) => {
+                    tp.topic = qualified(self.prefix(self.cluster_of(host)), &tp.topic);
+                    self.annotations.choices.entry(tp).or_default().push((host, choice));
+                }
+            }
+        }
+    }
+}
+
+/// Returns the controller's reason if an event gives a partition a new leader.
+pub fn election_reason(world: &World, event: EventId) -> Option<ElectionReason> {
+    match world.annotations.get(event)? {
+        Annotation::Election(reason) => Some(*reason),
+        Annotation::Command(_) => None,
+    }
+}
