@@ -497,7 +497,7 @@ async function withLessons(page, texts) {
 
 const source = (id) => readFile(new URL(`../../www/lessons/${id}.lesson`, import.meta.url), "utf8");
 
-fullTier("a corrected link replaces the student's copy, and a long playlist is offered as a file", () =>
+test("a corrected link replaces the student's copy, and a long playlist is offered as a file", () =>
   withPage(
     async (page) => {
       const text = (await source("1.1")).replace("lesson 1.1", "lesson own-4f9k2a");

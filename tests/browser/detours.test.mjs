@@ -66,7 +66,7 @@ test("the button, Escape, and Back all return from a lesson's detour, which surv
     await until(page, (it) => it.scene.brokers.length === 4);
   }, { ...still, path: "?lesson=6.1&step=bet" }));
 
-fullTier("a detour that another one replaces can be brought back, even from a presented challenge", () =>
+test("a detour that another one replaces can be brought back, even from a presented challenge", () =>
   withPage(async (page) => {
     const addConsumers = async (count) => {
       for (let added = 1; added <= count; added += 1) {
@@ -153,7 +153,7 @@ fullTier("a what-if or a crash during a presented scenario leaves the rest of it
     await turnTo(page, 4);
   }, { ...still, path: "?lesson=leader-crash&playlist=leader-crash,1.1&present" }));
 
-fullTier("a change to a playlist's scenario is announced, can stop the script, and survives a reload", () =>
+test("a change to a playlist's scenario is announced, can stop the script, and survives a reload", () =>
   withPage(async (page) => {
     await turnTo(page, 2);
     await page.keyboard.press("b");

@@ -210,7 +210,7 @@ test("a tool that's typed as a challenge's first move runs without the Play butt
     await page.locator(".tscroll").getByText("Assignments can only be reset if the group 'parcels' is inactive").waitFor();
   }, { path: "?lesson=4.2&step=task", detail: null }));
 
-fullTier("a failed attempt doesn't check off the goals that it stopped checking", () =>
+test("a failed attempt doesn't check off the goals that it stopped checking", () =>
   withPage(async (page) => {
     await button(page, "Run the crash test").click();
     await page.locator(".goals .missed").waitFor({ timeout: 120_000 });

@@ -219,7 +219,7 @@ const asBefore = (from) =>
     );
   });
 
-fullTier("two copies of the page on one host share nothing, and each migrates the old sessions", options, () =>
+test("two copies of the page on one host share nothing, and each migrates the old sessions", options, () =>
   withHost(
     async (page, { url }) => {
       await opened(page);

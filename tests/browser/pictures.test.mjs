@@ -120,7 +120,7 @@ test("a presented comparison is readable, and a lesson's two runs take turns", (
     await check(2);
   }, { ...laptop, path: "?lesson=1.5" }));
 
-fullTier("a phone can show both clusters of a comparison together", () =>
+test("a phone can show both clusters of a comparison together", () =>
   withPage(async (page) => {
     await toExplanation(page, /read all five/);
     await page.getByRole("button", { name: "See when you’d be right" }).click();

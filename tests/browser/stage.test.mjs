@@ -265,7 +265,7 @@ test("a teacher adds a consumer, crashes a leader, and asks what if acks=1", () 
     await page.locator("main.hall canvas").waitFor();
   }, { ...visitor, path: "?sandbox&present&seed=1" }));
 
-fullTier("when acks=1 happens to lose nothing, the comparison says so and offers a run that loses records", () =>
+test("when acks=1 happens to lose nothing, the comparison says so and offers a run that loses records", () =>
   withPage(async (page) => {
     await button(page, "Try it here").waitFor();
     assert.ok(await button(page, "Lose a record").isVisible());
