@@ -7,8 +7,7 @@ use crate::base::syntax::is_describe_output;
 use crate::import::{FileKind, Imported, Report, Warning, check_client, variables_error, variables_in};
 use serde_json::{Value, json};
 use std::path::Path;
-use terrarium_sim::script::with_heredoc;
-use terrarium_sim::script::{Line, Script, Statement};
+use terrarium_sim::script::{Line, Script, Statement, with_heredoc};
 
 /// The warnings and notes for each imported file.
 #[derive(Default)]

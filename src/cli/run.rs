@@ -3,9 +3,8 @@
 use super::arguments::{DEFAULT_SEED, RunArguments};
 use super::import::ImportReports;
 use super::json_lines::JsonLines;
-use super::trace;
 use super::wire::WireLog;
-use super::{Console, Status};
+use super::{Console, Status, trace};
 use crate::base::SimTime;
 use crate::check::Loss;
 use crate::check::jepsen::AnomalyGroup;
@@ -14,11 +13,10 @@ use crate::session::{Session, is_save, link_in, save_of_link};
 use crate::sim::History;
 use std::io::Read as _;
 use std::path::Path;
-use terrarium_sim::script::EventDetails;
-use terrarium_sim::script::{CommandResult, Line, Output, Reply, Statement, Value, text_of_file};
-use terrarium_sim::script::{coverage_notes, expression_note};
-use terrarium_sim::session::SessionExt;
-use terrarium_sim::session::limits;
+use terrarium_sim::script::{
+    CommandResult, EventDetails, Line, Output, Reply, Statement, Value, coverage_notes, expression_note, text_of_file,
+};
+use terrarium_sim::session::{SessionExt, limits};
 use terrarium_sim::sim::request_faults::{unfired_faults, unfired_warning};
 use terrarium_sim::sim::unwritable_imports;
 use terrarium_watch::tour::{Plan, Recorder};

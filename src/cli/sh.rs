@@ -14,15 +14,12 @@ use crate::base::{SimDuration, SimTime};
 use crate::session::Session;
 use std::sync::mpsc::{Receiver, channel};
 use std::time::{Duration, Instant};
-use terrarium_sim::script::TypedLine;
 use terrarium_sim::script::{
-    Breakpoints, CommandResult, Continuation, Expression, Hit, Origin, ReadOffsets, Reply, Statement,
+    Breakpoints, CommandResult, Continuation, Expression, Hit, Origin, ReadOffsets, Reply, Statement, TypedLine,
 };
-use terrarium_sim::session::SessionExt;
-use terrarium_sim::session::{is_rolling, limits};
+use terrarium_sim::session::{SessionExt, is_rolling, limits};
 use terrarium_watch::narrate::confirm;
-use terrarium_watch::queries::help;
-use terrarium_watch::queries::vocabulary;
+use terrarium_watch::queries::{help, vocabulary};
 
 /// Simulated seconds per real second while an interactive tool is running.
 const INTERACTIVE_SPEED: u32 = 10;

@@ -32,10 +32,8 @@ pub(crate) use parsing::use_parsed;
 use std::cell::{Cell, RefCell};
 use std::rc::{Rc, Weak};
 pub(crate) use steps::is_within_tour;
-use terrarium_model::link::{AnyRequest, Request};
-use terrarium_model::link::{Instruction, Notice, Notification, Opened};
-use terrarium_model::playback::Player;
-use terrarium_model::playback::PlayerExt;
+use terrarium_model::link::{AnyRequest, Instruction, Notice, Notification, Opened, Request};
+use terrarium_model::playback::{Player, PlayerExt};
 use terrarium_model::scenarios::Scenario;
 
 /// The scenario of a visitor's first session.
@@ -212,7 +210,7 @@ impl Session {
             self.lifecycle.on_instruction(message);
             self.expect_switch(message);
         }
-        self.playback.on_request(message);
+        self.playback.on_instruction(message);
         if let Some(host) = self.host.borrow().as_ref() {
             host.send(message);
         }
@@ -246,7 +244,7 @@ impl Session {
     }
 
     /// Handles a notification from the worker.
-    fn on_message(&self, message: Notification) {
+    fn on_notification(&self, message: Notification) {
         self.lifecycle.on_response();
         match message {
             Notification::Downloading { permille } => self.on_download_progress(permille),
@@ -302,10 +300,10 @@ impl Session {
         self.schedule_deferred_controls();
     }
 
-    /// The first request to a worker. `None` while the lesson is still downloading.
-    fn open_request(&self) -> Option<Instruction> {
+    /// The instruction that opens the session. `None` while the lesson is still downloading.
+    fn opening_instruction(&self) -> Option<Instruction> {
         if let Some(state) = &self.lesson_state {
-            return state.open_request();
+            return state.opening_instruction();
         }
         let SessionOptions { seed, scenario, is_ephemeral, .. } = self.options;
         let script = match &self.tab {

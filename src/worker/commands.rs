@@ -3,10 +3,8 @@
 use super::Worker;
 use crate::explore::IncidentCase;
 use crate::requests::Responder;
-use crate::run::rejection;
-use crate::run::{CommandOutcome, format_result};
-use crate::script::TypedLine;
-use crate::script::{Line, Statement};
+use crate::run::{CommandOutcome, format_result, rejection};
+use crate::script::{Line, Statement, TypedLine};
 use crate::tasks::Task;
 use std::rc::Rc;
 use terrarium_model::link::requests::{CommandResponse, RunCommand};

@@ -17,7 +17,7 @@ use terrarium_watch::history::{lag_history, log_page};
 use terrarium_watch::queries;
 use wasm_bindgen_futures::spawn_local;
 
-/// The obligation to respond to a request. Dropping it tells the page that no response is coming.
+/// Sends a request's response when it's dropped. If `respond` wasn't called, the page learns that there is none.
 pub(super) struct Responder<R> {
     id: u32,
     body: Option<Vec<u8>>,

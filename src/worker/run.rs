@@ -4,8 +4,7 @@
 use crate::base::{EventId, SimDuration, SimTime, SortedMap};
 use crate::programs::run_turn;
 use crate::script;
-use crate::script::TypedLine;
-use crate::script::{BreakCommand, Breakpoints, CommandResult, Origin, Output, Reply};
+use crate::script::{BreakCommand, Breakpoints, CommandResult, Origin, Output, Reply, TypedLine};
 use crate::session::Session;
 use crate::session::limits::MAX_OPENING_EVENTS;
 use terrarium_import::import::describe::risk::is_outage_script;
@@ -15,10 +14,8 @@ use terrarium_model::link::{CommandRejection, Opened, Question};
 use terrarium_model::playback::{Goal, Position, SeekResult, StageFrame, ToolOutputUpdate, Undoable};
 use terrarium_model::scenarios::BuiltIn;
 use terrarium_model::timeline::TimelineDelta;
-use terrarium_watch::branches::BranchesExt;
-use terrarium_watch::branches::{Branches, BranchesLoader};
-use terrarium_watch::history::WatchExt;
-use terrarium_watch::history::{HistoryAnalyzer, Watch, watch_within};
+use terrarium_watch::branches::{Branches, BranchesExt, BranchesLoader};
+use terrarium_watch::history::{HistoryAnalyzer, Watch, WatchExt, watch_within};
 use terrarium_watch::narrate::confirm;
 
 /// A session and its observers.

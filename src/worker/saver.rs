@@ -119,7 +119,7 @@ impl Worker {
         wasm_bindgen_futures::spawn_local(self.clone().save(false));
     }
 
-    /// Saves if anything changed, and reports to the page. `is_requested` is whether the user asked for it.
+    /// Saves if anything changed, and reports to the page. With `is_requested`, it reports even if nothing changed.
     pub(super) async fn save(self: Rc<Self>, is_requested: bool) {
         let Some(saver) = self.saver.borrow().clone() else {
             // Lessons are never saved, but the page still needs the status.

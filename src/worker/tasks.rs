@@ -3,8 +3,7 @@
 use super::Worker;
 use crate::base::SimTime;
 use crate::requests::Responder;
-use crate::session::Observation;
-use crate::session::{Rebalancing, Trial, TrialResult};
+use crate::session::{Observation, Rebalancing, Trial, TrialResult};
 use gloo::timers::callback::Timeout;
 use std::rc::Rc;
 use terrarium_model::link::requests::AnalyzeHistory;

@@ -127,3 +127,12 @@ fn every_command_in_the_trace_has_the_statement_of_its_text() {
     // The topic's creation, the fault that fires, and the second consumer's restart are the extra three.
     assert_eq!(count, commands.len() + 3);
 }
+
+#[test]
+fn a_scaled_command_keeps_the_values_that_the_user_wrote() {
+    let producer = "producer p --topic t --rate 10/s";
+    let mut runner = run(&format!("{KRAFT}\nscale traffic 10"), "", &[producer]);
+    let events = runner.world_mut().take_trace();
+    let last = events.iter().rev().find_map(|event| EventDetails::of(event, runner.world()).statement);
+    assert_eq!(*last.unwrap(), Line::parse(producer).unwrap().kind);
+}

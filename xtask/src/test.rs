@@ -2,24 +2,13 @@
 //!
 //! There are three [tiers](Tier), and each includes the one before it.
 
-use crate::bindgen;
-use crate::browser;
-use crate::clients;
-use crate::dist;
-use crate::firefox;
-use crate::install;
-use crate::lab;
-use crate::lint;
 use crate::pack::{self, CargoOutput};
-use crate::packages;
 use crate::project::{Project, WASM_PACKAGES, WASM_TARGET};
 use crate::report::{self, Outcome, Row};
-use crate::rustc_wrapper;
-use crate::setup;
-use crate::sizes;
 use crate::steps::{output, run, succeeds};
-use crate::swarm;
-use crate::webkit;
+use crate::{
+    bindgen, browser, clients, dist, firefox, install, lab, lint, packages, rustc_wrapper, setup, sizes, swarm, webkit,
+};
 use anyhow::{Context, Result, bail};
 use lexopt::prelude::*;
 use std::collections::BTreeSet;

@@ -5,13 +5,11 @@
 
 use crate::Watcher;
 use crate::base::SimTime;
-use crate::script::EventDetails;
-use crate::script::{CommandResult, Output};
+use crate::script::{CommandResult, EventDetails, Output};
 use crate::session::Session;
 use crate::sim::{TraceEvent, TraceKind};
 use terrarium_model::timeline::Weight;
-use terrarium_watch::narrate::PreviousPartitions;
-use terrarium_watch::narrate::event_line;
+use terrarium_watch::narrate::{PreviousPartitions, event_line};
 use terrarium_watch::observe::Observer;
 
 /// The maximum number of lines per simulated second. The rest are only counted.

@@ -1,8 +1,10 @@
-//! The released messages between the page and the worker, which now use [`terrarium_model::link`].
+//! The released worker messages. The page and the worker use [`terrarium_model::link`] instead.
 
 use serde::{Deserialize, Serialize};
-use terrarium_base::reports::{Diagnosis, Experiment, OperatorMetrics, Outage, RiskSummary};
-use terrarium_base::reports::{HistoryAnalysis, Options, Progress, Rebalancing, RunResult, Trial, TrialResult};
+use terrarium_base::reports::{
+    Diagnosis, Experiment, HistoryAnalysis, OperatorMetrics, Options, Outage, Progress, Rebalancing, RiskSummary,
+    RunResult, Trial, TrialResult,
+};
 use terrarium_base::{EventId, SimDuration, SimTime};
 use terrarium_model::activity::Activity;
 use terrarium_model::compare::{BranchEdit, BranchList, PairRequest, WhatIf};

@@ -37,8 +37,7 @@ pub use script::{Line, Script, Statement};
 
 use crate::check::jepsen::HistoryAnalysis;
 use crate::check::{GuaranteeReport, Guarantees};
-use crate::script::{Breakpoints, Expression, Hit, Origin, Runner};
-use crate::script::{Error, EventDetails};
+use crate::script::{Breakpoints, Error, EventDetails, Expression, Hit, Origin, Runner};
 use crate::session::{Observation, Session, TrialResult};
 use crate::sim::program::Program;
 use crate::sim::{BrokerSpec, ClusterSpec, History, NetworkLocation, Scheduler, TraceEvent, World};

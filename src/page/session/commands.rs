@@ -8,8 +8,7 @@ use std::rc::Rc;
 use terrarium_model::link::requests::{ChangeBreakpoints, RunCommand};
 use terrarium_model::link::{CommandRejection, Instruction};
 use terrarium_model::playback::Player;
-use terrarium_model::terminal::CommandKind;
-use terrarium_model::terminal::changes;
+use terrarium_model::terminal::{CommandKind, changes};
 use wasm_bindgen::JsValue;
 
 /// A command in the terminal.

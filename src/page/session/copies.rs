@@ -5,9 +5,8 @@ use crate::browser::tab_storage;
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::rc::Rc;
-use terrarium_model::link::Request;
 use terrarium_model::link::requests::{ExportSave, Fork, RecordLesson, Share};
-use terrarium_model::link::{Instruction, SaveStatus, Shared};
+use terrarium_model::link::{Instruction, Request, SaveStatus, Shared};
 use wasm_bindgen::JsValue;
 
 #[derive(Default)]

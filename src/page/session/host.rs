@@ -11,11 +11,11 @@ use crate::browser::files::version_query;
 use crate::browser::local_storage;
 use gloo::events::EventListener;
 use journal::Journal;
-use std::cell::Cell;
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::rc::Rc;
-use terrarium_model::link::{AnyRequest, PageMessage, Request, WorkerMessage};
-use terrarium_model::link::{Instruction, Notification, decode, encode};
+use terrarium_model::link::{
+    AnyRequest, Instruction, Notification, PageMessage, Request, WorkerMessage, decode, encode,
+};
 use terrarium_model::save::CURRENT;
 use wasm_bindgen::prelude::*;
 use web_sys::{ErrorEvent, Event, MessageEvent, Worker, WorkerOptions, WorkerType};
@@ -115,7 +115,7 @@ impl Host {
         let _engine = engine::Download::post_to(&worker, notify.clone());
         let _releases = release::ReleaseListener::listen(notify);
         let _page_cache = is_persistent.then(|| page_cache::terminate_when_cached(worker.clone()));
-        let leftover = journal.as_ref().map(|journal| journal.borrow().leftover_request());
+        let leftover = journal.as_ref().map(|journal| journal.borrow().leftover_entries());
         let host = Self {
             worker,
             journal,
@@ -137,7 +137,8 @@ impl Host {
         self.post(&PageMessage::Instruction(instruction.clone()));
     }
 
-    /// Sends a request, and calls `reply` with its response. There is none if the worker fails or drops the request.
+    /// Sends a request, and calls `reply` with its response. It isn't called if the worker fails or drops
+    /// the request.
     pub(crate) fn request<R: Request>(&self, request: R, reply: impl FnOnce(R::Response) + 'static) {
         self.send_request(request.into(), response_handler::<R>(reply));
     }
@@ -160,7 +161,7 @@ impl Host {
 
     fn post(&self, message: &PageMessage) {
         if let Some(journal) = &self.journal {
-            journal.borrow_mut().record_request(message);
+            journal.borrow_mut().record_message(message);
         }
 
         let bytes = js_sys::Uint8Array::from(encode(message).as_slice());

@@ -9,11 +9,9 @@ use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::rc::Rc;
 use terrarium_course::Outline;
-use terrarium_model::lesson::ResolvedLesson;
-use terrarium_model::lesson::{substitute_choices, text_for_seed};
-use terrarium_model::link::LessonDetails;
+use terrarium_model::lesson::{ResolvedLesson, substitute_choices, text_for_seed};
 use terrarium_model::link::requests::{Ask, RunPreviewCommand};
-use terrarium_model::link::{Instruction, Question};
+use terrarium_model::link::{Instruction, LessonDetails, Question};
 use terrarium_model::playback::{Goal, Player};
 use terrarium_model::presentation::Subject;
 
@@ -54,7 +52,7 @@ pub(crate) type Sample = (SimTime, Vec<(String, bool)>);
 
 impl LessonState {
     /// The request to send to the worker. `None` while the lesson is still downloading.
-    pub(super) fn open_request(&self) -> Option<Instruction> {
+    pub(super) fn opening_instruction(&self) -> Option<Instruction> {
         self.maker.is_worker_ready.set(true);
         if let Some((text, at_end)) = self.maker.text.borrow().clone() {
             return Some(Instruction::RunDraft { text, at_end });
@@ -187,7 +185,7 @@ impl Session {
         // A worker that is still starting asks for the lesson when it's ready.
         if matches!(self.phase(), Phase::Open) || state.maker.is_worker_ready.get() {
             self.commands.clear();
-            if let Some(message) = state.open_request() {
+            if let Some(message) = state.opening_instruction() {
                 self.send(&message);
             }
         }

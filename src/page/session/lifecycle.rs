@@ -6,9 +6,8 @@ use crate::browser::url;
 use gloo::timers::callback::Timeout;
 use std::cell::Cell;
 use std::rc::Rc;
-use terrarium_model::link::AnyRequest;
 use terrarium_model::link::requests::Ping;
-use terrarium_model::link::{Instruction, Notice};
+use terrarium_model::link::{AnyRequest, Instruction, Notice};
 use wasm_bindgen::JsValue;
 
 /// How far the current worker has gotten.
@@ -106,7 +105,7 @@ impl Session {
         let session = Rc::downgrade(self);
         let on_message = move |message| {
             if let Some(session) = session.upgrade() {
-                session.on_message(message);
+                session.on_notification(message);
             }
         };
         match Host::start(on_message, self.is_stored()) {
@@ -127,7 +126,7 @@ impl Session {
     /// Asks a worker that has just started to open the session.
     pub(super) fn on_ready(&self) {
         self.lifecycle.stage.set(WorkerStage::Opening);
-        if let Some(message) = self.open_request() {
+        if let Some(message) = self.opening_instruction() {
             self.send(&message);
         }
     }

@@ -1,8 +1,7 @@
 //! The session's metadata (title, seed, save status, and notices), and the list of saved sessions.
 
-use super::FIRST_SCRIPT;
 use super::lifecycle::WorkerStage;
-use super::{Event, Session};
+use super::{Event, FIRST_SCRIPT, Session};
 use crate::base::SortedSet;
 use gloo::timers::callback::Timeout;
 use std::cell::{Cell, RefCell};
@@ -136,7 +135,7 @@ impl Session {
         self.metadata.saved_sessions.borrow().clone()
     }
 
-    pub(crate) fn send_saves_request(&self, request: &Instruction) {
+    pub(crate) fn manage_saves(&self, request: &Instruction) {
         self.send(request);
     }
 
@@ -164,7 +163,7 @@ impl Session {
         });
     }
 
-    /// Downloads the save with this storage key, or else the current session.
+    /// Downloads the save with this storage key, or the current session if there is no key.
     pub(crate) fn export(&self, key: Option<String>) {
         self.request(ExportSave { key }, |session, (name, bytes)| session.emit(&Event::Download(name, bytes)));
     }

@@ -9,8 +9,7 @@ use std::cell::{Cell, RefCell};
 use terrarium_model::activity::CANCEL_SCRIPT;
 use terrarium_model::link::requests::Save;
 use terrarium_model::link::{CommandRejection, Instruction};
-use terrarium_model::playback::PlayerExt;
-use terrarium_model::playback::{Goal, Player, SeekResult, Speed, ToolOutputUpdate, Undoable};
+use terrarium_model::playback::{Goal, Player, PlayerExt, SeekResult, Speed, ToolOutputUpdate, Undoable};
 use wasm_bindgen::JsValue;
 
 const PLAYING_KEY: &str = "terrarium-playing";
@@ -58,8 +57,8 @@ impl PlaybackState {
         }
     }
 
-    /// Counts a request that makes the worker compute time.
-    pub(super) fn on_request(&self, message: &Instruction) {
+    /// Counts an instruction that makes the worker compute time.
+    pub(super) fn on_instruction(&self, message: &Instruction) {
         if matches!(
             message,
             Instruction::Advance { .. }

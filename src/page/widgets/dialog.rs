@@ -79,7 +79,7 @@ pub(crate) fn request_data(dialog: &Dialog, cluster: &Cluster) {
         | Dialog::Task => {}
         Dialog::Explorer => session.request_setup(),
         Dialog::Branches | Dialog::WhatIf | Dialog::Compare(_) => session.pause_if_playing(),
-        Dialog::Sessions => session.send_saves_request(&Instruction::ListSaves),
+        Dialog::Sessions => session.manage_saves(&Instruction::ListSaves),
         Dialog::Share if session.is_for_lessons() => {
             if let Some(text) = share::custom_lesson_source(cluster).filter(|text| !custom_lessons::has_passed(text)) {
                 session.check_lesson(text);

@@ -15,16 +15,14 @@ use runs::{Run, SIZES, seek, watch};
 use std::sync::{LazyLock, OnceLock};
 use std::{fs, path::Path};
 use terrarium_model::picture::{Detail, MIN_FONT_SIZE, Moment, Picture, Setup, Shape, draw, has_words};
-use terrarium_model::playback::Player;
-use terrarium_model::playback::PlayerExt;
+use terrarium_model::playback::{Player, PlayerExt};
 use terrarium_model::presentation::Subject;
 use terrarium_model::scenarios::{HOME, STORY_SEED, Scenario};
 use terrarium_model::scene::Signal;
 use terrarium_model::stage::Selection;
 use terrarium_model::terms::term;
 use terrarium_model::tour::Cast;
-use terrarium_watch::history::Watch;
-use terrarium_watch::history::WatchExt;
+use terrarium_watch::history::{Watch, WatchExt};
 
 const LESSON_SIZE: (f64, f64) = (SIZES[0].1, SIZES[0].2);
 const DETAILS: [Detail; 3] = [Detail::Simple, Detail::Standard, Detail::Expert];

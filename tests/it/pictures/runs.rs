@@ -4,13 +4,11 @@ use kafka_terrarium::base::SimTime;
 use kafka_terrarium::session::Session;
 use terrarium_model::lesson::ResolvedLesson;
 use terrarium_model::picture::{Detail, Moment, Picture, Setup, draw};
-use terrarium_model::playback::PlayerExt;
-use terrarium_model::playback::{Goal, Player};
+use terrarium_model::playback::{Goal, Player, PlayerExt};
 use terrarium_model::scenarios::{SCENARIOS, STORY_SEED};
 use terrarium_model::tour::Tour;
 use terrarium_teach::lesson::Lesson;
-use terrarium_watch::history::Watch;
-use terrarium_watch::history::WatchExt;
+use terrarium_watch::history::{Watch, WatchExt};
 
 /// The stage of each layout, in the picture's units: a large lesson, a wide slide, the sandbox, and a phone. `lesson
 /// check` has its own sizes, and only draws the Simple level.

@@ -37,7 +37,7 @@ pub enum ElectionTrigger {
     Command,
 }
 
-/// What qualified the new leader, in the order that the controller tries.
+/// What qualified the new leader, in the order that the controller tries them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ElectionWinner {
     InSync,
@@ -45,7 +45,7 @@ pub enum ElectionWinner {
     Eligible,
     /// The last known leader, after the ISR and the ELR became empty.
     LastKnownLeader,
-    /// Any live replica.
+    /// A live replica outside the ISR and the ELR.
     OutOfSync,
 }
 

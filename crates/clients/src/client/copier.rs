@@ -8,10 +8,9 @@ mod config;
 
 pub use config::{CopierChanges, CopierConfig};
 
-use super::process;
 use super::{
     Call, ConfigError, Consumer, ConsumerRecord, Producer, ProducerRecord, ProducerState, TransactionOffset,
-    TransactionStatus,
+    TransactionStatus, process,
 };
 use crate::base::{Endpoint, SimDuration, SimTime, SortedMap, TopicPartition};
 use crate::machine::{Ctx, Fact, Input, TransactionCall};

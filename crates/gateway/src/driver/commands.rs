@@ -8,8 +8,9 @@ use crate::clock::Clock;
 use crate::control::{ControlConnection, ControlInput};
 use crate::requests::{self, Request};
 use crate::response::{Answer, Refusal, answer_line, build_response, value_line};
-use crate::script::TypedLine;
-use crate::script::{CommandResult, Error, Expression, Origin, Output, ReadOffsets, Reply, Statement, expression_note};
+use crate::script::{
+    CommandResult, Error, Expression, Origin, Output, ReadOffsets, Reply, Statement, TypedLine, expression_note,
+};
 use crate::session::SessionExt;
 use crate::setup::{NO_PORT_ERROR, adds_broker};
 use terrarium_watch::queries::vocabulary;

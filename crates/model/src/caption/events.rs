@@ -4,16 +4,13 @@ use super::phrases::{brokers, brokers_are, format_partitions, is_internal, name,
 use super::steady_state::{REASSIGNMENT_DETAIL, reassignment_headline};
 use super::{Caption, CaptionContext, CaptionWeight, zookeeper};
 use crate::base::format::format_short_seconds;
-use crate::base::reports::ElectionTrigger;
-use crate::base::reports::{Allowance, ApplicationKind, Loss, MemberInfo};
+use crate::base::reports::{Allowance, ApplicationKind, ElectionTrigger, Loss, MemberInfo};
 use crate::base::{SimDuration, Sort, TopicPartition};
 use crate::inspector::{deletion_reason, oldest_segments_text};
-use crate::scene::records_text;
-use crate::scene::{BrokerPhase, Process, Scene};
+use crate::scene::{BrokerPhase, Process, Scene, records_text};
 use crate::stage::Selection;
 use crate::text::{capitalize, count};
-use crate::timeline::{Mark, MarkKind};
-use crate::timeline::{MarkDetail, ShareEvent};
+use crate::timeline::{Mark, MarkDetail, MarkKind, ShareEvent};
 use std::sync::Arc;
 
 /// If writes resume this soon after a leadership change, they were waiting for that change.
@@ -29,7 +26,7 @@ pub(super) fn event_caption(context: &CaptionContext<'_>) -> Option<Caption> {
     let caption = match kind {
         MarkKind::Broken => Some(guarantee_violated(context, last)),
         MarkKind::Cut => truncated(context, last.about.as_ref()?),
-        MarkKind::UncleanElection | MarkKind::Election => leader_elected(context, &tps, last),
+        MarkKind::UncleanElection | MarkKind::Election => leader_elected(context, &tps, &marks),
         MarkKind::IsrShrinks => out_of_sync(context, &tps),
         MarkKind::IsrGrows => in_sync(context, &tps),
         MarkKind::Moving => reassignment_started(context, &tps),
@@ -147,8 +144,8 @@ fn marked_brokers(marks: &[&Mark]) -> Vec<i32> {
     out
 }
 
-fn leader_elected(context: &CaptionContext<'_>, tps: &[TopicPartition], mark: &Mark) -> Option<Caption> {
-    let is_unclean = mark.kind == MarkKind::UncleanElection;
+fn leader_elected(context: &CaptionContext<'_>, tps: &[TopicPartition], marks: &[&Mark]) -> Option<Caption> {
+    let is_unclean = marks.last()?.kind == MarkKind::UncleanElection;
     let view = |tp: &TopicPartition| context.scene.partitions.get(tp);
     let led: Vec<(&TopicPartition, i32)> = tps.iter().filter_map(|tp| Some((tp, view(tp)?.leader?))).collect();
     let (first, id) = *led.first()?;
@@ -167,6 +164,7 @@ fn leader_elected(context: &CaptionContext<'_>, tps: &[TopicPartition], mark: &M
         return Some(Caption::new(CaptionWeight::Loss, headline, "No up-to-date replica was available."));
     }
     let from = partition.election.and_then(|election| election.from);
+    let mark = marks.iter().rfind(|mark| mark.about.as_ref().and_then(Selection::partition) == Some(first))?;
     let trigger = if let MarkDetail::Elected(reason) = mark.detail { Some(reason.trigger) } else { None };
     let (is_back, detail) = match (trigger, from) {
         _ if is_unclean => (false, "It wasn’t in sync, so the election was unclean.".to_owned()),

@@ -36,8 +36,8 @@ pub enum PairRequest {
 /// A response from the worker about a comparison.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum PairResponse {
-    /// The comparison, each side's scene, position, and full history, and the typical network latency.
-    Opened(Box<Comparison>, Vec<(Scene, Position, TimelineDelta)>, SimDuration),
+    /// The comparison, each side's scene, last frame, and full history, and the typical network latency.
+    Opened(Box<Comparison>, Vec<(Scene, StageFrame, TimelineDelta)>, SimDuration),
     /// Both sides reached this time. Each has the result of its seek, if any, the frames since then, and its position.
     Moved(SimTime, Vec<(Option<SeekResult>, Vec<StageFrame>, Position)>),
     /// A sentence that explains why the two can't be compared.

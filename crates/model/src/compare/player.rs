@@ -3,8 +3,7 @@
 use super::lane::PairLane;
 use super::pair::{Comparison, PairRequest, PairResponse};
 use crate::base::{SimTime, TopicPartition};
-use crate::playback::PlayerExt;
-use crate::playback::{Player, Speed, StageFrame};
+use crate::playback::{Player, PlayerExt, Speed};
 use crate::presentation::Subject;
 use crate::scene::Scene;
 use std::sync::Arc;
@@ -180,9 +179,9 @@ impl PairPlayerExt for PairPlayer {
     fn open(response: PairResponse) -> Option<Self> {
         let PairResponse::Opened(comparison, sides, latency) = response else { return None };
         let (mut players, mut last) = (Vec::new(), Vec::new());
-        for (scene, position, history) in sides {
-            let mut player = Player::new(scene.clone(), position, latency);
-            player.load_past(StageFrame::default(), history);
+        for (scene, frame, history) in sides {
+            let mut player = Player::new(scene.clone(), frame.base.position, latency);
+            player.load_past(frame, history);
             // A paused player would show frames as soon as it got them.
             player.play();
             players.push(player);

@@ -102,11 +102,7 @@ impl WhatIf {
 
     /// Creates a what-if that changes a setting. At time zero, a client has the setting from its start.
     pub fn setting(at: SimTime, owner: Owner, name: &str, value: &str) -> Self {
-        let line = owner.set_line(name, value);
-        let line = line
-            .strip_prefix("restart ")
-            .filter(|_| at == SimTime::ZERO)
-            .map_or(line.clone(), |rest| format!("override {rest}"));
+        let line = owner.set_line_with(if at == SimTime::ZERO { "override" } else { "restart" }, name, value);
         Self { at, line, setting: Some((owner, name.to_owned(), value.to_owned())) }
     }
 }

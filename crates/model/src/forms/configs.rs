@@ -21,9 +21,14 @@ pub enum Owner {
 impl Owner {
     /// Returns the command that sets a config: `kafka-configs.sh`, or a restart for a client.
     pub fn set_line(&self, name: &str, value: &str) -> String {
+        self.set_line_with("restart", name, value)
+    }
+
+    /// Like [`Self::set_line`], but `verb` is the command for a client.
+    pub(crate) fn set_line_with(&self, verb: &str, name: &str, value: &str) -> String {
         let restart = |kind: &str, client: &str| match name.starts_with("--") {
-            true => format!("restart {kind} {client} {name} {}", quoted(value)),
-            false => format!("restart {kind} {client} --command-property {}", quoted(&format!("{name}={value}"))),
+            true => format!("{verb} {kind} {client} {name} {}", quoted(value)),
+            false => format!("{verb} {kind} {client} --command-property {}", quoted(&format!("{name}={value}"))),
         };
         match self {
             Self::Producer(client) => restart("producer", client),

@@ -50,8 +50,7 @@ pub fn verdict_time(scene: &Scene, now: SimTime) -> Option<SimTime> {
 pub fn changes_setting(task: &ResolvedTask, name: &str) -> bool {
     let lines = task.offers.iter().flat_map(|(_, commands)| commands.lines());
     let changes = lines.filter(|line| {
-        CommandKind::of(line.trim_end_matches('\\')) == CommandKind::Restart
-            || line.contains("--add-config") && !name.starts_with('-')
+        CommandKind::of(line) == CommandKind::Restart || line.contains("--add-config") && !name.starts_with('-')
     });
     changes
         .flat_map(|line| line.split([' ', '=', ',', '"']))

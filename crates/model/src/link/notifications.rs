@@ -83,10 +83,10 @@ pub enum Notification {
     Breakpoints(Vec<String>),
     /// The explorer's progress.
     ExplorerProgress(Progress),
-    /// The saved sessions, and the outcome of the last request about them.
+    /// The saved sessions, and the outcome of the last instruction about them.
     Saves {
         saves: Vec<SavedSessionEntry>,
-        /// Why the last request failed, if it did, as a sentence fragment.
+        /// Why the last instruction failed, if it did, as a sentence fragment.
         failure: Option<String>,
     },
     /// The session was renamed.

@@ -2,15 +2,11 @@
 
 use super::{Answer, CommandRejection, ConfigReport, DescribedCluster, File, Format, Question, SetUp, Shared};
 use crate::activity::Activity;
-use crate::base::SimTime;
-use crate::base::TopicPartition;
-use crate::base::reports::{Diagnosis, Experiment, OperatorMetrics, Outage};
-use crate::base::reports::{HistoryAnalysis, RunResult};
+use crate::base::reports::{Diagnosis, Experiment, HistoryAnalysis, OperatorMetrics, Outage, RunResult};
+use crate::base::{SimTime, TopicPartition};
 use crate::experiment::{ClusterNumbers, FormCheck};
-use crate::incident::Attempt;
-use crate::incident::{Briefing, Console, Postmortem};
-use crate::logs::LogFilter;
-use crate::logs::{Explanation, LogPage};
+use crate::incident::{Attempt, Briefing, Console, Postmortem};
+use crate::logs::{Explanation, LogFilter, LogPage};
 use crate::metrics::LagHistory;
 use crate::open_task::Grade;
 use serde::de::DeserializeOwned;
@@ -60,7 +56,8 @@ macro_rules! requests {
 
 requests! {
     needs_session = true {
-        /// Runs a script line. In the past, it needs `starts_branch`. A tool's later output is labeled with `entry`.
+        /// Runs a script line. If the playhead is in the past, `starts_branch` must be set.
+        /// A tool's later output is labeled with `entry`.
         RunCommand { entry: u32, line: String, starts_branch: bool } -> CommandResponse;
         /// Runs a command on a copy of the lesson's cluster at the moment of the prediction.
         RunPreviewCommand { line: String } -> CommandResponse;
@@ -71,7 +68,7 @@ requests! {
 
         /// Asks a question about the current moment.
         Ask { question: Question } -> Answer;
-        /// Gets what the user has done, and what had come of it by this time.
+        /// Gets the user's actions and their effects up to `at`.
         GetActivity { at: SimTime } -> Activity;
         GetLag { group: String, partitions: Vec<TopicPartition> } -> LagHistory;
         /// Gets the log lines around a moment.
@@ -92,7 +89,7 @@ requests! {
         Fork { title: String } -> Shared;
         /// Opens the session in a link. The response says whether the link can be discarded.
         OpenLink { link: String } -> bool;
-        /// Gets the name and the bytes of the save with this storage key, or else of the current session.
+        /// Gets the name and the bytes of a save, or of the current session if `key` is `None`.
         ExportSave { key: Option<String> } -> (String, Vec<u8>);
         ExportFiles { format: Format } -> Vec<File>;
         /// Turns the session into a draft lesson, with blanks for the author to fill in.
@@ -127,7 +124,7 @@ requests! {
         AdvanceIncident { seconds: u32 } -> Console;
         RunIncidentCommand { line: String } -> Console;
         GiveUpIncident -> Console;
-        /// Gets the log lines around a time, or else the latest ones.
+        /// Gets the log lines around a time, or the latest ones if `at` is `None`.
         GetIncidentLogs { at: Option<u32>, filter: LogFilter } -> LogPage;
         /// Gets the line with its last word extended, and the words that could complete it.
         CompleteIncidentCommand { line: String } -> (String, Vec<String>);

@@ -32,10 +32,8 @@ pub use shapes::{Align, Color, Fill, Font, Op, Point, Shape, Stroke};
 pub use sketch::has_words;
 
 use crate::base::{SimDuration, TopicPartition};
-use crate::playback::Player;
-use crate::playback::PlayerExt;
-use crate::scene::StageDetails;
-use crate::scene::{PacketView, Scene};
+use crate::playback::{Player, PlayerExt};
+use crate::scene::{PacketView, Scene, StageDetails};
 use crate::stage::{Rect, Selection};
 use crate::tour::Cast;
 use layout::Layout;

@@ -6,8 +6,7 @@ use super::{Pace, Position, Ribbon, SeekResult, Speed, StageFrame, ToolOutputUpd
 use crate::base::reports::Hit;
 use crate::base::{SimDuration, SimTime};
 use crate::metrics::Gauges;
-use crate::scene::StageDetails;
-use crate::scene::{PacketView, Scene, Wait};
+use crate::scene::{PacketView, Scene, StageDetails, Wait};
 use crate::timeline::{Line, TimelineDelta, TimelineLog};
 use crate::tour::Tour;
 use std::collections::VecDeque;

@@ -21,7 +21,7 @@ pub fn with_details_client(scene: &Scene, details: &StageDetails) -> Scene {
     scene
 }
 
-/// Keeps a scene up to date if it's in its released form.
+/// Keeps a scene up to date if it's in its released form, as it is in a player from `Playback::of`.
 pub(crate) fn refresh_details_client(scene: &mut Scene, details: &StageDetails) {
     if let Some(client) = scene.clients.get_mut(&DETAILS_HOST) {
         *client = details_client(details);
@@ -76,7 +76,10 @@ impl From<SeekResult> for playback::SeekResult {
 impl From<PairResponse> for compare::PairResponse {
     fn from(response: PairResponse) -> Self {
         match response {
-            PairResponse::Opened(comparison, sides, hop) => Self::Opened(comparison, sides, hop),
+            PairResponse::Opened(comparison, sides, hop) => {
+                let side = |(scene, position, history)| (scene, Frame { position, ..Frame::default() }.into(), history);
+                Self::Opened(comparison, sides.into_iter().map(side).collect(), hop)
+            }
             PairResponse::Moved(to, sides) => Self::Moved(to, sides.into_iter().map(convert_side).collect()),
             PairResponse::Refused(reason) => Self::Refused(reason),
         }
@@ -92,7 +95,13 @@ impl From<playback::SeekResult> for SeekResult {
 impl From<compare::PairResponse> for PairResponse {
     fn from(response: compare::PairResponse) -> Self {
         match response {
-            compare::PairResponse::Opened(comparison, sides, hop) => Self::Opened(comparison, sides, hop),
+            compare::PairResponse::Opened(comparison, sides, hop) => {
+                let side = |(scene, frame, history): (Scene, StageFrame, _)| {
+                    let released = frame.details.map(|details| with_details_client(&scene, &details));
+                    (released.unwrap_or(scene), frame.base.position, history)
+                };
+                Self::Opened(comparison, sides.into_iter().map(side).collect(), hop)
+            }
             compare::PairResponse::Moved(to, sides) => Self::Moved(to, sides.into_iter().map(convert_side).collect()),
             compare::PairResponse::Refused(reason) => Self::Refused(reason),
         }

@@ -17,7 +17,7 @@ pub enum CommandKind {
     Input(String),
     /// `input --end` or `interrupt`.
     EndInput,
-    /// A line that starts with one of Kafka's tools.
+    /// A line that starts with one of the `kafka-*` tools.
     Tool(&'static str),
     /// `show` or `expect`.
     Inspect,
@@ -30,7 +30,21 @@ pub enum CommandKind {
 
 impl CommandKind {
     pub fn of(line: &str) -> Self {
-        Self::parse(line).unwrap_or_default()
+        // A tool's input is raw text, so it may have unmatched quotes.
+        if let Some(text) = line.strip_prefix("input ") {
+            return if text == "--end" { Self::EndInput } else { Self::Input(text.into()) };
+        }
+
+        match without_prompt(line.trim_start()).split_whitespace().next().unwrap_or_default() {
+            "run" | "sleep" => Self::parse_wait(line).unwrap_or_default(),
+            "break" => Self::Break,
+            "interrupt" => Self::EndInput,
+            "show" | "expect" => Self::Inspect,
+            "consumer" => Self::AddConsumer,
+            "clone" => Self::CloneConsumer,
+            "restart" => Self::Restart,
+            other => tool_called(other).filter(|tool| tool.starts_with("kafka-")).map_or(Self::Other, Self::Tool),
+        }
     }
 
     /// Returns whether the command lets time pass.
@@ -46,18 +60,12 @@ impl CommandKind {
         matches!(self, Self::Tool(_))
     }
 
-    fn parse(line: &str) -> Option<Self> {
-        // A tool's input is raw text, so it may have unmatched quotes.
-        if let Some(text) = line.strip_prefix("input ") {
-            return Some(if text == "--end" { Self::EndInput } else { Self::Input(text.into()) });
-        }
-
+    fn parse_wait(line: &str) -> Option<Self> {
         let [Item::Command(source)] = &read(line).ok()?[..] else { return None };
         let text: String = source.chars.iter().map(|it| it.c).collect();
         let text = without_prompt(&text);
         let words: Vec<&str> = text.split_whitespace().map(|word| word.trim_matches(['"', '\''])).collect();
         match words[..] {
-            ["break", ..] => Some(Self::Break),
             ["run", "until", .., "within", _] => {
                 Some(Self::Until(text.split_once("until")?.1.rsplit_once("within")?.0.trim().into()))
             }
@@ -66,12 +74,19 @@ impl CommandKind {
             ["sleep", duration] if source.stdin.is_none() => {
                 duration.parse().or_else(|_| format!("{duration}s").parse()).ok().map(Self::Run)
             }
-            ["interrupt"] => Some(Self::EndInput),
-            ["show" | "expect", ..] => Some(Self::Inspect),
-            ["consumer", ..] => Some(Self::AddConsumer),
-            ["clone", ..] => Some(Self::CloneConsumer),
-            ["restart", ..] => Some(Self::Restart),
-            _ => tool_called(words.first()?).map(Self::Tool),
+            _ => None,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_invalid_command_keeps_its_kind_and_curl_is_not_a_kafka_tool() {
+        assert_eq!(CommandKind::of("break when key o'brien is read"), CommandKind::Break);
+        assert_eq!(CommandKind::of("$ bin/kafka-topics.sh --topic 'a"), CommandKind::Tool("kafka-topics"));
+        assert_eq!(CommandKind::of("curl localhost:8083"), CommandKind::Other);
     }
 }

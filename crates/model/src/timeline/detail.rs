@@ -1,8 +1,7 @@
 //! The facts behind a mark. Captions and comparisons use these, and never read a mark's text.
 
 use crate::base::TopicPartition;
-use crate::base::reports::ElectionReason;
-use crate::base::reports::SegmentDeletion;
+use crate::base::reports::{ElectionReason, SegmentDeletion};
 use serde::{Deserialize, Serialize};
 
 /// What a mark says beyond its kind and its subject.

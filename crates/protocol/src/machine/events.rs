@@ -1,6 +1,7 @@
 //! Typed events that a machine reports besides its facts.
 //!
-//! Like log lines, they aren't in the trace or its hash, and they aren't released. So adding one breaks no saves or programs.
+//! Like log lines, they aren't in the trace or its hash, and they aren't released, so adding one doesn't break saves or
+//! programs.
 
 use super::Ctx;
 use crate::base::TopicPartition;

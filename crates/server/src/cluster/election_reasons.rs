@@ -68,8 +68,12 @@ impl PartitionRegistration {
             return ElectionWinner::Eligible;
         }
 
-        // A replica can join the ISR and take over in one change. Only an unclean election leaves it recovering.
-        if self.isr.contains(&after.leader) || after.leader_recovery_state != LeaderRecoveryState::Recovering {
+        // A replica can join the ISR and take over in one change. An unclean election leaves it recovering instead, except
+        // when a canceled reassignment removes the whole ISR.
+        let is_isr_canceled = !self.isr.is_empty()
+            && self.isr.iter().all(|id| self.adding_replicas.contains(id) && !after.replicas.contains(id));
+        let is_recovering = after.leader_recovery_state == LeaderRecoveryState::Recovering;
+        if self.isr.contains(&after.leader) || !(is_recovering || is_isr_canceled) {
             return ElectionWinner::InSync;
         }
 

@@ -27,8 +27,7 @@ pub use incident::{Clue, IncidentCase, IncidentCause, Verdict, check_durability}
 pub use search::{Counterexample, FaultKind, Options, Outcome, Progress, Search, SearchGoal, suggested_goals};
 
 use crate::base::{HostId, Rng, SimDuration, SimTime, SortedSet};
-use crate::script::EventDetails;
-use crate::script::{Line, Runner, Script, Statement};
+use crate::script::{EventDetails, Line, Runner, Script, Statement};
 use crate::sim::{History, TraceEvent, World};
 use exemptions::{SkippedMarkers, TopicChanges};
 use walk::Walk;

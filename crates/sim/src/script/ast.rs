@@ -6,13 +6,11 @@ use super::expression::Expression;
 use super::overrides::Override;
 use super::runner::RolloutPlan;
 use super::shell::Pipeline;
-use crate::base::TopicPartition;
 use crate::base::reports::Experiment;
-use crate::base::{EventId, HostId, SimDuration, SimTime, SortedSet};
+use crate::base::{EventId, HostId, SimDuration, SimTime, SortedSet, TopicPartition};
 use crate::cluster::PartitionState;
-use crate::sim::Backlog;
 use crate::sim::request_faults::RequestFault;
-use crate::sim::{ClusterSpec, Command, LinkLimits, World};
+use crate::sim::{Backlog, ClusterSpec, Command, LinkLimits, World};
 use crate::storage::DiskFault;
 use crate::tools::{Invocation, ToolInput};
 use std::sync::Arc;
@@ -188,7 +186,7 @@ pub enum Statement {
     ScaleTraffic(Option<u64>),
     /// `backlog orders 50000`.
     Backlog(String, Backlog),
-    /// `limit bandwidth broker 1 100Mbit`. Without a broker, it's for each one.
+    /// `limit bandwidth broker 1 100Mbit`. Without a broker, it applies to every broker.
     LimitBandwidth {
         broker: Option<i32>,
         bytes_per_second: Option<u64>,

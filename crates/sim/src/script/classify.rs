@@ -79,7 +79,7 @@ fn node_target(node: &Node) -> Option<Target> {
 }
 
 impl Statement {
-    /// Returns whether the statement acts on the cluster or its clients, rather than on time or the script. Any tool counts.
+    /// Returns whether the statement may affect the cluster or its clients when it runs. Any tool counts.
     pub fn acts_on_cluster(&self) -> bool {
         match self {
             Self::Change(..)

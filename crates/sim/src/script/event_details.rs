@@ -28,7 +28,7 @@ impl EventDetails {
         }
     }
 
-    /// Returns what the event alone shows, for released functions that get no world.
+    /// Returns what the event alone shows, for released functions that don't take a `World`.
     pub fn without_world(event: &TraceEvent) -> Self {
         let TraceKind::Commanded { line } = &event.kind else { return Self::default() };
         Self { statement: Line::parse(line).ok().map(|line| Arc::new(line.kind)), election: None }
@@ -49,27 +49,27 @@ impl EventDetails {
 
 /// Returns the statement of a `Commanded` event. When a request fault fires, the statement names the client that it hit.
 pub fn statement_of(world: &World, event: EventId) -> Option<Arc<Statement>> {
-    let Annotation::Command(meaning) = world.annotations.get(event)? else { return None };
-    if let Some(fired) = meaning.downcast_ref::<RequestFault>() {
+    let Annotation::Command(parsed) = world.annotations.get(event)? else { return None };
+    if let Some(fired) = parsed.downcast_ref::<RequestFault>() {
         return Some(Arc::new(Statement::RequestFault(Box::new(fired.clone()))));
     }
-    if let Some(generated) = meaning.downcast_ref::<String>() {
+    if let Some(generated) = parsed.downcast_ref::<String>() {
         return Line::parse(generated).ok().map(|line| Arc::new(line.kind));
     }
-    meaning.clone().downcast().ok()
+    parsed.clone().downcast().ok()
 }
 
-/// Parses a command that the user didn't type, such as one step of a `docker stop`.
+/// Parses a command that has no statement yet, such as one step of a `docker stop`.
 pub(crate) fn command_line(text: &str) -> CommandLine {
     match Line::parse(text) {
         Ok(line) => CommandLine::new(text.into(), line.kind),
-        Err(_) => CommandLine { text: text.into(), meaning: None },
+        Err(_) => CommandLine { text: text.into(), parsed: None },
     }
 }
 
 impl CommandLine {
     pub(super) fn new(text: Arc<str>, statement: Statement) -> Self {
-        Self { text, meaning: Some(Arc::new(statement)) }
+        Self { text, parsed: Some(Arc::new(statement)) }
     }
 }
 

@@ -19,6 +19,7 @@
 //! | `evaluate` | Evaluates expressions |
 //! | `coverage` | Reports what can't be measured, such as a real consumer's work |
 //! | `classify` | Says what a statement affects |
+//! | `event_details` | Looks up a trace event's statement |
 //! | `breakpoints` | Defines breakpoints and detects hits |
 //! | `runner` | Runs a script and its simulation, one turn at a time |
 

@@ -7,8 +7,7 @@ use super::save::Save;
 use super::{LoadError, Loading, Session, SessionLoader, SnapshotLadder};
 use crate::base::SimTime;
 use crate::base::reports::Unit;
-use crate::script::TypedLine;
-use crate::script::{Error, Expression, Reply, Turn};
+use crate::script::{Error, Expression, Reply, Turn, TypedLine};
 use crate::sim::World;
 use crate::sim::usage::{MEGABYTE, WORK_PER_EVENT, default_memory_limit};
 

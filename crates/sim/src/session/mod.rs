@@ -34,10 +34,9 @@ pub use time_travel::SnapshotLadder;
 pub use tree::{Branch, ChangedSetting, Fork, Tree};
 
 use crate::base::{SimDuration, SimTime, Vector};
-use crate::script::TypedLine;
 use crate::script::{
     self, CommandResult, Expression, NodeChoice, Origin, Output, ReadOffsets, Reply, Runner, Script, Statement,
-    Summary, Turn,
+    Summary, Turn, TypedLine,
 };
 use crate::sim::{TraceEvent, World};
 use crate::tools::Invocation;

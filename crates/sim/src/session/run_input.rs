@@ -2,14 +2,13 @@
 
 use super::{ExternalInput, Session, TypedCommand};
 use crate::base::{ConnId, SimTime};
-use crate::script::Statement;
-use crate::script::TypedLine;
+use crate::script::{Statement, TypedLine};
 use crate::sim::CommandError;
 
 /// An input to a run.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum RunInput {
-    /// A command, and its parsed form if this run has already accepted it.
+    /// A command, and its parsed form if it's available.
     Typed(TypedCommand, Option<TypedLine>),
     /// An action by an external client.
     External(ExternalInput),

@@ -11,26 +11,27 @@ use std::sync::Arc;
 /// Beyond this many, the oldest annotations are dropped, so that a gateway can run indefinitely.
 const MAX_ANNOTATIONS: usize = 100_000;
 
-/// A parsed command. The world only stores it, because its type belongs to the script language.
-type Meaning = Arc<dyn Any + Send + Sync>;
+/// A parsed command. The world only stores it, because its type belongs to the script language. It's a `Statement`, the
+/// `RequestFault` that fired, or the `String` of a generated command.
+type ParsedCommand = Arc<dyn Any + Send + Sync>;
 
 /// A command's script form, and what it was parsed into.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CommandLine {
     pub(crate) text: Arc<str>,
-    pub(crate) meaning: Option<Meaning>,
+    pub(crate) parsed: Option<ParsedCommand>,
 }
 
 impl CommandLine {
-    /// Returns a command that the world issues itself. The world has no parser, so its meaning is its text.
+    /// Returns a command that the world issues itself. The world has no parser, so it stores the text.
     pub(super) fn generated(text: String) -> Self {
-        Self { text: text.as_str().into(), meaning: Some(Arc::new(text)) }
+        Self { text: text.as_str().into(), parsed: Some(Arc::new(text)) }
     }
 }
 
 #[derive(Clone, Debug)]
 pub(crate) enum Annotation {
-    Command(Meaning),
+    Command(ParsedCommand),
     Election(ElectionReason),
 }
 
@@ -76,7 +77,7 @@ impl Annotations {
 }
 
 impl World {
-    /// Takes in the events that a host's machine just reported.
+    /// Records the events that a host's machine just reported.
     pub(super) fn record_machine_events(&mut self, host: HostId) {
         for event in std::mem::take(&mut self.machine_events) {
             match event {

@@ -384,8 +384,8 @@ impl World {
     pub(super) fn record_command(&mut self, line: &CommandLine) -> EventId {
         self.meter.on_command(&line.text);
         let event = self.emit(None, None, TraceKind::Commanded { line: line.text.to_string() });
-        if let Some(meaning) = &line.meaning {
-            self.annotations.add(event, Annotation::Command(meaning.clone()));
+        if let Some(parsed) = &line.parsed {
+            self.annotations.add(event, Annotation::Command(parsed.clone()));
         }
         event
     }

@@ -14,6 +14,7 @@ use std::fmt;
 
 /// A requested change to a world. The `script` module parses it from a line, and the session's log stores that line.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[allow(clippy::large_enum_variant, reason = "commands are rare, and patterns can't look inside a box")]
 pub enum Command {
     /// Starts a producer.
     Producer {

@@ -7,8 +7,7 @@
 //! Records are identified by their batch. If a producer resends an unacknowledged record in a different batch, it's
 //! recognized by its key, value, and timestamp.
 
-use super::Command;
-use super::{TraceEvent, TraceKind, World, client_of};
+use super::{Command, TraceEvent, TraceKind, World, client_of};
 use crate::base::{HostId, Sort, SortedMap, SortedSet, TopicPartition};
 use crate::check::jepsen::{Action, HistoryAnalysis, Kind, Moment, Op, Outcome};
 use crate::client::Call;

@@ -3,11 +3,10 @@
 //! A fault fires when a matching request or its response is sent. The trace shows that as a second `Commanded` event,
 //! whose cause is the command, and whose line names the client.
 
-use super::Annotation;
-use super::TraceKind;
 use super::host::Node;
 use super::net::Side;
 use super::world::World;
+use super::{Annotation, TraceKind};
 use crate::base::syntax::source::quoted;
 use crate::base::{ConnId, EventId, HostId, SimDuration};
 use crate::broker::with_session_partitions;

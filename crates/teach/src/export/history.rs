@@ -1,8 +1,7 @@
 //! Extracts a session's commands and their times from its trace, whether they came from a script, `at`, or the user.
 
 use crate::base::{HostId, SimTime};
-use crate::script::Statement;
-use crate::script::statement_of;
+use crate::script::{Statement, statement_of};
 use crate::session::Session;
 use crate::sim::{TraceEvent, TraceKind};
 use crate::tools::{Invocation, ToolInput};

@@ -7,8 +7,7 @@
 use super::{comment, literal, not_exported_comment};
 use crate::lesson::Recorded;
 use crate::script::{CommandResult, Fault, Line, Statement};
-use crate::session::Session;
-use crate::session::SessionExt;
+use crate::session::{Session, SessionExt};
 use crate::sim::Command;
 use terrarium_model::link::Format;
 

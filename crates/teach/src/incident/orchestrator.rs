@@ -1,10 +1,8 @@
 //! Manages an incident's applications as Kubernetes would, with ordinary script commands.
 
 use crate::base::SimDuration;
-use crate::script::TypedLine;
-use crate::script::{Fault, Node, Reply, Statement};
-use crate::session::Session;
-use crate::session::SessionExt;
+use crate::script::{Fault, Node, Reply, Statement, TypedLine};
+use crate::session::{Session, SessionExt};
 use crate::sim::deployments::{Instance, group_instances, instances};
 use crate::sim::{Command, World};
 use crate::storage::DiskFault;

@@ -2,8 +2,7 @@
 
 use super::parts::Task;
 use crate::base::SimDuration;
-use crate::script::TypedLine;
-use crate::script::{CommandResult, Error, Reply};
+use crate::script::{CommandResult, Error, Reply, TypedLine};
 use crate::session::{Session, limits};
 use terrarium_model::lesson::{Attempt, ResolvedTask, sample_times, split_commands};
 use terrarium_model::terminal::CommandKind;

@@ -19,8 +19,7 @@ use crate::script::{Error, Position};
 use crate::session::Session;
 use terrarium_model::lesson::{Draft, LessonFinding};
 use terrarium_model::terms::check_name;
-use terrarium_watch::text::Text;
-use terrarium_watch::text::shortest_form;
+use terrarium_watch::text::{Text, shortest_form};
 use terrarium_watch::tour::Recording;
 
 /// The number of seeds for checks that don't need all of them.

@@ -12,10 +12,8 @@ use terrarium_model::lesson::{
     FORMAT_2_KEYWORDS, LESSON_KEYWORDS, Real, RealKind, TOUR_KEYWORDS, block_end, split_commands,
 };
 use terrarium_model::presentation::Subject;
-use terrarium_watch::text::text_at;
-use terrarium_watch::text::{Text, predicate_at};
-use terrarium_watch::tour::PlanExt;
-use terrarium_watch::tour::{Plan, SCRIPT_PREFIX};
+use terrarium_watch::text::{Text, predicate_at, text_at};
+use terrarium_watch::tour::{Plan, PlanExt, SCRIPT_PREFIX};
 use terrarium_watch::why::About;
 
 /// The script line that separates the setup from the run. It marks the moment of the prediction.

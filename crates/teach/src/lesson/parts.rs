@@ -4,8 +4,8 @@ use crate::base::SimDuration;
 use crate::script::{Error, Expression, Position, Script};
 use terrarium_model::lesson::{Real, substitute_for_seed};
 use terrarium_model::presentation::Subject;
-use terrarium_watch::text::Text;
-use terrarium_watch::text::shortest_form;
+use terrarium_model::terminal::CommandKind;
+use terrarium_watch::text::{Text, shortest_form};
 use terrarium_watch::tour::Plan;
 use terrarium_watch::why::About;
 
@@ -177,7 +177,9 @@ impl Lesson {
     /// Returns the run's commands, except those that only wait for something.
     pub fn act_commands(&self) -> impl Iterator<Item = &str> {
         let lines = self.script.lines().skip(self.act as usize).map(str::trim);
-        lines.filter(|line| !line.is_empty() && !line.starts_with('#') && !line.starts_with("run until"))
+        lines.filter(|line| {
+            !line.is_empty() && !line.starts_with('#') && !matches!(CommandKind::of(line), CommandKind::Until(_))
+        })
     }
 
     /// Returns the lesson with these changes applied to its script.

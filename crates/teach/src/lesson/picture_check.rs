@@ -6,10 +6,8 @@ use crate::base::SimTime;
 use crate::script::Error;
 use terrarium_model::picture::{Detail, Moment, Picture, Setup, draw};
 use terrarium_model::tour::TourStep;
-use terrarium_watch::history::Playback;
-use terrarium_watch::history::PlaybackExt;
-use terrarium_watch::tour::PlanExt;
-use terrarium_watch::tour::calls_in;
+use terrarium_watch::history::{Playback, PlaybackExt};
+use terrarium_watch::tour::{PlanExt, calls_in};
 
 /// The most characters that a caption can have.
 const MAX_CAPTION_LEN: usize = 70;

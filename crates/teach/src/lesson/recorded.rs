@@ -5,10 +5,8 @@
 //! commands, and the script's notes and expectations are left out.
 
 use crate::base::{SimDuration, SimTime};
-use crate::script::TypedLine;
-use crate::script::{Continuation, Fault, Origin, Statement};
-use crate::session::Session;
-use crate::session::SessionExt;
+use crate::script::{Continuation, Fault, Origin, Statement, TypedLine};
+use crate::session::{Session, SessionExt};
 use crate::tools::ToolInput;
 use terrarium_model::lesson::{Draft, Field, Phase};
 use terrarium_sim::script::only_reads_text;

@@ -4,16 +4,14 @@ use super::challenge::run_to_completion;
 use super::parts::{Lesson, Task};
 use super::run::StartedLesson;
 use crate::base::SimTime;
-use crate::script::TypedLine;
-use crate::script::{Error, Position};
+use crate::script::{Error, Position, TypedLine};
 use crate::sim::World;
 use terrarium_model::picture::{Moment, Picture, Setup, draw};
 use terrarium_model::playback::Player;
 use terrarium_model::terminal::CommandKind;
 use terrarium_model::timeline::TimelineDelta;
 use terrarium_model::tour::Cast;
-use terrarium_watch::history::{HistoryCollector, Playback, Watch};
-use terrarium_watch::history::{PlaybackExt, WatchExt};
+use terrarium_watch::history::{HistoryCollector, Playback, PlaybackExt, Watch, WatchExt};
 use terrarium_watch::tour::PlanExt;
 
 /// A screen size for checking pictures.

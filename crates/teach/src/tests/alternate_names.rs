@@ -1,8 +1,7 @@
 //! Every lesson still parses with its alternate names.
 
 use crate::tests::course::{lesson_source, lessons};
-use terrarium_model::lesson::text_for_seed;
-use terrarium_model::lesson::{CLIENT_NAMES, TOPICS_AND_GROUPS};
+use terrarium_model::lesson::{CLIENT_NAMES, TOPICS_AND_GROUPS, text_for_seed};
 
 #[test]
 fn renaming_changes_only_names() {

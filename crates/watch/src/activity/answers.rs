@@ -1,7 +1,6 @@
 //! Answers the questions that the sandbox's suggestions ask.
 
-use crate::base::reports::Allowance;
-use crate::base::reports::{ElectionTrigger, ElectionWinner};
+use crate::base::reports::{Allowance, ElectionTrigger, ElectionWinner};
 use crate::base::{SimDuration, SimTime, SortedMap, SortedSet, TopicPartition};
 use crate::branches::Track;
 use crate::history::WatchExt;
@@ -11,8 +10,9 @@ use crate::sim::election_reason;
 use std::fmt::Display;
 use terrarium_model::activity::Answer;
 use terrarium_model::scene::is_system_topic;
+use terrarium_model::stage::Selection;
 use terrarium_model::text::{count, format_duration, format_ids};
-use terrarium_model::timeline::{Leadership, MarkKind};
+use terrarium_model::timeline::{Leadership, Mark, MarkKind};
 
 /// Says who took over from the leader that crashed at `at`, if one did.
 pub(super) fn takeover(track: &Track, at: SimTime, now: SimTime) -> Option<Answer> {
@@ -95,6 +95,9 @@ fn takeover_reason(
     (crashed, crashed_at): (i32, SimTime),
     election: &Leadership,
 ) -> String {
+    const CAME_BACK: &str = "There was no leader until an eligible replica came back.";
+    let is_leader_return =
+        |mark: &Mark| mark.kind == MarkKind::Unfenced && mark.about == election.leader.map(Selection::Broker);
     let (scene, timeline) = (track.watch.stage_scene(), &track.chronicle);
     let is_in_between = |at: SimTime| (crashed_at..=election.at).contains(&at);
     let marks = || timeline.marks().iter().filter(|mark| is_in_between(mark.at));
@@ -109,7 +112,9 @@ fn takeover_reason(
         }
         _ if reported.is_unclean() => "No in-sync replica was available, so the election was unclean.",
         (ElectionTrigger::Reassignment, _) => "A reassignment moved the leadership.",
-        (ElectionTrigger::BrokerReturned, _) => "There was no leader until an eligible replica came back.",
+        (ElectionTrigger::BrokerReturned, _) => CAME_BACK,
+        // The broker that came back may have become the controller first.
+        (ElectionTrigger::ControllerFailover, _) if marks().any(is_leader_return) => CAME_BACK,
         _ if changes().any(|it| it.leader.is_some_and(|id| id != crashed)) => {
             "The controller first elected a broker that was down too."
         }

@@ -1,8 +1,7 @@
 //! Loads a save with all of its branches.
 
 use super::Branches;
-use super::track::BranchChange;
-use super::track::Track;
+use super::track::{BranchChange, Track};
 use crate::history::{Replay, ReplayProgress};
 use crate::session::{Branch, LoadError, Tree};
 use std::collections::VecDeque;

@@ -12,10 +12,8 @@ pub use track::Track;
 pub(crate) use what_if::{UNSET, settling_time};
 
 use crate::base::SimTime;
-use crate::history::Watch;
-use crate::history::WatchExt;
-use crate::script::TypedLine;
-use crate::script::{Error, Reply};
+use crate::history::{Watch, WatchExt};
+use crate::script::{Error, Reply, TypedLine};
 use crate::session::{Branch, Fork, Tree};
 use terrarium_model::compare::{BranchEdit, BranchList, BranchView, WhatIf};
 use terrarium_model::playback::{Goal, SeekResult, StageFrame, Undoable};

@@ -1,13 +1,9 @@
 //! One branch of a watched session.
 
 use crate::base::SimTime;
-use crate::history::Watch;
-use crate::history::WatchExt;
-use crate::script::TypedLine;
-use crate::script::{Error, Reply};
-use crate::script::{Line, Statement};
-use crate::session::Branch;
-use crate::session::Fork;
+use crate::history::{Watch, WatchExt};
+use crate::script::{Error, Line, Reply, Statement, TypedLine};
+use crate::session::{Branch, Fork};
 use std::sync::Arc;
 use terrarium_model::activity::WITHOUT_PREFIX;
 use terrarium_model::playback::{Goal, SeekResult, StageFrame};

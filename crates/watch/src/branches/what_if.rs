@@ -1,15 +1,11 @@
 //! What-ifs: makes one change at an earlier moment and then reruns the commands that followed.
 
-use super::track::BranchChange;
-use super::track::Track;
+use super::track::{BranchChange, Track};
 use crate::base::{SimDuration, SimTime};
 use crate::history::WatchExt;
 use crate::queries::effective_setting;
-use crate::script::Statement;
-use crate::script::TypedLine;
-use crate::script::{CommandResult, Origin, Target, targets};
-use crate::session::SessionExt;
-use crate::session::{ChangedSetting, Fork, TypedCommand};
+use crate::script::{CommandResult, Origin, Statement, Target, TypedLine, targets};
+use crate::session::{ChangedSetting, Fork, SessionExt, TypedCommand};
 use std::collections::VecDeque;
 use terrarium_model::activity::WITHOUT_PREFIX;
 use terrarium_model::compare::WhatIf;

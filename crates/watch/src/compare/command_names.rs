@@ -7,6 +7,7 @@ use crate::sim::{ClusterCommand, Command, LinkFault, NodesFault, RackFault};
 pub(super) fn command_name(line: &str, statement: Option<&Statement>) -> String {
     let name = match statement {
         Some(Statement::Fault(fault)) => fault_name(fault),
+        // A restart without new settings.
         Some(Statement::Change(Command::Restart(restart))) if restart.of_copier() == Default::default() => {
             Some(format!("the {}’s restart", restart.kind()))
         }
@@ -50,7 +51,7 @@ fn change_name(command: &Command) -> Option<&'static str> {
         Command::Rack(_, RackFault::Crash) | Command::Clusters(Nodes(_, NodesFault::Crash)) => "crash",
         Command::Rack(_, RackFault::PowerLoss) | Command::Clusters(Nodes(_, NodesFault::PowerLoss)) => "power loss",
         Command::Rack(_, RackFault::Pause) | Command::Call { call: Call::Pause(_), .. } => "pause",
-        Command::Rack(_, RackFault::Cut) | Command::Clusters(Link(_, LinkFault::Cut { .. })) => "network fault",
+        Command::Rack(_, RackFault::Cut) | Command::Clusters(Link(_, LinkFault::Cut)) => "network fault",
         _ => return None,
     })
 }

@@ -13,8 +13,7 @@ use terrarium_model::compare::{Contrast, outages};
 use terrarium_model::scene::Health;
 use terrarium_model::stage::Selection;
 use terrarium_model::text::count;
-use terrarium_model::timeline::MarkDetail;
-use terrarium_model::timeline::{Mark, MarkKind};
+use terrarium_model::timeline::{Mark, MarkDetail, MarkKind};
 
 /// Matching events within this many microseconds cancel out, because any change shifts the network's jitter.
 const MATCH_TOLERANCE_MICROS: u64 = 1_000_000;

@@ -16,10 +16,8 @@ use crate::base::reports::ChangedSetting;
 use crate::base::{SimDuration, SimTime};
 use crate::branches::{Branches, Track, UNSET, settling_time};
 use crate::history::WatchExt;
-use crate::script::TypedLine;
-use crate::script::{Statement, Target, targets};
-use crate::session::Fork;
-use crate::session::SessionExt;
+use crate::script::{Statement, Target, TypedLine, targets};
+use crate::session::{Fork, SessionExt};
 use crate::sim::Command;
 use command_names::command_name;
 use measures::{Measure, Run};
@@ -28,6 +26,7 @@ use std::sync::Arc;
 use survey::Survey;
 use terrarium_model::activity::WITHOUT_PREFIX;
 use terrarium_model::compare::{Comparison, Contrast, PairResponse, Side};
+use terrarium_model::playback::{Frame, StageFrame};
 use terrarium_model::presentation::{FALLING, Subject};
 use terrarium_model::stage::Selection;
 use terrarium_model::timeline::MarkKind;
@@ -44,7 +43,7 @@ const MAX_QUOTED_LEN: usize = 20;
 /// Two runs and their comparison.
 #[derive(Debug)]
 pub struct Pair {
-    pub(crate) tracks: [Track; 2],
+    tracks: [Track; 2],
     comparison: Comparison,
     /// How the summary sentence refers to each side. `None` once the sentence has been written.
     side_names: Option<[String; 2]>,
@@ -185,8 +184,11 @@ impl PairExt for Pair {
                 about: None,
             });
         }
-        let initial_state =
-            |track: &Track| (track.watch.stage_scene().clone(), track.watch.position(), track.chronicle.whole());
+        let initial_state = |track: &Track| {
+            let base = Frame { position: track.watch.position(), ..Frame::default() };
+            let frame = StageFrame { base, ..track.watch.recent_frame() };
+            (track.watch.stage_scene().clone(), frame, track.chronicle.whole())
+        };
         let hop = self.tracks[0].watch.session().world().spec().network.typical_hop();
         Some(PairResponse::Opened(Box::new(comparison.clone()), self.tracks.iter().map(initial_state).collect(), hop))
     }

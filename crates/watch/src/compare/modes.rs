@@ -6,20 +6,16 @@
 
 use crate::base::{SimDuration, SimTime};
 use crate::branches::Track;
-use crate::history::WatchExt;
-use crate::history::{HistoryCollector, Watch};
-use crate::script::TypedLine;
-use crate::script::{Line, Statement};
-use crate::session::Session;
-use crate::session::SessionExt;
+use crate::history::{HistoryCollector, Watch, WatchExt};
+use crate::script::{Line, Statement, TypedLine};
+use crate::session::{Session, SessionExt};
 use crate::sim::{ClusterSpec, Controllers, FIRST_CONTROLLER_ID};
 use std::collections::VecDeque;
 use terrarium_model::compare::{Comparison, Side};
 use terrarium_model::scene::is_system_topic;
 use terrarium_model::stage::Selection;
 use terrarium_model::text::format_duration;
-use terrarium_model::timeline::MarkDetail;
-use terrarium_model::timeline::{Mark, MarkKind};
+use terrarium_model::timeline::{Mark, MarkDetail, MarkKind};
 
 const MODE_NAMES: [&str; 2] = ["ZooKeeper", "KRaft"];
 

@@ -6,8 +6,7 @@ use super::measures::{Measure, Run};
 use crate::base::{SimDuration, SimTime};
 use crate::branches::Track;
 use crate::script::TypedLine;
-use crate::session::SessionExt;
-use crate::session::{Session, limits, reseed};
+use crate::session::{Session, SessionExt, limits, reseed};
 use std::collections::VecDeque;
 
 /// How many more times each side runs.

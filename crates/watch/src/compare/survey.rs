@@ -6,8 +6,7 @@ use super::reruns::Rerun;
 use crate::base::reports::{HistoryAnalysis, Measure, RunMetrics};
 use crate::base::{SimDuration, SimTime, SortedMap, TopicPartition};
 use crate::branches::Track;
-use crate::history::HistoryAnalyzer;
-use crate::history::WatchExt;
+use crate::history::{HistoryAnalyzer, WatchExt};
 use std::sync::Arc;
 use terrarium_model::scene::{Scene, is_system_topic};
 

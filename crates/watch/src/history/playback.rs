@@ -5,11 +5,8 @@
 use super::watch::Watch;
 use crate::base::SimTime;
 use crate::history::WatchExt;
-use crate::script::Breakpoints;
-use crate::script::Error;
-use crate::script::TypedLine;
-use terrarium_model::playback::PlayerExt;
-use terrarium_model::playback::{Goal, Player};
+use crate::script::{Breakpoints, Error, TypedLine};
+use terrarium_model::playback::{Goal, Player, PlayerExt};
 use terrarium_model::scene::Scene;
 use terrarium_model::timeline::TimelineDelta;
 

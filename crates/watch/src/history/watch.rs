@@ -5,24 +5,18 @@ mod questions;
 mod tests;
 
 use crate::base::{EventId, SimDuration, SimTime, Vector};
-use crate::narrate::mark_breach_in;
-use crate::narrate::{is_marked, write_of};
+use crate::narrate::{is_marked, mark_breach_in, write_of};
 use crate::observe::{Observer, TraceDigest, position};
-use crate::script::EventDetails;
-use crate::script::TypedLine;
-use crate::script::{Breakpoints, CommandResult, Error, Reply, Statement};
-use crate::session::SessionExt;
-use crate::session::{LoadError, Loading, Session, SessionLoader, SnapshotLadder, limits};
+use crate::script::{Breakpoints, CommandResult, Error, EventDetails, Reply, Statement, TypedLine};
+use crate::session::{LoadError, Loading, Session, SessionExt, SessionLoader, SnapshotLadder, limits};
 use crate::sim::program::Runtime;
 use crate::sim::{TraceEvent, World};
 use crate::tour::{Recorder, Recording};
 use std::cell::RefCell;
-use terrarium_model::playback::StageFrame;
-use terrarium_model::playback::{Frame, Goal, Position, SeekResult, Undoable};
+use terrarium_model::playback::{Frame, Goal, Position, SeekResult, StageFrame, Undoable};
 use terrarium_model::scene::{Delta, Scene};
 use terrarium_model::timeline::{self, TimelineDelta, Weight, Writes};
 use terrarium_model::tour::Tour;
-use terrarium_sim::script::only_reads_text;
 use terrarium_sim::sim::logs;
 
 /// The number of recent events to resend after a seek. It's enough for the lists and for every message that's still in
@@ -469,8 +463,7 @@ impl WatchExt for Watch {
         let parsed = &typed.line;
         self.question_snapshot.take();
         let mut truncated_at = None;
-        let is_read_only =
-            matches!(parsed.kind, Statement::Show(_) | Statement::Status) || only_reads_text(&parsed.kind);
+        let is_read_only = !parsed.kind.changes_history();
         match parsed.kind {
             Statement::Run(_) | Statement::RunUntil { .. } => {}
             // A read-only command shouldn't change history, so run it on a clone.

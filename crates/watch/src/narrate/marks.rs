@@ -1,25 +1,23 @@
 //! Turns events into the marks and spans of the timeline.
 
-use super::PreviousPartitions;
 use super::groups::member_client;
 use super::registry::schema_event;
 use super::shares::share_detail;
-use super::{actor_name, reasons};
+use super::{PreviousPartitions, actor_name, reasons};
 use crate::base::{SimTime, TopicPartition};
 use crate::check::{GuaranteeReport, LOSS_GUARANTEE};
 use crate::client::Call;
-use crate::machine::LogStartMove;
 use crate::machine::reasons::Halt;
-use crate::machine::{Assigned, Fact, RegistryFact, TransactionCall, ZooKeeperFact};
-use crate::script::EventDetails;
-use crate::script::{Fault, LocatedNode, Node, Statement};
+use crate::machine::{Assigned, Fact, LogStartMove, RegistryFact, TransactionCall, ZooKeeperFact};
+use crate::script::{EventDetails, Fault, LocatedNode, Node, Statement};
 use crate::sim::{ClusterCommand, Command, LinkFault, NodesFault, RackFault, TraceEvent, TraceKind, World};
 use crate::storage::DiskFault;
 use std::sync::Arc;
 use terrarium_model::scene::{BROKERS_ZNODE, PartitionView, ReassignmentStep, Role, Scene, ZnodeChange};
 use terrarium_model::stage::Selection;
-use terrarium_model::timeline::{Assignment, Leadership, Line, Mark, MarkKind, ProcessChange, TimelineDelta, Write};
-use terrarium_model::timeline::{MarkDetail, ShareEvent};
+use terrarium_model::timeline::{
+    Assignment, Leadership, Line, Mark, MarkDetail, MarkKind, ProcessChange, ShareEvent, TimelineDelta, Write,
+};
 
 /// Returns whether an event may add anything to a timeline delta.
 pub fn is_marked(event: &TraceEvent) -> bool {

@@ -20,7 +20,7 @@ mod transactions;
 mod zookeeper;
 
 use crate::script::EventDetails;
-use crate::sim::Unreachable;
+use crate::sim::{Packet, TraceEvent, TraceKind, Unreachable};
 pub(crate) use commands::{describe_command, describe_fault};
 pub use confirmation::confirm;
 pub(crate) use confirmation::node_name;
@@ -35,7 +35,6 @@ pub(crate) use zookeeper::broker_of;
 use crate::base::format::plural;
 use crate::base::{HostId, SortedMap, TopicPartition};
 use crate::machine::Fact;
-use crate::sim::{Packet, TraceEvent, TraceKind};
 use crate::wire::{ApiKey, api_name};
 use members::member_text;
 use std::cmp::Ordering;

@@ -33,30 +33,26 @@ mod traffic;
 mod zookeeper;
 
 use crate::messages::{api_label, is_metadata};
-use crate::narrate::{mark_breach_in, mark_event};
-use crate::script::EventDetails;
-use crate::script::{Fault, Statement, unchecked_reason};
+use crate::narrate::{PreviousPartitions, changed_partition, event_line, mark_breach_in, mark_event};
+use crate::script::{EventDetails, Fault, Statement, unchecked_reason};
 use crate::storage::DiskFault;
 pub(crate) use details::WantedDetails;
 pub(crate) use readouts::is_setting;
 pub use sampler::Sampler;
 pub(crate) use signal::classify;
 use std::sync::OnceLock;
-use terrarium_model::playback::StageFrame;
-use terrarium_model::scene::StageDetails;
+use terrarium_model::playback::{Frame, NotableEvent, Position, StageFrame};
+use terrarium_model::scene::{
+    Delta, GuaranteeView, HeldRequestKey, PacketView, Readout, ReplicaKey, Scene, StageDetails, is_real_client,
+};
 pub use trace_digest::TraceDigest;
 
 use crate::base::{Countdown, HostId, SortedMap, SortedSet, TopicPartition};
 use crate::check::{Allowance, GuaranteeReport, Loss};
 use crate::machine::Fact;
-use crate::narrate::{PreviousPartitions, changed_partition, event_line};
 use crate::sim::{Packet, TraceEvent, TraceKind, World};
 use crate::wire::{ApiKey, Message};
 use payload::{TopicNames, payload_of};
-use terrarium_model::playback::{Frame, NotableEvent, Position};
-use terrarium_model::scene::{
-    Delta, GuaranteeView, HeldRequestKey, PacketView, Readout, ReplicaKey, Scene, is_real_client,
-};
 use terrarium_model::timeline::TimelineDelta;
 
 /// Maintains a simulation's scene and produces a frame for each step.
@@ -67,7 +63,7 @@ use terrarium_model::timeline::TimelineDelta;
 pub struct Observer {
     scene: Scene,
     pub(crate) details: Option<Box<StageDetails>>,
-    /// What [`Observer::scene`] returns if there are details, once it has been called.
+    /// Caches the result of [`Observer::scene`] if there are details.
     pub(crate) released_scene: OnceLock<Scene>,
     topic_names: TopicNames,
     digest: TraceDigest,

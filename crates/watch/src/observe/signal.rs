@@ -7,8 +7,9 @@ use crate::wire::controller_requests::ControlBody;
 use crate::wire::messages::FetchResponse;
 use crate::wire::share::{AcknowledgeType, ShareFetchRequest, ShareFetchResponse};
 use crate::wire::zookeeper::{Call, Peer, ZkElectionState, ZkMessage};
-use crate::wire::{ApiKey, ErrorCode, Message, MetadataRecord, Request, RequestKind, ResponseKind};
-use crate::wire::{VersionedRecord, records};
+use crate::wire::{
+    ApiKey, ErrorCode, Message, MetadataRecord, Request, RequestKind, ResponseKind, VersionedRecord, records,
+};
 use std::borrow::Cow;
 use std::sync::Arc;
 use terrarium_model::scene::{Channel, Signal};

@@ -11,7 +11,7 @@ use super::traffic::Traffic;
 use crate::base::{EventId, HostId, OrdMap, OrdSet, SimTime, TopicPartition};
 use crate::machine::Fact;
 use crate::queries::{LagLog, RebalanceLog};
-use crate::script::EventDetails;
+use crate::script::{EventDetails, Statement};
 use crate::sim::{TraceEvent, TraceKind};
 use crate::why::Causes;
 use crate::wire::{Message, RequestKind};
@@ -23,7 +23,7 @@ use terrarium_model::scene::{Change, Election, PartitionView};
 /// a copy.
 #[derive(Clone, Debug, Default)]
 pub struct TraceDigest {
-    last_command: Option<String>,
+    last_tool: Option<String>,
     /// Whether a `Sampler` owns it. Then it only gets messages through `on_traffic`, and keeps no history.
     pub(super) is_sampled: bool,
     /// What real clients have sent and received.
@@ -157,12 +157,14 @@ impl TraceDigest {
             self.zookeeper.end_leadership(host, event.at);
         }
         match (&event.kind, event.host) {
-            (TraceKind::Commanded { line }, _) => {
-                let word = line.split_whitespace().next().unwrap_or_default();
-                self.last_command = Some(word.trim_end_matches(".sh").to_owned());
+            (TraceKind::Commanded { .. }, _) => {
+                self.last_tool = match details.statement.as_deref() {
+                    Some(Statement::Tool(invocation)) => Some(invocation.tool.clone()),
+                    _ => None,
+                };
             }
             (TraceKind::Started { name }, Some(host)) => {
-                let tool = self.last_command.as_ref().filter(|_| name.starts_with("tool "));
+                let tool = self.last_tool.as_ref().filter(|_| name.starts_with("tool "));
                 self.host_names.insert(host, tool.unwrap_or(name).clone());
             }
             (TraceKind::Exited | TraceKind::Fact(Fact::ControllerInactive { .. }), Some(host)) => {

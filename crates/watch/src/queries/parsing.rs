@@ -8,8 +8,7 @@ use crate::import::{FileKind, Imported, Report, Warning, check_client};
 use crate::script::Script;
 use terrarium_model::experiment::ClusterNumbers;
 use terrarium_model::forms::Draft;
-use terrarium_model::link::DescribedCluster;
-use terrarium_model::link::{ConfigFinding, ConfigReport};
+use terrarium_model::link::{ConfigFinding, ConfigReport, DescribedCluster};
 
 /// Returns a form's first invalid field and the reason. Unlike [`Draft::mistake`], this also checks topic configs.
 pub fn check_draft(draft: &Draft) -> Option<(usize, String)> {

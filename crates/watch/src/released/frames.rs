@@ -132,13 +132,7 @@ impl Branches {
 impl Pair {
     /// Does one slice of the initial computation. Returns the comparison when it's ready.
     pub fn prepare(&mut self) -> Option<PairResponse> {
-        let mut response = self.poll()?.into();
-        if let PairResponse::Opened(_, sides, _) = &mut response {
-            for ((scene, ..), track) in sides.iter_mut().zip(&self.tracks) {
-                scene.clone_from(track.watch.scene());
-            }
-        }
-        Some(response)
+        self.poll().map(Into::into)
     }
 
     /// Moves both sides to `to`, directly if `jump` is set and frame by frame otherwise.

@@ -6,8 +6,10 @@ use super::roster::Roster;
 use crate::base::reports::ArchiveCause;
 use crate::base::{HostId, TopicPartition};
 use crate::machine::reasons::Removal;
-use crate::machine::{ConnectFact, Fact, MirrorFact, PositionFrom, RegistryFact, SegmentDeletion, StreamsFact};
-use crate::machine::{SharePartitionEvent, ShareRecordEvent, TransactionCall, ZkModeFact, ZooKeeperFact};
+use crate::machine::{
+    ConnectFact, Fact, MirrorFact, PositionFrom, RegistryFact, SegmentDeletion, SharePartitionEvent, ShareRecordEvent,
+    StreamsFact, TransactionCall, ZkModeFact, ZooKeeperFact,
+};
 use crate::narrate::member_client;
 use crate::script::EventDetails;
 use crate::sim::{Packet, World};

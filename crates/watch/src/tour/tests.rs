@@ -2,9 +2,8 @@ use super::Plan;
 use crate::base::{Rng, SimTime};
 use crate::history::{Playback, Replay, ReplayProgress, Watch};
 use crate::session::Session;
-use terrarium_model::playback::Goal;
-use terrarium_model::playback::PlayerExt;
-use terrarium_model::scene::{Signal, StageDetails, Tone};
+use terrarium_model::playback::{Goal, PlayerExt};
+use terrarium_model::scene::{Signal, Tone};
 use terrarium_model::tour::{Cast, MAX_STEPS, MIN_CAPTION_MS, Tour};
 
 const FAILOVER: &str = "cluster --brokers 3 --controllers 1 --network teaching

@@ -3,8 +3,7 @@
 use super::explainer::{Explainer, PastEvent, PastEventKind};
 use crate::base::{EventId, HostId};
 use crate::narrate::{describe_command, describe_fault};
-use crate::script::statement_of;
-use crate::script::{ExpressionKind, Fault, LocatedNode, Node, Query, Statement};
+use crate::script::{ExpressionKind, Fault, LocatedNode, Node, Query, Statement, statement_of};
 use std::sync::Arc;
 use terrarium_model::inspector::{Cause, CauseKind};
 

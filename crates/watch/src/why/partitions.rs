@@ -1,7 +1,6 @@
 //! Explains changes to a partition's leader, ISR, and replicas.
 
-use super::cluster::SortCauses;
-use super::cluster::format_brokers;
+use super::cluster::{SortCauses, format_brokers};
 use super::explainer::{Explainer, PartitionState, PastEvent, PastEventKind};
 use crate::base::reports::{ElectionTrigger, ElectionWinner};
 use crate::base::{EventId, HostId, SimDuration, TopicPartition};
@@ -175,11 +174,14 @@ impl Explainer<'_> {
                 "The ISR and ELR were empty, so the last known leader, broker {leader}, took over {tp} in \
                  epoch {epoch}."
             )),
-            Some((_, ElectionWinner::OutOfSync)) => {
+            Some((trigger, ElectionWinner::OutOfSync)) => {
                 let setting = self.topic_setting("unclean.leader.election.enable", &tp.topic, event.id);
                 let text =
                     format!("Broker {leader} was out of sync but became the leader of {tp} anyway, in epoch {epoch}.");
-                cause(text).with(setting)
+                if trigger == ElectionTrigger::Command { cause(text) } else { cause(text).with(setting) }
+            }
+            Some((_, ElectionWinner::Eligible)) => {
+                cause(format!("Broker {leader}, an eligible leader replica, took over {tp} in epoch {epoch}."))
             }
             Some((trigger @ (ElectionTrigger::ImbalanceCheck | ElectionTrigger::PreferredRequest), _)) => {
                 causes.extend(self.preferred_election_cause(event, leader, trigger));

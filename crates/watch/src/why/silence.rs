@@ -5,8 +5,7 @@ use crate::base::{EventId, HostId};
 use crate::machine::Fact;
 use crate::machine::reasons::Halt;
 use crate::narrate::reasons;
-use crate::script::Statement;
-use crate::script::{Fault, LocatedNode};
+use crate::script::{Fault, LocatedNode, Statement};
 use crate::sim::Command;
 use terrarium_model::inspector::{Cause, CauseKind};
 

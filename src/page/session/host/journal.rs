@@ -7,8 +7,7 @@ use crate::base::SimTime;
 use crate::browser::local_storage;
 use serde::{Deserialize, Serialize};
 use terrarium_model::link::requests::CommandResponse;
-use terrarium_model::link::{AnyRequest, PageMessage, decode};
-use terrarium_model::link::{Entry, Instruction, Notification};
+use terrarium_model::link::{AnyRequest, Entry, Instruction, Notification, PageMessage, decode};
 use terrarium_model::playback::{Goal, Position};
 use terrarium_model::save::Mark;
 
@@ -60,7 +59,7 @@ impl Journal {
     }
 
     /// Returns the leftover entries, which the worker needs before it opens the session.
-    pub(super) fn leftover_request(&self) -> Instruction {
+    pub(super) fn leftover_entries(&self) -> Instruction {
         Instruction::LoadJournal { last: self.stored.last, unsaved: self.stored.entries.clone() }
     }
 
@@ -69,7 +68,7 @@ impl Journal {
     }
 
     /// Records a request that's about to be sent.
-    pub(super) fn record_request(&mut self, message: &PageMessage) {
+    pub(super) fn record_message(&mut self, message: &PageMessage) {
         if let PageMessage::Instruction(Instruction::Seek { goal: Goal::Unseen(at) }) = message {
             self.at = *at;
             self.steps = None;

@@ -2,19 +2,15 @@
 
 use super::opening::Link;
 use super::outcome::Outcome;
-use super::pool::Pool;
-use super::pool::WorkerEvent;
+use super::pool::{Pool, WorkerEvent};
 use super::{Action, Experiments, LINKED_INDEX};
 use crate::base::reports::Experiment;
 use crate::session::{Phase, Session, SessionOptions};
 use crate::widgets::shell::Shell;
 use std::rc::Rc;
-use terrarium_model::experiment::ClusterNumbers;
-use terrarium_model::experiment::{FormCheck, Results};
-use terrarium_model::link::Notification;
-use terrarium_model::link::Request;
-use terrarium_model::link::requests::CheckExperimentForm;
-use terrarium_model::link::requests::ParseResult;
+use terrarium_model::experiment::{ClusterNumbers, FormCheck, Results};
+use terrarium_model::link::requests::{CheckExperimentForm, ParseResult};
+use terrarium_model::link::{Notification, Request};
 use terrarium_model::scenarios::Scenario;
 
 /// What the parser found, with the text that it read. It's ignored if that text has changed since.

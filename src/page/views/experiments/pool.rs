@@ -1,7 +1,6 @@
 //! Runs an experiment's simulations in one worker per core. Dropping the pool cancels them.
 
-use crate::base::reports::RunResult;
-use crate::base::reports::{Diagnosis, Experiment};
+use crate::base::reports::{Diagnosis, Experiment, RunResult};
 use crate::session::host::Host;
 use js_sys::{Date, Reflect};
 use terrarium_model::experiment::Results;

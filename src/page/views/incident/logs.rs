@@ -1,7 +1,6 @@
 //! The logs pane. It follows new lines until the player scrolls up, opens a line, or clicks a chart.
 
-use super::Response;
-use super::{Ctx, IncidentView, Msg, Pane, button};
+use super::{Ctx, IncidentView, Msg, Pane, Response, button};
 use crate::browser::dom;
 use crate::widgets::panels::logs::{filters, line_button};
 use terrarium_model::link::requests::GetIncidentLogs;

@@ -1,7 +1,6 @@
 //! The console's terminal, and the menus that insert commands into it.
 
-use super::Response;
-use super::{Ctx, IncidentView, Msg, Pane, button, send, toggle};
+use super::{Ctx, IncidentView, Msg, Pane, Response, button, send, toggle};
 use crate::base::syntax::source::is_incomplete;
 use crate::browser::{clipboard, dom};
 use crate::widgets::rail::use_popup;

@@ -1,14 +1,12 @@
 //! A lesson's challenge, and the terminal that goes with it.
 
-use super::LearnerAction;
-use super::LessonView;
 use super::explain::verdict;
 use super::learner::REPLAY_NOTICE;
 use super::panel::action_callback;
+use super::{LearnerAction, LessonView};
 use crate::browser::icons::icon;
 use crate::widgets::terminal;
-use crate::widgets::text::plain_prose;
-use crate::widgets::text::prose;
+use crate::widgets::text::{plain_prose, prose};
 use terrarium_model::lesson::{
     Attempt, Goal, ResolvedLesson, ResolvedTask, Step, always_offered, case_seed, split_commands,
 };

@@ -1,8 +1,7 @@
 //! The lesson maker's shortcuts: events to add to the run, conditions that fit an answer, the cast, and the steps.
 
-use super::MakerView;
 use super::fields::{Kind, button, dropdown, field, menu};
-use super::{Maker, MakerAction};
+use super::{Maker, MakerAction, MakerView};
 use crate::base::SimDuration;
 use crate::widgets::text::plain_prose;
 use terrarium_course::{best_matching_facts, contradicting_fact};

@@ -28,7 +28,7 @@ pub(crate) enum Msg {
 enum State {
     #[default]
     Empty,
-    /// The worker, and the log until the worker is ready for it.
+    /// The worker that's reading the log.
     Reading {
         _worker: Host,
     },

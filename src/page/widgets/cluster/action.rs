@@ -69,7 +69,7 @@ pub(crate) enum Action {
     Query(Question),
     /// Send the worker a request about saved sessions.
     Saves(Instruction),
-    /// Download the save with this storage key, or else the current session.
+    /// Download the save with this storage key, or the current session if there is no key.
     ExportSave(Option<String>),
     /// Turn the session into a draft lesson.
     RecordLesson,

@@ -167,7 +167,7 @@ impl Cluster {
                 if matches!(request, Instruction::OpenSave { .. }) {
                     self.route.dialog = None;
                 }
-                self.session.send_saves_request(&request);
+                self.session.manage_saves(&request);
             }
             Action::Import { bytes, title } => self.session.import_file(bytes, title),
             Action::Load(opening) => self.load(opening),
@@ -220,7 +220,13 @@ impl Cluster {
         let is_move = action == TerminalAction::Submit && (self.lesson.step == Step::Task || self.route.present);
         self.prompt.update(action, &self.session);
         // A challenge or a slide is paused, and a typed command needs time to have an effect.
-        if is_move && self.session.terminal_entries().last().is_some_and(|entry| tool_called(&entry.line).is_none()) {
+        if is_move
+            && self
+                .session
+                .terminal_entries()
+                .last()
+                .is_some_and(|entry| tool_called(&entry.line).is_none_or(|tool| !tool.starts_with("kafka-")))
+        {
             self.session.resume();
         }
     }

@@ -3,8 +3,7 @@
 //! A valid script from a file or the clipboard opens immediately. The dialog is for typing one, fixing an invalid one, and
 //! choosing the seed.
 
-use crate::browser::files;
-use crate::browser::tab_storage;
+use crate::browser::{files, tab_storage};
 use crate::session::{Session, use_parsed};
 use crate::widgets::cluster::{Action, Cluster, OpenRequest};
 use crate::widgets::dialog;

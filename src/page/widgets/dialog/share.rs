@@ -3,8 +3,7 @@
 use crate::base::SimTime;
 use crate::base::format::format_seconds;
 use crate::base::link::MAX_LINK_LEN;
-use crate::browser::url;
-use crate::browser::{clipboard, download};
+use crate::browser::{clipboard, download, url};
 use crate::store::custom_lessons;
 use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::dialog;

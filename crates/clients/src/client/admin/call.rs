@@ -3,8 +3,7 @@
 use super::throwable::Throwable;
 use crate::base::{SimDuration, SimTime};
 use crate::network::NodeId;
-use crate::wire::RequestKind;
-use crate::wire::{ApiKey, Response, ResponseKind};
+use crate::wire::{ApiKey, RequestKind, Response, ResponseKind};
 use kafka_protocol::protocol::Request;
 use std::sync::Arc;
 

@@ -2,8 +2,7 @@
 
 use super::{Commits, Consumer, ConsumerConfig, GroupProtocol, OnClose, OnFailure, PlannedCrash, Reads, ShareConfig};
 use crate::base::{Endpoint, SimDuration};
-use crate::client::ConfigError;
-use crate::client::ConsumerSettings;
+use crate::client::{ConfigError, ConsumerSettings};
 use serde::{Deserialize, Serialize};
 
 /// Consumer settings. Anything left unset keeps its previous value, or the default.

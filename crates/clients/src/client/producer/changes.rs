@@ -2,8 +2,7 @@
 
 use super::{Burst, Keys, Producer, ProducerConfig, Workload};
 use crate::base::{Endpoint, SimDuration};
-use crate::client::ConfigError;
-use crate::client::ProducerSettings;
+use crate::client::{ConfigError, ProducerSettings};
 use serde::{Deserialize, Serialize};
 
 /// Producer settings. Anything left unset keeps its previous value, or the default.

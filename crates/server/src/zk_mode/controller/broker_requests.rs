@@ -8,14 +8,13 @@ use crate::base::reports::ElectionTrigger;
 use crate::base::{SortedMap, SortedSet, TopicPartition, by_topic};
 use crate::cluster::{BrokerRegistration, PartitionRegistration, TopicInfo};
 use crate::machine::Ctx;
-use crate::wire::ErrorCode;
 use crate::wire::controller_requests::{
     ControlBody, LeaderAndIsrPartition, LeaderAndIsrRequest, LeaderAndIsrResponse, LeaderAndIsrTopic, LiveBroker,
     LiveEndpoint, LiveLeader, StopReplicaPartition, StopReplicaRequest, StopReplicaTopic, UpdateMetadataPartition,
     UpdateMetadataRequest, UpdateMetadataTopic,
 };
 use crate::wire::metadata_records::BrokerEndpoint;
-use crate::wire::str_bytes;
+use crate::wire::{ErrorCode, str_bytes};
 use std::sync::Arc;
 
 impl KafkaController {

@@ -3,8 +3,7 @@
 
 use super::{faults, flags, parse_duration};
 use crate::base::SimDuration;
-use crate::script::ast::RollbackTarget;
-use crate::script::ast::{Line, Statement};
+use crate::script::ast::{Line, RollbackTarget, Statement};
 use crate::script::cursor::{Cursor, Word};
 use crate::script::error::Error;
 use crate::script::overrides::Override;

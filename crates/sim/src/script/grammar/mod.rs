@@ -24,12 +24,11 @@ mod streams;
 mod tutorial;
 mod workload;
 
-use super::VERBS;
 use super::ast::{Line, Script, Statement};
 use super::cursor::{Cursor, Word};
 use super::error::{Error, nearest};
 use super::source::{self, Item, Source};
-use super::{Breakpoint, Expression, pasted, shell};
+use super::{Breakpoint, Expression, VERBS, pasted, shell};
 use crate::base::reports::Experiment;
 use crate::base::{SimDuration, SimTime};
 use crate::sim::Command;

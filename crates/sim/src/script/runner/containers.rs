@@ -5,9 +5,8 @@
 
 use super::Runner;
 use crate::base::{HostId, SimTime};
-use crate::script::command_line;
 use crate::script::docker::{Action, Lifecycle};
-use crate::script::pasted;
+use crate::script::{command_line, pasted};
 use crate::sim::{BrokerSpec, Command, Fault, World};
 use crate::tools::ToolOutput;
 

@@ -4,14 +4,14 @@ use super::{CommandSequence, CommandSource, Next, Runner, RunningTool, Scheduled
 use crate::base::{HostId, SimTime};
 use crate::cluster::config_defs::is_simulated_broker_config;
 use crate::script::ast::{Fault, Line, Statement};
+use crate::script::command_line;
 use crate::script::error::{Error, Position};
 use crate::script::output::{CommandResult, Origin, Output};
 use crate::script::shell::Pipeline;
 use crate::script::unsimulated::no_effect_notice;
 use crate::sim::deployments::cloned_config;
-use crate::sim::{Applied, ClusterCommand, Command, ConnectCommand};
-use crate::tools::ToolInput;
-use crate::tools::numbered_properties;
+use crate::sim::{Applied, ClusterCommand, Command, CommandLine, ConnectCommand};
+use crate::tools::{ToolInput, numbered_properties};
 use std::sync::Arc;
 
 /// The immediate result of a typed command.
@@ -33,11 +33,16 @@ impl Runner {
         let line = &script.lines[index];
         self.next_line += 1;
         let source =
-            CommandSource { origin: Origin::Script, at: line.at, command: line.command_line(), line: Some(index) };
+            CommandSource { origin: Origin::Script, at: line.at, command: self.as_written(line), line: Some(index) };
         if let Err(error) = self.execute(&line.kind, source.clone()) {
             self.stop(error, source);
         }
         self.check_breakpoints();
+    }
+
+    /// Returns a script line for the trace. `scale traffic` has changed its statement, but observers need the user's values.
+    fn as_written(&self, line: &Line) -> CommandLine {
+        if self.world.traffic_scale() > 1 { command_line(&line.text) } else { line.command_line() }
     }
 
     /// Runs a typed command, and then any script lines that it unblocks.
@@ -362,7 +367,7 @@ impl Runner {
         }
         let first = self.scheduled.get_min().map(|(key, _)| *key).filter(|(time, _)| *time <= now);
         if let Some(Scheduled { line, origin }) = first.and_then(|key| self.scheduled.remove(&key)) {
-            let source = CommandSource { origin, at: line.at, command: line.command_line(), line: None };
+            let source = CommandSource { origin, at: line.at, command: self.as_written(&line), line: None };
             if let Err(error) = self.execute(&line.kind, source.clone()) {
                 self.handle_deferred_failure(error, source);
             }

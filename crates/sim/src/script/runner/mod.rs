@@ -35,19 +35,17 @@ use super::error::{Error, Position};
 use super::expression::Expression;
 use super::output::{Origin, Output, Summary};
 use crate::base::{HostId, OrdMap, SimDuration, SimTime, Vector};
-use crate::sim::CommandLine;
-use crate::sim::World;
+use crate::sim::{CommandLine, World};
 use crate::tools::ToolOutput;
 use replay::{ExpressionKey, Stopped};
 use shell::Job;
-use std::sync::Arc;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 /// A running script and its simulation. Cloning is cheap.
 #[derive(Clone, Debug)]
 pub struct Runner {
     script: Arc<Script>,
-    /// What [`Runner::script`] returns, once it has been called.
+    /// Caches the result of [`Runner::script`].
     pub(crate) released_script: Arc<OnceLock<crate::released::Script>>,
     world: World,
     next_line: usize,

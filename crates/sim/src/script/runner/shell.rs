@@ -10,8 +10,7 @@ use crate::script::output::{CommandResult, Origin};
 use crate::script::shell::{Part, Pipeline, Source, Target};
 use crate::script::shell_utilities::MAX_TEXT_BYTES;
 use crate::script::unsimulated::{missing_features_notice, no_effect_notice, not_simulated_error};
-use crate::sim::CommandLine;
-use crate::sim::{Applied, Command};
+use crate::sim::{Applied, Command, CommandLine};
 use crate::tools::{Invocation, Reading, ToolOutput};
 use std::sync::Arc;
 

@@ -4,9 +4,8 @@ use super::{Act, Program, Reply, Transcript};
 use crate::base::{Endpoint, EventId, HostId};
 use crate::machine::Input;
 use crate::server::End;
-use crate::sim::CommandLine;
 use crate::sim::host::{Host, Node};
-use crate::sim::{Applied, CommandError, Fault, World};
+use crate::sim::{Applied, CommandError, CommandLine, Fault, World};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 

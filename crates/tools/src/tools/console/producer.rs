@@ -1,8 +1,7 @@
 //! Implements `kafka-console-producer.sh` (`ConsoleProducer`), which sends each line of stdin as a record.
 
-use super::avro;
 use super::line_reader::LineReader;
-use super::{Properties, get_property, load_properties, parse_options, set_property, startup_failure};
+use super::{Properties, avro, get_property, load_properties, parse_options, set_property, startup_failure};
 use crate::base::{Endpoint, SimDuration, SimTime};
 use crate::client::admin::Throwable;
 use crate::client::{Outcome, ProducerSettings};
