@@ -25,7 +25,6 @@ mod reports;
 mod steps;
 pub(crate) mod switching;
 
-use crate::browser::url;
 use host::Host;
 use maker_reports::{LessonCheckProgress, LessonSearchProgress};
 pub(crate) use parsing::use_parsed;

@@ -4,7 +4,6 @@ use super::Worker;
 use crate::programs::allow_source;
 use crate::requests::Responder;
 use std::rc::Rc;
-use terrarium_model::link::Notification;
 use terrarium_model::link::requests::GradeTask;
 use terrarium_model::open_task::{Grade, OpenTask};
 use terrarium_teach::grading::{Grading, submitted_source};

@@ -4,7 +4,7 @@
 use super::Worker;
 use crate::base::SimTime;
 use crate::run::Run;
-use crate::script::{Line, Statement, TypedLine};
+use crate::script::{Statement, TypedLine};
 use crate::tasks::Task;
 use std::cell::{Cell, RefCell};
 use terrarium_model::link::{Entry, JournalAction};

@@ -8,7 +8,7 @@ use std::rc::Rc;
 use terrarium_model::lesson::{Draft, DraftReport, SEEDS};
 use terrarium_model::link::Notification;
 use terrarium_model::playback::Goal;
-use terrarium_teach::lesson::{DraftRuns, Lesson, LessonCheck, Search, lesson_of};
+use terrarium_teach::lesson::{DraftRuns, Lesson, LessonCheck, Search};
 
 #[derive(Default)]
 pub(super) struct LessonEditor {

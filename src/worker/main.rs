@@ -1,7 +1,7 @@
 //! The engine's wasm file. In a worker it runs sessions for the page. Under Node.js it's a library that runs scripts.
 
 use terrarium_base::SimTime;
-use terrarium_sim::script::{Runner, Script};
+use terrarium_sim::script::Script;
 use wasm_bindgen::prelude::*;
 
 #[cfg(target_family = "wasm")]

@@ -11,7 +11,7 @@ use crate::storage::Storage;
 use gloo::timers::future::TimeoutFuture;
 use std::rc::Rc;
 use terrarium_model::lesson::{Draft, ResolvedLesson, case_seed};
-use terrarium_model::link::{Instruction, LessonDetails, Notice, Notification, SaveStatus};
+use terrarium_model::link::{LessonDetails, Notice, Notification, SaveStatus};
 use terrarium_model::playback::Goal;
 use terrarium_model::save::{CURRENT, Mark, Memory, SessionStore, StoreError, StoredSession, when_started};
 use terrarium_teach::lesson::{Lesson, StartedLesson};

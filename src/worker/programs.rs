@@ -2,13 +2,11 @@
 //!
 //! It's loaded the first time that the user clicks Run, and it only runs sources that the user has clicked Run for.
 
-use super::Worker;
 use crate::sim::program::{Reply, Transcript};
 use js_sys::Promise;
 use std::cell::RefCell;
-use std::rc::Rc;
 use terrarium_model::link::requests::CommandResponse;
-use terrarium_model::link::{CommandRejection, Notification, decode};
+use terrarium_model::link::{CommandRejection, decode};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
 

@@ -1,16 +1,14 @@
 //! The session as the worker runs it. Each turn becomes a frame, and output is routed back to the typed command that
 //! caused it.
 
-use crate::base::{EventId, SimDuration, SimTime, SortedMap};
+use crate::base::{SimDuration, SimTime, SortedMap};
 use crate::programs::run_turn;
 use crate::script;
 use crate::script::{BreakCommand, Breakpoints, CommandResult, Origin, Output, Reply, TypedLine};
 use crate::session::Session;
 use crate::session::limits::MAX_OPENING_EVENTS;
 use terrarium_import::import::describe::risk::is_outage_script;
-use terrarium_model::inspector::{Dissection, Query, Records};
-use terrarium_model::link;
-use terrarium_model::link::{CommandRejection, Opened, Question};
+use terrarium_model::link::{CommandRejection, Opened};
 use terrarium_model::playback::{Goal, Position, SeekResult, StageFrame, ToolOutputUpdate, Undoable};
 use terrarium_model::scenarios::BuiltIn;
 use terrarium_model::timeline::TimelineDelta;

@@ -3,10 +3,9 @@
 use super::{Event, Phase, Session, SessionOptions};
 use crate::browser::tab_storage;
 use std::cell::{Cell, RefCell};
-use std::collections::VecDeque;
 use std::rc::Rc;
 use terrarium_model::link::requests::{ExportSave, Fork, RecordLesson, Share};
-use terrarium_model::link::{Instruction, Request, SaveStatus, Shared};
+use terrarium_model::link::{Request, SaveStatus, Shared};
 use wasm_bindgen::JsValue;
 
 #[derive(Default)]

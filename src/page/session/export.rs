@@ -4,7 +4,7 @@ use super::{Event, Session};
 use std::cell::RefCell;
 use std::rc::Rc;
 use terrarium_model::link::requests::ExportFiles;
-use terrarium_model::link::{File, Format, Instruction};
+use terrarium_model::link::{File, Format};
 
 /// The last exported files and their format.
 #[derive(Default)]

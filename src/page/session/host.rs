@@ -16,7 +16,6 @@ use std::rc::Rc;
 use terrarium_model::link::{
     AnyRequest, Instruction, Notification, PageMessage, Request, WorkerMessage, decode, encode,
 };
-use terrarium_model::save::CURRENT;
 use wasm_bindgen::prelude::*;
 use web_sys::{ErrorEvent, Event, MessageEvent, Worker, WorkerOptions, WorkerType};
 

@@ -2,9 +2,8 @@
 
 use super::Session;
 use std::cell::RefCell;
-use std::collections::VecDeque;
 use std::rc::Rc;
-use terrarium_model::link::{Instruction, Request};
+use terrarium_model::link::Request;
 use terrarium_model::terminal::Vocabulary;
 use yew::prelude::*;
 

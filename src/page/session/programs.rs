@@ -4,8 +4,8 @@ use super::Session;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use terrarium_model::inspector::Instance;
+use terrarium_model::link::Question;
 use terrarium_model::link::requests::AllowProgram;
-use terrarium_model::link::{Instruction, Question};
 use terrarium_model::playback::Player;
 
 /// The worker's latest report on the programs.

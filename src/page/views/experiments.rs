@@ -27,7 +27,6 @@ use gloo::events::EventListener;
 use opening::Location;
 use std::rc::Rc;
 use terrarium_model::experiment::ClusterNumbers;
-use terrarium_model::link::Notification;
 use workspace::{Editor, Workspace};
 use yew::prelude::*;
 

@@ -24,7 +24,6 @@ use gloo::events::EventListener;
 use gloo::utils::{document, window};
 use std::rc::Rc;
 use terrarium_model::caption::Caption;
-use terrarium_model::link::Instruction;
 use terrarium_model::open_task::OpenTask;
 use terrarium_model::playback::Player;
 use terrarium_model::presentation::Cues;

@@ -19,7 +19,6 @@ use managing::ClassAction;
 use std::rc::Rc;
 use terrarium_course::gradebook::Gradebook;
 use terrarium_course::{ClassPlan, MAX_PLAYLIST_ITEMS};
-use terrarium_model::link::Instruction;
 use terrarium_model::route::View;
 use yew::prelude::*;
 

@@ -9,8 +9,8 @@ use crate::session::{Phase, Session, SessionOptions};
 use crate::widgets::shell::Shell;
 use std::rc::Rc;
 use terrarium_model::experiment::{ClusterNumbers, FormCheck, Results};
+use terrarium_model::link::Request;
 use terrarium_model::link::requests::{CheckExperimentForm, ParseResult};
-use terrarium_model::link::{Notification, Request};
 use terrarium_model::scenarios::Scenario;
 
 /// What the parser found, with the text that it read. It's ignored if that text has changed since.

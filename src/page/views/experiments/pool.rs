@@ -4,8 +4,8 @@ use crate::base::reports::{Diagnosis, Experiment, RunResult};
 use crate::session::host::Host;
 use js_sys::{Date, Reflect};
 use terrarium_model::experiment::Results;
+use terrarium_model::link::Notification;
 use terrarium_model::link::requests::MeasureRun;
-use terrarium_model::link::{Instruction, Notification};
 use yew::Callback;
 
 /// Each worker has its own copy of the engine's memory.

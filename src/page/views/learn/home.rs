@@ -10,7 +10,6 @@ use crate::widgets::links::WATCH_PARAMETER;
 use crate::widgets::terms::figure::shape;
 use crate::widgets::text::plain_prose;
 use terrarium_course::{CORE_PARTS, ExamKind, Module, Outline, Path, lesson, lessons, modules};
-use terrarium_model::link::Instruction;
 use terrarium_model::route::{Route, View};
 use terrarium_model::scene::Shape;
 use yew::prelude::*;

@@ -10,7 +10,6 @@ use crate::widgets::dialog;
 use crate::widgets::stage::export;
 use crate::widgets::text::plain_prose;
 use terrarium_model::lesson::{Step, file_name};
-use terrarium_model::link::Instruction;
 use terrarium_model::route::View;
 use wasm_bindgen::JsCast;
 use web_sys::HtmlInputElement;
