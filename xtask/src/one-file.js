@@ -9,7 +9,7 @@
   // Move the icons out of the body, which the app replaces.
   document.head.append(take("icons"));
   const glue = take("engine-script").textContent;
-  // As in www/worker.js, requests that arrive before the engine has started wait for it.
+  // Requests that arrive before the engine has started wait for it.
   const start = `onunhandledrejection = ({ reason }) => reportError(reason);
     const earlyRequests = [];
     onmessage = async ({ data }) => {

@@ -1,4 +1,6 @@
 //! Keeps released methods working under their old names. Live code doesn't call them.
+//!
+//! "The API boundary" in ARCHITECTURE.md has the rules for released code.
 
 use crate::client::admin::{Admin, AdminClient, Call};
 use crate::client::registry::Level;

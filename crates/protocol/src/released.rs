@@ -1,4 +1,6 @@
 //! Keeps released methods working under their old names. Live code doesn't call them.
+//!
+//! "The API boundary" in ARCHITECTURE.md has the rules for released code.
 
 use crate::machine::Ctx;
 use crate::network::{FetchSession, NextFetch};
