@@ -1,5 +1,6 @@
 //! Keeps released methods working under their old names. Live code doesn't call them.
 //!
+//! An inherent method must be in the crate that defines its type, so these can't move to the root package.
 //! "The API boundary" in ARCHITECTURE.md has the rules for released code.
 
 use crate::machine::Ctx;

@@ -1,6 +1,6 @@
 //! The protocol between the page and the worker. Messages are encoded with postcard, and sent through `postMessage`.
 //!
-//! A [`Request`] gets at most one response, of its own type. An [`Instruction`] gets none, and the worker reports its
+//! A [`Request`] gets at most one typed response. An [`Instruction`] gets none, and the worker reports its
 //! effects in [`Notification`]s.
 
 mod export;
