@@ -4,7 +4,7 @@ use super::{Console, RunArguments, Status, help_text, host_memory};
 use crate::base::SimTime;
 use lexopt::{Arg, Parser, ValueExt as _};
 use serde_json::{Value, json};
-use terrarium_base::reports::{Episode, EpisodeCause, EpisodeReport, Notice, Stall, StallWait};
+use terrarium_base::reports::{Episode, EpisodeCause, EpisodeReport, Notice, Stall, StallWait, plain_text};
 use terrarium_sim::script::why_text;
 use terrarium_sim::sim::episodes;
 
@@ -53,12 +53,21 @@ fn micros(time: Option<SimTime>) -> Option<u64> {
 }
 
 fn report_json(report: &EpisodeReport) -> Value {
-    let notice = |Notice { subject, text, deadline, setting }: &Notice| json!({"subject": subject, "text": text, "deadline_us": micros(*deadline), "setting": setting});
     json!({
         "time_us": report.time.0,
         "episodes": Vec::from_iter(report.episodes.iter().map(episode_json)),
-        "notices": Vec::from_iter(report.notices.iter().map(notice)),
+        "notices": Vec::from_iter(report.notices.iter().map(notice_json)),
         "dropped_before_us": micros(report.dropped_before),
+    })
+}
+
+fn notice_json(notice: &Notice) -> Value {
+    json!({
+        "subject": notice.name,
+        "text": plain_text(&notice.text),
+        "deadline_us": micros(notice.deadline),
+        "setting": notice.setting.as_ref().map(|setting| &setting.name),
+        "remedy": notice.remedy.as_deref().map(plain_text),
     })
 }
 
@@ -68,7 +77,7 @@ fn causes_json(causes: &[EpisodeCause]) -> Vec<Value> {
 
 fn episode_json(episode: &Episode) -> Value {
     json!({
-        "summary": episode.summary,
+        "summary": plain_text(&episode.summary),
         "lost": episode.lost,
         "duplicates": episode.duplicates,
         "causes": causes_json(&episode.causes),
@@ -94,11 +103,11 @@ fn wait_json(wait: &StallWait) -> Value {
         "start_us": wait.start.0,
         "end_us": micros(wait.end),
         "label": wait.label,
-        "text": wait.text,
+        "text": plain_text(&wait.text),
         "deadline_us": micros(wait.deadline),
         "setting": wait.setting.as_ref().map(|setting| &setting.name),
         "value": wait.setting.as_ref().map(|setting| setting.value),
         "suggestion": wait.setting.as_ref().and_then(|setting| setting.suggestion),
-        "remedy": wait.remedy,
+        "remedy": wait.remedy.as_deref().map(plain_text),
     })
 }

@@ -15,6 +15,7 @@ use terrarium_teach::lesson::{lesson_of, lesson_of_file};
 use terrarium_watch::activity::activity;
 use terrarium_watch::history::{lag_history, log_page};
 use terrarium_watch::queries;
+use terrarium_watch::why::explain_state;
 use wasm_bindgen_futures::spawn_local;
 
 /// Sends a request's response when it's dropped. If `respond` wasn't called, the page learns that there is none.
@@ -68,6 +69,7 @@ impl Worker {
 
             AnyRequest::Ask(it) => try_respond(id, &it, self.answer(&it.question)),
             AnyRequest::GetActivity(it) => self.report(id, &it, |run| activity(run.branches.open(), it.at)),
+            AnyRequest::ExplainState(it) => self.report(id, &it, |run| explain_state(run.watch(), &it.subject, it.at)),
             AnyRequest::GetLag(it) => self.report(id, &it, |run| lag_history(run.watch(), &it.group, &it.partitions)),
             AnyRequest::GetLogs(it) => self.report(id, &it, |run| log_page(run.watch(), it.at, &it.filter, annotate)),
             AnyRequest::GetOperatorMetrics(it) => {

@@ -111,6 +111,7 @@ impl Live {
         if start < self.next_sample_at() {
             return;
         }
+        let before = self.sampler.situation().clone();
         let (mut delta, mut log) = self.sampler.sample(world);
         keep_recent(&mut self.log, log.iter().cloned());
         let is_keyframe = self.update_count.is_multiple_of(KEYFRAME_INTERVAL);
@@ -128,6 +129,7 @@ impl Live {
             metrics,
             keyframe: is_keyframe.then(|| self.addresses.clone()),
             delta,
+            situation: Some(self.sampler.situation()).filter(|now| is_keyframe || **now != before).cloned(),
             log,
             printed: std::mem::take(&mut self.printed),
         }));

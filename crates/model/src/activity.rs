@@ -21,6 +21,8 @@ const MAX_OMISSION_QUESTIONS: usize = 3;
 pub struct Activity {
     /// Oldest first, including those after the playhead.
     pub actions: Vec<UserAction>,
+    /// What the user's latest fault or change did to the clients.
+    pub outcome: Option<Answer>,
     /// Who took over from the last leader that the user crashed.
     pub takeover: Option<Answer>,
     /// Who stopped reading for the last consumer that the user added to a group.

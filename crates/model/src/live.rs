@@ -3,7 +3,7 @@
 //! The gateway samples its cluster a few times per second. Each [`Update`] changes the previous one's scene, except for a
 //! keyframe, which starts over from an empty scene. A recording can therefore drop everything before any keyframe.
 
-use crate::base::reports::OperatorMetrics;
+use crate::base::reports::{OperatorMetrics, Situation};
 use crate::base::{SimDuration, SimTime};
 use crate::caption::{CaptionContext, CaptionWeight, caption};
 use crate::link::decode;
@@ -44,6 +44,8 @@ pub struct Update {
     /// Set in keyframes.
     pub keyframe: Option<Addresses>,
     pub delta: Delta,
+    /// What is going wrong. It's set in keyframes, and whenever it changes.
+    pub situation: Option<Situation>,
     /// New lines for the event log. A keyframe has all the recent ones.
     pub log: Vec<Line>,
     /// New lines for the terminal: commands are notable, output is routine, and errors are alarms.
@@ -144,6 +146,7 @@ impl UpdateBuffer {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct LiveState {
     pub scene: Scene,
+    situation: Situation,
     /// The event log's recent lines, oldest first.
     pub log: Vec<Line>,
     /// The time in microseconds.
@@ -164,9 +167,9 @@ struct Departure {
 impl LiveState {
     /// Returns the headline and the detail of a caption about the trouble at `at`, if there is any.
     pub fn problem_caption(&self, at: SimTime) -> Option<(String, String)> {
-        let (scene, timeline) = (&self.scene, &TimelineLog::default());
-        let current =
-            caption(&CaptionContext { scene, at, timeline, waits: &scene::waits(scene, at), notable_events: &[] });
+        let Self { scene, situation, .. } = self;
+        let (timeline, waits) = (&TimelineLog::default(), &scene::waits(scene, at));
+        let current = caption(&CaptionContext { scene, situation, at, timeline, waits, notable_events: &[] });
         let is_urgent = current.weight >= CaptionWeight::Wait && !matches!(current.about, Some(Selection::Group(_)));
         let Some(Departure { group, client, has_expired, .. }) = self.departure.as_ref().filter(|_| !is_urgent) else {
             return (current.weight > CaptionWeight::Calm).then_some((current.headline, current.detail));
@@ -190,6 +193,9 @@ impl LiveState {
             self.log = Default::default();
         }
         update.delta.apply(&mut self.scene);
+        if let Some(situation) = update.situation {
+            self.situation = situation;
+        }
         self.departure = self.departure.take().and_then(|departure| match self.is_rebalancing(&departure.group) {
             true => Some(Departure { at: update.at, ..departure }),
             false => (update.at < departure.at + DEPARTURE_CAPTION_DURATION).then_some(departure),

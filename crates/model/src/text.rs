@@ -17,6 +17,11 @@ pub fn capitalize(text: &str) -> String {
     chars.next().map_or(String::new(), |first| format!("{}{}", first.to_ascii_uppercase(), chars.as_str()))
 }
 
+/// Gives the engine's sentences the page's apostrophes.
+pub fn curl_apostrophes(text: &str) -> String {
+    text.replace('\'', "’")
+}
+
 /// Parses a number such as `12.5` or `1e3`. The last digit may be rounded differently than by `str::parse`, whose tables
 /// would add 13 kB to the page's download.
 pub fn parse_decimal(text: &str) -> Option<f64> {

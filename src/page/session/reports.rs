@@ -2,12 +2,13 @@
 
 use super::lifecycle::now_ms;
 use super::{Event, Phase, Session};
-use crate::base::reports::OperatorMetrics;
+use crate::base::reports::{EpisodeSubject, OperatorMetrics};
 use crate::base::{SimTime, TopicPartition};
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use terrarium_model::activity::Activity;
-use terrarium_model::link::requests::{GetActivity, GetLag, GetLogs, GetOperatorMetrics};
+use terrarium_model::inspector::Cause;
+use terrarium_model::link::requests::{ExplainState, GetActivity, GetLag, GetLogs, GetOperatorMetrics};
 use terrarium_model::logs::{LogFilter, LogPage};
 use terrarium_model::metrics::LagHistory;
 use terrarium_model::playback::{Player, Position};
@@ -32,6 +33,7 @@ enum Version {
 pub(super) struct Reports {
     activity: RefCell<Rc<Activity>>,
     activity_version: Cell<Option<Version>>,
+    state_causes: RefCell<Rc<Vec<Cause>>>,
     operators: RefCell<Rc<OperatorMetrics>>,
     operators_version: Cell<Option<Version>>,
     logs: RefCell<Rc<LogPage>>,
@@ -45,6 +47,7 @@ impl Reports {
     pub(super) fn reset(&self) {
         self.activity.take();
         self.activity_version.take();
+        self.state_causes.take();
         self.operators.take();
         self.operators_version.take();
         self.logs.take();
@@ -65,6 +68,20 @@ impl Session {
             );
         }
         self.reports.activity.borrow().clone()
+    }
+
+    /// Asks what led to a subject's state at the playhead.
+    pub(crate) fn explain_state(&self, subject: EpisodeSubject) {
+        self.reports.state_causes.take();
+        self.request(ExplainState { subject, at: SimTime(self.playhead() as u64) }, |session, causes| {
+            session.reports.state_causes.replace(Rc::new(causes));
+            session.emit(&Event::Changed);
+        });
+    }
+
+    /// Returns the answer to the latest such question, once it has arrived.
+    pub(crate) fn state_causes(&self) -> Rc<Vec<Cause>> {
+        self.reports.state_causes.borrow().clone()
     }
 
     /// Returns a group's lag over time, once it has arrived.

@@ -105,7 +105,7 @@ fn a_group_needs_its_offsets_partition() {
         &script,
         &[
             "crash coordinator(g)",
-            "The group needs __consumer_offsets-0. The partition has no leader",
+            "The group needs __consumer_offsets-0. The only replica is on broker",
             "Bring back broker",
         ],
     );
@@ -154,7 +154,7 @@ fn whatever_is_idle_says_why() {
     );
     check_traffic(
         "run 5s\ncrash broker 1\nstart broker 1\nrun 2s",
-        &["broker 1: Broker 1 can't register", "broker.session.timeout.ms"],
+        &["Broker 1 can't register", "broker.session.timeout.ms"],
     );
     check_traffic(
         "run 5s\nrestart broker 1\nrun 25s",

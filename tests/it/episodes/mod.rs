@@ -102,9 +102,11 @@ const MUTANT_SEED: u64 = 118;
 fn check_seeds(seeds: impl Iterator<Item = u64>) -> Tally {
     let mut tally = Tally::default();
     for seed in seeds {
-        tally.merge(swarm::check(seed, None));
+        let checked = swarm::check(seed, None);
+        print!("{}", checked.exceptions);
+        tally.merge(checked);
     }
-    println!("{}{}", tally.exceptions, tally.summary());
+    println!("{}", tally.summary());
     tally
 }
 
@@ -128,6 +130,18 @@ fn the_swarm_catches_wrong_explanations() {
 }
 
 mod full_tier {
+    /// Prints the script of the seed in `EXPLANATION_SEED`, and its explanation.
+    #[test]
+    #[ignore = "full tier"]
+    #[expect(clippy::disallowed_methods, reason = "an environment variable chooses the seed")]
+    fn a_seeds_script_runs_on_the_command_line() {
+        let seed = std::env::var("EXPLANATION_SEED").unwrap_or("1".into());
+        let script = super::swarm::script(seed.parse().unwrap());
+        let output = crate::cli::terrarium(&["why", "-", "--seed", &seed], &script);
+        println!("{script}\n{}", output.out);
+        assert_eq!(output.status, 0, "{}", output.err);
+    }
+
     /// `EXPLANATION_SEEDS=1000..3000` chooses the seeds.
     #[test]
     #[ignore = "full tier"]

@@ -6,7 +6,7 @@ use kafka_terrarium::base::{Rng, SimTime, TopicPartition};
 use kafka_terrarium::session::Session;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock};
-use terrarium_model::caption::{CaptionContext, caption, latest_event};
+use terrarium_model::caption::{Caption, CaptionContext, caption, latest_event};
 use terrarium_model::picture::{Detail, Mark, Moment, Picture, Reading, Setup, Shape, draw, find_flaws};
 use terrarium_model::playback::{Player, PlayerExt};
 use terrarium_model::scenarios::Scenario;
@@ -366,19 +366,13 @@ fn the_caption_names_the_brokers_whose_return_elects_a_leader() {
     let one_returns = format!("{EVERY_BROKER_CRASHES}start broker 2\nrun 60s\n");
     let other_returns = format!("{EVERY_BROKER_CRASHES}start broker 1\nrun 60s\n");
     for (faults, detail, fix) in [
-        (
-            EVERY_BROKER_CRASHES,
-            "The controller is waiting for brokers 1 and 2 to return.",
-            "start broker 1\nstart broker 2",
-        ),
-        (&one_stops, "The controller is waiting for broker 1 to return.", "start broker 1"),
-        (&one_returns, "Broker 2 may have lost records, so the controller is waiting for broker 1.", "start broker 1"),
-        (&other_returns, "Only broker 2 was still in sync, and it’s down.", "start broker 2"),
+        (EVERY_BROKER_CRASHES, "The controller is waiting for brokers 1 and 2.", "start broker 1\nstart broker 2"),
+        (&one_stops, "The controller is waiting for broker 1.", "start broker 1"),
+        (&one_returns, "The controller is waiting for broker 1.", "start broker 1"),
+        (&other_returns, "The controller is waiting for broker 2.", "start broker 2"),
     ] {
         let player = default_sandbox_after(faults);
-        let (scene, timeline, waits) = (player.scene(), player.timeline(), player.waits());
-        let context = CaptionContext { scene, at: SimTime(player.now() as u64), timeline, waits, notable_events: &[] };
-        assert_eq!(caption(&context).detail, detail);
+        assert_eq!(current_caption(&player).detail, format!("No running replica can lead safely. {detail}"));
         let fixed = default_sandbox_after(&format!("{faults}{fix}\nrun 15s\n"));
         let mut orders = fixed.scene().partitions.iter().filter(|(tp, _)| &*tp.topic == "orders");
         assert!(orders.all(|(_, partition)| partition.leader.is_some()), "{detail}");
@@ -474,9 +468,20 @@ fn a_running_consumer_is_not_blamed_for_a_stalled_coordinator() {
     }
 }
 
+fn current_caption(player: &Player) -> Caption {
+    let (scene, situation, timeline, waits) = (player.scene(), player.situation(), player.timeline(), player.waits());
+    caption(&CaptionContext {
+        scene,
+        situation,
+        at: SimTime(player.now() as u64),
+        timeline,
+        waits,
+        notable_events: &[],
+    })
+}
+
 fn caption_text(player: &Player) -> String {
-    let (scene, timeline, waits) = (player.scene(), player.timeline(), player.waits());
-    caption(&CaptionContext { scene, at: SimTime(player.now() as u64), timeline, waits, notable_events: &[] }).plain()
+    current_caption(player).plain()
 }
 
 #[test]

@@ -93,6 +93,7 @@ pub enum Blocker {
     Unknown,
     /// The leader was waiting for a follower that was catching up and rejoining the ISR.
     BusyFollower,
+    SlowLink,
 }
 
 impl Blocker {

@@ -1,7 +1,11 @@
 //! What went wrong in a run, and why. The world fills these in, and every explanation reads from them.
+//!
+//! In their sentences, backticks mark the names of clients, partitions, and settings.
 
-use crate::{SimDuration, SimTime, TopicPartition};
+use crate::format::{format_config_duration, serial_list};
+use crate::{EventId, HostId, SimDuration, SimTime, Sort, TopicPartition};
 use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 
 /// A run's episodes up to some time.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -9,10 +13,41 @@ pub struct EpisodeReport {
     pub time: SimTime,
     /// Oldest first.
     pub episodes: Vec<Episode>,
-    /// Whatever is idle or dead at that time, although it stalls no client.
+    /// Whatever is waiting, idle, or dead at that time, whether or not it stalls a client.
     pub notices: Vec<Notice>,
     /// Episodes before this time are missing or incomplete, because their history was dropped to save memory.
     pub dropped_before: Option<SimTime>,
+}
+
+/// What is going wrong right now. It only changes when a wait does, so the page can follow it frame by frame.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Situation {
+    /// The unfinished stalls, each with only its current wait.
+    pub stalls: Vec<Stall>,
+    pub notices: Vec<Notice>,
+}
+
+/// Something that can wait, or be waited for.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum EpisodeSubject {
+    Host(HostId),
+    Link(HostId, HostId),
+    /// The controllers, or the ZooKeeper ensemble.
+    Quorum,
+    Partition(TopicPartition),
+    Group(Arc<str>),
+    /// A group, and the client ID of one of its members.
+    Member(Arc<str>, Arc<str>),
+}
+
+/// What led directly to a decision or to a state.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Grounds {
+    /// Commands, and earlier decisions, which have grounds too.
+    pub events: Vec<EventId>,
+    pub waits: Vec<StallWait>,
+    /// For a change of leaders, the commands that kept the followers from fetching from the old one.
+    pub unreplicated: Vec<EventId>,
 }
 
 /// Some causes, and everything that they led to. Causes that share a stall share an episode.
@@ -33,6 +68,7 @@ pub struct EpisodeCause {
     /// The line as it was typed.
     pub command: String,
     pub at: SimTime,
+    pub event: EventId,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -47,6 +83,7 @@ pub struct Stall {
     pub kind: StallKind,
     /// A producer, a group, or a consumer that isn't in one.
     pub client: String,
+    pub subject: EpisodeSubject,
     pub partitions: Vec<TopicPartition>,
     pub start: SimTime,
     pub end: Option<SimTime>,
@@ -91,15 +128,44 @@ pub enum SettingOwner {
     Consumer,
 }
 
-/// Why something is idle or dead.
+/// Why something is waiting, idle, or dead.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Notice {
-    /// A host or a partition, such as `broker 2` or `orders-3`.
-    pub subject: String,
+    pub kind: NoticeKind,
+    pub subject: EpisodeSubject,
+    /// The subject's name, such as `broker 2` or `orders-3`.
+    pub name: String,
     pub text: String,
     /// When a timer will change that.
     pub deadline: Option<SimTime>,
-    pub setting: Option<String>,
+    pub setting: Option<Setting>,
+    pub remedy: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum NoticeKind {
+    /// It's waiting for another machine, or another machine is waiting for it.
+    Waiting,
+    /// A broker leads nothing, or a member has no partitions.
+    Idle,
+    /// A client doesn't know about a new topic or partition.
+    Unaware,
+    /// A consumer won't finish its records before its poll deadline.
+    Overworked,
+    /// A consumer can't use its coordinator.
+    Uncoordinated,
+    Exited,
+}
+
+/// Returns a sentence without its backticks.
+pub fn plain_text(text: &str) -> String {
+    text.replace('`', "")
+}
+
+impl Situation {
+    pub fn notices_about(&self, subject: &EpisodeSubject) -> impl Iterator<Item = &Notice> {
+        self.notices.iter().filter(move |notice| notice.subject == *subject)
+    }
 }
 
 impl StallKind {
@@ -108,6 +174,18 @@ impl StallKind {
             Self::Writes => "writes",
             Self::Reads => "reads",
         }
+    }
+
+    pub fn verb(self) -> &'static str {
+        match self {
+            Self::Writes => "write",
+            Self::Reads => "read",
+        }
+    }
+
+    /// A reader often just waits for the same thing as a writer, so its stall only matters more if it's clearly longer.
+    pub fn weigh(self, length: SimDuration) -> u64 {
+        length.0 * if self == Self::Writes { 3 } else { 2 }
     }
 }
 
@@ -118,7 +196,49 @@ impl Stall {
     }
 }
 
+impl Episode {
+    /// Returns the stall that matters most: an unfinished one if there is one, and otherwise the longest.
+    pub fn main_stall(&self, now: SimTime) -> Option<&Stall> {
+        self.stalls.iter().rev().max_by_key(|stall| (stall.end.is_none(), stall.kind.weigh(stall.length(now))))
+    }
+}
+
+impl Setting {
+    /// Returns the value, with its unit if it's a duration.
+    pub fn value_text(&self) -> String {
+        match self.name.ends_with(".ms") {
+            true => format_config_duration(SimDuration::from_millis(self.value.unsigned_abs())),
+            false => self.value.to_string(),
+        }
+    }
+}
+
+/// Joins each run of waits that are too short to list separately.
+pub fn merge_short_waits(waits: &[StallWait]) -> Vec<StallWait> {
+    let is_short = |wait: &StallWait| wait.end.is_some_and(|end| end.since(wait.start) < StallWait::SHORT);
+    let merge = |waits: &[StallWait]| match waits {
+        [first, .., last] => {
+            let mut labels = Vec::from_iter(waits.iter().map(|wait| wait.label[..1].to_lowercase() + &wait.label[1..]));
+            labels.order();
+            labels.dedup();
+            let text = format!("Short waits: {}.", serial_list(labels, "and"));
+            StallWait {
+                end: last.end,
+                label: "Short waits".into(),
+                text,
+                deadline: None,
+                setting: None,
+                ..first.clone()
+            }
+        }
+        _ => waits[0].clone(),
+    };
+    waits.chunk_by(|a, b| is_short(a) && is_short(b)).map(merge).collect()
+}
+
 impl StallWait {
+    pub const SHORT: SimDuration = SimDuration::from_millis(500);
+
     /// The label of time that no machine accounts for.
     pub const UNEXPLAINED: &str = "Unexplained";
 

@@ -1,10 +1,10 @@
 //! Paces captions during playback, so that each one stays up long enough to read and nothing flickers.
 
 use super::events::most_important_marks;
-use super::{Caption, CaptionContext, CaptionWeight, caption};
-use crate::base::reports::Loss;
+use super::{Caption, CaptionContext, CaptionWeight, caption_with_subject};
+use crate::base::reports::{EpisodeSubject, Loss};
 use crate::base::{EventId, SimTime};
-use crate::playback::Player;
+use crate::playback::{Player, PlayerExt};
 use crate::timeline::{Mark, MarkKind};
 
 /// A notable event that has waited this many milliseconds to be shown is dropped.
@@ -26,6 +26,8 @@ const PAUSE_REWIND_WINDOW_MS: f64 = 1_500.0;
 #[derive(Clone, Debug, Default)]
 pub struct Captioner {
     shown: Caption,
+    /// The subject whose state it describes.
+    pub(super) subject: Option<EpisodeSubject>,
     /// How long the caption has been shown, in milliseconds.
     shown_ms: f64,
     /// The marks behind the current caption, and how many records were lost when it was written.
@@ -83,12 +85,13 @@ impl Captioner {
             self.next.0.clear();
             return false;
         }
-        let next = caption_of(player, &self.pending_marks);
+        let (next, subject) = caption_of(player, &self.pending_marks);
         let explains_less = next.detail.is_empty() && next.weight <= self.shown.weight;
         if next.headline == self.shown.headline && (explains_less || next.detail == self.shown.detail) {
             // The current caption still applies.
             self.shown.wait = next.wait;
             self.shown.weight = next.weight;
+            self.subject = subject;
             self.pending_marks.clear();
             self.next.0.clear();
             return false;
@@ -99,12 +102,16 @@ impl Captioner {
         self.next.1 += ms;
         // An event waits until the previous one has been read, but it replaces a less important caption immediately.
         let is_more_important = next.weight > self.shown.weight && next.weight >= CaptionWeight::Wait;
+        // The world reports why a moment after the scene shows what.
+        let is_more_important =
+            is_more_important || next.headline == self.shown.headline && self.shown.detail.is_empty();
         let is_read = self.shown_ms >= self.shown.reading_ms();
         let is_due = is_read && (next.weight >= CaptionWeight::News || self.next.1 >= STEADY_MS);
         if !has_jumped && !is_more_important && !is_due && !self.shown.headline.is_empty() {
             return false;
         }
         self.shown = next;
+        self.subject = subject;
         self.shown_ms = 0.0;
         self.has_user_action = false;
         self.next.0.clear();
@@ -118,7 +125,7 @@ impl Captioner {
         if self.shown.weight != CaptionWeight::Loss || std::mem::replace(&mut self.source.1, lost) == lost {
             return false;
         }
-        let updated = caption_of(player, &self.source.0);
+        let (updated, _) = caption_of(player, &self.source.0);
         let differs = updated.weight == CaptionWeight::Loss && updated != self.shown;
         if differs {
             self.shown = updated;
@@ -157,10 +164,11 @@ impl Captioner {
 }
 
 /// Returns the caption for the player's current time, given the recent marks.
-fn caption_of(player: &Player, notable_events: &[Mark]) -> Caption {
+fn caption_of(player: &Player, notable_events: &[Mark]) -> (Caption, Option<EpisodeSubject>) {
     let at = SimTime(player.now() as u64);
-    caption(&CaptionContext {
+    caption_with_subject(&CaptionContext {
         scene: player.scene(),
+        situation: player.situation(),
         at,
         timeline: player.timeline(),
         waits: player.waits(),

@@ -2,19 +2,16 @@
 
 use super::phrases::{brokers, brokers_are, format_partitions, is_internal, name, selection_for_broker};
 use super::steady_state::{REASSIGNMENT_DETAIL, reassignment_headline};
-use super::{Caption, CaptionContext, CaptionWeight, zookeeper};
-use crate::base::format::format_short_seconds;
-use crate::base::reports::{Allowance, ApplicationKind, ElectionTrigger, Loss, MemberInfo};
-use crate::base::{SimDuration, Sort, TopicPartition};
+use super::{Caption, CaptionContext, CaptionWeight, situation, zookeeper};
+use crate::base::format::format_seconds;
+use crate::base::reports::{Allowance, ApplicationKind, ElectionTrigger, EpisodeSubject, Loss, MemberInfo};
+use crate::base::{HostId, Sort, TopicPartition};
 use crate::inspector::{deletion_reason, oldest_segments_text};
 use crate::scene::{BrokerPhase, Process, Scene, records_text};
 use crate::stage::Selection;
 use crate::text::{capitalize, count};
 use crate::timeline::{Mark, MarkDetail, MarkKind, ShareEvent};
 use std::sync::Arc;
-
-/// If writes resume this soon after a leadership change, they were waiting for that change.
-const RESUME_WINDOW: SimDuration = SimDuration::from_secs(3);
 
 /// Returns the caption for the most important recent event, if any deserves one.
 pub(super) fn event_caption(context: &CaptionContext<'_>) -> Option<Caption> {
@@ -43,7 +40,7 @@ pub(super) fn event_caption(context: &CaptionContext<'_>) -> Option<Caption> {
         MarkKind::Fenced => fenced(context, &ids),
         MarkKind::Unfenced => unfenced(context, &ids),
         MarkKind::Assigned => new_assignment(context, last),
-        MarkKind::Resumed => writes_resumed(context, &tps),
+        MarkKind::Resumed => writes_resumed(&marks),
         MarkKind::Transaction => transaction_ended(&last.detail),
         MarkKind::Compacted => compacted(last),
         MarkKind::LockExpired | MarkKind::Archived => share_event(&last.detail, tps.first()?),
@@ -300,7 +297,10 @@ fn unfenced(context: &CaptionContext<'_>, ids: &[i32]) -> Option<Caption> {
         led.any(|view| view.replicas.contains(id) && !view.isr.contains(id))
     };
     let (headline, detail) = match ids {
-        [_] if is_new => (format!("Broker {first} is *in service*."), "It has no partitions yet."),
+        [_] if is_new => (
+            format!("Broker {first} is *in service*."),
+            "It has no partitions, and Kafka won’t move any automatically.",
+        ),
         _ if ids.iter().any(is_behind) => (format!("{} *back*.", brokers_are(ids)), "Replication is now catching up."),
         _ => (format!("{} *back*.", brokers_are(ids)), ""),
     };
@@ -365,23 +365,17 @@ fn records_deleted(detail: &MarkDetail, tp: &TopicPartition) -> Option<Caption> 
 }
 
 /// Returns the caption for writes that are being acknowledged again after an outage.
-fn writes_resumed(context: &CaptionContext<'_>, tps: &[TopicPartition]) -> Option<Caption> {
-    let outage =
-        |tp: &TopicPartition| Some((context.timeline.outages(tp).iter().rfind(|it| it.to <= context.at)?, tp.clone()));
-    let (outage, tp) = tps.iter().filter_map(outage).max_by_key(|(outage, _)| outage.to.since(outage.from))?;
-    if let Some(held) = tps.iter().find(|tp| context.scene.hw_held(tp)) {
-        let detail = format!("{} still has too few in-sync replicas for `acks=all`.", name(held));
-        let caption = Caption::new(CaptionWeight::News, "Writes with `acks=1` have *resumed*.", detail);
-        return Some(caption.about(Some(Selection::Partition(held.clone()))));
-    }
-    let span = format_short_seconds(outage.to.since(outage.from));
-    // A producer can keep waiting for a dead broker's response long after other producers could write again.
-    let leadership = context.timeline.leaderships(&tp).iter().rfind(|it| it.at <= outage.to);
-    let detail = match outage.broker_down && leadership.is_some_and(|it| outage.to.since(it.at) < RESUME_WINDOW) {
-        true => format!("For {span}, {} couldn’t accept writes.", name(&tp)),
-        false => format!("For {span}, nothing was written to {}.", name(&tp)),
-    };
-    Some(Caption::new(CaptionWeight::News, "Writes have *resumed*.", detail).about(Some(Selection::Partition(tp))))
+fn writes_resumed(marks: &[&Mark]) -> Option<Caption> {
+    let stalls = marks.iter().filter_map(|mark| match &mark.detail {
+        MarkDetail::Resumed(producer, start) => {
+            Some((mark.at.since(*start), producer, mark.about.as_ref()?.partition()?))
+        }
+        _ => None,
+    });
+    let (length, producer, tp) = stalls.max()?;
+    let detail = format!("For {}, it couldn’t write to {}.", format_seconds(length.0, 1), name(tp));
+    let caption = Caption::new(CaptionWeight::News, format!("Writes from {} have *resumed*.", name(producer)), detail);
+    Some(caption.about(Some(Selection::Partition(tp.clone()))))
 }
 
 /// Returns how many acknowledged records a replica truncated.
@@ -449,6 +443,9 @@ fn new_assignment(context: &CaptionContext<'_>, mark: &Mark) -> Option<Caption> 
         [] => format!("{} has nothing to read", name(&member.client)),
         tps => format!("{} is reading {}", name(&member.client), format_partitions(tps)),
     };
+    let idle_reason = |member: &MemberInfo| {
+        situation::reason(context, &EpisodeSubject::Host(HostId(context.scene.consumer_of(member)?.1.host)))
+    };
     let group_headline = format!("Group {} has a *new assignment*.", name(id));
     let (headline, detail) = match &members[..] {
         [] => return None,
@@ -471,6 +468,7 @@ fn new_assignment(context: &CaptionContext<'_>, mark: &Mark) -> Option<Caption> 
         [first, second] => (group_headline, format!("{}, and {}.", describe_member(first), describe_member(second))),
         _ => match &members.iter().filter(|member| member.assigned.is_empty()).collect::<Vec<_>>()[..] {
             [] => (group_headline, format!("Its {} members will share the partitions.", members.len())),
+            [member] if let Some(reason) = idle_reason(member) => (format!("{}.", describe_member(member)), reason),
             [member] => (group_headline, format!("{}.", describe_member(member))),
             idle => (group_headline, format!("{} members have nothing to read.", idle.len())),
         },

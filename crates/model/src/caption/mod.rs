@@ -2,11 +2,14 @@
 //!
 //! Recent events come first, then waits, then ongoing problems, and finally a summary of a healthy cluster. Captions
 //! are for people who have never seen Kafka, but they use Kafka's own terms. Tests limit each sentence to 15 words.
+//!
+//! The scene and the timeline say what is happening. Why it's happening comes from the world, in a `Situation`.
 
 mod captioner;
 mod challenge;
 mod events;
 mod phrases;
+mod situation;
 mod steady_state;
 mod waiting;
 mod why;
@@ -16,10 +19,12 @@ pub use captioner::Captioner;
 pub use challenge::latest_event;
 pub(crate) use phrases::is_internal;
 pub use phrases::name;
+pub use situation::notice_about;
 pub use steady_state::subject_summary;
 pub use why::WhyTarget;
 
 use crate::base::SimTime;
+use crate::base::reports::{EpisodeSubject, Situation};
 use crate::scene::{Scene, Wait};
 use crate::stage::Selection;
 use crate::timeline::{Mark, TimelineLog};
@@ -66,6 +71,7 @@ pub enum CaptionSpan<'a> {
 /// The inputs that a caption is written from.
 pub struct CaptionContext<'a> {
     pub scene: &'a Scene,
+    pub situation: &'a Situation,
     /// The time being shown.
     pub at: SimTime,
     /// When the past is being shown, this also contains events after `at`.
@@ -118,7 +124,20 @@ pub fn names(text: &str) -> impl Iterator<Item = CaptionSpan<'_>> {
 
 /// Chooses the caption for the current moment: a recent event, or else a wait, or else the steady state.
 pub fn caption(context: &CaptionContext<'_>) -> Caption {
-    let steady_state =
-        || steady_state::ongoing_problem(context).unwrap_or_else(|| steady_state::healthy_summary(context));
-    events::event_caption(context).or_else(|| waiting::wait_caption(context)).unwrap_or_else(steady_state)
+    caption_with_subject(context).0
+}
+
+/// A caption, and the subject whose state it describes.
+type StateCaption = (Caption, EpisodeSubject);
+
+/// Like [`caption`]. A caption about an event, or about a healthy cluster, has no subject.
+fn caption_with_subject(context: &CaptionContext<'_>) -> (Caption, Option<EpisodeSubject>) {
+    if let Some(caption) = events::event_caption(context) {
+        return (caption, None);
+    }
+    let state = waiting::wait_caption(context)
+        .or_else(|| situation::endangered_consumer(context))
+        .or_else(|| steady_state::ongoing_problem(context))
+        .or_else(|| situation::quiet_problem(context));
+    state.map_or_else(|| (steady_state::healthy_summary(context), None), |(caption, subject)| (caption, Some(subject)))
 }

@@ -1,6 +1,8 @@
 //! Phrases and helpers that the captions share.
 
-use crate::base::format::{list, plural};
+use crate::base::HostId;
+use crate::base::format::plural;
+use crate::base::reports::EpisodeSubject;
 use crate::base::{Sort, TopicPartition};
 use crate::scene::Scene;
 use crate::stage::Selection;
@@ -45,13 +47,6 @@ pub(super) fn brokers(ids: &[i32]) -> String {
     }
 }
 
-/// `broker 1`, `broker 1 or 3`. `ids` must not be empty.
-pub(super) fn any_broker(ids: &[i32]) -> String {
-    let mut ids = ids.to_vec();
-    ids.order();
-    format!("broker {}", list(ids.as_slice(), "or"))
-}
-
 /// Formats a count with small numbers spelled out: `three brokers`.
 pub(super) fn spelled_count(n: usize, noun: &str) -> String {
     const WORDS: [&str; 10] = ["no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine"];
@@ -76,4 +71,8 @@ pub(super) fn selection_for_broker(scene: &Scene, broker: i32) -> Selection {
     let leads = user_partitions().find(|(_, view)| view.leader == Some(broker));
     let found = leads.or_else(|| user_partitions().find(|(_, view)| view.replicas.contains(&broker)));
     found.map_or(Selection::Broker(broker), |(tp, _)| Selection::Partition(tp.clone()))
+}
+
+pub(super) fn broker_subject(scene: &Scene, id: i32) -> Option<EpisodeSubject> {
+    scene.brokers.get(&id).map(|broker| EpisodeSubject::Host(HostId(broker.host)))
 }

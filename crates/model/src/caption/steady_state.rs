@@ -2,11 +2,12 @@
 
 use super::events::rejecting_writes;
 use super::phrases::{
-    brokers, brokers_are, is_internal, name, rebalancing_headline, selection_for_broker, spelled_count,
+    broker_subject, brokers, brokers_are, is_internal, name, rebalancing_headline, selection_for_broker, spelled_count,
 };
-use super::{Caption, CaptionContext, CaptionWeight, zookeeper};
-use crate::base::TopicPartition;
+use super::{Caption, CaptionContext, CaptionWeight, StateCaption, situation, zookeeper};
 use crate::base::format::count_or_no;
+use crate::base::reports::EpisodeSubject;
+use crate::base::{HostId, TopicPartition};
 use crate::presentation::Subject;
 use crate::scene::{BrokerView, PartitionView, Process, Scene, TransactionPart, is_recording};
 use crate::stage::Selection;
@@ -25,90 +26,106 @@ pub(super) fn reassignment_headline(tp: &TopicPartition, view: &PartitionView) -
 }
 
 /// Returns the caption for an ongoing problem, if there is one.
-pub(super) fn ongoing_problem(context: &CaptionContext<'_>) -> Option<Caption> {
-    let scene = context.scene;
-    let new_caption = |headline: String, detail: String| Some(Caption::new(CaptionWeight::State, headline, detail));
+pub(super) fn ongoing_problem(context: &CaptionContext<'_>) -> Option<StateCaption> {
+    cluster_problem(context.scene)
+        .or_else(|| blocked_partition_or_group(context))
+        .or_else(|| broker_problem(context))
+        .or_else(|| zookeeper::ongoing_problem(context))
+        .or_else(|| partition_problem(context.scene))
+        .or_else(|| host_or_link_problem(context.scene))
+}
+
+fn state(headline: impl Into<String>, detail: impl Into<String>) -> Caption {
+    Caption::new(CaptionWeight::State, headline, detail)
+}
+
+fn about_partition(caption: Caption, tp: &TopicPartition) -> StateCaption {
+    (caption.about(Some(Selection::Partition(tp.clone()))), EpisodeSubject::Partition(tp.clone()))
+}
+
+fn cluster_problem(scene: &Scene) -> Option<StateCaption> {
     if let Some(cluster) = scene.dead_cluster() {
-        return new_caption(
-            format!("Cluster {cluster} is *down*."),
-            "The other cluster has only what was already mirrored.".into(),
-        );
+        let detail = "The other cluster has only what was already mirrored.";
+        return Some((state(format!("Cluster {cluster} is *down*."), detail), EpisodeSubject::Quorum));
     }
-    if scene.clusters.as_ref().is_some_and(|clusters| clusters.is_cut) {
-        return new_caption(
-            "The link between the clusters is *cut*.".into(),
-            "Both keep running, but nothing is mirrored.".into(),
-        );
-    }
+    scene.clusters.as_ref().filter(|clusters| clusters.is_cut)?;
+    let ((from, to), _) = scene.links.iter().find(|(_, link)| link.cut)?;
+    let caption = state("The link between the clusters is *cut*.", "Both keep running, but nothing is mirrored.");
+    Some((caption, EpisodeSubject::Link(HostId(*from), HostId(*to))))
+}
+
+fn blocked_partition_or_group(context: &CaptionContext<'_>) -> Option<StateCaption> {
+    let scene = context.scene;
     if let Some((tp, _)) = scene.partitions.iter().find(|(tp, _)| !is_internal(tp) && scene.hw_held(tp)) {
-        return Some(rejecting_writes(context, tp, CaptionWeight::State));
+        return Some(about_partition(rejecting_writes(context, tp, CaptionWeight::State), tp));
     }
-    let rebalancing = scene.groups.iter().find(|(_, group)| group.state.rebalances());
-    if let Some((id, _)) = rebalancing {
-        return Some(
-            new_caption(rebalancing_headline(scene, id), String::new())?.about(Some(Selection::Group(id.clone()))),
-        );
+
+    let (id, _) = scene.groups.iter().find(|(_, group)| group.state.rebalances())?;
+    let subject = EpisodeSubject::Group(id.clone());
+    let caption = state(rebalancing_headline(scene, id), situation::reason(context, &subject).unwrap_or_default());
+    Some((caption.about(Some(Selection::Group(id.clone()))), subject))
+}
+
+fn broker_problem(context: &CaptionContext<'_>) -> Option<StateCaption> {
+    let scene = context.scene;
+    let (unresponsive, down) = (unresponsive_brokers(scene), down_brokers(scene));
+    let first = *unresponsive.first().or(down.first())?;
+    let subject = broker_subject(scene, first)?;
+
+    let caption = match unresponsive.is_empty() {
+        true => state(format!("{} *down*.", brokers_are(&down)), describe_remaining_replicas(scene, &down)),
+        false => {
+            let detail = situation::reason(context, &subject).unwrap_or_default();
+            state(format!("{} *not responding*.", brokers_are(&unresponsive)), detail)
+        }
+    };
+    Some((caption.about(Some(selection_for_broker(scene, first))), subject))
+}
+
+fn partition_problem(scene: &Scene) -> Option<StateCaption> {
+    let partitions = || scene.partitions.iter().filter(|(tp, _)| !is_internal(tp));
+    if let Some((tp, view)) = partitions().find(|(_, view)| view.is_moving()) {
+        return Some(about_partition(state(reassignment_headline(tp, view), REASSIGNMENT_DETAIL), tp));
     }
-    // The session has timed out, but the controller's decision is still in flight.
-    let unresponsive = unresponsive_brokers(scene);
-    if let Some(first) = unresponsive.first() {
-        let caption = new_caption(format!("{} *not responding*.", brokers_are(&unresponsive)), String::new())?;
-        return Some(caption.about(Some(selection_for_broker(scene, *first))));
-    }
-    let down = down_brokers(scene);
-    if let Some(first) = down.first() {
-        let caption =
-            new_caption(format!("{} *down*.", brokers_are(&down)), describe_remaining_replicas(scene, &down))?;
-        return Some(caption.about(Some(selection_for_broker(scene, *first))));
-    }
-    if let Some(caption) = zookeeper::ongoing_problem(context) {
-        return Some(caption);
-    }
-    if let Some((tp, view)) = scene.partitions.iter().find(|(tp, view)| !is_internal(tp) && view.is_moving()) {
-        let caption = new_caption(reassignment_headline(tp, view), REASSIGNMENT_DETAIL.into())?;
-        return Some(caption.about(Some(Selection::Partition(tp.clone()))));
-    }
-    let is_under_replicated =
-        |view: &PartitionView| view.leader.is_some() && view.isr.len() < view.replication_factor();
-    if let Some((tp, view)) = scene.partitions.iter().find(|(tp, view)| !is_internal(tp) && is_under_replicated(view)) {
-        let (in_sync, replicas) = (view.isr.len(), view.replicas.len());
-        let caption =
-            new_caption(format!("{} has {in_sync} of {replicas} replicas *in sync*.", name(tp)), String::new())?;
-        return Some(caption.about(Some(Selection::Partition(tp.clone()))));
-    }
+
+    let (tp, view) =
+        partitions().find(|(_, view)| view.leader.is_some() && view.isr.len() < view.replication_factor())?;
+    let (in_sync, replicas) = (view.isr.len(), view.replicas.len());
+    Some(about_partition(state(format!("{} has {in_sync} of {replicas} replicas *in sync*.", name(tp)), ""), tp))
+}
+
+fn host_or_link_problem(scene: &Scene) -> Option<StateCaption> {
     let total = scene.controllers.len();
-    let down: Vec<i32> =
-        scene.controllers.keys().filter(|id| !scene.controller_process(**id).is_up()).copied().collect();
+    let down = Vec::from_iter(scene.controllers.keys().filter(|id| !scene.controller_process(**id).is_up()));
     if let [first, ..] = down[..] {
         let subject =
             if down.len() == 1 { format!("Controller {first} is") } else { format!("{} controllers are", down.len()) };
         let remaining = total - down.len();
-        return new_caption(
-            format!("{subject} *down*."),
-            format!("{remaining} of {total} {} still up.", if remaining == 1 { "is" } else { "are" }),
-        );
+        let detail = format!("{remaining} of {total} {} still up.", if remaining == 1 { "is" } else { "are" });
+        return Some((state(format!("{subject} *down*."), detail), EpisodeSubject::Quorum));
     }
-    if let Some(host) = scene.hosts.values().find(|host| host.process == Process::Paused) {
-        return new_caption(format!("{} is *paused*.", capitalize(&host.name)), String::new());
+    if let Some((id, host)) = scene.hosts.iter().find(|(_, host)| host.process == Process::Paused) {
+        return Some((
+            state(format!("{} is *paused*.", capitalize(&host.name)), ""),
+            EpisodeSubject::Host(HostId(*id)),
+        ));
     }
-    let unusual: Vec<_> = scene.links.iter().filter(|(_, link)| !link.is_usual()).collect();
-    let ((from, to), link) = unusual.first()?;
-    let (from, to) = (scene.host_name(*from), scene.host_name(*to));
-    new_caption(
-        format!("The link between {from} and {to} is *{}*.", if link.cut { "cut" } else { "slow" }),
-        String::new(),
-    )
+
+    let ((from, to), link) = scene.links.iter().find(|(_, link)| !link.is_usual())?;
+    let (names, condition) = ((scene.host_name(*from), scene.host_name(*to)), if link.cut { "cut" } else { "slow" });
+    let headline = format!("The link between {} and {} is *{condition}*.", names.0, names.1);
+    Some((state(headline, ""), EpisodeSubject::Link(HostId(*from), HostId(*to))))
 }
 
 /// Returns the brokers that are crashed or paused, but not fenced yet.
-pub(super) fn unresponsive_brokers(scene: &Scene) -> Vec<i32> {
+fn unresponsive_brokers(scene: &Scene) -> Vec<i32> {
     let is_unresponsive = |(id, view): &(&i32, &BrokerView)| {
         !view.fenced && matches!(scene.broker_process(**id), Process::Crashed | Process::Paused)
     };
     scene.brokers.iter().filter(is_unresponsive).map(|(id, _)| *id).collect()
 }
 
-pub(super) fn down_brokers(scene: &Scene) -> Vec<i32> {
+fn down_brokers(scene: &Scene) -> Vec<i32> {
     scene.brokers.keys().filter(|id| !scene.broker_process(**id).is_up()).copied().collect()
 }
 

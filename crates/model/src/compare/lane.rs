@@ -4,7 +4,7 @@ use super::pair::Comparison;
 use crate::base::{SimDuration, SimTime, Sort, TopicPartition};
 use crate::presentation::Subject;
 use crate::scene::Scene;
-use crate::timeline::{Mark, MarkGroup, MarkKind, TimelineLog, group_marks, ticks};
+use crate::timeline::{Mark, MarkGroup, TimelineLog, group_marks, ticks};
 
 /// One side's lane. Positions are fractions of its width, from 0 to 1.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -19,11 +19,8 @@ pub struct PairLane {
 /// Writes less than this many pixels apart are drawn as one.
 const MIN_WRITE_GAP_PX: f64 = 9.0;
 
-/// A producer counts as steady after this many writes.
-const MIN_STEADY_WRITES: usize = 6;
-
-/// A write can be this late without counting as an outage.
-const WRITE_DELAY_TOLERANCE: SimDuration = SimDuration::from_secs(1);
+/// A write that has waited longer than this at the end of a run is in an outage.
+const MAX_USUAL_WAIT: SimDuration = SimDuration::from_secs(2);
 
 impl Comparison {
     /// Returns the position on the timeline of a time in microseconds.
@@ -86,27 +83,13 @@ pub fn outages(
     tp: &TopicPartition,
     end: SimTime,
 ) -> Vec<(SimTime, SimTime)> {
-    let writes = timeline.writes();
-    // The time of a steady producer's last write, if its next write is overdue at `at`.
-    let overdue = |at: SimTime| {
-        let (last, usual) = writes.rhythm_without(timeline.outages(tp), tp, at + SimDuration(1))?;
-        let is_steady = writes.of(tp).get(MIN_STEADY_WRITES).is_some_and(|write| write.at <= last);
-        (is_steady && at.since(last) > usual * 2 + WRITE_DELAY_TOLERANCE).then_some(last)
-    };
-    // The timeline log measures an outage from the crash, but writes may have stopped earlier.
-    let mut periods: Vec<_> =
-        timeline.outages(tp).iter().map(|it| (overdue(it.from).unwrap_or(it.from), it.to)).collect();
+    let mut periods = Vec::from_iter(timeline.outages(tp).iter().map(|it| (it.from, it.to)));
+
     let waiting =
         final_scene.producers.values().filter_map(|it| it.oldest.as_ref()).filter(|(waiting_tp, _)| waiting_tp == tp);
     if let Some(since) = waiting.map(|(_, wait)| wait.since).min() {
-        let from = overdue(end).unwrap_or(writes.of(tp).last().map_or(since, |write| since.max(write.at)));
-        periods.extend((end.since(from) > WRITE_DELAY_TOLERANCE * 2).then_some((from, end)));
-    }
-    // The gap between the last write and the fault that follows it isn't part of the outage.
-    for (from, to) in &mut periods {
-        let faults = timeline.marks().iter().filter(|mark| matches!(mark.kind, MarkKind::Fault | MarkKind::Crash));
-        let first = faults.map(|mark| mark.at).find(|at| (*from..*to).contains(at));
-        *from = first.filter(|at| overdue(*at).is_none()).unwrap_or(*from);
+        let from = timeline.writes().of(tp).last().map_or(since, |write| since.max(write.at));
+        periods.extend((end.since(from) > MAX_USUAL_WAIT).then_some((from, end)));
     }
     periods
 }

@@ -138,6 +138,7 @@ pub(super) fn because_clause(blocker: Blocker) -> String {
         Blocker::Rebalance => "*partitions had no owner during a rebalance*",
         Blocker::Unassigned => "*the group hadn’t assigned some partitions* to any consumer",
         Blocker::SlowDisk => "*a broker’s disk was slow*",
+        Blocker::SlowLink => "*a network link was slow*",
         Blocker::Throughput => "*records arrived faster than the producer could deliver them*",
         Blocker::ClientUnreachable => "*a client was frozen or cut off* from its broker",
         Blocker::Unknown => return " (watch the run to see why)".into(),

@@ -2,10 +2,13 @@
 
 use super::{Answer, CommandRejection, ConfigReport, DescribedCluster, File, Format, Question, SetUp, Shared};
 use crate::activity::Activity;
-use crate::base::reports::{Diagnosis, Experiment, HistoryAnalysis, OperatorMetrics, Outage, RunResult};
+use crate::base::reports::{
+    Diagnosis, EpisodeSubject, Experiment, HistoryAnalysis, OperatorMetrics, Outage, RunResult,
+};
 use crate::base::{SimTime, TopicPartition};
 use crate::experiment::{ClusterNumbers, FormCheck};
 use crate::incident::{Attempt, Briefing, Console, Postmortem};
+use crate::inspector::Cause;
 use crate::logs::{Explanation, LogFilter, LogPage};
 use crate::metrics::LagHistory;
 use crate::open_task::Grade;
@@ -70,6 +73,8 @@ requests! {
         Ask { question: Question } -> Answer;
         /// Gets the user's actions and their effects up to `at`.
         GetActivity { at: SimTime } -> Activity;
+        /// Gets what led to the state that a subject is in at `at`.
+        ExplainState { subject: EpisodeSubject, at: SimTime } -> Vec<Cause>;
         GetLag { group: String, partitions: Vec<TopicPartition> } -> LagHistory;
         /// Gets the log lines around a moment.
         GetLogs { at: SimTime, filter: LogFilter } -> LogPage;

@@ -2,6 +2,7 @@
 
 use super::frame::Position;
 use super::time::SimInstant;
+use crate::base::reports::Situation;
 use crate::base::{EventId, SimTime};
 use crate::scene::{Delta, LOST, PacketView, Scene, StageDetails, Wait, is_real_client, waits};
 use crate::timeline::Line;
@@ -17,6 +18,7 @@ pub(super) struct Display {
     pub(super) position: Position,
     pub(super) scene: Scene,
     pub(super) details: Option<Box<StageDetails>>,
+    pub(super) situation: Situation,
     /// Changes whenever the scene does.
     pub(super) scene_version: u64,
     /// Changes whenever the stage's layout may have changed.
@@ -44,6 +46,13 @@ impl Display {
             crate::released::refresh_details_client(&mut self.scene, &details);
             self.details = Some(details);
             self.scene_version += 1;
+        }
+    }
+
+    /// Shows a frame's situation, if it changed.
+    pub(super) fn set_situation(&mut self, situation: Option<Box<Situation>>) {
+        if let Some(situation) = situation {
+            self.situation = *situation;
         }
     }
 

@@ -1,7 +1,7 @@
 //! The frames that the worker computes and the player shows.
 
 use super::tempo::NotableEvent;
-use crate::base::reports::Hit;
+use crate::base::reports::{Hit, Situation};
 use crate::base::{EventId, SimTime};
 use crate::scene::{Delta, PacketView, StageDetails};
 use crate::timeline::{Line, TimelineDelta};
@@ -13,6 +13,8 @@ pub struct StageFrame {
     pub base: Frame,
     /// The new details, or `None` if they haven't changed.
     pub details: Option<Box<StageDetails>>,
+    /// What is going wrong, or `None` if that hasn't changed.
+    pub situation: Option<Box<Situation>>,
 }
 
 impl From<Frame> for StageFrame {

@@ -3,7 +3,7 @@
 use super::time::{Rate, RealSpan, SimInstant};
 use super::transport::Transport;
 use super::{Pace, Position, Ribbon, SeekResult, Speed, StageFrame, ToolOutputUpdate};
-use crate::base::reports::Hit;
+use crate::base::reports::{Hit, Situation};
 use crate::base::{SimDuration, SimTime};
 use crate::metrics::Gauges;
 use crate::scene::{PacketView, Scene, StageDetails, Wait};
@@ -247,6 +247,9 @@ pub trait PlayerExt {
 
     /// Returns what a lesson's picture needs besides the scene.
     fn details(&self) -> Option<&StageDetails>;
+
+    /// Returns what is going wrong at the playhead. It's empty if the player only gets released frames.
+    fn situation(&self) -> &Situation;
 }
 
 impl PlayerExt for Player {
@@ -264,5 +267,9 @@ impl PlayerExt for Player {
 
     fn details(&self) -> Option<&StageDetails> {
         self.0.display.details.as_deref()
+    }
+
+    fn situation(&self) -> &Situation {
+        &self.0.display.situation
     }
 }

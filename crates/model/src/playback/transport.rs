@@ -146,6 +146,7 @@ impl Transport {
         while let Some(skipped) = self.buffer.pop() {
             self.display.apply_unseen(skipped.base.delta);
             self.display.set_details(skipped.details);
+            self.display.set_situation(skipped.situation);
         }
         self.buffer = FrameBuffer::empty_at(frame.base.position);
         self.is_seeking = false;
@@ -217,13 +218,14 @@ impl Transport {
         self.history.gauges.observe(&self.display.scene, at.as_micros());
     }
 
-    fn show(&mut self, StageFrame { base: frame, details }: StageFrame) {
+    fn show(&mut self, StageFrame { base: frame, details, situation }: StageFrame) {
         self.pacer.observe(&frame);
         self.outbox.tool_output.extend(frame.said);
         self.outbox.breakpoint = frame.hit.or(self.outbox.breakpoint.take());
         self.display.position = frame.position;
         self.display.apply(frame.delta);
         self.display.set_details(details);
+        self.display.set_situation(situation);
         self.display.traffic.record(self.display.now, frame.sent, &frame.delayed, &frame.lost);
         self.display.log.extend(frame.lines);
         self.history.timeline.apply(frame.chapter);

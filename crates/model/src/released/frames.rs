@@ -35,7 +35,7 @@ impl StageDetails {
 }
 
 impl From<StageFrame> for Frame {
-    fn from(StageFrame { mut base, details }: StageFrame) -> Self {
+    fn from(StageFrame { mut base, details, .. }: StageFrame) -> Self {
         base.delta.clients.set.extend(details.map(|details| (DETAILS_HOST, details_client(&details))));
         base
     }

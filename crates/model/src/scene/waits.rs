@@ -226,7 +226,11 @@ fn member_waits<'a>(
         let interval = interval.unwrap_or(SimDuration(session.span().0 / 3));
         let overdue = now > session.since + interval + HEARTBEAT_GRACE;
         let kind = WaitKind::MemberSilent { group: id.clone(), member: member.client.clone() };
-        let setting = if group.is_share() { "group.share.session.timeout.ms" } else { "session.timeout.ms" };
+        let setting = match member.target {
+            _ if group.is_share() => "group.share.session.timeout.ms",
+            Some(_) => "group.consumer.session.timeout.ms",
+            None => "session.timeout.ms",
+        };
         let wait = Wait::with_timeout(kind, session, setting);
         (overdue || is_member_down(scene, member)).then_some(Wait { overdue, ..wait })
     })

@@ -1,5 +1,6 @@
 //! The facts behind a mark. Captions and comparisons use these, and never read a mark's text.
 
+use crate::base::SimTime;
 use crate::base::TopicPartition;
 use crate::base::reports::{ElectionReason, SegmentDeletion};
 use serde::{Deserialize, Serialize};
@@ -60,6 +61,8 @@ pub enum MarkDetail {
     Shared(i64, i64, ShareEvent),
     /// A partition got a new leader.
     Elected(ElectionReason),
+    /// The producer with this name got an acknowledgment, which ended the stall that started at this time.
+    Resumed(String, SimTime),
 }
 
 /// What happened to a share group's records.

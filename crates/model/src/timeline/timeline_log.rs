@@ -3,7 +3,6 @@
 
 use super::MarkDetail;
 use super::writes::{Write, Writes};
-use crate::base::format::format_seconds;
 use crate::base::{EventId, SimDuration, SimTime, Sort, SortedMap, TopicPartition};
 use crate::scene::Health;
 use crate::stage::Selection;
@@ -173,9 +172,6 @@ pub struct Outage {
     pub broker_down: bool,
 }
 
-/// The shortest gap that counts as an outage.
-const MIN_OUTAGE: SimDuration = SimDuration::from_secs(1);
-
 /// Events this close together look simultaneous to a person.
 const SIMULTANEOUS_WINDOW: SimDuration = SimDuration::from_millis(40);
 
@@ -206,10 +202,6 @@ impl TimelineLog {
         let from = EventId(self.next_event_id);
         let mut last = None;
         self.ready = delta.ready.unwrap_or(self.ready);
-        for mark in delta.marks.into_iter().filter(|mark| mark.id >= from) {
-            last = last.max(Some(mark.id));
-            self.marks.push(mark);
-        }
         for (tp, leadership) in delta.leaderships.into_iter().filter(|(_, leadership)| leadership.id >= from) {
             last = last.max(Some(leadership.id));
             self.leaderships.entry(tp).or_default().push(leadership);
@@ -224,7 +216,12 @@ impl TimelineLog {
         }
         for (tp, write) in delta.writes.into_iter().filter(|(_, write)| write.id >= from) {
             last = last.max(Some(write.id));
-            self.record_write(tp, write);
+            self.writes.add(tp, write);
+        }
+        for mark in delta.marks.into_iter().filter(|mark| mark.id >= from) {
+            last = last.max(Some(mark.id));
+            self.record_outage(&mark);
+            self.marks.push(mark);
         }
         if let Some(last) = last {
             self.next_event_id = last.0 + 1;
@@ -232,32 +229,13 @@ impl TimelineLog {
         }
     }
 
-    /// Records a write, which may end an outage.
-    fn record_write(&mut self, tp: TopicPartition, write: Write) {
-        if let Some((from, broker_down)) = self.detect_outage(&tp, write.at) {
-            let (id, at) = (write.id, write.at);
-            let text = format!("Writes to {tp} resumed after {}.", format_seconds(at.since(from).0, 1));
-            let about = Some(Selection::Partition(tp.clone()));
-            self.marks.push(Mark { id, at, kind: MarkKind::Resumed, text, about, detail: MarkDetail::None });
-            self.outages.entry(tp.clone()).or_default().push(Outage { id, from, to: at, broker_down });
-        }
-        self.writes.add(tp, write);
-    }
-
-    /// Checks whether the write at `next` ends an outage: the gap was much longer than usual, and the leader or the ISR
-    /// changed during it. Returns the outage's start, and whether a broker went down.
-    fn detect_outage(&self, tp: &TopicPartition, next: SimTime) -> Option<(SimTime, bool)> {
-        let (last, usual_gap) = self.writes.rhythm_without(self.outages(tp), tp, next)?;
-        let is_in_gap = |at: SimTime| at > last && at <= next;
-        if next.since(last) <= usual_gap * 2 + MIN_OUTAGE
-            || !self.leaderships(tp).iter().any(|change| is_in_gap(change.at))
-        {
-            return None;
-        }
-        let stops = self.processes.values().flatten().filter(|change| !change.up && is_in_gap(change.at));
-        let first_stop = stops.map(|change| change.at).min();
-        let from = first_stop.unwrap_or(last);
-        (next.since(from) > MIN_OUTAGE).then_some((from, first_stop.is_some()))
+    /// Records the outage that a mark ends, if it ends one.
+    fn record_outage(&mut self, mark: &Mark) {
+        let (Some(Selection::Partition(tp)), MarkDetail::Resumed(_, from)) = (&mark.about, &mark.detail) else {
+            return;
+        };
+        let broker_down = self.processes.values().flatten().any(|it| !it.up && (*from..=mark.at).contains(&it.at));
+        self.outages.entry(tp.clone()).or_default().push(Outage { id: mark.id, from: *from, to: mark.at, broker_down });
     }
 
     /// Removes and returns everything after the first `events` events, because the history has diverged there.
@@ -267,8 +245,6 @@ impl TimelineLog {
         let (kept, removed) = std::mem::take(&mut self.marks).into_iter().partition(|mark: &Mark| mark.id < from);
         self.marks = kept;
         delta.marks = removed;
-        // These are derived from the writes.
-        delta.marks.retain(|mark| mark.kind != MarkKind::Resumed);
         for outages in self.outages.values_mut() {
             outages.retain(|outage| outage.id < from);
         }

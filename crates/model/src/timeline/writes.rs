@@ -1,6 +1,5 @@
 //! Tracks when records were acknowledged in each partition.
 
-use super::Outage;
 use crate::base::{EventId, SimDuration, SimTime, SortedMap, TopicPartition};
 use serde::{Deserialize, Serialize};
 
@@ -67,22 +66,10 @@ impl Writes {
     /// Returns the time of the last write before `before`, and the longest recent gap between writes. Returns `None` if
     /// there are fewer than two.
     pub fn rhythm(&self, partition: &TopicPartition, before: SimTime) -> Option<(SimTime, SimDuration)> {
-        self.rhythm_without(&[], partition, before)
-    }
-
-    /// Like [`Self::rhythm`], but once there have been many writes, an outage doesn't count as a gap. If it did, a
-    /// second outage would look normal.
-    pub(crate) fn rhythm_without(
-        &self,
-        outages: &[Outage],
-        partition: &TopicPartition,
-        before: SimTime,
-    ) -> Option<(SimTime, SimDuration)> {
         let writes = self.of(partition);
         let end = writes.partition_point(|write| write.at < before);
         let recent = &writes[end.saturating_sub(RECENT_WRITES)..end];
-        let is_usual = |pair: &&[Write]| end < RECENT_WRITES || outages.iter().all(|outage| outage.id != pair[1].id);
-        let longest = recent.windows(2).filter(is_usual).map(|pair| pair[1].at.since(pair[0].at)).max()?;
+        let longest = recent.windows(2).map(|pair| pair[1].at.since(pair[0].at)).max()?;
         Some((recent.last()?.at, longest))
     }
 }

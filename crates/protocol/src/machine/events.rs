@@ -4,13 +4,17 @@
 //! programs.
 
 use super::Ctx;
-use crate::base::TopicPartition;
 use crate::base::reports::ElectionReason;
+use crate::base::{Countdown, TopicPartition};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MachineEvent {
     /// The controller chose a partition's new leader. The change hasn't been committed yet, and may never be.
     LeaderChosen(TopicPartition, LeaderChoice),
+    /// The controller is fencing this broker, because its session expired.
+    BrokerSessionExpired(i32, Countdown),
+    /// A leader is asking to remove this follower from the ISR, because it didn't catch up in time.
+    FollowerLagged(TopicPartition, i32, Countdown),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -43,6 +43,8 @@ pub const POLL_TIMEOUT: &str = "consumer poll timeout has expired.";
 pub const METADATA_CHANGED: &str = "cached metadata has changed";
 /// What the Java consumer sends when it rejoins with a different subscription.
 pub const SUBSCRIPTION_CHANGED: &str = "subscription has changed";
+/// What the coordinator says when it can't store a group's assignment. The missing space is Kafka's.
+pub const ASSIGNMENT_NOT_STORED: &str = "when storing group assignmentduring SyncGroup";
 
 /// Why a group is rebalancing, other than members joining or leaving.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,6 +57,8 @@ pub enum Rebalance {
     OverCapacity,
     /// The group is downgrading to the classic protocol.
     Downgrade,
+    /// The coordinator couldn't write the previous assignment to its log.
+    AssignmentNotStored,
 }
 
 impl Rebalance {
@@ -64,6 +68,7 @@ impl Rebalance {
             _ if reason.starts_with("Downgrade group") => Self::Downgrade,
             _ if reason.contains(METADATA_CHANGED) => Self::MetadataChanged,
             _ if reason.contains(SUBSCRIPTION_CHANGED) => Self::SubscriptionChanged,
+            _ if reason.contains(ASSIGNMENT_NOT_STORED) => Self::AssignmentNotStored,
             _ if reason.contains("over capacity") => Self::OverCapacity,
             _ => return None,
         })

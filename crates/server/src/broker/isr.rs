@@ -5,7 +5,8 @@
 //! current state from the metadata log.
 
 use super::{Broker, Serving};
-use crate::base::{ConnId, SimDuration, SimTime, SortedMap, TopicPartition, earlier};
+use crate::base::{ConnId, Countdown, SimDuration, SimTime, SortedMap, TopicPartition, earlier};
+use crate::machine::events::MachineEvent;
 use crate::machine::{Input, Mutant};
 use crate::network::ControllerChannel;
 use crate::network::controller_channel::{ActiveController, ChannelEvent};
@@ -246,6 +247,7 @@ impl Broker {
             let isr = self.with_leader_context(serving.ctx.now(), |context| partition.shrunk_isr(log, context));
             if let Some(isr) = isr {
                 partition.log_isr_shrink(tp, log, &isr, serving.ctx);
+                self.report_lagging_followers(tp, &isr, serving);
                 shrunk.push((tp.clone(), isr));
             }
         }
@@ -255,6 +257,18 @@ impl Broker {
                 continue;
             }
             self.alter_isr(&tp, isr, serving);
+        }
+    }
+
+    fn report_lagging_followers(&self, tp: &TopicPartition, new_isr: &[i32], serving: &mut Serving<'_, '_>) {
+        let Some(partition) = self.partition(tp) else { return };
+        let lag_time_max = self.config.replica_lag_time_max;
+
+        for id in partition.metadata.isr.iter().filter(|id| !new_isr.contains(id)) {
+            let caught_up = partition.leader().and_then(|leader| leader.followers.get(id)?.last_caught_up);
+            let since = caught_up.unwrap_or(serving.ctx.now());
+            MachineEvent::FollowerLagged(tp.clone(), *id, Countdown { since, until: since + lag_time_max })
+                .report(serving.ctx);
         }
     }
 }

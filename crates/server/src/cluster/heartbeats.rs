@@ -127,6 +127,12 @@ impl Heartbeats {
         Some(Countdown { since, until: since + self.session_timeout })
     }
 
+    /// Returns the session that expires first, and its broker.
+    pub(crate) fn oldest_session(&self) -> Option<(i32, Countdown)> {
+        let (&(id, epoch), _) = self.last_heartbeats.iter().min_by_key(|(_, last_heartbeat)| **last_heartbeat)?;
+        Some((id, self.session(id, epoch)?))
+    }
+
     /// Removes the oldest expired session, if any, and returns its broker ID and epoch. A broker that's already fenced
     /// is returned too, once.
     pub fn remove_expired(&mut self, now: SimTime) -> Option<(i32, i64)> {

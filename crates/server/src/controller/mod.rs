@@ -22,7 +22,7 @@ mod requests;
 mod tasks;
 mod waits;
 
-pub use waits::ControllerWaits;
+pub use waits::{ControllerWaits, is_shutting_down};
 
 use crate::base::{ConnId, Countdown, Endpoint, OrdMap, SimDuration, SimTime, earlier};
 use crate::cluster::{Controller, ControllerSettings, MutationQuota};

@@ -3,6 +3,7 @@
 use super::{ControllerConfig, Node, QuorumController};
 use crate::base::SimDuration;
 use crate::base::reports::ElectionTrigger;
+use crate::machine::events::MachineEvent;
 use crate::wire::VersionedRecord;
 use crate::wire::metadata_records::NoOpRecord;
 
@@ -53,10 +54,13 @@ impl QuorumController {
         let now = node.ctx.now();
         loop {
             let Some(active) = &mut self.active else { return };
+            let oldest = active.heartbeats.oldest_session();
             let outcome = active.state.maybe_fence_stale_broker(&mut active.heartbeats, now);
             super::logging::log_fencing(&outcome.records, node.ctx);
+
             let has_more = outcome.response;
-            if !outcome.records.is_empty() {
+            if let Some((broker, session)) = oldest.filter(|_| !outcome.records.is_empty()) {
+                MachineEvent::BrokerSessionExpired(broker, session).report(node.ctx);
                 self.append(outcome.records, Some(ElectionTrigger::BrokerFailed), node);
             }
             if !has_more {

@@ -3,6 +3,7 @@
 use super::QuorumController;
 use super::tasks::fence_check_interval;
 use crate::base::{SimDuration, SimTime};
+use crate::quorum::RaftManager;
 
 /// A view of the active controller's timers.
 #[derive(Clone, Copy, Debug)]
@@ -24,8 +25,13 @@ impl ControllerWaits<'_> {
         Some((self.0.active.as_ref()?.next_unclean_election, self.0.config.unclean_leader_election_interval))
     }
 
-    /// Returns when leaderships next move back to their preferred replicas, if they do so automatically.
-    pub fn preferred_election(self) -> Option<SimTime> {
-        self.0.active.as_ref()?.next_balance
+    /// Returns when leaderships next move back to their preferred replicas, if they do so automatically, and the interval.
+    pub fn preferred_election(self) -> Option<(SimTime, SimDuration)> {
+        Some((self.0.active.as_ref()?.next_balance?, self.0.config.leader_imbalance_check_interval))
     }
+}
+
+/// Returns whether a controller is leaving the quorum gracefully.
+pub fn is_shutting_down(raft: &RaftManager) -> bool {
+    raft.replica().is_shutting_down()
 }

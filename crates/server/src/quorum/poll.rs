@@ -66,6 +66,10 @@ impl Replica {
         self.wake_at.into_iter().chain(parked).min()
     }
 
+    pub(crate) fn is_shutting_down(&self) -> bool {
+        self.shutdown_deadline.is_some()
+    }
+
     /// Returns `true` if a graceful shutdown has finished: another node is the leader, there's no one to hand over to,
     /// or the timeout has expired.
     fn is_shutdown_done(&self, now: SimTime) -> bool {

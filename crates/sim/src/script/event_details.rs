@@ -1,10 +1,11 @@
 //! Gives observers the statement or the reason behind a trace event, so that they don't have to work it out.
 
 use super::{Line, Statement};
-use crate::base::EventId;
 use crate::base::reports::ElectionReason;
+use crate::base::{EventId, SimTime};
+use crate::machine::Fact;
 use crate::sim::request_faults::RequestFault;
-use crate::sim::{Annotation, CommandLine, History, TraceEvent, TraceKind, World, election_reason};
+use crate::sim::{Annotation, CommandLine, History, TraceEvent, TraceKind, World, election_reason, stall_start};
 use std::sync::Arc;
 
 /// What's known about a trace event besides its own fields.
@@ -14,15 +15,20 @@ pub struct EventDetails {
     pub statement: Option<Arc<Statement>>,
     /// The controller's reason, for a partition change with a new leader.
     pub election: Option<ElectionReason>,
+    /// For an acknowledgment that ends a stall, when that stall started.
+    pub stall_start: Option<SimTime>,
 }
 
 impl EventDetails {
     /// Looks up an event in the world where it happened.
     pub fn of(event: &TraceEvent, world: &World) -> Self {
         match event.kind {
-            TraceKind::Commanded { .. } => Self { statement: statement_of(world, event.id), election: None },
-            TraceKind::Fact(crate::machine::Fact::PartitionChanged { .. }) => {
-                Self { statement: None, election: election_reason(world, event.id) }
+            TraceKind::Commanded { .. } => Self { statement: statement_of(world, event.id), ..Self::default() },
+            TraceKind::Fact(Fact::PartitionChanged { .. }) => {
+                Self { election: election_reason(world, event.id), ..Self::default() }
+            }
+            TraceKind::Fact(Fact::Acknowledged { .. }) => {
+                Self { stall_start: stall_start(world, event.id), ..Self::default() }
             }
             _ => Self::default(),
         }
@@ -31,7 +37,7 @@ impl EventDetails {
     /// Returns what the event alone shows, for released functions that don't take a `World`.
     pub fn without_world(event: &TraceEvent) -> Self {
         let TraceKind::Commanded { line } = &event.kind else { return Self::default() };
-        Self { statement: Line::parse(line).ok().map(|line| Arc::new(line.kind)), election: None }
+        Self { statement: Line::parse(line).ok().map(|line| Arc::new(line.kind)), ..Self::default() }
     }
 
     /// Returns whether an election was unclean. Without the controller's reason, a recovering leader is the best evidence.

@@ -1,10 +1,11 @@
-//! What the world knows about a trace event besides its hashed content: what a command means, and why a leader was elected.
+//! What the world knows about a trace event besides its hashed content: what a command means, why a leader was elected,
+//! and which stall an acknowledgment ended.
 
 use super::World;
 use crate::base::reports::ElectionReason;
-use crate::base::{EventId, HostId, OrdMap, TopicPartition, Vector};
+use crate::base::{EventId, HostId, OrdMap, SimTime, TopicPartition, Vector};
 use crate::machine::events::{LeaderChoice, MachineEvent};
-use crate::machine::{Fact, qualified};
+use crate::machine::{Fact, qualified_partition};
 use std::any::Any;
 use std::sync::Arc;
 
@@ -33,6 +34,8 @@ impl CommandLine {
 pub(crate) enum Annotation {
     Command(ParsedCommand),
     Election(ElectionReason),
+    /// An acknowledgment ended the stall that started at this time.
+    Resumption(SimTime),
 }
 
 #[derive(Clone, Debug, Default)]
@@ -79,13 +82,18 @@ impl Annotations {
 impl World {
     /// Records the events that a host's machine just reported.
     pub(super) fn record_machine_events(&mut self, host: HostId) {
+        let (now, prefix) = (self.now(), self.prefix(self.cluster_of(host)).map(Arc::<str>::from));
+        self.episodes.request_review(now);
+
         for event in std::mem::take(&mut self.machine_events) {
             match event {
-                MachineEvent::LeaderChosen(mut tp, choice) => {
-                    let now = self.now();
-                    self.episodes.request_review(now);
-                    tp.topic = qualified(self.prefix(self.cluster_of(host)), &tp.topic);
+                MachineEvent::LeaderChosen(tp, choice) => {
+                    let tp = qualified_partition(prefix.as_deref(), &tp);
                     self.annotations.choices.entry(tp).or_default().push((host, choice));
+                }
+                MachineEvent::BrokerSessionExpired(broker, session) => self.blame_expired_session(broker, session),
+                MachineEvent::FollowerLagged(tp, follower, timer) => {
+                    self.blame_lagging_follower(host, &qualified_partition(prefix.as_deref(), &tp), follower, timer);
                 }
             }
         }
@@ -96,6 +104,14 @@ impl World {
 pub fn election_reason(world: &World, event: EventId) -> Option<ElectionReason> {
     match world.annotations.get(event)? {
         Annotation::Election(reason) => Some(*reason),
-        Annotation::Command(_) => None,
+        Annotation::Command(_) | Annotation::Resumption(_) => None,
+    }
+}
+
+/// If an acknowledgment ended a producer's stall, returns when that stall started.
+pub fn stall_start(world: &World, event: EventId) -> Option<SimTime> {
+    match world.annotations.get(event)? {
+        Annotation::Resumption(start) => Some(*start),
+        Annotation::Command(_) | Annotation::Election(_) => None,
     }
 }

@@ -121,6 +121,7 @@ impl World {
     /// Starts a host's process. If it's a consumer in a group, that group's revocations are counted from now on.
     pub(super) fn run_process(&mut self, host: HostId, cause: EventId) {
         self.host_mut(host).deploys.started_at = self.now();
+        self.record_start(host, cause);
         if let (scale @ 2.., Node::Producer(producer)) = (self.traffic_scale(), &mut self.host_mut(host).node) {
             crate::client::sample_workload(producer, scale as u32);
         }
@@ -152,7 +153,7 @@ impl World {
         };
         let tool = Node::Tool(Box::new(tool));
         let host = self.add_host_with_cause(Host::new(name, tool, self.seed(), self.now()), Some(cause));
-        self.defer_action(Some(host));
+        self.defer_action(host);
         self.run_process(host, cause);
         Applied::Tool(host)
     }

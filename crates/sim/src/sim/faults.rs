@@ -417,6 +417,7 @@ impl World {
 
     /// Resumes a frozen process, which then handles its buffered input in order, and any overdue alarm.
     fn resume_process(&mut self, id: HostId, cause: EventId) {
+        self.record_repair(id, cause);
         let now = self.now();
         let host = self.host_mut(id);
         host.is_paused = false;
@@ -439,6 +440,7 @@ impl World {
     /// Restores a link and releases everything that was waiting at the cut.
     fn heal_link(&mut self, from: HostId, to: HostId, cause: EventId) {
         let Some(link) = self.links.remove(&(from, to)) else { return };
+        self.record_repair(from, cause);
         let latency = self.network_between(from, Some(to)).latency;
         self.release_arrivals(link.waiting, self.now() + latency, cause);
     }
@@ -539,7 +541,7 @@ impl World {
         self.find_in_flight(message).is_some()
     }
 
-    fn find_in_flight(&self, message: EventId) -> Option<(ConnId, Side)> {
+    pub(super) fn find_in_flight(&self, message: EventId) -> Option<(ConnId, Side)> {
         self.connections.iter().find_map(|(conn, connection)| Some((conn, connection.side_of_message(message)?)))
     }
 

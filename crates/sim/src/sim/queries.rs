@@ -238,6 +238,18 @@ impl World {
         self.hosts().filter(|(_, host)| host.is_running).filter_map(|(id, host)| Some((id, host.node.consumer()?)))
     }
 
+    pub(super) fn server_on(&self, host: HostId) -> Option<&Server> {
+        match &self.host(host).node {
+            Node::Server(server) => Some(server),
+            _ => None,
+        }
+    }
+
+    /// Returns whether a host's process is running and isn't frozen.
+    pub(super) fn is_working(&self, host: HostId) -> bool {
+        self.is_running(host) && !self.is_paused(host)
+    }
+
     /// Returns the broker on a host, if it's running.
     pub fn broker_on(&self, host: HostId) -> Option<&Broker> {
         match &self.host(host).node {

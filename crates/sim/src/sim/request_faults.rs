@@ -120,7 +120,7 @@ pub fn unfired_warning(command: &str) -> String {
 impl World {
     pub(crate) fn add_request_fault(&mut self, line: &CommandLine, fault: RequestFault) {
         let command = self.record_command(line);
-        self.defer_action(None);
+        self.keep_action();
         self.request_faults.pending.push((command, fault));
         self.request_faults.unfired.push((command, line.text.clone()));
     }
@@ -183,7 +183,7 @@ impl World {
         };
         let index = self.pending_faults().position(is_match)?;
         let (command, client) = (self.request_faults.pending[index].0, self.connections.get(conn)?.client);
-        self.blame_request_fault(command, client);
+        self.blame_request_fault(command, client, conn);
         let (action, event) = self.record_firing(index, request);
         let sent = EventId(self.event_count());
         let faults = self.connection_faults_mut(conn);

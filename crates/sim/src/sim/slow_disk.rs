@@ -27,10 +27,6 @@ pub(super) struct DiskQueue {
 }
 
 impl DiskQueue {
-    pub(super) fn is_busy(&self, now: SimTime) -> bool {
-        self.free_at >= now
-    }
-
     pub(super) fn add_work(&mut self, now: SimTime, work: SimDuration) {
         self.free_at = self.free_at.max(now) + work;
     }

@@ -51,6 +51,7 @@ impl World {
                 partition_state::stall(&mut self.host_mut(broker).disk, id, result.leader_epoch);
             }
         }
+        self.record_forced_state(tp, cause);
         self.append_metadata(host, vec![record], cause);
         self.drop_stale_alarms();
         Ok(stalled)
@@ -86,6 +87,7 @@ impl World {
         let records = partition_state::plan_recovery(active, &local);
         for replica in self.stalled_replicas(tp) {
             if let Some(broker) = self.host_of_node(replica) {
+                self.record_repair(broker, cause);
                 partition_state::resume(&mut self.host_mut(broker).disk, id);
             }
         }

@@ -267,12 +267,18 @@ impl World {
         self.sample_until(at);
         self.now = at;
         self.steps += 1;
-        match action {
-            ScheduledAction::Wake(host) => self.wake(host),
-            ScheduledAction::Arrival(conn, side) => self.handle_arrival(conn, side),
-        }
+        let input = match action {
+            ScheduledAction::Wake(host) => {
+                self.wake(host);
+                None
+            }
+            ScheduledAction::Arrival(conn, side) => {
+                self.handle_arrival(conn, side);
+                Some(conn)
+            }
+        };
         self.drop_stale_alarms();
-        self.review_if_due();
+        self.review_step(input);
         true
     }
 
@@ -526,6 +532,7 @@ impl World {
     /// Marks a process as exited, and closes its connections.
     pub(super) fn exit(&mut self, id: HostId, cause: Option<EventId>) -> EventId {
         self.count_abandoned(id);
+        let running_since = self.host(id).state_since;
         let now = self.now();
         let host = self.host_mut(id);
         host.is_running = false;
@@ -542,7 +549,9 @@ impl World {
                 self.close(id, server_end, cause);
             }
         }
-        self.emit(Some(id), cause, TraceKind::Exited)
+        let exited = self.emit(Some(id), cause, TraceKind::Exited);
+        self.explain_exit(exited, id, running_since);
+        exited
     }
 
     /// Turns off what an experiment's results don't need.

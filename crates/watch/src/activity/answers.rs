@@ -1,18 +1,40 @@
 //! Answers the questions that the sandbox's suggestions ask.
 
-use crate::base::reports::{Allowance, ElectionTrigger, ElectionWinner};
-use crate::base::{SimDuration, SimTime, SortedMap, SortedSet, TopicPartition};
+use crate::base::format::format_seconds;
+use crate::base::reports::{Allowance, ElectionTrigger, ElectionWinner, EpisodeReport, EpisodeSubject, StallWait};
+use crate::base::{EventId, SimTime, SortedMap, SortedSet, TopicPartition};
 use crate::branches::Track;
 use crate::history::WatchExt;
 use crate::machine::Fact;
 use crate::narrate::member_client;
-use crate::sim::election_reason;
+use crate::sim::episodes::grounds;
+use crate::sim::{World, election_reason};
 use std::fmt::Display;
-use terrarium_model::activity::Answer;
+use terrarium_model::activity::{Answer, UserAction};
 use terrarium_model::scene::is_system_topic;
 use terrarium_model::stage::Selection;
-use terrarium_model::text::{count, format_duration, format_ids};
+use terrarium_model::text::{count, curl_apostrophes, format_duration, format_ids};
 use terrarium_model::timeline::{Leadership, Mark, MarkKind};
+
+/// Sums up the episode of the user's latest action that has one.
+pub(super) fn outcome(report: &EpisodeReport, actions: &[UserAction]) -> Option<Answer> {
+    let episode = actions.iter().rev().find_map(|action| {
+        let is_cause = |at: SimTime, command: &str| at == action.at && command == action.line.trim();
+        report.episodes.iter().rfind(|episode| episode.causes.iter().any(|it| is_cause(it.at, &it.command)))
+    })?;
+
+    // An unfinished stall's length is left out, because a screen reader would announce each change.
+    let Some(stall) = episode.main_stall(report.time) else {
+        return Some(Answer { since: episode.start, text: curl_apostrophes(&episode.summary) });
+    };
+    let (summary, wait) = match stall.end {
+        None => (format!("`{}` can't {}.", stall.client, stall.kind.verb()), stall.waits.last()?),
+        Some(_) => (episode.summary.clone(), stall.waits.iter().max_by_key(|wait| wait.length(report.time))?),
+    };
+    let setting = wait.setting.as_ref().map(|it| format!(" `{}` is {}.", it.name, it.value_text()));
+    let text = format!("{summary} {}{}", wait.text, setting.unwrap_or_default());
+    Some(Answer { since: episode.start, text: curl_apostrophes(&text) })
+}
 
 /// Says who took over from the leader that crashed at `at`, if one did.
 pub(super) fn takeover(track: &Track, at: SimTime, now: SimTime) -> Option<Answer> {
@@ -88,21 +110,33 @@ fn describe_successors(track: &Track, broker: i32, at: SimTime, now: SimTime) ->
     (!sentences.is_empty()).then(|| sentences.join(" "))
 }
 
-/// Says what led to the election that replaced a crashed leader. It's empty if the history doesn't show that.
+/// Returns every event and every wait that led to a decision.
+fn ancestry(world: &World, decision: EventId) -> (SortedSet<EventId>, Vec<StallWait>) {
+    let (mut events, mut waits, mut pending) = (SortedSet::new(), Vec::new(), vec![decision]);
+    while let Some(event) = pending.pop() {
+        let grounds = grounds(world, event);
+        pending.extend(grounds.events.into_iter().filter(|earlier| events.insert(*earlier)));
+        waits.extend(grounds.waits);
+    }
+    (events, waits)
+}
+
+/// Says what led to the election that replaced a crashed leader. It's empty if the world recorded nothing.
 fn takeover_reason(
     track: &Track,
     tp: &TopicPartition,
     (crashed, crashed_at): (i32, SimTime),
     election: &Leadership,
 ) -> String {
-    const CAME_BACK: &str = "There was no leader until an eligible replica came back.";
-    let is_leader_return =
+    let (world, timeline) = (track.watch.full_session().world(), &track.chronicle);
+    let Some(reported) = election_reason(world, election.id) else { return String::new() };
+    let (events, waits) = ancestry(world, election.id);
+    let involves =
+        |is_match: &dyn Fn(&Mark) -> bool| timeline.marks().iter().any(|it| events.contains(&it.id) && is_match(it));
+    let has_returned =
         |mark: &Mark| mark.kind == MarkKind::Unfenced && mark.about == election.leader.map(Selection::Broker);
-    let (scene, timeline) = (track.watch.stage_scene(), &track.chronicle);
-    let is_in_between = |at: SimTime| (crashed_at..=election.at).contains(&at);
-    let marks = || timeline.marks().iter().filter(|mark| is_in_between(mark.at));
     let changes = || timeline.leaderships(tp).iter().filter(|it| it.at > crashed_at && it.id < election.id);
-    let Some(reported) = election_reason(track.watch.full_session().world(), election.id) else { return String::new() };
+
     let reason = match (reported.trigger, reported.winner) {
         (ElectionTrigger::UncleanRequest, ElectionWinner::OutOfSync) => {
             "No in-sync replica was available, and an operator forced an unclean election."
@@ -112,20 +146,16 @@ fn takeover_reason(
         }
         _ if reported.is_unclean() => "No in-sync replica was available, so the election was unclean.",
         (ElectionTrigger::Reassignment, _) => "A reassignment moved the leadership.",
-        (ElectionTrigger::BrokerReturned, _) => CAME_BACK,
-        // The broker that came back may have become the controller first.
-        (ElectionTrigger::ControllerFailover, _) if marks().any(is_leader_return) => CAME_BACK,
+        _ if involves(&has_returned) => "There was no leader until an eligible replica came back.",
         _ if changes().any(|it| it.leader.is_some_and(|id| id != crashed)) => {
             "The controller first elected a broker that was down too."
         }
-        (ElectionTrigger::BrokerFailed | ElectionTrigger::ControllerFailover, _) => {
-            let config_prefix = if scene.ensemble.is_some() { "zookeeper" } else { "broker" };
-            let wait = format!("The controller first waited for `{config_prefix}.session.timeout.ms`.");
-            // A controller's mark doesn't say which cluster it's in.
-            let is_new = scene.clusters.is_none() && marks().any(|mark| mark.kind == MarkKind::Controller);
-            return if is_new { format!("{wait} A new controller also had to take over.") } else { wait };
+        _ => {
+            let Some(setting) = waits.first().and_then(|wait| wait.setting.as_ref()) else { return String::new() };
+            let is_new = involves(&|mark| mark.kind == MarkKind::Controller);
+            let takeover = if is_new { " A new controller also had to take over." } else { "" };
+            return format!("The controller first waited for `{}`.{takeover}", setting.name);
         }
-        _ => "",
     };
     reason.into()
 }
@@ -133,6 +163,7 @@ fn takeover_reason(
 /// Says who stopped reading for the consumer that started at `at`. While it's still joining, also returns a headline.
 pub(super) fn rebalance(
     track: &Track,
+    report: &EpisodeReport,
     name: &str,
     group: &str,
     at: SimTime,
@@ -143,7 +174,7 @@ pub(super) fn rebalance(
         return (None, None);
     }
     let answer = |text| Some(Answer { since: at, text });
-    if let Some(text) = describe_pauses(track, name, group, at, now) {
+    if let Some(text) = describe_pauses(track, report, name, group, at, now) {
         return (answer(text), None);
     }
     let scene = track.watch.stage_scene();
@@ -156,7 +187,14 @@ pub(super) fn rebalance(
 }
 
 /// Describes the rebalance that added a consumer, once every partition is being read again.
-fn describe_pauses(track: &Track, name: &str, group: &str, at: SimTime, now: SimTime) -> Option<String> {
+fn describe_pauses(
+    track: &Track,
+    report: &EpisodeReport,
+    name: &str,
+    group: &str,
+    at: SimTime,
+    now: SimTime,
+) -> Option<String> {
     let (scene, history) = (track.watch.stage_scene(), track.chronicle.assignments_of(group));
     let member = scene.consumers.get(name).and_then(|it| it.member.as_deref()).map_or(name, member_client);
     let before = history.iter().rev().filter(|it| it.at <= at).find_map(|it| it.assigned.as_ref());
@@ -170,8 +208,8 @@ fn describe_pauses(track: &Track, name: &str, group: &str, at: SimTime, now: Sim
             let assigned: SortedSet<&TopicPartition> = members.iter().flat_map(|(_, partitions)| partitions).collect();
             old.is_subset(&assigned).then_some((assignment.at, target))
         })?;
-    let (mut revokers, mut revoked, mut unowned) = (SortedSet::new(), SortedSet::new(), SortedMap::new());
-    let (mut longest_pause, mut has_partitions) = (SimDuration::ZERO, target.is_empty());
+    let (mut revokers, mut revoked, mut unowned) = (SortedSet::new(), SortedSet::new(), SortedSet::new());
+    let mut has_partitions = target.is_empty();
     for (time, host, fact) in track.watch.whole_digest().rebalances.ownership_changes(group).filter(|it| it.0 > at) {
         if *time > now || *time > decided && has_partitions && unowned.is_empty() {
             break;
@@ -181,26 +219,35 @@ fn describe_pauses(track: &Track, name: &str, group: &str, at: SimTime, now: Sim
                 for tp in partitions {
                     revokers.insert(scene.host_name(host.0).to_string());
                     revoked.insert(tp);
-                    unowned.insert(tp, *time);
+                    unowned.insert(tp);
                 }
             }
             Fact::PartitionsAssigned { owned, .. } | Fact::ShareAssigned { owned, .. } => {
-                for since in owned.iter().filter_map(|tp| unowned.remove(&tp)) {
-                    longest_pause = longest_pause.max(time.since(since));
+                for tp in owned {
+                    unowned.remove(&tp);
                 }
                 has_partitions |= !owned.is_empty() && &*scene.host_name(host.0) == name;
             }
             _ => {}
         }
     }
-    let (consumers, pause) = (name_or_count(revokers.iter(), "consumer"), format_duration(longest_pause));
+
+    // The world doesn't keep a stall that's shorter than a tenth of a second.
+    let stalls = report.episodes.iter().flat_map(|episode| &episode.stalls);
+    let stalls =
+        stalls.filter(|it| it.subject == EpisodeSubject::Group(group.into()) && it.causes.iter().any(|it| it.at == at));
+    let longest = stalls.map(|stall| stall.length(report.time).0).max();
+    let pause = longest.map_or("less than 0.1 s".into(), |micros| format_seconds(micros, 1));
+    let consumers = name_or_count(revokers.iter(), "consumer");
+
     // A crashed member revokes nothing, so only the members that revoked something say whether they kept reading.
     let kept_reading = owned_before()
         .any(|owned| owned.iter().any(|tp| revoked.contains(&tp)) && owned.iter().any(|tp| !revoked.contains(&tp)));
     let stopped = if revoked.is_empty() {
         "No consumer had to stop.".into()
     } else if !kept_reading {
-        format!("{consumers} stopped reading for up to {pause} while the group rebalanced.")
+        let pause = if longest.is_some() { format!("up to {pause}") } else { pause };
+        format!("{consumers} stopped reading for {pause} while the group rebalanced.")
     } else {
         format!(
             "{consumers} stopped reading only {}, which had no consumer for {pause}.",

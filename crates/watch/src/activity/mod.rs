@@ -9,6 +9,7 @@ use crate::narrate::{command_kind, describe_command, describe_fault, node_name};
 use crate::script::{Fault, Line, LocatedNode, Statement, TypedLine};
 use crate::session::{Session, SessionExt, TypedCommand};
 use crate::sim::Command;
+use crate::sim::episodes::episodes;
 use terrarium_model::activity::{Activity, UserAction};
 use terrarium_model::timeline::MarkKind;
 use terrarium_sim::script::only_reads_text;
@@ -38,9 +39,12 @@ pub fn activity(track: &Track, now: SimTime) -> Activity {
             newest_consumer = Some((name, group, typed.at));
         }
     }
+
+    let report = track.watch.at_moment(now, |world, _| episodes(world));
+    activity.outcome = answers::outcome(&report, &activity.actions);
     activity.takeover = crash_times.into_iter().rev().find_map(|at| answers::takeover(track, at, now));
     if let Some((name, group, at)) = newest_consumer {
-        (activity.rebalance, activity.joining) = answers::rebalance(track, name, group, at, now);
+        (activity.rebalance, activity.joining) = answers::rebalance(track, &report, name, group, at, now);
     }
     Activity { acks: answers::acks(track), has_script_left: has_script_left(session), ..activity }
 }

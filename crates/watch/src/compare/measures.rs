@@ -2,12 +2,12 @@
 
 use super::survey::{Stall, Survey, readable_records, user_partitions};
 use super::{causes, reruns};
-use crate::base::reports::Series;
-use crate::base::{HostId, SimDuration, SimTime, Sort, SortedMap, TopicPartition};
+use crate::base::reports::{Series, StallWait};
+use crate::base::{HostId, SimDuration, Sort, SortedMap, TopicPartition};
 use crate::branches::Track;
 use crate::history::WatchExt;
 use crate::sim::World;
-use terrarium_model::compare::outages;
+use crate::sim::episodes::{partition_wait, replica_wait};
 use terrarium_model::scene::{Process, Scene};
 use terrarium_model::text::{count, format_duration};
 use terrarium_model::timeline::{Mark, MarkKind};
@@ -36,34 +36,9 @@ impl<'a> Run<'a> {
         marks.filter(move |mark| mark.at >= self.survey.fork && kinds.contains(&mark.kind) && !mark.is_internal())
     }
 
-    /// Returns each partition that had outages after the fork, with their total length and the end of the last one.
-    fn outages(self) -> impl Iterator<Item = (&'a TopicPartition, u64, SimTime)> {
-        user_partitions(self.scene()).filter_map(move |tp| {
-            let mut periods = outages(&self.track.chronicle, self.scene(), tp, self.track.end());
-            periods.retain(|(_, to)| *to > self.survey.fork);
-            periods.order();
-            let (mut total, mut end) = (0, SimTime::ZERO);
-            for (from, to) in periods {
-                total += to.0.saturating_sub(from.max(end).0);
-                end = end.max(to);
-            }
-            (total > 0).then_some((tp, total, end))
-        })
-    }
-
-    fn longest_outage(self) -> Option<(&'a TopicPartition, u64, SimTime)> {
-        self.outages().max_by_key(|(_, total, _)| *total)
-    }
-
-    /// Says which partitions had an outage, unless all of them did.
-    fn outage_scope(self) -> String {
-        match self.outages().collect::<Vec<_>>()[..] {
-            ref affected if affected.is_empty() || affected.len() == user_partitions(self.scene()).count() => {
-                String::new()
-            }
-            [(tp, ..)] => format!(" on `{tp}`"),
-            ref affected => format!(" on {} partitions", affected.len()),
-        }
+    /// Returns what keeps each offline partition from having a working leader.
+    fn offline_partitions(self) -> impl Iterator<Item = StallWait> {
+        user_partitions(self.scene()).filter_map(move |tp| partition_wait(self.world(), tp, false))
     }
 
     fn duplicate_writes(self) -> u64 {
@@ -130,8 +105,6 @@ pub(super) enum Measure<'a> {
     Failed,
     WrittenTwice,
     Reordered,
-    /// The total time without writes, in the partition that did worst.
-    Outage,
     /// How long this producer was blocked.
     Blocked(&'a str),
     /// How long this group or standalone consumer was stalled.
@@ -157,8 +130,6 @@ impl<'a> Measure<'a> {
         let change_mentions =
             |name: &str| runs[1].track.branch.fork.as_ref().is_some_and(|fork| fork.line.contains(name));
         let [left, right] = runs.map(|run| &run.scene().producers);
-        // A side must not look better because a producer stopped, or stopped asking for acknowledgments.
-        let has_same_load = left.keys().eq(right.keys()) && left.values().chain(right.values()).all(|it| it.acks != 0);
         // A producer that asks for no acknowledgments can neither wait for one nor lose an acknowledged record.
         let is_acknowledged =
             |name: &str| [left, right].iter().all(|producers| producers.get(name).is_some_and(|it| it.acks != 0));
@@ -180,16 +151,7 @@ impl<'a> Measure<'a> {
         measures.extend([Self::Skipped, Self::BrokenGuarantees, Self::Failed]);
         // With any other change, this only measures how long the group took to form.
         measures.extend(change_mentions("auto.offset.reset").then_some(Self::SkippedAtStart));
-        let blocked = producers.max_by_key(gap);
-        // An outage ends with any producer's next write, so it would hide another producer that's still blocked.
-        let hides_wait = blocked.is_some_and(|blocked| {
-            let run = runs[blocked.worse_side(runs)];
-            let outage = Self::Outage.value(run);
-            let is_longer = blocked.value(run) > outage + (outage / 4).max(3 * MICROS_PER_SECOND);
-            blocked.differs(runs) && (is_longer || blocked.is_unfinished(run) && !Self::Outage.is_unfinished(run))
-        });
-        measures.extend((has_same_load && !hides_wait).then_some(Self::Outage));
-        measures.extend(blocked);
+        measures.extend(producers.max_by_key(gap));
         measures.extend(consumers.max_by_key(gap));
         // Incremental protocols rebalance in more steps on purpose, so they're compared on what they revoke.
         let changes_protocol = change_mentions("group.protocol") || change_mentions("partition.assignment.strategy");
@@ -237,11 +199,8 @@ impl<'a> Measure<'a> {
             Self::Failed => run.survey.failed,
             Self::WrittenTwice => run.duplicate_writes(),
             Self::Reordered => run.survey.reordered,
-            Self::Outage => run.longest_outage().map_or(0, |(_, total, _)| total),
             Self::Blocked(_) | Self::Stalled(_) => self.stalls(run).into_iter().map(Stall::total).sum(),
-            Self::Offline => {
-                user_partitions(scene).filter_map(|tp| causes::explain_missing_leader(scene, tp)).count() as u64
-            }
+            Self::Offline => run.offline_partitions().count() as u64,
             Self::Readable => readable_records(scene).saturating_sub(run.survey.readable_at_fork),
             Self::Lag => run.survey.metrics.samples.last().map_or(0, |sample| sample[Series::Lag as usize]),
             Self::UnderReplicated => run.under_replicated().count() as u64,
@@ -271,8 +230,7 @@ impl<'a> Measure<'a> {
         let (gap, larger) = (left.abs_diff(right), left.max(right));
         let is_longer = gap >= 3 * MICROS_PER_SECOND || gap >= MICROS_PER_SECOND && gap * 4 > larger;
         match self {
-            Self::Outage => is_longer,
-            Self::Blocked(_) | Self::Stalled(_) => is_longer && gap >= 2 * runs[0].survey.step.0.max(MICROS_PER_SECOND),
+            Self::Blocked(_) | Self::Stalled(_) => is_longer,
             Self::Readable => gap * 10 > larger,
             Self::Lag => gap >= 20 && gap * 2 > larger,
             Self::WriteLatency | Self::EndToEndLatency => gap < larger && gap >= 2_000 && gap * 3 > larger,
@@ -283,7 +241,6 @@ impl<'a> Measure<'a> {
     /// Returns whether this is a wait that hadn't ended when the run did.
     pub(super) fn is_unfinished(self, run: Run<'_>) -> bool {
         let until = match self {
-            Self::Outage => run.longest_outage().map(|(.., to)| to),
             Self::Blocked(_) | Self::Stalled(_) => self.stalls(run).first().map(|stall| stall.until),
             _ => None,
         };
@@ -338,13 +295,7 @@ impl<'a> Measure<'a> {
             Self::Elections => count_phrases("the controller elected", "new leader", ""),
             Self::WriteLatency => latency_phrases("writes"),
             Self::EndToEndLatency => latency_phrases("delivery"),
-            Self::Outage => duration_phrases("writes", &format!("stopped{}", run.outage_scope()), value),
-            Self::Blocked(name) | Self::Stalled(name) => {
-                // The samples aren't precise enough for tenths of a second.
-                let rounded =
-                    (value + MICROS_PER_SECOND / 2).max(MICROS_PER_SECOND) / MICROS_PER_SECOND * MICROS_PER_SECOND;
-                duration_phrases(&format!("`{name}`"), "stalled", rounded)
-            }
+            Self::Blocked(name) | Self::Stalled(name) => duration_phrases(&format!("`{name}`"), "stalled", value),
         }
     }
 
@@ -401,9 +352,9 @@ impl<'a> Measure<'a> {
             }
             Self::WrittenTwice => Some("a producer without idempotence resent a batch that was already stored".into()),
             Self::Reordered => Some("a producer without idempotence retried a batch after sending a later one".into()),
-            Self::Offline => user_partitions(scene).find_map(|tp| causes::explain_missing_leader(scene, tp)),
+            Self::Offline => causes::explain_wait(&run.offline_partitions().next()?),
             Self::UnderReplicated => {
-                run.under_replicated().find_map(|(tp, id)| causes::explain_lagging_replica(scene, tp, id))
+                run.under_replicated().find_map(|(tp, id)| causes::explain_wait(&replica_wait(run.world(), tp, id)?))
             }
             Self::Readable => {
                 let stopped = other?.scene().producers.iter().find(|(name, _)| {
@@ -411,7 +362,8 @@ impl<'a> Measure<'a> {
                     host.is_none_or(|host| host.process != Process::Running)
                 });
                 stopped.map(|(name, _)| format!("`{name}` wasn’t running")).or_else(|| {
-                    let cause = user_partitions(scene).find_map(|tp| causes::explain_stalled_watermark(scene, tp))?;
+                    let wait = user_partitions(scene).find_map(|tp| partition_wait(run.world(), tp, true))?;
+                    let cause = causes::explain_wait(&wait)?;
                     Some(format!("{cause}, so the high watermark couldn’t advance"))
                 })
             }
@@ -419,14 +371,6 @@ impl<'a> Measure<'a> {
             Self::Failed => self.cause_of_stalls(run, other).or_else(|| run.survey.last_failure.clone()),
             Self::WriteLatency | Self::EndToEndLatency => {
                 cause_of_latency(run, other?).or_else(|| self.cause_of_stalls(run, other))
-            }
-            Self::Outage => {
-                // The other side's longest outage may be in a different partition.
-                let (tp, ..) = run.longest_outage()?;
-                let causes_of = |run: Run<'_>| -> Vec<_> {
-                    run.survey.outages.get(tp).into_iter().flat_map(|stall| stall.causes.clone()).collect()
-                };
-                main_cause(causes_of(run), other.map(causes_of))
             }
             Self::Blocked(_) | Self::Stalled(_) | Self::Lag => self.cause_of_stalls(run, other),
         }

@@ -186,7 +186,11 @@ impl PairExt for Pair {
         }
         let initial_state = |track: &Track| {
             let base = Frame { position: track.watch.position(), ..Frame::default() };
-            let frame = StageFrame { base, details: track.watch.observer.details.clone() };
+            let frame = StageFrame {
+                base,
+                details: track.watch.observer.details.clone(),
+                situation: Some(Box::new(track.watch.observer.situation.clone())),
+            };
             (track.watch.stage_scene().clone(), frame, track.chronicle.whole())
         };
         let hop = self.tracks[0].watch.session().world().spec().network.typical_hop();

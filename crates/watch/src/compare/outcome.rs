@@ -2,7 +2,6 @@
 //!
 //! A comparison is one run, so its sentences use the past tense and must never read as a rule about Kafka.
 
-use super::causes;
 use super::measures::{Measure, Run};
 use super::reruns::{RERUNS, is_timing_noise};
 use super::survey::user_partitions;
@@ -11,6 +10,7 @@ use crate::client::Producer;
 use crate::script::{Statement, Target, targets};
 use crate::session::External;
 use crate::sim::Command;
+use crate::sim::episodes::partition_wait;
 use terrarium_model::compare::Comparison;
 use terrarium_model::scene::Tone;
 use terrarium_model::text::capitalize;
@@ -138,20 +138,20 @@ fn tone(measure: Measure<'_>, runs: [Run<'_>; 2], side: usize) -> Tone {
         Measure::WriteLatency | Measure::EndToEndLatency => Tone::Quiet,
         _ if measure.worse_side(runs) == side => Tone::Bad,
         _ if measure.value(runs[side]) == 0 => Tone::Plain,
-        Measure::Outage | Measure::Blocked(_) | Measure::Stalled(_) | Measure::Lag => Tone::Quiet,
+        Measure::Blocked(_) | Measure::Stalled(_) | Measure::Lag => Tone::Quiet,
         _ => Tone::Bad,
     }
 }
 
 /// Picks the difference to report after the first: a cost of the better side, or else more damage to the records.
 fn second_difference<'a>(differences: &[Measure<'a>], runs: [Run<'_>; 2]) -> Option<Measure<'a>> {
-    use Measure::{Blocked, Failed, Outage, Reordered, Reprocessed, Skipped, Stalled, WrittenTwice};
+    use Measure::{Blocked, Failed, Reordered, Reprocessed, Skipped, Stalled, WrittenTwice};
     let (first, rest) = differences.split_first()?;
     let is_damage =
         |measure: &&Measure<'_>| matches!(measure, Skipped | Failed | Reprocessed | WrittenTwice | Reordered);
     let is_cost = |measure: &&Measure<'_>| {
         measure.worse_side(runs) != first.worse_side(runs)
-            && (is_damage(measure) || matches!(measure, Outage | Blocked(_) | Stalled(_)))
+            && (is_damage(measure) || matches!(measure, Blocked(_) | Stalled(_)))
     };
     let rebalances =
         || rest.iter().find(|it| **it == Measure::Rebalances && it.worse_side(runs) != first.worse_side(runs));
@@ -180,11 +180,11 @@ impl<'a> Summary<'a> {
 
     /// Says that a measure starts at the fork, if faults before it may have had the same effect.
     fn scope(&self, measure: Measure<'_>) -> String {
-        use Measure::{Blocked, Elections, Failed, Outage, Rebalances, Stalled};
+        use Measure::{Blocked, Elections, Failed, Rebalances, Stalled};
         let (marks, fork) = (self.runs[0].track.chronicle.marks(), self.runs[0].survey.fork);
         let had_fault = marks.iter().any(|it| it.at < fork && matches!(it.kind, MarkKind::Fault | MarkKind::Crash));
         match measure {
-            Blocked(_) | Elections | Failed | Outage | Rebalances | Stalled(_) if had_fault => {
+            Blocked(_) | Elections | Failed | Rebalances | Stalled(_) if had_fault => {
                 format!("after {:.1}\u{a0}s, ", fork.0 as f64 / 1e6)
             }
             _ => String::new(),
@@ -254,9 +254,9 @@ impl<'a> Summary<'a> {
 
     /// Describes what went wrong on both sides, so that "the same" doesn't read as "fine".
     fn shared_problem(&self) -> Option<String> {
-        use Measure::{Blocked, Failed, Offline, Outage, Reordered, Reprocessed, Skipped, Stalled};
+        use Measure::{Blocked, Failed, Offline, Reordered, Reprocessed, Skipped, Stalled};
         let is_shared = |measure: &Measure<'_>| {
-            matches!(measure, Skipped | Failed | Outage | Blocked(_) | Stalled(_) | Offline | Reprocessed | Reordered)
+            matches!(measure, Skipped | Failed | Blocked(_) | Stalled(_) | Offline | Reprocessed | Reordered)
                 && self.runs.iter().all(|run| measure.value(*run) > 0)
         };
         Measure::applicable(self.runs).into_iter().find(is_shared).map(|measure| {
@@ -350,9 +350,10 @@ impl<'a> Summary<'a> {
 
     fn warning(&self, risk: &AcksRisk<'_>) -> String {
         let (scene, noun) = (self.runs[risk.side].scene(), self.noun);
+        let world = self.runs[risk.side].world();
         let is_unreadable = |tp| {
-            causes::explain_stalled_watermark(scene, tp).is_some()
-                && causes::explain_missing_leader(scene, tp).is_none()
+            partition_wait(world, tp, true).is_some()
+                && partition_wait(world, tp, false).is_none()
                 && scene.leader_replica(tp).is_some_and(|(_, log)| log.leo > log.hw)
         };
         match risk.acks {

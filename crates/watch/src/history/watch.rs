@@ -280,7 +280,8 @@ impl Watch {
             events: events_now.clone(),
         });
         limits::trim_snapshots(&mut self.ladder, world);
-        (!events.is_empty() || !frame.base.delta.is_empty() || frame.details.is_some()).then_some(frame)
+        let has_changes = !frame.base.delta.is_empty() || frame.details.is_some() || frame.situation.is_some();
+        (!events.is_empty() || has_changes).then_some(frame)
     }
 
     /// Takes a snapshot of the session, which a seek can return to.
@@ -426,7 +427,8 @@ impl WatchExt for Watch {
 
     fn recent_frame(&self) -> StageFrame {
         let details = self.observer.details.clone();
-        let Some(first) = self.events.front() else { return StageFrame { base: Frame::default(), details } };
+        let situation = Some(Box::new(self.observer.situation.clone()));
+        let Some(first) = self.events.front() else { return StageFrame { base: Frame::default(), details, situation } };
         let earlier = self.observer.real_events_before(first.id);
         let mut frame = self.observer.recall_with(earlier.iter().copied().chain(&self.events), |event| {
             EventDetails::of(event, self.session.world())
@@ -436,7 +438,7 @@ impl WatchExt for Watch {
             let index = frame.lines.partition_point(|line| line.at <= first.at);
             frame.lines.insert(index, notice);
         }
-        StageFrame { base: Frame { chapter: TimelineDelta::default(), ..frame }, details }
+        StageFrame { base: Frame { chapter: TimelineDelta::default(), ..frame }, details, situation }
     }
 
     fn play(&mut self, to: SimTime, breakpoints: &mut Breakpoints) -> (Option<StageFrame>, bool) {
@@ -585,11 +587,12 @@ impl HistoryCollector {
         recorder.on_turn(session, &events);
         self.digest.details.wanted.clone_from(&recorder.wanted);
         for event in events {
-            self.digest.record(&event, &EventDetails::of(&event, session.world()));
+            let details = EventDetails::of(&event, session.world());
+            self.digest.record(&event, &details);
             if let Some((partition, write)) = write_of(&event) {
                 self.writes.add(partition, write);
             }
-            if is_marked(&event) {
+            if is_marked(&event) || details.stall_start.is_some() {
                 self.marked_events.push(event.clone());
             }
             push_recent(&mut self.events, event);

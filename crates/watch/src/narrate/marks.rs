@@ -4,6 +4,7 @@ use super::groups::member_client;
 use super::registry::schema_event;
 use super::shares::share_detail;
 use super::{PreviousPartitions, actor_name, reasons};
+use crate::base::format::format_seconds;
 use crate::base::{SimTime, TopicPartition};
 use crate::check::{GuaranteeReport, LOSS_GUARANTEE};
 use crate::client::Call;
@@ -77,7 +78,10 @@ pub fn mark_event(
             let leadership = Leadership { id: event.id, at: event.at, leader: *leader, epoch: *leader_epoch, health };
             delta.leaderships.push((partition.clone(), leadership));
         }
-        TraceKind::Fact(Fact::Acknowledged { .. }) => delta.writes.extend(write_of(event)),
+        TraceKind::Fact(Fact::Acknowledged { partition, .. }) => {
+            delta.writes.extend(write_of(event));
+            delta.marks.extend(details.stall_start.and_then(|start| resumption_mark(event, partition, start, scene)));
+        }
         TraceKind::Fact(fact) => delta.assignments.extend(assignment(event, fact)),
         _ => {}
     }
@@ -96,6 +100,14 @@ pub fn mark_event(
             detail: mark_detail(event, details, scene).unwrap_or_default(),
         });
     }
+}
+
+/// Returns the mark for an acknowledgment that ended a stall.
+fn resumption_mark(event: &TraceEvent, tp: &TopicPartition, start: SimTime, scene: &Scene) -> Option<Mark> {
+    let producer = actor_name(scene, event.host?);
+    let text = format!("Writes from {producer} to {tp} resumed after {}.", format_seconds(event.at.since(start).0, 1));
+    let (about, detail) = (Some(Selection::Partition(tp.clone())), MarkDetail::Resumed(producer, start));
+    Some(Mark { id: event.id, at: event.at, kind: MarkKind::Resumed, text, about, detail })
 }
 
 /// Adds a mark for a guarantee that broke at `at`.

@@ -6,6 +6,7 @@ use super::metadata_records::summarize_record;
 use super::registry::registry_view;
 use crate::base::{HostId, SimDuration, SortedMap, SortedSet, TopicPartition};
 use crate::broker::{BrokerProcess, ConfigLayers};
+use crate::client::WaitingReads;
 use crate::client::{Consumer, Producer, ProducerState, TransactionManager};
 use crate::cluster::Controller;
 use crate::quorum::LogBatch;
@@ -350,7 +351,7 @@ fn consumer_view(host: HostId, consumer: &Consumer) -> ConsumerView {
         generation: membership.map_or(-1, |(_, generation)| generation),
         rebalances: consumer.is_rebalancing(),
         assigned: consumer.assigned(),
-        heartbeat: consumer.config().heartbeat_interval,
+        heartbeat: WaitingReads(consumer).heartbeat_interval(),
         overworked: consumer.poll_timeout_countdown(),
     }
 }

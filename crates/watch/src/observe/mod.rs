@@ -47,9 +47,11 @@ use terrarium_model::scene::{
 };
 pub use trace_digest::TraceDigest;
 
+use crate::base::reports::Situation;
 use crate::base::{Countdown, HostId, SortedMap, SortedSet, TopicPartition};
 use crate::check::{Allowance, GuaranteeReport, Loss};
 use crate::machine::Fact;
+use crate::sim::episodes::{review_count, situation};
 use crate::sim::{Packet, TraceEvent, TraceKind, World};
 use crate::wire::{ApiKey, Message};
 use payload::{TopicNames, payload_of};
@@ -63,6 +65,9 @@ use terrarium_model::timeline::TimelineDelta;
 pub struct Observer {
     scene: Scene,
     pub(crate) details: Option<Box<StageDetails>>,
+    pub(crate) situation: Situation,
+    /// The number of reviews that the world had made when it reported that situation.
+    review_count: u64,
     /// Caches the result of [`Observer::scene`] if there are details.
     pub(crate) released_scene: OnceLock<Scene>,
     topic_names: TopicNames,
@@ -199,7 +204,18 @@ impl Observer {
             [NotableEvent::of(&frame.chapter), producer_event, new_candidate, exited].into_iter().flatten(),
         );
         frame.delta = delta;
-        StageFrame { base: frame, details }
+        StageFrame { base: frame, details, situation: self.update_situation(world) }
+    }
+
+    /// Updates the situation, and returns it if it changed.
+    fn update_situation(&mut self, world: &World) -> Option<Box<Situation>> {
+        let count = review_count(world);
+        if std::mem::replace(&mut self.review_count, count) == count {
+            return None;
+        }
+        let current = Some(situation(world)).filter(|current| *current != self.situation)?;
+        self.situation = current.clone();
+        Some(Box::new(current))
     }
 
     /// Rebuilds the whole scene, for a simulation whose steps weren't watched. `digest` must have received its full
@@ -237,6 +253,8 @@ impl Observer {
         }
         self.update_transactions(world, &mut delta);
         self.update_details(world, true);
+        self.review_count = review_count(world);
+        self.situation = situation(world);
         self.scene.tables = world.tables();
         self.scene.laws = world.guarantees().into_iter().map(|it| guarantee_view(it, world)).collect();
         self.scene.losses = world.losses().to_vec();

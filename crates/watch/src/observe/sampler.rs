@@ -1,6 +1,7 @@
 //! Observes a simulation at intervals rather than after every step, for the gateway's live view.
 
 use super::{Observer, Touched, touch};
+use crate::base::reports::Situation;
 use crate::machine::{Fact, SharePartitionEvent};
 use crate::sim::{TraceEvent, TraceKind, World};
 use terrarium_model::scene::{Delta, Scene};
@@ -51,6 +52,11 @@ impl Sampler {
         let mut frame = self.observer.frame_touching(world, &std::mem::take(&mut self.events), touched).base;
         frame.lines.retain(|line| line.weight > Weight::Routine);
         (frame.delta, frame.lines)
+    }
+
+    /// Returns what was going wrong at the last sample.
+    pub fn situation(&self) -> &Situation {
+        &self.observer.situation
     }
 
     /// Returns the scene as of the last sample.

@@ -3,15 +3,18 @@
 //! `UPDATE_GOLDEN=1 cargo test --lib captions` regenerates the golden file. The captions must read well
 //! aloud.
 
+use crate::base::reports::Situation;
 use crate::base::{SimDuration, SimTime};
-use crate::history::Watch;
+use crate::history::{Watch, WatchExt};
+use crate::script::TypedLine;
 use crate::session::Session;
+use crate::why::explain_state;
 use std::fmt::Write;
 use terrarium_legacy::hall::{Hall, HallLane};
 use terrarium_model::caption::{
     Caption, CaptionContext, CaptionSpan, CaptionWeight, Captioner, WhyTarget, caption, pieces, subject_summary,
 };
-use terrarium_model::playback::{Goal, Player};
+use terrarium_model::playback::{Goal, Player, PlayerExt};
 use terrarium_model::presentation::Subject;
 use terrarium_model::scenarios::Scenario;
 use terrarium_model::scene::{Scene, TransactionPart, fixture, waits};
@@ -145,7 +148,7 @@ impl Page {
         let (watch, history) = Watch::start(Session::start(setup, 1).expect("the script is valid"));
         let hop = watch.session().world().spec().network.typical_hop();
         let mut player = Player::new(watch.scene().clone(), watch.position(), hop);
-        player.load_history(watch.recent(), history);
+        player.load_past(watch.recent_frame(), history);
         let mut page =
             Self { watch, player, captioner: Captioner::default(), shown: Vec::new(), explained: Vec::new() };
         page.update_caption(0.0);
@@ -155,16 +158,16 @@ impl Page {
     /// Rewinds the simulation to the moment on screen and runs a typed command there.
     fn command(&mut self, line: &str) {
         self.seek(Goal::Unseen(SimTime(self.player.now() as u64)));
-        let (_, frame, _) = self.watch.command(line, false).expect("the command succeeds");
-        self.player.receive(frame.into_iter().collect(), self.watch.position(), None, false);
+        let (_, frame, _) =
+            self.watch.run_typed(&TypedLine::parse(line).unwrap(), false).expect("the command succeeds");
+        self.player.receive_frames(frame.into_iter().collect(), self.watch.position(), None, false);
     }
 
     fn seek(&mut self, goal: Goal) {
         self.player.hold();
         self.watch.seek(goal);
-        let seek_result =
-            std::iter::repeat_with(|| self.watch.continue_seek(1_000)).find_map(|seek_result| seek_result);
-        self.player.jump(seek_result.expect("it is found"));
+        let seek_result = std::iter::repeat_with(|| self.watch.poll_seek(1_000)).find_map(|seek_result| seek_result);
+        self.player.finish_seek(seek_result.expect("it is found"));
     }
 
     /// Plays this many simulated seconds.
@@ -184,20 +187,27 @@ impl Page {
         self.watch.start_batch();
         let mut frames = Vec::new();
         loop {
-            let (frame, arrived) = self.watch.stride(to);
+            let (frame, arrived) = self.watch.advance_within(to, self.watch.stride_length());
             frames.extend(frame);
             if arrived {
                 break;
             }
         }
-        self.player.receive(frames, self.watch.position(), None, true);
+        self.player.receive_frames(frames, self.watch.position(), None, true);
     }
 
-    /// Returns the event that **Why?** explains for the current caption.
+    /// Returns the event that **Why?** explains for the current caption, or the causes of its subject's state.
     fn why(&self) -> Option<String> {
-        let subject = self.captioner.caption().about.as_ref()?;
-        let mark = WhyTarget::of(&self.captioner, &self.player).event(subject, &self.player)?;
-        Some(mark.text.clone())
+        match WhyTarget::of(&self.captioner, &self.player)?.1 {
+            WhyTarget::Event(id) => {
+                Some(self.player.timeline().marks().iter().rfind(|mark| mark.id == id)?.text.clone())
+            }
+            WhyTarget::State(subject) => {
+                let causes = explain_state(&self.watch, &subject, SimTime(self.player.now() as u64));
+                Some(Vec::from_iter(causes.into_iter().map(|cause| cause.text)).join(" "))
+                    .filter(|text| !text.is_empty())
+            }
+        }
     }
 
     fn update_caption(&mut self, ms: f64) {
@@ -224,10 +234,13 @@ fn caption_transcript((title, setup, commands): &CaptionScenario) -> String {
         page.play(*seconds);
     }
     write_captions(&mut out, &page.shown[shown..]);
+    if let Some(why) = page.why() {
+        writeln!(out, "  Why? {why}").expect("writing to a `String` cannot fail");
+    }
     for pair in page.shown.windows(2) {
         let ((current, ms), (next, _)) = (&pair[0], &pair[1]);
         assert!(
-            *ms + 1.0 >= current.reading_ms() || next.weight > current.weight,
+            *ms + 1.0 >= current.reading_ms() || next.weight > current.weight || next.headline == current.headline,
             "{title}: {} for {ms} ms",
             current.plain()
         );
@@ -257,7 +270,7 @@ fn replayed_captions_do_not_mention_later_events() {
     let joins = captions.iter().filter_map(|text| text.split_once(" is joining group")).map(|(member, _)| member);
     assert_eq!(joins.collect::<Vec<_>>(), ["c3", "c4"], "{captions:#?}");
     let captions = replay_captions(Scenario::named("slow-followers").expect("the scenario exists").script, 30);
-    let gaps = captions.iter().filter_map(|text| text.strip_prefix("Writes have resumed. For ")?.split_once(" s"));
+    let gaps = captions.iter().filter_map(|text| text.split_once(" have resumed. For ")?.1.split_once(" s"));
     let gaps: Vec<f64> = gaps.map(|(seconds, _)| seconds.parse().expect("a number")).collect();
     assert!(matches!(gaps[..], [first, second] if first < 7.0 && second > 14.0), "{captions:#?}");
 }
@@ -271,20 +284,15 @@ fn captions_give_the_real_reason() {
         (
             ORDERS_SETUP,
             "producer kiosk --topic orders --rate 2/s --producer-property acks=1\nrun 2s\ncrash broker 3\ncrash broker 2\n",
-            "Writes with acks=1 have resumed.",
-            "Writes have resumed",
+            "Writes from kiosk have resumed.",
+            "Writes from checkout have resumed",
         ),
-        (
-            ORDERS_SETUP,
-            "crash controller 101\ncrash controller 102\ncrash broker 2\n",
-            "majority",
-            "The controller waits",
-        ),
+        (ORDERS_SETUP, "crash controller 101\ncrash controller 102\ncrash broker 2\n", "majority", "heartbeat"),
         (
             ORDERS_SETUP,
             "stop broker 1\nrun 3s\nkafka-configs.sh --topic orders --alter --add-config min.insync.replicas=1\n\
              stop broker 2\nrun 3s\ncrash broker 3\nrun 15s\nstart broker 1\n",
-            "Only broker 3 was still in sync",
+            "The controller is waiting for broker 3.",
             "has all the records",
         ),
         (
@@ -307,25 +315,30 @@ fn captions_give_the_real_reason() {
 fn why_explains_the_caption_and_not_a_later_event() {
     let join = "consumer c3 --topic orders --group billing\nrun 8s";
     let cases = [
-        (ORDERS_SETUP, "crash leader(orders-0)\nrun 5s".to_owned(), "Broker 2 is not responding", "crash leader"),
-        (GROUP_SETUP, format!("crash broker 2\nrun 30s\n{join}"), "Broker 2 is down", "fences broker 2"),
+        (
+            ORDERS_SETUP,
+            "crash leader(orders-0)\nrun 5s".to_owned(),
+            "Broker 2 is not responding",
+            "you crashed broker 2",
+        ),
+        (GROUP_SETUP, format!("crash broker 2\nrun 30s\n{join}"), "Broker 2 is down", "fenced broker 2"),
         (
             ORDERS_SETUP,
             "crash broker 1\nrun 15s\nstop broker 3\nrun 5s\nstart broker 3\nrun 15s".to_owned(),
             "Broker 1 is down",
-            "fences broker 1",
+            "fenced broker 1",
         ),
         (
             ORDERS_SETUP,
             "stop broker 1\nrun 5s\nstop broker 3\nrun 5s\ncut broker 1 broker 3\nrun 1s".to_owned(),
-            "orders-0 is rejecting writes",
-            "shrinks to [2]",
+            "checkout can’t write to orders-0",
+            "only broker 2 is in sync",
         ),
         (
             GROUP_SETUP,
             "crash consumer c2\npause consumer c1 orders-0\nrun 5s".to_owned(),
             "c2 is not responding",
-            "crash consumer c2",
+            "you crashed c2",
         ),
     ];
     for (setup, commands, headline, expected) in cases {
@@ -358,13 +371,16 @@ fn a_crashed_broker_in_the_isr_is_not_a_full_recovery() {
 fn a_restarted_consumer_is_not_confused_with_its_old_member() {
     let page = Page::new(&format!("{GROUP_SETUP}crash consumer c2\nrestart consumer c2\nrun 5s\n"));
     let (scene, at, timeline) = (page.player.scene(), page.watch.position().at, page.player.timeline());
+    let situation = page.player.situation();
     let captions: Vec<String> = waits(scene, at)
         .into_iter()
-        .map(|wait| caption(&CaptionContext { scene, at, timeline, waits: &[wait], notable_events: &[] }).plain())
+        .map(|wait| {
+            caption(&CaptionContext { scene, situation, at, timeline, waits: &[wait], notable_events: &[] }).plain()
+        })
         .collect();
     for expected in [
-        "The old c2 is not responding. Group billing waits 10 s for a heartbeat.",
-        "Group billing is rebalancing its partitions. It’s waiting for the old c2 to time out.",
+        "The old c2 is not responding. The coordinator is waiting for c2’s session to expire. session.timeout.ms is 10 s.",
+        "Group billing is rebalancing its partitions. The coordinator is waiting for c2’s session to expire. session.timeout.ms is 10 s.",
     ] {
         assert!(captions.iter().any(|text| text == expected), "{captions:#?}");
     }
@@ -397,7 +413,7 @@ fn seeking_shows_the_caption_for_that_moment() {
     page.play(16);
     page.seek(Goal::Time(SimTime(crashed_at as u64) + SimDuration::from_secs(1)));
     page.update_caption(FRAME_MS);
-    let silent = "Broker 2 is not responding. The controller waits 9 s for a heartbeat.";
+    let silent = "Broker 2 is not responding. The controller is waiting for broker 2’s heartbeat. broker.session.timeout.ms is 9 s.";
     assert_eq!(page.captioner.caption().plain(), silent);
     let wait = page.captioner.caption().wait.clone().expect("it waits");
     assert_eq!(wait.until.map(|until| until.since(wait.since)), Some(SimDuration::from_secs(9)));
@@ -423,7 +439,7 @@ fn a_presentation_shows_why_a_broker_leads() {
     page.seek(Goal::Time(stops[2]));
     page.update_caption(2_000.0);
     assert!(
-        page.captioner.caption().plain().starts_with("Writes have resumed."),
+        page.captioner.caption().plain().starts_with("Writes from checkout have resumed."),
         "{}",
         page.captioner.caption().plain()
     );
@@ -458,7 +474,10 @@ fn a_group_presentation_shows_the_assignment() {
     let stops = page.player.timeline().stops();
     page.seek(Goal::Time(stops[stops.len() - 1]));
     page.update_caption(FRAME_MS);
-    assert_eq!(page.captioner.caption().plain(), "c2 is not responding. Group billing waits 10 s for a heartbeat.");
+    assert_eq!(
+        page.captioner.caption().plain(),
+        "c2 is not responding. The coordinator is waiting for c2’s session to expire. session.timeout.ms is 10 s."
+    );
     let (scene, now) = (page.player.scene(), page.player.now());
     let subject = Subject::next(None, page.captioner.caption(), scene);
     assert_eq!(subject, Some(Subject::Group("billing".into())));
@@ -471,6 +490,7 @@ fn a_group_presentation_shows_the_assignment() {
 fn current_caption(scene: &Scene) -> Caption {
     caption(&CaptionContext {
         scene,
+        situation: &Situation::default(),
         at: SimTime::ZERO,
         timeline: &TimelineLog::default(),
         waits: &[],
@@ -531,6 +551,7 @@ fn wait_captions_have_at_most_fifteen_words() {
     for wait in waits(&scene, SimTime(12_820_000)) {
         let text = caption(&CaptionContext {
             scene: &scene,
+            situation: &Situation::default(),
             at: SimTime(u64::MAX),
             timeline: &timeline,
             waits: &[wait],

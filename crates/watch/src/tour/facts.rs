@@ -1,9 +1,9 @@
 //! The captions of derived steps for facts and messages in the trace.
 
 use super::commands::{caption_name, quote};
-use super::highlights::{Highlight, HighlightKind};
+use super::highlights::{Highlight, HighlightKind, MAX_DETAIL_LEN};
 use super::roster::Roster;
-use crate::base::reports::ArchiveCause;
+use crate::base::reports::{ArchiveCause, Grounds};
 use crate::base::{HostId, TopicPartition};
 use crate::machine::reasons::Removal;
 use crate::machine::{
@@ -83,6 +83,18 @@ pub(super) fn fact_highlight(
         None => {
             partition_highlight(fact, details, &subject, roster).or_else(|| cluster_highlight(fact, &subject, world))
         }
+    }
+}
+
+/// If a timer's expiry led to a step that removes something, names that timer in the step's second line.
+pub(super) fn with_expired_timer(highlight: Highlight, grounds: &Grounds) -> Highlight {
+    let is_removal = matches!(highlight.kind, HighlightKind::Fencing | HighlightKind::Eviction | HighlightKind::Isr);
+    match grounds.waits.last().filter(|_| is_removal).and_then(|wait| Some((wait, wait.setting.as_ref()?))) {
+        Some((wait, setting)) => {
+            let detail = format!("{} `{}` is {}.", wait.text, setting.name, setting.value_text());
+            highlight.detail(if detail.len() <= MAX_DETAIL_LEN { detail } else { wait.text.clone() })
+        }
+        None => highlight,
     }
 }
 

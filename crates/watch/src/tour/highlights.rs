@@ -22,8 +22,8 @@ const MIN_SCORE: i32 = 10;
 /// A run that continues for more hops than this after its last highlight gets a closing step.
 const TAIL_HOPS: u64 = 8;
 
-/// How long a client may take to exit after a command stops it.
-const SHUTDOWN_TIMEOUT: SimDuration = SimDuration::from_secs(2);
+/// The longest second line, in bytes.
+pub(super) const MAX_DETAIL_LEN: usize = 100;
 
 /// A kind of event that can become a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -156,17 +156,6 @@ impl Highlights {
 
     pub(super) fn is_empty(&self) -> bool {
         self.all.is_empty()
-    }
-
-    /// Whether a recent command already explains why a client exits at this time.
-    pub(super) fn is_exit_commanded(&self, exit: &Highlight, at: SimTime) -> bool {
-        let is_recent = |highlight: &&Highlight| at.since(highlight.step.from) < SHUTDOWN_TIMEOUT;
-        let mut recent = self.all.iter().rev().take_while(is_recent);
-        recent.any(|highlight| {
-            highlight.client == exit.client
-                && matches!(highlight.kind, HighlightKind::Fault | HighlightKind::Command)
-                && highlight.step.tone != Tone::Plain
-        })
     }
 
     pub(super) fn has_cleaned(&self) -> bool {
@@ -342,8 +331,6 @@ impl Highlights {
 impl Highlight {
     /// Mentions another command in the second line, if there's room.
     fn merge(&mut self, other: &Self) {
-        /// The longest second line, in bytes.
-        const MAX_DETAIL_LEN: usize = 100;
         if other.kind.score() > self.kind.score() {
             let first = std::mem::replace(self, other.clone());
             return self.merge(&first);

@@ -12,6 +12,7 @@ use crate::base::{HostId, SimDuration, SimTime, SortedMap};
 use crate::observe::{WantedDetails, classify};
 use crate::script::{Error, EventDetails, Statement};
 use crate::session::{Session, SessionExt};
+use crate::sim::episodes::grounds;
 use crate::sim::{Packet, TraceEvent, TraceKind, World};
 use crate::text::shortest_form;
 use crate::wire::Message;
@@ -209,9 +210,13 @@ impl Recorder {
             _ if let Some(statement) = &details.statement => {
                 commands::command_highlight(statement, &self.roster, selected_hosts)
             }
-            (TraceKind::Fact(fact), Some(host)) => facts::fact_highlight(fact, &details, host, &self.roster, world),
-            (TraceKind::Exited, Some(host)) => facts::exit_highlight(host, &self.roster)
-                .filter(|exit| !self.highlights.is_exit_commanded(exit, event.at)),
+            (TraceKind::Fact(fact), Some(host)) => facts::fact_highlight(fact, &details, host, &self.roster, world)
+                .map(|highlight| facts::with_expired_timer(highlight, &grounds(world, event.id))),
+
+            // An exit that a command caused is part of that command's step.
+            (TraceKind::Exited, Some(host)) if grounds(world, event.id).events.is_empty() => {
+                facts::exit_highlight(host, &self.roster)
+            }
             _ => None,
         };
         self.add_highlight(highlight, event.at, event_key_frame(event.at, hop_duration(world)));

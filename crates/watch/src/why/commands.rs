@@ -3,7 +3,7 @@
 use super::explainer::{Explainer, PastEvent, PastEventKind};
 use crate::base::{EventId, HostId};
 use crate::narrate::{describe_command, describe_fault};
-use crate::script::{ExpressionKind, Fault, LocatedNode, Node, Query, Statement, statement_of};
+use crate::script::{ExpressionKind, LocatedNode, Node, Query, Statement, statement_of};
 use std::sync::Arc;
 use terrarium_model::inspector::{Cause, CauseKind};
 
@@ -14,6 +14,9 @@ impl Explainer<'_> {
     /// Converts a command to a cause.
     pub(super) fn command_cause(&self, event: &PastEvent) -> Cause {
         let text = match &event.kind {
+            PastEventKind::Command(_) if let Some(Statement::SetPartition(tp, _)) = self.statement(event) => {
+                format!("An import or a partition command set the leader and the ISR of {tp}.")
+            }
             PastEventKind::Command(line) => format!("You {}.", self.describe_line(line, event.id)),
             _ => String::new(),
         };
@@ -22,18 +25,8 @@ impl Explainer<'_> {
 
     /// Returns the last command before an event that matches `predicate`.
     pub(super) fn command_before(&self, id: EventId, predicate: impl Fn(&Statement) -> bool) -> Option<Cause> {
-        self.command_since(EventId(0), id, predicate)
-    }
-
-    /// Like [`Self::command_before`], but doesn't look further back than `first`.
-    pub(super) fn command_since(
-        &self,
-        first: EventId,
-        id: EventId,
-        predicate: impl Fn(&Statement) -> bool,
-    ) -> Option<Cause> {
         let is_match = |event: &&PastEvent| self.statement(event).is_some_and(|statement| predicate(&statement));
-        self.before(id).take_while(|event| event.id >= first).find(is_match).map(|event| self.command_cause(event))
+        self.before(id).find(is_match).map(|event| self.command_cause(event))
     }
 
     /// Returns the command that caused an event, if there is one.
@@ -52,11 +45,6 @@ impl Explainer<'_> {
     pub(super) fn statement(&self, event: &PastEvent) -> Option<Statement> {
         let PastEventKind::Command(_) = event.kind else { return None };
         statement_of(self.world, event.id).map(Arc::unwrap_or_clone)
-    }
-
-    /// Returns the fault that an event's command applied.
-    pub(super) fn fault(&self, event: &PastEvent) -> Option<Fault> {
-        if let Statement::Fault(fault) = self.statement(event)? { Some(fault) } else { None }
     }
 
     /// Returns the host that a command names.

@@ -1,7 +1,7 @@
 //! Explains how a record got to its offset, and why a consumer received the records that it did.
 
-use super::cluster::SortCauses;
 use super::explainer::{Explainer, PastEvent, PastEventKind};
+use super::grounds::SortCauses;
 use crate::base::{EventId, SimDuration, TopicPartition};
 use crate::client::Call;
 use crate::machine::{Fact, PositionFrom, split_topic};

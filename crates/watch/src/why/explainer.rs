@@ -5,12 +5,10 @@ use super::messages::MessageLog;
 use super::retention::deletes_record;
 use crate::base::{EventId, HostId, OrdMap, SimTime, TopicPartition, Vector};
 use crate::broker::group::coordinator_partition;
-use crate::machine::{Fact, RegistryFact, qualified, split_topic};
-use crate::narrate::member_client;
+use crate::machine::{Fact, RegistryFact, ZooKeeperFact, qualified, split_topic};
+use crate::narrate::registration;
 use crate::sim::{TraceEvent, TraceKind, World, client_of};
-use crate::wire::{Message, RequestKind};
 use std::sync::Arc;
-use terrarium_model::inspector::{Cause, CauseKind};
 use terrarium_model::text::capitalize;
 
 /// The events that explanations use. Cheap to clone.
@@ -18,8 +16,6 @@ use terrarium_model::text::capitalize;
 pub(super) struct PastEvents {
     events: Vector<PastEvent>,
     hosts: OrdMap<HostId, Arc<str>>,
-    /// Each member's host, session timeout, and rebalance timeout (in milliseconds), keyed by its join event.
-    joins: OrdMap<EventId, (HostId, i32, i32)>,
     /// The last committed offset of the metadata log.
     metadata_offset: i64,
 }
@@ -35,9 +31,8 @@ pub(super) struct PastEvent {
 }
 
 impl PastEvent {
-    /// Returns whether a host reported both events while it handled one input.
-    pub(super) fn is_in_same_step(&self, other: &Self) -> bool {
-        (self.at, self.host, self.cause) == (other.at, other.host, other.cause)
+    pub(super) fn fact(&self) -> Option<&Fact> {
+        if let PastEventKind::Fact(fact) = &self.kind { Some(fact) } else { None }
     }
 }
 
@@ -65,13 +60,6 @@ impl PastEvents {
                 PastEventKind::MetadataCommitted(*last_offset)
             }
             TraceKind::Fact(fact) if is_relevant(fact) => PastEventKind::Fact(Arc::new(fact.clone())),
-            TraceKind::Sent { message: Message::Request(request), packet } => {
-                if let RequestKind::JoinGroup(join) = &request.body {
-                    let timeouts = (packet.from, join.session_timeout_ms, join.rebalance_timeout_ms);
-                    self.joins.insert(event.id, timeouts);
-                }
-                return;
-            }
             _ => return,
         };
         self.events.push_back(PastEvent { id: event.id, at: event.at, cause: event.cause, host: event.host, kind });
@@ -237,11 +225,6 @@ impl<'a> Explainer<'a> {
         }
     }
 
-    /// Returns a controller's name for the start of a sentence.
-    pub(super) fn controller_subject(&self, host: Option<HostId>) -> String {
-        capitalize(&self.controller_name(host))
-    }
-
     /// Returns a host's name for the start of a sentence.
     pub(super) fn subject(&self, host: Option<HostId>) -> String {
         let name = self.host_name(host);
@@ -253,28 +236,27 @@ impl<'a> Explainer<'a> {
         }
     }
 
-    /// Returns the host of a group member, given its member ID or instance ID.
-    pub(super) fn member_host(&self, member: &str, id: EventId) -> Option<HostId> {
-        let joined = self.facts_before(id).find_map(|(event, fact)| match fact {
-            Fact::JoinedGroup { member: known, .. }
-            | Fact::MemberEpoch { member: known, .. }
-            | Fact::ShareAssigned { member: known, .. }
-                if **known == *member =>
-            {
-                event.host
-            }
-            _ => None,
-        });
-        joined.or_else(|| self.client_host(member_client(member)))
+    /// Returns the host of the ZooKeeper leader at an event.
+    pub(super) fn zookeeper_leader(&self, id: EventId) -> Option<HostId> {
+        let is_election = |fact: &Fact| matches!(fact, Fact::ZooKeeper(ZooKeeperFact::Elected { .. }));
+        self.facts_before(id).find(|(_, fact)| is_election(fact))?.0.host
     }
 
-    /// Returns the session and rebalance timeouts, in milliseconds, from a member's last join.
-    pub(super) fn member_timeouts(&self, host: HostId, id: EventId) -> Option<(i32, i32)> {
-        let joins = self.past.joins.range(..id).rev();
-        joins
-            .into_iter()
-            .find(|(_, (member_host, ..))| *member_host == host)
-            .map(|(_, (_, session, rebalance))| (*session, *rebalance))
+    pub(super) fn has_zookeeper(&self) -> bool {
+        self.world.spec().has_zookeeper()
+    }
+
+    /// Returns a host's `node.id`, or a ZooKeeper server's ID.
+    pub(super) fn node_id(&self, host: Option<HostId>) -> i32 {
+        let kafka = self.world.servers().map(|(host, server)| (host, server.id()));
+        let zookeeper = self.world.zookeeper_servers().map(|(host, server)| (host, server.id()));
+        kafka.chain(zookeeper).find(|(other, _)| Some(*other) == host).map_or(0, |(_, id)| id)
+    }
+
+    /// Returns the last change of a partition's leader before an event.
+    pub(super) fn election_before(&self, tp: &TopicPartition, id: EventId) -> Option<EventId> {
+        let change = self.last_change(tp, id, |now, before| now.leader != before.leader)?;
+        self.partition_before(tp, change).map(|_| change)
     }
 
     /// Returns the last committed offset of the metadata log at an event.
@@ -286,24 +268,11 @@ impl<'a> Explainer<'a> {
         self.before(id).find_map(committed).unwrap_or(-1)
     }
 
-    /// Returns a cause for something that hasn't happened since `since`. It's placed no earlier than the last cause in
-    /// `after`.
-    pub(super) fn missing_cause(
-        &self,
-        since: (EventId, SimTime),
-        event: &PastEvent,
-        after: &[Cause],
-        text: String,
-    ) -> Cause {
-        let at = after.last().map_or(since.1, |cause| cause.at.max(since.1));
-        Cause::new(since.0, at, CauseKind::Missing(event.at.since(since.1)), text)
-    }
-
     /// Returns when a broker last went out of or into service. After a graceful shutdown, the session expires later and
     /// the controller fences the broker again. That second fencing is ignored.
     fn last_service_change(&self, id: i32) -> Option<EventId> {
         let changes = self.facts_before(EventId(u64::MAX)).filter_map(|(event, fact)| {
-            super::zookeeper::service_change(fact)
+            service_change(fact)
                 .filter(|(broker, _)| *broker == id)
                 .map(|(_, is_in_service)| (event.id, !is_in_service))
         });
@@ -320,8 +289,8 @@ impl<'a> Explainer<'a> {
         };
         match about {
             About::Event(id) => Some(*id),
-            About::Leader(tp) => self.last_change(tp, |now, before| now.epoch != before.epoch),
-            About::Isr(tp) => self.last_change(tp, |now, before| now.isr != before.isr),
+            About::Leader(tp) => self.last_change(tp, end, |now, before| now.epoch != before.epoch),
+            About::Isr(tp) => self.last_change(tp, end, |now, before| now.isr != before.isr),
             About::Record(tp, offset) => self.compaction_that_removed(tp, *offset).or_else(|| {
                 last(&|_, fact| match fact {
                     Fact::Truncated { partition, from, to } => partition == tp && (*to..*from).contains(offset),
@@ -349,8 +318,8 @@ impl<'a> Explainer<'a> {
             }),
             About::Coordinator(group) => {
                 let tp = self.partition_of_group(group, end)?;
-                if let Some(leader_removal) = self.current_leader_removal(&tp) {
-                    return Some(leader_removal);
+                if self.partition_before(&tp, end)?.leader.is_none() {
+                    return self.election_before(&tp, end);
                 }
                 last(&|_, fact| matches!(fact, Fact::CoordinatorLoaded { partition, .. } if *partition == tp))
             }
@@ -370,18 +339,27 @@ impl<'a> Explainer<'a> {
                     .take_while(|event| !matches!(event.kind, PastEventKind::Started))
                     .find(|event| is_deserialization_failure(&event.kind));
                 let notable = failure.or(notable);
-                let throttled = self.last_throttle(host, end).map(|event| event.id);
-                notable.map(|event| event.id).max(self.last_link_fault(host)).max(throttled)
+                let throttled = last(&|_, fact| self.is_throttling_of(fact, name));
+                notable.map(|event| event.id).max(throttled).max(self.latest_stall_cause(host))
             }
         }
     }
 
-    fn last_change(
+    fn is_throttling_of(&self, fact: &Fact, client: &str) -> bool {
+        let producer = self.world.producer(client).map(|producer| &producer.config().common);
+        let configs = producer.or_else(|| self.world.consumer(client).map(|consumer| &consumer.config().common));
+        let id = configs.and_then(|configs| configs.client_id.as_deref()).unwrap_or(client);
+        matches!(fact, Fact::Throttled { client_id, .. } if **client_id == *id)
+    }
+
+    /// Returns the last change of a partition before `end` that `differs` from the state before it, or else its creation.
+    pub(super) fn last_change(
         &self,
         tp: &TopicPartition,
+        end: EventId,
         differs: impl Fn(&PartitionState<'_>, &PartitionState<'_>) -> bool,
     ) -> Option<EventId> {
-        let mut now = self.partition_before(tp, EventId(u64::MAX))?;
+        let mut now = self.partition_before(tp, end)?;
         while let Some(before) = self.partition_before(tp, now.id) {
             if differs(&now, &before) {
                 return Some(now.id);
@@ -389,6 +367,16 @@ impl<'a> Explainer<'a> {
             now = before;
         }
         Some(now.id)
+    }
+}
+
+/// Returns the broker that a fact takes into or out of service, in either mode, and whether it's in service afterward.
+fn service_change(fact: &Fact) -> Option<(i32, bool)> {
+    match fact {
+        Fact::BrokerFenced { broker } => Some((*broker, false)),
+        Fact::BrokerUnfenced { broker } => Some((*broker, true)),
+        Fact::ZooKeeper(fact) => registration(fact),
+        _ => None,
     }
 }
 

@@ -1,9 +1,8 @@
 //! Traces the chain of messages that led to an event, back to a command or up to a length limit.
 
 use crate::base::{EventId, HostId, OrdMap, SimDuration, SimTime, Vector};
-use crate::messages::{api_label, is_metadata};
+use crate::messages::api_label;
 use crate::sim::{TraceEvent, TraceKind};
-use crate::wire::ApiKey;
 use crate::wire::http::HTTP_API;
 use std::sync::Arc;
 use terrarium_model::inspector::{Link, Why};
@@ -35,8 +34,6 @@ enum ChainEventKind {
         api: i16,
         response: bool,
         to: HostId,
-        /// Whether it belongs to the metadata log.
-        is_metadata_log: bool,
     },
     Received(EventId),
     Connecting(Option<HostId>),
@@ -53,9 +50,8 @@ impl MessageLog {
     /// Records an event. Events must arrive in order, starting with the simulation's first.
     pub(super) fn on_event(&mut self, event: &TraceEvent) {
         let kind = match &event.kind {
-            TraceKind::Sent { packet, message } => {
-                let is_metadata_log = is_metadata(ApiKey::try_from(packet.api).ok(), message);
-                ChainEventKind::Sent { api: packet.api, response: packet.response, to: packet.to, is_metadata_log }
+            TraceKind::Sent { packet, .. } => {
+                ChainEventKind::Sent { api: packet.api, response: packet.response, to: packet.to }
             }
             TraceKind::Received { sent } => ChainEventKind::Received(*sent),
             TraceKind::Connecting { to, .. } => ChainEventKind::Connecting(*to),
@@ -124,33 +120,6 @@ impl MessageLog {
         (from..until).rev().filter_map(|n| Some((EventId(n as u64), self.events.get(n)?)))
     }
 
-    /// Returns the last message from one host that reached another between two events. If `wanted` is set, only
-    /// requests to that API count. Fetches of the metadata log don't count as fetches.
-    pub(super) fn last_received(
-        &self,
-        (from, to): (HostId, HostId),
-        wanted: Option<ApiKey>,
-        (start, end): (EventId, EventId),
-    ) -> Option<(EventId, SimTime)> {
-        let is_wanted = |kind: &ChainEventKind| match (kind, wanted) {
-            (ChainEventKind::Sent { api, response: false, is_metadata_log, .. }, Some(ApiKey::Fetch)) => {
-                *api == ApiKey::Fetch as i16 && !is_metadata_log
-            }
-            (ChainEventKind::Sent { api, response: false, .. }, Some(wanted)) => *api == wanted as i16,
-            (ChainEventKind::Sent { .. }, None) => true,
-            _ => false,
-        };
-        self.events_newest_first(start, end).filter(|(_, event)| event.host == Some(to)).find_map(|(_, event)| {
-            match event.kind {
-                ChainEventKind::Received(id) => {
-                    let sent = self.event(id).filter(|sent| sent.host == Some(from) && is_wanted(&sent.kind));
-                    sent.map(|_| (id, event.at))
-                }
-                _ => None,
-            }
-        })
-    }
-
     /// Returns the sender of the message that caused an event.
     pub(super) fn sender(&self, id: EventId) -> Option<HostId> {
         match self.event(self.event(id)?.cause?)?.kind {
@@ -172,11 +141,11 @@ impl ChainEvent {
     fn text(&self, name: impl Fn(HostId) -> String) -> Option<String> {
         let subject = || capitalize(&self.host.map_or_else(|| "someone".into(), &name));
         Some(match &self.kind {
-            ChainEventKind::Sent { api: HTTP_API, response, to, .. } => match response {
+            ChainEventKind::Sent { api: HTTP_API, response, to } => match response {
                 true => format!("{} responds to {}’s HTTP request.", subject(), name(*to)),
                 false => format!("{} sends {} an HTTP request.", subject(), name(*to)),
             },
-            ChainEventKind::Sent { api, response, to, .. } => {
+            ChainEventKind::Sent { api, response, to } => {
                 let api = api_label(*api).unwrap_or_else(|| "bytes".into());
                 let (subject, recipient) = (subject(), name(*to));
                 if *response {

@@ -1,37 +1,31 @@
 //! Explains why something happened.
 //!
 //! An explanation has two parts: the causes that a person would name, in time order, and the chain of messages that
-//! carried them. Something that didn't happen (a heartbeat, a fetch, or a poll) is a cause too, and names the setting
-//! behind it.
+//! carried them.
 //!
-//! Explanations are derived from the trace. The `World` supplies only what the trace doesn't have, such as settings and
-//! recorded losses.
+//! The causes of a failover, a rebalance, or a stall come from the world's episodes. `grounds` follows them, and
+//! `sentences` puts each event into words. The other modules tell the history of a record or a transaction from the trace.
 
-mod cluster;
 mod commands;
 mod compaction;
-mod consumer_groups;
 mod delivery;
-mod disks;
 mod explainer;
-mod groups;
+mod grounds;
 mod messages;
-mod partitions;
-mod quotas;
 mod reading;
 mod records;
 mod retention;
 mod schemas;
 mod sending;
+mod sentences;
 mod settings;
 mod shares;
-mod silence;
 mod streams;
 #[cfg(test)]
 mod tests;
 mod transactions;
-mod zookeeper;
 
+pub use grounds::explain_state;
 pub use settings::setting_value_at;
 
 use crate::base::{EventId, TopicPartition};
@@ -195,7 +189,9 @@ impl Causes {
                 About::Received(_) | About::Written(..) => explainer.explain_delivery(id),
                 About::Sent(producer) => explainer.explain_send(id, producer),
                 About::Coordinator(group) => explainer.explain_coordinator(id, group),
-                About::Event(_) if let Some(causes) = explainer.explain_election_below_min_isr(id) => causes,
+                About::Event(_) => {
+                    [explainer.explain_event(id), Vec::from_iter(explainer.rejected_writes(id))].concat()
+                }
                 _ => explainer.explain_event(id),
             };
         }
@@ -213,26 +209,11 @@ impl Explainer<'_> {
         let Some(event) = self.event(id) else { return Vec::new() };
         match &event.kind {
             PastEventKind::Command(_) => vec![self.command_cause(event)],
-            PastEventKind::Exited => self.explain_exit(event),
-            PastEventKind::Started => self.explain_start(event),
+            PastEventKind::Exited | PastEventKind::Started => self.explain_decision(event),
             PastEventKind::MetadataCommitted(_) => Vec::new(),
             PastEventKind::Fact(fact) => match &**fact {
-                Fact::BrokerFenced { broker } => self.explain_fencing(event, *broker),
-                Fact::BrokerUnfenced { broker } => self.explain_unfencing(event, *broker),
-                Fact::ControlledShutdown { broker } => self.explain_controlled_shutdown(event, *broker),
-                Fact::ZooKeeper(fact) => self.explain_zookeeper_fact(event, fact),
-                Fact::ControllerActive { epoch } if self.has_zookeeper() => self.explain_controller_race(event, *epoch),
-                Fact::ControllerActive { epoch } => self.explain_controller_election(event, *epoch),
-                Fact::TopicCreated { topic, .. } | Fact::TopicDeleted { topic } => {
-                    self.explain_topic_change(event, topic)
-                }
-                Fact::TopicNotCreated { .. } => self.explain_topic_not_created(event, fact),
-                Fact::FatalFault { .. } => self.explain_fatal_error(event),
-                Fact::LogDirFailed { path, .. } => self.explain_log_dir_failure(event, path),
-                Fact::PartitionChanged { .. } => self.explain_partition_change(event, fact),
                 Fact::Truncated { .. } => self.explain_truncation(event, fact),
                 Fact::LogCleaned { .. } => self.explain_compaction(event, fact),
-                Fact::Throttled { .. } => self.explain_throttle(event, fact),
                 Fact::Refused { .. } => self.explain_rejection(event, fact),
                 Fact::Acknowledged { .. } => self.explain_late_ack(event, fact),
                 Fact::TransactionTimedOut { id } => self.explain_transaction_timeout(event, id),
@@ -241,22 +222,6 @@ impl Explainer<'_> {
                     self.explain_stale_epoch(event, topic, *records)
                 }
                 Fact::SendFailed { .. } => self.explain_send_failure(event, fact),
-                Fact::GroupRebalancing { .. }
-                | Fact::GroupGeneration { .. }
-                | Fact::GroupAssigned { .. }
-                | Fact::GroupEmpty { .. }
-                | Fact::MemberJoined { .. }
-                | Fact::MemberRemoved { .. }
-                | Fact::LeftGroup { .. }
-                | Fact::GroupTargeted { .. }
-                | Fact::MemberEpoch { .. }
-                | Fact::MemberFenced { .. }
-                | Fact::PartitionsAssigned { .. }
-                | Fact::PartitionsRevoked { .. }
-                | Fact::PartitionsLost { .. } => self.explain_group_event(event, fact),
-                Fact::CoordinatorLoaded { partition, groups: 1.., .. } => {
-                    self.explain_coordinator_move(event, partition)
-                }
                 Fact::Registry(RegistryFact::NotDeserialized { partition, offset, reason }) => {
                     self.explain_deserialization_failure(event, partition, *offset, reason)
                 }
@@ -267,7 +232,7 @@ impl Explainer<'_> {
                 Fact::Processed { .. } => self.explain_reprocessing(event, fact),
                 Fact::OffsetReset { .. } => self.explain_skip(event, fact),
                 Fact::SegmentsDeleted { .. } | Fact::LogStartMoved { .. } => self.explain_deletion(event, fact),
-                _ => Vec::new(),
+                _ => self.explain_decision(event),
             },
         }
     }

@@ -1,7 +1,7 @@
 //! Explains why a group processed records twice, or skipped them.
 
-use super::cluster::SortCauses;
 use super::explainer::{Explainer, PastEvent, PastEventKind};
+use super::grounds::SortCauses;
 use crate::base::{EventId, HostId, SortedMap, TopicPartition};
 use crate::client::Call;
 use crate::machine::{Fact, PositionFrom, split_topic};

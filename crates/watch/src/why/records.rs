@@ -1,20 +1,19 @@
 //! Explains why records were truncated, lost, rejected, or acknowledged late, and why sends failed.
 
-use super::cluster::SortCauses;
-use super::cluster::count_with_verb;
 use super::explainer::{Explainer, PastEvent};
-use crate::base::{EventId, HostId, SimDuration, SortedSet, TopicPartition};
+use super::grounds::SortCauses;
+use crate::base::format::{format_seconds, plural};
+use crate::base::reports::Grounds;
+use crate::base::{EventId, HostId, TopicPartition};
 use crate::check::{Allowance, Loss};
 use crate::machine::Fact;
 use crate::narrate::offset_range;
+use crate::sim::episodes::grounds;
 use crate::wire::ErrorCode;
 use std::ops::Range;
 use terrarium_model::inspector::{Cause, CauseKind, Setting};
 use terrarium_model::scene::acks_label;
-use terrarium_model::text::{count, format_duration};
-
-/// An acknowledgment that takes at least this long gets an explanation.
-const LATE_ACK_THRESHOLD: SimDuration = SimDuration::from_secs(1);
+use terrarium_model::text::count;
 
 impl Explainer<'_> {
     /// Explains why a replica truncated its log to where it diverges from the leader's.
@@ -24,7 +23,7 @@ impl Explainer<'_> {
         let overlaps = |loss: &&Loss| loss.partition == *tp && loss.offsets.start < *from && *to < loss.offsets.end;
         let loss = self.world.losses().iter().rfind(overlaps).filter(|_| lost > 0);
         let mut causes = self.explain_divergence(event.id, event.host, tp, *to..*from, loss);
-        causes.extend(event.host.map_or_else(Vec::new, |host| self.explain_recovery(host, event.id)));
+        causes.extend(self.causes_of(event));
         causes.sort_and_dedup();
         let lost = loss.map_or_else(String::new, |loss| format!(" {} {}.", Loss::counted(loss.records), loss.cause()));
         let (range, leader) = (offset_range(*to, from - 1), self.leader_label(tp, event.id));
@@ -84,26 +83,15 @@ impl Explainer<'_> {
             let unreplicated = loss.is_none_or(|loss| loss.single_replica || loss.causes == [Allowance::AcksOne]);
             let unreplicated_text = if unreplicated { " No follower had replicated that far." } else { "" };
             let text = format!("{} wrote {range} as the leader.{unreplicated_text}", self.subject(host));
-            causes.extend(self.explain_silent_followers(first, tp));
             causes.push(Cause::new(first.id, first.at, CauseKind::Event, text));
             causes.extend(self.first_ack_cause(id, host, &written));
         }
         if let Some(election) = self.election_before(tp, id) {
+            let events = grounds(self.world, election).unreplicated;
+            causes.extend(self.follow(Grounds { events, ..Grounds::default() }, election));
             causes.extend(self.explain_event(election));
         }
         causes
-    }
-
-    /// Explains what kept a partition's followers from replicating a write.
-    fn explain_silent_followers(&self, written: &PastEvent, tp: &TopicPartition) -> Vec<Cause> {
-        let Some(partition) = self.partition_before(tp, written.id) else { return Vec::new() };
-        let followers =
-            partition.replicas.iter().filter_map(|id| self.broker_host(*id)).filter(|host| Some(*host) != written.host);
-        followers
-            .flat_map(|host| {
-                written.host.map_or_else(Vec::new, |leader| self.explain_silence(host, leader, written.id))
-            })
-            .collect()
     }
 
     /// Returns the first acknowledgment that a producer got for any of these batches, up to and including event `id`.
@@ -128,18 +116,6 @@ impl Explainer<'_> {
         Some(Cause::new(ack.id, ack.at, CauseKind::Event, text).with(acks_setting(acks)))
     }
 
-    /// Returns the last change of a partition's leader before an event.
-    pub(super) fn election_before(&self, tp: &TopicPartition, id: EventId) -> Option<EventId> {
-        let mut now = self.partition_before(tp, id)?;
-        while let Some(before) = self.partition_before(tp, now.id) {
-            if before.leader != now.leader {
-                return Some(now.id);
-            }
-            now = before;
-        }
-        None
-    }
-
     /// Explains why a broker rejected a write or a read.
     pub(super) fn explain_rejection(&self, event: &PastEvent, fact: &Fact) -> Vec<Cause> {
         let Fact::Refused { partition: tp, error } = fact else { return Vec::new() };
@@ -150,12 +126,15 @@ impl Explainer<'_> {
         let mut causes = Vec::new();
         if is_under_min_isr {
             let setting = self.topic_setting("min.insync.replicas", &tp.topic, event.id);
-            causes = self.explain_isr_shrinks(tp, event.id);
+            let shrink = self.last_change(tp, event.id, |now, before| now.isr.len() < before.isr.len());
+            causes = shrink.map_or_else(Vec::new, |shrink| self.explain_event(shrink));
+            let in_sync = partition.isr.len() as i64;
             let needed =
                 setting.value.as_deref().map_or(String::new(), |min_isr| format!(", and acks=all needs {min_isr}"));
             let text = format!(
-                "{subject} rejected a write to {tp}. Only {} in sync{needed}.",
-                count_with_verb(partition.isr.len(), "replica")
+                "{subject} rejected a write to {tp}. Only {} {} in sync{needed}.",
+                count(in_sync, "replica"),
+                plural(in_sync, "is", "are")
             );
             causes.push(Cause::new(event.id, event.at, CauseKind::Event, text).with(setting));
         } else if *error == ErrorCode::NOT_LEADER_OR_FOLLOWER || *error == ErrorCode::FENCED_LEADER_EPOCH {
@@ -169,47 +148,15 @@ impl Explainer<'_> {
         causes
     }
 
-    /// Explains why a producer had to wait for an acknowledgment, if it did.
+    /// Explains the stall that an acknowledgment ended, if it ended one.
     pub(super) fn explain_late_ack(&self, event: &PastEvent, fact: &Fact) -> Vec<Cause> {
-        let Fact::Acknowledged { partition: tp, base_offset, records, acks, crc, .. } = fact else { return Vec::new() };
-        let written = self.facts_before(event.id).find(|(_, fact)| match fact {
-            Fact::Appended { partition, base_offset: base, crc: known, .. } => {
-                (partition, base, known) == (tp, base_offset, crc)
-            }
-            _ => false,
-        });
-        let Some((written, _)) = written else { return Vec::new() };
-        let previous_ack = self.facts_before(event.id).find(|(other, fact)| {
-            other.host == event.host && matches!(fact, Fact::Acknowledged { partition, .. } if partition == tp)
-        });
-        let election = self.election_before(tp, event.id).and_then(|id| self.event(id));
-        let is_between = |election: &&PastEvent| previous_ack.is_some_and(|(before, _)| before.id < election.id);
-        let subject = self.subject(event.host);
+        let Fact::Acknowledged { partition, base_offset, records, acks, .. } = fact else { return Vec::new() };
+        let Some(stall) = self.stall_at(event, |tp| tp == partition) else { return Vec::new() };
+
         let range = offset_range(*base_offset, base_offset + i64::from(*records) - 1);
-        let mut causes;
-        let since;
-        if event.at.since(written.at) >= LATE_ACK_THRESHOLD {
-            // The request waited in the leader's purgatory.
-            causes = self.explain_silent_followers(written, tp);
-            let changes = self.after(written.id).take_while(|other| other.id < event.id);
-            let shrinks = changes.filter(|other| {
-                matches!(&other.kind, super::explainer::PastEventKind::Fact(fact)
-                if matches!(&**fact, Fact::PartitionChanged { partition, .. } if partition == tp))
-            });
-            causes.extend(shrinks.flat_map(|other| self.explain_event(other.id)));
-            since = written.at;
-        } else if let Some((election, (before, _))) = election.filter(is_between).zip(previous_ack) {
-            causes = self.explain_event(election.id);
-            since = before.at;
-        } else {
-            return Vec::new();
-        }
-        causes.sort_and_dedup();
-        let span = format_duration(event.at.since(since));
-        let text = match since == written.at {
-            true => format!("{subject} got the acknowledgment for {range} after {span}."),
-            false => format!("{subject} went {span} without an acknowledgment, and then got one for {range}."),
-        };
+        let span = format_seconds(stall.length(event.at).0, 1);
+        let text = format!("{} got the acknowledgment for {range}, after a stall of {span}.", self.subject(event.host));
+        let mut causes = self.explain_stall(&stall, event);
         causes.push(Cause::new(event.id, event.at, CauseKind::Event, text).with(acks_setting(*acks)));
         causes
     }
@@ -217,69 +164,30 @@ impl Explainer<'_> {
     /// Explains why a producer failed to send records.
     pub(super) fn explain_send_failure(&self, event: &PastEvent, fact: &Fact) -> Vec<Cause> {
         let Fact::SendFailed { topic, records, error } = fact else { return Vec::new() };
-        let rejected = self.facts_before(event.id).find(|(_, fact)| match fact {
-            Fact::Refused { partition, .. } => partition.topic == *topic,
-            _ => false,
-        });
-        let changed = self.facts_before(event.id).find(|(_, fact)| match fact {
-            Fact::PartitionChanged { partition, partition_epoch, .. } => {
-                partition.topic == *topic && *partition_epoch > 0
-            }
-            _ => false,
-        });
-        let throttled = event.host.filter(|_| *error == ErrorCode::REQUEST_TIMED_OUT);
-        let throttled = throttled.and_then(|host| self.last_throttle(host, event.id));
-        let trigger =
-            rejected.or(changed).map(|(other, _)| other).into_iter().chain(throttled).max_by_key(|other| other.id);
-        let trigger = trigger.filter(|other| event.at.since(other.at) < SimDuration::from_secs(180));
-        let mut causes = trigger.map_or_else(Vec::new, |other| self.explain_event(other.id));
-        if causes.is_empty() {
-            causes = self.explain_unreachable_leader(event, topic);
-        }
+        let stall = self.stall_at(event, |tp| tp.topic == *topic).filter(|stall| !stall.causes.is_empty());
+
+        // A record can also fail right away, with a broker's error or for lack of a working address.
+        let reported = || {
+            self.facts_before(event.id).find_map(|(other, fact)| match fact {
+                Fact::Refused { partition, error: returned } if partition.topic == *topic && returned == error => {
+                    Some(self.explain_event(other.id))
+                }
+                Fact::Unreachable { address, reason } if other.host == event.host => {
+                    let reason = crate::sim::Unreachable::explain(address, reason)?;
+                    let text = format!("{} couldn’t reach {address}: {reason}.", self.subject(event.host));
+                    Some(vec![Cause::new(other.id, other.at, CauseKind::Event, text)])
+                }
+                _ => None,
+            })
+        };
+        let mut causes = stall.map(|stall| self.explain_stall(&stall, event)).or_else(reported).unwrap_or_default();
+
         let records_text = count(i64::from(*records), "record");
         let text = format!("{} failed to send {records_text} to {topic}: {error}.", self.subject(event.host));
-        causes.push(Cause::new(event.id, event.at, CauseKind::Event, text));
+        let timeout =
+            (*error == ErrorCode::REQUEST_TIMED_OUT).then(|| self.client_setting("delivery.timeout.ms", event.host));
+        causes.push(Cause { setting: timeout, ..Cause::new(event.id, event.at, CauseKind::Event, text) });
         causes
-    }
-}
-
-impl Explainer<'_> {
-    /// Explains why a client couldn't reach one of a topic's leaders: something blocked its requests or the responses.
-    fn explain_unreachable_leader(&self, event: &PastEvent, topic: &str) -> Vec<Cause> {
-        let Some(client) = event.host else { return Vec::new() };
-        let wrong_address = self.facts_before(event.id).find_map(|(other, fact)| match fact {
-            Fact::Unreachable { address, reason } if other.host == event.host => {
-                let reason = crate::sim::Unreachable::explain(address, reason)?;
-                let text = format!("{} couldn’t reach {address}: {reason}.", self.subject(event.host));
-                Some(Cause::new(other.id, other.at, CauseKind::Event, text))
-            }
-            _ => None,
-        });
-        if let Some(cause) = wrong_address {
-            return vec![cause];
-        }
-        let partitions = self.facts_before(event.id).filter_map(|(_, fact)| match fact {
-            Fact::PartitionChanged { partition, .. } if *partition.topic == *topic => Some(partition.clone()),
-            _ => None,
-        });
-        for tp in partitions.collect::<SortedSet<_>>().iter() {
-            let Some(leader) = self.partition_before(tp, event.id).and_then(|partition| partition.leader) else {
-                continue;
-            };
-            let Some(host) = self.broker_host(leader) else { continue };
-            let mut causes = self.explain_silence(host, client, event.id);
-            if causes.is_empty() {
-                continue;
-            }
-            if let Some(last_contact) = self.messages.last_received((host, client), None, (EventId(0), event.id)) {
-                let (subject, span) = (self.subject(event.host), format_duration(event.at.since(last_contact.1)));
-                let text = format!("{subject} didn’t hear from broker {leader}, the leader of {tp}, for {span}.");
-                let setting = self.client_setting("delivery.timeout.ms", event.host);
-                causes.push(self.missing_cause(last_contact, event, &causes, text).with(setting));
-            }
-            return causes;
-        }
-        Vec::new()
     }
 }
 

@@ -1,7 +1,7 @@
 //! Explains how a producer chose a partition for its records, and how it batched them.
 
-use super::cluster::SortCauses;
 use super::explainer::{Explainer, PastEvent};
+use super::grounds::SortCauses;
 use crate::base::{EventId, TopicPartition};
 use crate::machine::Fact;
 use crate::narrate::offset_range;

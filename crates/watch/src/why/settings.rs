@@ -1,9 +1,10 @@
 //! Looks up the values that settings had at the time of an event.
 
 use super::explainer::Explainer;
-use crate::base::EventId;
+use crate::base::{EventId, HostId};
 use crate::cluster::config_defs::{broker_config, topic_config};
 use crate::cluster::{ConfigControl, Controller, ControllerSettings, ResourceType};
+use crate::queries::{consumer_settings, producer_settings};
 use crate::sim::World;
 use crate::wire::MetadataRecord;
 use std::sync::Arc;
@@ -17,6 +18,15 @@ impl Explainer<'_> {
             name: name.into(),
             value: setting_value_at(self.world, name, node, None, self.committed_metadata_offset(id)),
         }
+    }
+
+    /// Returns a setting of the client on `host`.
+    pub(super) fn client_setting(&self, name: &str, host: Option<HostId>) -> Setting {
+        let client = self.host_name(host);
+        let consumer = self.world.consumer(&client).map(consumer_settings);
+        let producer = self.world.producer(&client).map(producer_settings);
+        let value = consumer.into_iter().chain(producer).flatten().find(|(known, _)| *known == name);
+        Setting { name: name.into(), value: value.map(|(_, value)| value.into()) }
     }
 
     /// Returns a topic's setting, falling back to the brokers' value.

@@ -63,10 +63,8 @@ impl Explainer<'_> {
     }
 
     fn explain_task_migration(&self, event: &PastEvent) -> Vec<Cause> {
-        let assigned = self.facts_before(event.id).find_map(|(earlier, fact)| match fact {
-            Fact::PartitionsAssigned { group, .. } if earlier.host == event.host => Some((earlier, group)),
-            _ => None,
-        });
-        assigned.map_or_else(Vec::new, |(assigned, group)| self.explain_rebalance(assigned, group))
+        let is_assignment = |fact: &Fact| matches!(fact, Fact::PartitionsAssigned { .. });
+        let assigned = self.facts_before(event.id).find(|(it, fact)| it.host == event.host && is_assignment(fact));
+        assigned.map_or_else(Vec::new, |(assigned, _)| self.causes_of(assigned))
     }
 }

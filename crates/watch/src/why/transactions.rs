@@ -1,7 +1,7 @@
 //! Explains why a coordinator aborted a transaction, and why a producer was fenced.
 
-use super::cluster::SortCauses;
 use super::explainer::{Explainer, PastEvent};
+use super::grounds::SortCauses;
 use crate::machine::{Fact, TransactionCall};
 use crate::script::Statement;
 use crate::sim::Command;
@@ -26,7 +26,8 @@ impl Explainer<'_> {
             let (subject, span) = (self.subject(begin.host), format_duration(event.at.since(begin.at)));
             let text = format!("{subject} began a transaction and left it open for {span}.");
             let setting = self.client_setting("transaction.timeout.ms", begin.host);
-            causes.push(self.missing_cause((begin.id, begin.at), event, &[], text).with(setting));
+            causes
+                .push(Cause::new(begin.id, begin.at, CauseKind::Missing(event.at.since(begin.at)), text).with(setting));
         }
         let text = format!("{} aborted transaction {id} so that consumers could continue.", self.subject(event.host));
         causes.push(Cause::new(event.id, event.at, CauseKind::Event, text));

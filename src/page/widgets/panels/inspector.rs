@@ -8,10 +8,11 @@ use crate::session::actions::PlaybackAction;
 use crate::widgets::cluster::{Action, Cluster, Sender};
 use crate::widgets::stage::selection::SelectAction;
 use crate::widgets::terms::link_terms;
-use crate::widgets::text::moment_button;
+use crate::widgets::text::{moment_button, plain_prose};
+use terrarium_model::caption::{WhyTarget, notice_about};
 use terrarium_model::forms::Owner;
 use terrarium_model::inspector::{Cause, Link, Sheet, Table, Why, sheet};
-use terrarium_model::playback::Player;
+use terrarium_model::playback::{Player, PlayerExt};
 use terrarium_model::route::{Dialog, View};
 use terrarium_model::scene::{Cell, HostView, Role, Scene, Token, Tone};
 use terrarium_model::stage::{Selection, StageAction, available_actions};
@@ -27,7 +28,8 @@ pub(crate) fn inspector(cluster: &Cluster) -> Html {
         let scene = player.scene();
         let packets = player.flights().iter().chain(player.messages());
         let last_event = match &cluster.selection.why {
-            Some(target) => target.event(&selected, player).cloned(),
+            Some(WhyTarget::Event(id)) => player.timeline().marks().iter().rfind(|mark| mark.id == *id).cloned(),
+            Some(WhyTarget::State(_)) => None,
             None => player.timeline().last_about(&selected.name(scene), player.now()).cloned(),
         };
         let sheet = sheet(&selected, scene, player.now(), packets);
@@ -45,13 +47,17 @@ pub(crate) fn inspector(cluster: &Cluster) -> Html {
     };
     let (change, causes) =
         (last_event.map(|mark| event_section(cluster, &mark)), explained_event.map(|id| causes_section(cluster, id)));
+    let notice = cluster.session.with_player(|player| notice_about(&selected, player.scene(), player.situation()));
     html! {
         <>
             { title(&sheet) }
             if cluster.selection.why.is_some() {
-                { causes }{ change }
+                { state_causes(cluster) }{ causes }{ change }
                 <section class="sec"><h3>{ "Current state" }</h3>{ state(&sheet) }</section>
             } else {
+                if let Some(notice) = notice.flatten() {
+                    <section class="sec"><p class="change">{ plain_prose(&notice) }</p></section>
+                }
                 { state(&sheet) }{ change }{ causes }
             }
             { records }
@@ -150,6 +156,19 @@ fn causes_section(cluster: &Cluster, id: EventId) -> Html {
         },
     };
     html! { <section class="sec why"><h3>{ "What led to it" }</h3>{ body }</section> }
+}
+
+/// Renders what led to the state that the user asked about.
+fn state_causes(cluster: &Cluster) -> Html {
+    let causes = cluster.session.state_causes();
+    html! {
+        if matches!(cluster.selection.why, Some(WhyTarget::State(_))) && !causes.is_empty() {
+            <section class="sec why">
+                <h3>{ "What led to it" }</h3>
+                <ol class="causes">{ for causes.iter().map(|it| cause(&cluster.sender, it)) }</ol>
+            </section>
+        }
+    }
 }
 
 /// Renders a link to a moment.

@@ -4,6 +4,7 @@ use super::caption::Narration;
 use crate::session::Session;
 use gloo::timers::callback::Timeout;
 use terrarium_model::caption::{Caption, CaptionWeight, Captioner, WhyTarget};
+use terrarium_model::stage::Selection;
 use yew::prelude::*;
 
 /// The minimum time between caption updates during playback, in milliseconds.
@@ -42,9 +43,9 @@ impl Announcer {
         self.captioner.caption()
     }
 
-    /// What the live caption reports.
-    pub(crate) fn why_target(&self, session: &Session) -> WhyTarget {
-        session.with_player(|player| WhyTarget::of(&self.captioner, player)).unwrap_or(WhyTarget::Subject)
+    /// What the live caption reports, if that has an explanation.
+    pub(crate) fn why_target(&self, session: &Session) -> Option<(Selection, WhyTarget)> {
+        session.with_player(|player| WhyTarget::of(&self.captioner, player))?
     }
 
     /// Announces the caption above the stage, if it has changed. A loss interrupts the screen reader.

@@ -125,6 +125,7 @@ pub(crate) fn caption(cluster: &Cluster, status: Html) -> Html {
         && !cluster.has_drawer()
         && caption.is_live
         && cluster.announcer.caption().weight == CaptionWeight::Calm
+        && cluster.announcer.why_target(&cluster.session).is_none()
     {
         caption.detail = "*Click anything* to change it.".into();
     }
@@ -145,11 +146,7 @@ pub(crate) fn caption(cluster: &Cluster, status: Html) -> Html {
 
 /// Renders the button that opens the inspector at the caption's subject, where its causes are listed.
 fn why_button(cluster: &Cluster) -> Html {
-    let caption = cluster.announcer.caption();
-    let Some(subject) = caption.about.clone().filter(|_| caption.weight > CaptionWeight::Calm) else {
-        return Html::default();
-    };
-    let target = cluster.announcer.why_target(&cluster.session);
+    let Some((subject, target)) = cluster.announcer.why_target(&cluster.session) else { return Html::default() };
     let explain = cluster.sender.batch_callback(move |_| {
         vec![SelectAction::Explain(subject.clone(), target.clone()).into(), Action::Panel(Panel::Inspector, true)]
     });

@@ -22,6 +22,7 @@ use yew::prelude::*;
 
 const TAKEOVER_QUESTION: &str = "Who takes over?";
 const REBALANCE_QUESTION: &str = "Who stops reading?";
+const OUTCOME_QUESTION: &str = "What happened?";
 const ACKS_QUESTION: &str = "Is acks=1 safe?";
 
 /// The tab storage key of the [`LossQuestion`].
@@ -169,6 +170,15 @@ pub(crate) fn answers(cluster: &Cluster) -> Html {
 
         answers.extend(activity.rebalance.clone().map(|answer| (REBALANCE_QUESTION, answer)));
         answers.extend(activity.takeover.clone().map(|answer| (TAKEOVER_QUESTION, answer)));
+
+        // An answer about an earlier action would read as the result of the latest one.
+        if let Some(outcome) = activity.outcome.clone() {
+            answers.retain(|(_, answer)| answer.since >= outcome.since);
+            if answers.iter().all(|(question, _)| *question != REBALANCE_QUESTION) {
+                answers.push((OUTCOME_QUESTION, outcome));
+            }
+        }
+
         // No time passes during its detour, so an action at the same moment is newer.
         answers.extend(loss.and_then(|it| Some((ACKS_QUESTION, Answer { since: it.asked, text: it.answer? }))));
     } else if let Some(mut answer) = cluster.loss_answer() {

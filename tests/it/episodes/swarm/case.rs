@@ -12,6 +12,7 @@ const RECORDS_PER_PARTITION: u64 = 14;
 pub(super) struct Case {
     pub(super) seed: u64,
     cluster: String,
+    /// The topic, and anything else that every replay needs.
     topic: String,
     producer: String,
     consumer: String,
@@ -27,6 +28,8 @@ pub(super) struct Action {
     /// The hosts whose roles decide what it does.
     pub(super) targets: Vec<String>,
     repair: Option<(SimTime, String)>,
+    /// A line that completes the action a moment later.
+    sequel: Option<&'static str>,
 }
 
 struct Shape {
@@ -55,7 +58,8 @@ impl Case {
 
         let cluster = format!(
             "cluster --brokers {} --{} {} --racks a,b,c --network {} --set offsets.topic.num.partitions=1 \
-             --set share.coordinator.state.topic.num.partitions=1 --set offsets.topic.replication.factor={}",
+             --set share.coordinator.state.topic.num.partitions=1 --set transaction.state.log.num.partitions=1 \
+             --set offsets.topic.replication.factor={}",
             shape.brokers,
             if has_zookeeper { "zookeeper" } else { "controllers" },
             shape.voters.len(),
@@ -63,7 +67,7 @@ impl Case {
             pick(rng, &[3, 3, 3, 1]),
         );
         let (factor, min_isr) = pick(rng, &[(3, 2), (3, 2), (3, 1), (2, 1), (2, 2), (1, 1)]);
-        let topic = format!(
+        let mut topic = format!(
             "kafka-topics.sh --create --topic t --partitions {} --replication-factor {factor} --config min.insync.replicas={min_isr}",
             shape.partitions
         );
@@ -80,10 +84,39 @@ impl Case {
         ];
         protocols
             .extend(["--command-property group.protocol=consumer", "--share"].into_iter().filter(|_| !has_zookeeper));
-        let consumer = format!("consumer NAME --topic t --group g {}", pick(rng, &protocols));
+        let mut consumer = format!("consumer NAME --topic t --group g {}", pick(rng, &protocols));
 
         let mut actions: Vec<Action> = Vec::new();
         let (wanted, mut at) = (1 + rng.below(3) as usize, SETTLED_AT + SimDuration::from_millis(rng.below(5_000)));
+
+        // These two need some preparation.
+        let extra = &mut Rng::stream(seed, "prepared actions");
+        match extra.below(16) {
+            0 => {
+                let first = extra.below(shape.brokers);
+                let replicas = Vec::from_iter((0..factor).map(|n| 1 + (first + n) % shape.brokers));
+                let plan =
+                    format!(r#"{{"version":1,"partitions":[{{"topic":"t","partition":0,"replicas":{replicas:?}}}]}}"#);
+                topic += &format!("\necho '{plan}' > plan.json");
+                let line = "kafka-reassign-partitions.sh --execute --reassignment-json-file plan.json".into();
+                actions.push(Action {
+                    kind: "reassignment",
+                    at,
+                    line,
+                    targets: Vec::new(),
+                    repair: None,
+                    sequel: None,
+                });
+            }
+            1 if !consumer.contains("--share") => {
+                topic += "\nproducer tx --topic t --command-property transactional.id=tx --command-property transaction.timeout.ms=30000";
+                consumer += " --command-property isolation.level=read_committed";
+                let (line, sequel) = ("begin tx".into(), Some("send tx value=a partition=0"));
+                actions.push(Action { kind: "transaction", at, line, targets: Vec::new(), repair: None, sequel });
+            }
+            _ => {}
+        }
+
         while actions.len() < wanted {
             let action = Action::generate(rng, &shape, &consumer, at);
 
@@ -125,6 +158,7 @@ impl Case {
         for (_, action) in chosen {
             let suffix = if action.line.starts_with("consumer") { &consumer_flag } else { "" };
             lines.push(format!("at {}ms {}{suffix}", action.at.0 / 1_000, action.line));
+            lines.extend(action.sequel.map(|line| format!("at {}ms {line}", action.at.0 / 1_000 + 500)));
             lines.extend(action.repair.iter().map(|(at, line)| format!("at {}ms {line}", at.0 / 1_000)));
         }
         lines.join("\n")
@@ -217,6 +251,7 @@ impl Action {
         };
 
         let repaired_at = at + SimDuration::from_millis(3_000 + rng.below(50_000));
-        Self { kind, at, line, targets, repair: repair.filter(|_| rng.below(4) > 0).map(|line| (repaired_at, line)) }
+        let repair = repair.filter(|_| rng.below(4) > 0).map(|line| (repaired_at, line));
+        Self { kind, at, line, targets, repair, sequel: None }
     }
 }

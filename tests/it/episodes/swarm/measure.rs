@@ -6,6 +6,7 @@ use terrarium_base::reports::{EpisodeReport, Setting, StallKind};
 use terrarium_base::{SimDuration, SimTime, TopicPartition};
 use terrarium_protocol::machine::{Fact, SharePartitionEvent};
 use terrarium_sim::script::Script;
+use terrarium_sim::sim::episodes::keep_only_stalls;
 use terrarium_sim::sim::{TraceKind, World, episodes};
 
 /// The rules with percentages apply to longer stalls.
@@ -29,10 +30,13 @@ pub(super) struct Gap {
     pub(super) is_busy: bool,
 }
 
-/// Returns `None` if a command was rejected.
-pub(super) fn run(case: &Case, subset: usize, setting: Option<&Setting>, end: SimTime) -> Option<Run> {
-    let script = case.script(subset, setting);
+/// Returns `None` if a command was rejected. A replay that leaves something out or changes a setting isn't measured.
+pub(super) fn run(case: &Case, subset: usize, setting: Option<&Setting>) -> Option<Run> {
+    let (script, end) = (case.script(subset, setting), case.end);
     let mut runner = Script::parse(&script).unwrap_or_else(|error| panic!("{error}\n{script}")).into_runner(case.seed);
+    if subset.count_ones() as usize != case.actions.len() || setting.is_some() {
+        keep_only_stalls(runner.world_mut());
+    }
 
     let mut stops: Vec<SimTime> = (1..=end.0 / 5_000_000).map(|n| SimTime(n * 5_000_000)).collect();
     stops.extend(case.actions.iter().map(|action| SimTime(action.at.0 - 1)).chain([end]));
@@ -94,7 +98,9 @@ impl Meter {
                 }
                 self.appended.insert((partition.clone(), *last_offset), now);
             }
-            Fact::Acknowledged { partition, .. } => self.end_gap(StallKind::Writes, partition, now),
+            Fact::Acknowledged { partition, .. } if host == "producer p" => {
+                self.end_gap(StallKind::Writes, partition, now)
+            }
             Fact::Polled { partition, last_offset, .. }
             | Fact::SharePartition { partition, event: SharePartitionEvent::Records { last_offset, .. }, .. }
                 if host.starts_with("consumer") =>

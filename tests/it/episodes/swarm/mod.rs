@@ -9,7 +9,7 @@ use measure::{LONG, Run};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use terrarium_base::reports::{EpisodeCause, EpisodeReport, Setting, SettingOwner, Stall, StallWait};
-use terrarium_base::{SimDuration, SimTime};
+use terrarium_base::{EventId, SimDuration, SimTime};
 
 const MARGIN: SimDuration = SimDuration::from_millis(500);
 
@@ -88,7 +88,7 @@ impl Tally {
 pub(super) fn check(seed: u64, mutant: Option<Mutant>) -> Tally {
     let case = Case::generate(seed);
     let all = (1 << case.actions.len()) - 1;
-    let Some(mut original) = measure::run(&case, all, None, case.end) else {
+    let Some(mut original) = measure::run(&case, all, None) else {
         return Tally { rejected_cases: 1, exceptions: format!("seed {seed}: rejected\n"), ..Tally::default() };
     };
     if let Some(mutant) = mutant {
@@ -120,7 +120,13 @@ fn stalls(report: &EpisodeReport) -> impl Iterator<Item = &Stall> {
 }
 
 fn mutate(report: &mut EpisodeReport, case: &Case, mutant: Mutant) {
-    let all = || case.actions.iter().map(|action| EpisodeCause { command: action.line.clone(), at: action.at });
+    let all = || {
+        case.actions.iter().map(|action| EpisodeCause {
+            command: action.line.clone(),
+            at: action.at,
+            event: EventId(0),
+        })
+    };
     for stall in report.episodes.iter_mut().flat_map(|episode| &mut episode.stalls) {
         match mutant {
             Mutant::BlameLatest => stall.causes = all().rfind(|cause| cause.at <= stall.start).into_iter().collect(),
@@ -174,7 +180,7 @@ impl Checker<'_> {
                 (0..run.roles.len())
                     .all(|index| subset & (1 << index) == 0 || run.roles[index] == self.original.roles[index])
             };
-            let run = measure::run(self.case, subset, setting, self.case.end).filter(has_same_roles);
+            let run = measure::run(self.case, subset, setting).filter(has_same_roles);
             self.tally.skipped_replays += u64::from(run.is_none());
             run
         });

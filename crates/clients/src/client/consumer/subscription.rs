@@ -236,6 +236,10 @@ impl Subscription {
         matches!(self.reads, Some(Reads::Topics(_) | Reads::Pattern(_) | Reads::BrokerPattern(_)))
     }
 
+    pub(super) fn matches_pattern(&self, topic: &str) -> bool {
+        self.pattern.as_ref().is_some_and(|pattern| pattern.is_match(topic))
+    }
+
     pub(super) fn is_pattern(&self) -> bool {
         self.pattern.is_some()
     }

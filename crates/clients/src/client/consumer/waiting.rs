@@ -87,6 +87,11 @@ impl<'a> WaitingReads<'a> {
         self.0.net.metadata().topic(&tp.topic).is_some_and(|topic| topic.partitions.len() as i32 > tp.partition)
     }
 
+    /// Returns whether it would subscribe to one of the user's topics, if its metadata had that topic.
+    pub fn matches_pattern(self, topic: &str) -> bool {
+        !topic.starts_with("__") && self.0.subscription.matches_pattern(topic)
+    }
+
     /// Returns its member ID, even before it has joined. The ID is empty until it has one.
     pub fn member_id(self) -> &'a str {
         self.0.membership.as_ref().map_or("", |member| member.member_id())
@@ -95,6 +100,12 @@ impl<'a> WaitingReads<'a> {
     /// Returns when it leaves the group, unless the application polls first.
     pub fn poll_deadline(self) -> Option<SimTime> {
         Some(self.0.membership.as_ref()?.polled_at + self.0.config.max_poll_interval)
+    }
+
+    /// Returns the interval between its heartbeats. Under the newer protocols, that's the coordinator's, once it's known.
+    pub fn heartbeat_interval(self) -> SimDuration {
+        let interval = self.next_heartbeat().map(|(_, interval)| interval);
+        interval.filter(|interval| *interval > SimDuration::ZERO).unwrap_or(self.0.config.heartbeat_interval)
     }
 
     /// Returns when its next heartbeat is due, and the interval between heartbeats.

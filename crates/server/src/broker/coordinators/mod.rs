@@ -499,7 +499,14 @@ impl Broker {
                 S::coordinators_mut(self).record_append(partition, last, end);
                 self.complete_delayed_requests(serving);
             }
-            Err(error) => self.run_on_shard(partition, serving, |shard: &mut S, turn| shard.failed(turn, first, error)),
+            Err(error) => {
+                // Kafka logs the exception's message. Only this one is known to be the error's default message.
+                if S::TOPIC == GroupShard::TOPIC && self.zookeeper.is_none() && error == ErrorCode::MESSAGE_TOO_LARGE {
+                    let pattern = "Writing records to {} failed due to: {}.";
+                    log!(serving.ctx, Error, COORDINATOR_RUNTIME, pattern, tp, error.message());
+                }
+                self.run_on_shard(partition, serving, |shard: &mut S, turn| shard.failed(turn, first, error));
+            }
         }
     }
 

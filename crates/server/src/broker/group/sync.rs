@@ -10,6 +10,7 @@ use super::writes::{Completion, Write, response_error};
 use crate::base::SortedMap;
 use crate::machine::logging::log;
 use crate::machine::logging::loggers::GROUP_METADATA;
+use crate::machine::reasons::ASSIGNMENT_NOT_STORED;
 use crate::wire::messages::{SyncGroupRequest, SyncGroupResponse};
 use crate::wire::{ErrorCode, StrBytes};
 use bytes::Bytes;
@@ -182,8 +183,7 @@ impl GroupShard {
                 let error = response_error(error);
                 if is_current {
                     self.propagate_error(turn, group, error);
-                    let reason =
-                        format!("Error {error} when storing group assignmentduring SyncGroup (member: {leader}).");
+                    let reason = format!("Error {error} {ASSIGNMENT_NOT_STORED} (member: {leader}).");
                     let write = self.prepare_rebalance_or_complete_join(turn, group, reason);
                     assert!(write.is_none(), "nothing is written until the members rejoin");
                 }

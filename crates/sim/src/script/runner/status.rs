@@ -1,6 +1,8 @@
 //! The `status` command, which prints an overview of the simulation.
 
 use super::Runner;
+use super::why::notice_text;
+use crate::base::reports::{EpisodeSubject, NoticeKind};
 use crate::base::syntax::source::quoted;
 use crate::base::{Sort, SortedSet, TopicPartition, natural_order};
 use crate::client::{Consumer, ProcessReport, TaskHealth};
@@ -8,6 +10,7 @@ use crate::connect::Worker;
 use crate::machine::qualified;
 use crate::script::coverage::{coverage_notes, late_ack_notes, records_on_stopped_brokers, unchecked_reason};
 use crate::sim::World;
+use crate::sim::episodes::situation;
 use std::fmt::Write as _;
 
 impl Runner {
@@ -45,6 +48,13 @@ impl Runner {
         }
         for (_, consumer) in sorted_by_name(world.consumers(), |(_, consumer)| consumer.name()) {
             push_line(&mut text, format_args!("consumer {} · {} delivered", consumer.name(), consumer.delivered()));
+        }
+        // The lines above only list the running clients, and don't say what any of them is waiting for.
+        for notice in situation(world).notices {
+            let is_client = matches!(notice.subject, EpisodeSubject::Host(host) if world.broker_on(host).is_none());
+            if notice.kind != NoticeKind::Waiting && is_client || matches!(notice.subject, EpisodeSubject::Group(_)) {
+                push_line(&mut text, format_args!("{} · {}", notice.name, notice_text(&notice, world.now())));
+            }
         }
         for (host, program) in world.programs() {
             push_line(&mut text, format_args!("program {} · {}", program.name(), world.host_state(host)));

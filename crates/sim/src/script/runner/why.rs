@@ -1,8 +1,10 @@
 //! The output of `why`: each episode in a few lines.
 
 use crate::base::format::{count, format_seconds, serial_list};
-use crate::base::reports::{Episode, EpisodeReport, Stall, StallKind, StallWait};
-use crate::base::{SimDuration, SimTime, Sort};
+use crate::base::reports::{
+    Episode, EpisodeReport, Notice, NoticeKind, Stall, StallKind, StallWait, merge_short_waits, plain_text,
+};
+use crate::base::{SimTime, Sort};
 use std::cmp::Reverse;
 use std::fmt::Write as _;
 
@@ -10,9 +12,6 @@ use std::fmt::Write as _;
 const MAX_CLIENTS: usize = 4;
 
 const MAX_LISTED: usize = 4;
-
-/// Consecutive waits share a line if each is shorter than this.
-const SHORT_WAIT: SimDuration = SimDuration::from_millis(500);
 
 pub fn why_text(report: &EpisodeReport) -> String {
     let mut paragraphs = Vec::new();
@@ -24,15 +23,28 @@ pub fn why_text(report: &EpisodeReport) -> String {
         paragraphs.push("Nothing has gone wrong yet.\n".into());
     }
 
-    let notices = report.notices.iter().map(|notice| {
-        let timer = notice.deadline.zip(notice.setting.as_ref());
-        let timer = timer.map(|(at, setting)| format!(" That's in {} ({setting}).", seconds(at.since(report.time).0)));
-        format!("  {}: {}{}\n", notice.subject, notice.text, timer.unwrap_or_default())
-    });
-    if !report.notices.is_empty() {
-        paragraphs.push(format!("At {}:\n{}", seconds(report.time.0), String::from_iter(notices)));
+    // A wait that a stall has already named isn't repeated.
+    let stalls = report.episodes.iter().flat_map(|episode| &episode.stalls).filter(|stall| stall.end.is_none());
+    let named = Vec::from_iter(stalls.filter_map(|stall| stall.waits.last()));
+    let is_named = |notice: &Notice| {
+        matches!(notice.kind, NoticeKind::Waiting | NoticeKind::Uncoordinated)
+            && named.iter().any(|wait| wait.text.ends_with(&notice.text))
+    };
+    let notices = report.notices.iter().filter(|notice| !is_named(notice));
+    let notices = String::from_iter(notices.map(|it| format!("  {}: {}\n", it.name, notice_text(it, report.time))));
+    if !notices.is_empty() {
+        paragraphs.push(format!("At {}:\n{notices}", seconds(report.time.0)));
     }
     paragraphs.join("\n")
+}
+
+pub(super) fn notice_text(notice: &Notice, now: SimTime) -> String {
+    let mut text = notice.text.clone();
+    if let Some((deadline, setting)) = notice.deadline.zip(notice.setting.as_ref()) {
+        let _ = write!(text, " That's in {} ({}).", seconds(deadline.since(now).0), setting.name);
+    }
+    text.extend(notice.remedy.iter().map(|remedy| format!(" {remedy}")));
+    plain_text(&text)
 }
 
 fn seconds(micros: u64) -> String {
@@ -40,7 +52,7 @@ fn seconds(micros: u64) -> String {
 }
 
 fn episode_text(episode: &Episode, now: SimTime) -> String {
-    let mut text = format!("{}\n", episode.summary);
+    let mut text = format!("{}\n", plain_text(&episode.summary));
     for cause in episode.causes.iter().take(MAX_LISTED) {
         let _ = writeln!(text, "  Cause at {}: {}", seconds(cause.at.0), cause.command);
     }
@@ -83,24 +95,11 @@ fn stall_text(stall: &Stall, now: SimTime) -> String {
 
     // Rounding the boundaries instead of the lengths makes the lines add up.
     let rounded = |time: SimTime| (time.since(stall.start).0 + 50_000) / 100_000 * 100_000;
-    let is_short = |wait: &StallWait| wait.end.is_some() && wait.length(now) < SHORT_WAIT;
-    for waits in stall.waits.chunk_by(|a, b| is_short(a) && is_short(b)) {
-        let (first, last) = (&waits[0], &waits[waits.len() - 1]);
-        let length = rounded(last.end.unwrap_or(now)) - rounded(first.start);
-        if length == 0 && last.end.is_some() {
-            continue;
+    for wait in merge_short_waits(&stall.waits) {
+        let length = rounded(wait.end.unwrap_or(now)) - rounded(wait.start);
+        if length > 0 || wait.end.is_none() {
+            let _ = writeln!(text, "  {:>9}  {}", seconds(length), wait_text(&wait, now));
         }
-
-        let mut labels: Vec<String> =
-            waits.iter().map(|wait| wait.label[..1].to_lowercase() + &wait.label[1..]).collect();
-        labels.order();
-        labels.dedup();
-        let line = if waits.len() == 1 {
-            wait_text(first, now)
-        } else {
-            format!("Short waits: {}.", serial_list(labels, "and"))
-        };
-        let _ = writeln!(text, "  {:>9}  {line}", seconds(length));
     }
     text
 }
@@ -110,12 +109,13 @@ fn wait_text(wait: &StallWait, now: SimTime) -> String {
     if let Some(setting) = &wait.setting {
         let suggestion =
             setting.suggestion.map(|value| format!(", and {value} would shorten this")).unwrap_or_default();
-        let ends_by_timer = wait.end.zip(wait.deadline).is_none_or(|(end, deadline)| end + SHORT_WAIT >= deadline);
+        let ends_by_timer =
+            wait.end.zip(wait.deadline).is_none_or(|(end, deadline)| end + StallWait::SHORT >= deadline);
         let _ = write!(text, " {} is {}{}.", setting.name, setting.value, if ends_by_timer { &suggestion } else { "" });
     }
     if let Some(deadline) = wait.deadline.filter(|deadline| wait.end.is_none() && *deadline > now) {
         let _ = write!(text, " This ends in {}.", seconds(deadline.since(now).0));
     }
     text.extend(wait.remedy.iter().map(|remedy| format!(" {remedy}")));
-    text
+    plain_text(&text)
 }

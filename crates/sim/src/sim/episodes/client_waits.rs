@@ -221,7 +221,7 @@ impl Inquiry<'_> {
         let causes = super::inquiry::any_of([
             broker.filter(|it| is_dead || self.world.is_paused(*it)).map(|broker| self.why_stopped(broker)),
             broker.and_then(|broker| self.cut(client, broker)),
-            is_withheld.then(|| self.origin(Origin::Requests(client))),
+            self.connection_fault(conn).filter(|_| is_withheld),
         ])?;
 
         let reason = match is_handshake {
@@ -249,7 +249,9 @@ impl Inquiry<'_> {
         let client = caller.host;
         let own = match wait.connection {
             ConnectionWait::Throttle { until } => {
-                Some(Obstacle::possible(Reason::Throttled { client }, self.origin(Origin::Quotas)).until(until))
+                let name = self.world.host(client).node.client_name().unwrap_or_default();
+                let causes = self.quota(caller.config.client_id.as_deref().unwrap_or(name));
+                Some(Obstacle::possible(Reason::Throttled { client }, causes).until(until))
             }
             ConnectionWait::Backoff { .. } | ConnectionWait::Handshake { .. } => {
                 Some(Obstacle::possible(Reason::Reconnecting { client }, Causes::default()))
@@ -260,20 +262,16 @@ impl Inquiry<'_> {
     }
 
     fn injected_fault(&self, client: HostId, wait: BrokerWait) -> Option<Obstacle> {
-        let causes = self.origin(Origin::Requests(client));
-        if causes.is_empty() {
-            return None;
-        }
-
-        let is_delayed = match wait.connection {
-            ConnectionWait::Response { conn, .. } => self.world.connections.get(conn).is_some_and(|connection| {
-                let mut fronts = [Side::Client, Side::Server].into_iter().filter_map(|side| connection.front(side));
-                fronts.any(|front| front.arrives > self.now + MAX_USUAL_LATENCY)
-            }),
-            _ => false,
+        let delay = || {
+            let ConnectionWait::Response { conn, .. } = wait.connection else { return None };
+            let (causes, connection) = (self.connection_fault(conn)?, self.world.connections.get(conn)?);
+            let mut fronts = [Side::Client, Side::Server].into_iter().filter_map(|side| connection.front(side));
+            fronts.any(|front| front.arrives > self.now + MAX_USUAL_LATENCY).then_some(causes)
         };
-        let fired_at = self.origins.request_faults.get(&client);
-        let is_recent = fired_at.is_some_and(|at| self.now <= *at + INJECTED_FAULT_EFFECT);
-        (is_delayed || is_recent).then(|| Obstacle::possible(Reason::InjectedFault { client }, causes))
+        let recent = || {
+            let fired_at = self.origins.request_faults.get(&client)?;
+            (self.now <= *fired_at + INJECTED_FAULT_EFFECT).then(|| self.origin(Origin::Requests(client)))
+        };
+        Some(Obstacle::possible(Reason::InjectedFault { client }, delay().or_else(recent)?))
     }
 }

@@ -73,12 +73,12 @@ impl Waits {
         blamed.chain(lasting.map(|(action, ..)| Causes::of(action.clone()))).collect()
     }
 
-    fn new(start: SimTime, obstacle: Obstacle) -> Self {
+    pub(super) fn new(start: SimTime, obstacle: Obstacle) -> Self {
         let redundant = obstacle.redundant.iter().map(|action| (action.clone(), start, start)).collect();
         Self { all: vec![(start, obstacle)], redundant }
     }
 
-    fn add(&mut self, since: SimTime, mut obstacle: Obstacle) {
+    pub(super) fn add(&mut self, since: SimTime, mut obstacle: Obstacle) {
         for action in obstacle.redundant.iter() {
             match self.redundant.iter().position(|(known, ..)| known.event == action.event) {
                 Some(index) => self.redundant[index].2 = since,

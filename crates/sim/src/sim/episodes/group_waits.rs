@@ -46,7 +46,7 @@ impl<'a> Readers<'a> {
             .or_else(|| find(&|it| it.config().common.client_id.as_deref().unwrap_or(it.name()) == &*member.client))
     }
 
-    fn kind(&self, info: &GroupInfo) -> GroupKind {
+    pub(super) fn kind(&self, info: &GroupInfo) -> GroupKind {
         match self.consumers.first() {
             Some((_, consumer)) if consumer.is_share() => GroupKind::Share,
             _ if info.is_of_consumers => GroupKind::Consumer,
@@ -189,7 +189,7 @@ impl Inquiry<'_> {
         let local = self.world.split_partition(tp).1;
         let unaware = |(client, consumer): (HostId, &Consumer)| {
             let reason = Reason::MetadataAge { client, age: consumer.config().common.metadata_max_age };
-            let obstacle = Obstacle::possible(reason, self.origin(Origin::PartitionCount(tp.topic.clone())));
+            let obstacle = Obstacle::possible(reason, self.why_added(tp));
             (!WaitingReads(consumer).knows(&local))
                 .then(|| obstacle.until(WaitingReads(consumer).next_metadata_refresh()))
         };
@@ -208,8 +208,7 @@ impl Inquiry<'_> {
                 None => {
                     let leader = info.members.iter().find(|it| Some(&it.id) == info.leader.as_ref());
                     let is_outside = working().any(|(_, it)| it.membership().is_none());
-                    let unassigned =
-                        Obstacle::possible(Reason::Unassigned, self.origin(Origin::PartitionCount(tp.topic.clone())));
+                    let unassigned = Obstacle::possible(Reason::Unassigned, self.why_added(tp));
                     let idle = leader.and_then(|it| readers.consumer_of(it)).and_then(unaware);
                     match idle {
                         None if is_outside => joining(),
@@ -229,26 +228,49 @@ impl Inquiry<'_> {
         Some(Obstacle { is_certain: true, ..obstacle.blaming(causes) })
     }
 
-    /// Returns which members the coordinator is waiting for, or `None` if it has no plans for the partition.
-    fn members_obstacle(&self, readers: &Readers<'_>, info: &GroupInfo, tp: &TopicPartition) -> Option<Obstacle> {
-        let rejoining = Some(Obstacle::possible(Reason::Rejoining, Causes::default()));
-        let waiting_for = |is_awaited: &dyn Fn(&MemberInfo) -> bool| {
-            let members = info.members.iter().filter(|it| is_awaited(it));
-            last_of(members.map(|member| self.member_obstacle(readers, info, member)).chain([rejoining.clone()]))
-        };
-        let is_target = |member: &MemberInfo| member.target.as_ref().is_some_and(|(_, target)| target.contains(tp));
+    /// Returns the command that added a partition, or else created its topic.
+    pub(super) fn why_added(&self, tp: &TopicPartition) -> Causes {
+        let added = self.origin(Origin::PartitionCount(tp.topic.clone()));
+        if added.is_empty() { self.origin(Origin::Topic(tp.topic.clone())) } else { added }
+    }
 
+    /// Returns what the coordinator is waiting for, if a group is rebalancing.
+    pub(super) fn rebalance_obstacle(&self, readers: &Readers<'_>, info: &GroupInfo) -> Option<Obstacle> {
         match info.state {
             "PreparingRebalance" if info.gathers => {
                 let coordinator = self.world.broker(self.world.coordinator(readers.group?)?)?;
                 let delay = SimDuration::from_millis(coordinator.config().group.initial_rebalance_delay_ms as u64);
-                Some(
-                    Obstacle::certain(Reason::InitialDelay { delay }, Causes::default())
-                        .until(info.rebalance.map(|it| it.until)),
-                )
+                let gathering = Obstacle::certain(Reason::InitialDelay { delay }, Causes::default());
+                Some(gathering.until(info.rebalance.map(|it| it.until)))
             }
-            "PreparingRebalance" => waiting_for(&|member| !member.awaits_join),
-            "CompletingRebalance" => waiting_for(&|member| Some(&member.id) == info.leader.as_ref()),
+            "PreparingRebalance" => self.awaited_members(readers, info, &|member| !member.awaits_join),
+            "CompletingRebalance" => self.awaited_members(readers, info, &|it| Some(&it.id) == info.leader.as_ref()),
+            "Reconciling" => self.awaited_members(readers, info, &|member| {
+                member.target.as_ref().is_some_and(|(_, target)| *target != member.assigned)
+            }),
+            _ => None,
+        }
+    }
+
+    fn awaited_members(
+        &self,
+        readers: &Readers<'_>,
+        info: &GroupInfo,
+        is_awaited: &dyn Fn(&MemberInfo) -> bool,
+    ) -> Option<Obstacle> {
+        let rejoining = Some(Obstacle::possible(Reason::Rejoining, Causes::default()));
+        let members = info.members.iter().filter(|it| is_awaited(it));
+        last_of(members.map(|member| self.member_obstacle(readers, info, member)).chain([rejoining]))
+    }
+
+    /// Returns which members the coordinator is waiting for, or `None` if it has no plans for the partition.
+    fn members_obstacle(&self, readers: &Readers<'_>, info: &GroupInfo, tp: &TopicPartition) -> Option<Obstacle> {
+        let rejoining = Some(Obstacle::possible(Reason::Rejoining, Causes::default()));
+        let waiting_for = |is_awaited: &dyn Fn(&MemberInfo) -> bool| self.awaited_members(readers, info, is_awaited);
+        let is_target = |member: &MemberInfo| member.target.as_ref().is_some_and(|(_, target)| target.contains(tp));
+
+        match info.state {
+            "PreparingRebalance" | "CompletingRebalance" => self.rebalance_obstacle(readers, info),
             _ if info.members.iter().any(|it| it.assigned.contains(tp)) => waiting_for(&|it| it.assigned.contains(tp)),
 
             // A member that hasn't reached the group's epoch may still have to release the partition.
@@ -279,7 +301,12 @@ impl Inquiry<'_> {
     }
 
     /// Returns what keeps a member from taking its next step in a rebalance.
-    fn member_obstacle(&self, readers: &Readers<'_>, info: &GroupInfo, member: &MemberInfo) -> Option<Obstacle> {
+    pub(super) fn member_obstacle(
+        &self,
+        readers: &Readers<'_>,
+        info: &GroupInfo,
+        member: &MemberInfo,
+    ) -> Option<Obstacle> {
         let protocol = readers.kind(info);
         let Some((host, consumer)) = readers.consumer_of(member) else {
             return Some(Obstacle::certain(Reason::MissingMember { member: member.client.clone() }, Causes::default()));
@@ -343,7 +370,7 @@ impl Inquiry<'_> {
     }
 
     /// Returns what keeps a group's coordinator from working or, if it `has_to_write`, from storing anything.
-    fn offsets_obstacle(&self, group: &str, has_to_write: bool) -> Option<Obstacle> {
+    pub(super) fn offsets_obstacle(&self, group: &str, has_to_write: bool) -> Option<Obstacle> {
         let Some(tp) = self.offsets_partition(group) else {
             let cluster = self.world.split_name(group).0;
             let factor = self

@@ -12,6 +12,8 @@ const MAX_ENTRIES: usize = 2_000;
 /// A client's partitions share a stall if their starts and their ends are all this close.
 const SAME_STALL_MARGIN: SimDuration = SimDuration::from_millis(250);
 
+const SAME_HARM_GAP: SimDuration = SimDuration::from_secs(10);
+
 /// A shorter stall is just latency. So is one that's shorter than `MIN_RECORD_WAIT`, unless a command caused it.
 const MIN_STALL: SimDuration = SimDuration::from_millis(100);
 
@@ -42,6 +44,7 @@ pub(super) struct StoredStall {
 #[derive(Clone, Debug)]
 pub(super) struct Harm {
     pub(super) at: SimTime,
+    pub(super) latest_at: SimTime,
     pub(super) causes: Causes,
     pub(super) lost: u64,
     pub(super) duplicates: u64,
@@ -87,10 +90,8 @@ impl History {
         if self.actions.iter().rev().take(64).any(|it| it.event == action.event) {
             return;
         }
-        self.actions.push_back(action.clone());
-        if self.actions.len() > MAX_ENTRIES {
-            self.dropped_before = self.dropped_before.max(self.actions.pop_front().map(|it| it.at));
-        }
+        let dropped = push_bounded(&mut self.actions, action.clone());
+        self.dropped_before = self.dropped_before.max(dropped.map(|it| it.at));
     }
 
     pub(super) fn action(&self, event: EventId) -> Option<Arc<Action>> {
@@ -109,23 +110,30 @@ impl History {
             return Arc::make_mut(&mut self.stalls[index]).merge(stall);
         }
 
-        self.stalls.push_back(Arc::new(stall));
-        if self.stalls.len() > MAX_ENTRIES {
-            self.dropped_before = self.dropped_before.max(self.stalls.pop_front().map(|it| it.end));
-        }
+        let dropped = push_bounded(&mut self.stalls, Arc::new(stall));
+        self.dropped_before = self.dropped_before.max(dropped.map(|it| it.end));
     }
 
     pub(super) fn add_harm(&mut self, harm: Harm) {
-        let last = self.harms.len().checked_sub(1).filter(|last| self.harms[*last].causes == harm.causes);
-        if let Some(last) = last {
-            self.harms[last].lost += harm.lost;
-            self.harms[last].duplicates += harm.duplicates;
+        // Without a command to tie them together, harms only belong together if one follows right after the other.
+        let is_same = |last: &Harm| {
+            last.causes == harm.causes && (!harm.causes.is_empty() || harm.at.since(last.latest_at) <= SAME_HARM_GAP)
+        };
+        if let Some(last) = self.harms.len().checked_sub(1).filter(|last| is_same(&self.harms[*last])) {
+            let last = &mut self.harms[last];
+            last.latest_at = harm.at;
+            last.lost += harm.lost;
+            last.duplicates += harm.duplicates;
             return;
         }
 
-        self.harms.push_back(harm);
-        if self.harms.len() > MAX_ENTRIES {
-            self.dropped_before = self.dropped_before.max(self.harms.pop_front().map(|it| it.at));
-        }
+        let dropped = push_bounded(&mut self.harms, harm);
+        self.dropped_before = self.dropped_before.max(dropped.map(|it| it.at));
     }
+}
+
+/// Adds an entry. Returns the oldest one if it had to make room.
+fn push_bounded<T: Clone>(entries: &mut Vector<T>, entry: T) -> Option<T> {
+    entries.push_back(entry);
+    (entries.len() > MAX_ENTRIES).then(|| entries.pop_front()).flatten()
 }

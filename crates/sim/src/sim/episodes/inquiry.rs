@@ -2,7 +2,7 @@
 
 use super::obstacle::{Obstacle, Reason, SlowPart, last_of};
 use super::origins::{Causes, Origin, Origins};
-use crate::base::{HostId, SimTime, TopicPartition};
+use crate::base::{ConnId, HostId, SimTime, TopicPartition};
 use crate::cluster::{Controller, PartitionRegistration};
 use crate::sim::World;
 use std::cell::OnceCell;
@@ -49,6 +49,17 @@ impl<'a> Inquiry<'a> {
     /// Returns the causes if a process is down or frozen.
     pub(super) fn outage(&self, host: HostId) -> Option<Causes> {
         (!self.world.is_working(host)).then(|| self.why_stopped(host))
+    }
+
+    /// Returns what dropped or delayed a message on a connection.
+    pub(super) fn connection_fault(&self, conn: ConnId) -> Option<Causes> {
+        self.origins.connections.get(&conn).cloned()
+    }
+
+    /// Returns what set the quota that applies to a client ID.
+    pub(super) fn quota(&self, client_id: &str) -> Causes {
+        let own = self.origin(Origin::Quota(Some(client_id.into())));
+        if own.is_empty() { self.origin(Origin::Quota(None)) } else { own }
     }
 
     /// Returns what last stopped or froze a process.

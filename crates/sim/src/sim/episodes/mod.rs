@@ -11,10 +11,14 @@
 //! | `review` | Decides whom to ask, and when |
 //! | `flow` | Turns one client's obstacles in one partition into stalls |
 //! | `history` | Keeps the finished stalls, in bounded memory |
+//! | `decisions` | Records what led to each election, fencing, and rebalance |
 //! | `report`, `wording` | Group stalls into episodes, and put them into words |
-//! | `notices` | Explains whatever is idle or dead |
+//! | `notices` | Explains whatever is waiting, idle, or dead |
+//! | `questions`, `blockers` | Answer questions about one event or subject, and about an experiment's stuck records |
 
+mod blockers;
 mod client_waits;
+mod decisions;
 mod flow;
 mod group_waits;
 mod history;
@@ -23,20 +27,25 @@ mod notices;
 mod obstacle;
 mod origins;
 mod partition_waits;
+mod questions;
 mod quorum_waits;
 mod report;
 mod review;
+mod roster;
 mod wording;
 
 pub(super) use origins::Origin;
-pub use report::episodes;
+pub use questions::{grounds, keep_only_stalls, partition_wait, replica_wait, review_count, situation, state_grounds};
+pub use report::{episodes, episodes_in_past_tense};
 
-use super::World;
-use crate::base::{HostId, OrdMap, SimDuration, SimTime, TopicPartition};
+use super::{Annotation, World};
+use crate::base::{EventId, HostId, OrdMap, SimDuration, SimTime, TopicPartition};
 use crate::machine::{Fact, SharePartitionEvent};
-use flow::Flow;
+use decisions::Decisions;
+use flow::{Flow, Waits};
 use history::History;
-use origins::{Action, Causes, Origins};
+use obstacle::GroupKind;
+use origins::{Action, Causes, Origins, Roles};
 use std::sync::Arc;
 
 /// Without a certain obstacle, a stall starts once records have waited this long and none has gotten through.
@@ -49,9 +58,10 @@ pub(super) struct Episodes {
     /// The command of each running tool.
     tools: OrdMap<HostId, Arc<Action>>,
     origins: Origins,
-    /// Each partition's leader and ISR, and each cluster's controller, to see what a change takes away.
-    partitions: OrdMap<TopicPartition, (Option<i32>, Arc<[i32]>)>,
+    decisions: Decisions,
+    /// Each cluster's controller, to see what takes it out, and since when it has had none.
     controllers: [Option<HostId>; 2],
+    controller_lost_at: [Option<SimTime>; 2],
     clients: OrdMap<Client, ClientState>,
     /// The client that each simulated consumer reads for.
     readers: OrdMap<HostId, Client>,
@@ -63,7 +73,7 @@ pub(super) struct Episodes {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Client {
     Producer(HostId),
-    /// Brokers can't tell what each one is waiting for.
+    /// Brokers can't see each one's waits.
     RealProducers,
     Group(Arc<str>),
     /// A consumer that assigns its own partitions.
@@ -73,8 +83,11 @@ enum Client {
 #[derive(Clone, Debug, Default)]
 struct ClientState {
     flows: OrdMap<TopicPartition, Flow>,
-    /// A group's members at the last review, each with its consumer's host.
-    members: Vec<(Arc<str>, Option<HostId>)>,
+    /// A group's members at the last review, sorted by ID.
+    members: Vec<Member>,
+    protocol: Option<GroupKind>,
+    /// What the coordinator waited for in the group's latest rebalance, and when that ended.
+    rebalance_waits: Option<(Waits, Option<SimTime>)>,
     /// What started the group's latest rebalance, and whether that rebalance is over.
     rebalance_causes: Causes,
     is_settled: bool,
@@ -83,27 +96,51 @@ struct ClientState {
     is_opaque: bool,
 }
 
+#[derive(Clone, Debug)]
+struct Member {
+    id: Arc<str>,
+    /// Its simulated consumer.
+    host: Option<HostId>,
+    session_timeout: SimDuration,
+}
+
 impl Episodes {
     pub(super) fn request_review(&mut self, now: SimTime) {
         self.schedule.on_change(now);
     }
 
-    fn on_delivery(&mut self, client: &Client, tp: &TopicPartition, next_offset: Option<i64>, now: SimTime) {
-        let Some(flow) = self.clients.get_mut(client).and_then(|state| state.flows.get_mut(tp)) else { return };
+    /// Records that a record got through. Returns the start of the stall that this ends.
+    fn on_delivery(
+        &mut self,
+        client: &Client,
+        tp: &TopicPartition,
+        next_offset: Option<i64>,
+        now: SimTime,
+    ) -> Option<SimTime> {
+        let flow = self.clients.get_mut(client)?.flows.get_mut(tp)?;
         flow.next_offset = next_offset.or(flow.next_offset);
-        if let Some(stall) = flow.on_delivery(now) {
-            self.history.add_stall(client, tp, stall, false);
-        }
+
+        let stall = flow.on_delivery(now)?;
+        let start = stall.0.start();
+        self.history.add_stall(client, tp, stall, false);
+        Some(start)
     }
 }
 
 impl World {
     /// Tracks the records that get through, and asks for a review if a fact can change what anyone is waiting for.
     pub(super) fn observe_episode_fact(&mut self, host: HostId, fact: &Fact) {
-        let now = self.now();
+        let (now, event) = (self.now(), EventId(self.event_count()));
+        if !self.is_lean {
+            self.episodes.decisions.on_fact(event, host, fact, &self.episodes.origins);
+        }
+
         match fact {
             Fact::Acknowledged { partition, .. } => {
-                self.episodes.on_delivery(&Client::Producer(host), partition, None, now)
+                let start = self.episodes.on_delivery(&Client::Producer(host), partition, None, now);
+                if let Some(start) = start.filter(|start| now.since(*start) >= MIN_RECORD_WAIT) {
+                    self.annotations.add(event, Annotation::Resumption(start));
+                }
             }
             Fact::Polled { partition, last_offset, .. }
             | Fact::PassedOver { partition, last_offset, .. }
@@ -119,13 +156,20 @@ impl World {
                 }
                 self.episodes.request_review(now);
             }
-            Fact::PartitionChanged { partition, leader, isr, .. } => {
-                self.blame_partition_change(partition, *leader, isr);
+            Fact::PartitionChanged { partition, leader, isr, replicas, adding, removing, .. } => {
+                let is_moving = !adding.is_empty() || !removing.is_empty();
+                let roles = Roles { leader: *leader, isr: isr.clone(), replicas: replicas.clone(), is_moving };
+                self.blame_partition_change(partition, roles);
                 self.episodes.request_review(now);
             }
             Fact::TopicDeleted { topic } => {
-                self.episodes.partitions.retain(|tp, _| tp.topic != *topic);
+                self.episodes.origins.forget_topic(topic);
                 self.episodes.request_review(now);
+            }
+            Fact::BrokerUnfenced { broker } => {
+                if let Some(host) = self.host_of_node(*broker) {
+                    self.episodes.origins.set(Origin::Fencing(host), Causes::default());
+                }
             }
             Fact::MemberJoined { group, .. } => {
                 self.episodes.clients.entry(Client::Group(group.clone())).or_default();

@@ -1,146 +1,269 @@
-//! Explains whatever is idle or dead now: a member without partitions, a new partition, a broker that leads nothing or
-//! can't register, and a client that has exited.
+//! Explains whatever is waiting, idle, or dead now: a cluster without a controller, a broker that is missing or leads
+//! nothing, a partition without a leader, a rebalance, a member without partitions, and a client that has exited.
 
+use super::Client;
 use super::inquiry::Inquiry;
-use super::obstacle::Obstacle;
+use super::obstacle::{Obstacle, Reason};
+use super::origins::{Causes, Origin};
+use super::roster::Roster;
 use super::wording::describe;
 use crate::base::format::count;
-use crate::base::reports::Notice;
-use crate::base::{HostId, SimTime, TopicPartition};
+use crate::base::reports::{EpisodeSubject, Notice, NoticeKind, Setting, SettingOwner};
+use crate::base::{HostId, SimDuration, SimTime, SortedMap, TopicPartition};
 use crate::broker::{Broker, BrokerProcess};
 use crate::client::{Consumer, Producer, WaitingReads, WaitingWrites};
 use crate::controller::ControllerWaits;
-use crate::machine::qualified;
+use crate::machine::{qualified, qualified_partition};
 use crate::sim::World;
 use crate::sim::host::Node;
 
-pub(super) fn find(world: &World) -> Vec<Notice> {
-    let inquiry = Inquiry::new(world, &world.episodes.origins);
-    let partitions = world.all_partitions();
+/// Only this many partitions without a leader get a notice.
+const MAX_PARTITIONS: usize = 8;
 
+/// A notice without its subject, and the commands that are to blame.
+struct Explanation {
+    kind: NoticeKind,
+    text: String,
+    deadline: Option<SimTime>,
+    setting: Option<Setting>,
+    remedy: Option<String>,
+    causes: Causes,
+}
+
+/// What a broker does for the user's topics.
+#[derive(Clone, Copy, Default)]
+struct Duties {
+    leads: bool,
+    is_preferred: bool,
+    /// Whether it's in sync in a partition whose preferred leader it is.
+    could_lead: bool,
+    /// One of those partitions.
+    example: Option<usize>,
+}
+
+pub(super) fn find(world: &World) -> Vec<(Notice, Causes)> {
+    let inquiry = Inquiry::new(world, &world.episodes.origins);
     let mut notices = Vec::new();
+    let mut add = |subject: EpisodeSubject, name: &str, explanation: Option<Explanation>| {
+        notices.extend(explanation.map(|Explanation { kind, text, deadline, setting, remedy, causes }| {
+            (Notice { kind, subject, name: name.into(), text, deadline, setting, remedy }, causes)
+        }));
+    };
+
+    for cluster in world.clusters() {
+        add(EpisodeSubject::Quorum, "the cluster", inquiry.controller(cluster).err().map(|it| inquiry.waiting(&it)));
+    }
+
+    let partitions = world.episodes.origins.partitions.iter();
+    let leaderless = partitions.filter(|(tp, roles)| roles.leader.is_none() && !is_internal(world, tp));
+    for (tp, _) in leaderless.take(MAX_PARTITIONS) {
+        let obstacle = inquiry.leader_obstacle(tp);
+        add(EpisodeSubject::Partition(tp.clone()), &tp.to_string(), obstacle.map(|it| inquiry.waiting(&it)));
+    }
+
+    let roster = Roster::of(world);
+    for client in world.episodes.clients.keys() {
+        let (Client::Group(group), readers) = (client, roster.readers(client)) else { continue };
+        let Some(info) = readers.info(&inquiry) else { continue };
+
+        let rebalance = inquiry.rebalance_obstacle(&readers, info).filter(|it| !it.reason.is_brief());
+        add(EpisodeSubject::Group(group.clone()), &format!("group {group}"), rebalance.map(|it| inquiry.waiting(&it)));
+        for member in info.members.iter().filter(|member| !member.awaits_join) {
+            let obstacle = inquiry.member_obstacle(&readers, info, member);
+            let session = obstacle.filter(|it| matches!(it.reason, Reason::MemberSession { .. }));
+            let subject = EpisodeSubject::Member(group.clone(), member.client.clone());
+            add(subject, &format!("group {group}"), session.map(|it| inquiry.waiting(&it)));
+        }
+    }
+
+    let duties = duties(world);
     for (id, host) in world.hosts() {
-        let explained = match &host.node {
-            Node::Server(server) if world.is_working(id) => {
-                server.broker().and_then(|it| inquiry.idle_broker(id, it, &partitions))
+        let explanation = match &host.node {
+            Node::Server(server) if server.broker_listener().is_some() => {
+                inquiry.missing_broker(id).or_else(|| inquiry.idle_broker(id, server.broker()?, &duties))
             }
             Node::Consumer(consumer) if world.is_working(id) => inquiry.idle_consumer(id, consumer),
             Node::Producer(producer) if world.is_working(id) => inquiry.unaware_producer(id, producer),
-            Node::Consumer(consumer) if !host.is_running && !host.deploys.is_stopped => consumer
-                .last_error()
-                .filter(|_| consumer.has_ended())
-                .map(|error| plain(format!("It exited after an exception: {error}"))),
+            Node::Consumer(consumer) if !host.is_running && !host.deploys.is_stopped && consumer.has_ended() => {
+                let error = consumer.last_error();
+                error.map(|error| plain(NoticeKind::Exited, format!("It exited after an exception: {error}")))
+            }
             _ => None,
         };
-
-        let subject = host.name.clone();
-        notices.extend(explained.map(|(text, timer)| {
-            let (deadline, setting) = timer.unzip();
-            Notice { subject, text, deadline, setting }
-        }));
+        add(EpisodeSubject::Host(id), &host.name, explanation);
     }
     notices
 }
 
-/// A text, with the deadline and the setting of the timer that will change things.
-type Explanation = (String, Option<(SimTime, String)>);
+fn is_internal(world: &World, tp: &TopicPartition) -> bool {
+    world.split_name(&tp.topic).1.starts_with("__")
+}
 
-fn plain(text: String) -> Explanation {
-    (text, None)
+/// Returns the duties of each broker that has any.
+fn duties(world: &World) -> SortedMap<i32, Duties> {
+    let mut duties: SortedMap<i32, Duties> = SortedMap::new();
+    let partitions = world.episodes.origins.partitions.iter().enumerate();
+    for (index, (_, roles)) in partitions.filter(|(_, (tp, _))| !is_internal(world, tp)) {
+        for (rank, id) in roles.replicas.iter().enumerate() {
+            let broker = duties.entry(*id).or_default();
+            broker.leads |= roles.leader == Some(*id);
+            broker.is_preferred |= rank == 0;
+            broker.could_lead |= rank == 0 && roles.isr.contains(id);
+            broker.example = broker.example.or((rank == 0).then_some(index));
+        }
+    }
+    duties
+}
+
+fn plain(kind: NoticeKind, text: impl Into<String>) -> Explanation {
+    Explanation { kind, text: text.into(), deadline: None, setting: None, remedy: None, causes: Causes::default() }
+}
+
+impl Explanation {
+    fn until(self, deadline: SimTime, (name, owner): (&str, SettingOwner), value: u64) -> Self {
+        let setting = Setting { name: name.into(), owner, value: value as i64, suggestion: None };
+        Self { deadline: Some(deadline), setting: Some(setting), ..self }
+    }
 }
 
 impl Inquiry<'_> {
-    fn explain(&self, obstacle: &Obstacle) -> Explanation {
+    fn waiting(&self, obstacle: &Obstacle) -> Explanation {
         let wait = describe(self.world, obstacle, self.now, None);
-        (wait.text, wait.deadline.zip(wait.setting.map(|setting| setting.name)))
+        Explanation {
+            kind: NoticeKind::Waiting,
+            text: wait.text,
+            deadline: wait.deadline,
+            setting: wait.setting,
+            remedy: wait.remedy,
+            causes: obstacle.causes.clone(),
+        }
     }
 
-    fn idle_broker(&self, host: HostId, broker: &Broker, partitions: &[TopicPartition]) -> Option<Explanation> {
-        if broker.epoch().is_none() {
-            let obstacle = self.fencing(host).filter(|it| !it.reason.is_brief())?;
-            return Some(self.explain(&obstacle));
-        }
+    /// Explains a broker that hasn't been fenced although it's gone, or that can't get back into service.
+    fn missing_broker(&self, host: HostId) -> Option<Explanation> {
+        let obstacle = self.broker_obstacle(host)?;
+        let has_session = matches!(obstacle.reason, Reason::BrokerSession { .. } | Reason::ZooKeeperSession { .. });
+        let is_registered = self.world.episodes.decisions.state(super::decisions::State::OutOfService(host)).is_none();
+        (self.world.is_working(host) || has_session || is_registered).then(|| self.waiting(&obstacle))
+    }
 
+    fn idle_broker(&self, host: HostId, broker: &Broker, duties: &SortedMap<i32, Duties>) -> Option<Explanation> {
         let cluster = self.world.cluster_of(host);
-        let in_cluster = partitions.iter().filter(|tp| self.world.split_name(&tp.topic).0 == cluster);
-        let user = in_cluster.filter(|tp| !self.world.split_name(&tp.topic).1.starts_with("__"));
-        let all: Vec<_> = user.filter_map(|tp| self.registration(tp)).collect();
-        if broker.process() != BrokerProcess::Running || all.is_empty() || all.iter().any(|it| it.leader == broker.id())
+        let is_in_cluster =
+            |id: &i32| self.world.host_of_node(*id).is_some_and(|it| self.world.cluster_of(it) == cluster);
+        if !self.world.is_working(host)
+            || broker.process() != BrokerProcess::Running
+            || !duties.keys().any(is_in_cluster)
         {
             return None;
         }
 
-        let id = broker.id();
-        let preferred: Vec<_> = all.iter().filter(|it| it.replicas.first() == Some(&id)).collect();
-        Some(if all.iter().all(|it| !it.replicas.contains(&id)) {
-            plain("It has no replicas of your topics. Kafka never moves any on its own, so use kafka-reassign-partitions.sh.".into())
-        } else if preferred.is_empty() {
-            plain("It only follows, because it isn't the first replica of any of your topics' partitions.".into())
-        } else if preferred.iter().all(|it| !it.isr.contains(&id)) {
-            plain("It leads nothing, because it has to catch up and rejoin the ISRs first.".into())
-        } else {
-            let controller = self.controller(cluster).ok().and_then(|host| self.quorum_controller_on(host));
-            let check = controller.and_then(|it| ControllerWaits(it).preferred_election());
-            let text = "It's in sync, but it leads nothing. Run kafka-leader-election.sh, or wait for the next preferred election.";
-            (text.into(), check.map(|at| (at, "leader.imbalance.check.interval.seconds".into())))
+        let idle = |text| plain(NoticeKind::Idle, text);
+        let Some(duties) = duties.get(&broker.id()) else {
+            let remedy = Some("Use `kafka-reassign-partitions.sh` to give it some.".into());
+            return Some(Explanation {
+                remedy,
+                ..idle("It has no replicas of your topics, and Kafka never moves any automatically.")
+            });
+        };
+        if duties.leads {
+            return None;
+        } else if !duties.is_preferred {
+            return Some(idle("It only follows, because it isn't the first replica of any of your partitions."));
+        }
+
+        let example = duties.example.and_then(|index| self.origins.partitions.keys().nth(index));
+        let causes = example.map(|tp| self.origin(Origin::Leader(tp.clone()))).unwrap_or_default();
+        if !duties.could_lead {
+            return Some(Explanation { causes, ..idle("It has to catch up and rejoin the ISRs before it can lead.") });
+        }
+
+        let remedy = Some("Run `kafka-leader-election.sh` to hold one now.".into());
+        let waiting = Explanation {
+            causes,
+            remedy,
+            ..idle("It's in sync, but it leads nothing until the next preferred election.")
+        };
+        let controller = self.controller(cluster).ok().and_then(|host| self.quorum_controller_on(host));
+        Some(match controller.and_then(|it| ControllerWaits(it).preferred_election()) {
+            Some((at, interval)) => waiting.until(
+                at,
+                ("leader.imbalance.check.interval.seconds", SettingOwner::Cluster),
+                interval.as_millis() / 1_000,
+            ),
+            None => waiting,
         })
     }
 
     fn idle_consumer(&self, host: HostId, consumer: &Consumer) -> Option<Explanation> {
         if let Some(countdown) = consumer.poll_timeout_countdown() {
-            let text = "It needs a lower max.poll.records or more time. It won't finish its records in time, so it will leave the group.";
-            return Some((text.into(), Some((countdown.until, "max.poll.interval.ms".into()))));
+            let text = "It won't finish its records in time, so it will leave the group.";
+            let remedy = Some("Lower `max.poll.records`, or allow more time.".into());
+            let overworked = Explanation { remedy, ..plain(NoticeKind::Overworked, text) };
+            let setting = ("max.poll.interval.ms", SettingOwner::Consumer);
+            return Some(overworked.until(countdown.until, setting, countdown.span().as_millis()));
         }
 
         // A member can keep reading without its coordinator, but it can't commit or rebalance.
-        if let Some(obstacle) =
-            self.coordinator_path(host, consumer, true).filter(|it| it.is_certain && !it.reason.is_brief())
-        {
-            return Some(self.explain(&obstacle));
+        let path = self.coordinator_path(host, consumer, true);
+        if let Some(obstacle) = path.filter(|it| it.is_certain && !it.reason.is_brief()) {
+            return Some(Explanation { kind: NoticeKind::Uncoordinated, ..self.waiting(&obstacle) });
         }
 
-        let prefix = self.world.prefix(self.world.cluster_of(host));
-        let counts = || consumer.topics().map(|topic| (topic, self.partition_count(&qualified(prefix, topic))));
+        let topics = self.topics_of(host, consumer);
+        let counts = || topics.iter().map(|topic| (topic, self.partition_count(topic)));
         let mut last = counts()
             .filter(|(_, count)| *count > 0)
             .map(|(topic, count)| TopicPartition::new(topic.clone(), count as i32 - 1));
-        if let Some(tp) = last.find(|tp| !WaitingReads(consumer).knows(tp)).filter(|_| consumer.delivered() > 0) {
-            return Some(unaware(&tp, WaitingReads(consumer).next_metadata_refresh()));
+        let is_unknown = |tp: &TopicPartition| !WaitingReads(consumer).knows(&self.world.split_partition(tp).1);
+        if let Some(tp) = last.find(is_unknown).filter(|_| consumer.delivered() > 0 || consumer.is_settled(self.now)) {
+            let refresh = (WaitingReads(consumer).next_metadata_refresh(), consumer.config().common.metadata_max_age);
+            return Some(self.unaware(&tp, refresh, SettingOwner::Consumer));
         }
 
         if !consumer.is_settled(self.now) || !consumer.assigned().is_empty() {
             return None;
         }
-        let info = self.world.group(&qualified(prefix, consumer.group()?)).filter(|info| info.state == "Stable")?;
+        let group = qualified(self.world.prefix(self.world.cluster_of(host)), consumer.group()?);
+        let info = self.world.group(&group).filter(|info| info.state == "Stable")?;
         let (total, members): (usize, _) = (counts().map(|(_, count)| count).sum(), info.members.len());
         let largest = counts().map(|(_, count)| count).max().unwrap_or(0);
         let [total_text, members_text] = [count(total as i64, "partition"), count(members as i64, "member")];
 
-        Some(plain(if total == 0 {
-            "It has no partitions, because none of its topics exists.".into()
+        let idle = |text: String| plain(NoticeKind::Idle, text);
+        Some(if total == 0 {
+            idle("It has no partitions, because none of its topics exists.".into())
         } else if total < members {
-            format!(
-                "It has no partitions, because the group has {members_text} for {total_text}, and each partition has only one owner."
-            )
+            idle(format!("The group has {members_text} for {total_text}, and a partition has only one owner."))
         } else if info.protocol.as_deref() == Some("range") && largest < members {
-            format!(
-                "It has no partitions, because the range assignor divides each topic separately, and no topic has enough for \
-                 {members_text}. The round-robin and sticky assignors would spread all {total_text}."
-            )
+            let text = format!(
+                "The range assignor divides each topic separately, and none has enough partitions for {members_text}."
+            );
+            Explanation {
+                remedy: Some(format!("The round-robin and sticky assignors would spread all {total_text}.")),
+                ..idle(text)
+            }
         } else {
-            format!("It has no partitions, because the {} assignor gave them all to other members.", info.protocol?)
-        }))
+            idle(format!("The {} assignor gave every partition to the other members.", info.protocol?))
+        })
     }
 
     fn unaware_producer(&self, host: HostId, producer: &Producer) -> Option<Explanation> {
-        let known = WaitingWrites(producer).known_partitions(producer.topic())?;
-        let topic = qualified(self.world.prefix(self.world.cluster_of(host)), producer.topic());
-        let tp = TopicPartition::new(topic.clone(), known as i32);
-        (known < self.partition_count(&topic)).then(|| unaware(&tp, WaitingWrites(producer).next_metadata_refresh()))
+        let known = WaitingWrites(producer).known_partitions(producer.topic()).filter(|known| *known > 0)?;
+        let prefix = self.world.prefix(self.world.cluster_of(host));
+        let tp = qualified_partition(prefix, &TopicPartition::new(producer.topic(), known as i32));
+        let refresh = (WaitingWrites(producer).next_metadata_refresh(), producer.config().common.metadata_max_age);
+        (known < self.partition_count(&tp.topic)).then(|| self.unaware(&tp, refresh, SettingOwner::Producer))
     }
-}
 
-fn unaware(tp: &TopicPartition, refresh_at: SimTime) -> Explanation {
-    let text = format!("It doesn't know about {tp} yet, and won't until it refreshes its metadata.");
-    (text, Some((refresh_at, "metadata.max.age.ms".into())))
+    fn unaware(
+        &self,
+        tp: &TopicPartition,
+        (refresh_at, age): (SimTime, SimDuration),
+        owner: SettingOwner,
+    ) -> Explanation {
+        let text = format!("It doesn't know about `{tp}` yet, and won't until it refreshes its metadata.");
+        let unaware = Explanation { causes: self.why_added(tp), ..plain(NoticeKind::Unaware, text) };
+        unaware.until(refresh_at, ("metadata.max.age.ms", owner), age.as_millis())
+    }
 }

@@ -18,7 +18,7 @@ pub(super) struct Obstacle {
     pub(super) is_certain: bool,
 }
 
-/// Who is waiting for whom. A duration is the value of the setting that controls the wait.
+/// A wait, with the hosts at both of its ends. A duration is the value of the setting that controls the wait.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Reason {
     // The controller, or ZooKeeper.
@@ -40,6 +40,11 @@ pub(super) enum Reason {
     ElectionCommit,
     NoLeader {
         candidates: Vec<i32>,
+        /// Whether the controller needs all of them back, rather than any one.
+        needs_all: bool,
+    },
+    OnlyReplica {
+        broker: i32,
     },
     UncleanElection {
         interval: SimDuration,
@@ -73,6 +78,16 @@ pub(super) enum Reason {
     BelowMinIsr {
         isr: usize,
         min_isr: usize,
+        replicas: usize,
+    },
+    OutOfSync {
+        follower: HostId,
+        state: FollowerState,
+    },
+    /// The follower's fetches also carry the backlog of partitions in which it's out of sync.
+    BusyFollower {
+        leader: HostId,
+        follower: HostId,
     },
     Replication {
         leader: HostId,
@@ -182,6 +197,10 @@ pub(super) enum Reason {
         member: HostId,
         timeout: SimDuration,
     },
+    PollTimeout {
+        client: HostId,
+        timeout: SimDuration,
+    },
     NextHeartbeat {
         member: HostId,
         interval: SimDuration,
@@ -205,6 +224,17 @@ pub(super) enum SlowPart {
     Bandwidth,
     Disk,
     Cpu,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum FollowerState {
+    Down,
+    Frozen,
+    CutOff,
+    FailedDisk,
+    /// A `partition` command keeps it from fetching.
+    Stalled,
+    CatchingUp,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

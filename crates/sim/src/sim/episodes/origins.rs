@@ -4,7 +4,8 @@
 //! to recover is still the fault's doing.
 
 use super::inquiry::Inquiry;
-use crate::base::{EventId, HostId, OrdMap, SimTime, TopicPartition};
+use crate::base::{ConnId, Countdown, EventId, HostId, OrdMap, SimTime, TopicPartition};
+use crate::cluster::ResourceType;
 use crate::machine::qualified;
 use crate::sim::{Fault, World};
 use crate::wire::{Message, RequestKind};
@@ -44,6 +45,10 @@ impl Causes {
         self.0.iter()
     }
 
+    pub(super) fn events(&self) -> impl Iterator<Item = EventId> {
+        self.0.iter().map(|action| action.event)
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
@@ -74,6 +79,10 @@ pub(in crate::sim) enum Origin {
     Application(HostId),
     /// A request of this client was dropped, delayed, or failed.
     Requests(HostId),
+    /// The broker couldn't send heartbeats until the latest repair.
+    Silence(HostId),
+    /// The broker's session expired, and it hasn't been unfenced since.
+    Fencing(HostId),
     /// The consumer joined or left its group.
     Membership(HostId),
     /// The active controller of the cluster with this index was lost.
@@ -81,10 +90,32 @@ pub(in crate::sim) enum Origin {
     Leader(TopicPartition),
     /// This broker left the partition's ISR.
     Isr(TopicPartition, i32),
+    /// The followers couldn't fetch from the partition's previous leader.
+    Unreplicated(TopicPartition),
+    /// An operator asked for an election or a reassignment.
+    Operator(TopicPartition),
+    /// The topic was created or deleted.
+    Topic(Arc<str>),
     PartitionCount(Arc<str>),
     /// `min.insync.replicas` changed, for a topic or else for a cluster.
     MinIsr(Option<Arc<str>>),
-    Quotas,
+    /// A quota was set for this client ID, or else for a user or a default.
+    Quota(Option<Arc<str>>),
+}
+
+/// A partition's replicas, as the controller last changed them.
+#[derive(Clone, Debug)]
+pub(super) struct Roles {
+    pub(super) leader: Option<i32>,
+    pub(super) isr: Vec<i32>,
+    pub(super) replicas: Vec<i32>,
+    pub(super) is_moving: bool,
+}
+
+impl Roles {
+    pub(super) fn out_of_sync(&self) -> impl Iterator<Item = i32> {
+        self.replicas.iter().copied().filter(|id| !self.isr.contains(id))
+    }
 }
 
 #[derive(Clone, Debug, Default)]
@@ -92,6 +123,12 @@ pub(super) struct Origins {
     causes: OrdMap<Origin, Causes>,
     /// When a request fault last hit each client.
     pub(super) request_faults: OrdMap<HostId, SimTime>,
+    /// What dropped or delayed a message on each connection.
+    pub(super) connections: OrdMap<ConnId, Causes>,
+    /// These show what a change takes away.
+    pub(super) partitions: OrdMap<TopicPartition, Arc<Roles>>,
+    /// For a leader and a follower, the number of partitions in which that follower is out of sync.
+    out_of_sync: OrdMap<(i32, i32), usize>,
 }
 
 impl Origins {
@@ -104,6 +141,34 @@ impl Origins {
             self.causes.insert(origin, causes);
         }
     }
+
+    /// Returns whether a follower is out of sync in any of a leader's partitions. They all share its fetch requests.
+    pub(super) fn is_catching_up(&self, leader: i32, follower: i32) -> bool {
+        self.out_of_sync.get(&(leader, follower)).is_some_and(|count| *count > 0)
+    }
+
+    /// Replaces or removes a partition's roles, and returns the old ones.
+    fn set_roles(&mut self, tp: &TopicPartition, roles: Option<Arc<Roles>>) -> Option<Arc<Roles>> {
+        let pairs = |roles: &Roles| Vec::from_iter(roles.out_of_sync().filter_map(|id| Some((roles.leader?, id))));
+        for pair in roles.as_deref().map(pairs).unwrap_or_default() {
+            *self.out_of_sync.entry(pair).or_default() += 1;
+        }
+
+        let old = match roles {
+            Some(roles) => self.partitions.insert(tp.clone(), roles),
+            None => self.partitions.remove(tp),
+        };
+        for pair in old.as_deref().map(pairs).unwrap_or_default() {
+            *self.out_of_sync.entry(pair).or_default() -= 1;
+        }
+        old
+    }
+
+    pub(super) fn forget_topic(&mut self, topic: &str) {
+        for tp in Vec::from_iter(self.partitions.keys().filter(|tp| &*tp.topic == topic).cloned()) {
+            self.set_roles(&tp, None);
+        }
+    }
 }
 
 impl World {
@@ -114,9 +179,10 @@ impl World {
 
     /// Blames the command that is being applied for a change.
     pub(in crate::sim) fn blame(&mut self, origin: Origin) {
-        if let Some(action) = self.episodes.action.clone() {
-            self.blame_action(origin, action);
-        }
+        let now = self.now();
+        self.keep_action();
+        self.blame_if_it_stalls(origin);
+        self.episodes.request_review(now);
     }
 
     /// Like [`Self::blame`], for a routine command that only gets an episode if a client has to wait for it.
@@ -126,11 +192,11 @@ impl World {
         }
     }
 
-    fn blame_action(&mut self, origin: Origin, action: Arc<Action>) {
-        let now = self.now();
-        self.episodes.history.add_action(&action);
-        self.episodes.origins.set(origin, Causes::of(action));
-        self.episodes.request_review(now);
+    /// Gives the command that is being applied an episode, even if its effect comes later or never.
+    pub(in crate::sim) fn keep_action(&mut self) {
+        if let Some(action) = &self.episodes.action {
+            self.episodes.history.add_action(action);
+        }
     }
 
     /// Records a fault that is about to be injected.
@@ -153,21 +219,19 @@ impl World {
             Fault::SlowCpu(host, 2..) => self.blame(Origin::SlowCpu(host)),
             Fault::Disk(host, ..) if !self.has_failed_disk(host) => self.blame(Origin::BrokenDisk(host)),
             Fault::Delay(message, _) | Fault::Drop(message) => {
-                let carrier =
-                    self.connections.iter().find(|(_, connection)| connection.side_of_message(message).is_some());
-                if let Some(client) = carrier.map(|(_, connection)| connection.client) {
-                    self.blame(Origin::Requests(client));
+                self.keep_action();
+                if let Some(((conn, _), action)) = self.find_in_flight(message).zip(self.episodes.action.clone()) {
+                    self.blame_connection(conn, action);
                 }
             }
 
             // These leave nothing behind that a client could wait for, but they still get an episode.
-            Fault::Reset(..) | Fault::Skew(..) => self.defer_action(None),
+            Fault::Reset(..) | Fault::Skew(..) => self.keep_action(),
 
+            Fault::Resume(_) | Fault::Heal(_) => self.remember_silence(),
             Fault::Start(_)
             | Fault::Restart(_)
             | Fault::StartAll
-            | Fault::Resume(_)
-            | Fault::Heal(_)
             | Fault::SlowDisk(..)
             | Fault::SlowCpu(..)
             | Fault::Disk(..) => {}
@@ -182,22 +246,61 @@ impl World {
         (0..disk.dirs().len()).any(|dir| disk.is_offline(dir))
     }
 
-    /// Records a command whose effect comes later: a request fault, or the `tool` that it starts.
-    pub(in crate::sim) fn defer_action(&mut self, tool: Option<HostId>) {
-        let Some(action) = self.episodes.action.clone() else { return };
-        match tool {
-            Some(tool) => drop(self.episodes.tools.insert(tool, action)),
-            None => self.episodes.history.add_action(&action),
+    /// A repair can come too late for a broker's session, so this keeps what it's about to take away.
+    fn remember_silence(&mut self) {
+        let inquiry = Inquiry::new(self, &self.episodes.origins);
+        let silent = Vec::from_iter(self.brokers().filter_map(|(host, _)| Some((host, inquiry.silence(host)?))));
+        for (host, causes) in silent {
+            self.episodes.origins.set(Origin::Silence(host), causes);
         }
     }
 
+    /// Blames whatever kept a broker's heartbeats from the controller, which has just given up on them.
+    pub(in crate::sim) fn blame_expired_session(&mut self, broker: i32, session: Countdown) {
+        let Some(host) = self.host_of_node(broker) else { return };
+        let causes = Inquiry::new(self, &self.episodes.origins).missed_heartbeats(host);
+        self.episodes.origins.set(Origin::Fencing(host), causes);
+        self.episodes.decisions.expired_sessions.insert(host, session);
+    }
+
+    /// Blames whatever kept a follower from catching up with the leader, which has just given up on it.
+    pub(in crate::sim) fn blame_lagging_follower(
+        &mut self,
+        leader: HostId,
+        tp: &TopicPartition,
+        follower: i32,
+        timer: Countdown,
+    ) {
+        let Some(host) = self.host_of_node(follower) else { return };
+        let causes = Inquiry::new(self, &self.episodes.origins).replica_trouble(host, Some(leader), tp);
+        if !causes.is_empty() {
+            self.episodes.origins.set(Origin::Isr(tp.clone(), follower), causes);
+        }
+        self.episodes.decisions.lagging_followers.insert((tp.clone(), follower), timer);
+    }
+
+    /// Remembers the command that started a tool, until the tool's requests show what it does.
+    pub(in crate::sim) fn defer_action(&mut self, tool: HostId) {
+        let mut tools = std::mem::take(&mut self.episodes.tools);
+        tools.retain(|tool, _| self.is_running(*tool));
+        tools.extend(self.episodes.action.clone().map(|action| (tool, action)));
+        self.episodes.tools = tools;
+    }
+
     /// Blames the command that armed a request fault, which has just hit one of `client`'s requests.
-    pub(in crate::sim) fn blame_request_fault(&mut self, command: EventId, client: HostId) {
+    pub(in crate::sim) fn blame_request_fault(&mut self, command: EventId, client: HostId, conn: ConnId) {
         let Some(action) = self.episodes.history.action(command) else { return };
         let now = self.now();
-        self.episodes.origins.set(Origin::Requests(client), Causes::of(action));
+        self.episodes.origins.set(Origin::Requests(client), Causes::of(action.clone()));
         self.episodes.origins.request_faults.insert(client, now);
+        self.blame_connection(conn, action);
         self.episodes.request_review(now);
+    }
+
+    fn blame_connection(&mut self, conn: ConnId, action: Arc<Action>) {
+        let blamed = &mut self.episodes.origins.connections;
+        blamed.retain(|conn, _| self.connections.get(*conn).is_some());
+        blamed.insert(conn, Causes::of(action));
     }
 
     /// Blames a tool's command for what its request is about to change.
@@ -206,22 +309,29 @@ impl World {
             return;
         };
         let topic = |name: &str| qualified(self.prefix(self.cluster_of(tool)), name);
-        let leader = |name: &str, index: i32| Origin::Leader(TopicPartition::new(topic(name), index));
+        let leader = |name: &str, index: i32| Origin::Operator(TopicPartition::new(topic(name), index));
 
         let origins: Vec<Origin> = match &request.body {
+            RequestKind::CreateTopics(body) => body.topics.iter().map(|it| Origin::Topic(topic(&it.name))).collect(),
+            RequestKind::DeleteTopics(body) => {
+                let names = body.topic_names.iter().chain(body.topics.iter().filter_map(|it| it.name.as_ref()));
+                names.map(|name| Origin::Topic(topic(name))).collect()
+            }
             RequestKind::CreatePartitions(body) => {
                 body.topics.iter().map(|it| Origin::PartitionCount(topic(&it.name))).collect()
             }
-            RequestKind::AlterClientQuotas(body) if body.entries.iter().flat_map(|it| &it.ops).any(|op| !op.remove) => {
-                vec![Origin::Quotas]
+            RequestKind::AlterClientQuotas(body) => {
+                let entries = body.entries.iter().filter(|entry| entry.ops.iter().any(|op| !op.remove));
+                let clients = entries.map(|entry| entry.entity.iter().find(|it| &*it.entity_type == "client-id"));
+                clients
+                    .map(|client| Origin::Quota(client.and_then(|it| it.entity_name.as_deref().map(Arc::from))))
+                    .collect()
             }
             RequestKind::IncrementalAlterConfigs(body) => {
-                const TOPIC_RESOURCE: i8 = 2;
+                let is_topic = |kind| ResourceType::from_value(kind) == Some(ResourceType::Topic);
                 let resources = body.resources.iter();
                 let changed = resources.filter(|it| it.configs.iter().any(|it| &*it.name == "min.insync.replicas"));
-                changed
-                    .map(|it| Origin::MinIsr((it.resource_type == TOPIC_RESOURCE).then(|| topic(&it.resource_name))))
-                    .collect()
+                changed.map(|it| Origin::MinIsr(is_topic(it.resource_type).then(|| topic(&it.resource_name)))).collect()
             }
             RequestKind::AlterPartitionReassignments(body) => {
                 let topics = body.topics.iter();
@@ -231,34 +341,46 @@ impl World {
                 Some(topics) => {
                     topics.iter().flat_map(|it| it.partitions.iter().map(|index| leader(&it.topic, *index))).collect()
                 }
-                None => self.all_partitions().into_iter().map(Origin::Leader).collect(),
+                None => self.all_partitions().into_iter().map(Origin::Operator).collect(),
             },
             _ => Vec::new(),
         };
 
+        let now = self.now();
         for origin in origins {
-            // An election that ends an outage shares the blame with whatever started it.
-            let earlier = match &origin {
-                Origin::Leader(tp) if self.acting_leader(tp).is_none() => self.episodes.origins.get(&origin),
-                _ => Causes::default(),
-            };
-            self.blame_action(origin.clone(), action.clone());
-            let causes = Causes::from_iter([earlier, Causes::of(action.clone())]);
-            self.episodes.origins.set(origin, causes);
+            if let Origin::Operator(tp) = &origin {
+                // An election that ends an outage shares the blame with whatever started it.
+                let mut causes = Causes::of(action.clone());
+                if self.acting_leader(tp).is_none() {
+                    causes.add(&self.episodes.origins.get(&Origin::Leader(tp.clone())));
+                }
+                self.episodes.origins.set(Origin::Leader(tp.clone()), causes);
+            }
+
+            // Creating a topic is routine, so it only gets an episode if a client has to wait for it.
+            if !matches!(origin, Origin::Topic(_)) {
+                self.episodes.history.add_action(&action);
+            }
+            self.episodes.origins.set(origin, Causes::of(action.clone()));
+            self.episodes.request_review(now);
         }
     }
 
     /// Passes the blame on from a broker to the partition that it no longer leads, or whose ISR it has left.
-    pub(super) fn blame_partition_change(&mut self, tp: &TopicPartition, leader: Option<i32>, isr: &[i32]) {
-        let Some((old_leader, old_isr)) = self.episodes.partitions.insert(tp.clone(), (leader, isr.into())) else {
-            return;
-        };
+    pub(super) fn blame_partition_change(&mut self, tp: &TopicPartition, roles: Roles) {
+        let roles = Arc::new(roles);
+        let Some(old) = self.episodes.origins.set_roles(tp, Some(roles.clone())) else { return };
+        let (old_leader, old_isr, leader, isr) = (old.leader, &old.isr, roles.leader, &roles.isr);
         let inquiry = Inquiry::new(self, &self.episodes.origins);
         let old_host = old_leader.and_then(|id| self.host_of_node(id));
 
-        let mut changes = Vec::new();
+        let (mut changes, mut unreplicated) = (Vec::new(), None);
         if let Some(host) = old_host.filter(|_| old_leader != leader) {
             changes.push((Origin::Leader(tp.clone()), inquiry.replica_trouble(host, None, tp)));
+
+            let followers = old.replicas.iter().filter_map(|id| self.host_of_node(*id)).filter(|it| *it != host);
+            let cut_off = followers.map(|follower| inquiry.replica_trouble(follower, Some(host), tp));
+            unreplicated = Some(cut_off.collect());
         }
         for id in old_isr.iter().filter(|id| !isr.contains(id)) {
             let trouble = self.host_of_node(*id).map(|host| inquiry.replica_trouble(host, old_host, tp));
@@ -268,6 +390,9 @@ impl World {
         // A healthy leader is only replaced by request, or to undo an earlier failover. Both already have their causes.
         for (origin, causes) in changes.into_iter().filter(|(_, causes)| !causes.is_empty()) {
             self.episodes.origins.set(origin, causes);
+        }
+        if let Some(causes) = unreplicated {
+            self.episodes.origins.set(Origin::Unreplicated(tp.clone()), causes);
         }
     }
 }

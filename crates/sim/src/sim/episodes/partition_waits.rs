@@ -1,9 +1,9 @@
 //! What keeps a partition from serving any client: its leader, its followers, or an open transaction.
 
 use super::inquiry::{Inquiry, any_of};
-use super::obstacle::{Obstacle, Reason, last_of};
+use super::obstacle::{FollowerState, Obstacle, Reason, last_of};
 use super::origins::{Causes, Origin};
-use crate::base::{HostId, SimDuration, SimTime, TopicPartition};
+use crate::base::{HostId, SimDuration, SimTime, Sort, TopicPartition};
 use crate::broker::transaction::TransactionState;
 use crate::broker::{BrokerProcess, FollowerWait, LeaderWait};
 use crate::cluster::PartitionRegistration;
@@ -63,8 +63,18 @@ impl Inquiry<'_> {
 
     fn no_leader(&self, tp: &TopicPartition, registration: &PartitionRegistration) -> Obstacle {
         let PartitionRegistration { replicas, isr, elr, last_known_elr, .. } = registration;
-        let lists = [isr, elr, last_known_elr, replicas];
-        let candidates = lists.into_iter().find(|list| !list.is_empty()).cloned().unwrap_or_default();
+        let is_down = |id: &i32| self.world.host_of_node(*id).is_none_or(|host| !self.world.is_working(host));
+        let has_crashed = |id: &i32| self.world.host_of_node(*id).is_some_and(|host| self.world.host(host).has_crashed);
+
+        // A broker that restarts after a crash leaves the ELR (KIP-966). Once they all have, the last known leader wins.
+        let trusted = Vec::from_iter(elr.iter().copied().filter(|id| !has_crashed(id)));
+        let needs_all = isr.is_empty() && trusted.is_empty() && !elr.is_empty();
+        let mut candidates = match [isr, &trusted, last_known_elr, replicas].into_iter().find(|it| !it.is_empty()) {
+            _ if needs_all => elr.iter().chain(last_known_elr).copied().filter(is_down).collect(),
+            list => list.cloned().unwrap_or_default(),
+        };
+        candidates.order();
+        candidates.dedup();
 
         // Any replica could have prevented this by staying in sync.
         let mut causes: Causes = replicas.iter().map(|id| self.why_out_of_sync(*id, None, tp)).collect();
@@ -87,7 +97,8 @@ impl Inquiry<'_> {
 
         match back(replicas).and_then(|broker| self.next_unclean_election(broker, tp)) {
             Some((at, interval)) => Obstacle::certain(Reason::UncleanElection { interval }, causes).until(at),
-            None => Obstacle::certain(Reason::NoLeader { candidates }, causes),
+            None if let [broker] = replicas[..] => Obstacle::certain(Reason::OnlyReplica { broker }, causes),
+            None => Obstacle::certain(Reason::NoLeader { candidates, needs_all }, causes),
         }
     }
 
@@ -118,7 +129,7 @@ impl Inquiry<'_> {
         let mut causes: Causes = missing().map(|id| self.why_out_of_sync(*id, Some(leader), tp)).collect();
         causes.add(&self.origin(Origin::MinIsr(Some(tp.topic.clone()))));
         causes.add(&self.origin(Origin::MinIsr(None)));
-        let reason = Reason::BelowMinIsr { isr: isr.len(), min_isr };
+        let reason = Reason::BelowMinIsr { isr: isr.len(), min_isr, replicas: replicas.len() };
 
         // If enough followers are fetching again, only the controller can hold them up.
         let hosts = missing().filter_map(|id| self.world.host_of_node(*id));
@@ -136,8 +147,11 @@ impl Inquiry<'_> {
     fn follower_obstacle(&self, tp: &TopicPartition, leader: HostId, wait: &FollowerWait) -> Option<Obstacle> {
         let follower = self.world.host_of_node(wait.follower)?;
         let Some(causes) = self.follower_trouble(follower, leader, tp) else {
-            let reason = Reason::Replication { leader, follower };
-            let replicating = || Obstacle::possible(reason, Causes::default());
+            let replicating =
+                || match self.origins.is_catching_up(self.registration(tp).map_or(-1, |it| it.leader), wait.follower) {
+                    true => Obstacle::possible(Reason::BusyFollower { leader, follower }, self.why_stopped(follower)),
+                    false => Obstacle::possible(Reason::Replication { leader, follower }, Causes::default()),
+                };
             return wait.is_behind.then(|| self.slowness(leader, follower).unwrap_or_else(replicating));
         };
 
@@ -192,6 +206,7 @@ impl Inquiry<'_> {
         let leader = leader.filter(|leader| *leader != host);
         let trouble = any_of([
             self.silence(host),
+            Some(self.origin(Origin::Fencing(host))).filter(|causes| !causes.is_empty()),
             is_leaving.then(|| self.why_stopped(host)),
             self.world.is_log_offline(host, tp).then(|| self.origin(Origin::BrokenDisk(host))),
             leader.and_then(|leader| self.follower_trouble(host, leader, tp)),
@@ -199,6 +214,37 @@ impl Inquiry<'_> {
 
         let peer = leader.or_else(|| self.controller(self.world.cluster_of(host)).ok());
         trouble.or_else(|| Some(self.slowness(host, peer?)?.causes)).unwrap_or_default()
+    }
+
+    /// Returns what keeps a replica from rejoining the ISR.
+    pub(super) fn replica_obstacle(&self, tp: &TopicPartition, id: i32) -> Option<Obstacle> {
+        let (follower, leader) = (self.world.host_of_node(id)?, self.leader(tp)?);
+        let causes = self.why_out_of_sync(id, Some(leader), tp);
+        let state = match () {
+            () if !self.world.is_running(follower) => FollowerState::Down,
+            () if self.world.is_paused(follower) => FollowerState::Frozen,
+            () if self.cut(leader, follower).is_some() => FollowerState::CutOff,
+            () if self.world.is_log_offline(follower, tp) => FollowerState::FailedDisk,
+            () if is_stalled(self.world, tp, id) => FollowerState::Stalled,
+            () if let Some(obstacle) = self.broker_obstacle(follower).or_else(|| self.slowness(leader, follower)) => {
+                return Some(obstacle.blaming(&causes));
+            }
+            () => FollowerState::CatchingUp,
+        };
+        Some(Obstacle::certain(Reason::OutOfSync { follower, state }, causes))
+    }
+
+    /// Returns what keeps a running broker out of service.
+    pub(super) fn broker_obstacle(&self, host: HostId) -> Option<Obstacle> {
+        let causes = self.silence(host)?;
+        let cluster = self.world.cluster_of(host);
+        let cut = || {
+            let is_cut = self.world.broker_on(host)?.epoch().is_some()
+                || self.cut(host, self.controller(cluster).ok()?).is_some();
+            is_cut.then(|| Obstacle::certain(Reason::CutFromController { broker: host }, Causes::default()))
+        };
+        let obstacle = self.session_expiry(host).or_else(|| self.controller(cluster).err()).or_else(cut)?;
+        Some(obstacle.blaming(&causes))
     }
 
     /// Returns why a replica left the ISR, and why it can't return.

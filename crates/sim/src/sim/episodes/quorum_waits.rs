@@ -5,7 +5,7 @@ use super::inquiry::{Inquiry, any_of};
 use super::obstacle::{Obstacle, Reason};
 use super::origins::{Causes, Origin};
 use crate::base::{HostId, SimDuration, SimTime};
-use crate::controller::{ControllerWaits, QuorumController};
+use crate::controller::{ControllerWaits, QuorumController, is_shutting_down};
 use crate::sim::Cluster;
 
 impl<'a> Inquiry<'a> {
@@ -22,12 +22,19 @@ impl<'a> Inquiry<'a> {
         self.world.server_on(host)?.controller()
     }
 
-    fn quorum_controller(&self, cluster: Cluster) -> Result<HostId, Obstacle> {
+    /// Returns a cluster's controllers or, in ZooKeeper mode, the ZooKeeper servers.
+    pub(super) fn voters(&self, cluster: Cluster) -> Vec<HostId> {
+        if self.world.spec_of(cluster).has_zookeeper() {
+            return self.ensemble();
+        }
         let voters = self.world.servers_of(cluster).filter(|(_, server)| {
             server.controller_listener().is_some() && server.raft().is_none_or(|raft| raft.replica().is_voter())
         });
-        let voters: Vec<HostId> = voters.map(|(host, _)| host).collect();
+        voters.map(|(host, _)| host).collect()
+    }
 
+    fn quorum_controller(&self, cluster: Cluster) -> Result<HostId, Obstacle> {
+        let voters = self.voters(cluster);
         let is_active = |host: &HostId| self.quorum_controller_on(*host).is_some_and(QuorumController::is_active);
         match voters.iter().copied().filter(is_active).find(|host| self.has_majority(*host, &voters)) {
             Some(active) => Ok(active),
@@ -68,7 +75,9 @@ impl<'a> Inquiry<'a> {
 
         let voters = self.world.servers_of(cluster).filter(|(_, server)| server.controller_listener().is_some());
         let others = voters.map(|(other, _)| any_of([self.outage(other), self.cut(host, other)]));
-        self.outage(host).or_else(|| any_of(others)).unwrap_or_default()
+        let is_stopping = self.world.server_on(host).and_then(|it| it.raft()).is_some_and(is_shutting_down);
+        let own = self.outage(host).or_else(|| is_stopping.then(|| self.why_stopped(host)));
+        own.or_else(|| any_of(others)).unwrap_or_default()
     }
 
     fn ensemble(&self) -> Vec<HostId> {
@@ -128,6 +137,20 @@ impl<'a> Inquiry<'a> {
             self.controller(cluster).ok().and_then(|controller| self.cut(broker, controller))
         };
         any_of([stopped, cut])
+    }
+
+    /// Returns why a broker's session has just expired. Its heartbeats may only have been slow, or may have resumed.
+    pub(super) fn missed_heartbeats(&self, broker: HostId) -> Causes {
+        let cluster = self.world.cluster_of(broker);
+        let peers = self.ensemble().into_iter().chain(self.controller(cluster).ok());
+        let slow = || any_of(peers.map(|peer| Some(self.slowness(broker, peer)?.causes)));
+        self.silence(broker).or_else(slow).unwrap_or_else(|| self.origin(Origin::Silence(broker)))
+    }
+
+    /// Returns what is wrong with any of a cluster's controllers or ZooKeeper servers.
+    pub(super) fn quorum_trouble(&self, cluster: Cluster) -> Causes {
+        let voters = self.voters(cluster);
+        voters.iter().filter_map(|host| self.voter_trouble(*host, &voters)).collect()
     }
 
     /// If a broker has gone silent, returns what it takes to fence it and to replace it as a leader and in the ISRs.

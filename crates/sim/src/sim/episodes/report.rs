@@ -6,8 +6,8 @@ use super::obstacle::{Obstacle, Reason};
 use super::origins::Causes;
 use super::wording::{client_name, describe};
 use crate::base::format::{count, format_seconds, plural};
-use crate::base::reports::{Episode, EpisodeCause, EpisodeReport, Stall, StallKind, StallWait};
-use crate::base::{EventId, SimDuration, SimTime, Sort, SortedMap};
+use crate::base::reports::{Episode, EpisodeCause, EpisodeReport, EpisodeSubject, Stall, StallKind, StallWait};
+use crate::base::{EventId, HostId, SimDuration, SimTime, Sort, SortedMap};
 use crate::sim::World;
 
 /// A few round trips and backoffs never take longer than this, so a longer "brief" wait hides its real reason.
@@ -15,6 +15,15 @@ const MAX_BRIEF_WAIT: SimDuration = SimDuration::from_secs(3);
 
 /// Returns a world's episodes so far.
 pub fn episodes(world: &World) -> EpisodeReport {
+    report(world, false)
+}
+
+/// Like [`episodes`], for a run that's over. Even the waits that never ended are described in the past tense.
+pub fn episodes_in_past_tense(world: &World) -> EpisodeReport {
+    report(world, true)
+}
+
+fn report(world: &World, is_over: bool) -> EpisodeReport {
     let (state, now) = (&world.episodes, world.now());
     let mut drafts = Drafts::default();
 
@@ -25,7 +34,9 @@ pub fn episodes(world: &World) -> EpisodeReport {
         drafts.add_stall(stall, to_stall(world, stall, Some(stall.end)));
     }
     for stall in open_stalls(world) {
-        drafts.add_stall(&stall, to_stall(world, &stall, None));
+        let mut described = to_stall(world, &stall, is_over.then_some(now));
+        described.end = None;
+        drafts.add_stall(&stall, described);
     }
     for harm in state.history.harms.iter() {
         let draft = drafts.for_causes(&harm.causes, harm.at);
@@ -35,11 +46,11 @@ pub fn episodes(world: &World) -> EpisodeReport {
 
     let mut episodes: Vec<Episode> = drafts.all.into_iter().flatten().map(|draft| draft.finish(now)).collect();
     episodes.order_by_key(|episode| episode.start);
-    let notices = super::notices::find(world);
+    let notices = super::notices::find(world).into_iter().map(|(notice, _)| notice).collect();
     EpisodeReport { time: now, episodes, notices, dropped_before: state.history.dropped_before }
 }
 
-fn open_stalls(world: &World) -> Vec<StoredStall> {
+pub(super) fn open_stalls(world: &World) -> Vec<StoredStall> {
     let mut stalls: Vec<StoredStall> = Vec::new();
     for (client, state) in world.episodes.clients.iter() {
         let first = stalls.len();
@@ -58,7 +69,7 @@ fn open_stalls(world: &World) -> Vec<StoredStall> {
     stalls
 }
 
-fn to_stall(world: &World, stall: &StoredStall, end: Option<SimTime>) -> Stall {
+pub(super) fn to_stall(world: &World, stall: &StoredStall, end: Option<SimTime>) -> Stall {
     let mut waits: Vec<StallWait> = Vec::new();
     for (start, next, obstacle) in stall.waits.spans() {
         let end = next.or(end);
@@ -67,15 +78,19 @@ fn to_stall(world: &World, stall: &StoredStall, end: Option<SimTime>) -> Stall {
         waits.push(describe(world, if is_overdue { &unexplained } else { obstacle }, start, end));
     }
 
-    let (kind, client) = match &stall.client {
-        Client::Producer(host) => (StallKind::Writes, client_name(world, *host).into()),
-        Client::RealProducers => (StallKind::Writes, "real producers".into()),
-        Client::Consumer(host) => (StallKind::Reads, client_name(world, *host).into()),
-        Client::Group(group) => (StallKind::Reads, group.to_string()),
+    let host = |kind, host: &HostId| (kind, client_name(world, *host).into(), EpisodeSubject::Host(*host));
+    let (kind, client, subject) = match &stall.client {
+        Client::Producer(id) => host(StallKind::Writes, id),
+        Client::Consumer(id) => host(StallKind::Reads, id),
+        Client::Group(group) => (StallKind::Reads, group.to_string(), EpisodeSubject::Group(group.clone())),
+        Client::RealProducers => {
+            (StallKind::Writes, "real producers".into(), EpisodeSubject::Partition(stall.partitions[0].clone()))
+        }
     };
     Stall {
         kind,
         client,
+        subject,
         partitions: stall.partitions.clone(),
         start: stall.waits.start(),
         end,
@@ -86,7 +101,10 @@ fn to_stall(world: &World, stall: &StoredStall, end: Option<SimTime>) -> Stall {
 }
 
 fn to_causes(causes: &Causes) -> Vec<EpisodeCause> {
-    causes.iter().map(|action| EpisodeCause { command: action.line.to_string(), at: action.at }).collect()
+    causes
+        .iter()
+        .map(|action| EpisodeCause { command: action.line.to_string(), at: action.at, event: action.event })
+        .collect()
 }
 
 #[derive(Default)]
@@ -184,16 +202,14 @@ impl Draft {
             }
         }
 
-        // A reader often just waits for the same thing as a writer, so it only leads if it waited clearly longer.
-        let length = |(first, end): &(&Stall, Option<SimTime>)| end.unwrap_or(now).since(first.start).0;
-        let weight = |outage: &(&Stall, _)| length(outage) * if outage.0.kind == StallKind::Writes { 3 } else { 2 };
-        let outage = outages.iter().rev().max_by_key(|outage| weight(outage))?;
+        let length = |(first, end): &(&Stall, Option<SimTime>)| end.unwrap_or(now).since(first.start);
+        let outage = outages.iter().rev().max_by_key(|outage| outage.0.kind.weigh(length(outage)))?;
 
-        let (Stall { client, kind, .. }, seconds) = (outage.0, format_seconds(length(outage), 1));
-        let verb = if *kind == StallKind::Writes { "write" } else { "read" };
+        let Stall { client, kind, .. } = outage.0;
+        let (verb, seconds) = (kind.verb(), format_seconds(length(outage).0, 1));
         Some(match outage.1 {
-            Some(_) => format!("{client} couldn't {verb} for {seconds}."),
-            None => format!("{client} can't {verb}. The wait has lasted {seconds} so far."),
+            Some(_) => format!("`{client}` couldn't {verb} for {seconds}."),
+            None => format!("`{client}` can't {verb}. The wait has lasted {seconds} so far."),
         })
     }
 }

@@ -1,18 +1,17 @@
 //! Decides when to look for obstacles, and for which clients and partitions.
 
-use super::flow::{Finding, Flow};
+use super::flow::{Finding, Flow, Waits};
 use super::group_waits::{Progress, Readers};
 use super::history::Harm;
 use super::inquiry::Inquiry;
 use super::obstacle::Obstacle;
 use super::origins::{Causes, Origin};
-use super::{Client, ClientState, Episodes};
-use crate::base::{HostId, SimDuration, SimTime, SortedMap, SortedSet, TopicPartition};
-use crate::client::{Consumer, Producer, Reads, WaitingWrites};
+use super::roster::{Roster, is_steady};
+use super::{Client, ClientState, Episodes, Member};
+use crate::base::{ConnId, HostId, SimDuration, SimTime, SortedSet, TopicPartition};
+use crate::client::{Consumer, Producer, Reads, WaitingReads, WaitingWrites};
 use crate::machine::{qualified, qualified_partition};
 use crate::sim::World;
-use crate::sim::host::Node;
-use std::cell::OnceCell;
 use std::sync::Arc;
 
 /// The time between reviews when nothing has changed. A quiet world only checks for overdue records.
@@ -35,6 +34,8 @@ pub(super) struct Schedule {
     changed_at: Option<SimTime>,
     alert_until: SimTime,
     gap: SimDuration,
+    /// The number of reviews so far.
+    pub(super) count: u64,
 }
 
 impl Schedule {
@@ -45,48 +46,11 @@ impl Schedule {
     }
 }
 
-/// The simulated clients, as one review finds them.
-#[derive(Default)]
-struct Roster<'a> {
-    producers: Vec<(HostId, &'a Producer)>,
-    consumers: SortedMap<Client, Vec<(HostId, &'a Consumer)>>,
-    /// The topics that a producer writes to steadily.
-    busy_topics: SortedSet<Arc<str>>,
-}
-
-impl<'a> Roster<'a> {
-    fn of(world: &'a World) -> Self {
-        let mut roster = Self::default();
-        for (id, host) in world.hosts() {
-            let prefix = || world.prefix(world.cluster_of(id));
-            if let Some(producer) = host.node.producer().filter(|_| host.is_running) {
-                roster.producers.push((id, producer));
-                roster.busy_topics.extend(is_steady(producer).then(|| qualified(prefix(), producer.topic())));
-            }
-
-            // A consumer that polls on command is never waiting for Kafka, and a tool that has exited is done.
-            let is_automatic = |consumer: &&Consumer| !consumer.config().application.by_hand;
-            let is_expected = host.is_running || !matches!(host.node, Node::Tool(_));
-            if let Some(consumer) = host.node.consumer().filter(is_automatic).filter(|_| is_expected) {
-                let client = match (consumer.group(), consumer.reads()) {
-                    (None, _) | (_, Reads::All(_) | Reads::Partitions(_)) if !host.is_running => continue,
-                    (None, _) | (_, Reads::All(_) | Reads::Partitions(_)) => Client::Consumer(id),
-                    (Some(group), _) => Client::Group(qualified(prefix(), group)),
-                };
-                roster.consumers.entry(client).or_default().push((id, consumer));
-            }
-        }
-        roster
-    }
-}
-
-fn is_steady(producer: &Producer) -> bool {
-    producer.workload().is_some_and(|workload| workload.interval.is_some())
-}
-
 impl World {
+    /// Explains a step's decisions, and reviews the world if that's due. `input` is the connection that woke the machine.
     #[inline]
-    pub(in crate::sim) fn review_if_due(&mut self) {
+    pub(in crate::sim) fn review_step(&mut self, input: Option<ConnId>) {
+        self.explain_decisions(input);
         if self.now() >= self.episodes.schedule.next_at {
             self.review();
         }
@@ -94,6 +58,7 @@ impl World {
 
     /// Reviews a command's effects right away, so that its episode is complete before time moves on.
     pub(in crate::sim) fn review_command(&mut self) {
+        self.explain_decisions(None);
         if self.episodes.schedule.changed_at == Some(self.now()) && self.episodes.schedule.gap <= MIN_GAP {
             self.review();
         }
@@ -111,14 +76,14 @@ impl World {
             episodes.follow_controllers(world);
             episodes.find_clients(world, &roster);
             next_at = episodes.follow_waits(world, &roster).map_or(next_at, |deadline| next_at.min(deadline));
-            episodes.tools.retain(|tool, _| world.is_running(*tool));
         }
         episodes.count_harm(world);
 
         let flows: usize = episodes.clients.values().map(|state| state.flows.len()).sum();
         let gap = MIN_GAP.max(GAP_PER_FLOW * flows as u64);
-        episodes.schedule =
-            Schedule { next_at: next_at.max(now + gap), last_at: now, changed_at: None, gap, ..episodes.schedule };
+        let Schedule { alert_until, count, .. } = episodes.schedule;
+        let next_at = next_at.max(now + gap);
+        episodes.schedule = Schedule { next_at, last_at: now, changed_at: None, alert_until, gap, count: count + 1 };
         self.episodes = episodes;
     }
 }
@@ -131,6 +96,7 @@ impl Episodes {
 
         let mut is_overdue = false;
         for (client, state) in self.clients.iter_mut() {
+            is_overdue |= matches!(state.rebalance_waits, Some((_, None)));
             for (tp, flow) in state.flows.iter_mut() {
                 if flow.waits().is_some() || !flow.is_fresh(now) {
                     flow.set_waiting(match client {
@@ -162,9 +128,13 @@ impl Episodes {
             let (current, known) = (inquiry.controller(cluster).ok(), self.controllers[cluster as usize]);
             let trouble = known.filter(|_| current != known).map(|host| inquiry.controller_trouble(host));
 
-            if let Some(causes) = trouble.filter(|causes| !causes.is_empty()) {
+            // The trouble can be over before a new controller has taken over, so it's only replaced by more trouble.
+            let lost_at = &mut self.controller_lost_at[cluster as usize];
+            if let Some(causes) = trouble.filter(|causes| !causes.is_empty() || lost_at.is_none()) {
                 self.origins.set(Origin::Controller(cluster as usize), causes);
             }
+            let since = self.schedule.changed_at.unwrap_or(world.now());
+            *lost_at = (current.is_none() && known.is_some()).then(|| lost_at.unwrap_or(since));
             self.controllers[cluster as usize] = current.or(known);
         }
     }
@@ -192,12 +162,11 @@ impl Episodes {
 
         for client in self.clients.keys().cloned().collect::<Vec<_>>() {
             let mut state = self.clients.remove(&client).expect("the client was just listed");
-            let group = if let Client::Group(group) = &client { Some(&**group) } else { None };
-            let consumers = roster.consumers.get(&client).cloned().unwrap_or_default();
-            state.is_opaque = client == Client::RealProducers || group.is_some() && consumers.is_empty();
+            let mut readers = roster.readers(&client);
+            state.is_opaque =
+                client == Client::RealProducers || readers.group.is_some() && readers.consumers.is_empty();
 
-            let mut readers = Readers { group, consumers, rebalance_causes: Causes::default(), info: OnceCell::new() };
-            if group.is_some() {
+            if readers.group.is_some() {
                 self.follow_members(world, &readers, &mut state);
                 if !state.is_settled {
                     readers.rebalance_causes = state.rebalance_causes.clone();
@@ -205,6 +174,9 @@ impl Episodes {
             }
 
             let inquiry = Inquiry::new(world, &self.origins);
+            let rebalance = readers.info(&inquiry).and_then(|info| inquiry.rebalance_obstacle(&readers, info));
+            state.follow_rebalance(rebalance, self.schedule.changed_at.unwrap_or(now));
+
             let partitions = inquiry.partitions_of(&client, &readers, &state);
             for (tp, flow) in state.flows.iter_mut().filter(|(tp, _)| !partitions.contains(*tp)) {
                 if let Some(stall) = flow.end(self.schedule.changed_at.unwrap_or(now)) {
@@ -260,17 +232,20 @@ impl Episodes {
         }
 
         let Some(info) = info else { return };
-        let is_known = |id: &Arc<str>| state.members.binary_search_by(|(known, _)| known.cmp(id)).ok();
+        let find = |members: &[Member], id: &str| members.binary_search_by(|known| (*known.id).cmp(id)).ok();
         let members = info.members.iter().map(|member| {
-            let known = is_known(&member.id).and_then(|index| state.members[index].1);
-            (member.id.clone(), known.or_else(|| Some(readers.consumer_of(member)?.0)))
+            let known = find(&state.members, &member.id).map(|index| &state.members[index]);
+            let host = known.and_then(|it| it.host).or_else(|| Some(readers.consumer_of(member)?.0));
+            let session_timeout = member.session.map(|it| it.span()).or(known.map(|it| it.session_timeout));
+            Member { id: member.id.clone(), host, session_timeout: session_timeout.unwrap_or_default() }
         });
         let members: Vec<_> = members.collect();
+        state.protocol = Some(readers.kind(info));
 
-        let left = state.members.iter().filter(|it| members.binary_search(it).is_err());
-        let changed = left.chain(members.iter().filter(|(id, _)| is_known(id).is_none()));
+        let left = state.members.iter().filter(|it| find(&members, &it.id).is_none());
+        let changed = left.chain(members.iter().filter(|it| find(&state.members, &it.id).is_none()));
         let causes: Vec<Causes> = changed
-            .map(|(_, host)| host.map(|it| self.origins.get(&Origin::Membership(it))).unwrap_or_default())
+            .map(|member| member.host.map(|it| self.origins.get(&Origin::Membership(it))).unwrap_or_default())
             .collect();
 
         let working = || readers.consumers.iter().filter(|(host, _)| world.is_working(*host));
@@ -289,7 +264,7 @@ impl Episodes {
 
         // Whatever brought the members into the group has played out.
         let healthy =
-            members.iter().filter_map(|(_, host)| *host).filter(|host| is_settled && !troubled.contains(host));
+            members.iter().filter_map(|member| member.host).filter(|host| is_settled && !troubled.contains(host));
         for host in healthy {
             self.origins.set(Origin::Membership(host), Causes::default());
         }
@@ -311,7 +286,13 @@ impl Episodes {
                 causes.add(&Inquiry::new(world, &self.origins).loss_causes(&loss.partition));
             }
             self.history.counted_lost += lost;
-            self.history.add_harm(Harm { at, causes, lost: lost * world.traffic_scale(), duplicates: 0 });
+            self.history.add_harm(Harm {
+                at,
+                latest_at: at,
+                causes,
+                lost: lost * world.traffic_scale(),
+                duplicates: 0,
+            });
         }
 
         for (client, state) in self.clients.iter_mut() {
@@ -320,13 +301,44 @@ impl Episodes {
             let duplicates =
                 total.saturating_sub(std::mem::replace(&mut state.duplicates, total)) * world.traffic_scale();
             if duplicates > 0 {
-                self.history.add_harm(Harm { at, causes: state.rebalance_causes.clone(), lost: 0, duplicates });
+                self.history.add_harm(Harm {
+                    at,
+                    latest_at: at,
+                    causes: state.rebalance_causes.clone(),
+                    lost: 0,
+                    duplicates,
+                });
             }
         }
     }
 }
 
+impl ClientState {
+    fn follow_rebalance(&mut self, obstacle: Option<Obstacle>, since: SimTime) {
+        match (&mut self.rebalance_waits, obstacle) {
+            (Some((waits, None)), Some(obstacle)) => waits.add(since, obstacle),
+            (Some((_, end @ None)), None) => *end = Some(since),
+            (_, Some(obstacle)) => self.rebalance_waits = Some((Waits::new(since, obstacle), None)),
+            (_, None) => {}
+        }
+    }
+}
+
 impl Inquiry<'_> {
+    /// Returns the topics that a consumer subscribes to, including any that match its pattern without its knowledge.
+    pub(super) fn topics_of(&self, host: HostId, consumer: &Consumer) -> SortedSet<Arc<str>> {
+        let prefix = self.world.prefix(self.world.cluster_of(host));
+        let mut topics = SortedSet::from_iter(consumer.topics().map(|topic| qualified(prefix, topic)));
+        if let Reads::Pattern(_) = consumer.reads() {
+            let is_match = |topic: &&Arc<str>| {
+                let (cluster, name) = self.world.split_name(topic);
+                cluster == self.world.cluster_of(host) && WaitingReads(consumer).matches_pattern(name)
+            };
+            topics.extend(self.world.guarantee_state().topic_names().filter(is_match).cloned());
+        }
+        topics
+    }
+
     /// Returns the partitions that a client uses now.
     fn partitions_of(&self, client: &Client, readers: &Readers<'_>, state: &ClientState) -> SortedSet<TopicPartition> {
         let all_of = |topic: Arc<str>| {
@@ -363,7 +375,7 @@ impl Inquiry<'_> {
                 let is_any_running = readers.consumers.iter().any(|(host, _)| self.world.is_running(*host));
                 let current =
                     readers.consumers.iter().filter(|(host, _)| self.world.is_running(*host) || !is_any_running);
-                let topics = current.flat_map(|(host, it)| it.topics().map(|topic| qualified(prefix(*host), topic)));
+                let topics = current.flat_map(|(host, consumer)| self.topics_of(*host, consumer));
                 topics.collect::<SortedSet<_>>().into_iter().flat_map(all_of).collect()
             }
         }
@@ -409,7 +421,8 @@ impl Inquiry<'_> {
     /// A record is only lost once no replica has it, so whatever took each one out shares the blame.
     fn loss_causes(&self, tp: &TopicPartition) -> Causes {
         let replicas = self.registration(tp).map_or(&[][..], |registration| &registration.replicas);
-        let origins = replicas.iter().map(|id| Origin::Isr(tp.clone(), *id)).chain([Origin::Leader(tp.clone())]);
+        let origins = replicas.iter().map(|id| Origin::Isr(tp.clone(), *id));
+        let origins = origins.chain([Origin::Leader(tp.clone()), Origin::Unreplicated(tp.clone())]);
         origins.map(|origin| self.origin(origin)).collect()
     }
 }

@@ -1,6 +1,6 @@
 //! Puts each wait into words, with the setting that controls it and whatever would end it.
 
-use super::obstacle::{GroupKind, Obstacle, Reason, SlowPart};
+use super::obstacle::{FollowerState, GroupKind, Obstacle, Reason, SlowPart};
 use crate::base::format::{count, serial_list};
 use crate::base::reports::{Setting, SettingOwner, StallWait};
 use crate::base::{HostId, SimDuration, SimTime};
@@ -12,15 +12,21 @@ pub(super) fn client_name(world: &World, host: HostId) -> &str {
     client_of(name).map_or(name, |(_, name)| name)
 }
 
+/// Returns a host's name for a sentence, in which a client's name is marked.
+fn marked_name(world: &World, host: HostId) -> String {
+    let name = world.host_name(host);
+    client_of(name).map_or_else(|| name.into(), |(_, name)| format!("`{name}`"))
+}
+
 /// Describes the wait for an obstacle. Without an end, it's described as ongoing.
 pub(super) fn describe(world: &World, obstacle: &Obstacle, start: SimTime, end: Option<SimTime>) -> StallWait {
     let (label, mut text) = Sentences { world, is_over: end.is_some() }.of(&obstacle.reason);
     match &obstacle.via {
         Some(tp) if world.split_name(&tp.topic).1.starts_with("__") => {
-            text = format!("The group {} {tp}. {text}", if end.is_some() { "needed" } else { "needs" })
+            text = format!("The group {} `{tp}`. {text}", if end.is_some() { "needed" } else { "needs" })
         }
         Some(tp) => {
-            text = format!("Records for {tp} {} in the way. {text}", if end.is_some() { "were" } else { "are" })
+            text = format!("Records for `{tp}` {} in the way. {text}", if end.is_some() { "were" } else { "are" })
         }
         None => {}
     }
@@ -49,13 +55,9 @@ struct Sentences<'a> {
 
 impl Sentences<'_> {
     fn of(&self, reason: &Reason) -> (&'static str, String) {
-        let name = |host: &HostId| client_name(self.world, *host);
-        // A client's name keeps its case, even at the start of a sentence.
-        let node = |host: &HostId| match client_of(self.world.host_name(*host)) {
-            Some(_) => name(host).to_owned(),
-            None => name(host)[..1].to_uppercase() + &name(host)[1..],
-        };
-        let peer = |host: &Option<HostId>| host.as_ref().map_or("a broker", name);
+        let name = |host: &HostId| marked_name(self.world, *host);
+        let node = |host: &HostId| name(host)[..1].to_uppercase() + &name(host)[1..];
+        let peer = |host: &Option<HostId>| host.as_ref().map_or("a broker".into(), name);
         let tense = |past: &'static str, present: &'static str| if self.is_over { past } else { present };
         let (waited, was, had) = (tense("waited", "is waiting"), tense("was", "is"), tense("had", "has"));
         let (couldnt, were) = (tense("couldn't", "can't"), tense("were", "are"));
@@ -88,18 +90,25 @@ impl Sentences<'_> {
                 "Electing a leader",
                 format!("The brokers {} for the controller's decision.", tense("waited", "are waiting")),
             ),
-            Reason::NoLeader { candidates } => (
+            Reason::NoLeader { candidates, needs_all } => (
                 "No leader",
                 format!(
-                    "The partition {had} no leader. Only {} {} take over safely.",
-                    any_broker(candidates),
+                    "No running replica {} lead safely. The controller {waited} for {}.",
+                    tense("could", "can"),
+                    brokers(candidates, *needs_all)
+                ),
+            ),
+            Reason::OnlyReplica { broker } => (
+                "No leader",
+                format!(
+                    "The only replica {was} on broker {broker}, so no other broker {} lead.",
                     tense("could", "can")
                 ),
             ),
             Reason::UncleanElection { .. } => (
                 "No leader",
                 format!(
-                    "No in-sync replica {was} available, so the controller {waited} for its next unclean election check."
+                    "No in-sync replica {was} available. The controller {waited} for its next unclean election check."
                 ),
             ),
 
@@ -131,9 +140,24 @@ impl Sentences<'_> {
             Reason::IsrChange { leader } => {
                 ("Shrinking the ISR", format!("{} {waited} for the controller to shrink the ISR.", node(leader)))
             }
-            Reason::BelowMinIsr { isr, min_isr } => (
+            Reason::BelowMinIsr { isr, min_isr, .. } => (
                 "Below min ISR",
                 format!("The ISR {had} {}, but {min_isr} {were} required.", count(*isr as i64, "replica")),
+            ),
+            Reason::OutOfSync { follower, state } => {
+                let state = match state {
+                    FollowerState::Down => "down",
+                    FollowerState::Frozen => "frozen",
+                    FollowerState::CutOff => "cut off from the leader",
+                    FollowerState::FailedDisk => "missing the disk that stores its replica",
+                    FollowerState::Stalled => "stalled by a partition command",
+                    FollowerState::CatchingUp => "catching up with the leader",
+                };
+                ("Out of sync", format!("{} {was} {state}.", node(follower)))
+            }
+            Reason::BusyFollower { leader, follower } => (
+                "Waiting for a follower",
+                format!("{} {waited} for {}, which {was} busy catching up.", node(leader), name(follower)),
             ),
             Reason::Replication { leader, follower } => {
                 ("Replicating", format!("{} {waited} for {} to catch up.", node(leader), name(follower)))
@@ -143,10 +167,13 @@ impl Sentences<'_> {
             }
             Reason::OpenTransaction { id, .. } => {
                 let transaction =
-                    id.as_ref().map_or("An open transaction".into(), |id| format!("The open transaction of {id}"));
+                    id.as_ref().map_or("An open transaction".into(), |id| format!("The open transaction of `{id}`"));
                 (
                     "Open transaction",
-                    format!("{transaction} {} read_committed consumers from reading further.", tense("kept", "keeps")),
+                    format!(
+                        "{transaction} {} `read_committed` consumers from reading further.",
+                        tense("kept", "keeps")
+                    ),
                 )
             }
 
@@ -209,7 +236,7 @@ impl Sentences<'_> {
             Reason::Resuming { client } => ("Recovering", format!("{} {was} fetching the next records.", name(client))),
             Reason::FetchMinBytes { client, .. } => (
                 "Filling a fetch",
-                format!("The leader {waited} for enough records to meet {}'s fetch.min.bytes.", name(client)),
+                format!("The leader {waited} for enough records to meet {}'s `fetch.min.bytes`.", name(client)),
             ),
             Reason::Processing { client, .. } => {
                 ("Busy consumer", format!("{} {was} still processing records from its other partitions.", name(client)))
@@ -232,7 +259,7 @@ impl Sentences<'_> {
             Reason::NoOffsetsTopic { factor } => (
                 "No coordinator",
                 format!(
-                    "Kafka {couldnt} create __consumer_offsets, because offsets.topic.replication.factor needs {factor} brokers."
+                    "Kafka {couldnt} create `__consumer_offsets`, because `offsets.topic.replication.factor` needs {factor} brokers."
                 ),
             ),
             Reason::FindingCoordinator { client } => {
@@ -243,12 +270,15 @@ impl Sentences<'_> {
                 format!("The group was empty, so the coordinator {waited} for more members to join."),
             ),
             Reason::MemberSession { member, .. } => {
-                ("Detecting the failure", format!("The coordinator {waited} for {member}'s session to expire."))
+                ("Detecting the failure", format!("The coordinator {waited} for `{member}`'s session to expire."))
             }
             Reason::BusyMember { member, .. } => (
                 "Waiting for a busy member",
                 format!("The rebalance {waited} for {}, which {was} too busy to poll.", name(member)),
             ),
+            Reason::PollTimeout { client, .. } => {
+                ("Busy consumer", format!("{} {was} too busy to poll.", name(client)))
+            }
             Reason::NextHeartbeat { member, .. } => (
                 "Waiting for a heartbeat",
                 format!(
@@ -263,7 +293,7 @@ impl Sentences<'_> {
             }
             Reason::MissingMember { member } => (
                 "Rebalancing",
-                format!("The coordinator {waited} for {member}. Brokers can't see what it {was} doing."),
+                format!("The coordinator {waited} for `{member}`. Brokers can't see what it {was} doing."),
             ),
 
             Reason::Unexplained => (
@@ -275,8 +305,11 @@ impl Sentences<'_> {
     }
 }
 
-fn any_broker(ids: &[i32]) -> String {
-    format!("broker {}", serial_list(ids, "or"))
+fn brokers(ids: &[i32], needs_all: bool) -> String {
+    match needs_all && ids.len() > 1 {
+        true => format!("brokers {}", serial_list(ids, "and")),
+        false => format!("broker {}", serial_list(ids, "or")),
+    }
 }
 
 fn setting(world: &World, reason: &Reason) -> Option<Setting> {
@@ -303,7 +336,9 @@ fn setting(world: &World, reason: &Reason) -> Option<Setting> {
             timer("unclean.leader.election.interval.ms", Cluster, interval, &[10_000])
         }
         Reason::LaggingFollower { timeout, .. } => timer("replica.lag.time.max.ms", Cluster, timeout, &[10_000, 5_000]),
-        Reason::BelowMinIsr { isr, min_isr } => number("min.insync.replicas", Topic, *min_isr as i64, &[*isr as i64]),
+        Reason::BelowMinIsr { isr, min_isr, .. } => {
+            number("min.insync.replicas", Topic, *min_isr as i64, &[*isr as i64])
+        }
         Reason::OpenTransaction { id: Some(_), timeout } => {
             timer("transaction.timeout.ms", Producer, timeout, &[10_000])
         }
@@ -320,7 +355,9 @@ fn setting(world: &World, reason: &Reason) -> Option<Setting> {
         }
         Reason::NoOffsetsTopic { factor } => number("offsets.topic.replication.factor", Cluster, *factor as i64, &[1]),
         Reason::InitialDelay { delay } => timer("group.initial.rebalance.delay.ms", Cluster, delay, &[0]),
-        Reason::BusyMember { timeout, .. } => timer("max.poll.interval.ms", Consumer, timeout, &[30_000, 10_000]),
+        Reason::BusyMember { timeout, .. } | Reason::PollTimeout { timeout, .. } => {
+            timer("max.poll.interval.ms", Consumer, timeout, &[30_000, 10_000])
+        }
 
         // For the newer protocols, Kafka's defaults are also the lowest values that it accepts by default.
         Reason::MemberSession { timeout, protocol, .. } => match protocol {
@@ -339,17 +376,18 @@ fn setting(world: &World, reason: &Reason) -> Option<Setting> {
 
 /// Returns what an operator can do about a wait that no timer ends.
 fn remedy(world: &World, reason: &Reason) -> Option<String> {
-    let name = |host: &HostId| client_name(world, *host);
+    let name = |host: &HostId| marked_name(world, *host);
     Some(match reason {
         Reason::NoQuorum => "Bring back a majority of the controllers.".into(),
         Reason::NoEnsemble => "Bring back a majority of the ZooKeeper servers.".into(),
-        Reason::NoLeader { candidates } => {
+        Reason::OnlyReplica { broker } => format!("Bring back broker {broker}."),
+        Reason::NoLeader { candidates, needs_all } => {
             format!(
                 "Bring back {}. An unclean election would also end the wait, but it can lose records.",
-                any_broker(candidates)
+                brokers(candidates, *needs_all)
             )
         }
-        Reason::BelowMinIsr { .. } => "Bring back the missing replicas, or lower min.insync.replicas.".into(),
+        Reason::BelowMinIsr { .. } => "Bring back the missing replicas, or lower `min.insync.replicas`.".into(),
         Reason::Cut { .. } | Reason::CutFromController { .. } | Reason::Slow { part: SlowPart::Link(_), .. } => {
             "Heal the link.".into()
         }

@@ -49,6 +49,14 @@ impl Watch {
         })
     }
 
+    /// Reads the session as it was at some time, or as it is now if that time isn't in the past.
+    pub(crate) fn at_moment<T>(&self, at: SimTime, read: impl FnOnce(&World, &TraceDigest) -> T) -> T {
+        match self.snapshot_at(at) {
+            Some(snapshot) => read(snapshot.session.world(), &snapshot.digest),
+            None => read(self.session.world(), self.observer.digest()),
+        }
+    }
+
     fn answer_from(&self, snapshot: &Snapshot, question: &Question) -> Answer {
         let Snapshot { session, digest, events } = snapshot;
         let world = session.world();
