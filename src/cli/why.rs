@@ -81,6 +81,7 @@ fn episode_json(episode: &Episode) -> Value {
         "lost": episode.lost,
         "duplicates": episode.duplicates,
         "causes": causes_json(&episode.causes),
+        "workloads": Vec::from_iter(episode.workloads.iter().map(|text| plain_text(text))),
         "stalls": Vec::from_iter(episode.stalls.iter().map(stall_json)),
     })
 }

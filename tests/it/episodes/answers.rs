@@ -174,3 +174,110 @@ fn whatever_is_idle_says_why() {
         format!("consumer a --topic t --group g {first}\nrun 8s\nconsumer b --topic t --group g {other}\nrun 3s");
     check_traffic(&commands, &["consumer b: It exited after an exception"]);
 }
+
+#[test]
+fn a_slow_consumer_is_one_episode_with_its_workload_as_the_cause() {
+    let slow = GROUP.replace("--group g", "--group g --work 500ms --command-property max.poll.interval.ms=10000");
+    let cause = "took longer than max.poll.interval.ms to process a batch, so it left the group";
+    check_traffic(&format!("{slow}\nrun 80s"), &["processed again", cause, "max.poll.records", "!no command to blame"]);
+}
+
+#[test]
+fn a_member_for_another_topic_interrupts_the_group() {
+    let commands = "kafka-topics.sh --create --topic u\nconsumer c --topic t --group g\nconsumer u1 --topic u --group g
+run 12s\nbusy u1 20s\nconsumer u2 --topic u --group g\nrun 30s";
+    let phrases =
+        ["consumer u2 --topic u", "reading t-0 and t-1", "The rebalance waited for u1", "2 members for 1 partition"];
+    check_traffic(commands, &phrases);
+}
+
+#[test]
+fn both_phases_of_a_cooperative_rebalance_have_the_same_cause() {
+    let assignor = "partition.assignment.strategy=org.apache.kafka.clients.consumer.CooperativeStickyAssignor";
+    let group = GROUP.replace("--group g", &format!("--group g --command-property {assignor}"));
+    let commands = format!("{group}\ncrash consumer c2\nrun 50s\nrestart consumer c2\nrun 10s");
+    check_traffic(&commands, &["crash consumer c2", "!no command to blame"]);
+}
+
+#[test]
+fn a_closing_consumer_waits_for_its_coordinator() {
+    let commands = format!("{GROUP}\npause coordinator(g)\nclose c1\nrun 5s");
+    check_traffic(&commands, &["pause coordinator(g)", "close c1", "!committing its offsets"]);
+}
+
+#[test]
+fn a_client_that_cannot_start_says_why() {
+    let lost = "--command-property bootstrap.servers=kafak:9092";
+    let phrase = "can't reach any of its bootstrap.servers";
+    check_traffic(&format!("producer q --topic t --rate 1/s {lost}\nrun 5s"), &["q can't write", phrase]);
+    check_traffic(&format!("consumer c --topic t --group g {lost}\nrun 5s"), &["g can't read", phrase]);
+    check_traffic(&format!("producer q --topic u --rate 1/s {lost}\nrun 5s"), &["producer q: q", phrase]);
+
+    let commands =
+        "crash broker 3\nrun 12s\nproducer q --topic t --rate 1/s --command-property bootstrap.servers=localhost:9392";
+    check_traffic(&format!("{commands}\nrun 5s"), &["q can't write", "crash broker 3", phrase]);
+
+    let script = format!("{CLUSTER} --set auto.create.topics.enable=false\nproducer q --topic u --rate 1/s\nrun 5s");
+    check(&script, &["producer q: u doesn't exist"]);
+    check_traffic(
+        "producer q --topic t --rate 1/s --value-size 2000000\nrun 5s",
+        &["producer q: Its latest records failed"],
+    );
+}
+
+#[test]
+fn a_consumer_without_a_group_is_missed_too() {
+    check_traffic("consumer c --topic t\nrun 5s\ncrash consumer c\nrun 5s", &["c can't read", "c isn't running"]);
+}
+
+#[test]
+fn a_consumer_can_be_stuck_on_a_stale_follower() {
+    let selector = "--set replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector";
+    let commands = "consumer c --topic t --command-property client.rack=c\nrun 5s\ncut broker 3 broker 1\nrun 50s";
+    let phrases = ["c is fetching from broker 3, which is cut off from the leader. metadata.max.age.ms"];
+    check(&format!("{CLUSTER} {selector}{TRAFFIC}\n{commands}"), &phrases);
+}
+
+#[test]
+fn duplicates_belong_to_whatever_moved_the_position() {
+    check_traffic(
+        &format!("{GROUP}\nseek c1 t-0 0\nseek c2 t-1 0\nrun 3s"),
+        &["processed again.\n  Cause at 14.0 s: seek"],
+    );
+
+    let phrases = ["processed again.\n  Cause at 14.0 s: consumer a", "consumer a: It assigns its own partitions"];
+    check_traffic(&format!("{GROUP}\nconsumer a --assign t-0 --group g\nrun 12s"), &phrases);
+}
+
+#[test]
+fn the_records_that_replace_truncated_ones_are_not_duplicates() {
+    let topic =
+        "kafka-topics.sh --create --topic t --replica-assignment 1:2 --config unclean.leader.election.enable=true";
+    let clients = "producer p --topic t --rate 10/s\nconsumer c --topic t --group g\nrun 10s";
+    let failover = "stop broker 2\nrun 10s\ncrash broker 1\nrun 12s\nstart broker 2\nrun 30s";
+    check(&format!("{CLUSTER}\n{topic}\n{clients}\n{failover}"), &["records were lost", "!processed again"]);
+}
+
+#[test]
+fn a_lost_controller_is_only_blamed_if_it_made_the_stall_longer() {
+    let blamed = |verb: &str, repair: &str| {
+        let faults = format!("{verb} broker 1\npause controller 101\npause controller 102\nrun 15s\n{repair} broker 1");
+        let script = format!("{CLUSTER}{TRAFFIC} --command-property acks=1\nrun 5s\n{faults}\nrun 2s");
+        let mut runner = Script::parse(&script).unwrap().into_runner(1);
+        runner.finish();
+
+        let report = episodes(runner.world());
+        let stall = report.episodes.iter().find_map(|episode| episode.stalls.first()).unwrap();
+        stall.causes.len()
+    };
+
+    // Even after an election, the producer would have waited for the frozen broker's response.
+    assert_eq!((blamed("pause", "resume"), blamed("crash", "start")), (1, 3));
+}
+
+#[test]
+fn a_bare_name_can_ask_for_a_clients_state() {
+    let script = format!("{CLUSTER}{TRAFFIC}\n{GROUP}\ncrash consumer c2\nexpect state(c2) = state(consumer c2)");
+    let output = crate::cli::terrarium(&["run", "-"], &script);
+    assert_eq!(output.status, 0, "{}", output.err);
+}

@@ -57,6 +57,8 @@ pub struct Episode {
     pub start: SimTime,
     /// Empty if the cause is a setting or a workload.
     pub causes: Vec<EpisodeCause>,
+    /// What applications did to start it without any command, such as taking too long to poll.
+    pub workloads: Vec<String>,
     pub stalls: Vec<Stall>,
     /// The acknowledged records that were lost, and the records that a group processed again.
     pub lost: u64,
@@ -154,6 +156,8 @@ pub enum NoticeKind {
     Overworked,
     /// A consumer can't use its coordinator.
     Uncoordinated,
+    /// A producer can't send its records, or has given up on its latest ones.
+    Failing,
     Exited,
 }
 

@@ -6,7 +6,7 @@
 
 use super::exponential_backoff;
 use super::metadata::{LeaderHint, Metadata, MetadataQuery, MetadataRequestTag, RequestedTopics};
-use super::waits::BrokerWait;
+use super::waits::{Addresses, BrokerWait};
 use crate::base::{ConnId, Endpoint, SimDuration, SimTime, SortedMap, earlier};
 use crate::machine::logging::{Logger, Value, WithLogger, log};
 use crate::machine::{Ctx, Input};
@@ -470,6 +470,13 @@ impl<T: Clone> NetworkClient<T> {
 impl<T: Clone> NetworkClient<T> {
     pub(super) fn broker_wait(&self, node: NodeId) -> BrokerWait {
         BrokerWait { broker: node, connection: ConnectionWait::of(&self.net, node) }
+    }
+
+    pub(super) fn addresses(&self) -> Addresses<'_> {
+        match self.metadata.brokers().is_empty() {
+            true => Addresses::Bootstrap(&self.config.bootstrap),
+            false => Addresses::Brokers(self.metadata.brokers()),
+        }
     }
 
     /// Returns a node that has one of these requests in flight.

@@ -1,6 +1,6 @@
 //! What a client is waiting for, as far as it knows. The world follows these waits to explain a stall.
 
-use crate::base::{SimTime, TopicPartition};
+use crate::base::{Endpoint, SimTime, SortedMap, TopicPartition};
 use crate::network::ConnectionWait;
 
 /// What a client needs before it can write or read a partition.
@@ -50,4 +50,13 @@ pub struct BrokerWait {
     /// A bootstrap server has a negative ID.
     pub broker: i32,
     pub connection: ConnectionWait,
+}
+
+/// The addresses that a client connects to.
+#[derive(Clone, Copy, Debug)]
+pub enum Addresses<'a> {
+    /// `bootstrap.servers`, until one of them has sent metadata.
+    Bootstrap(&'a [Endpoint]),
+    /// What each broker advertises.
+    Brokers(&'a SortedMap<i32, Endpoint>),
 }

@@ -102,9 +102,6 @@ impl Captioner {
         self.next.1 += ms;
         // An event waits until the previous one has been read, but it replaces a less important caption immediately.
         let is_more_important = next.weight > self.shown.weight && next.weight >= CaptionWeight::Wait;
-        // The world reports why a moment after the scene shows what.
-        let is_more_important =
-            is_more_important || next.headline == self.shown.headline && self.shown.detail.is_empty();
         let is_read = self.shown_ms >= self.shown.reading_ms();
         let is_due = is_read && (next.weight >= CaptionWeight::News || self.next.1 >= STEADY_MS);
         if !has_jumped && !is_more_important && !is_due && !self.shown.headline.is_empty() {

@@ -95,6 +95,7 @@ pub(super) fn quiet_problem(context: &CaptionContext<'_>) -> Option<StateCaption
     let is_broker = |notice: &Notice| matches!(notice.subject, EpisodeSubject::Host(host) if context.scene.brokers.values().any(|it| it.host == host.0));
     let problem = notice_caption(context, |notice| match notice.kind {
         NoticeKind::Exited => Some((CaptionWeight::State, "has *stopped running*")),
+        NoticeKind::Failing => Some((CaptionWeight::State, "*can’t write*")),
         NoticeKind::Unaware => Some((CaptionWeight::State, "is *missing a new partition*")),
         _ => None,
     });

@@ -373,12 +373,13 @@ pub(super) fn draw_truncation_total(sketch: &mut Sketch, view: &View, layout: &L
     if view.is_single_partition || view.cast.from_outside {
         return;
     }
-    let (area, mut truncations) = (panel.area, Vec::new());
+    let (area, mut truncations, mut partitions) = (panel.area, Vec::new(), Vec::new());
     let bars = || layout.bars.iter().filter(|bar| bar.broker == panel.broker);
     for ((tp, _), truncation) in view.scene.cuts.iter().filter(|((_, broker), _)| *broker == panel.broker) {
         let first_offset = bars().find(|bar| bar.partition.tp == tp).map_or(f64::MAX, |bar| bar.first_offset);
         if view.shown_partition(tp).is_some_and(|it| !it.is_internal) && is_visible(view, truncation, first_offset) {
             truncations.push(truncation);
+            partitions.push(tp);
         }
     }
     if truncations.is_empty() {
@@ -394,12 +395,19 @@ pub(super) fn draw_truncation_total(sketch: &mut Sketch, view: &View, layout: &L
         let places = [area.center(), view.setup.width, 0.0].map(|x| heights.map(|y| ((x, y), Align::Center)));
         return sketch.label_among(text, places.as_flattened());
     }
-    let text = truncation_text(view, "", &truncations);
+
+    // The label may not fit on its own log bar, so it names its topic if it could land on another one's.
+    let topic = &partitions[0].topic;
+    let is_ambiguous =
+        partitions.iter().all(|tp| tp.topic == *topic) && bars().any(|it| it.partition.tp.topic != *topic);
+    let text = truncation_text(view, &if is_ambiguous { format!("{topic}: ") } else { String::new() }, &truncations);
+    let rows = bars().filter(|bar| partitions.iter().any(|tp| tp.topic == bar.partition.tp.topic));
+    let rows = Vec::from_iter(rows.map(|bar| bar.body.middle()));
     let room = (area.w - panel.id_strip_width - 16.0 - text.width()).max(0.0);
     let mut places = Vec::new();
     for step in 0..=6_u8 {
         let x = area.right() - 16.0 - room * f64::from(step) / 6.0;
-        for y in bars().map(|bar| bar.body.middle()).chain([area.middle(), area.y + 1.0, area.bottom() - 6.0]) {
+        for y in rows.iter().copied().chain([area.middle(), area.y + 1.0, area.bottom() - 6.0]) {
             places.push(((x, y), Align::Right));
         }
     }

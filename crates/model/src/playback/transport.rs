@@ -79,6 +79,7 @@ impl Transport {
         self.show(recent);
         self.history.timeline.apply(timeline);
         self.display.position = position;
+        self.display.refresh();
         self.display.log.mark_all_as_old();
     }
 

@@ -196,6 +196,14 @@ impl PartitionProgress {
         member: &Arc<str>,
         deleted: Option<(i64, &'static str)>,
     ) {
+        // The offsets after a truncation belong to new records.
+        if from == PositionFrom::Truncation {
+            self.processed.retain(|((first, _), _)| *first < offset);
+            if let Some(((_, last), _)) = self.processed.last_mut() {
+                *last = (*last).min(offset - 1);
+            }
+        }
+
         // Records before the group's own commit were processed by members that we can't observe, such as real clients.
         let continues = from == PositionFrom::Committed && !self.is_set_externally;
         let start = self.start.unwrap_or(if continues { offset } else { self.initial_log_start }).min(offset);

@@ -432,6 +432,7 @@ impl<'a> Evaluator<'a> {
                 None => self.report_missing(at, no_such_group(self.world, group)),
             },
             Query::Generation(group) => self.group(group, at, |_, info| number(info.generation)),
+            Query::GroupState(name) if let Some(client) = self.client_named(name) => self.state(&client, at),
             Query::GroupState(group) => self.group(group, at, |_, info| Value::Name(info.state.into())),
             Query::Coordinator(group) => self.world.coordinator(group).map_or(Value::None, number),
         }
@@ -487,6 +488,16 @@ impl<'a> Evaluator<'a> {
         match consumer.sequence() {
             Some(values) => Value::Sequence(values.iter().map(value).collect()),
             None => self.report_missing(at, format!("{name} has received more records than `sequence` keeps")),
+        }
+    }
+
+    /// Returns the client that a bare name stands for, unless a group has that name.
+    fn client_named(&self, name: &str) -> Option<Node> {
+        let exists = |kind: &str| self.world.host_named(&format!("{kind} {name}")).is_some();
+        match () {
+            () if self.world.group_exists(name) => None,
+            () if exists("consumer") => Some(Node::Consumer(name.into())),
+            () => exists("producer").then(|| Node::Producer(name.into())),
         }
     }
 

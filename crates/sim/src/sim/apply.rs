@@ -10,7 +10,7 @@ use super::trace::TraceKind;
 use super::world::World;
 use crate::base::{Endpoint, EventId, HostId, TopicPartition};
 use crate::client::{
-    Call, ConfigError, Consumer, Copier, GroupMetadata, Producer, ProducerRecord, SendError, TransactionOffset,
+    Call, ConfigError, Consumer, Copier, GroupMetadata, Producer, ProducerRecord, Reads, SendError, TransactionOffset,
 };
 use crate::machine::{Ctx, Input, qualified};
 use crate::sim::CommandLine;
@@ -111,8 +111,10 @@ impl World {
     pub(super) fn start_client(&mut self, line: &CommandLine, name: String, node: Node) -> Applied {
         let cause = self.record_command(line);
         let host = self.add_host_with_cause(Host::new(name, node, self.seed(), self.now()), Some(cause));
-        if self.consumer_on(host).is_some_and(|consumer| consumer.group().is_some()) {
-            self.blame(Origin::Membership(host));
+        match self.consumer_on(host).filter(|consumer| consumer.group().is_some()).map(Consumer::reads) {
+            Some(Reads::All(_) | Reads::Partitions(_)) => self.blame_rewind(host),
+            Some(_) => self.blame(Origin::Membership(host)),
+            None => {}
         }
         self.run_process(host, cause);
         Applied::Done
@@ -244,6 +246,7 @@ impl World {
         match call {
             Call::Unsubscribe => self.blame(Origin::Membership(host)),
             Call::Busy(_) | Call::Pause(_) => self.blame(Origin::Application(host)),
+            Call::Seek(..) => self.blame_rewind(host),
             _ => {}
         }
         let mut result = Ok(());

@@ -377,11 +377,16 @@ impl<'a> Measure<'a> {
     }
 
     fn cause_of_stalls(self, run: Run<'_>, other: Option<Run<'_>>) -> Option<String> {
-        let causes_of = |run: Run<'_>| -> Vec<_> {
-            let causes = self.stalls(run).into_iter().flat_map(|stall| stall.causes.iter());
-            causes.map(|(cause, micros)| (cause.clone(), *micros)).collect()
+        // The sides can wait for different brokers for the same reason, so this compares the kinds of waits first.
+        let waits = |run: Run<'_>| -> Vec<_> {
+            let waits = self.stalls(run).into_iter().flat_map(|stall| stall.causes.iter());
+            waits.map(|((kind, cause), micros)| (kind.clone(), cause.clone(), *micros)).collect()
         };
-        main_cause(causes_of(run), other.map(causes_of))
+        let kinds = |run: Run<'_>| Vec::from_iter(waits(run).into_iter().map(|(kind, _, micros)| (Some(kind), micros)));
+        let main_kind = main_cause(kinds(run), other.map(kinds))?;
+
+        let causes = waits(run).into_iter().filter(|(kind, ..)| *kind == main_kind);
+        main_cause(causes.map(|(_, cause, micros)| (cause, micros)).collect(), None)
     }
 }
 

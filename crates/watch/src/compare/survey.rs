@@ -23,8 +23,8 @@ const CHECK_TURNS: u64 = 256;
 pub(super) struct Stall {
     /// The last moment at which it was waiting.
     pub(super) until: SimTime,
-    /// The microseconds for each cause. `None` is an unknown cause.
-    pub(super) causes: SortedMap<Option<String>, u64>,
+    /// The microseconds for each kind of wait and its cause. `None` is an unknown cause.
+    pub(super) causes: SortedMap<(String, Option<String>), u64>,
 }
 
 impl Stall {
@@ -34,7 +34,7 @@ impl Stall {
     }
 
     /// Adds the part of a wait that no earlier one covers. Waits must be added in the order of their starts.
-    fn extend(&mut self, start: SimTime, end: SimTime, cause: Option<String>) {
+    fn extend(&mut self, start: SimTime, end: SimTime, cause: (String, Option<String>)) {
         if self.until < end {
             *self.causes.entry(cause).or_default() += end.since(start.max(self.until)).0;
             self.until = end;
@@ -132,7 +132,7 @@ fn stalls(world: &World, kind: StallKind, fork: SimTime) -> SortedMap<Arc<str>, 
     let mut totals: SortedMap<Arc<str>, Stall> = SortedMap::new();
     for (client, wait) in waits {
         let total = totals.entry(client.as_str().into()).or_default();
-        total.extend(wait.start.max(fork), wait.end.unwrap_or(now), causes::explain_wait(wait));
+        total.extend(wait.start.max(fork), wait.end.unwrap_or(now), (wait.label.clone(), causes::explain_wait(wait)));
     }
     totals
 }

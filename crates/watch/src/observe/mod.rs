@@ -51,7 +51,7 @@ use crate::base::reports::Situation;
 use crate::base::{Countdown, HostId, SortedMap, SortedSet, TopicPartition};
 use crate::check::{Allowance, GuaranteeReport, Loss};
 use crate::machine::Fact;
-use crate::sim::episodes::{review_count, situation};
+use crate::sim::episodes::{change_count, situation};
 use crate::sim::{Packet, TraceEvent, TraceKind, World};
 use crate::wire::{ApiKey, Message};
 use payload::{TopicNames, payload_of};
@@ -66,8 +66,8 @@ pub struct Observer {
     scene: Scene,
     pub(crate) details: Option<Box<StageDetails>>,
     pub(crate) situation: Situation,
-    /// The number of reviews that the world had made when it reported that situation.
-    review_count: u64,
+    /// The world's count of changes when it reported that situation.
+    change_count: u64,
     /// Caches the result of [`Observer::scene`] if there are details.
     pub(crate) released_scene: OnceLock<Scene>,
     topic_names: TopicNames,
@@ -209,8 +209,8 @@ impl Observer {
 
     /// Updates the situation, and returns it if it changed.
     fn update_situation(&mut self, world: &World) -> Option<Box<Situation>> {
-        let count = review_count(world);
-        if std::mem::replace(&mut self.review_count, count) == count {
+        let count = change_count(world);
+        if std::mem::replace(&mut self.change_count, count) == count {
             return None;
         }
         let current = Some(situation(world)).filter(|current| *current != self.situation)?;
@@ -253,7 +253,7 @@ impl Observer {
         }
         self.update_transactions(world, &mut delta);
         self.update_details(world, true);
-        self.review_count = review_count(world);
+        self.change_count = change_count(world);
         self.situation = situation(world);
         self.scene.tables = world.tables();
         self.scene.laws = world.guarantees().into_iter().map(|it| guarantee_view(it, world)).collect();

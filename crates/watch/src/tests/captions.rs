@@ -240,7 +240,7 @@ fn caption_transcript((title, setup, commands): &CaptionScenario) -> String {
     for pair in page.shown.windows(2) {
         let ((current, ms), (next, _)) = (&pair[0], &pair[1]);
         assert!(
-            *ms + 1.0 >= current.reading_ms() || next.weight > current.weight || next.headline == current.headline,
+            *ms + 1.0 >= current.reading_ms() || next.weight > current.weight,
             "{title}: {} for {ms} ms",
             current.plain()
         );

@@ -3,7 +3,7 @@
 use super::explainer::{Explainer, PastEvent, PastEventKind};
 use crate::base::format::format_seconds;
 use crate::base::reports::{EpisodeSubject, Grounds, Stall, StallWait, merge_short_waits, plain_text};
-use crate::base::{EventId, HostId, SimTime, Sort, SortedSet, TopicPartition};
+use crate::base::{EventId, HostId, SimDuration, SimTime, Sort, SortedSet, TopicPartition};
 use crate::history::Watch;
 use crate::machine::Fact;
 use crate::sim::episodes::{episodes, grounds, state_grounds};
@@ -12,6 +12,9 @@ use terrarium_model::text::curl_apostrophes;
 
 /// An explanation follows at most this many events.
 const MAX_EVENTS: usize = 40;
+
+/// A shorter wait would be shown as 0.0 s.
+const MIN_LISTED_WAIT: SimDuration = SimDuration::from_millis(50);
 
 /// Explains the state that a subject was in at some time.
 pub fn explain_state(watch: &Watch, subject: &EpisodeSubject, at: SimTime) -> Vec<Cause> {
@@ -65,7 +68,8 @@ impl Explainer<'_> {
                 causes.extend(self.describe(event));
             }
         }
-        causes.extend(grounds.waits.iter().map(|wait| wait_cause(wait, owner)));
+        let waits = grounds.waits.iter().filter(|wait| wait.length(wait.start) >= MIN_LISTED_WAIT);
+        causes.extend(waits.map(|wait| wait_cause(wait, owner)));
     }
 
     fn grounds_of(&self, event: &PastEvent) -> Grounds {

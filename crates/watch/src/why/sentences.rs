@@ -82,7 +82,12 @@ impl Explainer<'_> {
                 return Some((text, setting("controlled.shutdown.enable", *broker)));
             }
             Fact::ControllerActive { epoch } => {
-                format!("A majority voted for {controller}, so it became the active controller in epoch {epoch}.")
+                let elected =
+                    format!("A majority voted for {controller}, so it became the active controller in epoch {epoch}.");
+                match grounds(self.world, event.id).events.is_empty() {
+                    true => elected,
+                    false => elected + " Every broker’s session timeout started over.",
+                }
             }
 
             Fact::TopicCreated { topic, .. } => {

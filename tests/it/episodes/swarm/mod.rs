@@ -103,8 +103,12 @@ pub(super) fn check(seed: u64, mutant: Option<Mutant>) -> Tally {
         checker.check_sum(stall);
         if stall.start >= SETTLED_AT && stall.length(case.end) > LONG {
             checker.check_explained(stall);
-            checker.check_blame(stall);
             checker.check_settings(stall);
+
+            // This producer's only record is sent by an action, so a replay without that action has nothing to stall.
+            if stall.client != "tx" {
+                checker.check_blame(stall);
+            }
         }
     }
     checker.tally
@@ -272,13 +276,13 @@ impl Checker<'_> {
 
         // A cause that isn't one of the actions, such as a repair or a setup command, is always wrong.
         let is_known = stall.causes.len() == blamed.count_ones() as usize;
-        self.check(Rule::IrrelevantNotBlamed, 0, is_known, || describe(stall));
-        for bit in (0..self.case.actions.len()).map(|index| 1 << index).filter(|bit| blamed & bit != 0) {
-            if let Some(is_relevant) = self.changes_stall(bit, stall) {
-                self.check(Rule::IrrelevantNotBlamed, bit, is_relevant, || {
-                    format!("action {}: {}", bit.ilog2(), describe(stall))
-                });
-            }
+        let bits = (0..self.case.actions.len()).map(|index| 1 << index).filter(|bit| blamed & bit != 0);
+        let is_relevant = Vec::from_iter(bits.map(|bit| self.changes_stall(bit, stall)));
+        let is_wrong = !is_known || is_relevant.contains(&Some(false));
+        if is_wrong || !is_relevant.contains(&None) {
+            self.check(Rule::IrrelevantNotBlamed, blamed, !is_wrong, || {
+                format!("{is_relevant:?}: {}", describe(stall))
+            });
         }
     }
 

@@ -5,7 +5,7 @@ use super::membership::Protocol;
 use super::subscription::FetchState;
 use super::{Consumer, ConsumerRequestContext};
 use crate::base::{SimDuration, SimTime, TopicPartition};
-use crate::client::waits::{Activity, BrokerWait, ClientWait};
+use crate::client::waits::{Activity, Addresses, BrokerWait, ClientWait};
 
 /// A view of a consumer's waits.
 #[derive(Clone, Copy, Debug)]
@@ -66,6 +66,10 @@ impl<'a> WaitingReads<'a> {
     pub fn coordinator(self) -> Option<BrokerWait> {
         let node = self.0.last_known_coordinator()?;
         Some(BrokerWait { broker: COORDINATOR_BASE - node, ..self.0.net.broker_wait(node) })
+    }
+
+    pub fn addresses(self) -> Addresses<'a> {
+        self.0.net.addresses()
     }
 
     /// Returns the broker that it's asking for metadata.

@@ -3,7 +3,7 @@
 use super::txn_sender::TxnRequestState;
 use super::{Producer, ProducerRequestContext};
 use crate::base::{SimDuration, SimTime, TopicPartition};
-use crate::client::waits::{BrokerWait, ClientWait};
+use crate::client::waits::{Addresses, BrokerWait, ClientWait};
 
 /// A view of a producer's unfinished records.
 #[derive(Clone, Copy, Debug)]
@@ -61,6 +61,10 @@ impl<'a> WaitingWrites<'a> {
             Some(broker) => ClientWait::Leader(producer.net.broker_wait(broker)),
             None => ClientWait::Metadata,
         }
+    }
+
+    pub fn addresses(self) -> Addresses<'a> {
+        self.0.net.addresses()
     }
 
     /// Returns the broker that it's asking for metadata.

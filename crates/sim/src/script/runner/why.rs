@@ -8,8 +8,8 @@ use crate::base::{SimTime, Sort};
 use std::cmp::Reverse;
 use std::fmt::Write as _;
 
-/// An episode lists the longest stall of this many clients.
-const MAX_CLIENTS: usize = 4;
+/// An episode lists this many of its stalls.
+const MAX_STALLS: usize = 4;
 
 const MAX_LISTED: usize = 4;
 
@@ -56,19 +56,36 @@ fn episode_text(episode: &Episode, now: SimTime) -> String {
     for cause in episode.causes.iter().take(MAX_LISTED) {
         let _ = writeln!(text, "  Cause at {}: {}", seconds(cause.at.0), cause.command);
     }
+    for workload in episode.workloads.iter().take(MAX_LISTED) {
+        let _ = writeln!(text, "  Cause: {}", plain_text(workload));
+    }
     match episode.causes.len() {
-        0 => text += &format!("  At {}, with no command to blame.\n", seconds(episode.start.0)),
+        0 if episode.workloads.is_empty() => {
+            text += &format!("  At {}, with no command to blame.\n", seconds(episode.start.0))
+        }
         causes if causes > MAX_LISTED => {
             text += &format!("  And {}.\n", count((causes - MAX_LISTED) as i64, "more cause"))
         }
         _ => {}
     }
 
+    // A client's other stalls are only worth reading if most of their time went to something else.
+    let main_wait = |stall: &Stall| stall.waits.iter().max_by_key(|it| it.length(now)).map(|it| it.label.clone());
+    let topic = |stall: &Stall| (stall.kind, stall.client.clone(), main_wait(stall));
     let mut longest: Vec<&Stall> = episode.stalls.iter().collect();
-    longest.order_by_key(|stall| (stall.kind, stall.client.clone(), stall.end.is_some(), Reverse(stall.length(now))));
-    longest.dedup_by_key(|stall| (stall.kind, stall.client.clone()));
-    longest.order_by_key(|stall| (stall.kind, Reverse(stall.length(now))));
-    longest.truncate(MAX_CLIENTS);
+    longest.order_by_key(|stall| (topic(stall), stall.end.is_some(), Reverse(stall.length(now))));
+    longest.dedup_by_key(|stall| topic(stall));
+
+    let most = longest.iter().map(|stall| stall.length(now)).max().unwrap_or_default();
+    let is_clients_longest = |stall: &Stall| {
+        let mut others = episode.stalls.iter().filter(|it| (it.kind, &it.client) == (stall.kind, &stall.client));
+        others.all(|other| other.length(now) <= stall.length(now))
+    };
+    longest.retain(|stall| stall.end.is_none() || is_clients_longest(stall) || stall.length(now).0 * 4 >= most.0);
+    longest.order_by_key(|stall| (stall.end.is_some(), Reverse(stall.length(now))));
+    longest.truncate(MAX_STALLS);
+    longest.order_by_key(|stall| stall.kind);
+
     for stall in &longest {
         text += &stall_text(stall, now);
     }

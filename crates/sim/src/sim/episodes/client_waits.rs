@@ -1,10 +1,10 @@
 //! Follows a producer's or a consumer's wait to the broker that it needs.
 
-use super::inquiry::Inquiry;
+use super::inquiry::{Inquiry, any_of};
 use super::obstacle::{Obstacle, Reason, last_of};
 use super::origins::{Causes, Origin};
 use crate::base::{HostId, SimDuration, TopicPartition};
-use crate::client::waits::{Activity, BrokerWait, ClientWait};
+use crate::client::waits::{Activity, Addresses, BrokerWait, ClientWait};
 use crate::client::{CommonClientConfigs, Consumer, Producer, WaitingReads, WaitingWrites};
 use crate::machine::qualified_partition;
 use crate::sim::net::Side;
@@ -28,10 +28,6 @@ pub(super) struct Caller<'a> {
 impl Inquiry<'_> {
     /// Returns what keeps a producer from getting records acknowledged by a partition.
     pub(super) fn write_obstacle(&self, host: HostId, producer: &Producer, tp: &TopicPartition) -> Option<Obstacle> {
-        if self.world.is_paused(host) {
-            return Some(Obstacle::certain(Reason::Frozen { client: host }, self.why_stopped(host)));
-        }
-
         let waiting = WaitingWrites(producer);
         let local = self.world.split_partition(tp).1;
         let qualify = |tp: &TopicPartition| qualified_partition(self.world.prefix(self.world.cluster_of(host)), tp);
@@ -42,6 +38,10 @@ impl Inquiry<'_> {
         };
 
         let own = match waiting.partition(&local) {
+            _ if self.world.is_paused(host) => {
+                Some(Obstacle::certain(Reason::Frozen { client: host }, self.why_stopped(host)))
+            }
+            _ if let Some(obstacle) = self.bootstrap_obstacle(host) => Some(obstacle),
             ClientWait::Leader(wait) => {
                 // A broker answers in order, so one partition in a request holds up all the others.
                 let others = waiting.in_flight().filter(|other| **other != *local).map(qualify);
@@ -79,7 +79,13 @@ impl Inquiry<'_> {
         tp: &TopicPartition,
     ) -> Option<Obstacle> {
         let is_blocked = in_partition.as_ref().is_some_and(|it| it.is_certain);
-        let obstacle = last_of([in_partition, own.filter(|own| !(is_blocked && own.reason.is_clients_own()))])?;
+        let obstacle = match (in_partition, own) {
+            (Some(blocked), Some(own)) if is_blocked && own.reason.is_clients_own() => match own.is_certain {
+                true => blocked.hiding(&own),
+                false => blocked,
+            },
+            (in_partition, own) => last_of([in_partition, own])?,
+        };
         let cut = self.leader(tp).and_then(|leader| self.cut(client, leader));
         Some(obstacle.also_blaming(&cut.unwrap_or_default()))
     }
@@ -108,7 +114,7 @@ impl Inquiry<'_> {
                 let follower = self.world.host_of_node(wait.broker)?;
                 let leader = self.leader(tp)?;
                 let is_stale = self.cut(leader, follower).map(|causes| {
-                    let reason = Reason::MetadataAge { client: host, age: caller.config.metadata_max_age };
+                    let reason = Reason::StaleFollower { client: host, follower, age: caller.config.metadata_max_age };
                     Obstacle::possible(reason, causes)
                 });
                 last_of([self.hang(caller, *wait), self.broker_path(caller, *wait, follower), is_stale])
@@ -125,17 +131,44 @@ impl Inquiry<'_> {
             Activity::Processing { until } => {
                 let reason = Reason::Processing { client, max_poll_records: consumer.config().max_poll_records };
                 let slow = self.world.host(client).slow_cpu > 1;
-                Obstacle::possible(reason, if slow { self.origin(Origin::SlowCpu(client)) } else { Causes::default() })
-                    .until(until)
+                let origin = if slow { Origin::SlowCpu(client) } else { Origin::Workload(client) };
+                Obstacle::possible(reason, self.origin(origin)).until(until)
             }
             Activity::OtherWork { until } => Obstacle::certain(Reason::OtherWork { client }, told()).until(until),
             Activity::Listener { until } => {
                 Obstacle::certain(Reason::Listener { client }, Causes::default()).until(until)
             }
-            Activity::Closing => Obstacle::certain(Reason::Closing { client }, self.why_stopped(client)),
+            Activity::Closing => {
+                let commit = self.coordinator_path(client, consumer, true).filter(|it| it.is_certain);
+                let closing = Obstacle::certain(Reason::Closing { client }, Causes::default());
+                commit.filter(|it| !it.reason.is_brief()).unwrap_or(closing).blaming(&self.why_stopped(client))
+            }
             Activity::Paused => Obstacle::possible(Reason::PausedPartition { client }, told()),
             Activity::Failed => Obstacle::certain(Reason::FailedPartition { client }, Causes::default()),
         }
+    }
+
+    fn addresses(&self, client: HostId) -> Option<Addresses<'_>> {
+        let from_producer = self.world.producer_on(client).map(|producer| WaitingWrites(producer).addresses());
+        from_producer.or_else(|| Some(WaitingReads(self.world.consumer_on(client)?).addresses()))
+    }
+
+    /// Returns the obstacle if a client has no metadata, and none of its bootstrap servers can send any.
+    pub(super) fn bootstrap_obstacle(&self, client: HostId) -> Option<Obstacle> {
+        let Addresses::Bootstrap(addresses) = self.addresses(client)? else { return None };
+        let trouble = |address| match self.world.host_at(client, address) {
+            Some(broker) => any_of([self.outage(broker), self.cut(client, broker)]),
+            None => Some(Causes::default()),
+        };
+        let causes = addresses.iter().map(trouble).collect::<Option<Causes>>()?;
+        Some(Obstacle::certain(Reason::Bootstrap { client }, causes))
+    }
+
+    /// Returns the obstacle if the address that a broker advertises doesn't lead a client to that broker.
+    fn wrong_address(&self, client: HostId, id: i32, broker: HostId) -> Option<Obstacle> {
+        let Addresses::Brokers(addresses) = self.addresses(client)? else { return None };
+        let address = addresses.get(&id).filter(|address| self.world.host_at(client, address) != Some(broker))?;
+        Some(Obstacle::certain(Reason::WrongAddress { client, broker, address: address.clone() }, Causes::default()))
     }
 
     /// Returns what keeps a client from talking to a partition's real leader. `wait` is for the one that it knows of.
@@ -145,7 +178,7 @@ impl Inquiry<'_> {
         let Some(leader) = self.leader(tp) else { return Some(finding) };
         let believed = wait.and_then(|wait| self.world.host_of_node(wait.broker));
 
-        if let Some(obstacle) = self.unreachable(client, leader) {
+        if let Some(obstacle) = self.unreachable(client, leader).or_else(|| self.bootstrap_obstacle(client)) {
             return Some(obstacle);
         }
         if let Some(wait) = wait.filter(|_| believed == Some(leader)) {
@@ -218,7 +251,7 @@ impl Inquiry<'_> {
             connection.front(Side::Client).is_some() || is_handshake && connection.front(Side::Server).is_some();
         let is_dead = !is_on_its_way && (connection.server.is_none() || !connection.is_open(Side::Server));
         let is_withheld = connection.faults.as_ref().is_some_and(|faults| faults.is_withholding());
-        let causes = super::inquiry::any_of([
+        let causes = any_of([
             broker.filter(|it| is_dead || self.world.is_paused(*it)).map(|broker| self.why_stopped(broker)),
             broker.and_then(|broker| self.cut(client, broker)),
             self.connection_fault(conn).filter(|_| is_withheld),
@@ -258,7 +291,8 @@ impl Inquiry<'_> {
             }
             ConnectionWait::Response { .. } | ConnectionWait::Nothing { .. } => None,
         };
-        last_of([own, self.injected_fault(client, wait), self.slowness(client, broker)])
+        let wrong_address = self.wrong_address(client, wait.broker, broker);
+        last_of([own, wrong_address, self.injected_fault(client, wait), self.slowness(client, broker)])
     }
 
     fn injected_fault(&self, client: HostId, wait: BrokerWait) -> Option<Obstacle> {

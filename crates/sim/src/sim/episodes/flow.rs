@@ -12,8 +12,8 @@ const IN_FLIGHT_TIME: SimDuration = SimDuration::from_millis(400);
 /// A client can retry forever, so a stall keeps only this many waits.
 const MAX_WAITS: usize = 200;
 
-/// A shorter wait after a stall's first one doesn't make its causes the stall's.
-const MIN_BLAMED_WAIT: SimDuration = SimDuration::from_millis(500);
+/// After a timer expires, a client needs about this long to get going again.
+const RECOVERY_TIME: SimDuration = SimDuration::from_millis(500);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Flow {
@@ -62,15 +62,29 @@ impl Waits {
     }
 
     pub(super) fn causes(&self, end: SimTime) -> Causes {
-        let is_blamed = |(start, until, _): &(SimTime, Option<SimTime>, &Obstacle)| {
-            *start == self.start() || until.unwrap_or(end).since(*start) >= MIN_BLAMED_WAIT
-        };
-        let blamed = self.spans().filter(is_blamed).map(|(_, _, obstacle)| obstacle.causes.clone());
+        let mut causes = Causes::default();
+        let mut earlier_deadline = None;
+        for (start, until, obstacle) in self.spans() {
+            // If another timer would have outlasted the stall, then nothing can have made the stall longer.
+            let mut blamed = obstacle.causes.clone();
+            let deadline = obstacle.blocked_anyway_until.max(earlier_deadline);
+            if deadline.is_some_and(|deadline| end.since(deadline) <= RECOVERY_TIME) {
+                blamed.remove(&obstacle.aggravating);
+            }
+            if obstacle.aggravating.is_empty() && obstacle.is_certain {
+                earlier_deadline = earlier_deadline.max(obstacle.until);
+            }
+
+            // A short wait in the middle hardly changes a stall.
+            if start == self.start() || until.unwrap_or(end).since(start) >= MIN_RECORD_WAIT {
+                causes.add(&blamed);
+            }
+        }
 
         // A redundant cause only matters if it would have made for much of the stall on its own.
         let lasting =
             self.redundant.iter().filter(|(_, first, last)| last.since(*first).0 * 5 >= end.since(self.start()).0 * 2);
-        blamed.chain(lasting.map(|(action, ..)| Causes::of(action.clone()))).collect()
+        lasting.map(|(action, ..)| Causes::of(action.clone())).chain([causes]).collect()
     }
 
     pub(super) fn new(start: SimTime, obstacle: Obstacle) -> Self {
@@ -93,7 +107,9 @@ impl Waits {
         let (start, last) = self.all.last_mut().expect("a stall has a wait");
         if last.reason == obstacle.reason && last.via == obstacle.via {
             last.until = obstacle.until;
+            last.blocked_anyway_until = obstacle.blocked_anyway_until;
             last.causes.add(&obstacle.causes);
+            last.aggravating.add(&obstacle.aggravating);
         } else if since <= *start {
             *last = obstacle;
         } else {

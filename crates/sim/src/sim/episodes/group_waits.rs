@@ -101,13 +101,21 @@ impl Inquiry<'_> {
             blocked.push(obstacle);
         }
 
-        blocked.into_iter().next().or_else(|| {
+        let obstacle = blocked.into_iter().next().or_else(|| {
             let unowned = self.assignment_obstacle(readers, tp, progress);
             let is_blocked = in_partition.as_ref().is_some_and(|it| it.is_certain);
             last_of([
                 in_partition,
                 unowned.filter(|it| !(is_blocked && it.reason.is_clients_own() && it.via.is_none())),
             ])
+        })?;
+
+        // Readers that had kept up would be waiting for the high watermark.
+        let caught_up = Progress { next_offset: i64::MAX, ..progress };
+        let hidden = obstacle.is_certain.then(|| self.high_watermark_obstacle(tp, caught_up)).flatten();
+        Some(match hidden.filter(|it| it.is_certain && it.reason != obstacle.reason) {
+            Some(hidden) => obstacle.hiding(&hidden),
+            None => obstacle,
         })
     }
 
@@ -178,12 +186,21 @@ impl Inquiry<'_> {
         if working().next().is_none() {
             let causes = readers.consumers.iter().map(|(host, _)| self.why_stopped(*host)).collect();
             let frozen = readers.consumers.iter().find(|(host, _)| self.world.is_paused(*host));
-            let reason = frozen.map_or(Reason::NoConsumers, |(client, _)| Reason::Frozen { client: *client });
+            let reason = match (frozen, readers.group) {
+                (Some((client, _)), _) => Reason::Frozen { client: *client },
+                (None, None) => Reason::Down { client: readers.consumers.first()?.0 },
+                (None, Some(_)) => Reason::NoConsumers,
+            };
             let obstacle = Obstacle { is_certain: progress.has_traffic, ..Obstacle::certain(reason, causes) };
 
             // They might not get anywhere even if they were running.
             let cuts = readers.consumers.iter().map(|(host, _)| self.cut(*host, self.leader(tp)?));
             return Some(obstacle.also_blaming(&cuts.collect::<Option<Causes>>().unwrap_or_default()));
+        }
+
+        let lost: Option<Vec<Obstacle>> = working().map(|(host, _)| self.bootstrap_obstacle(host)).collect();
+        if let Some(obstacle) = lost.and_then(|lost| lost.into_iter().reduce(Obstacle::and)) {
+            return Some(obstacle);
         }
 
         let local = self.world.split_partition(tp).1;
@@ -388,7 +405,7 @@ impl Inquiry<'_> {
             return (brokers.count() < factor).then(|| Obstacle::certain(Reason::NoOffsetsTopic { factor }, causes));
         };
         let obstacle = if has_to_write { self.commit_obstacle(&tp) } else { self.leader_obstacle(&tp) };
-        obstacle.map(|obstacle| obstacle.via(&tp))
+        obstacle.map(|obstacle| obstacle.via(&tp).only_aggravating())
     }
 
     /// Returns what keeps a consumer's requests from being answered by its group's coordinator.
@@ -397,6 +414,8 @@ impl Inquiry<'_> {
         let unavailable = self.offsets_obstacle(&group, has_to_write);
         if unavailable.as_ref().is_some_and(|it| it.is_certain) {
             return unavailable;
+        } else if let Some(obstacle) = self.bootstrap_obstacle(host) {
+            return Some(obstacle);
         }
 
         let waiting = WaitingReads(consumer);

@@ -12,7 +12,8 @@ const MAX_ENTRIES: usize = 2_000;
 /// A client's partitions share a stall if their starts and their ends are all this close.
 const SAME_STALL_MARGIN: SimDuration = SimDuration::from_millis(250);
 
-const SAME_HARM_GAP: SimDuration = SimDuration::from_secs(10);
+/// Without a command to tie them together, stalls and harms only share an episode if they follow each other this closely.
+pub(super) const SAME_EPISODE_GAP: SimDuration = SimDuration::from_secs(10);
 
 /// A shorter stall is just latency. So is one that's shorter than `MIN_RECORD_WAIT`, unless a command caused it.
 const MIN_STALL: SimDuration = SimDuration::from_millis(100);
@@ -115,9 +116,8 @@ impl History {
     }
 
     pub(super) fn add_harm(&mut self, harm: Harm) {
-        // Without a command to tie them together, harms only belong together if one follows right after the other.
         let is_same = |last: &Harm| {
-            last.causes == harm.causes && (!harm.causes.is_empty() || harm.at.since(last.latest_at) <= SAME_HARM_GAP)
+            last.causes == harm.causes && (!harm.causes.is_empty() || harm.at.since(last.latest_at) <= SAME_EPISODE_GAP)
         };
         if let Some(last) = self.harms.len().checked_sub(1).filter(|last| is_same(&self.harms[*last])) {
             let last = &mut self.harms[last];

@@ -35,11 +35,12 @@ mod roster;
 mod wording;
 
 pub(super) use origins::Origin;
-pub use questions::{grounds, keep_only_stalls, partition_wait, replica_wait, review_count, situation, state_grounds};
+pub use questions::{change_count, grounds, keep_only_stalls, partition_wait, replica_wait, situation, state_grounds};
 pub use report::{episodes, episodes_in_past_tense};
 
 use super::{Annotation, World};
 use crate::base::{EventId, HostId, OrdMap, SimDuration, SimTime, TopicPartition};
+use crate::machine::reasons::POLL_TIMEOUT;
 use crate::machine::{Fact, SharePartitionEvent};
 use decisions::Decisions;
 use flow::{Flow, Waits};
@@ -65,6 +66,8 @@ pub(super) struct Episodes {
     clients: OrdMap<Client, ClientState>,
     /// The client that each simulated consumer reads for.
     readers: OrdMap<HostId, Client>,
+    /// The producers whose latest records failed, and the consumers that have had a commit rejected.
+    failing: OrdMap<HostId, ()>,
     history: History,
     schedule: review::Schedule,
 }
@@ -91,6 +94,8 @@ struct ClientState {
     /// What started the group's latest rebalance, and whether that rebalance is over.
     rebalance_causes: Causes,
     is_settled: bool,
+    /// How many partitions its members had when it was last settled.
+    settled_partitions: usize,
     duplicates: u64,
     /// Whether its waits are hidden, because it isn't a simulated producer or consumer.
     is_opaque: bool,
@@ -123,6 +128,7 @@ impl Episodes {
         let stall = flow.on_delivery(now)?;
         let start = stall.0.start();
         self.history.add_stall(client, tp, stall, false);
+        self.schedule.count += 1;
         Some(start)
     }
 }
@@ -136,7 +142,19 @@ impl World {
         }
 
         match fact {
+            Fact::SendFailed { .. } | Fact::CommitFailed { .. } => {
+                self.episodes.failing.insert(host, ());
+            }
+            Fact::LeftGroup { reason, .. } => {
+                if &**reason == POLL_TIMEOUT {
+                    self.blame_poll_timeout(host, event);
+                }
+                self.episodes.request_review(now);
+            }
             Fact::Acknowledged { partition, .. } => {
+                if self.episodes.failing.contains_key(&host) {
+                    self.episodes.failing.remove(&host);
+                }
                 let start = self.episodes.on_delivery(&Client::Producer(host), partition, None, now);
                 if let Some(start) = start.filter(|start| now.since(*start) >= MIN_RECORD_WAIT) {
                     self.annotations.add(event, Annotation::Resumption(start));
@@ -191,8 +209,7 @@ impl World {
             | Fact::PartitionsAssigned { .. }
             | Fact::PartitionsRevoked { .. }
             | Fact::PartitionsLost { .. }
-            | Fact::ShareAssigned { .. }
-            | Fact::LeftGroup { .. } => self.episodes.request_review(now),
+            | Fact::ShareAssigned { .. } => self.episodes.request_review(now),
             _ => {}
         }
     }

@@ -1,17 +1,17 @@
 //! Explains whatever is waiting, idle, or dead now: a cluster without a controller, a broker that is missing or leads
 //! nothing, a partition without a leader, a rebalance, a member without partitions, and a client that has exited.
 
-use super::Client;
 use super::inquiry::Inquiry;
 use super::obstacle::{Obstacle, Reason};
 use super::origins::{Causes, Origin};
 use super::roster::Roster;
 use super::wording::describe;
+use super::{Client, MIN_RECORD_WAIT};
 use crate::base::format::count;
 use crate::base::reports::{EpisodeSubject, Notice, NoticeKind, Setting, SettingOwner};
 use crate::base::{HostId, SimDuration, SimTime, SortedMap, TopicPartition};
 use crate::broker::{Broker, BrokerProcess};
-use crate::client::{Consumer, Producer, WaitingReads, WaitingWrites};
+use crate::client::{Consumer, Producer, Reads, WaitingReads, WaitingWrites};
 use crate::controller::ControllerWaits;
 use crate::machine::{qualified, qualified_partition};
 use crate::sim::World;
@@ -82,8 +82,10 @@ pub(super) fn find(world: &World) -> Vec<(Notice, Causes)> {
             Node::Server(server) if server.broker_listener().is_some() => {
                 inquiry.missing_broker(id).or_else(|| inquiry.idle_broker(id, server.broker()?, &duties))
             }
-            Node::Consumer(consumer) if world.is_working(id) => inquiry.idle_consumer(id, consumer),
-            Node::Producer(producer) if world.is_working(id) => inquiry.unaware_producer(id, producer),
+            Node::Consumer(consumer) if world.is_working(id) => inquiry.idle_consumer(id, consumer, &roster),
+            Node::Producer(producer) if world.is_working(id) => {
+                inquiry.failing_producer(id, producer).or_else(|| inquiry.unaware_producer(id, producer))
+            }
             Node::Consumer(consumer) if !host.is_running && !host.deploys.is_stopped && consumer.has_ended() => {
                 let error = consumer.last_error();
                 error.map(|error| plain(NoticeKind::Exited, format!("It exited after an exception: {error}")))
@@ -195,7 +197,7 @@ impl Inquiry<'_> {
         })
     }
 
-    fn idle_consumer(&self, host: HostId, consumer: &Consumer) -> Option<Explanation> {
+    fn idle_consumer(&self, host: HostId, consumer: &Consumer, roster: &Roster<'_>) -> Option<Explanation> {
         if let Some(countdown) = consumer.poll_timeout_countdown() {
             let text = "It won't finish its records in time, so it will leave the group.";
             let remedy = Some("Lower `max.poll.records`, or allow more time.".into());
@@ -208,6 +210,17 @@ impl Inquiry<'_> {
         let path = self.coordinator_path(host, consumer, true);
         if let Some(obstacle) = path.filter(|it| it.is_certain && !it.reason.is_brief()) {
             return Some(Explanation { kind: NoticeKind::Uncoordinated, ..self.waiting(&obstacle) });
+        }
+
+        let group = consumer.group().map(|group| qualified(self.world.prefix(self.world.cluster_of(host)), group));
+        if let Reads::All(_) | Reads::Partitions(_) = consumer.reads()
+            && self.world.episodes.failing.contains_key(&host)
+            && self.world.group(group.as_deref()?).is_some_and(|info| !info.members.is_empty())
+        {
+            let text =
+                "It assigns its own partitions, so the coordinator rejects its commits while the group has members.";
+            let remedy = Some("Give it a different `group.id`.".into());
+            return Some(Explanation { remedy, ..plain(NoticeKind::Uncoordinated, text) });
         }
 
         let topics = self.topics_of(host, consumer);
@@ -224,9 +237,15 @@ impl Inquiry<'_> {
         if !consumer.is_settled(self.now) || !consumer.assigned().is_empty() {
             return None;
         }
-        let group = qualified(self.world.prefix(self.world.cluster_of(host)), consumer.group()?);
+        let group = group?;
         let info = self.world.group(&group).filter(|info| info.state == "Stable")?;
-        let (total, members): (usize, _) = (counts().map(|(_, count)| count).sum(), info.members.len());
+        let total: usize = counts().map(|(_, count)| count).sum();
+
+        // Only the members that subscribe to the same topics compete with it.
+        let client = Client::Group(group);
+        let readers = roster.readers(&client);
+        let competes = |(other, it): (HostId, &Consumer)| !self.topics_of(other, it).is_disjoint(&topics);
+        let members = info.members.iter().filter(|member| readers.consumer_of(member).is_none_or(competes)).count();
         let largest = counts().map(|(_, count)| count).max().unwrap_or(0);
         let [total_text, members_text] = [count(total as i64, "partition"), count(members as i64, "member")];
 
@@ -246,6 +265,26 @@ impl Inquiry<'_> {
         } else {
             idle(format!("The {} assignor gave every partition to the other members.", info.protocol?))
         })
+    }
+
+    fn failing_producer(&self, host: HostId, producer: &Producer) -> Option<Explanation> {
+        let failing = |text: String| plain(NoticeKind::Failing, text);
+        let topic = qualified(self.world.prefix(self.world.cluster_of(host)), producer.topic());
+
+        // Without partitions, it has no stalls to tell about this.
+        let is_blocked =
+            WaitingWrites(producer).oldest().is_some_and(|(since, _)| self.now.since(since) >= MIN_RECORD_WAIT);
+        if is_blocked && self.partition_count(&topic) == 0 {
+            return Some(match self.bootstrap_obstacle(host) {
+                Some(obstacle) => Explanation { kind: NoticeKind::Failing, ..self.waiting(&obstacle) },
+                None => {
+                    failing(format!("`{topic}` doesn't exist, so each send waits for `max.block.ms` and then fails."))
+                }
+            });
+        }
+
+        let error = producer.last_error().filter(|_| self.world.episodes.failing.contains_key(&host))?;
+        Some(failing(format!("Its latest records failed: {}.", error.trim_end_matches('.'))))
     }
 
     fn unaware_producer(&self, host: HostId, producer: &Producer) -> Option<Explanation> {

@@ -1,8 +1,10 @@
 //! The wait at the end of a chain of waits, and the commands that are to blame for it.
 
 use super::origins::Causes;
-use crate::base::{HostId, SimDuration, SimTime, TopicPartition};
+use crate::base::{Endpoint, HostId, SimDuration, SimTime, TopicPartition};
 use std::sync::Arc;
+
+const NEVER: SimTime = SimTime(u64::MAX);
 
 #[derive(Clone, Debug)]
 pub(super) struct Obstacle {
@@ -12,6 +14,10 @@ pub(super) struct Obstacle {
     pub(super) causes: Causes,
     /// The causes of other obstacles on the same path, which would block it without this one.
     pub(super) redundant: Causes,
+    /// Those of its causes that can only make a stall longer, such as the loss of a controller.
+    pub(super) aggravating: Causes,
+    /// Until when another obstacle would block the path without those.
+    pub(super) blocked_anyway_until: Option<SimTime>,
     /// Set if the chain leads through a different partition from the client's own.
     pub(super) via: Option<TopicPartition>,
     /// Whether nothing can get through. Any other obstacle only counts once records have waited for it.
@@ -118,6 +124,22 @@ pub(super) enum Reason {
     // A client.
     Frozen {
         client: HostId,
+    },
+    Down {
+        client: HostId,
+    },
+    Bootstrap {
+        client: HostId,
+    },
+    WrongAddress {
+        client: HostId,
+        broker: HostId,
+        address: Endpoint,
+    },
+    StaleFollower {
+        client: HostId,
+        follower: HostId,
+        age: SimDuration,
     },
     RequestTimeout {
         client: HostId,
@@ -264,16 +286,32 @@ impl Reason {
         )
     }
 
-    /// Returns whether this is a client's own timer, which only counts while the client could otherwise succeed.
+    /// Returns whether this is a client's own wait, which only counts while the client could otherwise succeed.
     pub(super) fn is_clients_own(&self) -> bool {
-        matches!(self, Self::RequestTimeout { .. } | Self::ConnectTimeout { .. } | Self::MetadataAge { .. })
+        matches!(
+            self,
+            Self::RequestTimeout { .. }
+                | Self::ConnectTimeout { .. }
+                | Self::MetadataAge { .. }
+                | Self::Bootstrap { .. }
+        )
     }
 }
 
 impl Obstacle {
     /// Returns an obstacle that nothing can get past.
     pub(super) fn certain(reason: Reason, causes: Causes) -> Self {
-        Self { reason, until: None, causes, redundant: Causes::default(), via: None, is_certain: true }
+        let (redundant, aggravating) = Default::default();
+        Self {
+            reason,
+            until: None,
+            causes,
+            redundant,
+            aggravating,
+            blocked_anyway_until: None,
+            via: None,
+            is_certain: true,
+        }
     }
 
     /// Returns an obstacle that may only slow records down.
@@ -287,7 +325,25 @@ impl Obstacle {
 
     pub(super) fn blaming(mut self, causes: &Causes) -> Self {
         self.causes.add(causes);
+        self.aggravating.remove(causes);
         self
+    }
+
+    /// Marks an obstacle that stalls nobody until something else goes wrong.
+    pub(super) fn only_aggravating(self) -> Self {
+        Self { aggravating: self.causes.clone(), ..self }
+    }
+
+    /// Records a certain obstacle that would block the same path without this one.
+    pub(super) fn hiding(mut self, other: &Self) -> Self {
+        if other.aggravating.is_empty() && !other.reason.is_brief() {
+            self.blocked_anyway_until = self.blocked_anyway_until.max(other.until.or(Some(NEVER)));
+        }
+
+        // Whatever can't stall anyone on its own isn't a redundant cause.
+        let mut redundant = other.causes.clone();
+        redundant.remove(&other.aggravating);
+        self.also_blaming(&redundant).also_blaming(&other.redundant)
     }
 
     pub(super) fn also_blaming(mut self, causes: &Causes) -> Self {
@@ -303,7 +359,7 @@ impl Obstacle {
     pub(super) fn and(self, other: Self) -> Self {
         let (last, first) = if other.rank() > self.rank() { (other, self) } else { (self, other) };
         match (last.is_certain, first.is_certain) {
-            (true, true) => last.also_blaming(&first.causes).also_blaming(&first.redundant),
+            (true, true) => last.hiding(&first),
             (true, false) => last,
             // Delays add up.
             (false, _) => last.blaming(&first.causes),
@@ -312,7 +368,9 @@ impl Obstacle {
 
     /// Orders obstacles by how long they last. One without a timer lasts until an operator ends it.
     fn rank(&self) -> (bool, bool, SimTime) {
-        (self.is_certain, !self.reason.is_brief(), self.until.unwrap_or(SimTime(u64::MAX)))
+        // Closing only takes long if something else is in its way.
+        let is_brief = self.reason.is_brief() || matches!(self.reason, Reason::Closing { .. });
+        (self.is_certain, !is_brief, self.until.unwrap_or(NEVER))
     }
 }
 

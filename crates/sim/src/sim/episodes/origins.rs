@@ -4,6 +4,7 @@
 //! to recover is still the fault's doing.
 
 use super::inquiry::Inquiry;
+use super::wording::client_name;
 use crate::base::{ConnId, Countdown, EventId, HostId, OrdMap, SimTime, TopicPartition};
 use crate::cluster::ResourceType;
 use crate::machine::qualified;
@@ -11,12 +12,14 @@ use crate::sim::{Fault, World};
 use crate::wire::{Message, RequestKind};
 use std::sync::Arc;
 
-/// A command that can be blamed.
+/// Something that can be blamed: a command, or what an application did without one.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Action {
     pub(super) event: EventId,
     pub(super) at: SimTime,
+    /// The command as it was typed, or else a sentence.
     pub(super) line: Arc<str>,
+    pub(super) is_command: bool,
 }
 
 /// A set of actions, oldest first.
@@ -45,8 +48,13 @@ impl Causes {
         self.0.iter()
     }
 
+    pub(super) fn remove(&mut self, other: &Self) {
+        self.0.retain(|action| !other.0.contains(action));
+    }
+
+    /// Returns the events of the commands.
     pub(super) fn events(&self) -> impl Iterator<Item = EventId> {
-        self.0.iter().map(|action| action.event)
+        self.0.iter().filter(|action| action.is_command).map(|action| action.event)
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -77,6 +85,10 @@ pub(in crate::sim) enum Origin {
     BrokenDisk(HostId),
     /// The application was told to do something else, or to leave a partition or a transaction as it is.
     Application(HostId),
+    /// The consumer's records took so long to process that it left its group.
+    Workload(HostId),
+    /// Something other than a rebalance has set this group's position.
+    Rewind(Arc<str>),
     /// A request of this client was dropped, delayed, or failed.
     Requests(HostId),
     /// The broker couldn't send heartbeats until the latest repair.
@@ -142,6 +154,12 @@ impl Origins {
         }
     }
 
+    /// Returns whether an action froze a client, slowed it down, or kept its application busy.
+    fn is_application_fault(&self, host: HostId, action: &Arc<Action>) -> bool {
+        let origins = [Origin::Process(host), Origin::SlowCpu(host), Origin::Application(host)];
+        origins.iter().any(|origin| self.get(origin).0.contains(action))
+    }
+
     /// Returns whether a follower is out of sync in any of a leader's partitions. They all share its fetch requests.
     pub(super) fn is_catching_up(&self, leader: i32, follower: i32) -> bool {
         self.out_of_sync.get(&(leader, follower)).is_some_and(|count| *count > 0)
@@ -174,7 +192,7 @@ impl Origins {
 impl World {
     /// Remembers the command that is being applied, in case it has to be blamed.
     pub(in crate::sim) fn begin_action(&mut self, event: EventId, line: Arc<str>) {
-        self.episodes.action = Some(Arc::new(Action { event, at: self.now(), line }));
+        self.episodes.action = Some(Arc::new(Action { event, at: self.now(), line, is_command: true }));
     }
 
     /// Blames the command that is being applied for a change.
@@ -260,7 +278,7 @@ impl World {
         let Some(host) = self.host_of_node(broker) else { return };
         let causes = Inquiry::new(self, &self.episodes.origins).missed_heartbeats(host);
         self.episodes.origins.set(Origin::Fencing(host), causes);
-        self.episodes.decisions.expired_sessions.insert(host, session);
+        self.episodes.decisions.expired_sessions.insert(host, (session, self.now()));
     }
 
     /// Blames whatever kept a follower from catching up with the leader, which has just given up on it.
@@ -276,7 +294,35 @@ impl World {
         if !causes.is_empty() {
             self.episodes.origins.set(Origin::Isr(tp.clone(), follower), causes);
         }
-        self.episodes.decisions.lagging_followers.insert((tp.clone(), follower), timer);
+        self.episodes.decisions.lagging_followers.insert((tp.clone(), follower), (timer, self.now()));
+    }
+
+    /// Blames the command that is being applied for whatever a consumer's group processes again.
+    pub(in crate::sim) fn blame_rewind(&mut self, host: HostId) {
+        if let Some(group) = self.consumer_on(host).and_then(|consumer| consumer.group()) {
+            self.blame(Origin::Rewind(qualified(self.prefix(self.cluster_of(host)), group)));
+        }
+    }
+
+    /// Blames a consumer's workload for its poll timeout, unless a command has kept it from polling.
+    pub(super) fn blame_poll_timeout(&mut self, host: HostId, event: EventId) {
+        let origins = &self.episodes.origins;
+        let mut causes = origins.get(&Origin::Workload(host));
+        if origins.get(&Origin::Membership(host)).iter().any(|action| origins.is_application_fault(host, action)) {
+            return;
+        }
+
+        // It's likely to happen again and again, and that's all one episode.
+        if causes.is_empty() {
+            let name = client_name(self, host);
+            let text =
+                format!("`{name}` took longer than `max.poll.interval.ms` to process a batch, so it left the group.");
+            let action = Arc::new(Action { event, at: self.now(), line: text.into(), is_command: false });
+            self.episodes.history.add_action(&action);
+            causes = Causes::of(action);
+        }
+        self.episodes.origins.set(Origin::Workload(host), causes.clone());
+        self.episodes.origins.set(Origin::Membership(host), causes);
     }
 
     /// Remembers the command that started a tool, until the tool's requests show what it does.
@@ -319,6 +365,9 @@ impl World {
             }
             RequestKind::CreatePartitions(body) => {
                 body.topics.iter().map(|it| Origin::PartitionCount(topic(&it.name))).collect()
+            }
+            RequestKind::OffsetCommit(body) if self.consumer_on(tool).is_none() => {
+                vec![Origin::Rewind(topic(&body.group_id))]
             }
             RequestKind::AlterClientQuotas(body) => {
                 let entries = body.entries.iter().filter(|entry| entry.ops.iter().any(|op| !op.remove));

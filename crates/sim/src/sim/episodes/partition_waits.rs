@@ -156,14 +156,19 @@ impl Inquiry<'_> {
         };
 
         // The leader's own timer needs the controller, so it can't help a leader that's about to be fenced.
-        let removal = self.through_controller(leader, Reason::IsrChange { leader }, causes);
-        let by_leader = match (wait.removal_at, &removal.reason) {
-            (Some(at), Reason::IsrChange { .. } | Reason::Slow { .. }) => {
+        let removal = self.through_controller(leader, Reason::IsrChange { leader }, causes.clone());
+        let is_controller_ready = |at: &SimTime| match removal.reason {
+            Reason::IsrChange { .. } | Reason::Slow { .. } => true,
+            _ => !removal.aggravating.is_empty() && removal.until.is_some_and(|until| until < *at),
+        };
+        let by_leader = match wait.removal_at.filter(is_controller_ready) {
+            Some(at) => {
                 let timeout = self.world.broker_on(leader)?.config().replica_lag_time_max;
-                let reason = Reason::LaggingFollower { leader, follower, timeout };
-                Obstacle { reason, ..removal }.until(at)
+                let mut causes = removal.causes;
+                causes.remove(&removal.aggravating);
+                Obstacle::certain(Reason::LaggingFollower { leader, follower, timeout }, causes).until(at)
             }
-            _ => removal,
+            None => removal,
         };
 
         // Whichever comes first ends the wait.
@@ -172,7 +177,7 @@ impl Inquiry<'_> {
             (_, removed_at) => removed_at.is_none() || fencing.reason.is_brief(),
         };
         Some(match self.fencing(follower).filter(is_sooner) {
-            Some(fencing) => fencing.blaming(&by_leader.causes),
+            Some(fencing) => fencing.blaming(&causes),
             None => by_leader,
         })
     }

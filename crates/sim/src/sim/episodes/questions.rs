@@ -16,7 +16,7 @@ pub fn keep_only_stalls(world: &mut World) {
 }
 
 /// Returns a number that changes whenever [`situation`] may have.
-pub fn review_count(world: &World) -> u64 {
+pub fn change_count(world: &World) -> u64 {
     world.episodes.schedule.count
 }
 

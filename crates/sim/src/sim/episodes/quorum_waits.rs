@@ -15,7 +15,7 @@ impl<'a> Inquiry<'a> {
             true => self.zookeeper_controller(cluster),
             false => self.quorum_controller(cluster),
         };
-        self.controllers[cluster as usize].get_or_init(find).clone()
+        self.controllers[cluster as usize].get_or_init(|| find().map_err(Obstacle::only_aggravating)).clone()
     }
 
     pub(super) fn quorum_controller_on(&self, host: HostId) -> Option<&'a QuorumController> {
@@ -130,8 +130,10 @@ impl<'a> Inquiry<'a> {
 
         let cluster = self.world.cluster_of(broker);
         let cut = if self.world.spec_of(cluster).has_zookeeper() {
-            let servers = self.ensemble().into_iter().filter(|server| self.world.is_working(*server));
-            let cuts: Option<Vec<Causes>> = servers.map(|server| self.cut(broker, server)).collect();
+            // A server in the minority can't renew a session.
+            let ensemble = self.ensemble();
+            let servers = ensemble.iter().filter(|server| self.has_majority(**server, &ensemble));
+            let cuts: Option<Vec<Causes>> = servers.map(|server| self.cut(broker, *server)).collect();
             cuts.and_then(|cuts| any_of(cuts.into_iter().map(Some)))
         } else {
             self.controller(cluster).ok().and_then(|controller| self.cut(broker, controller))

@@ -1,7 +1,7 @@
 //! Groups the commands, stalls, losses, and duplicates into episodes.
 
 use super::Client;
-use super::history::StoredStall;
+use super::history::{Harm, SAME_EPISODE_GAP, StoredStall};
 use super::obstacle::{Obstacle, Reason};
 use super::origins::Causes;
 use super::wording::{client_name, describe};
@@ -28,20 +28,26 @@ fn report(world: &World, is_over: bool) -> EpisodeReport {
     let mut drafts = Drafts::default();
 
     for action in state.history.actions.iter() {
-        drafts.for_causes(&Causes::of(action.clone()), action.at);
+        drafts.add(Draft { start: action.at, causes: Causes::of(action.clone()), ..Draft::default() }, action.at);
     }
-    for stall in state.history.stalls.iter() {
-        drafts.add_stall(stall, to_stall(world, stall, Some(stall.end)));
-    }
-    for stall in open_stalls(world) {
-        let mut described = to_stall(world, &stall, is_over.then_some(now));
-        described.end = None;
-        drafts.add_stall(&stall, described);
-    }
-    for harm in state.history.harms.iter() {
-        let draft = drafts.for_causes(&harm.causes, harm.at);
-        draft.lost += harm.lost;
-        draft.duplicates += harm.duplicates;
+
+    let finished =
+        state.history.stalls.iter().map(|stall| (stall.causes.clone(), to_stall(world, stall, Some(stall.end))));
+    let unfinished = open_stalls(world).into_iter().map(|stall| {
+        let described = to_stall(world, &stall, is_over.then_some(now));
+        (stall.causes, Stall { end: None, ..described })
+    });
+    let stalls = finished.chain(unfinished).map(|(causes, stall)| {
+        (stall.end.unwrap_or(now), Draft { start: stall.start, causes, stalls: vec![stall], ..Draft::default() })
+    });
+    let harms = state.history.harms.iter().cloned().map(|Harm { at, latest_at, causes, lost, duplicates }| {
+        (latest_at, Draft { start: at, causes, stalls: Vec::new(), lost, duplicates })
+    });
+
+    let mut parts = Vec::from_iter(stalls.chain(harms));
+    parts.order_by_key(|(_, part)| part.start);
+    for (end, part) in parts {
+        drafts.add(part, end);
     }
 
     let mut episodes: Vec<Episode> = drafts.all.into_iter().flatten().map(|draft| draft.finish(now)).collect();
@@ -103,6 +109,7 @@ pub(super) fn to_stall(world: &World, stall: &StoredStall, end: Option<SimTime>)
 fn to_causes(causes: &Causes) -> Vec<EpisodeCause> {
     causes
         .iter()
+        .filter(|action| action.is_command)
         .map(|action| EpisodeCause { command: action.line.to_string(), at: action.at, event: action.event })
         .collect()
 }
@@ -126,43 +133,37 @@ struct Draft {
 }
 
 impl Drafts {
-    fn add_stall(&mut self, stored: &StoredStall, stall: Stall) {
-        self.for_causes(&stored.causes, stall.start).stalls.push(stall);
-        if let Some((_, end)) = self.causeless.as_mut().filter(|_| stored.causes.is_empty()) {
-            *end = stored.end.max(*end);
-        }
-    }
-
-    /// Returns the episode of these causes, after merging the ones that they had until now. Without a command to tie
-    /// them together, things share an episode if they overlap.
-    fn for_causes(&mut self, causes: &Causes, at: SimTime) -> &mut Draft {
-        let mut indexes: Vec<usize> = causes.iter().filter_map(|it| self.by_action.get(&it.event).copied()).collect();
-        indexes.extend(self.causeless.filter(|(_, end)| causes.is_empty() && at <= *end).map(|(index, _)| index));
+    /// Adds a part that lasts until `end` to the episode of its causes, after merging the ones that they had until now.
+    /// Parts without causes have to come in the order of their starts.
+    fn add(&mut self, mut draft: Draft, end: SimTime) {
+        let mut indexes = Vec::from_iter(draft.causes.iter().filter_map(|it| self.by_action.get(&it.event).copied()));
+        let previous =
+            self.causeless.filter(|(_, end)| draft.causes.is_empty() && draft.start <= *end + SAME_EPISODE_GAP);
+        indexes.extend(previous.map(|(index, _)| index));
         indexes.order();
         indexes.dedup();
 
         let index = indexes.first().copied().unwrap_or(self.all.len());
+        if draft.causes.is_empty() {
+            self.causeless = Some((index, previous.map_or(end, |(_, earlier)| earlier.max(end))));
+        }
+        draft.start = draft.causes.iter().map(|action| action.at).fold(draft.start, SimTime::min);
+        self.by_action.extend(draft.causes.iter().map(|action| (action.event, index)));
         if indexes.is_empty() {
-            self.all.push(Some(Draft { start: at, ..Draft::default() }));
-            self.causeless = if causes.is_empty() { Some((index, at)) } else { self.causeless };
+            return self.all.push(Some(draft));
         }
 
-        let mut draft = self.all[index].take().expect("an action's episode hasn't been merged");
-        for other in indexes.into_iter().skip(1).filter_map(|other| self.all[other].take()) {
-            for action in other.causes.iter() {
-                self.by_action.insert(action.event, index);
-            }
-            draft.start = draft.start.min(other.start);
-            draft.causes.add(&other.causes);
-            draft.stalls.extend(other.stalls);
-            draft.lost += other.lost;
-            draft.duplicates += other.duplicates;
+        let mut merged = self.all[index].take().expect("an action's episode hasn't been merged");
+        let others = Vec::from_iter(indexes.into_iter().skip(1).filter_map(|other| self.all[other].take()));
+        for other in others.into_iter().chain([draft]) {
+            self.by_action.extend(other.causes.iter().map(|action| (action.event, index)));
+            merged.start = merged.start.min(other.start);
+            merged.causes.add(&other.causes);
+            merged.stalls.extend(other.stalls);
+            merged.lost += other.lost;
+            merged.duplicates += other.duplicates;
         }
-
-        self.by_action.extend(causes.iter().map(|action| (action.event, index)));
-        draft.start = causes.iter().map(|action| action.at).fold(draft.start.min(at), SimTime::min);
-        draft.causes.add(causes);
-        self.all[index].insert(draft)
+        self.all[index] = Some(merged);
     }
 }
 
@@ -184,7 +185,8 @@ impl Draft {
         }
 
         let Self { start, causes, stalls, lost, duplicates } = self;
-        Episode { summary: sentences.join(" "), start, causes: to_causes(&causes), stalls, lost, duplicates }
+        let workloads = causes.iter().filter(|action| !action.is_command).map(|it| it.line.to_string()).collect();
+        Episode { summary: sentences.join(" "), start, causes: to_causes(&causes), workloads, stalls, lost, duplicates }
     }
 
     /// Describes the longest outage. One lasts until the client's last affected partition has recovered.

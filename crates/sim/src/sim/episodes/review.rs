@@ -4,7 +4,7 @@ use super::flow::{Finding, Flow, Waits};
 use super::group_waits::{Progress, Readers};
 use super::history::Harm;
 use super::inquiry::Inquiry;
-use super::obstacle::Obstacle;
+use super::obstacle::{GroupKind, Obstacle};
 use super::origins::{Causes, Origin};
 use super::roster::{Roster, is_steady};
 use super::{Client, ClientState, Episodes, Member};
@@ -34,12 +34,13 @@ pub(super) struct Schedule {
     changed_at: Option<SimTime>,
     alert_until: SimTime,
     gap: SimDuration,
-    /// The number of reviews so far.
+    /// The number of reviews and changes so far.
     pub(super) count: u64,
 }
 
 impl Schedule {
     pub(super) fn on_change(&mut self, now: SimTime) {
+        self.count += 1;
         self.changed_at.get_or_insert(now);
         self.alert_until = now + ALERT_TIME;
         self.next_at = self.next_at.min(self.last_at + self.gap);
@@ -205,7 +206,8 @@ impl Episodes {
             }
 
             let is_gone = match &client {
-                Client::Producer(host) | Client::Consumer(host) => !world.is_running(*host),
+                Client::Producer(host) => !world.is_running(*host),
+                Client::Consumer(_) => readers.consumers.is_empty(),
                 Client::Group(_) | Client::RealProducers => {
                     state.is_opaque && state.members.is_empty() && partitions.is_empty()
                 }
@@ -249,10 +251,18 @@ impl Episodes {
             .collect();
 
         let working = || readers.consumers.iter().filter(|(host, _)| world.is_working(*host));
-        let is_settled =
-            info.state == "Stable" && working().all(|(_, it)| it.is_settled(world.now()) && !it.is_closing());
+        // A cooperative group is stable between the rebalance that revokes partitions and the one that assigns them.
+        let assigned = info.members.iter().map(|member| member.assigned.len()).sum();
+        let is_settled = info.state == "Stable"
+            && assigned >= state.settled_partitions.min(state.flows.len())
+            && working().all(|(_, it)| it.is_settled(world.now()) && !it.is_closing());
+        if is_settled && state.protocol == Some(GroupKind::Classic) {
+            state.settled_partitions = assigned;
+        }
+
         if state.is_settled && !(is_settled && causes.is_empty()) {
             state.rebalance_causes = Causes::default();
+            self.origins.set(Origin::Rewind(readers.group.unwrap_or_default().into()), Causes::default());
         }
         state.rebalance_causes.add(&causes.into_iter().collect());
 
@@ -272,7 +282,8 @@ impl Episodes {
         state.members = members;
     }
 
-    /// Attributes new losses to whatever changed their partitions' leaders, and new duplicates to their group's rebalance.
+    /// Attributes new losses to whatever changed their partitions' leaders, and new duplicates to whatever set their
+    /// group's position.
     fn count_harm(&mut self, world: &World) {
         let at = world.now();
         let lost = world.lost().saturating_sub(self.history.counted_lost);
@@ -301,13 +312,9 @@ impl Episodes {
             let duplicates =
                 total.saturating_sub(std::mem::replace(&mut state.duplicates, total)) * world.traffic_scale();
             if duplicates > 0 {
-                self.history.add_harm(Harm {
-                    at,
-                    latest_at: at,
-                    causes: state.rebalance_causes.clone(),
-                    lost: 0,
-                    duplicates,
-                });
+                let rewind = self.origins.get(&Origin::Rewind(group.clone()));
+                let causes = if rewind.is_empty() { state.rebalance_causes.clone() } else { rewind };
+                self.history.add_harm(Harm { at, latest_at: at, causes, lost: 0, duplicates });
             }
         }
     }

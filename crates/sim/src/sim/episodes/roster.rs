@@ -35,7 +35,6 @@ impl<'a> Roster<'a> {
             let is_expected = host.is_running || !matches!(host.node, Node::Tool(_));
             if let Some(consumer) = host.node.consumer().filter(is_automatic).filter(|_| is_expected) {
                 let client = match (consumer.group(), consumer.reads()) {
-                    (None, _) | (_, Reads::All(_) | Reads::Partitions(_)) if !host.is_running => continue,
                     (None, _) | (_, Reads::All(_) | Reads::Partitions(_)) => Client::Consumer(id),
                     (Some(group), _) => Client::Group(qualified(prefix(), group)),
                 };

@@ -199,6 +199,28 @@ impl Sentences<'_> {
             }
 
             Reason::Frozen { client } => ("Frozen", format!("{} {was} frozen.", name(client))),
+            Reason::Down { client } => {
+                ("Not running", format!("{} {} running.", name(client), tense("wasn't", "isn't")))
+            }
+            Reason::Bootstrap { client } => (
+                "No bootstrap server",
+                format!(
+                    "{} {couldnt} reach any of its `bootstrap.servers`, so it {couldnt} find the brokers.",
+                    name(client)
+                ),
+            ),
+            Reason::WrongAddress { client, broker, address } => (
+                "Wrong address",
+                format!("{} {couldnt} reach {} at its advertised address, `{address}`.", name(client), name(broker)),
+            ),
+            Reason::StaleFollower { client, follower, .. } => (
+                "Stale follower",
+                format!(
+                    "{} {was} fetching from {}, which {was} cut off from the leader.",
+                    name(client),
+                    name(follower)
+                ),
+            ),
             Reason::RequestTimeout { client, broker, .. } => (
                 "Request timeout",
                 format!("{} {waited} for its request to {} to time out.", name(client), peer(broker)),
@@ -348,7 +370,9 @@ fn setting(world: &World, reason: &Reason) -> Option<Setting> {
         Reason::ConnectTimeout { client, .. } => {
             number("socket.connection.setup.timeout.ms", owner(client), 10_000, &[])
         }
-        Reason::MetadataAge { client, age } => timer("metadata.max.age.ms", owner(client), age, &[10_000]),
+        Reason::MetadataAge { client, age } | Reason::StaleFollower { client, age, .. } => {
+            timer("metadata.max.age.ms", owner(client), age, &[10_000])
+        }
         Reason::FetchMinBytes { wait, .. } => timer("fetch.max.wait.ms", Consumer, wait, &[500]),
         Reason::Processing { max_poll_records, .. } => {
             number("max.poll.records", Consumer, *max_poll_records as i64, &[10, 1])
@@ -394,6 +418,9 @@ fn remedy(world: &World, reason: &Reason) -> Option<String> {
         Reason::Slow { host, .. } => format!("Remove the limit from {}.", name(host)),
         Reason::FailedDisk { broker } => format!("Repair the disk, and restart {}.", name(broker)),
         Reason::Frozen { client } => format!("Resume {}.", name(client)),
+        Reason::Down { client } => format!("Restart {}.", name(client)),
+        Reason::Bootstrap { .. } => "List the address of at least one running broker.".into(),
+        Reason::WrongAddress { .. } => "Set `advertised.listeners` to an address that this client can reach.".into(),
         Reason::PausedPartition { client } => format!("Make {} resume the partition.", name(client)),
         Reason::FailedPartition { client } => format!("Fix the cause of the exception, and restart {}.", name(client)),
         Reason::Throttled { .. } => "Raise the quota, or send less.".into(),

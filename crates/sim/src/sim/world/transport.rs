@@ -36,6 +36,11 @@ impl World {
         (found, to.clone())
     }
 
+    /// Returns the broker that an address leads a client to, whether or not that broker is running.
+    pub(in crate::sim) fn host_at(&self, client: HostId, address: &Endpoint) -> Option<HostId> {
+        self.listeners.get(address).copied().or_else(|| Some(self.route(client, address)?.ok()?.0))
+    }
+
     /// Opens a simulated TCP connection. It's refused if nothing is listening.
     pub(super) fn connect(&mut self, client: HostId, conn: ConnId, to: &Endpoint, cause: Option<EventId>) {
         let (host, socket) = self.find_listener(client, to, cause);

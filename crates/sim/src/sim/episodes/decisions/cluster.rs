@@ -9,6 +9,7 @@ use crate::machine::reasons::Halt;
 use crate::machine::{Fact, ZkModeFact, ZooKeeperFact};
 use crate::sim::election_reason;
 use crate::wire::zookeeper::WatchKind;
+use std::sync::Arc;
 
 const CONTROLLER_ZNODE: &str = "/controller";
 
@@ -66,7 +67,7 @@ impl Recorder<'_> {
 
             Fact::TopicCreated { topic, .. } => Basis::of(self.commands(Origin::Topic(topic.clone()))),
             Fact::TopicDeleted { topic } => {
-                self.set(State::Partitions(topic.clone()), event);
+                self.change_partitions(topic, event);
                 Basis::of(self.commands(Origin::Topic(topic.clone())))
             }
             Fact::TopicNotCreated { .. } => {
@@ -100,6 +101,11 @@ impl Recorder<'_> {
         })
     }
 
+    fn change_partitions(&mut self, topic: &Arc<str>, event: EventId) {
+        self.set(State::Partitions(topic.clone()), event);
+        self.decisions.changed_at.insert(State::Partitions(topic.clone()), self.inquiry.now);
+    }
+
     fn take_out_of_service(&mut self, event: EventId, broker: HostId) {
         self.decisions.states.remove(&State::InService(broker));
         self.set(State::OutOfService(broker), event);
@@ -126,13 +132,13 @@ impl Recorder<'_> {
         self.take_out_of_service(event, broker);
 
         // A broker that leads nothing is fenced as soon as it asks to shut down.
-        let Some(session) = session else { return Basis::of(self.commands(Origin::Process(broker))) };
+        let Some((session, expired_at)) = session else { return Basis::of(self.commands(Origin::Process(broker))) };
 
         // A new controller starts every session over.
         let controller = State::Controller(self.inquiry.world.cluster_of(broker) as usize);
         let is_restarted = self.decisions.changed_at.get(&controller).is_some_and(|at| *at >= session.since);
         let reason = Reason::BrokerSession { broker, timeout: session.span() };
-        Basis::expiry(reason, self.inquiry.origin(Origin::Fencing(broker)), session.since, self.inquiry.now)
+        Basis::expiry(reason, self.inquiry.origin(Origin::Fencing(broker)), session.since, expired_at)
             .and(self.state(controller).filter(|_| is_restarted))
     }
 
@@ -227,7 +233,7 @@ impl Recorder<'_> {
         let Decision { event, host: controller, .. } = *decision;
         let world = self.inquiry.world;
         let Some(old) = &decision.old_roles else {
-            self.set(State::Partitions(tp.topic.clone()), event);
+            self.change_partitions(&tp.topic, event);
             return Basis::of(self.inquiry.why_added(tp).events());
         };
 
@@ -296,10 +302,10 @@ impl Recorder<'_> {
 
         if let Some(decision) = self.state(State::OutOfService(follower)).or(failed_disk) {
             basis.events.push(decision);
-        } else if let Some((timer, leader)) = timer.zip(leader.and_then(|id| world.host_of_node(id))) {
+        } else if let Some(((timer, expired_at), leader)) = timer.zip(leader.and_then(|id| world.host_of_node(id))) {
             let reason = Reason::LaggingFollower { leader, follower, timeout: timer.span() };
             let expiry =
-                Basis::expiry(reason, self.inquiry.origin(Origin::Isr(tp.clone(), id)), timer.since, self.inquiry.now);
+                Basis::expiry(reason, self.inquiry.origin(Origin::Isr(tp.clone(), id)), timer.since, expired_at);
             basis.events.extend(expiry.events);
             basis.waits.extend(expiry.waits);
         } else {

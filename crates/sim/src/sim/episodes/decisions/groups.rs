@@ -118,7 +118,8 @@ impl<'a> Recorder<'a> {
         let joined = self.state(State::Joined(host));
         let is_its_start =
             |event| self.state(State::Started(host)) <= joined && Some(event) <= self.state(State::Started(host));
-        for action in self.inquiry.origin(Origin::Membership(host)).iter().filter(|it| !is_its_start(it.event)) {
+        let membership = self.inquiry.origin(Origin::Membership(host));
+        for action in membership.iter().filter(|it| it.is_command && !is_its_start(it.event)) {
             causes.add(&Causes::of(action.clone()));
         }
         causes
@@ -131,7 +132,7 @@ impl<'a> Recorder<'a> {
         };
 
         // Without a fault, the cause is the workload that it was started with.
-        let start = self.state(State::Started(host)).filter(|_| causes.is_empty());
+        let start = self.state(State::Started(host)).filter(|_| causes.events().next().is_none());
         let timeout = consumer.config().max_poll_interval;
         Basis::expiry(Reason::PollTimeout { client: host, timeout }, causes, earlier(now, timeout), now).and(start)
     }
@@ -174,8 +175,21 @@ impl<'a> Recorder<'a> {
             _ if !changes.is_empty() => Basis::of(changes),
             Some(Rebalance::MetadataChanged) => {
                 let topics = self.group(group).into_iter().flat_map(|state| state.flows.keys());
-                let changed = topics.filter_map(|tp| self.state(State::Partitions(tp.topic.clone()))).max();
-                Basis::of(changed.filter(|it| Some(*it) > previous))
+                let states = topics.map(|tp| State::Partitions(tp.topic.clone()));
+                let changed =
+                    states.filter_map(|it| Some((self.state(it.clone())?, *self.decisions.changed_at.get(&it)?)));
+                let Some((change, at)) = changed.max().filter(|(it, _)| Some(*it) > previous) else {
+                    return Basis::default();
+                };
+
+                // In a classic group, it takes a member to notice.
+                let member = self.sender.and_then(|host| Some((host, self.inquiry.world.consumer_on(host)?)));
+                let is_classic = self.group(group).is_some_and(|it| it.protocol == Some(GroupKind::Classic));
+                let waits = member.filter(|_| is_classic).map(|(client, consumer)| {
+                    let reason = Reason::MetadataAge { client, age: consumer.config().common.metadata_max_age };
+                    (Obstacle::certain(reason, Causes::default()), at, self.inquiry.now)
+                });
+                Basis { waits: Vec::from_iter(waits), ..Basis::of([change]) }
             }
             Some(Rebalance::AssignmentNotStored) => {
                 let Some(obstacle) = self.inquiry.offsets_obstacle(group, true).filter(|it| it.is_certain) else {

@@ -27,11 +27,11 @@ pub(super) struct Decisions {
     /// The event that put each thing in its current state.
     states: OrdMap<State, EventId>,
 
-    /// The timers that machines have reported as expired, until their decisions are committed.
-    pub(super) expired_sessions: OrdMap<HostId, Countdown>,
-    pub(super) lagging_followers: OrdMap<(TopicPartition, i32), Countdown>,
+    /// The timers that machines have reported as expired, and when, until their decisions are committed.
+    pub(super) expired_sessions: OrdMap<HostId, (Countdown, SimTime)>,
+    pub(super) lagging_followers: OrdMap<(TopicPartition, i32), (Countdown, SimTime)>,
     zookeeper_timeouts: OrdMap<i64, SimDuration>,
-    /// When each controller and ZooKeeper leader took over, and when each rebalance started.
+    /// When each controller and ZooKeeper leader took over, each topic changed, and each rebalance started.
     changed_at: OrdMap<State, SimTime>,
 
     /// The host of each member that has joined, by its name in the trace.
@@ -134,11 +134,11 @@ impl Basis {
     }
 
     /// Returns the grounds for a timer that has expired. Like a stall, the wait for it starts with the trouble.
-    fn expiry(reason: Reason, causes: Causes, since: SimTime, now: SimTime) -> Self {
+    fn expiry(reason: Reason, causes: Causes, since: SimTime, end: SimTime) -> Self {
         let start = causes.iter().next().map_or(since, |first| first.at.max(since));
         Self {
             events: causes.events().collect(),
-            waits: vec![(Obstacle::certain(reason, causes), start, now)],
+            waits: vec![(Obstacle::certain(reason, causes), start.min(end), end)],
             ..Self::default()
         }
     }
