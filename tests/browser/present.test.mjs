@@ -59,8 +59,8 @@ for (const colorScheme of ["light", "dark"]) {
         await onStage(page, /^broker 2, down, leader count/);
         await click(page, "PageDown", "Broker 3 is the new leader of orders-0.");
         await onStage(page, /^orders-0 on broker 3, leader/);
-        await click(page, "PageDown", "Writes have resumed.");
-        assert.match(await page.locator(".caption p").innerText(), /^For \d+(\.\d)? s, orders-0 couldn’t accept writes\.$/);
+        await click(page, "PageDown", "Writes from checkout have resumed.");
+        assert.match(await page.locator(".caption p").innerText(), /^For \d+(\.\d)? s, it couldn’t write to orders-0\.$/);
         const last = await state(page);
         await page.keyboard.press("PageDown");
         await page.waitForTimeout(600);

@@ -45,7 +45,7 @@ test("during playback, notable events are captioned and announced, but routine o
     await page.getByRole("button", { name: "Play", exact: true }).click();
     await page.waitForFunction(() => window.said.some(([, text]) => text.includes("new leader")), undefined, { timeout: 30_000 });
     const said = await page.evaluate(() => window.said);
-    assert.match(said[0][1], /^Broker \d is not responding\. The controller waits 9 s for a heartbeat\.$/);
+    assert.match(said[0][1], /^Broker \d is not responding\. The controller is waiting for broker \d’s heartbeat\. broker\.session\.timeout\.ms is 9 s\.$/);
     assert.equal(said.find(([, text]) => /Fetch|Produce|__/.test(text)), undefined, JSON.stringify(said));
     for (let n = 1; n < said.length; n += 1) assert.ok(said[n][0] - said[n - 1][0] > 1_300, JSON.stringify(said));
     assert.equal(await flipSwitch(page, "Announcements"), false);
@@ -60,7 +60,7 @@ test("a crash shows its causes in order with the setting, and its messages are o
     await begun(page, ORDERS);
     const found = await causes(page, [["crash leader(orders-0)", 16]]);
     assert.equal(found[0], "You crashed broker 2.");
-    assert.match(found[1], /^Controller \d+ got no heartbeat from broker 2 for [\d.]+ s\. broker\.session\.timeout\.ms=9000$/);
+    assert.match(found[1], /^The controller waited for broker 2’s heartbeat \([\d.]+ s\)\. broker\.session\.timeout\.ms=9000$/);
     assert.match(found[3], /^Broker 3, first in the ISR, became the leader of orders-0 in epoch 1\.$/);
     assert.equal(await told(page), "Broker 2 is down. orders-0 has 2 of 3 replicas left.");
     const chain = page.locator(".why details li").first();
@@ -74,7 +74,7 @@ fullTier("a follower with a cut link shows the missing fetch and the relevant se
     await begun(page, ORDERS);
     const found = await causes(page, [["cut broker 2 broker 3", 20]]);
     assert.equal(found[0], "You cut the link between broker 2 and broker 3.");
-    assert.match(found[1], /^Leader 2 got no fetch from broker 3 for [\d.]+ s\. replica\.lag\.time\.max\.ms=10000$/);
+    assert.match(found[1], /^Broker 2 waited for a fetch from broker 3, which was still in the ISR \([\d.]+ s\)\. replica\.lag\.time\.max\.ms=10000$/);
     assert.match(found[2], /^Broker 3 left the ISR of orders-0\./);
   }, wide));
 
@@ -107,6 +107,6 @@ run 15s
     await page.getByRole("heading", { name: /billing/ }).waitFor();
     const found = await causes(page, [["show time()", 17]]);
     assert.equal(found[0], "You crashed c2.");
-    assert.match(found[1], /got no heartbeat( or commit)? from c2 for 10 s\. session\.timeout\.ms=10000$/);
+    assert.match(found[1], /^The coordinator waited for c2’s session to expire \([\d.]+ s\)\. session\.timeout\.ms=10000$/);
     assert.equal(found.at(-1), "c1 is assigned orders-0 and orders-1.");
   }, wide));

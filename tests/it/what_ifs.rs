@@ -97,7 +97,7 @@ fn a_second_crash_is_measured_by_the_producer_that_waited_longest() {
     assert_verdict(
         &compare_setting(branches, Owner::Topic("orders".into()), "min.insync.replicas", "1"),
         "`checkout` stalled for 65..75 s with `min.insync.replicas=2` and stalled for 14..24 s with `min.insync.replicas=1`.",
-        "which blocks `acks=all` writes",
+        "the ISR had 1 replica, but 2 were required",
     );
 }
 
@@ -109,7 +109,7 @@ fn with_two_brokers_down_only_acks_1_keeps_writing() {
     assert_verdict(
         &comparison,
         "`checkout` stalled for at least 24..25 s with `acks=all` and stalled for 7..13 s with `acks=1`.",
-        "`orders` had 1 in-sync replica but needed 2, which blocks `acks=all` writes. With `acks=1`, consumers can’t read",
+        "the ISR had 1 replica, but 2 were required. With `acks=1`, consumers can’t read",
     );
     assert_eq!(tones(&comparison), [Tone::Bad, Tone::Quiet]);
 }
@@ -138,7 +138,7 @@ fn a_blocked_producer_is_named_even_if_another_one_keeps_writing() {
         &comparison,
         "after 14..25 s, `checkout` never stalled with `min.insync.replicas=2` and stalled for at least 18..20 s with \
          `min.insync.replicas=3`.",
-        "With `min.insync.replicas=3`, `orders` had 2 in-sync replicas but needed 3",
+        "With `min.insync.replicas=3`, the ISR had 2 replicas, but 3 were required",
     );
 }
 
@@ -193,7 +193,7 @@ fn an_outage_is_not_over_while_a_producer_is_blocked() {
     assert_verdict(
         &compare(branches, &what_if).expect("it runs"),
         "after 14..25 s, `checkout` never stalled without broker 1’s crash and stalled for at least 18..30 s with it.",
-        "`orders` had 1 in-sync replica but needed 2",
+        "the ISR had 1 replica, but 2 were required",
     );
 }
 
@@ -202,13 +202,13 @@ fn an_outage_is_not_over_while_a_producer_is_blocked() {
 fn an_outage_names_its_cause() {
     assert_verdict(
         &compare_command(scenario("first", ""), "crash broker 1"),
-        "writes never stopped without broker 1’s crash and stopped on `orders-2` for 7..12 s with it.",
-        "the leader of `orders-2` was down, and the controller hadn’t replaced it yet",
+        "`kiosk` never stalled without broker 1’s crash and stalled for 7..12 s with it.",
+        "the controller waited for broker 1’s heartbeat",
     );
     assert_verdict(
         &compare_command(scenario("leader-crash", ""), "crash broker 2"),
-        "writes stopped for 7..12 s without broker 2’s crash and stopped for at least 19..30 s with it.",
-        "there was no active controller",
+        "`shop` stalled for 7..12 s without broker 2’s crash and stalled for at least 19..30 s with it.",
+        "the controller quorum had no majority",
     );
 }
 
@@ -222,7 +222,7 @@ fn stopping_a_client_is_neither_a_tie_nor_an_improvement() {
     );
     assert_verdict(
         &compare_command(scenario("leader-crash", ""), "crash consumer billing"),
-        "`billing` never stalled without the consumer’s crash and stalled for at least 48..60 s with it.",
+        "`billing` stalled for 7..12 s without the consumer’s crash and stalled for at least 48..60 s with it.",
         "`billing` wasn’t running",
     );
 }
@@ -235,7 +235,7 @@ fn a_session_timeout_decides_how_long_a_group_stalls() {
         &compare_setting(branches, Owner::Consumer("bill-1".into()), "session.timeout.ms", "10000"),
         "`billing` stalled for 42..49 s with `session.timeout.ms=45000` and stalled for 8..17 s with \
          `session.timeout.ms=10000`.",
-        "`bill-1` stopped sending heartbeats",
+        "the coordinator waited for `bill-1`’s session to expire",
     );
 }
 
@@ -260,7 +260,7 @@ fn a_setting_without_an_effect_is_a_tie_that_mentions_the_shared_outage() {
     assert_verdict(
         &compare_setting(scenario("leader-crash", ""), producer("shop"), "batch.size", "20000"),
         "clients got about the same results with `batch.size=16384` as with `batch.size=20000`.",
-        "stopped for",
+        "`shop` stalled for",
     );
 }
 
@@ -269,8 +269,8 @@ fn a_setting_without_an_effect_is_a_tie_that_mentions_the_shared_outage() {
 fn a_longer_outage_is_blamed_on_what_only_that_side_has() {
     assert_verdict(
         &compare_setting(scenario("rack-loss", ""), Owner::Topic("orders".into()), "min.insync.replicas", "3"),
-        "writes stopped for 8..12 s with `min.insync.replicas=2` and stopped for 14..19 s with `min.insync.replicas=3`.",
-        "`orders` had 2 in-sync replicas but needed 3",
+        "`shop` stalled for 8..12 s with `min.insync.replicas=2` and stalled for 14..19 s with `min.insync.replicas=3`.",
+        "the ISR had 2 replicas, but 3 were required",
     );
 }
 
@@ -313,7 +313,7 @@ fn a_forced_election_is_not_blamed_on_the_setting() {
 fn outages_add_up_and_a_lower_min_isr_names_its_risk() {
     assert_verdict(
         &compare_setting(scenario("slow-followers", ""), Owner::Topic("orders".into()), "min.insync.replicas", "1"),
-        "writes stopped for 18..20 s with `min.insync.replicas=2` and stopped for 10..12 s with `min.insync.replicas=1`.",
+        "`shop` stalled for 18..20 s with `min.insync.replicas=2` and stalled for 10..12 s with `min.insync.replicas=1`.",
         "`min.insync.replicas=1` can lose acknowledged orders",
     );
 }
@@ -332,11 +332,12 @@ run 75s";
 #[test]
 #[ignore = "CI tier"]
 fn an_open_transaction_stalls_a_read_committed_consumer() {
+    // Both sides also wait 3 s for the group's first rebalance.
     let branches = || scenario("one-broker", OPEN_TRANSACTION);
     assert_verdict(
         &compare_setting_from_start(branches(), producer("tx"), "transaction.timeout.ms", "5000"),
-        "`g` stalled for 60..71 s with `transaction.timeout.ms=60000` and stalled for 5..16 s with it set to `5000`.",
-        "an open transaction held back `orders-0`",
+        "`g` stalled for 63..74 s with `transaction.timeout.ms=60000` and stalled for 8..19 s with it set to `5000`.",
+        "the open transaction of `t1` kept `read_committed` consumers from reading",
     );
     let uncommitted =
         compare_setting_from_start(branches(), Owner::Consumer("rc".into()), "isolation.level", "read_uncommitted");
@@ -479,7 +480,7 @@ fn a_failover_repeats_records_but_does_not_skip_the_processed_ones() {
 fn records_that_a_dead_consumer_polled_are_still_waiting() {
     assert_verdict(
         &compare_setting_from_start(scenario("poison-pill", ""), billing(), "session.timeout.ms", "45000"),
-        "`billing` stalled for 12..18 s with `session.timeout.ms=6000` and stalled for at least 45..60 s with `session.timeout.ms=45000`.",
+        "`billing` stalled for 15..21 s with `session.timeout.ms=6000` and stalled for at least 48..63 s with `session.timeout.ms=45000`.",
         "",
     );
 }
@@ -521,5 +522,5 @@ fn a_change_before_its_topic_exists_says_so() {
 #[ignore = "CI tier"]
 fn a_dead_leader_is_not_blamed_when_a_new_one_would_be_below_min_isr() {
     let comparison = compare_command(scenario("rack-loss", ""), "crash broker 6");
-    assert!(comparison.detail.contains("but needed 2"), "{}", comparison.detail);
+    assert!(comparison.detail.contains("but 2 were required"), "{}", comparison.detail);
 }

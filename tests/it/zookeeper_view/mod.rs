@@ -101,7 +101,7 @@ fn the_cluster_waits_for_a_dead_brokers_session_to_expire() {
         assert_no_kraft(&line.text);
     }
     let texts = causes(&watch, &frames, if id == 2 { MarkKind::Election } else { MarkKind::IsrShrinks });
-    let silent = format!("ZooKeeper got no ping from broker {id} for ");
+    let silent = format!("ZooKeeper waited for broker {id}’s session to expire (");
     let notified =
         format!("A watch notified the controller (broker {}) that broker {id} was gone.", controller(watch.scene()));
     assert_prefixes(&texts[..4], &["You crashed", &silent, "ZooKeeper expired the broker’s session", &notified]);
@@ -127,9 +127,9 @@ fn the_race_has_a_winner_and_causes() {
     let won = format!("Broker {} created /controller first, so it became the controller", race.winner);
     let prefixes = [
         "You crashed",
-        "ZooKeeper got no ping",
+        "ZooKeeper waited for broker",
         "ZooKeeper expired the broker’s session",
-        "That triggered the /controller watch for brokers",
+        "That triggered the /controller watch for broker",
         &won,
     ];
     assert_prefixes(&causes(&watch, &frames, MarkKind::Controller), &prefixes);

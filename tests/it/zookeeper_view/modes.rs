@@ -41,7 +41,7 @@ fn a_leader_crash_is_detected_later_with_zookeeper() {
         assert!((12.0..=21.0).contains(&zookeeper) && (7.0..=10.5).contains(&kraft), "{}", comparison.sentence);
         assert!(
             comparison.sentence.starts_with("In this run, a new leader")
-                && comparison.detail.starts_with("In this run, writes stopped for"),
+                && comparison.detail.starts_with("In this run, `shop` stalled for"),
             "{comparison:#?}"
         );
     }
@@ -54,7 +54,7 @@ fn writes_wait_for_a_new_controller_only_with_zookeeper() {
     let [zookeeper, kraft] = seconds(&comparison);
     assert!((12.0..=21.0).contains(&zookeeper) && kraft < 5.0, "{}", comparison.sentence);
     assert!(
-        comparison.sentence.contains("new controller") && comparison.detail.ends_with("and never stopped with KRaft."),
+        comparison.sentence.contains("new controller") && comparison.detail.ends_with("and never stalled with KRaft."),
         "{comparison:#?}"
     );
 }

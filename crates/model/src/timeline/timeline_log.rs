@@ -234,6 +234,13 @@ impl TimelineLog {
         let (Some(Selection::Partition(tp)), MarkDetail::Resumed(_, from)) = (&mark.about, &mark.detail) else {
             return;
         };
+
+        // Each producer has its own stall, but the partition's outage ends with the first write that gets through.
+        let previous = self.outages(tp).last();
+        if previous.is_some_and(|previous| *from < previous.to) {
+            return;
+        }
+
         let broker_down = self.processes.values().flatten().any(|it| !it.up && (*from..=mark.at).contains(&it.at));
         self.outages.entry(tp.clone()).or_default().push(Outage { id: mark.id, from: *from, to: mark.at, broker_down });
     }

@@ -36,6 +36,11 @@ pub(super) enum Reason {
         broker: HostId,
         timeout: SimDuration,
     },
+    /// The ZooKeeper session of the broker that was the controller.
+    ControllerSession {
+        broker: HostId,
+        timeout: SimDuration,
+    },
     /// In ZooKeeper mode, this has no separate timer.
     ControllerElection {
         timeout: Option<SimDuration>,

@@ -108,7 +108,7 @@ impl<'a> Inquiry<'a> {
         let session = znode.and_then(|znode| self.zookeeper_session(|id| id == znode.stat.ephemeral_owner));
         Err(match session {
             Some((broker, until, timeout)) if let Some(silence) = self.silence(broker) => {
-                Obstacle::certain(Reason::ZooKeeperSession { broker, timeout }, silence).until(until)
+                Obstacle::certain(Reason::ControllerSession { broker, timeout }, silence).until(until)
             }
             _ => Obstacle::certain(Reason::ControllerElection { timeout: None }, causes),
         })

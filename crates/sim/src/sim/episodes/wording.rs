@@ -69,6 +69,14 @@ impl Sentences<'_> {
             Reason::ZooKeeperSession { broker, .. } => {
                 ("Detecting the failure", format!("ZooKeeper {waited} for {}'s session to expire.", name(broker)))
             }
+            Reason::ControllerSession { broker, .. } => (
+                "Detecting the failure",
+                format!(
+                    "{} {} `/controller`, so ZooKeeper {waited} for its session to expire.",
+                    node(broker),
+                    tense("owned", "owns")
+                ),
+            ),
             Reason::ControllerElection { .. } => {
                 ("Electing a controller", format!("The cluster {waited} for a new active controller."))
             }
@@ -350,7 +358,9 @@ fn setting(world: &World, reason: &Reason) -> Option<Setting> {
         Reason::BrokerSession { timeout, .. } | Reason::OldSession { timeout, .. } => {
             timer("broker.session.timeout.ms", Cluster, timeout, &[9_000, 4_000])
         }
-        Reason::ZooKeeperSession { timeout, .. } => timer("zookeeper.session.timeout.ms", Cluster, timeout, &[6_000]),
+        Reason::ZooKeeperSession { timeout, .. } | Reason::ControllerSession { timeout, .. } => {
+            timer("zookeeper.session.timeout.ms", Cluster, timeout, &[6_000])
+        }
         Reason::ControllerElection { timeout: Some(timeout) } => {
             timer("controller.quorum.fetch.timeout.ms", Cluster, timeout, &[2_000, 1_000])
         }
