@@ -83,6 +83,12 @@ fn two_faults_at_once_each_get_their_own_episode() {
 }
 
 #[test]
+fn nobody_waits_for_a_heartbeat_after_a_graceful_shutdown() {
+    let script = format!("{CLUSTER}{TRAFFIC}\nrun 5s\nstop broker 3\nrun 2s").replace("datacenter", "teaching");
+    check(&script, &["stop broker 3", "!heartbeat"]);
+}
+
+#[test]
 fn a_rack_fault_is_named() {
     for verb in ["pause", "cut"] {
         check_traffic(&format!("run 5s\n{verb} rack a\nrun 5s"), &[&format!("{verb} rack a"), "p, writing to"]);
@@ -214,8 +220,8 @@ fn a_client_that_cannot_start_says_why() {
     check_traffic(&format!("producer q --topic u --rate 1/s {lost}\nrun 5s"), &["producer q: q", phrase]);
 
     let commands =
-        "crash broker 3\nrun 12s\nproducer q --topic t --rate 1/s --command-property bootstrap.servers=localhost:9392";
-    check_traffic(&format!("{commands}\nrun 5s"), &["q can't write", "crash broker 3", phrase]);
+        "crash broker 3\nrun 12s\nproducer q --topic t --rate 1/s --command-property bootstrap.servers=localhost:9094";
+    check_traffic(&format!("{commands}\nrun 5s"), &["crash broker 3", "q, writing", phrase, "!no command"]);
 
     let script = format!("{CLUSTER} --set auto.create.topics.enable=false\nproducer q --topic u --rate 1/s\nrun 5s");
     check(&script, &["producer q: u doesn't exist"]);

@@ -207,7 +207,7 @@ impl<'a> Summary<'a> {
                 measure.worse_side(self.runs) == 1 && self.restarted_clients() == Some(Target::Consumers)
             }
             // A new producer has no metadata, so a fault can stop it before it has sent anything.
-            Measure::Blocked(_) | Measure::WrittenTwice | Measure::Reordered | Measure::Readable => {
+            Measure::WrittenTwice | Measure::Reordered | Measure::Readable => {
                 matches!(self.restarted_clients(), Some(Target::Producer(_)))
             }
             _ => false,

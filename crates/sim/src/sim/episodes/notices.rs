@@ -143,6 +143,12 @@ impl Inquiry<'_> {
 
     /// Explains a broker that hasn't been fenced although it's gone, or that can't get back into service.
     fn missing_broker(&self, host: HostId) -> Option<Explanation> {
+        if let Err(obstacle) = self.controller(self.world.cluster_of(host))
+            && matches!(obstacle.reason, Reason::ControllerSession { broker, .. } if broker == host)
+        {
+            return Some(self.waiting(&obstacle));
+        }
+
         let obstacle = self.broker_obstacle(host)?;
         let has_session = matches!(obstacle.reason, Reason::BrokerSession { .. } | Reason::ZooKeeperSession { .. });
         let is_registered = self.world.episodes.decisions.state(super::decisions::State::OutOfService(host)).is_none();

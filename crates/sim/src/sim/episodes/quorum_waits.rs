@@ -183,8 +183,13 @@ impl<'a> Inquiry<'a> {
         } else {
             let controller = self.quorum_controller_on(self.controller(cluster).ok()?)?;
             let (until, timeout) = ControllerWaits(controller).fencing(server.id())?;
+
+            // After a graceful shutdown, the session only matters to the broker's next process.
+            let registration = controller.metadata().brokers().registration(server.id());
+            let has_left = registration.is_some_and(|it| it.fenced || it.in_controlled_shutdown);
             let reason = match is_restarted {
                 true => Reason::OldSession { broker, timeout },
+                false if has_left => return None,
                 false => Reason::BrokerSession { broker, timeout },
             };
             (reason, until)

@@ -143,7 +143,7 @@ impl Sentences<'_> {
             ),
             Reason::LaggingFollower { leader, follower, .. } => (
                 "Waiting for a follower",
-                format!("{} {waited} for a fetch from {}, which {was} still in the ISR.", node(leader), name(follower)),
+                format!("{} {waited} for {}, which {was} still in the ISR.", node(leader), name(follower)),
             ),
             Reason::IsrChange { leader } => {
                 ("Shrinking the ISR", format!("{} {waited} for the controller to shrink the ISR.", node(leader)))
