@@ -78,8 +78,11 @@ fn causes_json(causes: &[EpisodeCause]) -> Vec<Value> {
 fn episode_json(episode: &Episode) -> Value {
     json!({
         "summary": plain_text(&episode.summary),
-        "lost": episode.lost,
-        "duplicates": episode.duplicates,
+        "lost": episode.harm.lost,
+        "failed": episode.harm.failed,
+        "skipped": episode.harm.skipped,
+        "duplicates": episode.harm.duplicates,
+        "details": Vec::from_iter(episode.details.iter().map(|text| plain_text(text))),
         "causes": causes_json(&episode.causes),
         "workloads": Vec::from_iter(episode.workloads.iter().map(|text| plain_text(text))),
         "stalls": Vec::from_iter(episode.stalls.iter().map(stall_json)),

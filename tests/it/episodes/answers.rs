@@ -178,13 +178,13 @@ fn whatever_is_idle_says_why() {
     let first = other.replace("RoundRobin", "Sticky");
     let commands =
         format!("consumer a --topic t --group g {first}\nrun 8s\nconsumer b --topic t --group g {other}\nrun 3s");
-    check_traffic(&commands, &["consumer b: It exited after an exception"]);
+    check_traffic(&commands, &["consumer b: It exited after an error"]);
 }
 
 #[test]
 fn a_slow_consumer_is_one_episode_with_its_workload_as_the_cause() {
     let slow = GROUP.replace("--group g", "--group g --work 500ms --command-property max.poll.interval.ms=10000");
-    let cause = "took longer than max.poll.interval.ms to process a batch, so it left the group";
+    let cause = "took longer than max.poll.interval.ms to process one poll's records, so it left the group";
     check_traffic(&format!("{slow}\nrun 80s"), &["processed again", cause, "max.poll.records", "!no command to blame"]);
 }
 
@@ -208,7 +208,7 @@ fn both_phases_of_a_cooperative_rebalance_have_the_same_cause() {
 #[test]
 fn a_closing_consumer_waits_for_its_coordinator() {
     let commands = format!("{GROUP}\npause coordinator(g)\nclose c1\nrun 5s");
-    check_traffic(&commands, &["pause coordinator(g)", "close c1", "!committing its offsets"]);
+    check_traffic(&commands, &["pause coordinator(g)", "close c1", "!offsets and closing"]);
 }
 
 #[test]
@@ -286,4 +286,95 @@ fn a_bare_name_can_ask_for_a_clients_state() {
     let script = format!("{CLUSTER}{TRAFFIC}\n{GROUP}\ncrash consumer c2\nexpect state(c2) = state(consumer c2)");
     let output = crate::cli::terrarium(&["run", "-"], &script);
     assert_eq!(output.status, 0, "{}", output.err);
+}
+
+#[test]
+fn failed_sends_belong_to_the_stall_that_outlasted_them() {
+    let producer = "producer q --topic t --rate 5/s --command-property delivery.timeout.ms=5000 \
+                    --command-property request.timeout.ms=2000";
+    let commands = format!("{producer}\nrun 3s\nstop broker 2\nstop broker 3\nrun 12s");
+    check_traffic(&commands, &["failed to send", "stop broker 3", "q ran out of time", "!no command"]);
+}
+
+#[test]
+fn an_acl_is_blamed_for_what_it_denies() {
+    let cluster = format!(
+        "{CLUSTER} --set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer \
+         --set allow.everyone.if.no.acl.found=true"
+    );
+    let acl = "kafka-acls.sh --add --allow-principal User:bob --operation All";
+    let script = format!("{cluster}{TRAFFIC}\nrun 3s\n{acl} --topic t\nrun 3s");
+    check(&script, &["failed to send", "All --topic t", "TOPIC_AUTHORIZATION_FAILED"]);
+
+    let script = format!("{cluster}{TRAFFIC}\n{GROUP}\n{acl} --group g\nrun 10s");
+    check(&script, &["g can't read", "All --group g", "exited after an error: Not authorized"]);
+}
+
+#[test]
+fn skipped_records_belong_to_the_deletion() {
+    let plan = r#"echo '{"version":1,"partitions":[{"topic":"t","partition":0,"offset":90}]}' > plan.json"#;
+    let deletion = format!("{plan}\nkafka-delete-records.sh --offset-json-file plan.json");
+    let commands = format!("{GROUP}\nclose c1\nclose c2\nrun 15s\n{deletion}\nconsumer c3 --topic t --group g\nrun 6s");
+    check_traffic(
+        &commands,
+        &["were skipped", "kafka-delete-records.sh", "had been deleted, so it used auto.offset.reset"],
+    );
+}
+
+#[test]
+fn a_deleted_topic_stalls_its_producer() {
+    let script = format!("{CLUSTER} --set auto.create.topics.enable=false{TRAFFIC}\nrun 3s");
+    check(&format!("{script}\nkafka-topics.sh --delete --topic t\nrun 5s"), &["--delete", "t doesn't exist"]);
+}
+
+#[test]
+fn a_poison_record_is_named() {
+    let send = "run 8s\nsend p value=bad partition=0\nrun 5s";
+    check_traffic(&format!("consumer c --topic t --group g --fail-on bad\n{send}"), &["c is retrying offset"]);
+
+    let phrases = ["g can't read", "Cause: c exited after an error: the application fails on t-0"];
+    check_traffic(&format!("consumer c --topic t --group g --poison bad\n{send}"), &phrases);
+}
+
+#[test]
+fn a_broker_that_halts_says_why() {
+    let phrases = ["fill disk broker 2", "Broker 2 exited after an error", "broker 2: It exited after an error"];
+    check_traffic("run 3s\nfill disk broker 2 --free 1000\nrun 25s", &phrases);
+}
+
+#[test]
+fn a_crashed_copier_stalls_its_group_and_its_readers() {
+    let copier = |name| format!("copier {name} --from t --to out --group g --transactional-id {name} --work 100ms");
+    let reader = "consumer c --topic out --command-property isolation.level=read_committed";
+    let commands = format!("kafka-topics.sh --create --topic out\n{}\n{}\n{reader}", copier("k1"), copier("k2"));
+    check_traffic(&format!("{commands}\nrun 15s\ncrash copier k1\nrun 55s"), &["crash copier k1", "k1's session"]);
+}
+
+#[test]
+fn the_coordinator_can_see_that_a_streams_instance_is_gone() {
+    let commands = "kafka-topics.sh --create --topic out\nstreams app --from t --to out --instances 2\nrun 20s";
+    let phrases = ["crash instance app-1", "only what the brokers can see", "app-1's session"];
+    check_traffic(&format!("{commands}\ncrash instance app-1\nrun 10s"), &phrases);
+}
+
+#[test]
+fn a_rolling_restart_of_static_members_is_blamed_as_it_was_typed() {
+    let group = "consumer c --count 2 --topic t --group g --command-property group.instance.id=i{n}\nrun 12s";
+    let phrases = ["roll group g --down 5s", "static member c-1 to return", "!close c-1"];
+    check_traffic(&format!("{group}\nroll group g --down 5s\nrun 20s"), &phrases);
+}
+
+#[test]
+fn a_cooperative_rebalance_waits_for_a_slow_listener() {
+    let assignor = "partition.assignment.strategy=org.apache.kafka.clients.consumer.CooperativeStickyAssignor";
+    let consumer = |name| format!("consumer {name} --topic t --group g --revoke-cost 5s --command-property {assignor}");
+    let commands = format!("{}\nrun 12s\n{}\nrun 15s", consumer("c1"), consumer("c2"));
+    check_traffic(&commands, &["consumer c2", "c1's rebalance listener", "!didn't include", "!--create"]);
+}
+
+#[test]
+fn a_share_group_does_not_wait_for_a_busy_member() {
+    let group = GROUP.replace("--group g", "--group g --share --work 100ms");
+    let commands = format!("{group}\ncrash consumer c1\nrun 65s");
+    check_traffic(&commands, &["group.share.session.timeout.ms", "!too busy to poll", "!no command"]);
 }

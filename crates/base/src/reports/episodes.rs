@@ -57,11 +57,23 @@ pub struct Episode {
     pub start: SimTime,
     /// Empty if the cause is a setting or a workload.
     pub causes: Vec<EpisodeCause>,
-    /// What applications did to start it without any command, such as taking too long to poll.
+    /// What processes did without being told to, such as exiting or taking too long to poll.
     pub workloads: Vec<String>,
     pub stalls: Vec<Stall>,
-    /// The acknowledged records that were lost, and the records that a group processed again.
+    pub harm: Harm,
+    /// Sentences that say how the harm came about.
+    pub details: Vec<String>,
+}
+
+/// The numbers of records that something went wrong with.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Harm {
+    /// Acknowledged, and then lost.
     pub lost: u64,
+    /// A producer couldn't deliver them, and stopped trying.
+    pub failed: u64,
+    /// A group jumped over them, or processed them again.
+    pub skipped: u64,
     pub duplicates: u64,
 }
 
@@ -156,7 +168,7 @@ pub enum NoticeKind {
     Overworked,
     /// A consumer can't use its coordinator.
     Uncoordinated,
-    /// A producer can't send its records, or has given up on its latest ones.
+    /// A producer can't send its records, or its latest ones have failed.
     Failing,
     Exited,
 }
@@ -187,16 +199,33 @@ impl StallKind {
         }
     }
 
-    /// A reader often just waits for the same thing as a writer, so its stall only matters more if it's clearly longer.
+    /// A consumer often waits for the same thing as a producer, so its stall only matters more if it's clearly longer.
     pub fn weigh(self, length: SimDuration) -> u64 {
         length.0 * if self == Self::Writes { 3 } else { 2 }
     }
 }
 
 impl Stall {
+    /// Returns its client as the subject of a sentence.
+    pub fn client_text(&self) -> String {
+        match self.subject {
+            EpisodeSubject::Partition(_) => "Real producers".into(),
+            _ => format!("`{}`", self.client),
+        }
+    }
+
     /// Returns its length, or its length so far.
     pub fn length(&self, now: SimTime) -> SimDuration {
         self.end.unwrap_or(now).since(self.start)
+    }
+}
+
+impl std::ops::AddAssign for Harm {
+    fn add_assign(&mut self, other: Self) {
+        self.lost += other.lost;
+        self.failed += other.failed;
+        self.skipped += other.skipped;
+        self.duplicates += other.duplicates;
     }
 }
 

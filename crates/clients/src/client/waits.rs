@@ -35,6 +35,8 @@ pub enum Activity {
     OtherWork {
         until: SimTime,
     },
+    /// It keeps trying a record that it can't process.
+    Retrying,
     Listener {
         until: SimTime,
     },

@@ -96,7 +96,7 @@ pub(super) fn quiet_problem(context: &CaptionContext<'_>) -> Option<StateCaption
     let problem = notice_caption(context, |notice| match notice.kind {
         NoticeKind::Exited => Some((CaptionWeight::State, "has *stopped running*")),
         NoticeKind::Failing => Some((CaptionWeight::State, "*can’t write*")),
-        NoticeKind::Unaware => Some((CaptionWeight::State, "is *missing a new partition*")),
+        NoticeKind::Unaware => Some((CaptionWeight::State, "has *stale metadata*")),
         _ => None,
     });
 
@@ -104,7 +104,7 @@ pub(super) fn quiet_problem(context: &CaptionContext<'_>) -> Option<StateCaption
     problem.or_else(|| {
         notice_caption(context, |notice| match notice.kind {
             NoticeKind::Idle if !is_broker(notice) => Some((CaptionWeight::Calm, "has *nothing to read*")),
-            NoticeKind::Idle if notice.deadline.is_some() => Some((CaptionWeight::Calm, "*only follows*")),
+            NoticeKind::Idle if notice.deadline.is_some() => Some((CaptionWeight::Calm, "is *only a follower*")),
             _ => None,
         })
     })

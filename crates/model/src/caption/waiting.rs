@@ -88,12 +88,12 @@ fn describe_wait(context: &CaptionContext<'_>, wait: &Wait) -> Option<StateCapti
 fn scene_detail(scene: &Scene, wait: &Wait) -> Option<String> {
     let text = match &wait.kind {
         WaitKind::Race => "The brokers are racing to create `/controller`.",
-        WaitKind::Failover { .. } => "The controller is failing over its partitions.",
+        WaitKind::Failover { .. } => "The controller is electing new leaders for that broker’s partitions.",
         WaitKind::MemberSilent { group, member } if scene.groups.get(group)?.locks(Some(member)) > 0 => {
             "Its records stay locked until their locks expire."
         }
         WaitKind::BrokerStopping { broker } if scene.brokers.get(broker)?.leads > 0 => {
-            "First it hands over its partitions."
+            "First it hands over leadership of its partitions."
         }
         WaitKind::BrokerStopping { .. } => "Other brokers lead its partitions now.",
         _ => return None,

@@ -69,13 +69,13 @@ pub fn statement_of(world: &World, event: EventId) -> Option<Arc<Statement>> {
 pub(crate) fn command_line(text: &str) -> CommandLine {
     match Line::parse(text) {
         Ok(line) => CommandLine::new(text.into(), line.kind),
-        Err(_) => CommandLine { text: text.into(), parsed: None },
+        Err(_) => CommandLine { text: text.into(), parsed: None, part_of: None },
     }
 }
 
 impl CommandLine {
     pub(super) fn new(text: Arc<str>, statement: Statement) -> Self {
-        Self { text, parsed: Some(Arc::new(statement)) }
+        Self { text, parsed: Some(Arc::new(statement)), part_of: None }
     }
 }
 

@@ -21,12 +21,14 @@ type ParsedCommand = Arc<dyn Any + Send + Sync>;
 pub(crate) struct CommandLine {
     pub(crate) text: Arc<str>,
     pub(crate) parsed: Option<ParsedCommand>,
+    /// The line that was typed, if this is one of the commands that it runs.
+    pub(crate) part_of: Option<Arc<str>>,
 }
 
 impl CommandLine {
     /// Returns a command that the world issues itself. The world has no parser, so it stores the text.
     pub(super) fn generated(text: String) -> Self {
-        Self { text: text.as_str().into(), parsed: Some(Arc::new(text)) }
+        Self { text: text.as_str().into(), parsed: Some(Arc::new(text)), part_of: None }
     }
 }
 

@@ -407,7 +407,7 @@ impl World {
     pub(super) fn record_command(&mut self, line: &CommandLine) -> EventId {
         self.meter.on_command(&line.text);
         let event = self.emit(None, None, TraceKind::Commanded { line: line.text.to_string() });
-        self.begin_action(event, line.text.clone());
+        self.begin_action(event, line.part_of.as_ref().unwrap_or(&line.text).clone());
         if let Some(parsed) = &line.parsed {
             self.annotations.add(event, Annotation::Command(parsed.clone()));
         }

@@ -28,7 +28,7 @@ pub(super) fn outcome(report: &EpisodeReport, actions: &[UserAction]) -> Option<
         return Some(Answer { since: episode.start, text: curl_apostrophes(&episode.summary) });
     };
     let (summary, wait) = match stall.end {
-        None => (format!("`{}` can't {}.", stall.client, stall.kind.verb()), stall.waits.last()?),
+        None => (format!("{} can't {}.", stall.client_text(), stall.kind.verb()), stall.waits.last()?),
         Some(_) => (episode.summary.clone(), stall.waits.iter().max_by_key(|wait| wait.length(report.time))?),
     };
     let setting = wait.setting.as_ref().map(|it| format!(" `{}` is {}.", it.name, it.value_text()));

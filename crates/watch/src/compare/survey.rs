@@ -71,7 +71,7 @@ pub(super) struct Survey {
 
 impl Survey {
     pub(super) fn new(track: &Track, fork: SimTime) -> Self {
-        // The first look must include the clients that the change stops.
+        // Start just before the fork, to include any clients that the change stops.
         let fork = SimTime(fork.0.saturating_sub(1));
         let [mut first, mut last] = [track.clone(), track.clone()];
         first.seek_to(fork);

@@ -1,4 +1,4 @@
-//! Says what happened at one event, in the past tense. It never says why: that's in the event's grounds.
+//! Says what happened at one event, in the past tense. Earlier causes come from the event's grounds.
 
 use super::explainer::{Explainer, PartitionState, PastEvent, PastEventKind};
 use crate::base::format::{list, plural};
@@ -73,7 +73,7 @@ impl Explainer<'_> {
             Fact::BrokerFenced { broker } => format!("{} fenced broker {broker}.", capitalize(&controller)),
             Fact::BrokerUnfenced { broker } => {
                 format!(
-                    "{} unfenced broker {broker} because it had caught up on the metadata log.",
+                    "{} unfenced broker {broker}, which had caught up on the metadata log.",
                     capitalize(&controller)
                 )
             }
@@ -119,8 +119,9 @@ impl Explainer<'_> {
             }
             Fact::Throttled { client_id, quota, set_for, wait, .. } => {
                 let wait = format_duration(*wait);
-                let text =
-                    format!("{subject} throttled {client_id} for {wait} because it exceeded the quota for {set_for}.");
+                let text = format!(
+                    "{subject} throttled {client_id} for {wait} because that client exceeded the quota for {set_for}."
+                );
                 return Some((text, quota.split_once('=').map(|(name, limit)| Setting::known(name, limit))));
             }
             _ => return None,
@@ -263,9 +264,9 @@ impl Explainer<'_> {
                 format!("Broker {leader}, the preferred leader, took {tp} back in epoch {epoch}.")
             }
             Some(_) => {
-                let is_first = now.isr.first() == Some(&leader);
-                let rank = if is_first { "first in the ISR" } else { "the first replica that’s in the ISR" };
-                format!("Broker {leader}, {rank}, became the leader of {tp} in epoch {epoch}.")
+                format!(
+                    "Broker {leader}, the first replica that’s in the ISR, became the leader of {tp} in epoch {epoch}."
+                )
             }
             // No controller chose it, as when a user edits the partition's znode.
             None => format!("Broker {leader} became the leader of {tp} in epoch {epoch}."),
@@ -313,7 +314,7 @@ impl Explainer<'_> {
                 match Removal::of(reason)? {
                     Removal::Left | Removal::SessionExpired => format!("{removed}."),
                     Removal::DidNotJoin | Removal::DidNotSync => {
-                        format!("{removed}, because it didn’t rejoin in time.")
+                        format!("{removed}, because that member didn’t finish rejoining in time.")
                     }
                     Removal::DidNotRevoke => format!("{removed}, because it didn’t revoke its partitions in time."),
                 }
@@ -350,7 +351,7 @@ impl Explainer<'_> {
             Fact::MemberFenced { group, .. } => format!("{subject} learned that it was no longer a member of {group}."),
             Fact::MemberEpoch { group, joins: true, .. } => format!("{subject} joined {group}."),
             Fact::MemberEpoch { owned, .. } | Fact::PartitionsAssigned { owned, .. } => {
-                format!("{subject} has {}.", format_partitions(owned))
+                format!("{subject} now owns {}.", format_partitions(owned))
             }
             Fact::PartitionsRevoked { partitions, .. } | Fact::PartitionsLost { partitions, .. } => {
                 format!("{subject} no longer owns {}.", format_partitions(partitions))

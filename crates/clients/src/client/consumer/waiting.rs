@@ -1,6 +1,7 @@
 //! What a consumer is waiting for.
 
 use super::coordinator::COORDINATOR_BASE;
+use super::failures::OnFailure;
 use super::membership::Protocol;
 use super::subscription::FetchState;
 use super::{Consumer, ConsumerRequestContext};
@@ -56,10 +57,18 @@ impl<'a> WaitingReads<'a> {
             return Some(Activity::Listener { until: application.listener_until });
         }
         match application.done_at(self.0.config.application.work) {
+            Some(_) if self.failing_record().is_some() => Some(Activity::Retrying),
             Some(until) if application.is_on_record() => Some(Activity::Processing { until }),
             Some(until) => Some(Activity::OtherWork { until }),
             None => self.0.is_closing().then_some(Activity::Closing),
         }
+    }
+
+    /// Returns the partition and the offset of a record that the application can't get past.
+    pub fn failing_record(self) -> Option<(&'a TopicPartition, i64)> {
+        let record = self.0.application.unfinished().next()?;
+        let is_stuck = self.0.fails_on(record) && self.0.config.application.on_failure == OnFailure::Retry;
+        is_stuck.then_some((&record.partition, record.offset))
     }
 
     /// Returns the broker that it takes for the group's coordinator.

@@ -500,7 +500,7 @@ impl Broker {
                 self.complete_delayed_requests(serving);
             }
             Err(error) => {
-                // Kafka logs the exception's message. Only this one is known to be the error's default message.
+                // Kafka logs the exception's message. We only know that text for this error, where it's the default.
                 if S::TOPIC == GroupShard::TOPIC && self.zookeeper.is_none() && error == ErrorCode::MESSAGE_TOO_LARGE {
                     let pattern = "Writing records to {} failed due to: {}.";
                     log!(serving.ctx, Error, COORDINATOR_RUNTIME, pattern, tp, error.message());

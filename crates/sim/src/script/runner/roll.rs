@@ -11,6 +11,7 @@ use crate::broker::BrokerProcess;
 use crate::script::ast::{Line, Roll, RollbackTarget, Statement};
 use crate::script::error::Error;
 use crate::script::output::{CommandResult, Origin};
+use crate::sim::CommandLine;
 use crate::sim::deployments::{ScalingPlan, group_instances, instances};
 use crate::sim::{Backlog, Command, World};
 
@@ -49,8 +50,9 @@ impl Runner {
 
     /// Runs a command on behalf of the line that `source` refers to.
     fn execute_generated(&mut self, line: &Line, source: &CommandSource) -> Result<(), Error> {
-        let result =
-            self.execute(&line.kind, CommandSource { command: line.command_line(), line: None, ..source.clone() });
+        let typed = source.command.part_of.as_ref().unwrap_or(&source.command.text);
+        let command = CommandLine { part_of: Some(typed.clone()), ..line.command_line() };
+        let result = self.execute(&line.kind, CommandSource { command, line: None, ..source.clone() });
         result.map_err(|error| Error::new(source.at, error.message))
     }
 

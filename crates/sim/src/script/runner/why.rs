@@ -2,9 +2,9 @@
 
 use crate::base::format::{count, format_seconds, serial_list};
 use crate::base::reports::{
-    Episode, EpisodeReport, Notice, NoticeKind, Stall, StallKind, StallWait, merge_short_waits, plain_text,
+    Episode, EpisodeReport, Harm, Notice, NoticeKind, Stall, StallKind, StallWait, merge_short_waits, plain_text,
 };
-use crate::base::{SimTime, Sort};
+use crate::base::{SimTime, Sort, SortedSet};
 use std::cmp::Reverse;
 use std::fmt::Write as _;
 
@@ -41,7 +41,7 @@ pub fn why_text(report: &EpisodeReport) -> String {
 pub(super) fn notice_text(notice: &Notice, now: SimTime) -> String {
     let mut text = notice.text.clone();
     if let Some((deadline, setting)) = notice.deadline.zip(notice.setting.as_ref()) {
-        let _ = write!(text, " That's in {} ({}).", seconds(deadline.since(now).0), setting.name);
+        let _ = write!(text, " The timer expires in {} ({}).", seconds(deadline.since(now).0), setting.name);
     }
     text.extend(notice.remedy.iter().map(|remedy| format!(" {remedy}")));
     plain_text(&text)
@@ -52,6 +52,13 @@ fn seconds(micros: u64) -> String {
 }
 
 fn episode_text(episode: &Episode, now: SimTime) -> String {
+    if let [cause] = &episode.causes[..]
+        && episode.stalls.is_empty()
+        && episode.harm == Harm::default()
+    {
+        return format!("No client has been affected by this command at {}: {}\n", seconds(cause.at.0), cause.command);
+    }
+
     let mut text = format!("{}\n", plain_text(&episode.summary));
     for cause in episode.causes.iter().take(MAX_LISTED) {
         let _ = writeln!(text, "  Cause at {}: {}", seconds(cause.at.0), cause.command);
@@ -67,6 +74,10 @@ fn episode_text(episode: &Episode, now: SimTime) -> String {
             text += &format!("  And {}.\n", count((causes - MAX_LISTED) as i64, "more cause"))
         }
         _ => {}
+    }
+
+    for detail in episode.details.iter().take(MAX_LISTED) {
+        let _ = writeln!(text, "  {}", plain_text(detail));
     }
 
     // A client's other stalls are only worth reading if most of their time went to something else.
@@ -90,20 +101,28 @@ fn episode_text(episode: &Episode, now: SimTime) -> String {
         text += &stall_text(stall, now);
     }
     if episode.stalls.len() > longest.len() {
-        text += &format!("  And {}.\n", count((episode.stalls.len() - longest.len()) as i64, "other stall"));
+        let others = episode.stalls.iter().filter(|stall| !longest.iter().any(|listed| std::ptr::eq(*listed, *stall)));
+        let clients = SortedSet::from_iter(others.map(|stall| stall.client.as_str()));
+        let others = count((episode.stalls.len() - longest.len()) as i64, "other stall");
+        text += &format!("  And {others}, of {}.\n", shortened_list(clients.into_iter().map(str::to_owned).collect()));
     }
     text
 }
 
+fn shortened_list(mut names: Vec<String>) -> String {
+    if names.len() > MAX_LISTED {
+        let rest = names.split_off(MAX_LISTED);
+        names.push(format!("{} more", rest.len()));
+    }
+    serial_list(names, "and")
+}
+
 fn stall_text(stall: &Stall, now: SimTime) -> String {
-    let mut partitions: Vec<String> = stall.partitions.iter().take(MAX_LISTED).map(ToString::to_string).collect();
-    partitions
-        .extend((stall.partitions.len() > MAX_LISTED).then(|| format!("{} more", stall.partitions.len() - MAX_LISTED)));
     let direction = if stall.kind == StallKind::Writes { "writing to" } else { "reading" };
     let mut text = format!(
         "  {}, {direction} {}: {}{}, from {}{}\n",
         stall.client,
-        serial_list(partitions, "and"),
+        shortened_list(stall.partitions.iter().map(ToString::to_string).collect()),
         seconds(stall.length(now).0),
         if stall.end.is_none() { " so far" } else { "" },
         seconds(stall.start.0),

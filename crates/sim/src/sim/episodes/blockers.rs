@@ -94,6 +94,7 @@ impl World {
 
             Reason::BrokerSession { .. }
             | Reason::ZooKeeperSession { .. }
+            | Reason::ControllerSession { .. }
             | Reason::ControllerElection { .. }
             | Reason::ZooKeeperElection
             | Reason::ElectionCommit
@@ -110,7 +111,9 @@ impl World {
             Reason::RequestTimeout { .. } | Reason::ConnectTimeout { .. } | Reason::OldShareCoordinator { .. } => {
                 Blocker::HungRequest
             }
-            Reason::Cut { .. } | Reason::Frozen { .. } => Blocker::ClientUnreachable,
+            Reason::Cut { .. } | Reason::Frozen { .. } | Reason::Bootstrap { .. } | Reason::WrongAddress { .. } => {
+                Blocker::ClientUnreachable
+            }
             Reason::Slow { part: SlowPart::Disk, .. } => Blocker::SlowDisk,
             Reason::Slow { part: SlowPart::Link(_), .. } => Blocker::SlowLink,
             Reason::Slow { .. } | Reason::Throttled { .. } => Blocker::Throughput,

@@ -42,6 +42,10 @@ impl Inquiry<'_> {
                 Some(Obstacle::certain(Reason::Frozen { client: host }, self.why_stopped(host)))
             }
             _ if let Some(obstacle) = self.bootstrap_obstacle(host) => Some(obstacle),
+            _ if self.registration(tp).is_none() => {
+                let topic = tp.topic.clone();
+                Some(Obstacle::possible(Reason::NoTopic { topic: topic.clone() }, self.origin(Origin::Topic(topic))))
+            }
             ClientWait::Leader(wait) => {
                 // A broker answers in order, so one partition in a request holds up all the others.
                 let others = waiting.in_flight().filter(|other| **other != *local).map(qualify);
@@ -135,6 +139,11 @@ impl Inquiry<'_> {
                 Obstacle::possible(reason, self.origin(origin)).until(until)
             }
             Activity::OtherWork { until } => Obstacle::certain(Reason::OtherWork { client }, told()).until(until),
+            Activity::Retrying => {
+                let (partition, offset) = WaitingReads(consumer).failing_record().expect("it's retrying a record");
+                let reason = Reason::FailingRecord { client, partition: partition.clone(), offset };
+                Obstacle::certain(reason, Causes::default())
+            }
             Activity::Listener { until } => {
                 Obstacle::certain(Reason::Listener { client }, Causes::default()).until(until)
             }

@@ -64,6 +64,7 @@ impl Waits {
     pub(super) fn causes(&self, end: SimTime) -> Causes {
         let mut causes = Causes::default();
         let mut earlier_deadline = None;
+        let min_blamed = MIN_RECORD_WAIT.min(SimDuration(end.since(self.start()).0 / 4));
         for (start, until, obstacle) in self.spans() {
             // If another timer would have outlasted the stall, then nothing can have made the stall longer.
             let mut blamed = obstacle.causes.clone();
@@ -76,7 +77,7 @@ impl Waits {
             }
 
             // A short wait in the middle hardly changes a stall.
-            if start == self.start() || until.unwrap_or(end).since(start) >= MIN_RECORD_WAIT {
+            if start == self.start() || until.unwrap_or(end).since(start) >= min_blamed {
                 causes.add(&blamed);
             }
         }

@@ -1,6 +1,7 @@
 //! Follows a group's wait for a partition: to the member that has it, or through the coordinator to the members that it
 //! waits for.
 
+use super::Member;
 use super::client_waits::Caller;
 use super::inquiry::{Inquiry, any_of};
 use super::obstacle::{GroupKind, Obstacle, Reason, last_of};
@@ -23,6 +24,8 @@ pub(super) struct Readers<'a> {
     pub(super) group: Option<&'a str>,
     /// Including those that have exited. It's empty if they aren't simulated consumers.
     pub(super) consumers: Vec<(HostId, &'a Consumer)>,
+    /// The group's members, if they aren't simulated consumers.
+    pub(super) members: Vec<Member>,
     /// What started the group's latest rebalance.
     pub(super) rebalance_causes: Causes,
     /// The group as its coordinator has it.
@@ -73,7 +76,11 @@ impl Inquiry<'_> {
     ) -> Option<Obstacle> {
         let reads_committed = readers.consumers.iter().any(|(_, it)| it.reads_committed());
         let in_partition = self.leader_obstacle(tp).or_else(|| {
-            let transaction = reads_committed.then(|| self.transaction_obstacle(tp, progress.next_offset));
+            // A consumer moves past a transaction's marker without delivering anything.
+            let positions =
+                readers.consumers.iter().filter_map(|(_, it)| it.position(&self.world.split_partition(tp).1));
+            let offset = || positions.fold(progress.next_offset, i64::max);
+            let transaction = reads_committed.then(|| self.transaction_obstacle(tp, offset()));
             last_of([
                 self.high_watermark_obstacle(tp, progress),
                 transaction.flatten(),
@@ -81,7 +88,10 @@ impl Inquiry<'_> {
             ])
         });
         if readers.consumers.is_empty() {
-            return last_of([in_partition, self.visible_rebalance(readers, tp)]);
+            return last_of([
+                in_partition,
+                self.silent_owner(readers, tp).or_else(|| self.visible_rebalance(readers, tp)),
+            ]);
         }
 
         // One owner that can read is enough, even if the group has already given up on it.
@@ -225,7 +235,9 @@ impl Inquiry<'_> {
                 None => {
                     let leader = info.members.iter().find(|it| Some(&it.id) == info.leader.as_ref());
                     let is_outside = working().any(|(_, it)| it.membership().is_none());
-                    let unassigned = Obstacle::possible(Reason::Unassigned, self.why_added(tp));
+                    let causes = Some(readers.rebalance_causes.clone()).filter(|causes| !causes.is_empty());
+                    let unassigned =
+                        Obstacle::possible(Reason::Unassigned, causes.unwrap_or_else(|| self.why_added(tp)));
                     let idle = leader.and_then(|it| readers.consumer_of(it)).and_then(unaware);
                     match idle {
                         None if is_outside => joining(),
@@ -299,13 +311,19 @@ impl Inquiry<'_> {
             // The next heartbeat from any member makes the coordinator compute a new assignment.
             _ if info.is_of_consumers => {
                 let members = info.members.iter().filter_map(|member| self.member_obstacle(readers, info, member));
-                members.min_by_key(|it| it.until)
+                members.min_by_key(|it| it.until).or(rejoining)
             }
 
-            // A classic member that has noticed a change is about to start a rebalance.
-            _ => rejoining.filter(|_| {
-                readers.consumers.iter().any(|(host, it)| self.world.is_working(*host) && it.is_rebalancing())
-            }),
+            // A classic member that has noticed a change, or is revoking partitions, is about to start a rebalance.
+            _ => {
+                let working = readers.consumers.iter().filter(|(host, _)| self.world.is_working(*host));
+                last_of(working.map(|(host, consumer)| match WaitingReads(consumer).activity(self.now) {
+                    Some(activity @ Activity::Listener { .. }) => {
+                        Some(self.activity_obstacle(*host, consumer, activity))
+                    }
+                    _ => rejoining.clone().filter(|_| consumer.is_rebalancing()),
+                }))
+            }
         }
     }
 
@@ -331,7 +349,12 @@ impl Inquiry<'_> {
         let waiting = WaitingReads(consumer);
         let session = |causes| {
             let timeout = member.session.map_or(SimDuration::ZERO, |it| it.until.since(it.since));
-            let reason = Reason::MemberSession { member: consumer.name().into(), timeout, protocol };
+            let reason = Reason::MemberSession {
+                member: consumer.name().into(),
+                timeout,
+                protocol,
+                is_static: member.instance.is_some(),
+            };
             Obstacle::certain(reason, causes).until(member.session.map(|it| it.until))
         };
 
@@ -351,7 +374,13 @@ impl Inquiry<'_> {
             return Some(if expires_first { session(path.causes) } else { path });
         }
 
-        match waiting.activity(self.now) {
+        // A member that will be done before its next heartbeat isn't holding anything up. A share consumer never is.
+        let heartbeat_at = waiting.next_heartbeat().map(|(due, _)| due).filter(|_| !consumer.is_rebalancing());
+        let is_in_the_way = |activity: &Activity| match activity {
+            Activity::Processing { until } => !consumer.is_share() && heartbeat_at.is_none_or(|due| due < *until),
+            _ => true,
+        };
+        match waiting.activity(self.now).filter(is_in_the_way) {
             Some(activity @ (Activity::Processing { until } | Activity::OtherWork { until })) => {
                 let causes = self.activity_obstacle(host, consumer, activity).causes;
                 let reason = Reason::BusyMember { member: host, timeout: consumer.config().max_poll_interval };
@@ -376,7 +405,8 @@ impl Inquiry<'_> {
     fn joining_obstacle(&self, host: HostId, consumer: &Consumer) -> Obstacle {
         let activity = WaitingReads(consumer).activity(self.now).map(|it| self.activity_obstacle(host, consumer, it));
         let obstacle = last_of([activity, self.coordinator_path(host, consumer, false)]);
-        obstacle.unwrap_or_else(|| Obstacle::possible(Reason::Rejoining, Causes::default()))
+        let rejoining = || Obstacle::possible(Reason::Rejoining, Causes::default());
+        obstacle.unwrap_or_else(rejoining).blaming(&self.origin(Origin::Membership(host)))
     }
 
     fn offsets_partition(&self, group: &str) -> Option<TopicPartition> {
@@ -442,6 +472,18 @@ impl Inquiry<'_> {
         let own = activity.filter(|it| !matches!(it.reason, Reason::Listener { .. }) && !it.causes.is_empty());
         let path = || self.coordinator_path(host, consumer, false).filter(|it| !it.causes.is_empty());
         self.outage(host).or_else(|| Some(last_of([own, path()])?.causes))
+    }
+
+    /// Returns the wait for a member that isn't a simulated consumer, if it has a partition and its heartbeats have stopped.
+    fn silent_owner(&self, readers: &Readers<'_>, tp: &TopicPartition) -> Option<Obstacle> {
+        let info = readers.info(self)?;
+        let owner = info.members.iter().find(|member| member.assigned.contains(tp))?;
+        let host = readers.members.iter().find(|member| member.id == owner.id)?.host?;
+
+        let (member, session) = (self.world.host_name(host).rsplit(' ').next()?.into(), owner.session?);
+        let (protocol, is_static) = (readers.kind(info), owner.instance.is_some());
+        let reason = Reason::MemberSession { member, timeout: session.span(), protocol, is_static };
+        Some(Obstacle::certain(reason, self.outage(host)?).until(session.until))
     }
 
     /// Returns what a coordinator can see of a rebalance among members that aren't simulated consumers.

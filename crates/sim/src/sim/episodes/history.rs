@@ -3,11 +3,15 @@
 use super::Client;
 use super::flow::Waits;
 use super::origins::{Action, Causes};
+use crate::base::reports::Harm;
 use crate::base::{EventId, SimDuration, SimTime, TopicPartition, Vector};
 use std::sync::Arc;
 
 /// The most of each kind that are kept.
 const MAX_ENTRIES: usize = 2_000;
+
+/// A new entry is only compared with this many earlier ones.
+const RECENT_ENTRIES: usize = 64;
 
 /// A client's partitions share a stall if their starts and their ends are all this close.
 const SAME_STALL_MARGIN: SimDuration = SimDuration::from_millis(250);
@@ -23,7 +27,7 @@ pub(super) struct History {
     pub(super) actions: Vector<Arc<Action>>,
     /// In the order of their ends.
     pub(super) stalls: Vector<Arc<StoredStall>>,
-    pub(super) harms: Vector<Harm>,
+    pub(super) harms: Vector<StoredHarm>,
     /// The number of lost records that `harms` has accounted for.
     pub(super) counted_lost: u64,
     pub(super) dropped_before: Option<SimTime>,
@@ -43,12 +47,18 @@ pub(super) struct StoredStall {
 }
 
 #[derive(Clone, Debug)]
-pub(super) struct Harm {
+pub(super) struct StoredHarm {
     pub(super) at: SimTime,
     pub(super) latest_at: SimTime,
     pub(super) causes: Causes,
-    pub(super) lost: u64,
-    pub(super) duplicates: u64,
+    pub(super) harm: Harm,
+    pub(super) detail: Option<String>,
+}
+
+impl StoredHarm {
+    pub(super) fn new(at: SimTime, causes: Causes, harm: Harm, detail: Option<String>) -> Self {
+        Self { at, latest_at: at, causes, harm, detail }
+    }
 }
 
 impl StoredStall {
@@ -88,7 +98,7 @@ impl StoredStall {
 
 impl History {
     pub(super) fn add_action(&mut self, action: &Arc<Action>) {
-        if self.actions.iter().rev().take(64).any(|it| it.event == action.event) {
+        if self.actions.iter().rev().take(RECENT_ENTRIES).any(|it| it.event == action.event) {
             return;
         }
         let dropped = push_bounded(&mut self.actions, action.clone());
@@ -115,15 +125,15 @@ impl History {
         self.dropped_before = self.dropped_before.max(dropped.map(|it| it.end));
     }
 
-    pub(super) fn add_harm(&mut self, harm: Harm) {
-        let is_same = |last: &Harm| {
-            last.causes == harm.causes && (!harm.causes.is_empty() || harm.at.since(last.latest_at) <= SAME_EPISODE_GAP)
+    pub(super) fn add_harm(&mut self, harm: StoredHarm) {
+        let is_same = |known: &StoredHarm| {
+            let is_close = harm.at.since(known.latest_at) <= SAME_EPISODE_GAP;
+            (&known.causes, &known.detail) == (&harm.causes, &harm.detail) && (is_close || !harm.causes.is_empty())
         };
-        if let Some(last) = self.harms.len().checked_sub(1).filter(|last| is_same(&self.harms[*last])) {
-            let last = &mut self.harms[last];
-            last.latest_at = harm.at;
-            last.lost += harm.lost;
-            last.duplicates += harm.duplicates;
+        let mut recent = (0..self.harms.len()).rev().take(RECENT_ENTRIES);
+        if let Some(index) = recent.find(|index| is_same(&self.harms[*index])) {
+            self.harms[index].latest_at = harm.at;
+            self.harms[index].harm += harm.harm;
             return;
         }
 

@@ -65,7 +65,8 @@ impl<'a> Inquiry<'a> {
     /// Returns what last stopped or froze a process.
     pub(super) fn why_stopped(&self, host: HostId) -> Causes {
         let has_halted = self.world.server_on(host).is_some_and(|server| server.has_halted());
-        self.origin(if has_halted { Origin::BrokenDisk(host) } else { Origin::Process(host) })
+        let disk = has_halted.then(|| self.origin(Origin::BrokenDisk(host))).filter(|causes| !causes.is_empty());
+        disk.unwrap_or_else(|| self.origin(Origin::Process(host)))
     }
 
     /// Returns the causes if the link between two hosts is cut. A round trip needs both directions.

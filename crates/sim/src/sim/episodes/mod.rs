@@ -6,10 +6,11 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | `origins` | Records which commands are to blame for what |
+//! | `origins`, `workloads` | Record which commands and processes are to blame for what |
 //! | `inquiry`, `*_waits` | Follow one chain of waits to its `obstacle` |
 //! | `review` | Decides whom to ask, and when |
 //! | `flow` | Turns one client's obstacles in one partition into stalls |
+//! | `harms` | Finds the causes of lost, failed, skipped, and duplicated records |
 //! | `history` | Keeps the finished stalls, in bounded memory |
 //! | `decisions` | Records what led to each election, fencing, and rebalance |
 //! | `report`, `wording` | Group stalls into episodes, and put them into words |
@@ -21,6 +22,7 @@ mod client_waits;
 mod decisions;
 mod flow;
 mod group_waits;
+mod harms;
 mod history;
 mod inquiry;
 mod notices;
@@ -33,12 +35,15 @@ mod report;
 mod review;
 mod roster;
 mod wording;
+mod workloads;
 
 pub(super) use origins::Origin;
 pub use questions::{change_count, grounds, keep_only_stalls, partition_wait, replica_wait, situation, state_grounds};
 pub use report::{episodes, episodes_in_past_tense};
 
+use super::host::Node;
 use super::{Annotation, World};
+use crate::base::reports::Harm;
 use crate::base::{EventId, HostId, OrdMap, SimDuration, SimTime, TopicPartition};
 use crate::machine::reasons::POLL_TIMEOUT;
 use crate::machine::{Fact, SharePartitionEvent};
@@ -60,7 +65,7 @@ pub(super) struct Episodes {
     tools: OrdMap<HostId, Arc<Action>>,
     origins: Origins,
     decisions: Decisions,
-    /// Each cluster's controller, to see what takes it out, and since when it has had none.
+    /// Each cluster's last known controller, and when the cluster lost it.
     controllers: [Option<HostId>; 2],
     controller_lost_at: [Option<SimTime>; 2],
     clients: OrdMap<Client, ClientState>,
@@ -68,6 +73,8 @@ pub(super) struct Episodes {
     readers: OrdMap<HostId, Client>,
     /// The producers whose latest records failed, and the consumers that have had a commit rejected.
     failing: OrdMap<HostId, ()>,
+    /// Each process's latest error, and its time.
+    errors: OrdMap<HostId, (SimTime, Arc<str>)>,
     history: History,
     schedule: review::Schedule,
 }
@@ -96,7 +103,11 @@ struct ClientState {
     is_settled: bool,
     /// How many partitions its members had when it was last settled.
     settled_partitions: usize,
-    duplicates: u64,
+    /// What made records pile up, and when the client was last stalled.
+    backlog: (Causes, SimTime),
+    /// The group's harm that the history has accounted for, and the change of position that it hasn't.
+    counted: Harm,
+    jump: Option<harms::Jump>,
     /// Whether its waits are hidden, because it isn't a simulated producer or consumer.
     is_opaque: bool,
 }
@@ -104,7 +115,7 @@ struct ClientState {
 #[derive(Clone, Debug)]
 struct Member {
     id: Arc<str>,
-    /// Its simulated consumer.
+    /// The process that joined as this member.
     host: Option<HostId>,
     session_timeout: SimDuration,
 }
@@ -142,8 +153,19 @@ impl World {
         }
 
         match fact {
-            Fact::SendFailed { .. } | Fact::CommitFailed { .. } => {
+            Fact::SendFailed { topic, records, error } => {
                 self.episodes.failing.insert(host, ());
+                self.blame_failed_sends(host, topic, *records, *error);
+            }
+            Fact::CommitFailed { .. } => {
+                self.episodes.failing.insert(host, ());
+            }
+            Fact::ClientError { message } if matches!(self.host(host).node, Node::Consumer(_)) => {
+                self.episodes.errors.insert(host, (now, message.as_str().into()));
+            }
+            Fact::FatalFault { reason } => {
+                self.episodes.errors.insert(host, (now, reason[..].into()));
+                self.episodes.request_review(now);
             }
             Fact::LeftGroup { reason, .. } => {
                 if &**reason == POLL_TIMEOUT {
@@ -167,11 +189,8 @@ impl World {
                     self.episodes.on_delivery(&client, partition, Some(last_offset + 1), now);
                 }
             }
-            Fact::OffsetReset { partition, offset, .. } => {
-                let state = self.episodes.readers.get(&host).and_then(|client| self.episodes.clients.get_mut(client));
-                if let Some(flow) = state.and_then(|state| state.flows.get_mut(partition)) {
-                    flow.next_offset = Some(*offset);
-                }
+            Fact::OffsetReset { partition, offset, from } => {
+                self.note_jump(host, partition, *offset, *from);
                 self.episodes.request_review(now);
             }
             Fact::PartitionChanged { partition, leader, isr, replicas, adding, removing, .. } => {
@@ -199,7 +218,6 @@ impl World {
             | Fact::ControllerInactive { .. }
             | Fact::CoordinatorLoaded { .. }
             | Fact::LogDirFailed { .. }
-            | Fact::FatalFault { .. }
             | Fact::MemberRemoved { .. }
             | Fact::MemberReplaced { .. }
             | Fact::GroupRebalancing { .. }

@@ -80,16 +80,17 @@ pub(super) fn find(world: &World) -> Vec<(Notice, Causes)> {
     for (id, host) in world.hosts() {
         let explanation = match &host.node {
             Node::Server(server) if server.broker_listener().is_some() => {
-                inquiry.missing_broker(id).or_else(|| inquiry.idle_broker(id, server.broker()?, &duties))
+                let halted = || inquiry.own_exit(id).filter(|_| server.has_halted());
+                inquiry
+                    .missing_broker(id)
+                    .or_else(halted)
+                    .or_else(|| inquiry.idle_broker(id, server.broker()?, &duties))
             }
             Node::Consumer(consumer) if world.is_working(id) => inquiry.idle_consumer(id, consumer, &roster),
             Node::Producer(producer) if world.is_working(id) => {
                 inquiry.failing_producer(id, producer).or_else(|| inquiry.unaware_producer(id, producer))
             }
-            Node::Consumer(consumer) if !host.is_running && !host.deploys.is_stopped && consumer.has_ended() => {
-                let error = consumer.last_error();
-                error.map(|error| plain(NoticeKind::Exited, format!("It exited after an exception: {error}")))
-            }
+            Node::Consumer(_) if !host.is_running => inquiry.own_exit(id),
             _ => None,
         };
         add(EpisodeSubject::Host(id), &host.name, explanation);
@@ -141,6 +142,13 @@ impl Inquiry<'_> {
         }
     }
 
+    fn own_exit(&self, host: HostId) -> Option<Explanation> {
+        let causes = self.why_stopped(host);
+        let (_, error) = self.world.episodes.errors.get(&host).filter(|_| causes.iter().any(|it| !it.is_command))?;
+        let text = format!("It exited after an error: {}.", error.trim_end_matches('.'));
+        Some(Explanation { causes, ..plain(NoticeKind::Exited, text) })
+    }
+
     /// Explains a broker that hasn't been fenced although it's gone, or that can't get back into service.
     fn missing_broker(&self, host: HostId) -> Option<Explanation> {
         if let Err(obstacle) = self.controller(self.world.cluster_of(host))
@@ -177,7 +185,7 @@ impl Inquiry<'_> {
         if duties.leads {
             return None;
         } else if !duties.is_preferred {
-            return Some(idle("It only follows, because it isn't the first replica of any of your partitions."));
+            return Some(idle("It isn't the preferred leader of any of your partitions."));
         }
 
         let example = duties.example.and_then(|index| self.origins.partitions.keys().nth(index));
@@ -190,7 +198,7 @@ impl Inquiry<'_> {
         let waiting = Explanation {
             causes,
             remedy,
-            ..idle("It's in sync, but it leads nothing until the next preferred election.")
+            ..idle("It's in sync, but it leads nothing until the next preferred leader election.")
         };
         let controller = self.controller(cluster).ok().and_then(|host| self.quorum_controller_on(host));
         Some(match controller.and_then(|it| ControllerWaits(it).preferred_election()) {
@@ -206,7 +214,7 @@ impl Inquiry<'_> {
     fn idle_consumer(&self, host: HostId, consumer: &Consumer, roster: &Roster<'_>) -> Option<Explanation> {
         if let Some(countdown) = consumer.poll_timeout_countdown() {
             let text = "It won't finish its records in time, so it will leave the group.";
-            let remedy = Some("Lower `max.poll.records`, or allow more time.".into());
+            let remedy = Some("Lower `max.poll.records`, or raise `max.poll.interval.ms`.".into());
             let overworked = Explanation { remedy, ..plain(NoticeKind::Overworked, text) };
             let setting = ("max.poll.interval.ms", SettingOwner::Consumer);
             return Some(overworked.until(countdown.until, setting, countdown.span().as_millis()));
@@ -265,7 +273,9 @@ impl Inquiry<'_> {
                 "The range assignor divides each topic separately, and none has enough partitions for {members_text}."
             );
             Explanation {
-                remedy: Some(format!("The round-robin and sticky assignors would spread all {total_text}.")),
+                remedy: Some(format!(
+                    "The round-robin and sticky assignors would spread all {total_text} across the members."
+                )),
                 ..idle(text)
             }
         } else {
@@ -277,7 +287,7 @@ impl Inquiry<'_> {
         let failing = |text: String| plain(NoticeKind::Failing, text);
         let topic = qualified(self.world.prefix(self.world.cluster_of(host)), producer.topic());
 
-        // Without partitions, it has no stalls to tell about this.
+        // Without partitions, the producer has no stall that would report this.
         let is_blocked =
             WaitingWrites(producer).oldest().is_some_and(|(since, _)| self.now.since(since) >= MIN_RECORD_WAIT);
         if is_blocked && self.partition_count(&topic) == 0 {

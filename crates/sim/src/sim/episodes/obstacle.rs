@@ -16,7 +16,7 @@ pub(super) struct Obstacle {
     pub(super) redundant: Causes,
     /// Those of its causes that can only make a stall longer, such as the loss of a controller.
     pub(super) aggravating: Causes,
-    /// Until when another obstacle would block the path without those.
+    /// Even without the aggravating causes, another obstacle would block the path until this time.
     pub(super) blocked_anyway_until: Option<SimTime>,
     /// Set if the chain leads through a different partition from the client's own.
     pub(super) via: Option<TopicPartition>,
@@ -112,6 +112,14 @@ pub(super) enum Reason {
         id: Option<Arc<str>>,
         timeout: SimDuration,
     },
+    /// The transaction has timed out, but its coordinator hasn't noticed yet.
+    TransactionCleanup {
+        id: Arc<str>,
+        interval: SimDuration,
+    },
+    NoTopic {
+        topic: Arc<str>,
+    },
 
     // The way between two hosts.
     Cut {
@@ -191,6 +199,11 @@ pub(super) enum Reason {
     OtherWork {
         client: HostId,
     },
+    FailingRecord {
+        client: HostId,
+        partition: TopicPartition,
+        offset: i64,
+    },
     Listener {
         client: HostId,
     },
@@ -219,6 +232,8 @@ pub(super) enum Reason {
         member: Arc<str>,
         timeout: SimDuration,
         protocol: GroupKind,
+        /// Whether a new process can take the member's place before that.
+        is_static: bool,
     },
     BusyMember {
         member: HostId,
@@ -334,7 +349,7 @@ impl Obstacle {
         self
     }
 
-    /// Marks an obstacle that stalls nobody until something else goes wrong.
+    /// Marks an obstacle that doesn't stall any client until something else goes wrong.
     pub(super) fn only_aggravating(self) -> Self {
         Self { aggravating: self.causes.clone(), ..self }
     }

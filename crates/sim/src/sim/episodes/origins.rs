@@ -4,7 +4,6 @@
 //! to recover is still the fault's doing.
 
 use super::inquiry::Inquiry;
-use super::wording::client_name;
 use crate::base::{ConnId, Countdown, EventId, HostId, OrdMap, SimTime, TopicPartition};
 use crate::cluster::ResourceType;
 use crate::machine::qualified;
@@ -26,6 +25,9 @@ pub(super) struct Action {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Causes(Vec<Arc<Action>>);
 
+/// The pattern type of an ACL for exactly one resource.
+const LITERAL_PATTERN: i8 = 3;
+
 /// A stall that never ends can keep collecting causes, so only this many are kept.
 const MAX_CAUSES: usize = 64;
 
@@ -46,6 +48,10 @@ impl Causes {
 
     pub(super) fn iter(&self) -> impl Iterator<Item = &Arc<Action>> {
         self.0.iter()
+    }
+
+    pub(super) fn overlaps(&self, other: &Self) -> bool {
+        self.0.iter().any(|action| other.0.contains(action))
     }
 
     pub(super) fn remove(&mut self, other: &Self) {
@@ -109,6 +115,10 @@ pub(in crate::sim) enum Origin {
     /// The topic was created or deleted.
     Topic(Arc<str>),
     PartitionCount(Arc<str>),
+    /// An operator deleted some of the topic's records.
+    Deletion(Arc<str>),
+    /// An ACL was added or removed for the resource with this name, or else for a prefix or a wildcard.
+    Acl(Option<Arc<str>>),
     /// `min.insync.replicas` changed, for a topic or else for a cluster.
     MinIsr(Option<Arc<str>>),
     /// A quota was set for this client ID, or else for a user or a default.
@@ -137,7 +147,7 @@ pub(super) struct Origins {
     pub(super) request_faults: OrdMap<HostId, SimTime>,
     /// What dropped or delayed a message on each connection.
     pub(super) connections: OrdMap<ConnId, Causes>,
-    /// These show what a change takes away.
+    /// Each partition's current roles, to compare with its next change.
     pub(super) partitions: OrdMap<TopicPartition, Arc<Roles>>,
     /// For a leader and a follower, the number of partitions in which that follower is out of sync.
     out_of_sync: OrdMap<(i32, i32), usize>,
@@ -154,10 +164,10 @@ impl Origins {
         }
     }
 
-    /// Returns whether an action froze a client, slowed it down, or kept its application busy.
-    fn is_application_fault(&self, host: HostId, action: &Arc<Action>) -> bool {
-        let origins = [Origin::Process(host), Origin::SlowCpu(host), Origin::Application(host)];
-        origins.iter().any(|origin| self.get(origin).0.contains(action))
+    /// Returns what last changed the ACLs of a topic or a group.
+    pub(super) fn acl(&self, resource: &Arc<str>) -> Causes {
+        let own = self.get(&Origin::Acl(Some(resource.clone())));
+        if own.is_empty() { self.get(&Origin::Acl(None)) } else { own }
     }
 
     /// Returns whether a follower is out of sync in any of a leader's partitions. They all share its fetch requests.
@@ -259,12 +269,12 @@ impl World {
         self.episodes.request_review(now);
     }
 
-    fn has_failed_disk(&self, host: HostId) -> bool {
+    pub(super) fn has_failed_disk(&self, host: HostId) -> bool {
         let disk = &self.host(host).disk;
         (0..disk.dirs().len()).any(|dir| disk.is_offline(dir))
     }
 
-    /// A repair can come too late for a broker's session, so this keeps what it's about to take away.
+    /// A repair can come too late for a broker's session, so this saves the causes of its missed heartbeats first.
     fn remember_silence(&mut self) {
         let inquiry = Inquiry::new(self, &self.episodes.origins);
         let silent = Vec::from_iter(self.brokers().filter_map(|(host, _)| Some((host, inquiry.silence(host)?))));
@@ -273,7 +283,7 @@ impl World {
         }
     }
 
-    /// Blames whatever kept a broker's heartbeats from the controller, which has just given up on them.
+    /// Blames whatever kept a broker's heartbeats from the controller, which has just expired its session.
     pub(in crate::sim) fn blame_expired_session(&mut self, broker: i32, session: Countdown) {
         let Some(host) = self.host_of_node(broker) else { return };
         let causes = Inquiry::new(self, &self.episodes.origins).missed_heartbeats(host);
@@ -281,7 +291,7 @@ impl World {
         self.episodes.decisions.expired_sessions.insert(host, (session, self.now()));
     }
 
-    /// Blames whatever kept a follower from catching up with the leader, which has just given up on it.
+    /// Blames whatever kept a follower from catching up with the leader, which has just asked to remove it from the ISR.
     pub(in crate::sim) fn blame_lagging_follower(
         &mut self,
         leader: HostId,
@@ -302,27 +312,6 @@ impl World {
         if let Some(group) = self.consumer_on(host).and_then(|consumer| consumer.group()) {
             self.blame(Origin::Rewind(qualified(self.prefix(self.cluster_of(host)), group)));
         }
-    }
-
-    /// Blames a consumer's workload for its poll timeout, unless a command has kept it from polling.
-    pub(super) fn blame_poll_timeout(&mut self, host: HostId, event: EventId) {
-        let origins = &self.episodes.origins;
-        let mut causes = origins.get(&Origin::Workload(host));
-        if origins.get(&Origin::Membership(host)).iter().any(|action| origins.is_application_fault(host, action)) {
-            return;
-        }
-
-        // It's likely to happen again and again, and that's all one episode.
-        if causes.is_empty() {
-            let name = client_name(self, host);
-            let text =
-                format!("`{name}` took longer than `max.poll.interval.ms` to process a batch, so it left the group.");
-            let action = Arc::new(Action { event, at: self.now(), line: text.into(), is_command: false });
-            self.episodes.history.add_action(&action);
-            causes = Causes::of(action);
-        }
-        self.episodes.origins.set(Origin::Workload(host), causes.clone());
-        self.episodes.origins.set(Origin::Membership(host), causes);
     }
 
     /// Remembers the command that started a tool, until the tool's requests show what it does.
@@ -356,6 +345,9 @@ impl World {
         };
         let topic = |name: &str| qualified(self.prefix(self.cluster_of(tool)), name);
         let leader = |name: &str, index: i32| Origin::Operator(TopicPartition::new(topic(name), index));
+        let acl = |name: Option<&str>, pattern_type: i8| {
+            Origin::Acl(name.filter(|name| *name != "*" && pattern_type == LITERAL_PATTERN).map(topic))
+        };
 
         let origins: Vec<Origin> = match &request.body {
             RequestKind::CreateTopics(body) => body.topics.iter().map(|it| Origin::Topic(topic(&it.name))).collect(),
@@ -368,6 +360,15 @@ impl World {
             }
             RequestKind::OffsetCommit(body) if self.consumer_on(tool).is_none() => {
                 vec![Origin::Rewind(topic(&body.group_id))]
+            }
+            RequestKind::DeleteRecords(body) => {
+                body.topics.iter().map(|it| Origin::Deletion(topic(&it.name))).collect()
+            }
+            RequestKind::CreateAcls(body) => {
+                body.creations.iter().map(|it| acl(Some(&it.resource_name), it.resource_pattern_type)).collect()
+            }
+            RequestKind::DeleteAcls(body) => {
+                body.filters.iter().map(|it| acl(it.resource_name_filter.as_deref(), it.pattern_type_filter)).collect()
             }
             RequestKind::AlterClientQuotas(body) => {
                 let entries = body.entries.iter().filter(|entry| entry.ops.iter().any(|op| !op.remove));
@@ -406,8 +407,8 @@ impl World {
                 self.episodes.origins.set(Origin::Leader(tp.clone()), causes);
             }
 
-            // Creating a topic is routine, so it only gets an episode if a client has to wait for it.
-            if !matches!(origin, Origin::Topic(_)) {
+            // These are routine, so they only get an episode if they affect a client.
+            if !matches!(origin, Origin::Topic(_) | Origin::Acl(_) | Origin::Deletion(_)) {
                 self.episodes.history.add_action(&action);
             }
             self.episodes.origins.set(origin, Causes::of(action.clone()));

@@ -1,7 +1,7 @@
 //! What keeps a partition from serving any client: its leader, its followers, or an open transaction.
 
 use super::inquiry::{Inquiry, any_of};
-use super::obstacle::{FollowerState, Obstacle, Reason, last_of};
+use super::obstacle::{FollowerState, Obstacle, Reason, SlowPart, last_of};
 use super::origins::{Causes, Origin};
 use crate::base::{HostId, SimDuration, SimTime, Sort, TopicPartition};
 use crate::broker::transaction::TransactionState;
@@ -147,12 +147,19 @@ impl Inquiry<'_> {
     fn follower_obstacle(&self, tp: &TopicPartition, leader: HostId, wait: &FollowerWait) -> Option<Obstacle> {
         let follower = self.world.host_of_node(wait.follower)?;
         let Some(causes) = self.follower_trouble(follower, leader, tp) else {
-            let replicating =
-                || match self.origins.is_catching_up(self.registration(tp).map_or(-1, |it| it.leader), wait.follower) {
-                    true => Obstacle::possible(Reason::BusyFollower { leader, follower }, self.why_stopped(follower)),
-                    false => Obstacle::possible(Reason::Replication { leader, follower }, Causes::default()),
-                };
-            return wait.is_behind.then(|| self.slowness(leader, follower).unwrap_or_else(replicating));
+            // A follower that is catching up is what uses up a limited bandwidth.
+            let is_busy = self.origins.is_catching_up(self.registration(tp)?.leader, wait.follower);
+            let obstacle = match self.slowness(leader, follower) {
+                Some(slow) if !is_busy || !matches!(slow.reason, Reason::Slow { part: SlowPart::Bandwidth, .. }) => {
+                    slow
+                }
+                slow if is_busy => {
+                    Obstacle::possible(Reason::BusyFollower { leader, follower }, self.why_stopped(follower))
+                        .blaming(&slow.map(|it| it.causes).unwrap_or_default())
+                }
+                _ => Obstacle::possible(Reason::Replication { leader, follower }, Causes::default()),
+            };
+            return wait.is_behind.then_some(obstacle);
         };
 
         // The leader's own timer needs the controller, so it can't help a leader that's about to be fenced.
@@ -239,7 +246,7 @@ impl Inquiry<'_> {
         Some(Obstacle::certain(Reason::OutOfSync { follower, state }, causes))
     }
 
-    /// Returns what keeps a running broker out of service.
+    /// Returns what keeps a broker from serving, if its session is getting no heartbeats.
     pub(super) fn broker_obstacle(&self, host: HostId) -> Option<Obstacle> {
         let causes = self.silence(host)?;
         let cluster = self.world.cluster_of(host);
@@ -267,22 +274,36 @@ impl Inquiry<'_> {
         }
 
         let producer_id = log.producers().iter().find(|(_, it)| it.transaction_start == Some(stable)).map(|it| it.0);
-        let shards =
-            self.world.brokers().filter_map(|(_, server)| server.broker()).flat_map(|it| it.transaction_shards());
-        let mut transactions = shards.flat_map(|shard| shard.transactions());
-        let Some((id, transaction)) = transactions.find(|(_, it)| Some(it.producer_id) == producer_id) else {
+        let brokers = self.world.brokers().filter_map(|(_, server)| server.broker());
+        let mut transactions = brokers.flat_map(|broker| {
+            let transactions = broker.transaction_shards().flat_map(|shard| shard.transactions());
+            transactions.map(move |(id, transaction)| (broker, id, transaction))
+        });
+        let Some((coordinator, id, transaction)) = transactions.find(|(.., it)| Some(it.producer_id) == producer_id)
+        else {
             let reason = Reason::OpenTransaction { id: None, timeout: SimDuration::ZERO };
             return Some(Obstacle::possible(reason, Causes::default()));
         };
 
         let mut hosts = self.world.hosts().filter_map(|(host, it)| Some((host, it.node.producer()?)));
         let owner = hosts.find(|(_, it)| it.config().transactional_id.as_deref() == Some(&**id)).map(|it| it.0);
-        let causes = owner.map(|host| self.outage(host).unwrap_or_else(|| self.origin(Origin::Application(host))));
+        let own = owner.map(|host| self.outage(host).unwrap_or_else(|| self.origin(Origin::Application(host))));
+
+        // It can't commit until every one of its partitions has stored its records.
+        let blocked =
+            transaction.partitions.iter().filter_map(|tp| self.commit_obstacle(tp)).filter(|it| it.is_certain);
+        let causes = blocked.map(|obstacle| obstacle.causes).chain(own).collect();
 
         let timeout = SimDuration::from_millis(transaction.timeout_ms as u64);
         let started = SimTime((transaction.start_ms - self.world.spec().start_ms).max(0) as u64 * 1_000);
         let until = (transaction.state == TransactionState::Ongoing).then_some(started + timeout);
-        let reason = Reason::OpenTransaction { id: Some(id.as_str().into()), timeout };
-        Some(Obstacle::possible(reason, causes.unwrap_or_default()).until(until))
+        let id = id.as_str().into();
+        Some(match until {
+            Some(until) if until <= self.now => {
+                let interval = coordinator.config().transactions.timeout_check_interval;
+                Obstacle::possible(Reason::TransactionCleanup { id, interval }, causes)
+            }
+            _ => Obstacle::possible(Reason::OpenTransaction { id: Some(id), timeout }, causes).until(until),
+        })
     }
 }

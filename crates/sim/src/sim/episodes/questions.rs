@@ -34,7 +34,7 @@ pub fn situation(world: &World) -> Situation {
     }
 }
 
-/// Returns what led directly to the decision that an event reports. It's empty if nothing is known to have.
+/// Returns what led directly to the decision that an event reports. It's empty if no cause is known.
 pub fn grounds(world: &World, event: EventId) -> Grounds {
     let Some(basis) = world.episodes.decisions.basis(event) else { return Grounds::default() };
     let waits = basis.waits.iter().map(|(obstacle, start, end)| describe(world, obstacle, *start, Some(*end)));

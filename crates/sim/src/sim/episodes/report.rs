@@ -1,12 +1,12 @@
 //! Groups the commands, stalls, losses, and duplicates into episodes.
 
 use super::Client;
-use super::history::{Harm, SAME_EPISODE_GAP, StoredStall};
+use super::history::{SAME_EPISODE_GAP, StoredHarm, StoredStall};
 use super::obstacle::{Obstacle, Reason};
 use super::origins::Causes;
 use super::wording::{client_name, describe};
 use crate::base::format::{count, format_seconds, plural};
-use crate::base::reports::{Episode, EpisodeCause, EpisodeReport, EpisodeSubject, Stall, StallKind, StallWait};
+use crate::base::reports::{Episode, EpisodeCause, EpisodeReport, EpisodeSubject, Harm, Stall, StallKind, StallWait};
 use crate::base::{EventId, HostId, SimDuration, SimTime, Sort, SortedMap};
 use crate::sim::World;
 
@@ -40,8 +40,8 @@ fn report(world: &World, is_over: bool) -> EpisodeReport {
     let stalls = finished.chain(unfinished).map(|(causes, stall)| {
         (stall.end.unwrap_or(now), Draft { start: stall.start, causes, stalls: vec![stall], ..Draft::default() })
     });
-    let harms = state.history.harms.iter().cloned().map(|Harm { at, latest_at, causes, lost, duplicates }| {
-        (latest_at, Draft { start: at, causes, stalls: Vec::new(), lost, duplicates })
+    let harms = state.history.harms.iter().cloned().map(|StoredHarm { at, latest_at, causes, harm, detail }| {
+        (latest_at, Draft { start: at, causes, stalls: Vec::new(), harm, details: Vec::from_iter(detail) })
     });
 
     let mut parts = Vec::from_iter(stalls.chain(harms));
@@ -107,11 +107,13 @@ pub(super) fn to_stall(world: &World, stall: &StoredStall, end: Option<SimTime>)
 }
 
 fn to_causes(causes: &Causes) -> Vec<EpisodeCause> {
+    let commands = causes.iter().filter(|action| action.is_command);
+    let mut causes =
+        Vec::from_iter(commands.map(|it| EpisodeCause { command: it.line.to_string(), at: it.at, event: it.event }));
+
+    // One line can run a command for each of a group's members.
+    causes.dedup_by(|a, b| (a.at, &a.command) == (b.at, &b.command));
     causes
-        .iter()
-        .filter(|action| action.is_command)
-        .map(|action| EpisodeCause { command: action.line.to_string(), at: action.at, event: action.event })
-        .collect()
 }
 
 #[derive(Default)]
@@ -128,8 +130,8 @@ struct Draft {
     start: SimTime,
     causes: Causes,
     stalls: Vec<Stall>,
-    lost: u64,
-    duplicates: u64,
+    harm: Harm,
+    details: Vec<String>,
 }
 
 impl Drafts {
@@ -160,8 +162,8 @@ impl Drafts {
             merged.start = merged.start.min(other.start);
             merged.causes.add(&other.causes);
             merged.stalls.extend(other.stalls);
-            merged.lost += other.lost;
-            merged.duplicates += other.duplicates;
+            merged.harm += other.harm;
+            merged.details.extend(other.details);
         }
         self.all[index] = Some(merged);
     }
@@ -171,22 +173,28 @@ impl Draft {
     fn finish(mut self, now: SimTime) -> Episode {
         self.stalls.order_by_key(|stall| (stall.kind, stall.client.clone(), stall.start));
 
-        let mut sentences = Vec::from_iter(self.headline(now));
-        if self.lost > 0 {
-            let were = plural(self.lost as i64, "was", "were");
-            sentences.insert(0, format!("{} {were} lost.", count(self.lost as i64, "acknowledged record")));
-        }
-        if self.duplicates > 0 {
-            let were = plural(self.duplicates as i64, "was", "were");
-            sentences.push(format!("{} {were} processed again.", count(self.duplicates as i64, "record")));
-        }
+        self.details.order();
+        self.details.dedup();
+
+        let records = |number: u64, noun: &str, fate: &str| {
+            let were = plural(number as i64, "was", "were");
+            (number > 0).then(|| format!("{} {}.", count(number as i64, noun), fate.replace("were", were)))
+        };
+        let sentences = [
+            records(self.harm.lost, "acknowledged record", "were lost"),
+            self.headline(now),
+            records(self.harm.failed, "record", "failed to send"),
+            records(self.harm.skipped, "record", "were skipped"),
+            records(self.harm.duplicates, "record", "were processed again"),
+        ];
+        let mut sentences = Vec::from_iter(sentences.into_iter().flatten());
         if sentences.is_empty() {
             sentences.push("No client has been affected.".into());
         }
 
-        let Self { start, causes, stalls, lost, duplicates } = self;
+        let Self { start, causes, stalls, harm, details } = self;
         let workloads = causes.iter().filter(|action| !action.is_command).map(|it| it.line.to_string()).collect();
-        Episode { summary: sentences.join(" "), start, causes: to_causes(&causes), workloads, stalls, lost, duplicates }
+        Episode { summary: sentences.join(" "), start, causes: to_causes(&causes), workloads, stalls, harm, details }
     }
 
     /// Describes the longest outage. One lasts until the client's last affected partition has recovered.
@@ -207,11 +215,11 @@ impl Draft {
         let length = |(first, end): &(&Stall, Option<SimTime>)| end.unwrap_or(now).since(first.start);
         let outage = outages.iter().rev().max_by_key(|outage| outage.0.kind.weigh(length(outage)))?;
 
-        let Stall { client, kind, .. } = outage.0;
+        let (client, kind) = (outage.0.client_text(), outage.0.kind);
         let (verb, seconds) = (kind.verb(), format_seconds(length(outage).0, 1));
         Some(match outage.1 {
-            Some(_) => format!("`{client}` couldn't {verb} for {seconds}."),
-            None => format!("`{client}` can't {verb}. The wait has lasted {seconds} so far."),
+            Some(_) => format!("{client} couldn't {verb} for {seconds}."),
+            None => format!("{client} can't {verb}. The wait has lasted {seconds} so far."),
         })
     }
 }

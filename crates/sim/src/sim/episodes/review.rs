@@ -2,9 +2,8 @@
 
 use super::flow::{Finding, Flow, Waits};
 use super::group_waits::{Progress, Readers};
-use super::history::Harm;
 use super::inquiry::Inquiry;
-use super::obstacle::{GroupKind, Obstacle};
+use super::obstacle::{GroupKind, Obstacle, Reason};
 use super::origins::{Causes, Origin};
 use super::roster::{Roster, is_steady};
 use super::{Client, ClientState, Episodes, Member};
@@ -78,7 +77,8 @@ impl World {
             episodes.find_clients(world, &roster);
             next_at = episodes.follow_waits(world, &roster).map_or(next_at, |deadline| next_at.min(deadline));
         }
-        episodes.count_harm(world);
+        episodes.count_losses(world);
+        episodes.count_group_harm(world);
 
         let flows: usize = episodes.clients.values().map(|state| state.flows.len()).sum();
         let gap = MIN_GAP.max(GAP_PER_FLOW * flows as u64);
@@ -172,6 +172,9 @@ impl Episodes {
                 if !state.is_settled {
                     readers.rebalance_causes = state.rebalance_causes.clone();
                 }
+                if state.is_opaque {
+                    readers.members = state.members.clone();
+                }
             }
 
             let inquiry = Inquiry::new(world, &self.origins);
@@ -186,10 +189,15 @@ impl Episodes {
             }
             state.flows.retain(|tp, _| partitions.contains(tp));
 
+            let backlog = state.follow_backlog(now);
             for tp in &partitions {
                 let flow = state.flows.entry(tp.clone()).or_insert_with(|| inquiry.new_flow(&client, tp));
                 let has_traffic = roster.busy_topics.contains(&tp.topic);
                 let obstacle = inquiry.obstacle(&client, &readers, tp, flow.next_offset, has_traffic);
+                let obstacle = obstacle.map(|it| match it.reason {
+                    Reason::Processing { .. } => it.blaming(&backlog),
+                    _ => it,
+                });
                 deadline =
                     crate::base::earlier(deadline, obstacle.as_ref().and_then(|it| it.until).filter(|at| *at > now));
 
@@ -227,6 +235,8 @@ impl Episodes {
         let members = readers.consumers.iter().filter(|(_, consumer)| consumer.membership().is_some());
         let troubles =
             members.filter_map(|(host, consumer)| Some((*host, inquiry.membership_trouble(*host, consumer)?)));
+        let others = state.members.iter().filter(|_| state.is_opaque).filter_map(|member| member.host);
+        let troubles = troubles.chain(others.filter_map(|host| Some((host, inquiry.outage(host)?))));
         let mut troubled = SortedSet::new();
         for (host, causes) in troubles.collect::<Vec<_>>() {
             troubled.insert(host);
@@ -237,7 +247,11 @@ impl Episodes {
         let find = |members: &[Member], id: &str| members.binary_search_by(|known| (*known.id).cmp(id)).ok();
         let members = info.members.iter().map(|member| {
             let known = find(&state.members, &member.id).map(|index| &state.members[index]);
-            let host = known.and_then(|it| it.host).or_else(|| Some(readers.consumer_of(member)?.0));
+            let host = match known {
+                Some(known) if known.host.is_some() || state.is_opaque => known.host,
+                _ if state.is_opaque => self.decisions.host_of_member(&member.id),
+                _ => readers.consumer_of(member).map(|(host, _)| host),
+            };
             let session_timeout = member.session.map(|it| it.span()).or(known.map(|it| it.session_timeout));
             Member { id: member.id.clone(), host, session_timeout: session_timeout.unwrap_or_default() }
         });
@@ -281,46 +295,25 @@ impl Episodes {
         state.is_settled = is_settled;
         state.members = members;
     }
-
-    /// Attributes new losses to whatever changed their partitions' leaders, and new duplicates to whatever set their
-    /// group's position.
-    fn count_harm(&mut self, world: &World) {
-        let at = world.now();
-        let lost = world.lost().saturating_sub(self.history.counted_lost);
-        if lost > 0 {
-            let (mut causes, mut found) = (Causes::default(), 0);
-            for loss in world.losses().iter().rev() {
-                if found >= lost {
-                    break;
-                }
-                found += loss.records;
-                causes.add(&Inquiry::new(world, &self.origins).loss_causes(&loss.partition));
-            }
-            self.history.counted_lost += lost;
-            self.history.add_harm(Harm {
-                at,
-                latest_at: at,
-                causes,
-                lost: lost * world.traffic_scale(),
-                duplicates: 0,
-            });
-        }
-
-        for (client, state) in self.clients.iter_mut() {
-            let Client::Group(group) = client else { continue };
-            let total = world.guarantee_state().duplicates(group);
-            let duplicates =
-                total.saturating_sub(std::mem::replace(&mut state.duplicates, total)) * world.traffic_scale();
-            if duplicates > 0 {
-                let rewind = self.origins.get(&Origin::Rewind(group.clone()));
-                let causes = if rewind.is_empty() { state.rebalance_causes.clone() } else { rewind };
-                self.history.add_harm(Harm { at, latest_at: at, causes, lost: 0, duplicates });
-            }
-        }
-    }
 }
 
 impl ClientState {
+    /// Returns the causes of the stall that records piled up in. Working through them can stall one partition after another.
+    fn follow_backlog(&mut self, now: SimTime) -> Causes {
+        let (causes, seen_at) = &mut self.backlog;
+        if now.since(*seen_at) > ALERT_TIME {
+            *causes = Causes::default();
+        }
+
+        for waits in self.flows.values().filter_map(Flow::waits) {
+            *seen_at = now;
+            if causes.is_empty() && now.since(waits.start()) >= ALERT_TIME {
+                *causes = waits.causes(now);
+            }
+        }
+        causes.clone()
+    }
+
     fn follow_rebalance(&mut self, obstacle: Option<Obstacle>, since: SimTime) {
         match (&mut self.rebalance_waits, obstacle) {
             (Some((waits, None)), Some(obstacle)) => waits.add(since, obstacle),
@@ -423,13 +416,5 @@ impl Inquiry<'_> {
     fn has_unread(&self, tp: &TopicPartition, next_offset: Option<i64>) -> bool {
         let log = self.registration(tp).and_then(|registration| self.world.replica(registration.leader, tp));
         log.is_some_and(|log| log.log_end_offset() > next_offset.unwrap_or(0).max(log.log_start_offset()))
-    }
-
-    /// A record is only lost once no replica has it, so whatever took each one out shares the blame.
-    fn loss_causes(&self, tp: &TopicPartition) -> Causes {
-        let replicas = self.registration(tp).map_or(&[][..], |registration| &registration.replicas);
-        let origins = replicas.iter().map(|id| Origin::Isr(tp.clone(), *id));
-        let origins = origins.chain([Origin::Leader(tp.clone()), Origin::Unreplicated(tp.clone())]);
-        origins.map(|origin| self.origin(origin)).collect()
     }
 }

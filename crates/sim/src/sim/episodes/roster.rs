@@ -31,7 +31,8 @@ impl<'a> Roster<'a> {
             }
 
             // A consumer that polls on command is never waiting for Kafka, and a tool that has exited is done.
-            let is_automatic = |consumer: &&Consumer| !consumer.config().application.by_hand;
+            let is_copier = matches!(host.node, Node::Copier(_));
+            let is_automatic = |consumer: &&Consumer| is_copier || !consumer.config().application.by_hand;
             let is_expected = host.is_running || !matches!(host.node, Node::Tool(_));
             if let Some(consumer) = host.node.consumer().filter(is_automatic).filter(|_| is_expected) {
                 let client = match (consumer.group(), consumer.reads()) {
@@ -50,7 +51,7 @@ impl<'a> Roster<'a> {
     {
         let group = if let Client::Group(group) = client { Some(&**group) } else { None };
         let consumers = self.consumers.get(client).cloned().unwrap_or_default();
-        Readers { group, consumers, rebalance_causes: Causes::default(), info: OnceCell::new() }
+        Readers { group, consumers, members: Vec::new(), rebalance_causes: Causes::default(), info: OnceCell::new() }
     }
 }
 

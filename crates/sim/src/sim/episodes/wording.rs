@@ -13,7 +13,7 @@ pub(super) fn client_name(world: &World, host: HostId) -> &str {
 }
 
 /// Returns a host's name for a sentence, in which a client's name is marked.
-fn marked_name(world: &World, host: HostId) -> String {
+pub(super) fn marked_name(world: &World, host: HostId) -> String {
     let name = world.host_name(host);
     client_of(name).map_or_else(|| name.into(), |(_, name)| format!("`{name}`"))
 }
@@ -72,7 +72,7 @@ impl Sentences<'_> {
             Reason::ControllerSession { broker, .. } => (
                 "Detecting the failure",
                 format!(
-                    "{} {} `/controller`, so ZooKeeper {waited} for its session to expire.",
+                    "{} {} `/controller`, so the cluster {waited} for its session to expire.",
                     node(broker),
                     tense("owned", "owns")
                 ),
@@ -157,8 +157,8 @@ impl Sentences<'_> {
                     FollowerState::Down => "down",
                     FollowerState::Frozen => "frozen",
                     FollowerState::CutOff => "cut off from the leader",
-                    FollowerState::FailedDisk => "missing the disk that stores its replica",
-                    FollowerState::Stalled => "stalled by a partition command",
+                    FollowerState::FailedDisk => "unable to replicate because of a failed disk",
+                    FollowerState::Stalled => "stalled by a `partition` command",
                     FollowerState::CatchingUp => "catching up with the leader",
                 };
                 ("Out of sync", format!("{} {was} {state}.", node(follower)))
@@ -184,6 +184,14 @@ impl Sentences<'_> {
                     ),
                 )
             }
+            Reason::TransactionCleanup { id, .. } => (
+                "Open transaction",
+                format!(
+                    "The transaction of `{id}` {had} timed out, but its coordinator only {} periodically.",
+                    tense("checked", "checks")
+                ),
+            ),
+            Reason::NoTopic { topic } => ("No topic", format!("`{topic}` {} exist.", tense("didn't", "doesn't"))),
 
             Reason::Cut { client, broker } => (
                 "Cut off",
@@ -272,11 +280,18 @@ impl Sentences<'_> {
                 ("Busy consumer", format!("{} {was} still processing records from its other partitions.", name(client)))
             }
             Reason::OtherWork { client } => ("Busy consumer", format!("{} {was} too busy to poll.", name(client))),
+            Reason::FailingRecord { client, partition, offset } => (
+                "Failing record",
+                format!(
+                    "{} {was} retrying offset {offset} of `{partition}`, which it {couldnt} process.",
+                    name(client)
+                ),
+            ),
             Reason::Listener { client } => {
                 ("Rebalance listener", format!("{}'s rebalance listener {was} running.", name(client)))
             }
             Reason::Closing { client } => {
-                ("Closing", format!("{} {was} committing its offsets and leaving the group.", name(client)))
+                ("Closing", format!("{} {was} committing its offsets and closing.", name(client)))
             }
             Reason::PausedPartition { client } => {
                 ("Paused", format!("{}'s application {had} paused the partition.", name(client)))
@@ -298,6 +313,10 @@ impl Sentences<'_> {
             Reason::InitialDelay { .. } => (
                 "Gathering members",
                 format!("The group was empty, so the coordinator {waited} for more members to join."),
+            ),
+            Reason::MemberSession { member, is_static: true, .. } => (
+                "Waiting for a static member",
+                format!("The coordinator {waited} for static member `{member}` to return or time out."),
             ),
             Reason::MemberSession { member, .. } => {
                 ("Detecting the failure", format!("The coordinator {waited} for `{member}`'s session to expire."))
@@ -374,6 +393,9 @@ fn setting(world: &World, reason: &Reason) -> Option<Setting> {
         Reason::OpenTransaction { id: Some(_), timeout } => {
             timer("transaction.timeout.ms", Producer, timeout, &[10_000])
         }
+        Reason::TransactionCleanup { interval, .. } => {
+            timer("transaction.abort.timed.out.transaction.cleanup.interval.ms", Cluster, interval, &[1_000])
+        }
         Reason::RequestTimeout { client, timeout, .. } => {
             timer("request.timeout.ms", owner(client), timeout, &[10_000, 5_000])
         }
@@ -421,19 +443,23 @@ fn remedy(world: &World, reason: &Reason) -> Option<String> {
                 brokers(candidates, *needs_all)
             )
         }
-        Reason::BelowMinIsr { .. } => "Bring back the missing replicas, or lower `min.insync.replicas`.".into(),
+        Reason::BelowMinIsr { .. } => {
+            "Bring back the missing replicas, or risk losses with a lower `min.insync.replicas`.".into()
+        }
         Reason::Cut { .. } | Reason::CutFromController { .. } | Reason::Slow { part: SlowPart::Link(_), .. } => {
             "Heal the link.".into()
         }
         Reason::Slow { host, .. } => format!("Remove the limit from {}.", name(host)),
         Reason::FailedDisk { broker } => format!("Repair the disk, and restart {}.", name(broker)),
         Reason::Frozen { client } => format!("Resume {}.", name(client)),
+        Reason::NoTopic { .. } => "Create the topic.".into(),
+        Reason::FailingRecord { .. } => "Skip that record, or move it to a dead letter topic.".into(),
         Reason::Down { client } => format!("Restart {}.", name(client)),
-        Reason::Bootstrap { .. } => "List the address of at least one running broker.".into(),
+        Reason::Bootstrap { .. } => "Add a reachable broker's address to `bootstrap.servers`.".into(),
         Reason::WrongAddress { .. } => "Set `advertised.listeners` to an address that this client can reach.".into(),
         Reason::PausedPartition { client } => format!("Make {} resume the partition.", name(client)),
         Reason::FailedPartition { client } => format!("Fix the cause of the exception, and restart {}.", name(client)),
-        Reason::Throttled { .. } => "Raise the quota, or send less.".into(),
+        Reason::Throttled { .. } => "Raise the quota, or reduce the client's traffic.".into(),
         Reason::NoConsumers => "Start a consumer.".into(),
         Reason::NoOffsetsTopic { .. } => "Add brokers, or lower that setting.".into(),
         Reason::Unassigned => "Start a rebalance, such as by adding a member.".into(),

@@ -153,7 +153,7 @@ impl<'a> Recorder<'a> {
             self.set(State::Departed(host), event);
         }
 
-        // If the rebalance gave up on it, that wait is the rebalance's own.
+        // If the member missed the rebalance timeout, that wait belongs to the rebalance.
         let state = self.group(group).filter(|_| removal == Removal::SessionExpired);
         let Some((state, known)) =
             state.and_then(|it| Some((it, it.members.iter().find(|it| member.ends_with(&*it.id))?)))
@@ -162,7 +162,8 @@ impl<'a> Recorder<'a> {
         };
         let (timeout, now) = (known.session_timeout, self.inquiry.now);
         let protocol = state.protocol.unwrap_or(GroupKind::Classic);
-        let reason = Reason::MemberSession { member: member_name::split(member).0.into(), timeout, protocol };
+        let reason =
+            Reason::MemberSession { member: member_name::split(member).0.into(), timeout, protocol, is_static: false };
         Some(Basis::expiry(reason, causes, earlier(now, timeout), now))
     }
 

@@ -100,6 +100,11 @@ impl Decisions {
         self.states.get(&state).copied()
     }
 
+    /// Returns the host that joined a group with a member ID.
+    pub(super) fn host_of_member(&self, id: &str) -> Option<HostId> {
+        self.members.iter().find(|(name, _)| name.ends_with(id)).map(|(_, host)| *host)
+    }
+
     /// Keeps a fact until the end of the step, if it's a decision.
     pub(super) fn on_fact(&mut self, event: EventId, host: HostId, fact: &Fact, origins: &Origins) {
         let old_roles = match fact {
@@ -212,6 +217,7 @@ impl World {
 
     /// Records why a process exited. It had been running, unfrozen, since `running_since`.
     pub(in crate::sim) fn explain_exit(&mut self, event: EventId, host: HostId, running_since: SimTime) {
+        self.blame_own_exit(event, host, running_since);
         if self.is_lean || matches!(self.host(host).node, Node::Tool(_)) {
             return;
         }
@@ -220,7 +226,8 @@ impl World {
 
         let Episodes { decisions, origins, .. } = &mut self.episodes;
         let commands = origins.get(&Origin::Process(host));
-        let command = commands.iter().find(|action| action.at >= running_since).map(|action| action.event);
+        let command =
+            commands.iter().find(|action| action.is_command && action.at >= running_since).map(|action| action.event);
         let halt = decisions.states.remove(&State::Halted(host));
         decisions.record(event, Basis::of(halt.or(command)));
         decisions.states.insert(State::Exited(host), event);

@@ -1,0 +1,83 @@
+//! The causes that aren't commands: a process that exits after an error, and a consumer that takes too long to poll.
+
+use super::inquiry::Inquiry;
+use super::origins::{Action, Causes, Origin};
+use super::wording::marked_name;
+use crate::base::{EventId, HostId, SimTime};
+use crate::client::last_exception;
+use crate::machine::qualified;
+use crate::sim::World;
+use crate::sim::host::Node;
+use crate::wire::ErrorCode;
+use std::sync::Arc;
+
+impl World {
+    /// Blames a consumer's workload for its poll timeout, unless a command has kept it from polling.
+    pub(super) fn blame_poll_timeout(&mut self, host: HostId, event: EventId) {
+        let origins = &self.episodes.origins;
+        let faults = [Origin::Process(host), Origin::SlowCpu(host), Origin::Application(host)];
+        if faults.iter().any(|fault| origins.get(fault).overlaps(&origins.get(&Origin::Membership(host)))) {
+            return;
+        }
+
+        let text = "took longer than `max.poll.interval.ms` to process one poll's records, so it left the group";
+        let causes = self.own_action(Origin::Workload(host), host, event, text);
+        self.episodes.origins.set(Origin::Membership(host), causes);
+    }
+
+    /// Blames a process's error if the process is exiting because of it. It has been running since `start`.
+    pub(super) fn blame_own_exit(&mut self, event: EventId, host: HostId, start: SimTime) {
+        let Some((at, error)) = self.episodes.errors.get(&host).cloned() else { return };
+        let (origin, has_failed) = match &self.host(host).node {
+            Node::Server(server) if self.has_failed_disk(host) => (Origin::BrokenDisk(host), server.has_halted()),
+            Node::Server(server) => (Origin::Process(host), server.has_halted()),
+            Node::Consumer(_) => {
+                let stops = self.episodes.origins.get(&Origin::Process(host));
+                let was_stopped = stops.iter().any(|action| action.is_command && action.at >= start);
+                (Origin::Process(host), at >= start && !was_stopped)
+            }
+            _ => return,
+        };
+        if !has_failed {
+            self.episodes.errors.remove(&host);
+            return;
+        }
+
+        // A server's error comes from whatever last broke its disk or stopped its process.
+        let earlier = match self.server_on(host) {
+            Some(_) => self.episodes.origins.get(&origin),
+            None => Inquiry::new(self, &self.episodes.origins).denial(host),
+        };
+        let text = format!("exited after an error: {}", error.trim_end_matches('.'));
+        let own = self.own_action(origin.clone(), host, event, &text);
+        self.episodes.origins.set(origin, Causes::from_iter([earlier, own]));
+    }
+
+    /// Records what a process did as the origin of something. If it does the same again, that's still one cause.
+    fn own_action(&mut self, origin: Origin, host: HostId, event: EventId, predicate: &str) -> Causes {
+        let name = marked_name(self, host);
+        let line: Arc<str> = format!("{}{} {predicate}.", name[..1].to_uppercase(), &name[1..]).into();
+        let known = self.episodes.origins.get(&origin).iter().find(|action| action.line == line).cloned();
+
+        let action = known.unwrap_or_else(|| Arc::new(Action { event, at: self.now(), line, is_command: false }));
+        self.episodes.origins.set(origin, Causes::of(action.clone()));
+        Causes::of(action)
+    }
+}
+
+impl Inquiry<'_> {
+    /// Returns the ACL change that a consumer's last exception was about, if it was about one.
+    fn denial(&self, host: HostId) -> Causes {
+        let Some(consumer) = self.world.host(host).node.consumer() else { return Causes::default() };
+        let prefix = self.world.prefix(self.world.cluster_of(host));
+        match last_exception(consumer).and_then(|exception| exception.error()) {
+            Some(ErrorCode::GROUP_AUTHORIZATION_FAILED) => {
+                self.origins.acl(&qualified(prefix, consumer.group().unwrap_or_default()))
+            }
+            Some(ErrorCode::TOPIC_AUTHORIZATION_FAILED) => {
+                self.topics_of(host, consumer).iter().map(|topic| self.origins.acl(topic)).collect()
+            }
+            _ => Causes::default(),
+        }
+    }
+}
