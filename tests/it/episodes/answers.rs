@@ -298,8 +298,9 @@ fn failed_sends_belong_to_the_stall_that_outlasted_them() {
 
 #[test]
 fn an_acl_is_blamed_for_what_it_denies() {
+    let cluster = CLUSTER.replace("--controllers 3", "--controllers 1");
     let cluster = format!(
-        "{CLUSTER} --set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer \
+        "{cluster} --set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer \
          --set allow.everyone.if.no.acl.found=true"
     );
     let acl = "kafka-acls.sh --add --allow-principal User:bob --operation All";

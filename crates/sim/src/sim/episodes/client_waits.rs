@@ -44,7 +44,7 @@ impl Inquiry<'_> {
             _ if let Some(obstacle) = self.bootstrap_obstacle(host) => Some(obstacle),
             _ if self.registration(tp).is_none() => {
                 let topic = tp.topic.clone();
-                Some(Obstacle::possible(Reason::NoTopic { topic: topic.clone() }, self.origin(Origin::Topic(topic))))
+                Some(Obstacle::possible(Reason::NoTopic { topic: topic.clone() }, self.origin(Origin::Deletion(topic))))
             }
             ClientWait::Leader(wait) => {
                 // A broker answers in order, so one partition in a request holds up all the others.

@@ -72,15 +72,19 @@ impl Inquiry<'_> {
         &self,
         readers: &Readers<'_>,
         tp: &TopicPartition,
-        progress: Progress,
+        mut progress: Progress,
     ) -> Option<Obstacle> {
+        // A consumer moves past a transaction's marker without delivering anything.
+        let local = self.world.split_partition(tp).1;
         let reads_committed = readers.consumers.iter().any(|(_, it)| it.reads_committed());
+        if reads_committed {
+            let working = readers.consumers.iter().filter(|(host, _)| self.world.is_working(*host));
+            progress.next_offset =
+                working.filter_map(|(_, it)| it.position(&local)).fold(progress.next_offset, i64::max);
+        }
+
         let in_partition = self.leader_obstacle(tp).or_else(|| {
-            // A consumer moves past a transaction's marker without delivering anything.
-            let positions =
-                readers.consumers.iter().filter_map(|(_, it)| it.position(&self.world.split_partition(tp).1));
-            let offset = || positions.fold(progress.next_offset, i64::max);
-            let transaction = reads_committed.then(|| self.transaction_obstacle(tp, offset()));
+            let transaction = reads_committed.then(|| self.transaction_obstacle(tp, progress.next_offset));
             last_of([
                 self.high_watermark_obstacle(tp, progress),
                 transaction.flatten(),
@@ -95,7 +99,6 @@ impl Inquiry<'_> {
         }
 
         // One owner that can read is enough, even if the group has already given up on it.
-        let local = self.world.split_partition(tp).1;
         let working = readers.consumers.iter().filter(|(host, _)| self.world.is_working(*host));
         let owners = working.filter_map(|(host, it)| Some((*host, *it, WaitingReads(it).partition(&local, self.now)?)));
         let mut blocked = Vec::new();

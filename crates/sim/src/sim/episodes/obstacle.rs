@@ -387,10 +387,10 @@ impl Obstacle {
     }
 
     /// Orders obstacles by how long they last. One without a timer lasts until an operator ends it.
-    fn rank(&self) -> (bool, bool, SimTime) {
-        // Closing only takes long if something else is in its way.
-        let is_brief = self.reason.is_brief() || matches!(self.reason, Reason::Closing { .. });
-        (self.is_certain, !is_brief, self.until.unwrap_or(NEVER))
+    fn rank(&self) -> (bool, bool, bool, SimTime) {
+        // These two usually only take long because of something else.
+        let is_symptom = matches!(self.reason, Reason::Closing { .. } | Reason::Slow { part: SlowPart::Bandwidth, .. });
+        (self.is_certain, !self.reason.is_brief(), !is_symptom, self.until.unwrap_or(NEVER))
     }
 }
 

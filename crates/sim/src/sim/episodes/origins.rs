@@ -115,7 +115,7 @@ pub(in crate::sim) enum Origin {
     /// The topic was created or deleted.
     Topic(Arc<str>),
     PartitionCount(Arc<str>),
-    /// An operator deleted some of the topic's records.
+    /// An operator deleted the topic, or some of its records.
     Deletion(Arc<str>),
     /// An ACL was added or removed for the resource with this name, or else for a prefix or a wildcard.
     Acl(Option<Arc<str>>),
@@ -353,7 +353,7 @@ impl World {
             RequestKind::CreateTopics(body) => body.topics.iter().map(|it| Origin::Topic(topic(&it.name))).collect(),
             RequestKind::DeleteTopics(body) => {
                 let names = body.topic_names.iter().chain(body.topics.iter().filter_map(|it| it.name.as_ref()));
-                names.map(|name| Origin::Topic(topic(name))).collect()
+                names.flat_map(|name| [Origin::Topic(topic(name)), Origin::Deletion(topic(name))]).collect()
             }
             RequestKind::CreatePartitions(body) => {
                 body.topics.iter().map(|it| Origin::PartitionCount(topic(&it.name))).collect()

@@ -111,9 +111,8 @@ impl Episodes {
 
         // A record can be stuck in a partition that its producer has no flow for yet.
         let is_stuck = |producer: &Producer| {
-            producer
-                .oldest_batch()
-                .is_some_and(|(_, it)| now.since(it.since) >= super::MIN_RECORD_WAIT + producer.config().linger)
+            let oldest = WaitingWrites(producer).oldest();
+            oldest.is_some_and(|(since, _)| now.since(since) >= super::MIN_RECORD_WAIT + producer.config().linger)
         };
         let producers = self.clients.keys().filter_map(|client| match client {
             Client::Producer(host) => world.producer_on(*host),
@@ -353,8 +352,9 @@ impl Inquiry<'_> {
                 };
                 // It only writes to the partitions that it knows of.
                 let known = WaitingWrites(producer).known_partitions(producer.topic()).unwrap_or(usize::MAX);
-                let steady =
-                    all_of(qualified(prefix(*host), producer.topic())).take(known).filter(|_| is_steady(producer));
+                // A record that is waiting for metadata could go to any of them.
+                let needs_any = is_steady(producer) || matches!(WaitingWrites(producer).oldest(), Some((_, None)));
+                let steady = all_of(qualified(prefix(*host), producer.topic())).take(known).filter(|_| needs_any);
                 let used = producer.queues().into_keys().map(|tp| qualified_partition(prefix(*host), &tp));
                 steady.chain(used.filter(|tp| self.oldest_write(*host, tp).is_some())).collect()
             }
