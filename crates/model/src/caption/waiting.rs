@@ -80,7 +80,7 @@ fn describe_wait(context: &CaptionContext<'_>, wait: &Wait) -> Option<StateCapti
     };
 
     let reported = || situation::reason(context, &subject);
-    let detail = scene_detail(scene, wait).or_else(reported).or_else(|| timeout_detail(wait)).unwrap_or_default();
+    let detail = scene_detail(scene, wait).or_else(reported).or_else(|| routine_detail(wait)).unwrap_or_default();
     Some((Caption::new(CaptionWeight::Wait, headline, detail).about(about), subject))
 }
 
@@ -101,13 +101,19 @@ fn scene_detail(scene: &Scene, wait: &Wait) -> Option<String> {
     Some(text.into())
 }
 
-/// Names a wait's timeout, for when the world hasn't said more.
-fn timeout_detail(wait: &Wait) -> Option<String> {
-    // These timers limit the wait, but they aren't what it's waiting for.
-    if matches!(wait.kind, WaitKind::Rebalance { .. } | WaitKind::Election { .. }) {
-        return None;
+/// Describes a wait that nothing is holding up, or that isn't stalling a client yet.
+fn routine_detail(wait: &Wait) -> Option<String> {
+    let timeout = || Some(format_config_duration(wait.until?.since(wait.since)));
+    match wait.kind {
+        // These timers limit the wait, but they aren't what it's waiting for.
+        WaitKind::Rebalance { .. } | WaitKind::Election { .. } => None,
+        WaitKind::BrokerStarting { .. } => Some("First it catches up on the cluster’s metadata.".into()),
+        WaitKind::ReplicaBehind { .. } => Some(format!("The leader gives it {} to catch up.", timeout()?)),
+        WaitKind::NotPolling { .. } => {
+            Some(format!("If it doesn’t poll within {}, it will leave the group.", timeout()?))
+        }
+        _ => Some(format!("{} is {}.", name(wait.setting?), timeout()?)),
     }
-    Some(format!("{} is {}.", name(wait.setting?), format_config_duration(wait.until?.since(wait.since))))
 }
 
 fn unresponsive_headline(context: &CaptionContext<'_>) -> String {

@@ -332,7 +332,7 @@ fn why_explains_the_caption_and_not_a_later_event() {
             ORDERS_SETUP,
             "stop broker 1\nrun 5s\nstop broker 3\nrun 5s\ncut broker 1 broker 3\nrun 1s".to_owned(),
             "checkout can’t write to orders-0",
-            "shut down. the isr has 1 replica",
+            "you told broker 1 to shut down. you told broker 3 to shut down.",
         ),
         (
             GROUP_SETUP,

@@ -311,12 +311,21 @@ fn an_election_below_min_isr_explains_why_writes_are_rejected() {
     let (session, causes) = run_script(&script);
     let election = causes.explain(&About::Leader(TopicPartition::new("orders", 0)), session.world()).unwrap();
     let why = causes.explain(&About::Event(election.id), session.world()).unwrap();
-    let [crash, _, fencing, shrink, rest @ .., outcome] = &why.causes[..] else { panic!("{why:#?}") };
-    assert_eq!(crash.text, "You crashed broker 3.");
-    assert!(fencing.text.ends_with("fenced broker 3."), "{why:#?}");
-    assert!(shrink.text.starts_with("Broker 3 left the ISR"), "{why:#?}");
-    assert!(rest.iter().map(|it| &it.text).eq(election.causes.iter().map(|it| &it.text)), "{why:#?}");
-    assert_eq!(outcome.text, "The ISR has only broker 1, so writes with acks=all are rejected.");
+    let texts = Vec::from_iter(why.causes.iter().map(|cause| &*cause.text));
+    let expected = [
+        "You crashed broker 3.",
+        "The controller waited for broker 3’s heartbeat (9.8 s).",
+        "Controller 103 fenced broker 3.",
+        "Broker 3 left the ISR of orders-0. Brokers 1 and 2 are in sync.",
+        "You crashed broker 2.",
+        "The controller waited for broker 2’s heartbeat (8.1 s).",
+        "Controller 103 fenced broker 2.",
+        "Broker 1, the first replica that’s in the ISR, became the leader of orders-0 in epoch 1.",
+        "The ISR has only broker 1, so writes with acks=all are rejected.",
+    ];
+    assert_eq!(texts, expected);
+
+    let outcome = why.causes.last().unwrap();
     assert_eq!(outcome.setting.as_ref().unwrap().to_string(), "min.insync.replicas=2");
 }
 

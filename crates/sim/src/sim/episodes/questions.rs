@@ -1,6 +1,7 @@
 //! Answers questions about one event or one subject.
 
 use super::decisions::State;
+use super::history::StoredStall;
 use super::inquiry::Inquiry;
 use super::obstacle::Obstacle;
 use super::report::{open_stalls, to_stall};
@@ -22,8 +23,13 @@ pub fn change_count(world: &World) -> u64 {
 
 /// Returns what is going wrong right now.
 pub fn situation(world: &World) -> Situation {
-    let stalls = open_stalls(world).into_iter().filter(|it| world.now().since(it.waits.start()) >= MIN_RECORD_WAIT);
-    let stalls = stalls.map(|stored| {
+    // The last few round trips of a recovery are over before anyone could read about them.
+    let is_worth_telling = |stall: &StoredStall| {
+        let (since, obstacle) = stall.waits.all.last().expect("a stall has a wait");
+        let since = if obstacle.reason.is_brief() { *since } else { stall.waits.start() };
+        world.now().since(since) >= MIN_RECORD_WAIT
+    };
+    let stalls = open_stalls(world).into_iter().filter(is_worth_telling).map(|stored| {
         let mut stall = to_stall(world, &stored, None);
         stall.waits.drain(..stall.waits.len() - 1);
         stall
