@@ -17,6 +17,8 @@ pub struct FollowerWait {
     pub follower: i32,
     /// Whether it's missing records that the leader has.
     pub is_behind: bool,
+    /// Whether it's out of the ISR, but so close to rejoining that the leader already waits for it.
+    pub is_rejoining: bool,
     /// When the leader will ask the controller to remove it from the ISR, or `None` if it has already asked.
     pub removal_at: Option<SimTime>,
 }
@@ -38,13 +40,17 @@ impl LeaderWait {
             next + SimDuration(time.since(next.min(time)).0.div_ceil(interval) * interval)
         };
 
-        let followers = leader.followers.iter().filter(|(id, _)| partition.maximal_isr().any(|it| it == **id));
+        let is_in_sync = |id: &i32| partition.maximal_isr().any(|it| it == *id);
+        let followers = leader.followers.iter();
+        let followers =
+            followers.filter(|(id, it)| is_in_sync(id) || it.is_caught_up(log_end_offset, now, lag_time_max));
         let waits = followers.map(|(id, state)| {
             let is_being_removed = leader.pending_isr.as_ref().is_some_and(|isr| !isr.contains(id));
             let expires_at = state.last_caught_up.map_or(now, |at| at + lag_time_max);
             FollowerWait {
                 follower: *id,
                 is_behind: state.log_end_offset < log_end_offset,
+                is_rejoining: !is_in_sync(id),
                 removal_at: (!is_being_removed).then(|| first_check_after(expires_at)),
             }
         });

@@ -161,6 +161,9 @@ impl Inquiry<'_> {
             };
             return wait.is_behind.then_some(obstacle);
         };
+        if wait.is_rejoining {
+            return None;
+        }
 
         // The leader's own timer needs the controller, so it can't help a leader that's about to be fenced.
         let removal = self.through_controller(leader, Reason::IsrChange { leader }, causes.clone());
