@@ -86,11 +86,12 @@ impl Captioner {
             return false;
         }
         let (next, subject) = caption_of(player, &self.pending_marks);
+        let is_read = self.shown_ms >= self.shown.reading_ms();
         let explains_less = next.detail.is_empty() && next.weight <= self.shown.weight;
         if next.headline == self.shown.headline && (explains_less || next.detail == self.shown.detail) {
-            // The current caption still applies.
+            // The current caption still applies. News keeps its weight until it has been read.
             self.shown.wait = next.wait;
-            self.shown.weight = next.weight;
+            self.shown.weight = if is_read { next.weight } else { next.weight.max(self.shown.weight) };
             self.subject = subject;
             self.pending_marks.clear();
             self.next.0.clear();
@@ -102,7 +103,6 @@ impl Captioner {
         self.next.1 += ms;
         // An event waits until the previous one has been read, but it replaces a less important caption immediately.
         let is_more_important = next.weight > self.shown.weight && next.weight >= CaptionWeight::Wait;
-        let is_read = self.shown_ms >= self.shown.reading_ms();
         let is_due = is_read && (next.weight >= CaptionWeight::News || self.next.1 >= STEADY_MS);
         if !has_jumped && !is_more_important && !is_due && !self.shown.headline.is_empty() {
             return false;

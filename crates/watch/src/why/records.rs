@@ -157,6 +157,18 @@ impl Explainer<'_> {
         let span = format_seconds(stall.length(event.at).0, 1);
         let text = format!("{} got the acknowledgment for {range}, after a stall of {span}.", self.subject(event.host));
         let mut causes = self.explain_stall(&stall, event);
+
+        // The waits only say that there was an election, and not who won it.
+        for (change, fact) in self.facts_before(event.id).take_while(|(it, _)| it.at >= stall.start) {
+            if let Fact::PartitionChanged { partition: changed, leader, .. } = fact
+                && changed == partition
+                && self.partition_before(partition, change.id).is_some_and(|before| before.leader != *leader)
+            {
+                causes.extend(self.describe(change));
+            }
+        }
+        causes.sort_and_dedup();
+
         causes.push(Cause::new(event.id, event.at, CauseKind::Event, text).with(acks_setting(*acks)));
         causes
     }
