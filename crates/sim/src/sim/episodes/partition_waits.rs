@@ -256,7 +256,8 @@ impl Inquiry<'_> {
         let cut = || {
             let is_cut = self.world.broker_on(host)?.epoch().is_some()
                 || self.cut(host, self.controller(cluster).ok()?).is_some();
-            is_cut.then(|| Obstacle::certain(Reason::CutFromController { broker: host }, Causes::default()))
+            let obstacle = Obstacle::certain(Reason::CutFromController { broker: host }, Causes::default());
+            (is_cut && self.world.is_working(host)).then_some(obstacle)
         };
         let obstacle = self.session_expiry(host).or_else(|| self.controller(cluster).err()).or_else(cut)?;
         Some(obstacle.blaming(&causes))
