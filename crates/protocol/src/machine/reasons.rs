@@ -57,8 +57,6 @@ pub enum Rebalance {
     OverCapacity,
     /// The group is downgrading to the classic protocol.
     Downgrade,
-    /// The coordinator couldn't write the previous assignment to its log.
-    AssignmentNotStored,
 }
 
 impl Rebalance {
@@ -68,7 +66,6 @@ impl Rebalance {
             _ if reason.starts_with("Downgrade group") => Self::Downgrade,
             _ if reason.contains(METADATA_CHANGED) => Self::MetadataChanged,
             _ if reason.contains(SUBSCRIPTION_CHANGED) => Self::SubscriptionChanged,
-            _ if reason.contains(ASSIGNMENT_NOT_STORED) => Self::AssignmentNotStored,
             _ if reason.contains("over capacity") => Self::OverCapacity,
             _ => return None,
         })

@@ -4,7 +4,7 @@ use super::explainer::{Explainer, PartitionState, PastEvent, PastEventKind};
 use crate::base::format::{list, plural};
 use crate::base::reports::{ElectionTrigger, ElectionWinner};
 use crate::base::{EventId, SimDuration, Sort, TopicPartition};
-use crate::machine::reasons::{Rebalance, Removal};
+use crate::machine::reasons::{ASSIGNMENT_NOT_STORED, Rebalance, Removal};
 use crate::machine::{Assigned, Fact, ZkModeFact, ZooKeeperFact};
 use crate::narrate::{broker_of, member_client, reasons, registration, znode_changes};
 use crate::script::Statement;
@@ -324,7 +324,7 @@ impl Explainer<'_> {
                     Some(Rebalance::MetadataChanged) => "The group leader saw that the partitions had changed. ",
                     Some(Rebalance::SubscriptionChanged) => "A member changed its subscription. ",
                     Some(Rebalance::OverCapacity) => "The group had more members than group.max.size. ",
-                    Some(Rebalance::AssignmentNotStored) => {
+                    None if reason.contains(ASSIGNMENT_NOT_STORED) => {
                         "The coordinator couldn’t write the assignment to __consumer_offsets. "
                     }
                     Some(Rebalance::Downgrade) | None => "",

@@ -6,7 +6,7 @@ use super::super::{Client, ClientState, MIN_RECORD_WAIT};
 use super::{Basis, Decision, Recorder, State};
 use crate::base::{EventId, HostId, SimDuration, SimTime, member_name};
 use crate::machine::Fact;
-use crate::machine::reasons::{POLL_TIMEOUT, Rebalance, Removal};
+use crate::machine::reasons::{ASSIGNMENT_NOT_STORED, POLL_TIMEOUT, Rebalance, Removal};
 use std::sync::Arc;
 
 /// A rebalance of a large group is explained by this many of its joins and removals.
@@ -46,8 +46,8 @@ impl<'a> Recorder<'a> {
                 self.add_change(group, event);
                 self.removal(event, group, member, Removal::of(reason)?)?
             }
-            Fact::GroupRebalancing { group, reason, .. } => self.rebalance_start(event, group, Rebalance::of(reason)),
-            Fact::GroupTargeted { group, .. } => self.rebalance_start(event, group, Some(Rebalance::MetadataChanged)),
+            Fact::GroupRebalancing { group, reason, .. } => self.rebalance_start(event, group, Some(reason)),
+            Fact::GroupTargeted { group, .. } => self.rebalance_start(event, group, None),
             Fact::GroupEmpty { group, .. } => {
                 Basis::of(self.take_changes(group)).and(self.state(State::Rebalance(group.clone())))
             }
@@ -167,12 +167,13 @@ impl<'a> Recorder<'a> {
         Some(Basis::expiry(reason, causes, earlier(now, timeout), now))
     }
 
-    fn rebalance_start(&mut self, event: EventId, group: &Arc<str>, trigger: Option<Rebalance>) -> Basis {
+    /// Only a classic group's coordinator gives a `reason`. Any other rebalances for its members or for new metadata.
+    fn rebalance_start(&mut self, event: EventId, group: &Arc<str>, reason: Option<&str>) -> Basis {
         let previous = self.decisions.states.insert(State::Rebalance(group.clone()), event);
         self.decisions.changed_at.insert(State::Rebalance(group.clone()), self.inquiry.now);
         let changes = self.take_changes(group);
 
-        match trigger {
+        match reason.map_or(Some(Rebalance::MetadataChanged), Rebalance::of) {
             _ if !changes.is_empty() => Basis::of(changes),
             Some(Rebalance::MetadataChanged) => {
                 let topics = self.group(group).into_iter().flat_map(|state| state.flows.keys());
@@ -192,7 +193,7 @@ impl<'a> Recorder<'a> {
                 });
                 Basis { waits: Vec::from_iter(waits), ..Basis::of([change]) }
             }
-            Some(Rebalance::AssignmentNotStored) => {
+            None if reason.is_some_and(|reason| reason.contains(ASSIGNMENT_NOT_STORED)) => {
                 let Some(obstacle) = self.inquiry.offsets_obstacle(group, true).filter(|it| it.is_certain) else {
                     return Basis::default();
                 };
