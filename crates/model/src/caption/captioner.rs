@@ -89,9 +89,10 @@ impl Captioner {
         let is_read = self.shown_ms >= self.shown.reading_ms();
         let explains_less = next.detail.is_empty() && next.weight <= self.shown.weight;
         if next.headline == self.shown.headline && (explains_less || next.detail == self.shown.detail) {
-            // The current caption still applies. News keeps its weight until it has been read.
+            // The current caption still applies. While playing, a wait can't interrupt it until it has been read.
+            let is_protected = player.playing() && !is_read && self.shown.weight >= CaptionWeight::Wait;
             self.shown.wait = next.wait;
-            self.shown.weight = if is_read { next.weight } else { next.weight.max(self.shown.weight) };
+            self.shown.weight = if is_protected { next.weight.max(CaptionWeight::Wait) } else { next.weight };
             self.subject = subject;
             self.pending_marks.clear();
             self.next.0.clear();
