@@ -4,9 +4,12 @@ use super::{Console, RunArguments, Status, help_text, host_memory};
 use crate::base::SimTime;
 use lexopt::{Arg, Parser, ValueExt as _};
 use serde_json::{Value, json};
-use terrarium_base::reports::{Episode, EpisodeCause, EpisodeReport, Notice, Stall, StallWait, plain_text};
+use terrarium_base::reports::{
+    Episode, EpisodeCause, EpisodeReport, Milestone, Notice, Stall, StallWait, Transit, plain_text,
+};
 use terrarium_sim::script::why_text;
-use terrarium_sim::sim::episodes;
+use terrarium_sim::sim::{World, episodes};
+use terrarium_watch::api_label;
 
 /// Returns `None` for `--help`.
 fn parse(mut parser: Parser) -> Result<Option<RunArguments>, lexopt::Error> {
@@ -44,7 +47,11 @@ fn try_run(parser: Parser, console: &mut Console<'_>) -> Result<Status, String> 
 
     let session = super::run::run_quietly(&arguments, console)?;
     let report = episodes(session.world());
-    console.out(&if arguments.json { format!("{}\n", report_json(&report)) } else { why_text(&report) });
+    console.out(&if arguments.json {
+        format!("{}\n", report_json(&report, session.world()))
+    } else {
+        why_text(&report)
+    });
     Ok(Status::Good)
 }
 
@@ -52,10 +59,10 @@ fn micros(time: Option<SimTime>) -> Option<u64> {
     time.map(|time| time.0)
 }
 
-fn report_json(report: &EpisodeReport) -> Value {
+fn report_json(report: &EpisodeReport, world: &World) -> Value {
     json!({
         "time_us": report.time.0,
-        "episodes": Vec::from_iter(report.episodes.iter().map(episode_json)),
+        "episodes": Vec::from_iter(report.episodes.iter().map(|episode| episode_json(episode, world))),
         "notices": Vec::from_iter(report.notices.iter().map(notice_json)),
         "dropped_before_us": micros(report.dropped_before),
     })
@@ -75,21 +82,22 @@ fn causes_json(causes: &[EpisodeCause]) -> Vec<Value> {
     causes.iter().map(|cause| json!({"command": cause.command, "at_us": cause.at.0})).collect()
 }
 
-fn episode_json(episode: &Episode) -> Value {
+fn episode_json(episode: &Episode, world: &World) -> Value {
     json!({
         "summary": plain_text(&episode.summary),
         "lost": episode.harm.lost,
         "failed": episode.harm.failed,
         "skipped": episode.harm.skipped,
         "duplicates": episode.harm.duplicates,
+        "duplicate_writes": episode.harm.duplicate_writes,
         "details": Vec::from_iter(episode.details.iter().map(|text| plain_text(text))),
         "causes": causes_json(&episode.causes),
         "workloads": Vec::from_iter(episode.workloads.iter().map(|text| plain_text(text))),
-        "stalls": Vec::from_iter(episode.stalls.iter().map(stall_json)),
+        "stalls": Vec::from_iter(episode.stalls.iter().map(|stall| stall_json(stall, world))),
     })
 }
 
-fn stall_json(stall: &Stall) -> Value {
+fn stall_json(stall: &Stall, world: &World) -> Value {
     json!({
         "kind": stall.kind.name(),
         "client": stall.client,
@@ -99,6 +107,26 @@ fn stall_json(stall: &Stall) -> Value {
         "causes": causes_json(&stall.causes),
         "brokers_view": stall.is_brokers_view,
         "waits": Vec::from_iter(stall.waits.iter().map(wait_json)),
+        "milestones": Vec::from_iter(stall.milestones.iter().map(|milestone| milestone_json(milestone, world))),
+    })
+}
+
+fn milestone_json(milestone: &Milestone, world: &World) -> Value {
+    let transit = |it: Transit| json!({"event": it.id.0, "sent_us": it.sent_at.0, "arrived_us": micros(it.arrived_at)});
+    let exchange = milestone.exchange.map(|exchange| {
+        json!({
+            "api": api_label(exchange.api),
+            "client": world.host_name(exchange.client),
+            "server": world.host_name(exchange.server),
+            "request": transit(exchange.request),
+            "response": exchange.response.map(transit),
+        })
+    });
+    json!({
+        "at_us": milestone.at.0,
+        "host": world.host_name(milestone.host),
+        "text": plain_text(&milestone.text),
+        "exchange": exchange,
     })
 }
 
@@ -112,6 +140,7 @@ fn wait_json(wait: &StallWait) -> Value {
         "setting": wait.setting.as_ref().map(|setting| &setting.name),
         "value": wait.setting.as_ref().map(|setting| setting.value),
         "suggestion": wait.setting.as_ref().and_then(|setting| setting.suggestion),
+        "minimum": wait.setting.as_ref().and_then(|setting| setting.minimum.as_ref()),
         "remedy": wait.remedy.as_deref().map(plain_text),
     })
 }

@@ -13,9 +13,8 @@ use terrarium_teach::export::export;
 use terrarium_teach::incident::OnCall;
 use terrarium_teach::lesson::{lesson_of, lesson_of_file};
 use terrarium_watch::activity::activity;
-use terrarium_watch::history::{lag_history, log_page};
+use terrarium_watch::history::{explain_state, lag_history, log_page};
 use terrarium_watch::queries;
-use terrarium_watch::why::explain_state;
 use wasm_bindgen_futures::spawn_local;
 
 /// Sends a request's response when it's dropped. If `respond` wasn't called, the page learns that there is none.

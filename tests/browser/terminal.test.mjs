@@ -46,6 +46,14 @@ test("while paused, a tool responds within a second, and playback pauses again",
     assert.ok(after.time > before.time && after.time < before.time + 3, `${before.time} to ${after.time}`);
   }, wide));
 
+test("`why` explains a crash", () =>
+  withPage(async (page) => {
+    await pausedAfter(page, 1);
+    await type(page, "crash broker 1");
+    await type(page, "why");
+    assert.match(await answer(page, "why"), /Cause at .*: crash broker 1/);
+  }, wide));
+
 test("repeating a command highlights what changed in its output", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);

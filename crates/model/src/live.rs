@@ -146,7 +146,7 @@ impl UpdateBuffer {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct LiveState {
     pub scene: Scene,
-    situation: Situation,
+    pub situation: Situation,
     /// The event log's recent lines, oldest first.
     pub log: Vec<Line>,
     /// The time in microseconds.

@@ -19,6 +19,8 @@ pub mod text;
 pub mod tour;
 pub mod why;
 
+pub use messages::api_label;
+
 use terrarium_base as base;
 use terrarium_clients::client;
 use terrarium_import::import;

@@ -25,7 +25,7 @@ const CONTROLLER_APIS: [ApiKey; 15] = [
 ];
 
 /// Returns the name of a packet's API or ZooKeeper message type.
-pub(crate) fn api_label(api: i16) -> Option<String> {
+pub fn api_label(api: i16) -> Option<String> {
     api_key_name(api).or_else(|| kind_name(api).map(Into::into))
 }
 

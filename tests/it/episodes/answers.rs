@@ -1,7 +1,8 @@
 //! Tests that `why` gives the known answers to common questions about rebalances and failovers.
 
+use terrarium_protocol::machine::Mutant;
 use terrarium_sim::script::{Script, why_text};
-use terrarium_sim::sim::episodes;
+use terrarium_sim::sim::{World, episodes};
 
 const CLUSTER: &str =
     "cluster --brokers 3 --controllers 3 --racks a,b,c --network datacenter --set offsets.topic.num.partitions=1";
@@ -141,7 +142,7 @@ fn a_lost_record_belongs_to_the_failover() {
 fn an_open_transaction_blocks_committed_reads() {
     let commands = "consumer c --topic t --command-property isolation.level=read_committed
 producer tx --topic t --command-property transactional.id=tx\nrun 3s\nbegin tx\nsend tx value=a partition=0\nrun 10s";
-    check_traffic(commands, &["begin tx", "The open transaction of tx keeps", "transaction.timeout.ms"]);
+    check_traffic(commands, &["begin tx", "tx's open transaction keeps", "transaction.timeout.ms"]);
 }
 
 #[test]
@@ -185,7 +186,7 @@ fn whatever_is_idle_says_why() {
 fn a_slow_consumer_is_one_episode_with_its_workload_as_the_cause() {
     let slow = GROUP.replace("--group g", "--group g --work 500ms --command-property max.poll.interval.ms=10000");
     let cause = "took longer than max.poll.interval.ms to process one poll's records, so it left the group";
-    check_traffic(&format!("{slow}\nrun 80s"), &["processed again", cause, "max.poll.records", "!no command to blame"]);
+    check_traffic(&format!("{slow}\nrun 80s"), &["processed again", cause, "max.poll.records", "!no command"]);
 }
 
 #[test]
@@ -202,7 +203,7 @@ fn both_phases_of_a_cooperative_rebalance_have_the_same_cause() {
     let assignor = "partition.assignment.strategy=org.apache.kafka.clients.consumer.CooperativeStickyAssignor";
     let group = GROUP.replace("--group g", &format!("--group g --command-property {assignor}"));
     let commands = format!("{group}\ncrash consumer c2\nrun 50s\nrestart consumer c2\nrun 10s");
-    check_traffic(&commands, &["crash consumer c2", "!no command to blame"]);
+    check_traffic(&commands, &["crash consumer c2", "!no command"]);
 }
 
 #[test]
@@ -378,4 +379,124 @@ fn a_share_group_does_not_wait_for_a_busy_member() {
     let group = GROUP.replace("--group g", "--group g --share --work 100ms");
     let commands = format!("{group}\ncrash consumer c1\nrun 65s");
     check_traffic(&commands, &["group.share.session.timeout.ms", "!too busy to poll", "!no command"]);
+}
+
+#[test]
+fn records_that_are_too_large_belong_to_the_new_limit() {
+    let limit = "kafka-configs.sh --alter --entity-type topics --entity-name t --add-config max.message.bytes=500";
+    let script = format!("{CLUSTER}{TRAFFIC} --value-size 1000\nrun 3s\n{limit}\nrun 3s\ncrash broker 3\nrun 15s");
+    check(&script, &["failed to send", "max.message.bytes=500", "MESSAGE_TOO_LARGE", "!no command"]);
+}
+
+#[test]
+fn a_higher_min_isr_is_only_blamed_if_the_old_one_would_be_met() {
+    let raise =
+        "run 3s\nkafka-configs.sh --alter --entity-type topics --entity-name t --add-config min.insync.replicas=3";
+    check_traffic(&format!("{raise}\nstop broker 3\nrun 5s"), &["can't write", "replicas=3", "stop broker 3"]);
+
+    let pair = TRAFFIC.replace("1:2:3,2:3:1", "1:3");
+    check(&format!("{CLUSTER}{pair}\n{raise}\nstop broker 3\nrun 5s"), &["No client", "replicas=3", "can't write"]);
+}
+
+#[test]
+fn a_throttled_client_is_told_its_quota() {
+    let quota = "kafka-configs.sh --alter --entity-type clients --entity-name p --add-config producer_byte_rate=100";
+    check_traffic(&format!("run 3s\n{quota}\nrun 20s"), &["p can't write", "quota", "producer_byte_rate is 100"]);
+}
+
+#[test]
+fn a_retry_without_idempotence_writes_records_twice() {
+    let script = format!("{CLUSTER}{TRAFFIC} --command-property enable.idempotence=false");
+    let commands = "run 3s\ndrop next Produce --response --client p\nrun 35s";
+    check(&format!("{script}\n{commands}"), &["were written twice", "drop next Produce", "enable.idempotence"]);
+}
+
+#[test]
+fn a_running_group_skips_the_first_records_in_a_new_partition() {
+    let consumer = "consumer c --topic t --group g --command-property metadata.max.age.ms=30000\nrun 8s";
+    let commands =
+        "kafka-topics.sh --alter --topic t --partitions 3\nrun 1s\nproducer q --topic t --rate 10/s --keys uniform:100";
+    let phrases = ["were skipped", "--partitions 3", "auto.offset.reset", "metadata.max.age.ms"];
+    check_traffic(&format!("{consumer}\n{commands}\nrun 30s"), &phrases);
+}
+
+#[test]
+fn an_expired_lock_belongs_to_whatever_held_up_its_member() {
+    let group = GROUP.replace("--group g", "--group g --share --work 190ms");
+    let phrases = ["processed again", "busy c1 40s", "c1's lock expired (group.share.record.lock.duration.ms)"];
+    check_traffic(&format!("{group}\nbusy c1 40s\nrun 45s"), &phrases);
+}
+
+#[test]
+fn a_consumer_whose_partitions_get_no_records_says_why() {
+    let script = format!("{CLUSTER}{TRAFFIC}\n{GROUP}\nrun 45s").replace("uniform:100", "uniform:1");
+    check(&script, &["Its partitions are empty", "how many keys"]);
+}
+
+#[test]
+fn a_consumer_that_takes_long_for_each_record_is_its_own_cause() {
+    let commands = "run 20s\nconsumer c --topic t --work 50ms --command-property auto.offset.reset=earliest\nrun 10s";
+    check_traffic(commands, &["Cause: c takes 50 ms for each record", "max.poll.records", "!no command"]);
+}
+
+#[test]
+fn the_brokers_can_see_that_a_mirror_is_cut_off() {
+    let clusters = "cluster --name A --brokers 1 --network datacenter\ncluster --name B --brokers 1";
+    let traffic =
+        "kafka-topics.sh --create --topic t\nproducer p --topic t --rate 5/s\nmirror mm --from A --to B --topics t";
+    let phrases = ["MirrorMaker can't read", "cut cluster A cluster B", "only what the brokers can see", "can't reach"];
+    check(&format!("{clusters}\n{traffic}\nrun 20s\ncut cluster A cluster B\nrun 10s"), &phrases);
+}
+
+#[test]
+fn the_brokers_can_see_that_a_source_connector_stopped_writing() {
+    let config =
+        r#""connector.class":"org.apache.kafka.connect.file.FileStreamSourceConnector","file":"in","topic":"t""#;
+    let script = format!(
+        "{CLUSTER}\nkafka-topics.sh --create --topic t\nworker w1\nfeed file in --rate 5/s\nrun 10s
+curl -X POST -H 'Content-Type: application/json' localhost:8083/connectors -d '{{\"name\":\"s\",\"config\":{{{config}}}}}'
+run 10s"
+    );
+    let phrases = ["Kafka Connect can't write", "crash worker w1", "only what the brokers can see", "w1 isn't running"];
+    check(&format!("{script}\ncrash worker w1\nrun 5s"), &phrases);
+    check(&format!("{script}\ncrash controller 101\nrun 5s"), &["has been affected, as far as the brokers can see"]);
+}
+
+#[test]
+fn a_static_members_new_topic_is_never_assigned() {
+    let member =
+        |name: &str| format!("consumer {name} --topic t --group g --command-property group.instance.id={name}");
+    let commands = format!(
+        "kafka-topics.sh --create --topic u\nproducer q --topic u --rate 5/s\n{}\nrun 12s\nrestart consumer c --topic t --topic u\nrun 10s",
+        member("c")
+    );
+    check_traffic(&commands, &["g, reading u-0", "The group's assignment doesn't include the partition"]);
+}
+
+#[test]
+fn a_broken_guarantee_belongs_to_the_failover() {
+    let faults =
+        "run 5s\ncut broker 1 broker 2\ncut broker 1 broker 3\nrun 2s\ncrash broker 1\nrun 15s\nheal\nstart broker 1";
+    let script = Script::parse(&format!("{CLUSTER}{TRAFFIC} --command-property acks=1\n{faults}\nrun 15s")).unwrap();
+    let world = World::new(script.spec.clone(), 1).with_mutant(Mutant::LeaderIgnoresDivergence);
+    let mut runner = script.into_runner(1);
+    *runner.world_mut() = world;
+    runner.finish();
+
+    let report = episodes(runner.world());
+    let broken = report.episodes.iter().find(|it| it.summary.contains("“Replicas match below the HW.”")).unwrap();
+    assert!(broken.causes.iter().any(|cause| cause.command == "crash broker 1"), "{broken:#?}");
+}
+
+#[test]
+fn a_consumer_that_ends_a_stall_is_not_its_cause() {
+    let commands =
+        "consumer c1 --topic t --group g\nrun 8s\nclose c1\nrun 5s\nconsumer late --topic t --group g\nrun 8s";
+    check_traffic(commands, &["close c1", "None of the group's consumers", "!consumer late"]);
+}
+
+#[test]
+fn a_request_timeout_has_a_suggestion() {
+    let phrases = ["request.timeout.ms is 30000. Lowering it to 10000 would shorten this wait."];
+    check_traffic("run 5s\npause broker 1\nrun 35s", &phrases);
 }

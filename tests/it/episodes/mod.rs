@@ -1,6 +1,7 @@
 //! Tests episodes: the answers to known questions, the `why` command, and the swarm that checks explanations by replay.
 
 mod answers;
+mod milestones;
 mod swarm;
 
 use crate::cli::terrarium;

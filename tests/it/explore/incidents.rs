@@ -87,7 +87,7 @@ fn exactly_one_answer_is_right_and_its_position_is_random() {
         positions[case.cause] += 1;
     }
     assert!(positions.iter().all(|count| *count > 30), "{positions:?}");
-    for line in ["status", "show isr(t-0)", "run until lost() > 0", "at 1h status", "start all", "break list"] {
+    for line in ["status", "why", "show isr(t-0)", "run until lost() > 0", "at 1h status", "start all", "break list"] {
         assert!(IncidentCase::allows(line).is_err(), "{line}");
     }
 }

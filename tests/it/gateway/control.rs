@@ -41,6 +41,21 @@ fn gateway() -> (Gateway, SocketAddr) {
 }
 
 #[test]
+fn why_reports_what_the_brokers_can_see_of_a_real_producer() {
+    let (gateway, address) = gateway();
+    connect(&gateway).produce("tea");
+
+    let mut control = Control::connect(address);
+    for command in ["pause broker 1", "run 5s"] {
+        assert!(control.request(command)["ok"].is_object());
+    }
+    let why = control.request("why")["ok"]["out"].as_str().unwrap().to_owned();
+    for phrase in ["Real producers can't write", "pause broker 1", "only what the brokers can see"] {
+        assert!(why.contains(phrase), "{why}");
+    }
+}
+
+#[test]
 fn every_command_gets_one_response() {
     let (gateway, address) = gateway();
     let mut control = Control::connect(address);

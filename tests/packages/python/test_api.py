@@ -36,6 +36,19 @@ def test_the_wheel_has_type_hints_and_serves_the_page(terrarium):
             server.kill()
 
 
+def test_why_says_what_the_brokers_saw_of_a_real_producer(kafka):
+    kafka.command("kafka-topics.sh --create --topic orders --replica-assignment 2:1:3")
+    producer = Producer({"bootstrap.servers": kafka.bootstrap_servers})
+    producer.produce("orders", b"tea")
+    assert producer.flush(10) == 0
+
+    kafka.command("crash broker 2\nrun 15s")
+    why = kafka.command("why").stdout
+    assert "Real producers couldn't write" in why
+    assert "only what the brokers can see" in why
+    assert "broker.session.timeout.ms" in why
+
+
 def test_a_brokers_log_is_readable_after_it_crashes(kafka):
     kafka.command("crash broker 2")
     log = kafka.logs(2)

@@ -2,7 +2,7 @@
 //!
 //! In their sentences, backticks mark the names of clients, partitions, and settings.
 
-use crate::format::{format_config_duration, serial_list};
+use crate::format::format_config_duration;
 use crate::{EventId, HostId, SimDuration, SimTime, Sort, TopicPartition};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -75,6 +75,8 @@ pub struct Harm {
     /// A group jumped over them, or processed them again.
     pub skipped: u64,
     pub duplicates: u64,
+    /// A producer's retry stored them a second time.
+    pub duplicate_writes: u64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -95,7 +97,7 @@ pub enum StallKind {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stall {
     pub kind: StallKind,
-    /// A producer, a group, or a consumer that isn't in one.
+    /// A producer, a group, a consumer that isn't in one, or a kind of application.
     pub client: String,
     pub subject: EpisodeSubject,
     pub partitions: Vec<TopicPartition>,
@@ -104,6 +106,8 @@ pub struct Stall {
     /// These are consecutive, and add up to the stall's length.
     pub waits: Vec<StallWait>,
     pub causes: Vec<EpisodeCause>,
+    /// In order, for the partition that recovered last.
+    pub milestones: Vec<Milestone>,
     /// Whether this is only what the brokers can see. The client may have waited longer.
     pub is_brokers_view: bool,
 }
@@ -123,6 +127,38 @@ pub struct StallWait {
     pub remedy: Option<String>,
 }
 
+/// A decision or a message that determined how long a stall lasted.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Milestone {
+    /// The message that started a timer can be earlier than the stall.
+    pub at: SimTime,
+    pub event: EventId,
+    pub host: HostId,
+    /// What that host does, such as `Elects broker 3`.
+    pub text: String,
+    pub exchange: Option<Exchange>,
+}
+
+/// A request, and its response if one had been sent by then.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Exchange {
+    /// The API key, or the type of a ZooKeeper message.
+    pub api: i16,
+    pub client: HostId,
+    pub server: HostId,
+    pub request: Transit,
+    pub response: Option<Transit>,
+}
+
+/// A message's way through the network.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Transit {
+    /// The event that sent it.
+    pub id: EventId,
+    pub sent_at: SimTime,
+    pub arrived_at: Option<SimTime>,
+}
+
 /// The config that controls a wait.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Setting {
@@ -131,6 +167,8 @@ pub struct Setting {
     pub value: i64,
     /// A value that would shorten the wait, if Kafka accepts one.
     pub suggestion: Option<i64>,
+    /// The broker config that has to be lowered to the same value, or Kafka rejects the suggestion.
+    pub minimum: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -140,6 +178,8 @@ pub enum SettingOwner {
     Topic,
     Producer,
     Consumer,
+    /// A client ID or a user.
+    Quota,
 }
 
 /// Why something is waiting, idle, or dead.
@@ -209,7 +249,7 @@ impl Stall {
     /// Returns its client as the subject of a sentence.
     pub fn client_text(&self) -> String {
         match self.subject {
-            EpisodeSubject::Partition(_) => "Real producers".into(),
+            EpisodeSubject::Partition(_) => self.client[..1].to_uppercase() + &self.client[1..],
             _ => format!("`{}`", self.client),
         }
     }
@@ -220,12 +260,33 @@ impl Stall {
     }
 }
 
+impl Milestone {
+    /// Returns the moment when an exchange's client sent the request.
+    pub fn of_request(exchange: Exchange, text: &str) -> Self {
+        let Transit { id, sent_at, .. } = exchange.request;
+        Self { at: sent_at, event: id, host: exchange.client, text: text.into(), exchange: Some(exchange) }
+    }
+
+    /// Returns the moment when an exchange's client got the response.
+    pub fn of_response(exchange: Exchange, text: &str) -> Self {
+        let Transit { id, sent_at, arrived_at } = exchange.last_message();
+        Self { at: arrived_at.unwrap_or(sent_at), event: id, ..Self::of_request(exchange, text) }
+    }
+}
+
+impl Exchange {
+    pub fn last_message(&self) -> Transit {
+        self.response.unwrap_or(self.request)
+    }
+}
+
 impl std::ops::AddAssign for Harm {
     fn add_assign(&mut self, other: Self) {
         self.lost += other.lost;
         self.failed += other.failed;
         self.skipped += other.skipped;
         self.duplicates += other.duplicates;
+        self.duplicate_writes += other.duplicate_writes;
     }
 }
 
@@ -237,6 +298,10 @@ impl Episode {
 }
 
 impl Setting {
+    pub fn new(name: &str, owner: SettingOwner, value: i64) -> Self {
+        Self { name: name.into(), owner, value, suggestion: None, minimum: None }
+    }
+
     /// Returns the value, with its unit if it's a duration.
     pub fn value_text(&self) -> String {
         match self.name.ends_with(".ms") {
@@ -254,7 +319,7 @@ pub fn merge_short_waits(waits: &[StallWait]) -> Vec<StallWait> {
             let mut labels = Vec::from_iter(waits.iter().map(|wait| wait.label[..1].to_lowercase() + &wait.label[1..]));
             labels.order();
             labels.dedup();
-            let text = format!("Short waits: {}.", serial_list(labels, "and"));
+            let text = format!("Several short waits ({}).", labels.join(", "));
             StallWait {
                 end: last.end,
                 label: "Short waits".into(),

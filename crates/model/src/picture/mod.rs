@@ -31,6 +31,7 @@ pub use legend::Mark;
 pub use shapes::{Align, Color, Fill, Font, Op, Point, Shape, Stroke};
 pub use sketch::has_words;
 
+use crate::base::reports::Situation;
 use crate::base::{SimDuration, TopicPartition};
 use crate::playback::{Player, PlayerExt};
 use crate::scene::{PacketView, Scene, StageDetails};
@@ -68,6 +69,8 @@ pub struct Moment<'a> {
     pub scene: &'a Scene,
     /// What a lesson shows besides the scene.
     pub details: Option<&'a StageDetails>,
+    /// What is going wrong.
+    pub situation: &'a Situation,
     /// The messages in flight.
     pub in_flight: &'a [PacketView],
     /// The time in microseconds.
@@ -82,6 +85,7 @@ impl<'a> Moment<'a> {
         Self {
             scene: player.scene(),
             details: player.details(),
+            situation: player.situation(),
             in_flight: player.flights(),
             now: player.now(),
             hop: player.hop(),

@@ -5,7 +5,8 @@ use super::shapes::Color;
 use super::sketch::{Rank, Text};
 use super::view::{Client, View};
 use super::wires::fetch_source;
-use crate::base::{SimTime, TopicPartition};
+use crate::base::reports::{EpisodeSubject, Stall, StallKind};
+use crate::base::{HostId, SimTime, TopicPartition};
 use crate::scene::{ConsumerView, Health, Process, ProducerView, Role, Signal, TransactionStage, is_real_client};
 use crate::text::{capitalize, count, format_duration};
 
@@ -140,6 +141,16 @@ fn cannot_fetch(view: &View, client: &Client, host: u32, tp: &TopicPartition) ->
         || source.is_some_and(|source| view.process(source) == Process::Paused || view.scene.link(host, source).cut)
 }
 
+/// Whether every one of a consumer's partitions is in a stall.
+fn is_stalled(view: &View, consumer: &ConsumerView) -> bool {
+    let is_its_own = |stall: &&Stall| match &stall.subject {
+        EpisodeSubject::Group(group) => consumer.group.as_deref() == Some(&**group),
+        subject => stall.kind == StallKind::Reads && *subject == EpisodeSubject::Host(HostId(consumer.host)),
+    };
+    let is_stalled = |tp| view.situation.stalls.iter().filter(is_its_own).any(|stall| stall.partitions.contains(tp));
+    !consumer.positions.is_empty() && consumer.positions.iter().all(|(tp, _)| is_stalled(tp))
+}
+
 fn consumer_status(view: &View, client: &Client, consumer: &ConsumerView) -> (String, Color) {
     let knowledge = view.knowledge(client);
     let is_committing = view.in_flight.iter().any(|it| it.from == consumer.host && it.signal == Signal::Offsets);
@@ -193,6 +204,7 @@ fn consumer_status(view: &View, client: &Client, consumer: &ConsumerView) -> (St
         _ if !view.is_guided() && !consumer.positions.is_empty() && consumer.positions.iter().all(is_held) => {
             ("Blocked", "warn")
         }
+        _ if is_stalled(view, consumer) => ("Waiting", "warn"),
         _ if is_committing && view.cast.commits => ("Committing", "ink-2"),
         _ if consumer.rebalances && view.cast.coordinator => ("Still reading", "accent"),
         _ if view.is_guided() && consumer.delivered <= 14 && view.cast.records > 0 => return (received, "ink-2"),

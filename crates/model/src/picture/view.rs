@@ -2,6 +2,7 @@
 
 use super::sketch::smoothstep;
 use super::{Detail, Moment, Setup};
+use crate::base::reports::Situation;
 use crate::base::{SimTime, TopicPartition};
 use crate::scene::{
     Cell, ClientKnowledge, ConsumerView, GroupView, Health, OUTSIDE, PacketView, Process, ProducerView, Role, Scene,
@@ -48,6 +49,7 @@ pub(super) struct ShownPartition<'a> {
 /// One moment, and everyone who is in its picture.
 pub(super) struct View<'a> {
     pub(super) scene: &'a Scene,
+    pub(super) situation: &'a Situation,
     pub(super) in_flight: &'a [PacketView],
     pub(super) now: f64,
     pub(super) setup: &'a Setup,
@@ -99,6 +101,7 @@ impl<'a> View<'a> {
         let (producers, client_groups) = clients(scene, &cast);
         Self {
             scene,
+            situation: moment.situation,
             in_flight: moment.in_flight,
             now: moment.now,
             setup,

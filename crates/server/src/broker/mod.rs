@@ -82,7 +82,7 @@ pub use lifecycle::BrokerProcess;
 pub use listeners::Listener;
 pub use partition::{FollowerState, Leader, Partition, PartitionRole};
 pub use replication_quota::throttles_followers;
-pub use waits::{FollowerWait, LeaderWait};
+pub use waits::{FollowerWait, LeaderWait, ShareStateWait, is_holding_produce};
 pub use zookeeper_mode::Delegated;
 
 use crate::base::{ConnId, Endpoint, OrdMap, SimTime, TopicPartition, earlier};

@@ -104,6 +104,12 @@ impl Purgatory {
         self.parked.get(&id)
     }
 
+    pub(super) fn has_produce(&self, conn: ConnId, tp: &TopicPartition) -> bool {
+        let watchers = self.watchers.range((tp.clone(), 0, 0)..=(tp.clone(), i64::MAX, u64::MAX));
+        let mut parked = watchers.filter_map(|(_, _, id)| self.parked.get(id));
+        parked.any(|it| it.pending.conn == conn && matches!(it.request, DelayedOperation::Produce(_)))
+    }
+
     /// Replaces a request with one that waits for fewer partitions.
     pub(super) fn replace(&mut self, id: u64, request: DelayedOperation) {
         let Some(parked) = self.parked.get_mut(&id) else { return };

@@ -1,8 +1,9 @@
-//! What a leader is waiting for before it can commit new records.
+//! What a leader is waiting for before it can commit new records, or save a share group's progress.
 
 use super::Broker;
 use super::tasks::isr_check_interval;
-use crate::base::{SimDuration, SimTime, TopicPartition};
+use crate::base::{ConnId, SimDuration, SimTime, TopicPartition};
+use terrarium_protocol::network::ConnectionWait;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LeaderWait {
@@ -56,4 +57,24 @@ impl LeaderWait {
         });
         Some(Self::Followers(waits.collect()))
     }
+}
+
+/// What keeps a leader from saving or loading a share partition's state.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ShareStateWait {
+    /// The broker that it takes for the share coordinator.
+    Coordinator(i32, ConnectionWait),
+    /// Its next attempt, after a failed one.
+    Backoff { until: SimTime },
+}
+
+impl ShareStateWait {
+    pub fn of(broker: &Broker, tp: &TopicPartition) -> Option<Self> {
+        broker.shares.calls.oldest_wait(tp)
+    }
+}
+
+/// Returns whether a Produce request on a connection is waiting for a partition's high watermark.
+pub fn is_holding_produce(broker: &Broker, conn: ConnId, tp: &TopicPartition) -> bool {
+    broker.purgatory.has_produce(conn, tp)
 }

@@ -71,10 +71,10 @@ pub use evidence::Evidence;
 pub use loss::{Allowance, Loss};
 pub use mirrors::Failover;
 pub(crate) use offset_set::OffsetSet;
-pub(crate) use violations::DIVERGENCE_GUARANTEE;
 pub use violations::{
     Breach, GUARANTEES, LOSS_GUARANTEE, METADATA_GUARANTEE, MIRROR_GUARANTEE, SHARE_GUARANTEE_PREFIX, STREAMS_GUARANTEE,
 };
+pub(crate) use violations::{DIVERGENCE_GUARANTEE, Guarantee};
 
 use crate::base::{EventId, HostId, OrdMap, OrdSet, SimDuration, SimTime, TopicPartition};
 use crate::machine::{Fact, MirrorFact, SharePartitionEvent, qualified, split_topic};
@@ -97,7 +97,7 @@ use std::sync::Arc;
 use streams_counts::StreamsCountCheck;
 use transactions::{RangeSummary, TransactionCheck};
 use uuid::Uuid;
-use violations::{Guarantee, Violations};
+use violations::Violations;
 use window::Span;
 
 const COORDINATOR_TOPICS: [&str; 3] = ["__consumer_offsets", "__transaction_state", SHARE_STATE_TOPIC];
@@ -396,6 +396,11 @@ impl Guarantees {
     /// Returns `true` if no guarantee has been violated.
     pub fn hold(&self) -> bool {
         self.violations.breaches().all(|breach| breach.is_none())
+    }
+
+    /// Takes a guarantee that has been violated since the last call, and the violation's description.
+    pub(crate) fn take_new_breach(&mut self) -> Option<(Guarantee, String)> {
+        self.violations.newly_broken.pop()
     }
 
     /// Returns the status of every guarantee.

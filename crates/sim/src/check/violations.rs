@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Guarantee {
+pub(crate) enum Guarantee {
     AckedLost,
     CommittedStable,
     HwMonotonic,
@@ -97,6 +97,8 @@ pub(super) struct Violations {
     /// The event being checked.
     pub(super) event: EventId,
     breaches: [Option<Box<Breach>>; GUARANTEE_COUNT],
+    /// The guarantees that the event being checked is the first to violate. Losses are counted separately.
+    pub(super) newly_broken: Vec<(Guarantee, String)>,
     pub(super) first_loss_at: Option<SimTime>,
     /// The batches that real producers lost by reusing a sequence number. `Allowance` is released, so it can't get a
     /// variant for that.
@@ -115,6 +117,7 @@ impl Default for Violations {
         Self {
             event: EventId(0),
             breaches: [const { None }; GUARANTEE_COUNT],
+            newly_broken: Vec::new(),
             first_loss_at: None,
             discarded_batches: OrdSet::new(),
             lost_records: 0,
@@ -130,7 +133,10 @@ impl Default for Violations {
 impl Violations {
     /// Records a violation. Only the first one is kept for each guarantee.
     pub(super) fn report(&mut self, guarantee: Guarantee, message: String) {
-        self.breaches[guarantee as usize].get_or_insert_with(|| Box::new(Breach { event: self.event, what: message }));
+        if self.breaches[guarantee as usize].is_none() {
+            self.newly_broken.push((guarantee, message.clone()));
+            self.breaches[guarantee as usize] = Some(Box::new(Breach { event: self.event, what: message }));
+        }
     }
 
     /// Records that two replicas differ. That violates the guarantee even if reused offsets explain it.

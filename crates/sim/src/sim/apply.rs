@@ -113,7 +113,7 @@ impl World {
         let host = self.add_host_with_cause(Host::new(name, node, self.seed(), self.now()), Some(cause));
         match self.consumer_on(host).filter(|consumer| consumer.group().is_some()).map(Consumer::reads) {
             Some(Reads::All(_) | Reads::Partitions(_)) => self.blame_rewind(host),
-            Some(_) => self.blame(Origin::Membership(host)),
+            Some(_) => self.blame_new_member(host),
             None => {}
         }
         self.run_process(host, cause);

@@ -20,6 +20,7 @@ mod disk_faults;
 mod docker;
 mod ensemble;
 pub mod episodes;
+mod exchanges;
 mod faults;
 mod groups;
 mod history;

@@ -4,6 +4,7 @@
 //! still waits for the one before it. Opens and closes travel on the lanes too, so a peer only sees a close after
 //! everything that was sent before it.
 
+use super::exchanges::ConnectionExchanges;
 use super::faults::RETRANSMISSION_TIMEOUT;
 use super::real_clients::RealConnection;
 use super::request_faults::ConnectionFaults;
@@ -75,6 +76,7 @@ pub(super) struct Connection {
     /// Set if the client is a real one.
     pub(super) real: Option<Box<RealConnection>>,
     pub(super) faults: Option<Box<ConnectionFaults>>,
+    pub(super) exchanges: ConnectionExchanges,
     client_open: bool,
     server_open: bool,
     to_client: Lane,
@@ -126,6 +128,7 @@ impl Connection {
             listener,
             real: None,
             faults: None,
+            exchanges: ConnectionExchanges::default(),
             client_open: true,
             server_open: false,
             to_client: lane("client"),
@@ -172,18 +175,10 @@ impl Connection {
         self.lane_to(side).in_flight.iter().any(|in_flight| matches!(in_flight.payload, LaneItem::Close))
     }
 
-    /// Returns `true` if the server's end is gone and the client hasn't been told, as after a power loss.
-    pub(super) fn is_half_open(&self) -> bool {
-        self.is_idle() && self.client_open && !self.server_open
-    }
-
     /// Returns `true` if both ends are closed and nothing is in flight.
     pub(super) fn is_finished(&self) -> bool {
-        self.is_idle() && !self.client_open && !self.server_open
-    }
-
-    fn is_idle(&self) -> bool {
-        self.to_client.in_flight.is_empty() && self.to_server.in_flight.is_empty()
+        let is_idle = self.to_client.in_flight.is_empty() && self.to_server.in_flight.is_empty();
+        is_idle && !self.client_open && !self.server_open
     }
 
     /// Chooses the network latency, with random jitter, for `size` bytes sent toward `side` now.

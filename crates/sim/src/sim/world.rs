@@ -7,6 +7,7 @@ use super::bandwidth::NetworkInterface;
 use super::clusters::Cluster;
 use super::ensemble::Ensemble;
 use super::episodes::Episodes;
+use super::exchanges::LatestExchanges;
 use super::faults::Link;
 use super::host::{Alarm, Host, Node};
 use super::meter::Meter;
@@ -79,6 +80,7 @@ pub struct World {
     /// The conditions under which records may be lost.
     pub(super) permissions: Vector<Arc<dyn Permission>>,
     pub(super) requests: Requests,
+    pub(super) latest_exchanges: LatestExchanges,
     pub(super) request_faults: RequestFaults,
     /// One per cluster.
     reported_metadata: [ReportedMetadata; 2],
@@ -140,6 +142,7 @@ impl World {
             guarantees: Some(Box::default()),
             permissions: Vector::new(),
             requests: Requests::default(),
+            latest_exchanges: LatestExchanges::default(),
             request_faults: RequestFaults::default(),
             reported_metadata: [reported.clone(), reported],
             second_cluster_hosts: OrdSet::default(),
@@ -492,8 +495,8 @@ impl World {
         }
         self.meter_fact(host, &fact);
         self.observe_share_fact(&fact);
-        self.observe_episode_fact(host, &fact);
         self.annotations.on_fact(EventId(self.event_count), host, &fact);
+        self.observe_episode_fact(host, &fact);
         self.check_fact(EventId(self.event_count), host, &fact);
         self.emit(Some(host), cause, TraceKind::Fact(fact));
     }
@@ -503,6 +506,10 @@ impl World {
         let mut guarantees = self.guarantees.take().expect(GUARANTEES_IN_USE);
         guarantees.observe(event, host, fact, self);
         self.guarantees = Some(guarantees);
+
+        while let Some((guarantee, what)) = self.guarantee_state_mut().take_new_breach() {
+            self.blame_breach(guarantee, &what, host, fact);
+        }
     }
 
     /// Tells the checks where a node's logs end after a power loss or a disk replacement.

@@ -7,7 +7,7 @@ mod watch;
 
 pub use analyzer::HistoryAnalyzer;
 pub use playback::{Playback, PlaybackExt};
-pub use reports::{lag_history, log_page};
+pub use reports::{explain_state, lag_history, log_page};
 pub use watch::{HistoryCollector, Replay, ReplayProgress, Watch, WatchExt, watch_within};
 
 use crate::session::Session;

@@ -5,10 +5,9 @@
 
 use crate::base::reports::Situation;
 use crate::base::{SimDuration, SimTime};
-use crate::history::{Watch, WatchExt};
+use crate::history::{Watch, WatchExt, explain_state};
 use crate::script::TypedLine;
 use crate::session::Session;
-use crate::why::explain_state;
 use std::fmt::Write;
 use terrarium_legacy::hall::{Hall, HallLane};
 use terrarium_model::caption::{

@@ -3,8 +3,7 @@
 use super::explainer::{Explainer, PastEvent, PastEventKind};
 use crate::base::format::format_seconds;
 use crate::base::reports::{EpisodeSubject, Grounds, Stall, StallWait, merge_short_waits, plain_text};
-use crate::base::{EventId, HostId, SimDuration, SimTime, Sort, SortedSet, TopicPartition};
-use crate::history::Watch;
+use crate::base::{EventId, HostId, SimDuration, Sort, SortedSet, TopicPartition};
 use crate::machine::Fact;
 use crate::sim::episodes::{episodes, grounds, state_grounds};
 use terrarium_model::inspector::{Cause, CauseKind, Setting};
@@ -16,16 +15,16 @@ const MAX_EVENTS: usize = 40;
 /// A shorter wait would be shown as 0.0 s.
 const MIN_LISTED_WAIT: SimDuration = SimDuration::from_millis(50);
 
-/// Explains the state that a subject was in at some time.
-pub fn explain_state(watch: &Watch, subject: &EpisodeSubject, at: SimTime) -> Vec<Cause> {
-    watch.at_moment(at, |world, digest| {
-        let explainer = Explainer { past: &digest.causes.events, messages: &digest.causes.messages, world };
+impl Explainer<'_> {
+    /// Explains the state that a subject is in.
+    pub(super) fn explain_state(&self, subject: &EpisodeSubject) -> Vec<Cause> {
+        let world = self.world;
         let (mut grounds, id) = (state_grounds(world, subject), EventId(world.event_count()));
         grounds.waits = merge_short_waits(&grounds.waits);
 
         // The wait that is still going on comes last, whenever it started.
         let ongoing = grounds.waits.pop_if(|wait| wait.end.is_none());
-        let mut causes = explainer.follow(grounds, id);
+        let mut causes = self.follow(grounds, id);
         if let Some(wait) = ongoing {
             let at = causes.last().map_or(wait.start, |last| last.at.max(wait.start));
             let mut text = curl_apostrophes(&plain_text(&wait.text));
@@ -38,10 +37,8 @@ pub fn explain_state(watch: &Watch, subject: &EpisodeSubject, at: SimTime) -> Ve
             last.kind = CauseKind::Outcome;
         }
         causes
-    })
-}
+    }
 
-impl Explainer<'_> {
     /// Returns the causes of a decision, ending with the decision itself.
     pub(super) fn explain_decision(&self, event: &PastEvent) -> Vec<Cause> {
         let (causes, own) = (self.causes_of(event), self.describe(event));

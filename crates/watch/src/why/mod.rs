@@ -25,9 +25,9 @@ mod streams;
 mod tests;
 mod transactions;
 
-pub use grounds::explain_state;
 pub use settings::setting_value_at;
 
+use crate::base::reports::EpisodeSubject;
 use crate::base::{EventId, TopicPartition};
 use crate::machine::{Fact, RegistryFact, SharePartitionEvent};
 use crate::sim::{TraceEvent, World};
@@ -199,6 +199,10 @@ impl Causes {
             last.kind = CauseKind::Outcome;
         }
         Some(Why { causes, ..chain })
+    }
+
+    pub(crate) fn explain_state(&self, subject: &EpisodeSubject, world: &World) -> Vec<Cause> {
+        Explainer { past: &self.events, messages: &self.messages, world }.explain_state(subject)
     }
 }
 

@@ -41,7 +41,17 @@ impl Live {
                 is_blurred: true,
                 is_moving: true,
             };
-            draw(Moment { scene: &shown.scene, details: None, in_flight: &[], now: shown.now, hop: HOP }, &setup)
+            draw(
+                Moment {
+                    scene: &shown.scene,
+                    situation: &shown.situation,
+                    details: None,
+                    in_flight: &[],
+                    now: shown.now,
+                    hop: HOP,
+                },
+                &setup,
+            )
         };
         self.canvas.screen.with(|screen| screen.show_picture(&look, is_moving, &picture));
     }

@@ -2,6 +2,7 @@
 
 use terrarium_base::reports::{Setting, SettingOwner};
 use terrarium_base::{Rng, SimDuration, SimTime};
+use terrarium_protocol::wire::ApiKey;
 
 /// Every cluster has settled by this time.
 pub(super) const SETTLED_AT: SimTime = SimTime(20_000_000);
@@ -27,6 +28,8 @@ pub(super) struct Action {
     pub(super) line: String,
     /// The hosts whose roles decide what it does.
     pub(super) targets: Vec<String>,
+    /// For a request fault, the API and the client that it waits for.
+    pub(super) request: Option<(ApiKey, &'static str)>,
     repair: Option<(SimTime, String)>,
     /// A line that completes the action a moment later.
     sequel: Option<&'static str>,
@@ -99,20 +102,13 @@ impl Case {
                     format!(r#"{{"version":1,"partitions":[{{"topic":"t","partition":0,"replicas":{replicas:?}}}]}}"#);
                 topic += &format!("\necho '{plan}' > plan.json");
                 let line = "kafka-reassign-partitions.sh --execute --reassignment-json-file plan.json".into();
-                actions.push(Action {
-                    kind: "reassignment",
-                    at,
-                    line,
-                    targets: Vec::new(),
-                    repair: None,
-                    sequel: None,
-                });
+                actions.push(Action::new("reassignment", at, line));
             }
             1 if !consumer.contains("--share") => {
                 topic += "\nproducer tx --topic t --command-property transactional.id=tx --command-property transaction.timeout.ms=30000";
                 consumer += " --command-property isolation.level=read_committed";
-                let (line, sequel) = ("begin tx".into(), Some("send tx value=a partition=0"));
-                actions.push(Action { kind: "transaction", at, line, targets: Vec::new(), repair: None, sequel });
+                let begin = Action::new("transaction", at, "begin tx".into());
+                actions.push(Action { sequel: Some("send tx value=a partition=0"), ..begin });
             }
             _ => {}
         }
@@ -144,15 +140,19 @@ impl Case {
 
     /// Returns the script with only the actions in a bit set, each with its repair. A `setting` applies from the start.
     pub(super) fn script(&self, subset: usize, setting: Option<&Setting>) -> String {
-        let flag = |owner, flag: &str| match setting.filter(|setting| setting.owner == owner) {
-            Some(setting) => format!(" {flag} {}={}", setting.name, setting.suggestion.unwrap()),
-            None => String::new(),
+        let flag = |owner, flag: &str| {
+            let Some(setting) = setting.filter(|setting| setting.owner == owner) else { return String::new() };
+            let names = [&setting.name].into_iter().chain(&setting.minimum);
+            names.map(|name| format!(" {flag} {name}={}", setting.suggestion.unwrap())).collect()
         };
         let consumer_flag = flag(SettingOwner::Consumer, "--command-property");
+        let producer_flag = flag(SettingOwner::Producer, "--command-property");
 
-        let mut lines = vec![self.cluster.clone() + &flag(SettingOwner::Cluster, "--set"), self.topic.clone()];
+        // The transactional producer is the last line of the preparation.
+        let preparation = self.topic.clone() + if self.topic.contains("producer tx") { &producer_flag } else { "" };
+        let mut lines = vec![self.cluster.clone() + &flag(SettingOwner::Cluster, "--set"), preparation];
         lines.extend((1..=self.consumers).map(|n| self.consumer.replace("NAME", &format!("c{n}")) + &consumer_flag));
-        lines.push(self.producer.clone() + &flag(SettingOwner::Producer, "--command-property"));
+        lines.push(self.producer.clone() + &producer_flag);
 
         let chosen = self.actions.iter().enumerate().filter(|(index, _)| subset & (1 << index) != 0);
         for (_, action) in chosen {
@@ -166,6 +166,10 @@ impl Case {
 }
 
 impl Action {
+    fn new(kind: &'static str, at: SimTime, line: String) -> Self {
+        Self { kind, at, line, targets: Vec::new(), request: None, repair: None, sequel: None }
+    }
+
     fn generate(rng: &mut Rng, shape: &Shape, consumer_line: &str, at: SimTime) -> Self {
         let id = 1 + rng.below(shape.brokers);
         let broker = format!("broker {id}");
@@ -199,6 +203,7 @@ impl Action {
         };
         let command = |kind, line: String| (kind, line, Vec::new(), None);
 
+        let mut request = None;
         let (kind, line, targets, repair) = match rng.below(36) {
             0..=2 => on("crash broker", "crash", &broker, "start"),
             3..=4 => on("power-loss broker", "power-loss", &broker, "start"),
@@ -232,14 +237,14 @@ impl Action {
             29 => ("busy", format!("busy {name} {}s", 5 + rng.below(30)), vec![consumer.clone()], None),
             30 => on("pause producer", "pause", &producer, "resume"),
             31 => {
-                let fault = pick(
-                    rng,
-                    &[
-                        "drop next Produce --client p",
-                        "delay next Produce 8s --client p",
-                        "drop next Fetch --client c1",
-                    ],
-                );
+                let (produce, fetch) = ((ApiKey::Produce, "producer p"), (ApiKey::Fetch, "consumer c1"));
+                let faults = [
+                    ("drop next Produce --client p", produce),
+                    ("delay next Produce 8s --client p", produce),
+                    ("drop next Fetch --client c1", fetch),
+                ];
+                let (fault, awaited) = pick(rng, &faults);
+                request = Some(awaited);
                 command("request fault", fault.into())
             }
             32 => ("reset", format!("reset {producer} {broker}"), vec![producer.clone(), broker.clone()], None),
@@ -252,6 +257,6 @@ impl Action {
 
         let repaired_at = at + SimDuration::from_millis(3_000 + rng.below(50_000));
         let repair = repair.filter(|_| rng.below(4) > 0).map(|line| (repaired_at, line));
-        Self { kind, at, line, targets, repair, sequel: None }
+        Self { targets, request, repair, ..Self::new(kind, at, line) }
     }
 }

@@ -34,7 +34,8 @@ pub(super) struct Gap {
 pub(super) fn run(case: &Case, subset: usize, setting: Option<&Setting>) -> Option<Run> {
     let (script, end) = (case.script(subset, setting), case.end);
     let mut runner = Script::parse(&script).unwrap_or_else(|error| panic!("{error}\n{script}")).into_runner(case.seed);
-    if subset.count_ones() as usize != case.actions.len() || setting.is_some() {
+    let is_replay = subset.count_ones() as usize != case.actions.len() || setting.is_some();
+    if is_replay && case.actions.iter().all(|action| action.request.is_none()) {
         keep_only_stalls(runner.world_mut());
     }
 
@@ -49,6 +50,16 @@ pub(super) fn run(case: &Case, subset: usize, setting: Option<&Setting>) -> Opti
         for event in runner.world_mut().take_trace() {
             if let (TraceKind::Fact(fact), Some(host)) = (&event.kind, event.host) {
                 meter.observe(fact, event.at, runner.world().host_name(host));
+            }
+
+            // A request fault's target is the broker that gets the next such request.
+            let TraceKind::Sent { packet, .. } = &event.kind else { continue };
+            for (index, action) in case.actions.iter().enumerate().filter(|(_, action)| action.at <= event.at) {
+                let is_hit =
+                    |(api, client)| packet.api == api as i16 && runner.world().host_name(packet.from) == client;
+                if roles[index].is_empty() && action.request.is_some_and(is_hit) {
+                    roles[index] = role(runner.world(), runner.world().host_name(packet.to));
+                }
             }
         }
         for (index, action) in case.actions.iter().enumerate().filter(|(_, action)| action.at.0 - 1 == time.0) {

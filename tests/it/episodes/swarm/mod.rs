@@ -137,8 +137,8 @@ fn mutate(report: &mut EpisodeReport, case: &Case, mutant: Mutant) {
             Mutant::BlameAll => stall.causes = all().collect(),
             Mutant::WrongSetting => {
                 for setting in stall.waits.iter_mut().filter_map(|wait| wait.setting.as_mut()) {
-                    let name = "retry.backoff.ms".into();
-                    *setting = Setting { name, owner: SettingOwner::Producer, value: 100, suggestion: Some(20) };
+                    let backoff = Setting::new("retry.backoff.ms", SettingOwner::Producer, 100);
+                    *setting = Setting { suggestion: Some(20), ..backoff };
                 }
             }
         }

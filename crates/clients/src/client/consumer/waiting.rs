@@ -71,6 +71,11 @@ impl<'a> WaitingReads<'a> {
         is_stuck.then_some((&record.partition, record.offset))
     }
 
+    /// Returns whether the application is closing it, or has closed it, because of an exception.
+    pub fn has_failed(self) -> bool {
+        self.0.has_failed
+    }
+
     /// Returns the broker that it takes for the group's coordinator.
     pub fn coordinator(self) -> Option<BrokerWait> {
         let node = self.0.last_known_coordinator()?;

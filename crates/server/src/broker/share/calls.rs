@@ -4,7 +4,7 @@
 
 use super::{Broker, Serving};
 use crate::base::{ConnId, SimDuration, SimTime, TopicPartition, earlier, exponential_backoff};
-use crate::broker::str_bytes;
+use crate::broker::{ShareStateWait, str_bytes};
 use crate::machine::{Ctx, Input};
 use crate::network::{NetEvent, NetworkClient, NetworkConfig};
 use crate::wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
@@ -15,6 +15,7 @@ use crate::wire::share_records::ShareStateKey;
 use crate::wire::{ApiKey, BrokerId, ErrorCode, ErrorHandling, RequestKind, ResponseKind, TopicName};
 use bytes::Bytes;
 use std::sync::Arc;
+use terrarium_protocol::network::ConnectionWait;
 
 const MAX_ATTEMPTS: u32 = 5;
 const BACKOFF: SimDuration = SimDuration::from_secs(1);
@@ -108,6 +109,17 @@ impl CallQueue {
 
     pub(super) fn has_owner(&self, owner: u64) -> bool {
         self.pending.iter().any(|call| call.owner == owner)
+    }
+
+    /// Returns what a partition's oldest call to a share coordinator is waiting for.
+    pub(in crate::broker) fn oldest_wait(&self, tp: &TopicPartition) -> Option<ShareStateWait> {
+        let call = self.pending.iter().find(|call| call.tp == *tp && call.client_index() == PERSISTER)?;
+        Some(match call.progress {
+            Progress::Due(until) => ShareStateWait::Backoff { until },
+            Progress::Queued(broker) | Progress::Sent(broker) => {
+                ShareStateWait::Coordinator(broker, ConnectionWait::of(&self.clients[PERSISTER], broker))
+            }
+        })
     }
 
     pub(super) fn owns(&self, conn: ConnId) -> bool {

@@ -113,7 +113,6 @@ impl IncidentCase {
             Statement::Tool(_)
             | Statement::Shell(_)
             | Statement::Metrics
-            | Statement::Why
             | Statement::Input(_)
             | Statement::Front(_)
             | Statement::Run(_) => Ok(()),

@@ -55,8 +55,9 @@ fn episode_text(episode: &Episode, now: SimTime) -> String {
     if let [cause] = &episode.causes[..]
         && episode.stalls.is_empty()
         && episode.harm == Harm::default()
+        && episode.details.is_empty()
     {
-        return format!("No client has been affected by this command at {}: {}\n", seconds(cause.at.0), cause.command);
+        return format!("{}\n  Command at {}: {}\n", episode.summary, seconds(cause.at.0), cause.command);
     }
 
     let mut text = format!("{}\n", plain_text(&episode.summary));
@@ -68,7 +69,7 @@ fn episode_text(episode: &Episode, now: SimTime) -> String {
     }
     match episode.causes.len() {
         0 if episode.workloads.is_empty() => {
-            text += &format!("  At {}, with no command to blame.\n", seconds(episode.start.0))
+            text += &format!("  This started at {}, and no command caused it.\n", seconds(episode.start.0))
         }
         causes if causes > MAX_LISTED => {
             text += &format!("  And {}.\n", count((causes - MAX_LISTED) as i64, "more cause"))
@@ -104,7 +105,7 @@ fn episode_text(episode: &Episode, now: SimTime) -> String {
         let others = episode.stalls.iter().filter(|stall| !longest.iter().any(|listed| std::ptr::eq(*listed, *stall)));
         let clients = SortedSet::from_iter(others.map(|stall| stall.client.as_str()));
         let others = count((episode.stalls.len() - longest.len()) as i64, "other stall");
-        text += &format!("  And {others}, of {}.\n", shortened_list(clients.into_iter().map(str::to_owned).collect()));
+        text += &format!("  {} had {others}.\n", shortened_list(clients.into_iter().map(str::to_owned).collect()));
     }
     text
 }
@@ -143,11 +144,14 @@ fn stall_text(stall: &Stall, now: SimTime) -> String {
 fn wait_text(wait: &StallWait, now: SimTime) -> String {
     let mut text = wait.text.clone();
     if let Some(setting) = &wait.setting {
-        let suggestion =
-            setting.suggestion.map(|value| format!(", and {value} would shorten this")).unwrap_or_default();
+        let minimum = setting.minimum.as_ref().map(|name| format!(" and {name}")).unwrap_or_default();
+        let suggestion = setting
+            .suggestion
+            .map(|value| format!(" Lowering it{minimum} to {value} would shorten this wait."))
+            .unwrap_or_default();
         let ends_by_timer =
             wait.end.zip(wait.deadline).is_none_or(|(end, deadline)| end + StallWait::SHORT >= deadline);
-        let _ = write!(text, " {} is {}{}.", setting.name, setting.value, if ends_by_timer { &suggestion } else { "" });
+        let _ = write!(text, " {} is {}.{}", setting.name, setting.value, if ends_by_timer { &suggestion } else { "" });
     }
     if let Some(deadline) = wait.deadline.filter(|deadline| wait.end.is_none() && *deadline > now) {
         let _ = write!(text, " This ends in {}.", seconds(deadline.since(now).0));

@@ -4,10 +4,12 @@ use super::inquiry::{Inquiry, any_of};
 use super::obstacle::{Obstacle, Reason, last_of};
 use super::origins::{Causes, Origin};
 use crate::base::{HostId, SimDuration, TopicPartition};
+use crate::broker::is_holding_produce;
 use crate::client::waits::{Activity, Addresses, BrokerWait, ClientWait};
 use crate::client::{CommonClientConfigs, Consumer, Producer, WaitingReads, WaitingWrites};
 use crate::machine::qualified_partition;
 use crate::sim::net::Side;
+use crate::wire::ErrorHandling;
 use terrarium_protocol::network::ConnectionWait;
 
 /// After an injected error, a client needs about this long to back off and try again.
@@ -52,7 +54,12 @@ impl Inquiry<'_> {
                 let neighbors =
                     others.filter(|other| self.registration(other).is_some_and(|it| it.leader == wait.broker));
                 let held = neighbors.filter(|_| producer.config().acks == -1).map(|other| {
-                    self.replication_obstacle(&other).filter(|it| !it.reason.is_brief()).map(|it| it.via(&other))
+                    let obstacle = self.replication_obstacle(&other).filter(|it| !it.reason.is_brief())?;
+
+                    // Below the minimum ISR, a leader rejects new writes right away.
+                    let is_rejected =
+                        matches!(obstacle.reason, Reason::BelowMinIsr { .. }) && !self.is_held(wait, &other);
+                    (!is_rejected).then(|| obstacle.via(&other))
                 });
 
                 let is_retry = waiting.oldest_in(&local).is_some_and(|(_, is_retry)| is_retry);
@@ -71,7 +78,19 @@ impl Inquiry<'_> {
             }
             _ => self.leader_path(caller, None, tp),
         };
-        self.with_partition(in_partition(tp), own, host, tp)
+
+        let error = self.origins.failed_sends.get(&host).filter(|error| error.treatment() == ErrorHandling::Fatal);
+        let rejected = error.map(|&error| {
+            Obstacle::possible(Reason::Rejected { client: host, error }, self.origins.rejection(&tp.topic, error))
+        });
+        self.with_partition(in_partition(tp), last_of([own, rejected]), host, tp)
+    }
+
+    /// Returns whether a broker is holding a producer's request until a partition's high watermark advances.
+    fn is_held(&self, wait: BrokerWait, tp: &TopicPartition) -> bool {
+        let ConnectionWait::Response { conn, .. } = wait.connection else { return false };
+        let local = self.world.split_partition(tp).1;
+        self.world.broker(wait.broker).is_some_and(|broker| is_holding_produce(broker, conn, &local))
     }
 
     /// Combines a partition's obstacle with a client's.
@@ -133,7 +152,9 @@ impl Inquiry<'_> {
         let told = || self.origin(Origin::Application(client));
         match activity {
             Activity::Processing { until } => {
-                let reason = Reason::Processing { client, max_poll_records: consumer.config().max_poll_records };
+                let config = consumer.config();
+                let (max_poll_records, per_record) = (config.max_poll_records, config.application.work);
+                let reason = Reason::Processing { client, max_poll_records, per_record };
                 let slow = self.world.host(client).slow_cpu > 1;
                 let origin = if slow { Origin::SlowCpu(client) } else { Origin::Workload(client) };
                 Obstacle::possible(reason, self.origin(origin)).until(until)
@@ -199,8 +220,11 @@ impl Inquiry<'_> {
         let hang = wait.and_then(|wait| self.hang(caller, wait));
         let lookup = || self.hang(caller, caller.lookup?);
         let misled = || self.old_leader_obstacle(caller, wait?, believed?, tp);
-        let slow = || self.slowness(client, self.world.host_of_node(caller.lookup.or(wait)?.broker)?);
-        let obstacle = hang.or_else(misled).or_else(lookup).or_else(slow);
+        let slow = |wait: Option<BrokerWait>| {
+            let path = self.broker_path(caller, wait?, self.world.host_of_node(wait?.broker)?);
+            path.filter(|it| !it.reason.is_brief())
+        };
+        let obstacle = hang.or_else(misled).or_else(lookup).or_else(|| slow(caller.lookup)).or_else(|| slow(wait));
 
         // A consumer always finds out, but a producer only does once it has something to send.
         let finding = Obstacle { is_certain: self.world.consumer_on(client).is_some(), ..finding };
@@ -232,7 +256,8 @@ impl Inquiry<'_> {
         Some(match (wait.connection, self.world.consumer_on(client)) {
             (_, Some(consumer)) => {
                 let reason = Reason::MetadataAge { client, age: caller.config.metadata_max_age };
-                Obstacle::certain(reason, causes).until(WaitingReads(consumer).next_metadata_refresh())
+                let refresh_at = Some(WaitingReads(consumer).next_metadata_refresh()).filter(|at| *at > self.now)?;
+                Obstacle::certain(reason, causes).until(refresh_at)
             }
             (ConnectionWait::Response { until, .. }, None) if self.world.producer_on(client)?.config().acks == -1 => {
                 let reason =
@@ -245,7 +270,11 @@ impl Inquiry<'_> {
 
     /// Returns the client's own timeout, if it's waiting on a connection that will never deliver anything.
     pub(super) fn hang(&self, caller: Caller<'_>, wait: BrokerWait) -> Option<Obstacle> {
-        let client = caller.host;
+        self.dead_connection(caller.host, caller.config.request_timeout, wait)
+    }
+
+    /// Like [`Self::hang`], for any host that makes requests with this `timeout`.
+    pub(super) fn dead_connection(&self, client: HostId, timeout: SimDuration, wait: BrokerWait) -> Option<Obstacle> {
         let (conn, until, is_handshake) = match wait.connection {
             ConnectionWait::Handshake { conn, until } => (conn, until, true),
             ConnectionWait::Response { conn, until } => (conn, until, false),
@@ -268,22 +297,9 @@ impl Inquiry<'_> {
 
         let reason = match is_handshake {
             true => Reason::ConnectTimeout { client, broker },
-            false => Reason::RequestTimeout { client, broker, timeout: caller.config.request_timeout },
+            false => Reason::RequestTimeout { client, broker, timeout },
         };
-        Some(Obstacle::certain(reason, causes).until(until))
-    }
-
-    /// Returns the obstacle if a broker has a request to another broker that will never be answered.
-    pub(super) fn broker_hang(&self, broker: HostId) -> Option<Obstacle> {
-        let connections = self.world.connections.iter().map(|(_, connection)| connection);
-        let mut hung = connections.filter(|it| it.client == broker).filter_map(|connection| {
-            let peer =
-                connection.server.filter(|peer| self.world.broker_on(*peer).is_some() || connection.is_half_open())?;
-            (connection.is_open(Side::Client) && (connection.is_half_open() || self.world.is_paused(peer)))
-                .then_some(peer)
-        });
-        let peer = hung.next()?;
-        Some(Obstacle::possible(Reason::OldShareCoordinator { leader: broker, old: peer }, self.why_stopped(peer)))
+        Some(Obstacle::certain(reason, causes).until(until).started_by(connection.exchanges.oldest_unanswered()))
     }
 
     /// Returns what slows a client down on its way to the right broker.
@@ -292,8 +308,9 @@ impl Inquiry<'_> {
         let own = match wait.connection {
             ConnectionWait::Throttle { until } => {
                 let name = self.world.host(client).node.client_name().unwrap_or_default();
-                let causes = self.quota(caller.config.client_id.as_deref().unwrap_or(name));
-                Some(Obstacle::possible(Reason::Throttled { client }, causes).until(until))
+                let client_id = caller.config.client_id.as_deref().unwrap_or(name);
+                let reason = Reason::Throttled { client, quota: self.origins.quotas.get(client_id).cloned() };
+                return Some(Obstacle::possible(reason, self.origins.quota(client_id)).until(until));
             }
             ConnectionWait::Backoff { .. } | ConnectionWait::Handshake { .. } => {
                 Some(Obstacle::possible(Reason::Reconnecting { client }, Causes::default()))

@@ -1,9 +1,9 @@
 //! The records of one client in one partition, and the stall that they're in.
 
-use super::MIN_RECORD_WAIT;
 use super::obstacle::{Obstacle, Reason};
 use super::origins::{Action, Causes};
-use crate::base::{SimDuration, SimTime};
+use super::{MAX_BRIEF_WAIT, MIN_RECORD_WAIT};
+use crate::base::{HostId, SimDuration, SimTime};
 use std::sync::Arc;
 
 /// A delivery this soon after a stall starts was probably already in flight, so it may not end the stall.
@@ -23,6 +23,8 @@ pub(super) struct Flow {
     waiting_since: Option<SimTime>,
     /// The next offset to read, once that's known.
     pub(super) next_offset: Option<i64>,
+    /// For an application, the process that last got a record through.
+    pub(super) process: Option<HostId>,
     stall: Option<Box<OpenStall>>,
 }
 
@@ -65,11 +67,13 @@ impl Waits {
         let mut causes = Causes::default();
         let mut earlier_deadline = None;
         let min_blamed = MIN_RECORD_WAIT.min(SimDuration(end.since(self.start()).0 / 4));
+        let operator_wait = self.last_wait_for_operator(end);
         for (start, until, obstacle) in self.spans() {
             // If another timer would have outlasted the stall, then nothing can have made the stall longer.
             let mut blamed = obstacle.causes.clone();
             let deadline = obstacle.blocked_anyway_until.max(earlier_deadline);
-            if deadline.is_some_and(|deadline| end.since(deadline) <= RECOVERY_TIME) {
+            let is_outlasted = deadline.is_some_and(|deadline| end.since(deadline) <= RECOVERY_TIME);
+            if is_outlasted || Some(start) < operator_wait {
                 blamed.remove(&obstacle.aggravating);
             }
             if obstacle.aggravating.is_empty() && obstacle.is_certain {
@@ -88,6 +92,20 @@ impl Waits {
         lasting.map(|(action, ..)| Causes::of(action.clone())).chain([causes]).collect()
     }
 
+    /// Returns the start of the last wait that no timer ended. It would have ended at the same time, however long the
+    /// earlier waits took.
+    fn last_wait_for_operator(&self, end: SimTime) -> Option<SimTime> {
+        let is_for_operator = |(start, next, obstacle): &(SimTime, Option<SimTime>, &Obstacle)| {
+            let is_cut_short = |deadline| next.is_some_and(|next| next + RECOVERY_TIME < deadline);
+            obstacle.is_certain
+                && obstacle.aggravating.is_empty()
+                && !obstacle.reason.is_brief()
+                && next.unwrap_or(end).since(*start) > MAX_BRIEF_WAIT
+                && obstacle.expired_at.or(obstacle.until).is_none_or(is_cut_short)
+        };
+        self.spans().filter(is_for_operator).last().map(|(start, ..)| start)
+    }
+
     pub(super) fn new(start: SimTime, obstacle: Obstacle) -> Self {
         let redundant = obstacle.redundant.iter().map(|action| (action.clone(), start, start)).collect();
         Self { all: vec![(start, obstacle)], redundant }
@@ -102,12 +120,19 @@ impl Waits {
             }
         }
         if self.all.len() >= MAX_WAITS {
-            obstacle = Obstacle { reason: Reason::TooManyWaits, until: None, via: None, ..obstacle };
+            obstacle = Obstacle { reason: Reason::TooManyWaits, until: None, message: None, via: None, ..obstacle };
         }
 
         let (start, last) = self.all.last_mut().expect("a stall has a wait");
         if last.reason == obstacle.reason && last.via == obstacle.via {
+            last.expired_at = last
+                .until
+                .filter(|until| *until <= since + RECOVERY_TIME && last.until != obstacle.until)
+                .or(last.expired_at);
             last.until = obstacle.until;
+            if last.expired_at.is_none() {
+                last.message = obstacle.message.or(last.message.take());
+            }
             last.blocked_anyway_until = obstacle.blocked_anyway_until;
             last.causes.add(&obstacle.causes);
             last.aggravating.add(&obstacle.aggravating);
@@ -130,7 +155,11 @@ impl Flow {
 
     /// Returns whether a record got through so recently that nothing can be overdue.
     pub(super) fn is_fresh(&self, now: SimTime) -> bool {
-        now.since(self.flowed_at) < IN_FLIGHT_TIME
+        self.idle_time(now) < IN_FLIGHT_TIME
+    }
+
+    pub(super) fn idle_time(&self, now: SimTime) -> SimDuration {
+        now.since(self.flowed_at)
     }
 
     /// Records since when records have been waiting, if any are.

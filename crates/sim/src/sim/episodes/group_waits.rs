@@ -7,9 +7,10 @@ use super::inquiry::{Inquiry, any_of};
 use super::obstacle::{GroupKind, Obstacle, Reason, last_of};
 use super::origins::{Causes, Origin};
 use crate::base::{HostId, SimDuration, TopicPartition, uuid_text};
+use crate::broker::ShareStateWait;
 use crate::broker::group::coordinator_partition;
-use crate::client::waits::{Activity, ClientWait};
-use crate::client::{Consumer, WaitingReads};
+use crate::client::waits::{Activity, BrokerWait, ClientWait};
+use crate::client::{Consumer, Producer, WaitingReads};
 use crate::machine::qualified;
 use crate::sim::{GroupInfo, MemberInfo};
 use std::cell::OnceCell;
@@ -83,13 +84,13 @@ impl Inquiry<'_> {
                 working.filter_map(|(_, it)| it.position(&local)).fold(progress.next_offset, i64::max);
         }
 
+        let share_state = self.share_state_obstacle(readers, tp);
         let in_partition = self.leader_obstacle(tp).or_else(|| {
             let transaction = reads_committed.then(|| self.transaction_obstacle(tp, progress.next_offset));
-            last_of([
-                self.high_watermark_obstacle(tp, progress),
-                transaction.flatten(),
-                self.share_state_obstacle(readers, tp),
-            ])
+
+            // A leader keeps delivering until too much of a share group's progress is unsaved.
+            let share_state = share_state.clone().map(|it| Obstacle { is_certain: false, ..it });
+            last_of([self.high_watermark_obstacle(tp, progress), transaction.flatten(), share_state])
         });
         if readers.consumers.is_empty() {
             return last_of([
@@ -123,13 +124,25 @@ impl Inquiry<'_> {
             ])
         })?;
 
-        // Readers that had kept up would be waiting for the high watermark.
+        if !obstacle.is_certain {
+            return Some(obstacle);
+        }
+
+        // Readers that had kept up would be waiting for these instead.
         let caught_up = Progress { next_offset: i64::MAX, ..progress };
-        let hidden = obstacle.is_certain.then(|| self.high_watermark_obstacle(tp, caught_up)).flatten();
-        Some(match hidden.filter(|it| it.is_certain && it.reason != obstacle.reason) {
-            Some(hidden) => obstacle.hiding(&hidden),
-            None => obstacle,
-        })
+        let hidden = [self.high_watermark_obstacle(tp, caught_up), share_state].into_iter().flatten();
+        let hidden = Vec::from_iter(hidden.filter(|it| it.is_certain && it.reason != obstacle.reason));
+        let transactions = if reads_committed { self.open_transactions(tp) } else { Causes::default() };
+        Some(hidden.iter().fold(obstacle, Obstacle::hiding).also_blaming(&transactions))
+    }
+
+    /// Returns the commands that have left a transaction open in a partition, or are about to.
+    fn open_transactions(&self, tp: &TopicPartition) -> Causes {
+        let local = self.world.split_partition(tp).1;
+        let is_writing = |it: &Producer| it.config().transactional_id.is_some() && it.queues().contains_key(&*local);
+        let writers = self.world.producers().filter(|(_, producer)| is_writing(producer));
+        let open = self.transaction_obstacle(tp, i64::MAX).map(|obstacle| obstacle.causes);
+        writers.map(|(host, _)| self.origin(Origin::Application(host))).chain(open).collect()
     }
 
     /// Returns what keeps records from being committed, if the readers have read all that are.
@@ -143,7 +156,7 @@ impl Inquiry<'_> {
         (has_uncommitted || progress.has_traffic && accepts_writes).then_some(obstacle)
     }
 
-    /// Returns what keeps a leader from storing a share group's progress. It stops delivering once too much is unstored.
+    /// Returns what keeps a leader from storing a share group's progress.
     fn share_state_obstacle(&self, readers: &Readers<'_>, tp: &TopicPartition) -> Option<Obstacle> {
         let group = readers.group.filter(|_| readers.consumers.first().is_some_and(|(_, it)| it.is_share()))?;
         let (cluster, name) = self.world.split_name(group);
@@ -155,9 +168,25 @@ impl Inquiry<'_> {
         let obstacle = self.commit_obstacle(&state).filter(|it| !it.reason.is_brief()).or_else(|| {
             let (leader, coordinator) = (self.leader(tp)?, self.leader(&state)?);
             let cut = self.unreachable(leader, coordinator);
-            cut.or_else(|| self.broker_hang(leader)).or_else(|| self.slowness(leader, coordinator))
+            cut.or_else(|| self.share_call_obstacle(leader, tp, &state)).or_else(|| self.slowness(leader, coordinator))
         });
-        obstacle.map(|obstacle| Obstacle { is_certain: false, ..obstacle.via(&state) })
+        obstacle.map(|obstacle| obstacle.via(&state))
+    }
+
+    /// Returns what keeps a leader from reaching the share coordinator that has taken over a `state` partition.
+    fn share_call_obstacle(&self, leader: HostId, tp: &TopicPartition, state: &TopicPartition) -> Option<Obstacle> {
+        match ShareStateWait::of(self.world.broker_on(leader)?, &self.world.split_partition(tp).1)? {
+            ShareStateWait::Coordinator(broker, connection) => {
+                let hang = self.dead_connection(leader, SimDuration::ZERO, BrokerWait { broker, connection })?;
+                let old = self.world.host_of_node(broker)?;
+                Some(Obstacle { reason: Reason::OldShareCoordinator { leader, old }, ..hang })
+            }
+            ShareStateWait::Backoff { until } => {
+                let replicas = self.registration(state)?.replicas.iter().map(|id| Origin::Isr(state.clone(), *id));
+                let causes = replicas.chain([Origin::Leader(state.clone())]).map(|it| self.origin(it)).collect();
+                Some(Obstacle::possible(Reason::ShareBackoff { leader }, causes).until(until))
+            }
+        }
     }
 
     fn owner_obstacle(
@@ -262,8 +291,7 @@ impl Inquiry<'_> {
 
     /// Returns the command that added a partition, or else created its topic.
     pub(super) fn why_added(&self, tp: &TopicPartition) -> Causes {
-        let added = self.origin(Origin::PartitionCount(tp.topic.clone()));
-        if added.is_empty() { self.origin(Origin::Topic(tp.topic.clone())) } else { added }
+        self.origins.first_of([Origin::PartitionCount(tp.topic.clone()), Origin::Topic(tp.topic.clone())])
     }
 
     /// Returns what the coordinator is waiting for, if a group is rebalancing.
@@ -354,6 +382,7 @@ impl Inquiry<'_> {
             let timeout = member.session.map_or(SimDuration::ZERO, |it| it.until.since(it.since));
             let reason = Reason::MemberSession {
                 member: consumer.name().into(),
+                host: Some(host),
                 timeout,
                 protocol,
                 is_static: member.instance.is_some(),
@@ -485,7 +514,7 @@ impl Inquiry<'_> {
 
         let (member, session) = (self.world.host_name(host).rsplit(' ').next()?.into(), owner.session?);
         let (protocol, is_static) = (readers.kind(info), owner.instance.is_some());
-        let reason = Reason::MemberSession { member, timeout: session.span(), protocol, is_static };
+        let reason = Reason::MemberSession { member, host: Some(host), timeout: session.span(), protocol, is_static };
         Some(Obstacle::certain(reason, self.outage(host)?).until(session.until))
     }
 

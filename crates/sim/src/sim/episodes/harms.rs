@@ -1,21 +1,21 @@
-//! Finds the causes of the records that were lost, failed, skipped, or processed again.
+//! Finds the causes of the records that were lost, failed, skipped, or processed again, and of broken guarantees.
 
 use super::history::StoredHarm;
 use super::inquiry::Inquiry;
-use super::origins::{Causes, Origin};
+use super::obstacle::GroupKind;
+use super::origins::{Causes, Origin, Origins};
 use super::wording::marked_name;
-use super::{Client, Episodes};
+use super::{Client, ClientState, Episodes, MIN_RECORD_WAIT};
 use crate::base::reports::{Harm, Loss};
-use crate::base::{HostId, TopicPartition};
-use crate::check::{skipped_at_start, skipped_uncommitted};
-use crate::client::admin::Throwable;
-use crate::machine::PositionFrom;
+use crate::base::{HostId, TopicPartition, member_name};
+use crate::check::{GUARANTEES, Guarantee, skipped_at_start, skipped_uncommitted};
+use crate::machine::{Fact, PositionFrom, SharePartitionEvent, ShareRecordEvent};
 use crate::sim::World;
-use crate::wire::ErrorCode;
+use crate::wire::{ErrorCode, ErrorHandling};
 use std::sync::Arc;
 
-/// A change of a group's position that may have skipped records.
-#[derive(Clone, Debug)]
+/// A change of a group's position that may have skipped or repeated records.
+#[derive(Clone, Debug, Default)]
 pub(super) struct Jump {
     /// `None` if a rebalance or a command for the group set it.
     causes: Option<Causes>,
@@ -23,21 +23,18 @@ pub(super) struct Jump {
 }
 
 impl World {
-    /// Blames the records that a producer has just failed on an ACL, or else on whatever has stalled the producer.
+    /// Blames the records that a producer has just failed on whatever rejected them, or made them run out of time.
     pub(super) fn blame_failed_sends(&mut self, host: HostId, topic: &Arc<str>, records: u32, error: ErrorCode) {
         let flows = self.episodes.clients.get(&Client::Producer(host)).into_iter().flat_map(|state| state.flows.iter());
         let stalls = flows.filter(|(tp, _)| tp.topic == *topic).filter_map(|(_, flow)| flow.waits());
-        let causes = match error {
-            ErrorCode::TOPIC_AUTHORIZATION_FAILED => self.episodes.origins.acl(topic),
-            _ => stalls.map(|waits| waits.causes(self.now())).collect(),
-        };
 
         let name = marked_name(self, host);
-        let detail = match Throwable::of(error, None).is_retriable() {
-            true => {
-                format!("{name} ran out of time or retries (`delivery.timeout.ms`, `max.block.ms`, and `retries`).")
-            }
-            false => format!("{name} got `{error}`."),
+        let (causes, detail) = match error.treatment() {
+            ErrorHandling::Fatal => (self.episodes.origins.rejection(topic, error), format!("{name} got `{error}`.")),
+            _ => (
+                stalls.map(|waits| waits.causes(self.now())).collect(),
+                format!("{name} ran out of time or retries (`delivery.timeout.ms`, `max.block.ms`, and `retries`)."),
+            ),
         };
         let harm = Harm { failed: u64::from(records) * self.traffic_scale(), ..Harm::default() };
         let stored = StoredHarm::new(self.now(), causes, harm, Some(detail));
@@ -47,26 +44,118 @@ impl World {
     /// Notes that a consumer's position was set. The next review counts any records that this skipped.
     pub(super) fn note_jump(&mut self, host: HostId, tp: &TopicPartition, offset: i64, from: PositionFrom) {
         let Some(client) = self.episodes.readers.get(&host).cloned() else { return };
-        let leader = Inquiry::new(self, &self.episodes.origins).registration(tp).map(|it| it.leader);
-        let log_start = leader.and_then(|leader| self.replica(leader, tp)).map_or(0, |log| log.log_start_offset());
-        let name = marked_name(self, host);
+        let flow = self.episodes.clients.get_mut(&client).and_then(|state| state.flows.get_mut(tp));
+        let previous = flow.and_then(|flow| flow.next_offset.replace(offset));
+        let reset = (from == PositionFrom::Policy).then(|| self.explain_reset((host, &client), tp, previous, offset));
 
-        let Some(state) = self.episodes.clients.get_mut(&client) else { return };
-        let previous = state.flows.get_mut(tp).and_then(|flow| flow.next_offset.replace(offset));
-        let jump = match from {
-            PositionFrom::Policy if previous.is_some_and(|previous| previous < log_start) => Jump {
-                causes: Some(self.episodes.origins.get(&Origin::Deletion(tp.topic.clone()))),
-                detail: Some(format!(
-                    "{name}'s next record in `{tp}` had been deleted, so it used `auto.offset.reset`."
-                )),
-            },
-            PositionFrom::Policy => Jump {
-                causes: None,
-                detail: Some(format!("{name} had no valid offset for `{tp}`, so it used `auto.offset.reset`.")),
-            },
-            _ => state.jump.take().unwrap_or(Jump { causes: None, detail: None }),
+        if let Some(state) = self.episodes.clients.get_mut(&client) {
+            state.jump = Some(reset.or(state.jump.take()).unwrap_or_default());
+        }
+    }
+
+    /// Says why a consumer that was at the offset `previous` had to use `auto.offset.reset`, which gave it `offset`.
+    fn explain_reset(
+        &mut self,
+        (host, client): (HostId, &Client),
+        tp: &TopicPartition,
+        previous: Option<i64>,
+        offset: i64,
+    ) -> Jump {
+        let (inquiry, now) = (Inquiry::new(self, &self.episodes.origins), self.now());
+        let log = inquiry.registration(tp).and_then(|registration| self.replica(registration.leader, tp));
+        let log_start = log.map_or(0, |log| log.log_start_offset());
+        let (name, state) = (marked_name(self, host), self.episodes.clients.get(client));
+
+        if previous.is_some_and(|previous| previous < log_start) {
+            let deletion = inquiry.origin(Origin::Deletion(tp.topic.clone()));
+            let how = if deletion.is_empty() { " by `retention.ms` or `retention.bytes`" } else { "" };
+            let detail =
+                format!("{name}'s next record in `{tp}` had been deleted{how}, so it used `auto.offset.reset`.");
+
+            // Retention only catches up with a group that has been held up.
+            let stall = state.and_then(|state| state.flows.get(tp)?.waits()).filter(|_| deletion.is_empty());
+            return Jump { causes: Some(stall.map_or(deletion, |waits| waits.causes(now))), detail: Some(detail) };
+        }
+
+        // A new group that starts at the end of the log hasn't missed anything, but a running group has.
+        let detail = format!("{name} had no valid offset for `{tp}`, so it used `auto.offset.reset`.");
+        let added = inquiry.why_added(tp);
+        let found_at = state.and_then(|state| state.found_at).unwrap_or(now);
+        if previous.is_none() && offset > log_start && added.iter().any(|action| action.at > found_at) {
+            let harm = Harm { skipped: (offset - log_start) as u64 * self.traffic_scale(), ..Harm::default() };
+            self.episodes.history.add_harm(StoredHarm::new(now, added, harm, Some(detail.clone())));
+        }
+        Jump { causes: None, detail: Some(detail) }
+    }
+
+    /// Notes why a share group will deliver some records again, if that's what an event means.
+    pub(super) fn note_redelivery(&mut self, group: &Arc<str>, tp: &TopicPartition, event: &SharePartitionEvent) {
+        let trouble = |member: &str| {
+            let host = self.episodes.decisions.host_of_member(member)?;
+            Inquiry::new(self, &self.episodes.origins).membership_trouble(host, self.consumer_on(host)?)
         };
-        state.jump = Some(jump);
+        let (causes, detail) = match event {
+            SharePartitionEvent::Records { event: ShareRecordEvent::LockExpired { member }, .. } => {
+                let name = member_name::split(member).0;
+                (trouble(member), Some(format!("`{name}`'s lock expired (`group.share.record.lock.duration.ms`).")))
+            }
+            SharePartitionEvent::Records { event: ShareRecordEvent::SessionClosed { member }, .. } => {
+                (trouble(member), None)
+            }
+            SharePartitionEvent::Loaded { leader_epoch: 1.., .. } => {
+                let detail = format!("The new leader of `{tp}` didn't have the old one's locks.");
+                (Some(self.episodes.origins.get(&Origin::Leader(tp.clone()))), Some(detail))
+            }
+            _ => return,
+        };
+
+        if let Some(state) = self.episodes.clients.get_mut(&Client::Group(group.clone())) {
+            state.redelivery = Jump { causes, detail };
+        }
+    }
+
+    /// Blames a guarantee that a host's fact has just broken on whatever disturbed that fact's partition or group.
+    pub(in crate::sim) fn blame_breach(&mut self, guarantee: Guarantee, what: &str, host: HostId, fact: &Fact) {
+        let inquiry = Inquiry::new(self, &self.episodes.origins);
+        let group =
+            self.episodes.readers.get(&host).and_then(|client| Some((client, self.episodes.clients.get(client)?)));
+
+        let causes = match (guarantee, fact) {
+            (
+                Guarantee::CommittedStable
+                | Guarantee::HwMonotonic
+                | Guarantee::NoDivergence
+                | Guarantee::OffsetsMonotonic,
+                Fact::Appended { partition, .. }
+                | Fact::BecameFollower { partition, .. }
+                | Fact::BecameLeader { partition, .. }
+                | Fact::HighWatermark { partition, .. }
+                | Fact::Replicated { partition, .. }
+                | Fact::Truncated { partition, .. },
+            ) => inquiry.loss_causes(partition),
+            (Guarantee::OneOwner | Guarantee::CommittedWithinPolled | Guarantee::CopiedOnce, _)
+                if let Some((Client::Group(group), state)) = group =>
+            {
+                self.episodes.origins.position_causes(group, state)
+            }
+            _ => Causes::default(),
+        };
+
+        let detail = format!("The check found that {what}.");
+        let harm = StoredHarm::new(self.now(), causes, Harm::default(), Some(detail));
+        self.episodes.history.add_harm(StoredHarm { broken: Some(GUARANTEES[guarantee as usize].1), ..harm });
+    }
+}
+
+impl Origins {
+    /// Returns what last set a group's positions: a command for the group, or else whatever started its rebalance.
+    fn position_causes(&self, group: &Arc<str>, state: &ClientState) -> Causes {
+        let rewind = self.get(&Origin::Rewind(group.clone()));
+
+        // A member that keeps missing its poll deadline is already starting the next rebalance.
+        let workloads = state.members.iter().filter_map(|member| Some(self.get(&Origin::Workload(member.host?))));
+        let candidates = [rewind, state.rebalance_causes.clone(), workloads.collect()];
+        candidates.into_iter().find(|causes| !causes.is_empty()).unwrap_or_default()
     }
 }
 
@@ -79,10 +168,14 @@ impl Episodes {
         }
         self.history.counted_lost += lost;
 
+        // The latest losses account for them.
         let mut losses: Vec<&Loss> = Vec::new();
+        let mut unaccounted = lost;
         for loss in world.losses().iter().rev() {
-            if losses.iter().map(|it| it.records).sum::<u64>() < lost {
-                losses.push(loss);
+            losses.push(loss);
+            unaccounted = unaccounted.saturating_sub(loss.records);
+            if unaccounted == 0 {
+                break;
             }
         }
 
@@ -91,6 +184,23 @@ impl Episodes {
         let detail = losses.first().map(|loss| format!("The loss in `{}` was {}.", loss.partition, loss.cause()));
         let harm = Harm { lost: lost * world.traffic_scale(), ..Harm::default() };
         self.history.add_harm(StoredHarm::new(world.now(), causes, harm, detail));
+    }
+
+    /// Blames new duplicate writes on the stalls that made a producer retry. Counting them means reading the logs, so
+    /// it's only done once those retries are over.
+    pub(super) fn count_duplicate_writes(&mut self, world: &World) {
+        let due = self.retried.iter().filter(|(_, (at, _))| world.now().since(*at) >= MIN_RECORD_WAIT);
+        for topic in Vec::from_iter(due.map(|(topic, _)| topic.clone())) {
+            let (at, causes) = self.retried.remove(&topic).expect("the topic was just listed");
+            let Ok(total) = world.guarantee_state().duplicate_writes(&topic, world) else { continue };
+
+            let counted = self.history.counted_writes.insert(topic, total).unwrap_or(0);
+            if total > counted {
+                let harm = Harm { duplicate_writes: (total - counted) * world.traffic_scale(), ..Harm::default() };
+                let detail = "A producer without `enable.idempotence` retried records that were already stored.";
+                self.history.add_harm(StoredHarm::new(at, causes, harm, Some(detail.into())));
+            }
+        }
     }
 
     /// Blames new duplicates and skipped records on whatever set their group's position.
@@ -114,10 +224,12 @@ impl Episodes {
                 continue;
             }
 
-            let Jump { causes, detail } =
-                jump.filter(|_| harm.skipped > 0).unwrap_or(Jump { causes: None, detail: None });
-            let rewind = Some(self.origins.get(&Origin::Rewind(group.clone()))).filter(|causes| !causes.is_empty());
-            let causes = causes.or(rewind).unwrap_or_else(|| state.rebalance_causes.clone());
+            // A share group's rebalances don't repeat any records.
+            let is_share = state.protocol == Some(GroupKind::Share);
+            let jump = if is_share { Some(state.redelivery.clone()) } else { jump.filter(|_| harm.skipped > 0) };
+            let Jump { causes, detail } = jump.unwrap_or_default();
+            let causes = causes.or_else(|| (!is_share).then(|| self.origins.position_causes(group, state)));
+            let causes = causes.unwrap_or_default();
             self.history.add_harm(StoredHarm::new(world.now(), causes, harm, detail));
         }
     }

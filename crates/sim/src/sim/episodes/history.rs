@@ -4,7 +4,7 @@ use super::Client;
 use super::flow::Waits;
 use super::origins::{Action, Causes};
 use crate::base::reports::Harm;
-use crate::base::{EventId, SimDuration, SimTime, TopicPartition, Vector};
+use crate::base::{EventId, OrdMap, SimDuration, SimTime, TopicPartition, Vector};
 use std::sync::Arc;
 
 /// The most of each kind that are kept.
@@ -30,6 +30,8 @@ pub(super) struct History {
     pub(super) harms: Vector<StoredHarm>,
     /// The number of lost records that `harms` has accounted for.
     pub(super) counted_lost: u64,
+    /// The same for each topic's duplicate writes.
+    pub(super) counted_writes: OrdMap<Arc<str>, u64>,
     pub(super) dropped_before: Option<SimTime>,
 }
 
@@ -37,7 +39,8 @@ pub(super) struct History {
 pub(super) struct StoredStall {
     pub(super) client: Client,
     pub(super) partitions: Vec<TopicPartition>,
-    /// Those of the partition that recovered last.
+    /// The partition that recovered last, and its waits.
+    pub(super) last_partition: TopicPartition,
     pub(super) waits: Waits,
     pub(super) end: SimTime,
     pub(super) causes: Causes,
@@ -53,18 +56,21 @@ pub(super) struct StoredHarm {
     pub(super) causes: Causes,
     pub(super) harm: Harm,
     pub(super) detail: Option<String>,
+    /// The title of the guarantee that it broke.
+    pub(super) broken: Option<&'static str>,
 }
 
 impl StoredHarm {
     pub(super) fn new(at: SimTime, causes: Causes, harm: Harm, detail: Option<String>) -> Self {
-        Self { at, latest_at: at, causes, harm, detail }
+        Self { at, latest_at: at, causes, harm, detail, broken: None }
     }
 }
 
 impl StoredStall {
     pub(super) fn new(client: &Client, tp: &TopicPartition, (waits, end): (Waits, SimTime), is_opaque: bool) -> Self {
         let (causes, first) = (waits.causes(end), (waits.start(), end));
-        Self { client: client.clone(), partitions: vec![tp.clone()], waits, end, causes, is_opaque, first }
+        let (partitions, last_partition) = (vec![tp.clone()], tp.clone());
+        Self { client: client.clone(), partitions, last_partition, waits, end, causes, is_opaque, first }
     }
 
     pub(super) fn is_notable(&self) -> bool {
@@ -83,6 +89,7 @@ impl StoredStall {
     pub(super) fn merge(&mut self, other: Self) {
         let start = self.waits.start().min(other.waits.start());
         if other.end > self.end {
+            self.last_partition = other.last_partition;
             self.waits = other.waits;
             self.end = other.end;
         }
@@ -109,20 +116,29 @@ impl History {
         self.actions.iter().rev().find(|it| it.event == event).cloned()
     }
 
-    pub(super) fn add_stall(&mut self, client: &Client, tp: &TopicPartition, stall: (Waits, SimTime), is_opaque: bool) {
+    /// Returns whether the stall was long enough to keep.
+    pub(super) fn add_stall(
+        &mut self,
+        client: &Client,
+        tp: &TopicPartition,
+        stall: (Waits, SimTime),
+        is_opaque: bool,
+    ) -> bool {
         let stall = StoredStall::new(client, tp, stall, is_opaque);
         if !stall.is_notable() {
-            return;
+            return false;
         }
 
         let is_recent = |index: &usize| stall.end.since(self.stalls[*index].end) <= SAME_STALL_MARGIN * 2;
         let mut recent = (0..self.stalls.len()).rev().take_while(is_recent);
         if let Some(index) = recent.find(|index| self.stalls[*index].is_same(&stall)) {
-            return Arc::make_mut(&mut self.stalls[index]).merge(stall);
+            Arc::make_mut(&mut self.stalls[index]).merge(stall);
+            return true;
         }
 
         let dropped = push_bounded(&mut self.stalls, Arc::new(stall));
         self.dropped_before = self.dropped_before.max(dropped.map(|it| it.end));
+        true
     }
 
     pub(super) fn add_harm(&mut self, harm: StoredHarm) {

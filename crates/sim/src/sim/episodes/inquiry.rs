@@ -2,7 +2,8 @@
 
 use super::obstacle::{Obstacle, Reason, SlowPart, last_of};
 use super::origins::{Causes, Origin, Origins};
-use crate::base::{ConnId, HostId, SimTime, TopicPartition};
+use crate::base::reports::Exchange;
+use crate::base::{ConnId, HostId, SimTime, SortedMap, TopicPartition};
 use crate::cluster::{Controller, PartitionRegistration};
 use crate::sim::World;
 use std::cell::OnceCell;
@@ -15,11 +16,14 @@ pub(super) struct Inquiry<'a> {
     /// These are for each cluster, and are needed for every partition.
     metadata: [OnceCell<Option<&'a Controller>>; 2],
     pub(super) controllers: [OnceCell<Result<HostId, Obstacle>>; 2],
+    /// By follower and leader.
+    pub(super) replica_fetches: OnceCell<SortedMap<(HostId, HostId), Exchange>>,
 }
 
 impl<'a> Inquiry<'a> {
     pub(super) fn new(world: &'a World, origins: &'a Origins) -> Self {
-        Self { world, now: world.now(), origins, metadata: Default::default(), controllers: Default::default() }
+        let (metadata, controllers, replica_fetches) = Default::default();
+        Self { world, now: world.now(), origins, metadata, controllers, replica_fetches }
     }
 
     pub(super) fn origin(&self, origin: Origin) -> Causes {
@@ -54,12 +58,6 @@ impl<'a> Inquiry<'a> {
     /// Returns what dropped or delayed a message on a connection.
     pub(super) fn connection_fault(&self, conn: ConnId) -> Option<Causes> {
         self.origins.connections.get(&conn).cloned()
-    }
-
-    /// Returns what set the quota that applies to a client ID.
-    pub(super) fn quota(&self, client_id: &str) -> Causes {
-        let own = self.origin(Origin::Quota(Some(client_id.into())));
-        if own.is_empty() { self.origin(Origin::Quota(None)) } else { own }
     }
 
     /// Returns what last stopped or froze a process.

@@ -8,15 +8,18 @@
 //! |---|---|
 //! | `origins`, `workloads` | Record which commands and processes are to blame for what |
 //! | `inquiry`, `*_waits` | Follow one chain of waits to its `obstacle` |
+//! | `applications` | Follows Streams, Connect, and MirrorMaker, as far as the brokers can see them |
 //! | `review` | Decides whom to ask, and when |
 //! | `flow` | Turns one client's obstacles in one partition into stalls |
 //! | `harms` | Finds the causes of lost, failed, skipped, and duplicated records |
 //! | `history` | Keeps the finished stalls, in bounded memory |
 //! | `decisions` | Records what led to each election, fencing, and rebalance |
+//! | `milestones` | Finds the decisions and the messages that determined a stall's length |
 //! | `report`, `wording` | Group stalls into episodes, and put them into words |
 //! | `notices` | Explains whatever is waiting, idle, or dead |
 //! | `questions`, `blockers` | Answer questions about one event or subject, and about an experiment's stuck records |
 
+mod applications;
 mod blockers;
 mod client_waits;
 mod decisions;
@@ -25,6 +28,7 @@ mod group_waits;
 mod harms;
 mod history;
 mod inquiry;
+mod milestones;
 mod notices;
 mod obstacle;
 mod origins;
@@ -43,19 +47,24 @@ pub use report::{episodes, episodes_in_past_tense};
 
 use super::host::Node;
 use super::{Annotation, World};
-use crate::base::reports::Harm;
-use crate::base::{EventId, HostId, OrdMap, SimDuration, SimTime, TopicPartition};
+use crate::base::reports::{Harm, StallKind};
+use crate::base::{EventId, HostId, OrdMap, OrdSet, SimDuration, SimTime, TopicPartition};
+use crate::client::ApplicationKind;
 use crate::machine::reasons::POLL_TIMEOUT;
 use crate::machine::{Fact, SharePartitionEvent};
 use decisions::Decisions;
 use flow::{Flow, Waits};
 use history::History;
-use obstacle::GroupKind;
+use milestones::Milestones;
+use obstacle::{GroupKind, Quota};
 use origins::{Action, Causes, Origins, Roles};
 use std::sync::Arc;
 
 /// Without a certain obstacle, a stall starts once records have waited this long and none has gotten through.
 const MIN_RECORD_WAIT: SimDuration = SimDuration::from_secs(1);
+
+/// A few round trips and backoffs never take longer than this, so a longer "brief" wait hides its real reason.
+const MAX_BRIEF_WAIT: SimDuration = SimDuration::from_secs(3);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Episodes {
@@ -65,14 +74,17 @@ pub(super) struct Episodes {
     tools: OrdMap<HostId, Arc<Action>>,
     origins: Origins,
     decisions: Decisions,
+    milestones: Milestones,
     /// Each cluster's last known controller, and when the cluster lost it.
     controllers: [Option<HostId>; 2],
     controller_lost_at: [Option<SimTime>; 2],
     clients: OrdMap<Client, ClientState>,
     /// The client that each simulated consumer reads for.
     readers: OrdMap<HostId, Client>,
-    /// The producers whose latest records failed, and the consumers that have had a commit rejected.
-    failing: OrdMap<HostId, ()>,
+    /// The consumers that have had a commit rejected.
+    failed_commits: OrdSet<HostId>,
+    /// The topics whose duplicate writes are about to be counted, and what made a producer retry.
+    retried: OrdMap<Arc<str>, (SimTime, Causes)>,
     /// Each process's latest error, and its time.
     errors: OrdMap<HostId, (SimTime, Arc<str>)>,
     history: History,
@@ -88,6 +100,8 @@ enum Client {
     Group(Arc<str>),
     /// A consumer that assigns its own partitions.
     Consumer(HostId),
+    /// All the processes of one kind, whose tasks can move between them.
+    Application(ApplicationKind, StallKind),
 }
 
 #[derive(Clone, Debug, Default)]
@@ -108,6 +122,10 @@ struct ClientState {
     /// The group's harm that the history has accounted for, and the change of position that it hasn't.
     counted: Harm,
     jump: Option<harms::Jump>,
+    /// What last made a share group's records available again.
+    redelivery: harms::Jump,
+    /// When a review first found it.
+    found_at: Option<SimTime>,
     /// Whether its waits are hidden, because it isn't a simulated producer or consumer.
     is_opaque: bool,
 }
@@ -124,27 +142,38 @@ impl Episodes {
     pub(super) fn request_review(&mut self, now: SimTime) {
         self.schedule.on_change(now);
     }
+}
 
-    /// Records that a record got through. Returns the start of the stall that this ends.
+impl World {
+    /// Records that a host got a record through. Returns the start of the stall that this ends.
     fn on_delivery(
         &mut self,
-        client: &Client,
+        host: HostId,
+        client: Client,
         tp: &TopicPartition,
         next_offset: Option<i64>,
-        now: SimTime,
     ) -> Option<SimTime> {
-        let flow = self.clients.get_mut(client)?.flows.get_mut(tp)?;
+        let now = self.now();
+        let flow = self.episodes.clients.get_mut(&client)?.flows.get_mut(tp)?;
         flow.next_offset = next_offset.or(flow.next_offset);
 
         let stall = flow.on_delivery(now)?;
         let start = stall.0.start();
-        self.history.add_stall(client, tp, stall, false);
-        self.schedule.count += 1;
+        self.episodes.schedule.count += 1;
+        if self.producer_on(host).is_some_and(|producer| !producer.config().is_idempotent()) && !self.is_lean {
+            let retried = self.episodes.retried.entry(tp.topic.clone()).or_default();
+            *retried = (now, Causes::from_iter([retried.1.clone(), stall.0.causes(now)]));
+        }
+
+        let is_opaque = matches!(client, Client::Application(..));
+        if self.episodes.history.add_stall(&client, tp, stall, is_opaque) && !self.is_lean {
+            let mut milestones = std::mem::take(&mut self.episodes.milestones);
+            milestones.on_recovery(self, host, (client, tp), start);
+            self.episodes.milestones = milestones;
+        }
         Some(start)
     }
-}
 
-impl World {
     /// Tracks the records that get through, and asks for a review if a fact can change what anyone is waiting for.
     pub(super) fn observe_episode_fact(&mut self, host: HostId, fact: &Fact) {
         let (now, event) = (self.now(), EventId(self.event_count()));
@@ -154,11 +183,14 @@ impl World {
 
         match fact {
             Fact::SendFailed { topic, records, error } => {
-                self.episodes.failing.insert(host, ());
+                self.episodes.origins.failed_sends.insert(host, *error);
                 self.blame_failed_sends(host, topic, *records, *error);
             }
+            Fact::Throttled { client_id, quota, again: false, .. } => {
+                self.episodes.origins.quotas.extend(Quota::parse(quota).map(|quota| (client_id.clone(), quota)));
+            }
             Fact::CommitFailed { .. } => {
-                self.episodes.failing.insert(host, ());
+                self.episodes.failed_commits.insert(host);
             }
             Fact::ClientError { message } if matches!(self.host(host).node, Node::Consumer(_)) => {
                 self.episodes.errors.insert(host, (now, message.as_str().into()));
@@ -174,19 +206,30 @@ impl World {
                 self.episodes.request_review(now);
             }
             Fact::Acknowledged { partition, .. } => {
-                if self.episodes.failing.contains_key(&host) {
-                    self.episodes.failing.remove(&host);
+                if self.episodes.origins.failed_sends.contains_key(&host) {
+                    self.episodes.origins.failed_sends.remove(&host);
                 }
-                let start = self.episodes.on_delivery(&Client::Producer(host), partition, None, now);
+                let application = self.application_flow(host, StallKind::Writes, partition);
+                let start = self.on_delivery(host, application.unwrap_or(Client::Producer(host)), partition, None);
                 if let Some(start) = start.filter(|start| now.since(*start) >= MIN_RECORD_WAIT) {
                     self.annotations.add(event, Annotation::Resumption(start));
                 }
             }
-            Fact::Polled { partition, last_offset, .. }
-            | Fact::PassedOver { partition, last_offset, .. }
-            | Fact::SharePartition { partition, event: SharePartitionEvent::Records { last_offset, .. }, .. } => {
-                if let Some(client) = self.episodes.readers.get(&host).cloned() {
-                    self.episodes.on_delivery(&client, partition, Some(last_offset + 1), now);
+            Fact::Polled { partition, last_offset, .. } | Fact::PassedOver { partition, last_offset, .. } => {
+                let reader = self.episodes.readers.get(&host).cloned();
+                if let Some(client) = reader.or_else(|| self.application_flow(host, StallKind::Reads, partition)) {
+                    self.on_delivery(host, client, partition, Some(last_offset + 1));
+                }
+            }
+            Fact::SharePartition { group, partition, event } => {
+                self.note_redelivery(group, partition, event);
+                if let SharePartitionEvent::Records { last_offset, .. } = event
+                    && let Some(client) = self.episodes.readers.get(&host).cloned()
+                {
+                    // A share group gets records out of order.
+                    let flow = self.episodes.clients.get(&client).and_then(|state| state.flows.get(partition));
+                    let next_offset = flow.and_then(|flow| flow.next_offset).max(Some(last_offset + 1));
+                    self.on_delivery(host, client, partition, next_offset);
                 }
             }
             Fact::OffsetReset { partition, offset, from } => {
@@ -196,7 +239,7 @@ impl World {
             Fact::PartitionChanged { partition, leader, isr, replicas, adding, removing, .. } => {
                 let is_moving = !adding.is_empty() || !removing.is_empty();
                 let roles = Roles { leader: *leader, isr: isr.clone(), replicas: replicas.clone(), is_moving };
-                self.blame_partition_change(partition, roles);
+                self.blame_partition_change(event, partition, roles);
                 self.episodes.request_review(now);
             }
             Fact::TopicDeleted { topic } => {

@@ -20,6 +20,9 @@ use crate::sim::host::Node;
 /// Only this many partitions without a leader get a notice.
 const MAX_PARTITIONS: usize = 8;
 
+/// With fewer records in a topic, a partition can be empty just because of batching.
+const MIN_SKEWED_RECORDS: i64 = 500;
+
 /// A notice without its subject, and the commands that are to blame.
 struct Explanation {
     kind: NoticeKind,
@@ -124,8 +127,7 @@ fn plain(kind: NoticeKind, text: impl Into<String>) -> Explanation {
 
 impl Explanation {
     fn until(self, deadline: SimTime, (name, owner): (&str, SettingOwner), value: u64) -> Self {
-        let setting = Setting { name: name.into(), owner, value: value as i64, suggestion: None };
-        Self { deadline: Some(deadline), setting: Some(setting), ..self }
+        Self { deadline: Some(deadline), setting: Some(Setting::new(name, owner, value as i64)), ..self }
     }
 }
 
@@ -194,7 +196,7 @@ impl Inquiry<'_> {
             return Some(Explanation { causes, ..idle("It has to catch up and rejoin the ISRs before it can lead.") });
         }
 
-        let remedy = Some("Run `kafka-leader-election.sh` to hold one now.".into());
+        let remedy = Some("Run `kafka-leader-election.sh` to trigger one now.".into());
         let waiting = Explanation {
             causes,
             remedy,
@@ -228,7 +230,7 @@ impl Inquiry<'_> {
 
         let group = consumer.group().map(|group| qualified(self.world.prefix(self.world.cluster_of(host)), group));
         if let Reads::All(_) | Reads::Partitions(_) = consumer.reads()
-            && self.world.episodes.failing.contains_key(&host)
+            && self.world.episodes.failed_commits.contains(&host)
             && self.world.group(group.as_deref()?).is_some_and(|info| !info.members.is_empty())
         {
             let text =
@@ -248,8 +250,10 @@ impl Inquiry<'_> {
             return Some(self.unaware(&tp, refresh, SettingOwner::Consumer));
         }
 
-        if !consumer.is_settled(self.now) || !consumer.assigned().is_empty() {
+        if !consumer.is_settled(self.now) {
             return None;
+        } else if !consumer.assigned().is_empty() {
+            return self.starved_consumer(host, consumer);
         }
         let group = group?;
         let info = self.world.group(&group).filter(|info| info.state == "Stable")?;
@@ -283,6 +287,25 @@ impl Inquiry<'_> {
         })
     }
 
+    /// Explains a consumer whose partitions are empty, although plenty of records have gone to the others.
+    fn starved_consumer(&self, host: HostId, consumer: &Consumer) -> Option<Explanation> {
+        let end = |tp: &TopicPartition| Some(self.world.replica(self.registration(tp)?.leader, tp)?.log_end_offset());
+        let prefix = self.world.prefix(self.world.cluster_of(host));
+        if consumer.assigned().iter().any(|tp| end(&qualified_partition(prefix, tp)) != Some(0)) {
+            return None;
+        }
+
+        let topic = qualified(prefix, &consumer.assigned().iter().next()?.topic);
+        let partitions = (0..self.partition_count(&topic) as i32).map(|it| TopicPartition::new(topic.clone(), it));
+        let records: i64 = partitions.filter_map(|tp| end(&tp)).sum();
+        let text = format!(
+            "Its partitions are empty, because the producers have chosen others for all the records in `{topic}`."
+        );
+        let remedy =
+            Some("Records with the same key go to the same partition, so check how many keys there are.".into());
+        (records >= MIN_SKEWED_RECORDS).then(|| Explanation { remedy, ..plain(NoticeKind::Idle, text) })
+    }
+
     fn failing_producer(&self, host: HostId, producer: &Producer) -> Option<Explanation> {
         let failing = |text: String| plain(NoticeKind::Failing, text);
         let topic = qualified(self.world.prefix(self.world.cluster_of(host)), producer.topic());
@@ -299,7 +322,7 @@ impl Inquiry<'_> {
             });
         }
 
-        let error = producer.last_error().filter(|_| self.world.episodes.failing.contains_key(&host))?;
+        let error = producer.last_error().filter(|_| self.origins.failed_sends.contains_key(&host))?;
         Some(failing(format!("Its latest records failed: {}.", error.trim_end_matches('.'))))
     }
 

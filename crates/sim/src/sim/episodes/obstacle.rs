@@ -1,7 +1,9 @@
 //! The wait at the end of a chain of waits, and the commands that are to blame for it.
 
 use super::origins::Causes;
+use crate::base::reports::Exchange;
 use crate::base::{Endpoint, HostId, SimDuration, SimTime, TopicPartition};
+use crate::wire::ErrorCode;
 use std::sync::Arc;
 
 const NEVER: SimTime = SimTime(u64::MAX);
@@ -11,6 +13,10 @@ pub(super) struct Obstacle {
     pub(super) reason: Reason,
     /// When a timer will end it.
     pub(super) until: Option<SimTime>,
+    /// When an earlier round of that timer expired, if it did and the wait continued.
+    pub(super) expired_at: Option<SimTime>,
+    /// The message that started that timer.
+    pub(super) message: Option<Arc<Exchange>>,
     pub(super) causes: Causes,
     /// The causes of other obstacles on the same path, which would block it without this one.
     pub(super) redundant: Causes,
@@ -108,6 +114,9 @@ pub(super) enum Reason {
         leader: HostId,
         old: HostId,
     },
+    ShareBackoff {
+        leader: HostId,
+    },
     OpenTransaction {
         id: Option<Arc<str>>,
         timeout: SimDuration,
@@ -181,6 +190,12 @@ pub(super) enum Reason {
     },
     Throttled {
         client: HostId,
+        quota: Option<Quota>,
+    },
+    /// With an error that a retry wouldn't fix.
+    Rejected {
+        client: HostId,
+        error: ErrorCode,
     },
     TransactionSetup {
         client: HostId,
@@ -195,6 +210,7 @@ pub(super) enum Reason {
     Processing {
         client: HostId,
         max_poll_records: usize,
+        per_record: SimDuration,
     },
     OtherWork {
         client: HostId,
@@ -230,6 +246,7 @@ pub(super) enum Reason {
     },
     MemberSession {
         member: Arc<str>,
+        host: Option<HostId>,
         timeout: SimDuration,
         protocol: GroupKind,
         /// Whether a new process can take the member's place before that.
@@ -260,6 +277,12 @@ pub(super) enum Reason {
     TooManyWaits,
 }
 
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Quota {
+    pub(super) name: Arc<str>,
+    pub(super) limit: i64,
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SlowPart {
     Link(HostId),
@@ -286,7 +309,39 @@ pub(super) enum GroupKind {
     Share,
 }
 
+impl Quota {
+    /// Parses a config entry, such as `producer_byte_rate=1024`.
+    pub(super) fn parse(entry: &str) -> Option<Self> {
+        let (name, limit) = entry.split_once('=')?;
+        Some(Self { name: name.into(), limit: limit.parse::<f64>().ok()?.round() as i64 })
+    }
+}
+
 impl Reason {
+    /// Returns the broker or the member whose next move, or whose removal, ends this wait.
+    pub(super) fn awaited_host(&self) -> Option<HostId> {
+        match *self {
+            Self::BrokerSession { broker, .. }
+            | Self::ZooKeeperSession { broker, .. }
+            | Self::ControllerSession { broker, .. }
+            | Self::OldSession { broker, .. } => Some(broker),
+            Self::BusyMember { member, .. } | Self::NextHeartbeat { member, .. } => Some(member),
+            Self::MemberSession { host, .. } => host,
+            _ => None,
+        }
+    }
+
+    pub(super) fn awaits_controller(&self) -> bool {
+        matches!(
+            self,
+            Self::ControllerSession { .. }
+                | Self::ControllerElection { .. }
+                | Self::ZooKeeperElection
+                | Self::NoQuorum
+                | Self::NoEnsemble
+        )
+    }
+
     /// Returns whether this is a few round trips and backoffs. If one lasts, something else is the real reason.
     pub(super) fn is_brief(&self) -> bool {
         matches!(
@@ -325,6 +380,8 @@ impl Obstacle {
         Self {
             reason,
             until: None,
+            expired_at: None,
+            message: None,
             causes,
             redundant,
             aggravating,
@@ -341,6 +398,10 @@ impl Obstacle {
 
     pub(super) fn until(self, until: impl Into<Option<SimTime>>) -> Self {
         Self { until: until.into(), ..self }
+    }
+
+    pub(super) fn started_by(self, message: Option<Exchange>) -> Self {
+        Self { message: message.map(Arc::new), ..self }
     }
 
     pub(super) fn blaming(mut self, causes: &Causes) -> Self {
@@ -387,10 +448,13 @@ impl Obstacle {
     }
 
     /// Orders obstacles by how long they last. One without a timer lasts until an operator ends it.
-    fn rank(&self) -> (bool, bool, bool, SimTime) {
+    fn rank(&self) -> (bool, bool, bool, SimTime, bool) {
         // These two usually only take long because of something else.
         let is_symptom = matches!(self.reason, Reason::Closing { .. } | Reason::Slow { part: SlowPart::Bandwidth, .. });
-        (self.is_certain, !self.reason.is_brief(), !is_symptom, self.until.unwrap_or(NEVER))
+
+        // A frozen client isn't waiting for anything else.
+        let is_frozen = matches!(self.reason, Reason::Frozen { .. });
+        (self.is_certain, !self.reason.is_brief(), !is_symptom, self.until.unwrap_or(NEVER), is_frozen)
     }
 }
 

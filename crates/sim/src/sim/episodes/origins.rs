@@ -3,12 +3,15 @@
 //! A command is recorded where it takes effect. A repair, such as `start` or `heal`, is never recorded: whatever it takes
 //! to recover is still the fault's doing.
 
+use super::Client;
 use super::inquiry::Inquiry;
+use super::obstacle::{Quota, Reason};
+use crate::base::reports::ElectionTrigger;
 use crate::base::{ConnId, Countdown, EventId, HostId, OrdMap, SimTime, TopicPartition};
 use crate::cluster::ResourceType;
 use crate::machine::qualified;
-use crate::sim::{Fault, World};
-use crate::wire::{Message, RequestKind};
+use crate::sim::{Fault, World, election_reason};
+use crate::wire::{ErrorCode, Message, RequestKind};
 use std::sync::Arc;
 
 /// Something that can be blamed: a command, or what an application did without one.
@@ -27,6 +30,8 @@ pub(super) struct Causes(Vec<Arc<Action>>);
 
 /// The pattern type of an ACL for exactly one resource.
 const LITERAL_PATTERN: i8 = 3;
+
+pub(super) const MIN_ISR: &str = "min.insync.replicas";
 
 /// A stall that never ends can keep collecting causes, so only this many are kept.
 const MAX_CAUSES: usize = 64;
@@ -119,8 +124,8 @@ pub(in crate::sim) enum Origin {
     Deletion(Arc<str>),
     /// An ACL was added or removed for the resource with this name, or else for a prefix or a wildcard.
     Acl(Option<Arc<str>>),
-    /// `min.insync.replicas` changed, for a topic or else for a cluster.
-    MinIsr(Option<Arc<str>>),
+    /// The config with this name changed, for a topic or else for a cluster.
+    Config(Arc<str>, Option<Arc<str>>),
     /// A quota was set for this client ID, or else for a user or a default.
     Quota(Option<Arc<str>>),
 }
@@ -145,6 +150,12 @@ pub(super) struct Origins {
     causes: OrdMap<Origin, Causes>,
     /// When a request fault last hit each client.
     pub(super) request_faults: OrdMap<HostId, SimTime>,
+    /// The producers whose latest records failed, with their errors.
+    pub(super) failed_sends: OrdMap<HostId, ErrorCode>,
+    /// The quota that last throttled each client ID.
+    pub(super) quotas: OrdMap<Arc<str>, Quota>,
+    /// Each topic's `min.insync.replicas` before a command last changed it.
+    pub(super) earlier_min_isr: OrdMap<Arc<str>, usize>,
     /// What dropped or delayed a message on each connection.
     pub(super) connections: OrdMap<ConnId, Causes>,
     /// Each partition's current roles, to compare with its next change.
@@ -164,10 +175,34 @@ impl Origins {
         }
     }
 
+    /// Returns the causes of the first of these that has any.
+    pub(super) fn first_of(&self, origins: impl IntoIterator<Item = Origin>) -> Causes {
+        origins.into_iter().map(|origin| self.get(&origin)).find(|causes| !causes.is_empty()).unwrap_or_default()
+    }
+
     /// Returns what last changed the ACLs of a topic or a group.
     pub(super) fn acl(&self, resource: &Arc<str>) -> Causes {
-        let own = self.get(&Origin::Acl(Some(resource.clone())));
-        if own.is_empty() { self.get(&Origin::Acl(None)) } else { own }
+        self.first_of([Origin::Acl(Some(resource.clone())), Origin::Acl(None)])
+    }
+
+    /// Returns what last changed a config for a topic, or else the cluster's default for it.
+    pub(super) fn config(&self, topic: &Arc<str>, name: &str, default: &str) -> Causes {
+        self.first_of([Origin::Config(name.into(), Some(topic.clone())), Origin::Config(default.into(), None)])
+    }
+
+    /// Returns what has made the brokers reject a topic's records with an error that producers don't retry.
+    pub(super) fn rejection(&self, topic: &Arc<str>, error: ErrorCode) -> Causes {
+        match error {
+            ErrorCode::TOPIC_AUTHORIZATION_FAILED => self.acl(topic),
+            ErrorCode::MESSAGE_TOO_LARGE => self.config(topic, "max.message.bytes", "message.max.bytes"),
+            ErrorCode::INVALID_RECORD => self.config(topic, "cleanup.policy", "log.cleanup.policy"),
+            _ => Causes::default(),
+        }
+    }
+
+    /// Returns what set the quota that applies to a client ID.
+    pub(super) fn quota(&self, client_id: &str) -> Causes {
+        self.first_of([Origin::Quota(Some(client_id.into())), Origin::Quota(None)])
     }
 
     /// Returns whether a follower is out of sync in any of a leader's partitions. They all share its fetch requests.
@@ -307,6 +342,23 @@ impl World {
         self.episodes.decisions.lagging_followers.insert((tp.clone(), follower), (timer, self.now()));
     }
 
+    /// Blames the command that is starting a consumer for its group's rebalance. If the group has no consumers left,
+    /// the command is a repair.
+    pub(in crate::sim) fn blame_new_member(&mut self, host: HostId) {
+        let group = self.consumer_on(host).and_then(|consumer| consumer.group()).unwrap_or_default();
+        let group = Client::Group(qualified(self.prefix(self.cluster_of(host)), group));
+        let flows = self.episodes.clients.get(&group).into_iter().flat_map(|state| state.flows.values());
+        let is_repair =
+            flows.filter_map(|flow| flow.waits()?.all.last()).any(|(_, last)| last.reason == Reason::NoConsumers);
+
+        if is_repair {
+            let now = self.now();
+            self.episodes.request_review(now);
+        } else {
+            self.blame(Origin::Membership(host));
+        }
+    }
+
     /// Blames the command that is being applied for whatever a consumer's group processes again.
     pub(in crate::sim) fn blame_rewind(&mut self, host: HostId) {
         if let Some(group) = self.consumer_on(host).and_then(|consumer| consumer.group()) {
@@ -379,9 +431,14 @@ impl World {
             }
             RequestKind::IncrementalAlterConfigs(body) => {
                 let is_topic = |kind| ResourceType::from_value(kind) == Some(ResourceType::Topic);
-                let resources = body.resources.iter();
-                let changed = resources.filter(|it| it.configs.iter().any(|it| &*it.name == "min.insync.replicas"));
-                changed.map(|it| Origin::MinIsr(is_topic(it.resource_type).then(|| topic(&it.resource_name)))).collect()
+                let changes = body.resources.iter().flat_map(|resource| {
+                    let topic = is_topic(resource.resource_type).then(|| topic(&resource.resource_name));
+                    resource
+                        .configs
+                        .iter()
+                        .map(move |config| Origin::Config(config.name.as_str().into(), topic.clone()))
+                });
+                changes.collect()
             }
             RequestKind::AlterPartitionReassignments(body) => {
                 let topics = body.topics.iter();
@@ -398,17 +455,20 @@ impl World {
 
         let now = self.now();
         for origin in origins {
-            if let Origin::Operator(tp) = &origin {
-                // An election that ends an outage shares the blame with whatever started it.
-                let mut causes = Causes::of(action.clone());
-                if self.acting_leader(tp).is_none() {
-                    causes.add(&self.episodes.origins.get(&Origin::Leader(tp.clone())));
-                }
-                self.episodes.origins.set(Origin::Leader(tp.clone()), causes);
+            let is_min_isr = matches!(&origin, Origin::Config(name, _) if &**name == MIN_ISR);
+            if is_min_isr && let Origin::Config(_, topic) = &origin {
+                let firsts = self.all_partitions().into_iter().filter(|tp| tp.partition == 0);
+                let changed = firsts.filter(|tp| topic.as_ref().is_none_or(|topic| *topic == tp.topic));
+                let values =
+                    changed.filter_map(|tp| Some((tp.topic.clone(), self.partition(&tp)?.min_insync_replicas)));
+                let values = Vec::from_iter(values);
+                self.episodes.origins.earlier_min_isr.extend(values);
             }
 
             // These are routine, so they only get an episode if they affect a client.
-            if !matches!(origin, Origin::Topic(_) | Origin::Acl(_) | Origin::Deletion(_)) {
+            if is_min_isr
+                || !matches!(origin, Origin::Topic(_) | Origin::Acl(_) | Origin::Deletion(_) | Origin::Config(..))
+            {
                 self.episodes.history.add_action(&action);
             }
             self.episodes.origins.set(origin, Causes::of(action.clone()));
@@ -416,8 +476,15 @@ impl World {
         }
     }
 
+    /// Returns whether an event reports an election that an operator asked for.
+    pub(super) fn is_requested_election(&self, event: EventId) -> bool {
+        let trigger = election_reason(self, event).map(|reason| reason.trigger);
+        matches!(trigger, Some(ElectionTrigger::PreferredRequest | ElectionTrigger::UncleanRequest))
+    }
+
     /// Passes the blame on from a broker to the partition that it no longer leads, or whose ISR it has left.
-    pub(super) fn blame_partition_change(&mut self, tp: &TopicPartition, roles: Roles) {
+    pub(super) fn blame_partition_change(&mut self, event: EventId, tp: &TopicPartition, roles: Roles) {
+        let is_requested = self.is_requested_election(event);
         let roles = Arc::new(roles);
         let Some(old) = self.episodes.origins.set_roles(tp, Some(roles.clone())) else { return };
         let (old_leader, old_isr, leader, isr) = (old.leader, &old.isr, roles.leader, &roles.isr);
@@ -432,12 +499,18 @@ impl World {
             let cut_off = followers.map(|follower| inquiry.replica_trouble(follower, Some(host), tp));
             unreplicated = Some(cut_off.collect());
         }
+        if old_leader != leader && (is_requested || old.is_moving || roles.is_moving) {
+            // An election that ends an outage shares the blame with whatever started it.
+            let outage = old_leader.is_none().then(|| Origin::Leader(tp.clone()));
+            let origins = outage.into_iter().chain([Origin::Operator(tp.clone())]);
+            changes.insert(0, (Origin::Leader(tp.clone()), origins.map(|origin| inquiry.origin(origin)).collect()));
+        }
         for id in old_isr.iter().filter(|id| !isr.contains(id)) {
             let trouble = self.host_of_node(*id).map(|host| inquiry.replica_trouble(host, old_host, tp));
             changes.push((Origin::Isr(tp.clone(), *id), trouble.unwrap_or_default()));
         }
 
-        // A healthy leader is only replaced by request, or to undo an earlier failover. Both already have their causes.
+        // Without a cause, a change undoes an earlier failover, which keeps the blame.
         for (origin, causes) in changes.into_iter().filter(|(_, causes)| !causes.is_empty()) {
             self.episodes.origins.set(origin, causes);
         }

@@ -2,7 +2,7 @@
 
 use super::inquiry::{Inquiry, any_of};
 use super::obstacle::{FollowerState, Obstacle, Reason, SlowPart, last_of};
-use super::origins::{Causes, Origin};
+use super::origins::{Causes, MIN_ISR, Origin};
 use crate::base::{HostId, SimDuration, SimTime, Sort, TopicPartition};
 use crate::broker::transaction::TransactionState;
 use crate::broker::{BrokerProcess, FollowerWait, LeaderWait};
@@ -43,7 +43,7 @@ impl Inquiry<'_> {
         // The next leader will have to wait for these too.
         let registration = self.registration(tp)?;
         let followers = registration.isr.iter().filter_map(|id| self.world.host_of_node(*id));
-        Some(obstacle.also_blaming(&followers.filter_map(|host| self.silence(host)).collect()))
+        Some(obstacle.also_blaming(&followers.filter_map(|host| self.outage(host)).collect()))
     }
 
     /// Returns the wait for a step that a broker can only take together with the controller.
@@ -127,8 +127,11 @@ impl Inquiry<'_> {
         let replicas = self.registration(tp).map_or(&[][..], |registration| &registration.replicas);
         let missing = || replicas.iter().filter(|id| !isr.contains(id));
         let mut causes: Causes = missing().map(|id| self.why_out_of_sync(*id, Some(leader), tp)).collect();
-        causes.add(&self.origin(Origin::MinIsr(Some(tp.topic.clone()))));
-        causes.add(&self.origin(Origin::MinIsr(None)));
+
+        // A higher minimum is only to blame if the ISR would have met the earlier one.
+        if self.origins.earlier_min_isr.get(&tp.topic).is_some_and(|earlier| isr.len() >= *earlier) {
+            causes.add(&self.origins.config(&tp.topic, MIN_ISR, MIN_ISR));
+        }
         let reason = Reason::BelowMinIsr { isr: isr.len(), min_isr, replicas: replicas.len() };
 
         // If enough followers are fetching again, only the controller can hold them up.

@@ -1,17 +1,14 @@
 //! Groups the commands, stalls, losses, and duplicates into episodes.
 
-use super::Client;
 use super::history::{SAME_EPISODE_GAP, StoredHarm, StoredStall};
 use super::obstacle::{Obstacle, Reason};
 use super::origins::Causes;
-use super::wording::{client_name, describe};
+use super::wording::{client_name, describe, describe_workload};
+use super::{Client, MAX_BRIEF_WAIT};
 use crate::base::format::{count, format_seconds, plural};
 use crate::base::reports::{Episode, EpisodeCause, EpisodeReport, EpisodeSubject, Harm, Stall, StallKind, StallWait};
-use crate::base::{EventId, HostId, SimDuration, SimTime, Sort, SortedMap};
+use crate::base::{EventId, HostId, SimTime, Sort, SortedMap};
 use crate::sim::World;
-
-/// A few round trips and backoffs never take longer than this, so a longer "brief" wait hides its real reason.
-const MAX_BRIEF_WAIT: SimDuration = SimDuration::from_secs(3);
 
 /// Returns a world's episodes so far.
 pub fn episodes(world: &World) -> EpisodeReport {
@@ -31,18 +28,27 @@ fn report(world: &World, is_over: bool) -> EpisodeReport {
         drafts.add(Draft { start: action.at, causes: Causes::of(action.clone()), ..Draft::default() }, action.at);
     }
 
-    let finished =
-        state.history.stalls.iter().map(|stall| (stall.causes.clone(), to_stall(world, stall, Some(stall.end))));
+    let finished = state.history.stalls.iter().map(|stall| stall_draft(world, stall, Some(stall.end)));
     let unfinished = open_stalls(world).into_iter().map(|stall| {
-        let described = to_stall(world, &stall, is_over.then_some(now));
-        (stall.causes, Stall { end: None, ..described })
+        let (_, mut draft) = stall_draft(world, &stall, is_over.then_some(now));
+        draft.stalls[0].end = None;
+        (now, draft)
     });
-    let stalls = finished.chain(unfinished).map(|(causes, stall)| {
-        (stall.end.unwrap_or(now), Draft { start: stall.start, causes, stalls: vec![stall], ..Draft::default() })
-    });
-    let harms = state.history.harms.iter().cloned().map(|StoredHarm { at, latest_at, causes, harm, detail }| {
-        (latest_at, Draft { start: at, causes, stalls: Vec::new(), harm, details: Vec::from_iter(detail) })
-    });
+    let stalls = finished.chain(unfinished);
+    let harms =
+        state.history.harms.iter().cloned().map(|StoredHarm { at, latest_at, causes, harm, detail, broken }| {
+            (
+                latest_at,
+                Draft {
+                    start: at,
+                    causes,
+                    harm,
+                    details: Vec::from_iter(detail),
+                    broken: Vec::from_iter(broken),
+                    ..Draft::default()
+                },
+            )
+        });
 
     let mut parts = Vec::from_iter(stalls.chain(harms));
     parts.order_by_key(|(_, part)| part.start);
@@ -50,10 +56,23 @@ fn report(world: &World, is_over: bool) -> EpisodeReport {
         drafts.add(part, end);
     }
 
-    let mut episodes: Vec<Episode> = drafts.all.into_iter().flatten().map(|draft| draft.finish(now)).collect();
+    let is_partial = world.has_opaque_clients();
+    let mut episodes: Vec<Episode> =
+        drafts.all.into_iter().flatten().map(|draft| draft.finish(now, is_partial)).collect();
     episodes.order_by_key(|episode| episode.start);
     let notices = super::notices::find(world).into_iter().map(|(notice, _)| notice).collect();
-    EpisodeReport { time: now, episodes, notices, dropped_before: state.history.dropped_before }
+    let dropped_before = state.history.dropped_before.max(state.milestones.dropped_before);
+    EpisodeReport { time: now, episodes, notices, dropped_before }
+}
+
+/// Returns a stall's end, and an episode that has only that stall.
+fn stall_draft(world: &World, stored: &StoredStall, end: Option<SimTime>) -> (SimTime, Draft) {
+    let stall = Stall { milestones: world.episodes.milestones.of(stored), ..to_stall(world, stored, end) };
+
+    let obstacles = stored.waits.all.iter().filter(|_| stored.causes.is_empty());
+    let workloads = obstacles.filter_map(|(_, obstacle)| describe_workload(world, &obstacle.reason)).collect();
+    let causes = stored.causes.clone();
+    (stored.end, Draft { start: stall.start, causes, workloads, stalls: vec![stall], ..Draft::default() })
 }
 
 pub(super) fn open_stalls(world: &World) -> Vec<StoredStall> {
@@ -85,13 +104,13 @@ pub(super) fn to_stall(world: &World, stall: &StoredStall, end: Option<SimTime>)
     }
 
     let host = |kind, host: &HostId| (kind, client_name(world, *host).into(), EpisodeSubject::Host(*host));
+    let partition = || EpisodeSubject::Partition(stall.partitions[0].clone());
     let (kind, client, subject) = match &stall.client {
         Client::Producer(id) => host(StallKind::Writes, id),
         Client::Consumer(id) => host(StallKind::Reads, id),
         Client::Group(group) => (StallKind::Reads, group.to_string(), EpisodeSubject::Group(group.clone())),
-        Client::RealProducers => {
-            (StallKind::Writes, "real producers".into(), EpisodeSubject::Partition(stall.partitions[0].clone()))
-        }
+        Client::RealProducers => (StallKind::Writes, "real producers".into(), partition()),
+        Client::Application(application, kind) => (*kind, super::applications::name(*application).into(), partition()),
     };
     Stall {
         kind,
@@ -102,6 +121,7 @@ pub(super) fn to_stall(world: &World, stall: &StoredStall, end: Option<SimTime>)
         end,
         waits,
         causes: to_causes(&stall.causes),
+        milestones: Vec::new(),
         is_brokers_view: stall.is_opaque,
     }
 }
@@ -129,8 +149,12 @@ struct Drafts {
 struct Draft {
     start: SimTime,
     causes: Causes,
+    /// The causes that have no action, because they're always there.
+    workloads: Vec<String>,
     stalls: Vec<Stall>,
     harm: Harm,
+    /// The titles of the guarantees that it broke.
+    broken: Vec<&'static str>,
     details: Vec<String>,
 }
 
@@ -161,6 +185,8 @@ impl Drafts {
             self.by_action.extend(other.causes.iter().map(|action| (action.event, index)));
             merged.start = merged.start.min(other.start);
             merged.causes.add(&other.causes);
+            merged.workloads.extend(other.workloads);
+            merged.broken.extend(other.broken);
             merged.stalls.extend(other.stalls);
             merged.harm += other.harm;
             merged.details.extend(other.details);
@@ -170,11 +196,14 @@ impl Drafts {
 }
 
 impl Draft {
-    fn finish(mut self, now: SimTime) -> Episode {
+    /// `is_partial` says whether some clients could have been affected without the brokers noticing.
+    fn finish(mut self, now: SimTime, is_partial: bool) -> Episode {
         self.stalls.order_by_key(|stall| (stall.kind, stall.client.clone(), stall.start));
 
-        self.details.order();
-        self.details.dedup();
+        for sentences in [&mut self.details, &mut self.workloads] {
+            sentences.order();
+            sentences.dedup();
+        }
 
         let records = |number: u64, noun: &str, fate: &str| {
             let were = plural(number as i64, "was", "were");
@@ -186,14 +215,18 @@ impl Draft {
             records(self.harm.failed, "record", "failed to send"),
             records(self.harm.skipped, "record", "were skipped"),
             records(self.harm.duplicates, "record", "were processed again"),
+            records(self.harm.duplicate_writes, "record", "were written twice"),
         ];
         let mut sentences = Vec::from_iter(sentences.into_iter().flatten());
+        sentences.extend(self.broken.iter().map(|title| format!("A guarantee was broken: “{title}.”")));
         if sentences.is_empty() {
-            sentences.push("No client has been affected.".into());
+            let qualifier = if is_partial { ", as far as the brokers can see" } else { "" };
+            sentences.push(format!("No client has been affected{qualifier}."));
         }
 
-        let Self { start, causes, stalls, harm, details } = self;
-        let workloads = causes.iter().filter(|action| !action.is_command).map(|it| it.line.to_string()).collect();
+        let Self { start, causes, workloads, stalls, harm, details, .. } = self;
+        let actions = causes.iter().filter(|action| !action.is_command).map(|it| it.line.to_string());
+        let workloads = actions.chain(workloads).collect();
         Episode { summary: sentences.join(" "), start, causes: to_causes(&causes), workloads, stalls, harm, details }
     }
 

@@ -79,6 +79,7 @@ impl World {
         }
         episodes.count_losses(world);
         episodes.count_group_harm(world);
+        episodes.count_duplicate_writes(world);
 
         let flows: usize = episodes.clients.values().map(|state| state.flows.len()).sum();
         let gap = MIN_GAP.max(GAP_PER_FLOW * flows as u64);
@@ -102,6 +103,7 @@ impl Episodes {
                 if flow.waits().is_some() || !flow.is_fresh(now) {
                     flow.set_waiting(match client {
                         Client::Producer(host) => inquiry.oldest_write(*host, tp),
+                        Client::Application(..) => None,
                         _ => (!state.is_opaque && inquiry.has_unread(tp, flow.next_offset)).then_some(last_review),
                     });
                     is_overdue |= flow.waits().is_some() || flow.overdue_since(now).is_some();
@@ -163,8 +165,9 @@ impl Episodes {
         for client in self.clients.keys().cloned().collect::<Vec<_>>() {
             let mut state = self.clients.remove(&client).expect("the client was just listed");
             let mut readers = roster.readers(&client);
-            state.is_opaque =
-                client == Client::RealProducers || readers.group.is_some() && readers.consumers.is_empty();
+            state.is_opaque = matches!(client, Client::RealProducers | Client::Application(..))
+                || readers.group.is_some() && readers.consumers.is_empty();
+            state.found_at.get_or_insert(now);
 
             if readers.group.is_some() {
                 self.follow_members(world, &readers, &mut state);
@@ -192,10 +195,11 @@ impl Episodes {
             for tp in &partitions {
                 let flow = state.flows.entry(tp.clone()).or_insert_with(|| inquiry.new_flow(&client, tp));
                 let has_traffic = roster.busy_topics.contains(&tp.topic);
-                let obstacle = inquiry.obstacle(&client, &readers, tp, flow.next_offset, has_traffic);
+                let obstacle = inquiry.obstacle(&client, &readers, tp, flow, has_traffic);
                 let obstacle = obstacle.map(|it| match it.reason {
                     Reason::Processing { .. } => it.blaming(&backlog),
-                    _ => it,
+                    _ if world.is_lean => it,
+                    _ => inquiry.with_last_contact(it),
                 });
                 deadline =
                     crate::base::earlier(deadline, obstacle.as_ref().and_then(|it| it.until).filter(|at| *at > now));
@@ -215,7 +219,7 @@ impl Episodes {
             let is_gone = match &client {
                 Client::Producer(host) => !world.is_running(*host),
                 Client::Consumer(_) => readers.consumers.is_empty(),
-                Client::Group(_) | Client::RealProducers => {
+                Client::Group(_) | Client::RealProducers | Client::Application(..) => {
                     state.is_opaque && state.members.is_empty() && partitions.is_empty()
                 }
             };
@@ -359,6 +363,9 @@ impl Inquiry<'_> {
                 steady.chain(used.filter(|tp| self.oldest_write(*host, tp).is_some())).collect()
             }
             Client::RealProducers => self.world.real_clients.written_topics().cloned().flat_map(all_of).collect(),
+            Client::Application(..) => {
+                state.flows.keys().filter(|tp| self.registration(tp).is_some()).cloned().collect()
+            }
             Client::Consumer(host)
                 if let [(_, consumer)] = readers.consumers[..]
                     && let Reads::Partitions(_) = consumer.reads() =>
@@ -393,15 +400,20 @@ impl Inquiry<'_> {
         client: &Client,
         readers: &Readers<'_>,
         tp: &TopicPartition,
-        next_offset: Option<i64>,
+        flow: &Flow,
         has_traffic: bool,
     ) -> Option<Obstacle> {
         match client {
             Client::Producer(host) => self.write_obstacle(*host, self.world.producer_on(*host)?, tp),
             Client::RealProducers => self.commit_obstacle(tp),
+            Client::Application(application, kind) => self.application_obstacle((*application, *kind), tp, flow),
             Client::Group(_) | Client::Consumer(_) => {
                 let unknown = if readers.consumers.is_empty() { i64::MAX } else { 0 };
-                self.read_obstacle(readers, tp, Progress { next_offset: next_offset.unwrap_or(unknown), has_traffic })
+                self.read_obstacle(
+                    readers,
+                    tp,
+                    Progress { next_offset: flow.next_offset.unwrap_or(unknown), has_traffic },
+                )
             }
         }
     }

@@ -1,7 +1,7 @@
 //! Puts each wait into words, with the setting that controls it and whatever would end it.
 
 use super::obstacle::{FollowerState, GroupKind, Obstacle, Reason, SlowPart};
-use crate::base::format::{count, serial_list};
+use crate::base::format::{count, format_config_duration, serial_list};
 use crate::base::reports::{Setting, SettingOwner, StallWait};
 use crate::base::{HostId, SimDuration, SimTime};
 use crate::sim::{World, client_of};
@@ -16,6 +16,18 @@ pub(super) fn client_name(world: &World, host: HostId) -> &str {
 pub(super) fn marked_name(world: &World, host: HostId) -> String {
     let name = world.host_name(host);
     client_of(name).map_or_else(|| name.into(), |(_, name)| format!("`{name}`"))
+}
+
+/// Returns a host's name for the start of a sentence.
+pub(super) fn capitalized_name(world: &World, host: HostId) -> String {
+    let name = marked_name(world, host);
+    name[..1].to_uppercase() + &name[1..]
+}
+
+/// Describes the application's part in a wait, if it's too slow for its records.
+pub(super) fn describe_workload(world: &World, reason: &Reason) -> Option<String> {
+    let Reason::Processing { client, per_record, .. } = reason else { return None };
+    Some(format!("{} takes {} for each record.", marked_name(world, *client), format_config_duration(*per_record)))
 }
 
 /// Describes the wait for an obstacle. Without an end, it's described as ongoing.
@@ -37,12 +49,14 @@ pub(super) fn describe(world: &World, obstacle: &Obstacle, start: SimTime, end: 
         setting.suggestion = setting.suggestion.filter(|lower| (*lower as u64) < until.since(start).as_millis());
     }
 
+    // A client often starts its timer over just before it finds a way around.
+    let has_ended_wait = |expired_at: &SimTime| end.is_some_and(|end| end <= *expired_at + StallWait::SHORT);
     StallWait {
         start,
         end,
         label: label.into(),
         text,
-        deadline: obstacle.until,
+        deadline: obstacle.expired_at.filter(has_ended_wait).or(obstacle.until),
         setting,
         remedy: remedy(world, &obstacle.reason).filter(|_| end.is_none()),
     }
@@ -56,7 +70,7 @@ struct Sentences<'a> {
 impl Sentences<'_> {
     fn of(&self, reason: &Reason) -> (&'static str, String) {
         let name = |host: &HostId| marked_name(self.world, *host);
-        let node = |host: &HostId| name(host)[..1].to_uppercase() + &name(host)[1..];
+        let node = |host: &HostId| capitalized_name(self.world, *host);
         let peer = |host: &Option<HostId>| host.as_ref().map_or("a broker".into(), name);
         let tense = |past: &'static str, present: &'static str| if self.is_over { past } else { present };
         let (waited, was, had) = (tense("waited", "is waiting"), tense("was", "is"), tense("had", "has"));
@@ -173,9 +187,12 @@ impl Sentences<'_> {
             Reason::OldShareCoordinator { leader, old } => {
                 ("Request timeout", format!("{} {waited} for its request to {} to time out.", node(leader), name(old)))
             }
+            Reason::ShareBackoff { leader } => {
+                ("Backing off", format!("{} {waited} to retry saving the share group's progress.", node(leader)))
+            }
             Reason::OpenTransaction { id, .. } => {
                 let transaction =
-                    id.as_ref().map_or("An open transaction".into(), |id| format!("The open transaction of `{id}`"));
+                    id.as_ref().map_or("An open transaction".into(), |id| format!("`{id}`'s open transaction"));
                 (
                     "Open transaction",
                     format!(
@@ -187,7 +204,7 @@ impl Sentences<'_> {
             Reason::TransactionCleanup { id, .. } => (
                 "Open transaction",
                 format!(
-                    "The transaction of `{id}` {had} timed out, but its coordinator only {} periodically.",
+                    "`{id}`'s transaction {had} timed out, but its coordinator only {} periodically.",
                     tense("checked", "checks")
                 ),
             ),
@@ -197,7 +214,7 @@ impl Sentences<'_> {
                 "Cut off",
                 format!(
                     "{} {couldnt} reach {}. That broker {was} healthy, so no other broker {} over.",
-                    name(client),
+                    node(client),
                     name(broker),
                     tense("took", "takes")
                 ),
@@ -214,9 +231,9 @@ impl Sentences<'_> {
                 ("Injected fault", format!("An injected fault {was} delaying or failing {}'s requests.", name(client)))
             }
 
-            Reason::Frozen { client } => ("Frozen", format!("{} {was} frozen.", name(client))),
+            Reason::Frozen { client } => ("Frozen", format!("{} {was} frozen.", node(client))),
             Reason::Down { client } => {
-                ("Not running", format!("{} {} running.", name(client), tense("wasn't", "isn't")))
+                ("Not running", format!("{} {} running.", node(client), tense("wasn't", "isn't")))
             }
             Reason::Bootstrap { client } => (
                 "No bootstrap server",
@@ -259,7 +276,7 @@ impl Sentences<'_> {
             ),
             Reason::Retrying { client } => ("Recovering", format!("{} {was} resending its records.", name(client))),
             Reason::Sending { client } => ("Recovering", format!("{} {was} sending its next records.", name(client))),
-            Reason::Throttled { client } => (
+            Reason::Throttled { client, .. } => (
                 "Throttled",
                 format!(
                     "{} {was} over its quota, so the broker {} it.",
@@ -267,6 +284,9 @@ impl Sentences<'_> {
                     tense("throttled", "is throttling")
                 ),
             ),
+            Reason::Rejected { client, error } => {
+                ("Rejected", format!("{}'s records {were} failing with `{error}`.", name(client)))
+            }
             Reason::TransactionSetup { client } => (
                 "Transaction",
                 format!("{} {waited} for its producer ID or its transaction coordinator.", name(client)),
@@ -367,10 +387,16 @@ fn setting(world: &World, reason: &Reason) -> Option<Setting> {
     // The suggestion is the first common value that's clearly lower.
     let number = |name: &str, owner, value: i64, common: &[i64]| {
         let suggestion = common.iter().copied().find(|lower| lower * 3 <= value * 2 && *lower < value);
-        Some(Setting { name: name.into(), owner, value, suggestion })
+        Some(Setting { suggestion, ..Setting::new(name, owner, value) })
     };
     let timer =
         |name, owner, value: &SimDuration, common: &[i64]| number(name, owner, value.as_millis() as i64, common);
+
+    // For the newer protocols, Kafka's defaults are also the lowest values that it accepts by default.
+    let group_timer = |protocol: &str, name: &str, value: &SimDuration, lower: i64| {
+        let setting = number(&format!("group.{protocol}.{name}"), Cluster, value.as_millis() as i64, &[lower])?;
+        Some(Setting { minimum: Some(format!("group.{protocol}.min.{name}")), ..setting })
+    };
     let owner = |client: &HostId| if world.consumer_on(*client).is_some() { Consumer } else { Producer };
 
     match reason {
@@ -415,16 +441,17 @@ fn setting(world: &World, reason: &Reason) -> Option<Setting> {
             timer("max.poll.interval.ms", Consumer, timeout, &[30_000, 10_000])
         }
 
-        // For the newer protocols, Kafka's defaults are also the lowest values that it accepts by default.
+        Reason::Throttled { quota: Some(quota), .. } => number(&quota.name, SettingOwner::Quota, quota.limit, &[]),
+
         Reason::MemberSession { timeout, protocol, .. } => match protocol {
             GroupKind::Classic => timer("session.timeout.ms", Consumer, timeout, &[10_000, 6_000]),
-            GroupKind::Consumer => timer("group.consumer.session.timeout.ms", Cluster, timeout, &[]),
-            GroupKind::Share => timer("group.share.session.timeout.ms", Cluster, timeout, &[]),
+            GroupKind::Consumer => group_timer("consumer", "session.timeout.ms", timeout, 10_000),
+            GroupKind::Share => group_timer("share", "session.timeout.ms", timeout, 10_000),
         },
         Reason::NextHeartbeat { interval, protocol, .. } => match protocol {
             GroupKind::Classic => timer("heartbeat.interval.ms", Consumer, interval, &[500]),
-            GroupKind::Consumer => timer("group.consumer.heartbeat.interval.ms", Cluster, interval, &[]),
-            GroupKind::Share => timer("group.share.heartbeat.interval.ms", Cluster, interval, &[]),
+            GroupKind::Consumer => group_timer("consumer", "heartbeat.interval.ms", interval, 500),
+            GroupKind::Share => group_timer("share", "heartbeat.interval.ms", interval, 500),
         },
         _ => None,
     }

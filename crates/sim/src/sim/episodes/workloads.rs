@@ -2,9 +2,9 @@
 
 use super::inquiry::Inquiry;
 use super::origins::{Action, Causes, Origin};
-use super::wording::marked_name;
+use super::wording::capitalized_name;
 use crate::base::{EventId, HostId, SimTime};
-use crate::client::last_exception;
+use crate::client::{WaitingReads, last_exception};
 use crate::machine::qualified;
 use crate::sim::World;
 use crate::sim::host::Node;
@@ -31,10 +31,12 @@ impl World {
         let (origin, has_failed) = match &self.host(host).node {
             Node::Server(server) if self.has_failed_disk(host) => (Origin::BrokenDisk(host), server.has_halted()),
             Node::Server(server) => (Origin::Process(host), server.has_halted()),
-            Node::Consumer(_) => {
+            Node::Consumer(consumer) => {
+                // An application that crashes does so in the same step. Any other error may have been harmless.
+                let is_fatal = at == self.now() || at >= start && WaitingReads(consumer).has_failed();
                 let stops = self.episodes.origins.get(&Origin::Process(host));
                 let was_stopped = stops.iter().any(|action| action.is_command && action.at >= start);
-                (Origin::Process(host), at >= start && !was_stopped)
+                (Origin::Process(host), is_fatal && !was_stopped)
             }
             _ => return,
         };
@@ -55,8 +57,7 @@ impl World {
 
     /// Records what a process did as the origin of something. If it does the same again, that's still one cause.
     fn own_action(&mut self, origin: Origin, host: HostId, event: EventId, predicate: &str) -> Causes {
-        let name = marked_name(self, host);
-        let line: Arc<str> = format!("{}{} {predicate}.", name[..1].to_uppercase(), &name[1..]).into();
+        let line: Arc<str> = format!("{} {predicate}.", capitalized_name(self, host)).into();
         let known = self.episodes.origins.get(&origin).iter().find(|action| action.line == line).cloned();
 
         let action = known.unwrap_or_else(|| Arc::new(Action { event, at: self.now(), line, is_command: false }));

@@ -35,6 +35,9 @@ const MAX_STALLS: usize = 64;
 /// A group has caught up when its lag is down to this percentage of the peak, or back to normal.
 const CAUGHT_UP_PERCENT: u64 = 5;
 
+/// Two peaks of one backlog are equally high if they differ by at most this percentage.
+const SAME_PEAK_PERCENT: u64 = 5;
+
 /// A busy consumer can have this many records queued without being behind, because records arrive unevenly.
 const NORMAL_QUEUE_LEN: u64 = 5;
 
@@ -83,6 +86,8 @@ struct Totals {
     latencies: [Histogram; 2],
     lag: Histogram,
     peak_at: SimTime,
+    /// The lag at `peak_at`, once it has clearly fallen from there.
+    passed_peak: Option<u64>,
     /// When consumers were first added to help with the backlog that has the peak.
     scaled_at: Option<SimTime>,
     caught_up_at: Option<SimTime>,
@@ -198,11 +203,20 @@ impl Meter {
         let confirmation_time = SimDuration(self.interval_us()) + SimDuration::from_secs(1);
         let (peak, totals) = (self.totals.lag.percentile(100), &mut self.totals);
         if lag > peak {
-            totals.peak_at = at;
-            if totals.caught_up_at.take().is_some() {
+            // A rollout's restarts make nearly equal peaks, and a few records shouldn't decide between them.
+            let is_higher = totals.passed_peak.is_none_or(|passed| lag * 100 > passed * (100 + SAME_PEAK_PERCENT));
+            let is_new_backlog = totals.caught_up_at.take().is_some();
+            if is_higher || is_new_backlog {
+                totals.peak_at = at;
+                totals.passed_peak = None;
+            }
+            if is_new_backlog {
                 totals.scaled_at = None;
             }
+        } else if lag * 100 < peak * (100 - SAME_PEAK_PERCENT) {
+            totals.passed_peak.get_or_insert(peak);
         }
+
         if lag * 100 <= peak * CAUGHT_UP_PERCENT || lag <= normal_lag {
             totals.caught_up_at.get_or_insert(at);
         } else if lag > NORMAL_QUEUE_LEN * self.scale.unwrap_or(1)

@@ -140,6 +140,7 @@ impl World {
             InFlight { sent: EventId(self.event_count), arrives, payload: LaneItem::Message(message.clone()) },
         );
         if !self.is_lean {
+            connection.exchanges.on_sent(&packet, EventId(self.event_count), self.now);
             self.meter_message(&packet, &message);
         }
         self.emit(Some(from), cause, TraceKind::Sent { packet, message });
@@ -192,6 +193,10 @@ impl World {
                     self.emit(host, Some(sent), TraceKind::Lost { sent });
                     return;
                 };
+                if let Some(exchange) = connection.exchanges.on_arrival(sent, self.now) {
+                    self.latest_exchanges.on_arrival(exchange);
+                    self.observe_episode_message(&message, exchange);
+                }
                 self.message_count += 1;
                 let host = host.expect("an open end has a host");
                 let event = self.emit(Some(host), Some(sent), TraceKind::Received { sent });

@@ -3,11 +3,9 @@
 use super::super::obstacle::Reason;
 use super::super::origins::{Origin, Roles};
 use super::{Basis, Decision, Recorder, State};
-use crate::base::reports::ElectionTrigger;
 use crate::base::{EventId, HostId, SimTime, TopicPartition};
 use crate::machine::reasons::Halt;
 use crate::machine::{Fact, ZkModeFact, ZooKeeperFact};
-use crate::sim::election_reason;
 use crate::wire::zookeeper::WatchKind;
 use std::sync::Arc;
 
@@ -21,6 +19,7 @@ pub(super) fn is_decision(fact: &Fact) -> bool {
         }
         Fact::ZooKeeper(fact) => fact.zxid().is_some() || matches!(fact, ZooKeeperFact::Elected { .. }),
         Fact::Throttled { again, .. } => !again,
+        Fact::BecameLeader { leader_epoch, .. } => *leader_epoch > 0,
         _ => matches!(
             fact,
             Fact::BrokerFenced { .. }
@@ -96,7 +95,7 @@ impl Recorder<'_> {
                 Basis::of(election).and(election.and_then(|_| self.recovery(host, election)))
             }
             Fact::CoordinatorLoaded { partition, .. } => Basis::of(self.state(State::Leader(partition.clone()))),
-            Fact::Throttled { client_id, .. } => Basis::of(self.inquiry.quota(client_id).events()),
+            Fact::Throttled { client_id, .. } => Basis::of(self.inquiry.origins.quota(client_id).events()),
             _ => return None,
         })
     }
@@ -258,10 +257,7 @@ impl Recorder<'_> {
         if let Some(command) = self.decisions.states.remove(&State::Forced(tp.clone())) {
             return Basis::of([command]);
         }
-        let is_requested = election_reason(world, event).is_some_and(|reason| {
-            matches!(reason.trigger, ElectionTrigger::PreferredRequest | ElectionTrigger::UncleanRequest)
-        });
-        if is_requested || old.is_moving != new.is_moving || old.replicas != new.replicas {
+        if world.is_requested_election(event) || old.is_moving != new.is_moving || old.replicas != new.replicas {
             basis.events.extend(self.commands(Origin::Operator(tp.clone())));
         }
 

@@ -44,7 +44,7 @@ impl<'a> Recorder<'a> {
             }
             Fact::MemberRemoved { group, member, reason } => {
                 self.add_change(group, event);
-                self.removal(event, group, member, Removal::of(reason)?)?
+                self.removal(event, group, (member, decision.member?), Removal::of(reason)?)
             }
             Fact::GroupRebalancing { group, reason, .. } => self.rebalance_start(event, group, Some(reason)),
             Fact::GroupTargeted { group, .. } => self.rebalance_start(event, group, None),
@@ -137,10 +137,9 @@ impl<'a> Recorder<'a> {
         Basis::expiry(Reason::PollTimeout { client: host, timeout }, causes, earlier(now, timeout), now).and(start)
     }
 
-    fn removal(&mut self, event: EventId, group: &Arc<str>, member: &Arc<str>, removal: Removal) -> Option<Basis> {
-        let host = self.decisions.members.remove(member)?;
+    fn removal(&mut self, event: EventId, group: &Arc<str>, (member, host): (&str, HostId), removal: Removal) -> Basis {
         if removal == Removal::Left {
-            return Some(Basis::of(self.state(State::Departed(host))));
+            return Basis::of(self.state(State::Departed(host)));
         }
 
         // After a restart, it's the old process's member that is removed.
@@ -158,13 +157,13 @@ impl<'a> Recorder<'a> {
         let Some((state, known)) =
             state.and_then(|it| Some((it, it.members.iter().find(|it| member.ends_with(&*it.id))?)))
         else {
-            return Some(Basis::of(causes.events()));
+            return Basis::of(causes.events());
         };
         let (timeout, now) = (known.session_timeout, self.inquiry.now);
         let protocol = state.protocol.unwrap_or(GroupKind::Classic);
-        let reason =
-            Reason::MemberSession { member: member_name::split(member).0.into(), timeout, protocol, is_static: false };
-        Some(Basis::expiry(reason, causes, earlier(now, timeout), now))
+        let member = member_name::split(member).0.into();
+        let reason = Reason::MemberSession { member, host: Some(host), timeout, protocol, is_static: false };
+        Basis::expiry(reason, causes, earlier(now, timeout), now)
     }
 
     /// Only a classic group's coordinator gives a `reason`. Any other rebalances for its members or for new metadata.

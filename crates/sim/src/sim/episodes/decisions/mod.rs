@@ -41,12 +41,14 @@ pub(super) struct Decisions {
 }
 
 #[derive(Clone, Debug)]
-struct Decision {
-    event: EventId,
-    host: HostId,
-    fact: Fact,
+pub(super) struct Decision {
+    pub(super) event: EventId,
+    pub(super) host: HostId,
+    pub(super) fact: Fact,
     /// For a partition change, what it changes.
-    old_roles: Option<Arc<Roles>>,
+    pub(super) old_roles: Option<Arc<Roles>>,
+    /// For the removal of a member, its host.
+    pub(super) member: Option<HostId>,
 }
 
 /// The grounds of one decision.
@@ -109,10 +111,18 @@ impl Decisions {
     pub(super) fn on_fact(&mut self, event: EventId, host: HostId, fact: &Fact, origins: &Origins) {
         let old_roles = match fact {
             Fact::PartitionChanged { partition, .. } => origins.partitions.get(partition).cloned(),
+            Fact::MemberReplaced { old, .. } => {
+                self.members.remove(old);
+                return;
+            }
             _ if cluster::is_decision(fact) || groups::is_decision(fact) => None,
             _ => return,
         };
-        self.pending.push(Decision { event, host, fact: fact.clone(), old_roles });
+        let member = match fact {
+            Fact::MemberRemoved { member, .. } => self.members.remove(member),
+            _ => None,
+        };
+        self.pending.push(Decision { event, host, fact: fact.clone(), old_roles, member });
     }
 
     fn record(&mut self, event: EventId, basis: Basis) {
@@ -191,13 +201,16 @@ impl World {
     #[inline(never)]
     fn explain_pending(&mut self, input: Option<ConnId>) {
         let mut episodes = std::mem::take(&mut self.episodes);
-        let Episodes { decisions, origins, clients, tools, controller_lost_at, .. } = &mut episodes;
+        let Episodes { decisions, milestones, origins, clients, tools, controller_lost_at, .. } = &mut episodes;
 
         // The controller writes a fencing and its effects as one batch, with the cause last.
         let mut pending = std::mem::take(&mut decisions.pending);
         pending.order_by_key(|decision| !matches!(decision.fact, Fact::BrokerFenced { .. }));
 
-        let sender = input.and_then(|conn| self.connections.get(conn)).map(|connection| connection.client);
+        let connection = input.and_then(|conn| self.connections.get(conn));
+        let sender = connection.map(|connection| connection.client);
+        let exchange = connection.and_then(|connection| connection.exchanges.arrived_at(self.now()));
+
         let inquiry = Inquiry::new(self, origins);
         let mut recorder =
             Recorder { inquiry, decisions, clients, tools, controller_lost_at: *controller_lost_at, sender };
@@ -211,6 +224,7 @@ impl World {
                 _ => recorder.cluster_basis(decision),
             };
             recorder.decisions.record(decision.event, basis.unwrap_or_default());
+            milestones.on_decision(self, decision, exchange);
         }
         self.episodes = episodes;
     }
