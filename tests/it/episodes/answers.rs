@@ -444,7 +444,8 @@ fn the_brokers_can_see_that_a_mirror_is_cut_off() {
     let clusters = "cluster --name A --brokers 1 --network datacenter\ncluster --name B --brokers 1";
     let traffic =
         "kafka-topics.sh --create --topic t\nproducer p --topic t --rate 5/s\nmirror mm --from A --to B --topics t";
-    let phrases = ["MirrorMaker can't read", "cut cluster A cluster B", "only what the brokers can see", "can't reach"];
+    let phrases =
+        ["cut cluster A cluster B", "MirrorMaker, reading", "t-0", "only what the brokers can see", "can't reach"];
     check(&format!("{clusters}\n{traffic}\nrun 20s\ncut cluster A cluster B\nrun 10s"), &phrases);
 }
 
@@ -467,7 +468,7 @@ fn a_static_members_new_topic_is_never_assigned() {
     let member =
         |name: &str| format!("consumer {name} --topic t --group g --command-property group.instance.id={name}");
     let commands = format!(
-        "kafka-topics.sh --create --topic u\nproducer q --topic u --rate 5/s\n{}\nrun 12s\nrestart consumer c --topic t --topic u\nrun 10s",
+        "kafka-topics.sh --create --topic u\nproducer q --topic u --rate 5/s\n{}\nrun 12s\nrestart consumer c --topic t,u\nrun 10s",
         member("c")
     );
     check_traffic(&commands, &["g, reading u-0", "The group's assignment doesn't include the partition"]);
@@ -475,9 +476,11 @@ fn a_static_members_new_topic_is_never_assigned() {
 
 #[test]
 fn a_broken_guarantee_belongs_to_the_failover() {
-    let faults =
-        "run 5s\ncut broker 1 broker 2\ncut broker 1 broker 3\nrun 2s\ncrash broker 1\nrun 15s\nheal\nstart broker 1";
-    let script = Script::parse(&format!("{CLUSTER}{TRAFFIC} --command-property acks=1\n{faults}\nrun 15s")).unwrap();
+    let setup = "cluster --brokers 3 --controllers 1 --network latency=20ms
+kafka-topics.sh --create --topic t --replica-assignment 1:2:3
+producer p --topic t --rate 50/s --command-property acks=0 --command-property batch.size=0\nrun 3s";
+    let faults = "cut broker 1 broker 2\ncut broker 1 broker 3\nrun 1s\ncrash broker 1\nheal\nrun 30s\nstart broker 1";
+    let script = Script::parse(&format!("{setup}\n{faults}\nrun 20s")).unwrap();
     let world = World::new(script.spec.clone(), 1).with_mutant(Mutant::LeaderIgnoresDivergence);
     let mut runner = script.into_runner(1);
     *runner.world_mut() = world;
@@ -499,4 +502,56 @@ fn a_consumer_that_ends_a_stall_is_not_its_cause() {
 fn a_request_timeout_has_a_suggestion() {
     let phrases = ["request.timeout.ms is 30000. Lowering it to 10000 would shorten this wait."];
     check_traffic("run 5s\npause broker 1\nrun 35s", &phrases);
+}
+
+#[test]
+fn a_transaction_needs_its_coordinator() {
+    let traffic = "kafka-topics.sh --create --topic u --replica-assignment 1
+producer tx --topic u --command-property transactional.id=tx\nrun 2s";
+    let transaction = "begin tx\nsend tx value=a\nrun 10s";
+
+    let phrases = ["tx can't write", "__transaction_state, because transaction.state.log.replication.factor needs 3"];
+    check(&format!("{CLUSTER}\n{traffic}\nstop broker 3\nrun 5s\n{transaction}"), &phrases);
+
+    let faults = "begin tx\nrun 2s\ncrash broker 2\ncrash broker 3\nrun 12s\nsend tx value=a\nrun 10s";
+    check(
+        &format!("{CLUSTER}\n{traffic}\n{faults}"),
+        &["tx can't write", "The transaction needs __transaction_state-"],
+    );
+}
+
+#[test]
+fn a_missing_controller_is_only_blamed_if_a_failover_would_help() {
+    let faults = "run 5s\ncrash controller 101\nrun 5s\ncrash broker 1\nrun 20s";
+    for (replicas, is_blamed) in [("1", false), ("1:2", true)] {
+        let topic = format!("kafka-topics.sh --create --topic t --replica-assignment {replicas}");
+        let script = format!("cluster --brokers 2 --controllers 1\n{topic}\nproducer p --topic t --rate 5/s\n{faults}");
+        let mut runner = Script::parse(&script).unwrap().into_runner(1);
+        runner.finish();
+
+        let report = episodes(runner.world());
+        let stall = report.episodes.iter().flat_map(|episode| &episode.stalls).next_back().unwrap();
+        assert_eq!(stall.causes.iter().any(|cause| cause.command == "crash controller 101"), is_blamed, "{stall:#?}");
+    }
+}
+
+#[test]
+fn a_leader_waits_for_its_isr_change_to_a_frozen_controller() {
+    let faults = "run 5s\ncut broker 1 broker 2\ncut broker 1 broker 3\npause controller\nrun 65s";
+    check_traffic(faults, &["Broker 1 is waiting for its request to controller 10"]);
+}
+
+#[test]
+fn a_closing_consumer_waits_for_its_last_fetch() {
+    let faults = "drop next Fetch --client c1\nrun 5s\nrestart consumer c1\nrun 10s";
+    let phrases = ["drop next Fetch", "restart consumer c1", "c1 is waiting for its request to broker"];
+    check_traffic(&format!("consumer c1 --topic t --group g\nrun 8s\n{faults}"), &phrases);
+}
+
+#[test]
+fn a_new_minimum_isr_can_leave_no_eligible_replica() {
+    let topic = "kafka-topics.sh --create --topic u --replica-assignment 3\nproducer q --topic u --rate 5/s\nrun 3s";
+    let alter = "kafka-configs.sh --alter --entity-type topics --entity-name u --add-config min.insync.replicas=3";
+    let script = format!("{CLUSTER}\n{topic}\ncrash broker 3\nrun 12s\n{alter}\nstart broker 3\nrun 10s");
+    check(&script, &["min.insync.replicas=3", "no record of any replica that's safe to elect", "unclean election"]);
 }

@@ -67,7 +67,7 @@ fn a_rebalance_runs_from_the_dead_members_last_request_to_the_first_fetch() {
         milestones(&format!("{KRAFT}\n{SETUP}\ncrash consumer c1\nrun 50s"), "g"),
         [
             "consumer c1: Last contact (Heartbeat)",
-            "broker 1: Removes `c1`",
+            "broker 2: Removes `c1`",
             "consumer c2: Learns of the rebalance (Heartbeat)",
             "consumer c2: Joins the group (JoinGroup)",
             "consumer c2: Gets the partition (SyncGroup)",

@@ -40,6 +40,12 @@ pub struct ControllerChannel<T> {
     retry_timeout: Option<SimDuration>,
 }
 
+/// Returns the controller that a channel is using, and what it's waiting for on that connection.
+pub fn controller_wait<T>(channel: &ControllerChannel<T>) -> Option<(super::NodeId, super::ConnectionWait)> {
+    let (id, _) = channel.controller.as_ref()?;
+    Some((*id, super::ConnectionWait::of(&channel.net, *id)))
+}
+
 #[derive(Clone, Debug)]
 struct QueuedRequest<T> {
     context: T,

@@ -9,7 +9,7 @@ pub enum ConnectionWait {
     Backoff { until: SimTime },
     /// The handshake, until `socket.connection.setup.timeout.ms`.
     Handshake { conn: ConnId, until: SimTime },
-    /// The response to its oldest request, until that request's timeout.
+    /// The response to its oldest request, until that request's timeout. An idle client can notice that late.
     Response { conn: ConnId, until: SimTime },
     /// The broker has throttled it.
     Throttle { until: SimTime },
@@ -30,7 +30,7 @@ impl ConnectionWait {
 
         match (client.throttled.get(&node), state.in_flight.front()) {
             (Some(until), _) => Self::Throttle { until: *until },
-            (None, Some(request)) => Self::Response { conn, until: request.deadline.max(client.blocked_until) },
+            (None, Some(request)) => Self::Response { conn, until: request.deadline },
             (None, None) => Self::Nothing { conn },
         }
     }

@@ -14,6 +14,7 @@ use crate::wire::messages::alter_partition_request::{BrokerState, PartitionData,
 use crate::wire::messages::{AlterPartitionRequest, AlterPartitionResponse, alter_partition_response};
 use crate::wire::{ApiKey, BrokerId, ErrorCode, RequestKind, ResponseKind};
 use std::sync::Arc;
+use terrarium_protocol::network::{ConnectionWait, controller_channel};
 
 /// The delay before retrying after a top-level error.
 const RETRY_BACKOFF: SimDuration = SimDuration::from_millis(50);
@@ -52,6 +53,11 @@ pub struct IsrChanges {
 
 pub fn isr_changes(broker: &Broker) -> IsrChanges {
     broker.alter_partitions.counts
+}
+
+/// Returns the controller that a leader is sending its ISR changes to.
+pub fn isr_change_wait(broker: &Broker) -> Option<(i32, ConnectionWait)> {
+    controller_channel::controller_wait(&broker.alter_partitions.channel)
 }
 
 impl AlterPartitions {

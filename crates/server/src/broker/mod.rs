@@ -77,7 +77,7 @@ mod zookeeper_mode;
 pub use config::{BrokerConfig, ConfigLayers, TopicConfig, check_broker_config};
 pub use fetch_session::with_session_partitions;
 pub use fetcher::{has_offset_mismatch, max_follower_lag};
-pub use isr::{IsrChanges, isr_changes};
+pub use isr::{IsrChanges, isr_change_wait, isr_changes};
 pub use lifecycle::BrokerProcess;
 pub use listeners::Listener;
 pub use partition::{FollowerState, Leader, Partition, PartitionRole};

@@ -82,6 +82,11 @@ impl<'a> WaitingReads<'a> {
         Some(BrokerWait { broker: COORDINATOR_BASE - node, ..self.0.net.broker_wait(node) })
     }
 
+    /// Returns the brokers that it has a fetch session with.
+    pub fn fetch_sources(self) -> impl Iterator<Item = BrokerWait> + 'a {
+        self.0.fetch_sessions.keys().map(move |broker| self.0.net.broker_wait(*broker))
+    }
+
     pub fn addresses(self) -> Addresses<'a> {
         self.0.net.addresses()
     }

@@ -43,7 +43,7 @@ enum Call {
 pub(super) struct Calls {
     queue: VecDeque<Call>,
     /// The call in progress, and when it started.
-    in_progress: Option<(TransactionCall, CallNumber, SimTime)>,
+    pub(super) in_progress: Option<(TransactionCall, CallNumber, SimTime)>,
     /// The result of the last call.
     last_status: TransactionStatus,
 }

@@ -32,6 +32,18 @@ impl<'a> WaitingWrites<'a> {
         batches.map(|batch| (batch.created_at, batch.attempts > 0)).min()
     }
 
+    /// Returns whether the next batch to send to a partition has been sent before.
+    pub fn has_retry_queued(self, tp: &TopicPartition) -> bool {
+        let accumulator = &self.0.accumulator;
+        let next = accumulator.queue(tp).and_then(|queue| accumulator.batches.find(*queue.front()?));
+        next.is_some_and(|batch| batch.attempts > 0)
+    }
+
+    /// Returns since when the application has been blocked in a transaction's call, such as `initTransactions`.
+    pub fn blocking_call(self) -> Option<SimTime> {
+        self.0.calls.in_progress.map(|(.., since)| since)
+    }
+
     /// Returns the partitions that have a batch in flight.
     pub fn in_flight(self) -> impl Iterator<Item = &'a TopicPartition> {
         self.0.in_flight.iter().filter(|(_, batches)| !batches.is_empty()).map(|(tp, _)| tp)

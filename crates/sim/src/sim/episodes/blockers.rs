@@ -88,8 +88,11 @@ impl World {
         Some(match obstacle.reason {
             Reason::NoQuorum | Reason::NoEnsemble => Blocker::NoQuorum,
             _ if obstacle.is_certain && obstacle.via.as_ref().is_some_and(is_internal) => Blocker::NoCoordinator,
-            Reason::NoOffsetsTopic { .. } => Blocker::NoCoordinator,
-            Reason::NoLeader { .. } | Reason::OnlyReplica { .. } | Reason::UncleanElection { .. } => Blocker::Offline,
+            Reason::TooFewBrokers { .. } => Blocker::NoCoordinator,
+            Reason::NoLeader { .. }
+            | Reason::NoEligibleReplica
+            | Reason::OnlyReplica { .. }
+            | Reason::UncleanElection { .. } => Blocker::Offline,
             Reason::BelowMinIsr { min_isr, replicas, .. } => Blocker::BelowMinIsr { replicas, min_isr },
 
             Reason::BrokerSession { .. }

@@ -50,10 +50,11 @@ impl Inquiry<'_> {
             }
             ClientWait::Leader(wait) => {
                 // A broker answers in order, so one partition in a request holds up all the others.
-                let others = waiting.in_flight().filter(|other| **other != *local).map(qualify);
-                let neighbors =
-                    others.filter(|other| self.registration(other).is_some_and(|it| it.leader == wait.broker));
-                let held = neighbors.filter(|_| producer.config().acks == -1).map(|other| {
+                let neighbors = || {
+                    let others = waiting.in_flight().filter(|other| **other != *local).map(qualify);
+                    others.filter(|other| self.registration(other).is_some_and(|it| it.leader == wait.broker))
+                };
+                let held = neighbors().filter(|_| producer.config().acks == -1).map(|other| {
                     let obstacle = self.replication_obstacle(&other).filter(|it| !it.reason.is_brief())?;
 
                     // Below the minimum ISR, a leader rejects new writes right away.
@@ -62,11 +63,20 @@ impl Inquiry<'_> {
                     (!is_rejected).then(|| obstacle.via(&other))
                 });
 
+                // The sender stops at a batch that has to be resent after one that is still in flight to the old leader.
+                let is_idle = matches!(wait.connection, ConnectionWait::Nothing { .. });
+                let out_of_order = neighbors().filter(|_| is_idle).map(|other| {
+                    let local = self.world.split_partition(&other).1;
+                    let ClientWait::Leader(old) = waiting.partition(&local) else { return None };
+                    let hang = self.hang(caller, old).filter(|_| waiting.has_retry_queued(&local))?;
+                    Some(Obstacle { is_certain: false, ..hang.via(&other) })
+                });
+
                 let is_retry = waiting.oldest_in(&local).is_some_and(|(_, is_retry)| is_retry);
                 let reason =
                     if is_retry { Reason::Retrying { client: host } } else { Reason::Sending { client: host } };
                 let sending = Obstacle::possible(reason, Causes::default());
-                last_of(held.chain([self.leader_path(caller, Some(wait), tp), Some(sending)]))
+                last_of(held.chain(out_of_order).chain([self.leader_path(caller, Some(wait), tp), Some(sending)]))
             }
             ClientWait::Buffer(full) => {
                 let full = qualify(&full);
@@ -83,7 +93,13 @@ impl Inquiry<'_> {
         let rejected = error.map(|&error| {
             Obstacle::possible(Reason::Rejected { client: host, error }, self.origins.rejection(&tp.topic, error))
         });
-        self.with_partition(in_partition(tp), last_of([own, rejected]), host, tp)
+
+        // A transaction's calls need its coordinator. So does its first write to a partition, but the later ones don't.
+        let coordinator = producer.config().transactional_id.as_deref().and_then(|id| {
+            let obstacle = self.transaction_state_obstacle(self.world.cluster_of(host), id)?;
+            Some(Obstacle { is_certain: obstacle.is_certain && waiting.blocking_call().is_some(), ..obstacle })
+        });
+        self.with_partition(in_partition(tp), last_of([own, rejected, coordinator]), host, tp)
     }
 
     /// Returns whether a broker is holding a producer's request until a partition's high watermark advances.
@@ -170,8 +186,13 @@ impl Inquiry<'_> {
             }
             Activity::Closing => {
                 let commit = self.coordinator_path(client, consumer, true).filter(|it| it.is_certain);
+                let commit = commit.filter(|it| !it.reason.is_brief());
+
+                // It also waits for its last fetches.
+                let caller = Caller { host: client, config: &consumer.config().common, lookup: None };
+                let fetch = || last_of(WaitingReads(consumer).fetch_sources().map(|wait| self.hang(caller, wait)));
                 let closing = Obstacle::certain(Reason::Closing { client }, Causes::default());
-                commit.filter(|it| !it.reason.is_brief()).unwrap_or(closing).blaming(&self.why_stopped(client))
+                commit.or_else(fetch).unwrap_or(closing).blaming(&self.why_stopped(client))
             }
             Activity::Paused => Obstacle::possible(Reason::PausedPartition { client }, told()),
             Activity::Failed => Obstacle::certain(Reason::FailedPartition { client }, Causes::default()),
@@ -216,15 +237,17 @@ impl Inquiry<'_> {
         }
 
         // The client doesn't know about the election yet.
+        if let Some(hang) = wait.and_then(|wait| self.hang(caller, wait)) {
+            return Some(hang);
+        }
         let moved = self.origin(Origin::Leader(tp.clone()));
-        let hang = wait.and_then(|wait| self.hang(caller, wait));
         let lookup = || self.hang(caller, caller.lookup?);
         let misled = || self.old_leader_obstacle(caller, wait?, believed?, tp);
         let slow = |wait: Option<BrokerWait>| {
             let path = self.broker_path(caller, wait?, self.world.host_of_node(wait?.broker)?);
             path.filter(|it| !it.reason.is_brief())
         };
-        let obstacle = hang.or_else(misled).or_else(lookup).or_else(|| slow(caller.lookup)).or_else(|| slow(wait));
+        let obstacle = misled().or_else(lookup).or_else(|| slow(caller.lookup)).or_else(|| slow(wait));
 
         // A consumer always finds out, but a producer only does once it has something to send.
         let finding = Obstacle { is_certain: self.world.consumer_on(client).is_some(), ..finding };
@@ -249,7 +272,7 @@ impl Inquiry<'_> {
         tp: &TopicPartition,
     ) -> Option<Obstacle> {
         self.world.broker_on(old)?.partition(&self.world.split_partition(tp).1)?.leader()?;
-        let causes = self.silence(old).or_else(|| self.cut(old, self.controller(self.world.cluster_of(old)).ok()?))?;
+        let causes = self.missing_metadata(old)?;
         let client = caller.host;
 
         // It holds a write until the request times out. But it answers a fetch, so nothing makes a consumer look elsewhere.

@@ -25,6 +25,8 @@ pub(super) struct Flow {
     pub(super) next_offset: Option<i64>,
     /// For an application, the process that last got a record through.
     pub(super) process: Option<HostId>,
+    /// What the waiting records are held up by, until they have waited long enough for a stall.
+    delay: Option<Box<Obstacle>>,
     stall: Option<Box<OpenStall>>,
 }
 
@@ -80,10 +82,14 @@ impl Waits {
                 earlier_deadline = earlier_deadline.max(obstacle.until);
             }
 
-            // A short wait in the middle hardly changes a stall.
-            if start == self.start() || until.unwrap_or(end).since(start) >= min_blamed {
+            // A short wait hardly changes a stall, unless it's what started it.
+            if start == self.start() && obstacle.is_certain || until.unwrap_or(end).since(start) >= min_blamed {
                 causes.add(&blamed);
             }
+        }
+
+        if causes.is_empty() {
+            causes = self.all[0].1.causes.clone();
         }
 
         // A redundant cause only matters if it would have made for much of the stall on its own.
@@ -96,7 +102,7 @@ impl Waits {
     /// earlier waits took.
     fn last_wait_for_operator(&self, end: SimTime) -> Option<SimTime> {
         let is_for_operator = |(start, next, obstacle): &(SimTime, Option<SimTime>, &Obstacle)| {
-            let is_cut_short = |deadline| next.is_some_and(|next| next + RECOVERY_TIME < deadline);
+            let is_cut_short = |deadline| next.is_some() && end + RECOVERY_TIME < deadline;
             obstacle.is_certain
                 && obstacle.aggravating.is_empty()
                 && !obstacle.reason.is_brief()
@@ -176,6 +182,7 @@ impl Flow {
     pub(super) fn on_delivery(&mut self, now: SimTime) -> Option<(Waits, SimTime)> {
         self.flowed_at = now;
         self.waiting_since = None;
+        self.delay = None;
 
         let stall = self.stall.as_mut()?;
         if now.since(stall.waits.start()) < IN_FLIGHT_TIME {
@@ -192,15 +199,34 @@ impl Flow {
         Some((waits, at.max(start)))
     }
 
+    /// Starts a stall if nothing can get through, or if records have waited too long.
+    fn start_stall(&mut self, obstacle: Obstacle, since: SimTime, now: SimTime) {
+        let delay = self.delay.take();
+        let waiting_since = self.waiting_since.map(|since| since.max(self.flowed_at));
+
+        let waits = match (delay.zip(waiting_since), self.overdue_since(now)) {
+            (Some((delay, start)), _) if obstacle.is_certain && start < since => {
+                let mut waits = Waits::new(start, *delay);
+                waits.add(since, obstacle);
+                waits
+            }
+            (_, Some(start)) => Waits::new(start, obstacle),
+            _ if obstacle.is_certain => Waits::new(since.max(self.flowed_at), obstacle),
+            _ => {
+                self.delay = (waiting_since.is_some() && !obstacle.causes.is_empty()).then(|| Box::new(obstacle));
+                return;
+            }
+        };
+        self.stall = Some(Box::new(OpenStall { waits, delivered_at: None, usable_since: None }));
+    }
+
     /// Starts, continues, or ends a stall. Returns the stall if it ended.
     pub(super) fn update(&mut self, Finding { obstacle, since }: Finding, now: SimTime) -> Option<(Waits, SimTime)> {
         let is_certain = obstacle.as_ref().is_some_and(|it| it.is_certain);
         let obstacle = obstacle.unwrap_or_else(|| Obstacle::possible(Reason::Unexplained, Causes::default()));
 
         let Some(stall) = &mut self.stall else {
-            let start = self.overdue_since(now).or(is_certain.then(|| since.max(self.flowed_at)))?;
-            let waits = Waits::new(start, obstacle);
-            self.stall = Some(Box::new(OpenStall { waits, delivered_at: None, usable_since: None }));
+            self.start_stall(obstacle, since, now);
             return None;
         };
 

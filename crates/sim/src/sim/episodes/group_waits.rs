@@ -4,11 +4,10 @@
 use super::Member;
 use super::client_waits::Caller;
 use super::inquiry::{Inquiry, any_of};
-use super::obstacle::{GroupKind, Obstacle, Reason, last_of};
+use super::obstacle::{GroupKind, OFFSETS, Obstacle, Reason, last_of};
 use super::origins::{Causes, Origin};
 use crate::base::{HostId, SimDuration, TopicPartition, uuid_text};
 use crate::broker::ShareStateWait;
-use crate::broker::group::coordinator_partition;
 use crate::client::waits::{Activity, BrokerWait, ClientWait};
 use crate::client::{Consumer, Producer, WaitingReads};
 use crate::machine::qualified;
@@ -160,10 +159,8 @@ impl Inquiry<'_> {
     fn share_state_obstacle(&self, readers: &Readers<'_>, tp: &TopicPartition) -> Option<Obstacle> {
         let group = readers.group.filter(|_| readers.consumers.first().is_some_and(|(_, it)| it.is_share()))?;
         let (cluster, name) = self.world.split_name(group);
-        let topic = qualified(self.world.prefix(cluster), "__share_group_state");
-        let count = Some(self.partition_count(&topic) as i32).filter(|count| *count > 0)?;
         let key = format!("{name}:{}:{}", uuid_text(self.world.guarantee_state().topic_id(&tp.topic)?), tp.partition);
-        let state = TopicPartition::new(topic, coordinator_partition(&key, count));
+        let state = self.coordinator_partition(cluster, "__share_group_state", &key)?;
 
         let obstacle = self.commit_obstacle(&state).filter(|it| !it.reason.is_brief()).or_else(|| {
             let (leader, coordinator) = (self.leader(tp)?, self.leader(&state)?);
@@ -281,11 +278,13 @@ impl Inquiry<'_> {
 
         let in_group = in_group.filter(|it| !(unavailable.is_some() && it.reason.is_clients_own()));
         let obstacle = last_of([unavailable, in_group])?;
-        let causes = if matches!(obstacle.reason, Reason::MemberSession { .. }) {
-            &Causes::default()
-        } else {
-            &readers.rebalance_causes
-        };
+
+        // A dead member's own partitions would be stuck without any rebalance.
+        let members = readers.info(self).into_iter().flat_map(|info| &info.members);
+        let mut owners = members.filter(|it| it.assigned.contains(tp)).filter_map(|it| readers.consumer_of(it));
+        let is_own = matches!(obstacle.reason, Reason::MemberSession { .. })
+            && owners.all(|(host, _)| !self.world.is_working(host) || Some(host) == obstacle.reason.awaited_host());
+        let causes = if is_own { &Causes::default() } else { &readers.rebalance_causes };
         Some(Obstacle { is_certain: true, ..obstacle.blaming(causes) })
     }
 
@@ -443,28 +442,13 @@ impl Inquiry<'_> {
 
     fn offsets_partition(&self, group: &str) -> Option<TopicPartition> {
         let (cluster, name) = self.world.split_name(group);
-        let topic = qualified(self.world.prefix(cluster), "__consumer_offsets");
-        let count = self.partition_count(&topic) as i32;
-        (count > 0).then(|| TopicPartition::new(topic, coordinator_partition(name, count)))
+        self.coordinator_partition(cluster, OFFSETS.name, name)
     }
 
     /// Returns what keeps a group's coordinator from working or, if it `has_to_write`, from storing anything.
     pub(super) fn offsets_obstacle(&self, group: &str, has_to_write: bool) -> Option<Obstacle> {
         let Some(tp) = self.offsets_partition(group) else {
-            let cluster = self.world.split_name(group).0;
-            let factor = self
-                .world
-                .servers_of(cluster)
-                .find_map(|(_, it)| it.broker())?
-                .config()
-                .offsets_topic
-                .replication_factor as usize;
-            let brokers = self
-                .world
-                .servers_of(cluster)
-                .filter(|(host, it)| it.broker().is_some() && self.world.is_working(*host));
-            let causes = self.world.servers_of(cluster).filter_map(|(host, _)| self.outage(host)).collect();
-            return (brokers.count() < factor).then(|| Obstacle::certain(Reason::NoOffsetsTopic { factor }, causes));
+            return self.too_few_brokers(self.world.split_name(group).0, &OFFSETS);
         };
         let obstacle = if has_to_write { self.commit_obstacle(&tp) } else { self.leader_obstacle(&tp) };
         obstacle.map(|obstacle| obstacle.via(&tp).only_aggravating())

@@ -83,11 +83,13 @@ impl<'a> Inquiry<'a> {
             let host = self.world.host(id);
             [
                 (host.slow_disk > 1).then(|| slow(SlowPart::Disk, id, Origin::SlowDisk(id))),
-                (host.slow_cpu > 1).then(|| slow(SlowPart::Cpu, id, Origin::SlowCpu(id))),
                 self.world.interfaces.contains_key(&id).then(|| slow(SlowPart::Bandwidth, id, Origin::Bandwidth(id))),
             ]
         });
-        last_of([link].into_iter().chain(hosts))
+
+        // Requests take so little CPU time that a slow CPU hardly adds to any other delay.
+        let cpu = |id| (self.world.host(id).slow_cpu > 1).then(|| slow(SlowPart::Cpu, id, Origin::SlowCpu(id)));
+        last_of([link].into_iter().chain(hosts)).or_else(|| last_of([cpu(a), cpu(b)]))
     }
 }
 

@@ -165,6 +165,14 @@ impl World {
             *retried = (now, Causes::from_iter([retried.1.clone(), stall.0.causes(now)]));
         }
 
+        // A transaction that a command left open has been delayed by whatever stalled its records.
+        if self.producer_on(host).is_some_and(|producer| producer.config().transactional_id.is_some()) {
+            let told = self.episodes.origins.get(&Origin::Application(host));
+            if !told.is_empty() {
+                self.episodes.origins.set(Origin::Application(host), Causes::from_iter([told, stall.0.causes(now)]));
+            }
+        }
+
         let is_opaque = matches!(client, Client::Application(..));
         if self.episodes.history.add_stall(&client, tp, stall, is_opaque) && !self.is_lean {
             let mut milestones = std::mem::take(&mut self.episodes.milestones);

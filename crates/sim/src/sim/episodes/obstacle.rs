@@ -6,7 +6,7 @@ use crate::base::{Endpoint, HostId, SimDuration, SimTime, TopicPartition};
 use crate::wire::ErrorCode;
 use std::sync::Arc;
 
-const NEVER: SimTime = SimTime(u64::MAX);
+pub(super) const NEVER: SimTime = SimTime(u64::MAX);
 
 #[derive(Clone, Debug)]
 pub(super) struct Obstacle {
@@ -60,6 +60,7 @@ pub(super) enum Reason {
         /// Whether the controller needs all of them back, rather than any one.
         needs_all: bool,
     },
+    NoEligibleReplica,
     OnlyReplica {
         broker: i32,
     },
@@ -235,7 +236,8 @@ pub(super) enum Reason {
 
     // A group.
     NoConsumers,
-    NoOffsetsTopic {
+    TooFewBrokers {
+        topic: &'static InternalTopic,
         factor: usize,
     },
     FindingCoordinator {
@@ -276,6 +278,19 @@ pub(super) enum Reason {
     /// The rest of a stall that has too many waits to keep.
     TooManyWaits,
 }
+
+/// A topic that Kafka creates for a coordinator, when a client first needs that.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct InternalTopic {
+    pub(super) name: &'static str,
+    pub(super) replication_setting: &'static str,
+}
+
+pub(super) const OFFSETS: InternalTopic =
+    InternalTopic { name: "__consumer_offsets", replication_setting: "offsets.topic.replication.factor" };
+
+pub(super) const TRANSACTION_STATE: InternalTopic =
+    InternalTopic { name: "__transaction_state", replication_setting: "transaction.state.log.replication.factor" };
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Quota {
@@ -415,10 +430,15 @@ impl Obstacle {
         Self { aggravating: self.causes.clone(), ..self }
     }
 
+    /// Records that the path would be blocked until some time, even without the aggravating causes.
+    pub(super) fn blocked_anyway_until(self, until: Option<SimTime>) -> Self {
+        Self { blocked_anyway_until: self.blocked_anyway_until.max(until), ..self }
+    }
+
     /// Records a certain obstacle that would block the same path without this one.
     pub(super) fn hiding(mut self, other: &Self) -> Self {
         if other.aggravating.is_empty() && !other.reason.is_brief() {
-            self.blocked_anyway_until = self.blocked_anyway_until.max(other.until.or(Some(NEVER)));
+            self = self.blocked_anyway_until(other.until.or(Some(NEVER)));
         }
 
         // Whatever can't stall anyone on its own isn't a redundant cause.

@@ -63,6 +63,12 @@ impl Causes {
         self.0.retain(|action| !other.0.contains(action));
     }
 
+    /// Keeps the actions that aren't older than `other`.
+    pub(super) fn since(mut self, other: &Self) -> Self {
+        self.0.retain(|action| other.0.iter().all(|it| it.at <= action.at));
+        self
+    }
+
     /// Returns the events of the commands.
     pub(super) fn events(&self) -> impl Iterator<Item = EventId> {
         self.0.iter().filter(|action| action.is_command).map(|action| action.event)

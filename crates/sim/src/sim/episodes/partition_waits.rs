@@ -1,14 +1,17 @@
 //! What keeps a partition from serving any client: its leader, its followers, or an open transaction.
 
 use super::inquiry::{Inquiry, any_of};
-use super::obstacle::{FollowerState, Obstacle, Reason, SlowPart, last_of};
+use super::obstacle::{FollowerState, InternalTopic, NEVER, Obstacle, Reason, SlowPart, TRANSACTION_STATE, last_of};
 use super::origins::{Causes, MIN_ISR, Origin};
 use crate::base::{HostId, SimDuration, SimTime, Sort, TopicPartition};
+use crate::broker::group::coordinator_partition;
 use crate::broker::transaction::TransactionState;
-use crate::broker::{BrokerProcess, FollowerWait, LeaderWait};
+use crate::broker::{BrokerProcess, ConfigLayers, FollowerWait, LeaderWait, isr_change_wait};
+use crate::client::waits::BrokerWait;
 use crate::cluster::PartitionRegistration;
 use crate::controller::ControllerWaits;
-use crate::sim::is_stalled;
+use crate::machine::qualified;
+use crate::sim::{Cluster, is_stalled};
 
 impl Inquiry<'_> {
     /// Returns what keeps a partition from having a leader that serves requests.
@@ -19,7 +22,7 @@ impl Inquiry<'_> {
         };
 
         let broker = self.world.broker_on(leader).filter(|it| self.world.is_working(leader) && it.epoch().is_some());
-        let Some(broker) = broker else { return self.fencing(leader) };
+        let Some(broker) = broker else { return Some(self.if_irreplaceable(self.fencing(leader)?, tp, || 1)) };
         if self.world.is_log_offline(leader, tp) {
             let reason = Reason::FailedDisk { broker: leader };
             return Some(self.through_controller(leader, reason, self.origin(Origin::BrokenDisk(leader))));
@@ -43,7 +46,26 @@ impl Inquiry<'_> {
         // The next leader will have to wait for these too.
         let registration = self.registration(tp)?;
         let followers = registration.isr.iter().filter_map(|id| self.world.host_of_node(*id));
-        Some(obstacle.also_blaming(&followers.filter_map(|host| self.outage(host)).collect()))
+        let obstacle = obstacle.also_blaming(&followers.filter_map(|host| self.outage(host)).collect());
+        Some(self.if_irreplaceable(obstacle, tp, || self.min_isr(tp)))
+    }
+
+    fn min_isr(&self, tp: &TopicPartition) -> usize {
+        self.world.partition(tp).map_or(1, |partition| partition.min_insync_replicas.min(partition.replicas.len()))
+    }
+
+    /// A missing controller isn't to blame while a partition has fewer working replicas than it needs.
+    fn if_irreplaceable(&self, obstacle: Obstacle, tp: &TopicPartition, needed: impl FnOnce() -> usize) -> Obstacle {
+        let Some(registration) = self.registration(tp).filter(|_| obstacle.reason.awaits_controller()) else {
+            return obstacle;
+        };
+
+        let leader = self.leader(tp).filter(|leader| self.world.is_working(*leader));
+        let is_usable = |host: &HostId| {
+            self.world.is_working(*host) && leader.is_none_or(|leader| self.cut(leader, *host).is_none())
+        };
+        let usable = registration.replicas.iter().filter_map(|id| self.world.host_of_node(*id)).filter(is_usable);
+        obstacle.blocked_anyway_until((usable.count() < needed()).then_some(NEVER))
     }
 
     /// Returns the wait for a step that a broker can only take together with the controller.
@@ -69,7 +91,7 @@ impl Inquiry<'_> {
         // A broker that restarts after a crash leaves the ELR (KIP-966). Once they all have, the last known leader wins.
         let trusted = Vec::from_iter(elr.iter().copied().filter(|id| !has_crashed(id)));
         let needs_all = isr.is_empty() && trusted.is_empty() && !elr.is_empty();
-        let mut candidates = match [isr, &trusted, last_known_elr, replicas].into_iter().find(|it| !it.is_empty()) {
+        let mut candidates = match [isr, &trusted, last_known_elr].into_iter().find(|it| !it.is_empty()) {
             _ if needs_all => elr.iter().chain(last_known_elr).copied().filter(is_down).collect(),
             list => list.cloned().unwrap_or_default(),
         };
@@ -97,6 +119,9 @@ impl Inquiry<'_> {
 
         match back(replicas).and_then(|broker| self.next_unclean_election(broker, tp)) {
             Some((at, interval)) => Obstacle::certain(Reason::UncleanElection { interval }, causes).until(at),
+            // Changing the minimum ISR makes the controller forget the eligible leader replicas.
+            None if candidates.is_empty() => Obstacle::certain(Reason::NoEligibleReplica, causes)
+                .blaming(&self.origins.config(&tp.topic, MIN_ISR, MIN_ISR)),
             None if let [broker] = replicas[..] => Obstacle::certain(Reason::OnlyReplica { broker }, causes),
             None => Obstacle::certain(Reason::NoLeader { candidates, needs_all }, causes),
         }
@@ -118,7 +143,8 @@ impl Inquiry<'_> {
         match LeaderWait::of(self.world.broker_on(leader)?, &local, log_end_offset, self.now)? {
             LeaderWait::MinIsr { isr, min_isr } => Some(self.below_min_isr(tp, leader, &isr, min_isr)),
             LeaderWait::Followers(followers) => {
-                last_of(followers.iter().map(|it| self.follower_obstacle(tp, leader, it)))
+                let obstacle = last_of(followers.iter().map(|it| self.follower_obstacle(tp, leader, it)))?;
+                Some(self.if_irreplaceable(obstacle, tp, || self.min_isr(tp)))
             }
         }
     }
@@ -170,6 +196,9 @@ impl Inquiry<'_> {
 
         // The leader's own timer needs the controller, so it can't help a leader that's about to be fenced.
         let removal = self.through_controller(leader, Reason::IsrChange { leader }, causes.clone());
+        if self.missing_metadata(leader).is_some() {
+            return Some(removal);
+        }
         let is_controller_ready = |at: &SimTime| match removal.reason {
             Reason::IsrChange { .. } | Reason::Slow { .. } => true,
             _ => !removal.aggravating.is_empty() && removal.until.is_some_and(|until| until < *at),
@@ -181,6 +210,9 @@ impl Inquiry<'_> {
                 causes.remove(&removal.aggravating);
                 Obstacle::certain(Reason::LaggingFollower { leader, follower, timeout }, causes).until(at)
             }
+            None if matches!(removal.reason, Reason::IsrChange { .. }) => {
+                self.hung_isr_change(leader).map_or(removal, |hang| hang.blaming(&causes))
+            }
             None => removal,
         };
 
@@ -191,8 +223,16 @@ impl Inquiry<'_> {
         };
         Some(match self.fencing(follower).filter(is_sooner) {
             Some(fencing) => fencing.blaming(&causes),
+            None if by_leader.reason.awaits_controller() => by_leader.blocked_anyway_until(wait.removal_at),
             None => by_leader,
         })
+    }
+
+    /// Returns a leader's own timeout, if it has sent an ISR change to a controller that will never answer.
+    fn hung_isr_change(&self, leader: HostId) -> Option<Obstacle> {
+        let broker = self.world.broker_on(leader)?;
+        let (controller, connection) = isr_change_wait(broker)?;
+        self.dead_connection(leader, broker.config().request_timeout, BrokerWait { broker: controller, connection })
     }
 
     /// Returns the causes if a follower can't fetch from its leader at all.
@@ -214,7 +254,7 @@ impl Inquiry<'_> {
             self.cut(leader, follower),
             self.world.is_log_offline(follower, tp).then(|| self.origin(Origin::BrokenDisk(follower))),
             is_stalled(self.world, tp, id).then(|| self.origin(Origin::Isr(tp.clone(), id))),
-            self.silence(follower).filter(|_| is_misled),
+            is_misled.then(|| self.missing_metadata(follower)).flatten(),
         ])
     }
 
@@ -270,6 +310,32 @@ impl Inquiry<'_> {
     fn why_out_of_sync(&self, id: i32, leader: Option<HostId>, tp: &TopicPartition) -> Causes {
         let now = self.world.host_of_node(id).map(|host| self.replica_trouble(host, leader, tp));
         Causes::from_iter([now.unwrap_or_default(), self.origin(Origin::Isr(tp.clone(), id))])
+    }
+
+    /// Returns the partition of an internal topic that stores a key, if that topic exists.
+    pub(super) fn coordinator_partition(&self, cluster: Cluster, topic: &str, key: &str) -> Option<TopicPartition> {
+        let topic = qualified(self.world.prefix(cluster), topic);
+        let count = self.partition_count(&topic) as i32;
+        (count > 0).then(|| TopicPartition::new(topic, coordinator_partition(key, count)))
+    }
+
+    /// Returns the obstacle if a cluster can't create an internal topic with all of its replicas.
+    pub(super) fn too_few_brokers(&self, cluster: Cluster, topic: &'static InternalTopic) -> Option<Obstacle> {
+        let brokers = || self.world.servers_of(cluster).filter(|(_, server)| server.broker().is_some());
+        let factor: usize = ConfigLayers::file(brokers().next()?.1.file()).number(topic.replication_setting);
+        let working = brokers().filter(|(host, _)| self.world.is_working(*host)).count();
+
+        let causes = self.world.servers_of(cluster).filter_map(|(host, _)| self.outage(host)).collect();
+        (working < factor).then(|| Obstacle::certain(Reason::TooFewBrokers { topic, factor }, causes))
+    }
+
+    /// Returns what keeps the coordinator of a transactional ID from storing anything.
+    pub(super) fn transaction_state_obstacle(&self, cluster: Cluster, id: &str) -> Option<Obstacle> {
+        let Some(state) = self.coordinator_partition(cluster, TRANSACTION_STATE.name, id) else {
+            let no_controller = self.controller(cluster).err().map(|it| Obstacle::certain(it.reason, it.causes));
+            return last_of([no_controller, self.too_few_brokers(cluster, &TRANSACTION_STATE)]);
+        };
+        Some(self.commit_obstacle(&state).filter(|it| !it.reason.is_brief())?.via(&state))
     }
 
     /// Returns the open transaction that keeps a `read_committed` consumer from reading past `offset`.

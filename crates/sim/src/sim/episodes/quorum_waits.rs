@@ -5,6 +5,7 @@ use super::inquiry::{Inquiry, any_of};
 use super::obstacle::{Obstacle, Reason};
 use super::origins::{Causes, Origin};
 use crate::base::{HostId, SimDuration, SimTime};
+use crate::broker::ConfigLayers;
 use crate::controller::{ControllerWaits, QuorumController, is_shutting_down};
 use crate::sim::Cluster;
 
@@ -136,9 +137,16 @@ impl<'a> Inquiry<'a> {
             let cuts: Option<Vec<Causes>> = servers.map(|server| self.cut(broker, *server)).collect();
             cuts.and_then(|cuts| any_of(cuts.into_iter().map(Some)))
         } else {
-            self.controller(cluster).ok().and_then(|controller| self.cut(broker, controller))
+            // A cut to a standby controller is harmless until a failover makes that one active.
+            let cut = self.controller(cluster).ok().and_then(|controller| self.cut(broker, controller));
+            cut.map(|cut| Causes::from_iter([self.origin(Origin::Controller(cluster as usize)).since(&cut), cut]))
         };
         any_of([stopped, cut])
+    }
+
+    /// Returns the causes if a broker can't learn of the controller's decisions.
+    pub(super) fn missing_metadata(&self, broker: HostId) -> Option<Causes> {
+        self.silence(broker).or_else(|| self.cut(broker, self.controller(self.world.cluster_of(broker)).ok()?))
     }
 
     /// Returns why a broker's session has just expired. Its heartbeats may only have been slow, or may have resumed.
@@ -164,8 +172,26 @@ impl<'a> Inquiry<'a> {
         Some(match (self.controller(cluster), session) {
             // ZooKeeper expires a session whether or not there's a controller.
             (_, Some(session)) => session,
-            (Err(no_controller), None) => no_controller.blaming(&causes),
+            (Err(no_controller), None) => {
+                no_controller.blaming(&causes).blocked_anyway_until(self.earliest_fencing(broker, &causes))
+            }
             (Ok(_), None) => Obstacle::certain(Reason::ElectionCommit, causes),
+        })
+    }
+
+    /// Returns the earliest time at which a working controller would have fenced a broker that failed without warning.
+    fn earliest_fencing(&self, broker: HostId, causes: &Causes) -> Option<SimTime> {
+        let is_sudden = self.world.is_paused(broker) || self.world.host(broker).has_crashed;
+        let failed_at = causes.iter().next().filter(|_| is_sudden)?.at;
+
+        // The session's timer started at the last heartbeat. ZooKeeper clients send three per timeout.
+        let config = ConfigLayers::file(self.world.server_on(broker)?.file());
+        Some(match self.world.spec_of(self.world.cluster_of(broker)).has_zookeeper() {
+            true => failed_at + SimDuration(config.millis("zookeeper.session.timeout.ms").0 * 2 / 3),
+            false => {
+                let interval = config.millis("broker.heartbeat.interval.ms");
+                failed_at + SimDuration(config.millis("broker.session.timeout.ms").0.saturating_sub(interval.0))
+            }
         })
     }
 

@@ -113,8 +113,9 @@ impl Episodes {
 
         // A record can be stuck in a partition that its producer has no flow for yet.
         let is_stuck = |producer: &Producer| {
-            let oldest = WaitingWrites(producer).oldest();
-            oldest.is_some_and(|(since, _)| now.since(since) >= super::MIN_RECORD_WAIT + producer.config().linger)
+            let oldest = WaitingWrites(producer).oldest().map(|(since, _)| since);
+            let since = oldest.or_else(|| WaitingWrites(producer).blocking_call());
+            since.is_some_and(|since| now.since(since) >= super::MIN_RECORD_WAIT + producer.config().linger)
         };
         let producers = self.clients.keys().filter_map(|client| match client {
             Client::Producer(host) => world.producer_on(*host),
@@ -271,6 +272,7 @@ impl Episodes {
         // A cooperative group is stable between the rebalance that revokes partitions and the one that assigns them.
         let assigned = info.members.iter().map(|member| member.assigned.len()).sum();
         let is_settled = info.state == "Stable"
+            && info.members.iter().all(|it| it.target.as_ref().is_none_or(|(epoch, _)| *epoch >= info.generation))
             && assigned >= state.settled_partitions.min(state.flows.len())
             && working().all(|(_, it)| it.is_settled(world.now()) && !it.is_closing());
         if is_settled && state.protocol == Some(GroupKind::Classic) {
@@ -289,10 +291,10 @@ impl Episodes {
             state.rebalance_causes = topics.map(|origin| self.origins.get(&origin)).collect();
         }
 
-        // Whatever brought the members into the group has played out.
-        let healthy =
-            members.iter().filter_map(|member| member.host).filter(|host| is_settled && !troubled.contains(host));
-        for host in healthy {
+        // Whatever brought the members into the group has played out, unless a restart has left an old member behind.
+        let mut hosts = SortedSet::new();
+        troubled.extend(members.iter().filter_map(|member| member.host).filter(|host| !hosts.insert(*host)));
+        for host in hosts.into_iter().filter(|host| is_settled && !troubled.contains(host)) {
             self.origins.set(Origin::Membership(host), Causes::default());
         }
         state.is_settled = is_settled;
@@ -356,8 +358,10 @@ impl Inquiry<'_> {
                 };
                 // It only writes to the partitions that it knows of.
                 let known = WaitingWrites(producer).known_partitions(producer.topic()).unwrap_or(usize::MAX);
-                // A record that is waiting for metadata could go to any of them.
-                let needs_any = is_steady(producer) || matches!(WaitingWrites(producer).oldest(), Some((_, None)));
+                // A record that is waiting for metadata, or behind a transaction's call, could go to any of them.
+                let needs_any = is_steady(producer)
+                    || matches!(WaitingWrites(producer).oldest(), Some((_, None)))
+                    || WaitingWrites(producer).blocking_call().is_some();
                 let steady = all_of(qualified(prefix(*host), producer.topic())).take(known).filter(|_| needs_any);
                 let used = producer.queues().into_keys().map(|tp| qualified_partition(prefix(*host), &tp));
                 steady.chain(used.filter(|tp| self.oldest_write(*host, tp).is_some())).collect()

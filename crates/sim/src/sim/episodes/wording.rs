@@ -1,6 +1,6 @@
 //! Puts each wait into words, with the setting that controls it and whatever would end it.
 
-use super::obstacle::{FollowerState, GroupKind, Obstacle, Reason, SlowPart};
+use super::obstacle::{FollowerState, GroupKind, InternalTopic, Obstacle, Reason, SlowPart, TRANSACTION_STATE};
 use crate::base::format::{count, format_config_duration, serial_list};
 use crate::base::reports::{Setting, SettingOwner, StallWait};
 use crate::base::{HostId, SimDuration, SimTime};
@@ -35,7 +35,8 @@ pub(super) fn describe(world: &World, obstacle: &Obstacle, start: SimTime, end: 
     let (label, mut text) = Sentences { world, is_over: end.is_some() }.of(&obstacle.reason);
     match &obstacle.via {
         Some(tp) if world.split_name(&tp.topic).1.starts_with("__") => {
-            text = format!("The group {} `{tp}`. {text}", if end.is_some() { "needed" } else { "needs" })
+            let user = if tp.topic.ends_with(TRANSACTION_STATE.name) { "transaction" } else { "group" };
+            text = format!("The {user} {} `{tp}`. {text}", if end.is_some() { "needed" } else { "needs" })
         }
         Some(tp) => {
             text = format!("Records for `{tp}` {} in the way. {text}", if end.is_some() { "were" } else { "are" })
@@ -120,6 +121,9 @@ impl Sentences<'_> {
                     brokers(candidates, *needs_all)
                 ),
             ),
+            Reason::NoEligibleReplica => {
+                ("No leader", format!("The controller {had} no record of any replica that's safe to elect."))
+            }
             Reason::OnlyReplica { broker } => (
                 "No leader",
                 format!(
@@ -256,11 +260,11 @@ impl Sentences<'_> {
             ),
             Reason::RequestTimeout { client, broker, .. } => (
                 "Request timeout",
-                format!("{} {waited} for its request to {} to time out.", name(client), peer(broker)),
+                format!("{} {waited} for its request to {} to time out.", node(client), peer(broker)),
             ),
             Reason::ConnectTimeout { client, broker } => (
                 "Connection timeout",
-                format!("{} {waited} for its attempt to connect to {} to time out.", name(client), peer(broker)),
+                format!("{} {waited} for its attempt to connect to {} to time out.", node(client), peer(broker)),
             ),
             Reason::Reconnecting { client } => ("Recovering", format!("{} {was} reconnecting.", name(client))),
             Reason::FindingLeader { client } => {
@@ -321,11 +325,9 @@ impl Sentences<'_> {
             }
 
             Reason::NoConsumers => ("No consumers", format!("None of the group's consumers {was} running.")),
-            Reason::NoOffsetsTopic { factor } => (
+            Reason::TooFewBrokers { topic: InternalTopic { name, replication_setting }, factor } => (
                 "No coordinator",
-                format!(
-                    "Kafka {couldnt} create `__consumer_offsets`, because `offsets.topic.replication.factor` needs {factor} brokers."
-                ),
+                format!("Kafka {couldnt} create `{name}`, because `{replication_setting}` needs {factor} brokers."),
             ),
             Reason::FindingCoordinator { client } => {
                 ("Finding the coordinator", format!("{} {was} looking for the group's coordinator.", name(client)))
@@ -397,7 +399,11 @@ fn setting(world: &World, reason: &Reason) -> Option<Setting> {
         let setting = number(&format!("group.{protocol}.{name}"), Cluster, value.as_millis() as i64, &[lower])?;
         Some(Setting { minimum: Some(format!("group.{protocol}.min.{name}")), ..setting })
     };
-    let owner = |client: &HostId| if world.consumer_on(*client).is_some() { Consumer } else { Producer };
+    let owner = |client: &HostId| match () {
+        () if world.server_on(*client).is_some() => Cluster,
+        () if world.consumer_on(*client).is_some() => Consumer,
+        () => Producer,
+    };
 
     match reason {
         Reason::BrokerSession { timeout, .. } | Reason::OldSession { timeout, .. } => {
@@ -435,7 +441,7 @@ fn setting(world: &World, reason: &Reason) -> Option<Setting> {
         Reason::Processing { max_poll_records, .. } => {
             number("max.poll.records", Consumer, *max_poll_records as i64, &[10, 1])
         }
-        Reason::NoOffsetsTopic { factor } => number("offsets.topic.replication.factor", Cluster, *factor as i64, &[1]),
+        Reason::TooFewBrokers { topic, factor } => number(topic.replication_setting, Cluster, *factor as i64, &[1]),
         Reason::InitialDelay { delay } => timer("group.initial.rebalance.delay.ms", Cluster, delay, &[0]),
         Reason::BusyMember { timeout, .. } | Reason::PollTimeout { timeout, .. } => {
             timer("max.poll.interval.ms", Consumer, timeout, &[30_000, 10_000])
@@ -464,6 +470,7 @@ fn remedy(world: &World, reason: &Reason) -> Option<String> {
         Reason::NoQuorum => "Bring back a majority of the controllers.".into(),
         Reason::NoEnsemble => "Bring back a majority of the ZooKeeper servers.".into(),
         Reason::OnlyReplica { broker } => format!("Bring back broker {broker}."),
+        Reason::NoEligibleReplica => "Bring back a replica and run an unclean election, which can lose records.".into(),
         Reason::NoLeader { candidates, needs_all } => {
             format!(
                 "Bring back {}. An unclean election would also end the wait, but it can lose records.",
@@ -488,7 +495,7 @@ fn remedy(world: &World, reason: &Reason) -> Option<String> {
         Reason::FailedPartition { client } => format!("Fix the cause of the exception, and restart {}.", name(client)),
         Reason::Throttled { .. } => "Raise the quota, or reduce the client's traffic.".into(),
         Reason::NoConsumers => "Start a consumer.".into(),
-        Reason::NoOffsetsTopic { .. } => "Add brokers, or lower that setting.".into(),
+        Reason::TooFewBrokers { .. } => "Add brokers, or lower that setting.".into(),
         Reason::Unassigned => "Start a rebalance, such as by adding a member.".into(),
         _ => return None,
     })
