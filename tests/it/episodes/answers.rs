@@ -319,7 +319,7 @@ fn skipped_records_belong_to_the_deletion() {
     let commands = format!("{GROUP}\nclose c1\nclose c2\nrun 15s\n{deletion}\nconsumer c3 --topic t --group g\nrun 6s");
     check_traffic(
         &commands,
-        &["were skipped", "kafka-delete-records.sh", "had been deleted, so it used auto.offset.reset"],
+        &["were skipped", "kafka-delete-records.sh", "used auto.offset.reset, because its next record"],
     );
 }
 
@@ -399,7 +399,7 @@ fn a_higher_min_isr_is_only_blamed_if_the_old_one_would_be_met() {
 }
 
 #[test]
-fn a_throttled_client_is_told_its_quota() {
+fn a_throttled_clients_stall_names_its_quota() {
     let quota = "kafka-configs.sh --alter --entity-type clients --entity-name p --add-config producer_byte_rate=100";
     check_traffic(&format!("run 3s\n{quota}\nrun 20s"), &["p can't write", "quota", "producer_byte_rate is 100"]);
 }
@@ -434,9 +434,9 @@ fn a_consumer_whose_partitions_get_no_records_says_why() {
 }
 
 #[test]
-fn a_consumer_that_takes_long_for_each_record_is_its_own_cause() {
+fn slow_processing_is_the_cause_of_a_consumers_stall() {
     let commands = "run 20s\nconsumer c --topic t --work 50ms --command-property auto.offset.reset=earliest\nrun 10s";
-    check_traffic(commands, &["Cause: c takes 50 ms for each record", "max.poll.records", "!no command"]);
+    check_traffic(commands, &["Cause: c takes 50 ms to process a record", "max.poll.records", "!no command"]);
 }
 
 #[test]
@@ -511,7 +511,8 @@ producer tx --topic u --command-property transactional.id=tx\nrun 2s";
     let transaction = "begin tx\nsend tx value=a\nrun 10s";
 
     let phrases = ["tx can't write", "__transaction_state, because transaction.state.log.replication.factor needs 3"];
-    check(&format!("{CLUSTER}\n{traffic}\nstop broker 3\nrun 5s\n{transaction}"), &phrases);
+    let small = "cluster --brokers 1 --set transaction.state.log.replication.factor=3";
+    check(&format!("{small}\n{traffic}\n{transaction}"), &phrases);
 
     let faults = "begin tx\nrun 2s\ncrash broker 2\ncrash broker 3\nrun 12s\nsend tx value=a\nrun 10s";
     check(
@@ -537,7 +538,7 @@ fn a_missing_controller_is_only_blamed_if_a_failover_would_help() {
 
 #[test]
 fn a_leader_waits_for_its_isr_change_to_a_frozen_controller() {
-    let faults = "run 5s\ncut broker 1 broker 2\ncut broker 1 broker 3\npause controller\nrun 65s";
+    let faults = "run 5s\ncut broker 1 broker 2\npause controller 103\nrun 65s";
     check_traffic(faults, &["Broker 1 is waiting for its request to controller 10"]);
 }
 
@@ -553,5 +554,55 @@ fn a_new_minimum_isr_can_leave_no_eligible_replica() {
     let topic = "kafka-topics.sh --create --topic u --replica-assignment 3\nproducer q --topic u --rate 5/s\nrun 3s";
     let alter = "kafka-configs.sh --alter --entity-type topics --entity-name u --add-config min.insync.replicas=3";
     let script = format!("{CLUSTER}\n{topic}\ncrash broker 3\nrun 12s\n{alter}\nstart broker 3\nrun 10s");
-    check(&script, &["min.insync.replicas=3", "no record of any replica that's safe to elect", "unclean election"]);
+    check(&script, &["min.insync.replicas=3", "no replica that it could safely elect", "unclean election"]);
+}
+
+#[test]
+fn a_new_coordinator_starts_a_session_over() {
+    let faults = "crash consumer c2\nrun 25s\nstop coordinator(g)\nrun 55s";
+    let phrases = ["crash consumer c2", "stop coordinator(g)", "25.0 s", "A new coordinator started c2's session over"];
+    check_traffic(&format!("{GROUP}\n{faults}"), &[&phrases[..], &["!wasn't traced"]].concat());
+}
+
+#[test]
+fn a_slightly_slow_disk_is_not_a_cause_of_a_rebalance() {
+    let faults = "slow disk broker 1 x2\nslow disk broker 2 x2\ncrash consumer c2\nrun 55s";
+    check_traffic(&format!("{GROUP}\n{faults}"), &["crash consumer c2", "!Cause at 14.0 s: slow disk"]);
+}
+
+#[test]
+fn a_throttled_group_keeps_stalling_instead_of_being_stuck() {
+    let quota = "kafka-configs.sh --alter --client c1 --add-config consumer_byte_rate=1024";
+    let commands = format!("consumer c1 --topic t --group g\nrun 8s\n{quota}\nrun 60s");
+    check(&format!("{CLUSTER}{TRAFFIC} --value-size 1000\n{commands}"), &["g has kept stalling for", "!This ends in"]);
+}
+
+#[test]
+fn a_commit_between_polls_is_not_a_rebalance() {
+    let consumer = "consumer c --topic t --group g --work 100ms --commit sync --command-property max.poll.records=10 \
+                    --command-property auto.offset.reset=earliest";
+    let phrases = ["still processing records from its other partitions", "!getting their new assignment"];
+    check_traffic(&format!("backlog t 300\n{consumer}\nrun 30s"), &phrases);
+}
+
+#[test]
+fn every_owner_in_a_share_group_shares_the_blame() {
+    let setup = "kafka-topics.sh --create --topic u\nproducer q --topic u --rate 5/s
+consumer w --count 2 --topic u --group s --share\nrun 15s";
+    let faults = "busy w-1 20s\nrun 5s\ncrash consumer w-2\nrun 20s";
+    check(&format!("{CLUSTER}\n{setup}\n{faults}"), &["busy w-1 20s", "crash consumer w-2", "s, reading u-0"]);
+}
+
+#[test]
+fn a_removed_member_can_keep_processing() {
+    let setup = "kafka-topics.sh --create --topic u --replica-assignment 1,1\nproducer q --topic u --rate 10/s
+consumer c --count 2 --topic u --group g --command-property session.timeout.ms=10000\nrun 12s";
+    let phrases = ["processed again", "cut consumer c-2", "c-2 was removed from the group, but kept processing"];
+    check(&format!("{CLUSTER}\n{setup}\ncut consumer c-2 coordinator(g)\nrun 25s"), &phrases);
+}
+
+#[test]
+fn a_timer_is_only_worth_lowering_if_it_would_expire_first() {
+    check_traffic("run 5s\npause broker 1\nrun 2s\nresume broker 1\nrun 3s", &["is 9000.", "!Lowering it"]);
+    check_traffic("run 5s\npause broker 1\nrun 6s\nresume broker 1\nrun 3s", &["is 9000. Lowering it to 4000"]);
 }

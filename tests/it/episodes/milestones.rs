@@ -79,13 +79,13 @@ fn a_rebalance_runs_from_the_dead_members_last_request_to_the_first_fetch() {
 #[test]
 fn a_timeout_starts_with_the_request_that_got_no_response() {
     let milestones = milestones(&format!("{KRAFT}\n{SETUP}\npower-loss broker 2\nrun 35s"), "p");
-    assert_eq!(milestones[1], "producer p: Gets no response (Produce)", "{milestones:#?}");
+    assert_eq!(milestones[1], "producer p: Sends a request that gets no response (Produce)", "{milestones:#?}");
 }
 
 #[test]
 fn a_lagging_follower_has_a_last_fetch() {
     let milestones = milestones(&format!("{KRAFT}\n{SETUP}\ncut broker 2 broker 3\nrun 50s"), "p");
-    assert_eq!(milestones[..2], ["broker 3: Last fetch (Fetch)", "controller 101: Sets the ISR to 2 and 1"]);
+    assert_eq!(milestones[..2], ["broker 3: Last fetch (Fetch)", "controller 101: Sets the ISR to [2, 1]"]);
 }
 
 #[test]

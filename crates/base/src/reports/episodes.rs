@@ -130,7 +130,7 @@ pub struct StallWait {
 /// A decision or a message that determined how long a stall lasted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Milestone {
-    /// The message that started a timer can be earlier than the stall.
+    /// This can be before the stall starts, if the milestone is a message that started a timer.
     pub at: SimTime,
     pub event: EventId,
     pub host: HostId,
@@ -150,7 +150,7 @@ pub struct Exchange {
     pub response: Option<Transit>,
 }
 
-/// A message's way through the network.
+/// When a message was sent, and when it arrived.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Transit {
     /// The event that sent it.
@@ -319,7 +319,10 @@ pub fn merge_short_waits(waits: &[StallWait]) -> Vec<StallWait> {
             let mut labels = Vec::from_iter(waits.iter().map(|wait| wait.label[..1].to_lowercase() + &wait.label[1..]));
             labels.order();
             labels.dedup();
-            let text = format!("Several short waits ({}).", labels.join(", "));
+            let text = match labels.len() {
+                1 => first.text.clone(),
+                _ => format!("Several short waits ({}).", labels.join(", ")),
+            };
             StallWait {
                 end: last.end,
                 label: "Short waits".into(),

@@ -9,7 +9,7 @@ pub enum ConnectionWait {
     Backoff { until: SimTime },
     /// The handshake, until `socket.connection.setup.timeout.ms`.
     Handshake { conn: ConnId, until: SimTime },
-    /// The response to its oldest request, until that request's timeout. An idle client can notice that late.
+    /// The response to its oldest request, until that request's timeout. An idle client may time out later.
     Response { conn: ConnId, until: SimTime },
     /// The broker has throttled it.
     Throttle { until: SimTime },

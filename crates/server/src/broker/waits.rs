@@ -62,7 +62,7 @@ impl LeaderWait {
 /// What keeps a leader from saving or loading a share partition's state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ShareStateWait {
-    /// The broker that it takes for the share coordinator.
+    /// The broker that the leader believes is the share coordinator.
     Coordinator(i32, ConnectionWait),
     /// Its next attempt, after a failed one.
     Backoff { until: SimTime },

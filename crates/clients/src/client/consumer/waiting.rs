@@ -71,6 +71,12 @@ impl<'a> WaitingReads<'a> {
         is_stuck.then_some((&record.partition, record.offset))
     }
 
+    /// Returns whether the application is committing the records that it has spent time on, outside of a rebalance.
+    pub fn is_committing(self) -> bool {
+        let has_work = self.0.config.application.work > SimDuration::ZERO;
+        has_work && self.0.commits.is_sync_in_progress() && !self.0.is_rebalancing()
+    }
+
     /// Returns whether the application is closing it, or has closed it, because of an exception.
     pub fn has_failed(self) -> bool {
         self.0.has_failed
@@ -82,9 +88,9 @@ impl<'a> WaitingReads<'a> {
         Some(BrokerWait { broker: COORDINATOR_BASE - node, ..self.0.net.broker_wait(node) })
     }
 
-    /// Returns the brokers that it has a fetch session with.
-    pub fn fetch_sources(self) -> impl Iterator<Item = BrokerWait> + 'a {
-        self.0.fetch_sessions.keys().map(move |broker| self.0.net.broker_wait(*broker))
+    /// Returns its connection to each broker, apart from the separate one to its coordinator.
+    pub fn connections(self) -> impl Iterator<Item = BrokerWait> + 'a {
+        self.0.net.metadata().brokers().keys().map(move |broker| self.0.net.broker_wait(*broker))
     }
 
     pub fn addresses(self) -> Addresses<'a> {

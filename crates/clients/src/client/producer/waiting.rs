@@ -39,7 +39,7 @@ impl<'a> WaitingWrites<'a> {
         next.is_some_and(|batch| batch.attempts > 0)
     }
 
-    /// Returns since when the application has been blocked in a transaction's call, such as `initTransactions`.
+    /// If the application is blocked in a transactional call, such as `initTransactions`, returns when it started.
     pub fn blocking_call(self) -> Option<SimTime> {
         self.0.calls.in_progress.map(|(.., since)| since)
     }

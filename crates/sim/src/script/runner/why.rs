@@ -11,6 +11,9 @@ use std::fmt::Write as _;
 /// An episode lists this many of its stalls.
 const MAX_STALLS: usize = 4;
 
+/// If a stall has more waits, the repeated ones share a line.
+const MAX_WAITS: usize = 8;
+
 const MAX_LISTED: usize = 4;
 
 pub fn why_text(report: &EpisodeReport) -> String {
@@ -57,7 +60,7 @@ fn episode_text(episode: &Episode, now: SimTime) -> String {
         && episode.harm == Harm::default()
         && episode.details.is_empty()
     {
-        return format!("{}\n  Command at {}: {}\n", episode.summary, seconds(cause.at.0), cause.command);
+        return format!("Command at {}: {}\n  {}\n", seconds(cause.at.0), cause.command, episode.summary);
     }
 
     let mut text = format!("{}\n", plain_text(&episode.summary));
@@ -69,7 +72,7 @@ fn episode_text(episode: &Episode, now: SimTime) -> String {
     }
     match episode.causes.len() {
         0 if episode.workloads.is_empty() => {
-            text += &format!("  This started at {}, and no command caused it.\n", seconds(episode.start.0))
+            text += &format!("  This started at {}, and wasn't traced to a command.\n", seconds(episode.start.0))
         }
         causes if causes > MAX_LISTED => {
             text += &format!("  And {}.\n", count((causes - MAX_LISTED) as i64, "more cause"))
@@ -132,11 +135,19 @@ fn stall_text(stall: &Stall, now: SimTime) -> String {
 
     // Rounding the boundaries instead of the lengths makes the lines add up.
     let rounded = |time: SimTime| (time.since(stall.start).0 + 50_000) / 100_000 * 100_000;
-    for wait in merge_short_waits(&stall.waits) {
+    let waits = merge_short_waits(&stall.waits);
+    let mut lines: Vec<(&StallWait, u64, usize)> = Vec::new();
+    for wait in &waits {
         let length = rounded(wait.end.unwrap_or(now)) - rounded(wait.start);
-        if length > 0 || wait.end.is_none() {
-            let _ = writeln!(text, "  {:>9}  {}", seconds(length), wait_text(&wait, now));
+        match lines.iter_mut().find(|(known, ..)| waits.len() > MAX_WAITS && known.text == wait.text) {
+            Some((_, total, times)) => (*total, *times) = (*total + length, *times + 1),
+            None => lines.push((wait, length, 1)),
         }
+    }
+
+    for (wait, length, times) in lines.into_iter().filter(|(wait, length, _)| *length > 0 || wait.end.is_none()) {
+        let repeats = if times > 1 { format!("({times} times) ") } else { String::new() };
+        let _ = writeln!(text, "  {:>9}  {repeats}{}", seconds(length), wait_text(wait, now));
     }
     text
 }
@@ -144,14 +155,11 @@ fn stall_text(stall: &Stall, now: SimTime) -> String {
 fn wait_text(wait: &StallWait, now: SimTime) -> String {
     let mut text = wait.text.clone();
     if let Some(setting) = &wait.setting {
-        let minimum = setting.minimum.as_ref().map(|name| format!(" and {name}")).unwrap_or_default();
-        let suggestion = setting
-            .suggestion
-            .map(|value| format!(" Lowering it{minimum} to {value} would shorten this wait."))
-            .unwrap_or_default();
-        let ends_by_timer =
-            wait.end.zip(wait.deadline).is_none_or(|(end, deadline)| end + StallWait::SHORT >= deadline);
-        let _ = write!(text, " {} is {}.{}", setting.name, setting.value, if ends_by_timer { &suggestion } else { "" });
+        let _ = write!(text, " {} is {}.", setting.name, setting.value);
+        if let Some(value) = setting.suggestion {
+            let minimum = setting.minimum.as_ref().map(|name| format!(" (along with {name})")).unwrap_or_default();
+            let _ = write!(text, " Lowering it to {value}{minimum} would shorten this wait.");
+        }
     }
     if let Some(deadline) = wait.deadline.filter(|deadline| wait.end.is_none() && *deadline > now) {
         let _ = write!(text, " This ends in {}.", seconds(deadline.since(now).0));

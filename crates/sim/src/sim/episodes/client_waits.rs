@@ -63,7 +63,7 @@ impl Inquiry<'_> {
                     (!is_rejected).then(|| obstacle.via(&other))
                 });
 
-                // The sender stops at a batch that has to be resent after one that is still in flight to the old leader.
+                // The sender stops at a retry that has to wait for an earlier batch, still in flight to the old leader.
                 let is_idle = matches!(wait.connection, ConnectionWait::Nothing { .. });
                 let out_of_order = neighbors().filter(|_| is_idle).map(|other| {
                     let local = self.world.split_partition(&other).1;
@@ -190,7 +190,7 @@ impl Inquiry<'_> {
 
                 // It also waits for its last fetches.
                 let caller = Caller { host: client, config: &consumer.config().common, lookup: None };
-                let fetch = || last_of(WaitingReads(consumer).fetch_sources().map(|wait| self.hang(caller, wait)));
+                let fetch = || last_of(WaitingReads(consumer).connections().map(|wait| self.hang(caller, wait)));
                 let closing = Obstacle::certain(Reason::Closing { client }, Causes::default());
                 commit.or_else(fetch).unwrap_or(closing).blaming(&self.why_stopped(client))
             }

@@ -70,6 +70,9 @@ impl Waits {
         let mut earlier_deadline = None;
         let min_blamed = MIN_RECORD_WAIT.min(SimDuration(end.since(self.start()).0 / 4));
         let operator_wait = self.last_wait_for_operator(end);
+
+        // A slow part is only noticeable once it has held records up for longer than a healthy one might.
+        let is_slow = |obstacle: &Obstacle| matches!(obstacle.reason, Reason::Slow { .. });
         for (start, until, obstacle) in self.spans() {
             // If another timer would have outlasted the stall, then nothing can have made the stall longer.
             let mut blamed = obstacle.causes.clone();
@@ -83,13 +86,15 @@ impl Waits {
             }
 
             // A short wait hardly changes a stall, unless it's what started it.
+            let min_blamed = if is_slow(obstacle) { MIN_RECORD_WAIT } else { min_blamed };
             if start == self.start() && obstacle.is_certain || until.unwrap_or(end).since(start) >= min_blamed {
                 causes.add(&blamed);
             }
         }
 
-        if causes.is_empty() {
-            causes = self.all[0].1.causes.clone();
+        let (first, is_short) = (&self.all[0].1, end.since(self.start()) < MIN_RECORD_WAIT);
+        if causes.is_empty() && !(is_short && is_slow(first)) {
+            causes = first.causes.clone();
         }
 
         // A redundant cause only matters if it would have made for much of the stall on its own.

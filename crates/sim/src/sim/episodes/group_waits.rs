@@ -114,7 +114,10 @@ impl Inquiry<'_> {
             blocked.push(obstacle);
         }
 
-        let obstacle = blocked.into_iter().next().or_else(|| {
+        // Any owner in a share group could read, so whatever keeps each one from it shares the blame.
+        let stopped = self.stopped_share_owners(readers, tp);
+        let blocked = blocked.into_iter().reduce(|first, other| first.blaming(&other.causes));
+        let obstacle = blocked.map(|it| it.blaming(&stopped)).or_else(|| {
             let unowned = self.assignment_obstacle(readers, tp, progress);
             let is_blocked = in_partition.as_ref().is_some_and(|it| it.is_certain);
             last_of([
@@ -127,12 +130,19 @@ impl Inquiry<'_> {
             return Some(obstacle);
         }
 
-        // Readers that had kept up would be waiting for these instead.
+        // Consumers that were caught up would be waiting for these instead.
         let caught_up = Progress { next_offset: i64::MAX, ..progress };
         let hidden = [self.high_watermark_obstacle(tp, caught_up), share_state].into_iter().flatten();
         let hidden = Vec::from_iter(hidden.filter(|it| it.is_certain && it.reason != obstacle.reason));
         let transactions = if reads_committed { self.open_transactions(tp) } else { Causes::default() };
         Some(hidden.iter().fold(obstacle, Obstacle::hiding).also_blaming(&transactions))
+    }
+
+    fn stopped_share_owners(&self, readers: &Readers<'_>, tp: &TopicPartition) -> Causes {
+        let is_share = readers.consumers.iter().any(|(host, it)| it.is_share() && !self.world.is_working(*host));
+        let members = is_share.then(|| readers.info(self)).flatten().into_iter().flat_map(|info| &info.members);
+        let owners = members.filter(|member| member.assigned.contains(tp));
+        owners.filter_map(|member| self.outage(readers.consumer_of(member)?.0)).collect()
     }
 
     /// Returns the commands that have left a transaction open in a partition, or are about to.
@@ -194,6 +204,12 @@ impl Inquiry<'_> {
         tp: &TopicPartition,
     ) -> Option<Obstacle> {
         let own = match wait {
+            // A commit between two polls is a small part of working through the records.
+            ClientWait::Coordinator if WaitingReads(consumer).is_committing() => {
+                let processing = self.activity_obstacle(host, consumer, Activity::Processing { until: self.now });
+                let path = self.coordinator_path(host, consumer, true).filter(|it| !it.reason.is_brief());
+                path.or(Some(processing.until(None)))
+            }
             ClientWait::Rebalance | ClientWait::Coordinator => {
                 let rejoining = Obstacle::possible(Reason::Rejoining, Causes::default());
                 let path = last_of([self.coordinator_path(host, consumer, true), Some(rejoining)]);
@@ -377,7 +393,12 @@ impl Inquiry<'_> {
             return Some(Obstacle::certain(Reason::MissingMember { member: member.client.clone() }, Causes::default()));
         };
         let waiting = WaitingReads(consumer);
-        let session = |causes| {
+        let offsets = self.offsets_partition(readers.group?);
+        let session = |causes: Causes| {
+            // A coordinator doesn't know how much of a session had passed before it took over.
+            let moved = offsets.clone().map(|tp| self.origin(Origin::Leader(tp)).since(&causes)).unwrap_or_default();
+            let moved = if causes.is_empty() || moved.overlaps(&causes) { Causes::default() } else { moved };
+
             let timeout = member.session.map_or(SimDuration::ZERO, |it| it.until.since(it.since));
             let reason = Reason::MemberSession {
                 member: consumer.name().into(),
@@ -385,8 +406,9 @@ impl Inquiry<'_> {
                 timeout,
                 protocol,
                 is_static: member.instance.is_some(),
+                is_restarted: !moved.is_empty(),
             };
-            Obstacle::certain(reason, causes).until(member.session.map(|it| it.until))
+            Obstacle::certain(reason, causes).prolonged_by(&moved).until(member.session.map(|it| it.until))
         };
 
         // A static member's new process takes the old one's place. Any other has to wait for the old session to expire.
@@ -395,7 +417,7 @@ impl Inquiry<'_> {
             return Some(self.joining_obstacle(host, consumer));
         }
         let abandoned = is_replaced.then(|| self.origin(Origin::Membership(host)));
-        let coordinator = self.offsets_partition(readers.group?).and_then(|tp| self.leader(&tp));
+        let coordinator = offsets.as_ref().and_then(|tp| self.leader(tp));
         if let Some(causes) = any_of([self.outage(host), abandoned, coordinator.and_then(|it| self.cut(host, it))]) {
             return Some(session(causes));
         }
@@ -498,7 +520,14 @@ impl Inquiry<'_> {
 
         let (member, session) = (self.world.host_name(host).rsplit(' ').next()?.into(), owner.session?);
         let (protocol, is_static) = (readers.kind(info), owner.instance.is_some());
-        let reason = Reason::MemberSession { member, host: Some(host), timeout: session.span(), protocol, is_static };
+        let reason = Reason::MemberSession {
+            member,
+            host: Some(host),
+            timeout: session.span(),
+            protocol,
+            is_static,
+            is_restarted: false,
+        };
         Some(Obstacle::certain(reason, self.outage(host)?).until(session.until))
     }
 

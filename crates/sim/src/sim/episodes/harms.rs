@@ -23,13 +23,17 @@ pub(super) struct Jump {
 }
 
 impl World {
-    /// Blames the records that a producer has just failed on whatever rejected them, or made them run out of time.
+    /// Blames a producer's failed sends on whatever made the broker reject them, or made them time out.
     pub(super) fn blame_failed_sends(&mut self, host: HostId, topic: &Arc<str>, records: u32, error: ErrorCode) {
         let flows = self.episodes.clients.get(&Client::Producer(host)).into_iter().flat_map(|state| state.flows.iter());
         let stalls = flows.filter(|(tp, _)| tp.topic == *topic).filter_map(|(_, flow)| flow.waits());
 
         let name = marked_name(self, host);
         let (causes, detail) = match error.treatment() {
+            // A transaction fails if its consumer has been removed from its group.
+            _ if matches!(error, ErrorCode::UNKNOWN_MEMBER_ID | ErrorCode::ILLEGAL_GENERATION) => {
+                (self.episodes.origins.get(&Origin::Membership(host)), format!("{name} got `{error}`."))
+            }
             ErrorHandling::Fatal => (self.episodes.origins.rejection(topic, error), format!("{name} got `{error}`.")),
             _ => (
                 stalls.map(|waits| waits.causes(self.now())).collect(),
@@ -70,7 +74,7 @@ impl World {
             let deletion = inquiry.origin(Origin::Deletion(tp.topic.clone()));
             let how = if deletion.is_empty() { " by `retention.ms` or `retention.bytes`" } else { "" };
             let detail =
-                format!("{name}'s next record in `{tp}` had been deleted{how}, so it used `auto.offset.reset`.");
+                format!("{name} used `auto.offset.reset`, because its next record in `{tp}` had been deleted{how}.");
 
             // Retention only catches up with a group that has been held up.
             let stall = state.and_then(|state| state.flows.get(tp)?.waits()).filter(|_| deletion.is_empty());
@@ -103,7 +107,7 @@ impl World {
                 (trouble(member), None)
             }
             SharePartitionEvent::Loaded { leader_epoch: 1.., .. } => {
-                let detail = format!("The new leader of `{tp}` didn't have the old one's locks.");
+                let detail = format!("The new leader of `{tp}` didn't know which records were already acquired.");
                 (Some(self.episodes.origins.get(&Origin::Leader(tp.clone()))), Some(detail))
             }
             _ => return,
@@ -114,7 +118,7 @@ impl World {
         }
     }
 
-    /// Blames a guarantee that a host's fact has just broken on whatever disturbed that fact's partition or group.
+    /// Blames a newly broken guarantee on whatever disturbed the partition or group that `fact` is about.
     pub(in crate::sim) fn blame_breach(&mut self, guarantee: Guarantee, what: &str, host: HostId, fact: &Fact) {
         let inquiry = Inquiry::new(self, &self.episodes.origins);
         let group =
@@ -154,7 +158,7 @@ impl Origins {
 
         // A member that keeps missing its poll deadline is already starting the next rebalance.
         let workloads = state.members.iter().filter_map(|member| Some(self.get(&Origin::Workload(member.host?))));
-        let candidates = [rewind, state.rebalance_causes.clone(), workloads.collect()];
+        let candidates = [rewind, state.rebalance_causes.clone(), workloads.collect(), state.earlier_causes.clone()];
         candidates.into_iter().find(|causes| !causes.is_empty()).unwrap_or_default()
     }
 }
@@ -168,7 +172,7 @@ impl Episodes {
         }
         self.history.counted_lost += lost;
 
-        // The latest losses account for them.
+        // The newly lost records are in the most recent losses.
         let mut losses: Vec<&Loss> = Vec::new();
         let mut unaccounted = lost;
         for loss in world.losses().iter().rev() {
@@ -197,7 +201,8 @@ impl Episodes {
             let counted = self.history.counted_writes.insert(topic, total).unwrap_or(0);
             if total > counted {
                 let harm = Harm { duplicate_writes: (total - counted) * world.traffic_scale(), ..Harm::default() };
-                let detail = "A producer without `enable.idempotence` retried records that were already stored.";
+                let detail =
+                    "A non-idempotent producer (see `enable.idempotence`) resent records that were already stored.";
                 self.history.add_harm(StoredHarm::new(at, causes, harm, Some(detail.into())));
             }
         }
@@ -230,6 +235,16 @@ impl Episodes {
             let Jump { causes, detail } = jump.unwrap_or_default();
             let causes = causes.or_else(|| (!is_share).then(|| self.origins.position_causes(group, state)));
             let causes = causes.unwrap_or_default();
+
+            let is_zombie = |host: &HostId| {
+                let has_partitions = world.consumer_on(*host).is_some_and(|it| !it.assigned().is_empty());
+                has_partitions && world.is_working(*host) && state.members.iter().all(|it| it.host != Some(*host))
+            };
+            let zombie = || self.readers.iter().filter(|(_, it)| *it == client).map(|(host, _)| *host).find(is_zombie);
+            let detail = detail.or_else(|| {
+                let name = marked_name(world, zombie().filter(|_| harm.duplicates > 0)?);
+                Some(format!("{name} was removed from the group, but kept processing its old partitions."))
+            });
             self.history.add_harm(StoredHarm::new(world.now(), causes, harm, detail));
         }
     }

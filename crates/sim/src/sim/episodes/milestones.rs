@@ -9,7 +9,6 @@ use super::history::StoredStall;
 use super::inquiry::Inquiry;
 use super::obstacle::{Obstacle, Reason};
 use super::wording::marked_name;
-use crate::base::format::serial_list;
 use crate::base::reports::{Exchange, Milestone, StallKind};
 use crate::base::{EventId, HostId, SimTime, Sort, SortedMap, TopicPartition, Vector};
 use crate::machine::{Fact, ZkModeFact};
@@ -119,7 +118,7 @@ impl Milestones {
                     let text = leader.map_or("Finds no leader".into(), |leader| format!("Elects broker {leader}"));
                     add(Concern::Leader(partition.clone()), text, None);
                 } else if old.isr != *isr {
-                    add(Concern::Isr(partition.clone()), format!("Sets the ISR to {}", serial_list(isr, "and")), None);
+                    add(Concern::Isr(partition.clone()), format!("Sets the ISR to {isr:?}"), None);
                 }
             }
             Fact::BecameLeader { partition, .. } => {
@@ -231,7 +230,7 @@ impl Inquiry<'_> {
 
 fn timer_start(obstacle: &Obstacle) -> Option<Milestone> {
     let text = match obstacle.reason {
-        Reason::RequestTimeout { .. } => "Gets no response",
+        Reason::RequestTimeout { .. } => "Sends a request that gets no response",
         Reason::LaggingFollower { .. } => "Last fetch",
         _ => "Last contact",
     };
@@ -242,7 +241,7 @@ fn is_one_of(exchange: &Exchange, apis: &[ApiKey]) -> bool {
     apis.iter().any(|api| *api as i16 == exchange.api)
 }
 
-/// Returns the latest exchange of some APIs whose response has reached a client.
+/// Returns a client's latest exchange that uses one of `apis` and has a response.
 fn latest_response(world: &World, client: HostId, apis: &[ApiKey]) -> Option<Exchange> {
     let answered = world.latest_exchanges(client).filter(|it| is_one_of(it, apis) && it.response.is_some());
     answered.max_by_key(|it| it.last_message().id)

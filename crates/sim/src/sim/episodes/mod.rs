@@ -115,6 +115,8 @@ struct ClientState {
     /// What started the group's latest rebalance, and whether that rebalance is over.
     rebalance_causes: Causes,
     is_settled: bool,
+    /// What started the last rebalance before that one that had a cause.
+    earlier_causes: Causes,
     /// How many partitions its members had when it was last settled.
     settled_partitions: usize,
     /// What made records pile up, and when the client was last stalled.

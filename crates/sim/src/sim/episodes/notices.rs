@@ -178,7 +178,7 @@ impl Inquiry<'_> {
 
         let idle = |text| plain(NoticeKind::Idle, text);
         let Some(duties) = duties.get(&broker.id()) else {
-            let remedy = Some("Use `kafka-reassign-partitions.sh` to give it some.".into());
+            let remedy = Some("Use `kafka-reassign-partitions.sh` to move replicas to it.".into());
             return Some(Explanation {
                 remedy,
                 ..idle("It has no replicas of your topics, and Kafka never moves any automatically.")
@@ -191,6 +191,13 @@ impl Inquiry<'_> {
         }
 
         let example = duties.example.and_then(|index| self.origins.partitions.keys().nth(index));
+        if let Some(tp) = example.filter(|tp| self.origins.partitions.get(*tp).is_some_and(|it| it.is_moving)) {
+            let text = format!("It can't lead `{tp}` until that partition's reassignment is done.");
+            let remedy = Some("If the reassignment is throttled, raise the throttle.".into());
+            let causes = self.origin(Origin::Operator(tp.clone()));
+            return Some(Explanation { causes, remedy, ..plain(NoticeKind::Idle, text) });
+        }
+
         let causes = example.map(|tp| self.origin(Origin::Leader(tp.clone()))).unwrap_or_default();
         if !duties.could_lead {
             return Some(Explanation { causes, ..idle("It has to catch up and rejoin the ISRs before it can lead.") });
@@ -299,7 +306,7 @@ impl Inquiry<'_> {
         let partitions = (0..self.partition_count(&topic) as i32).map(|it| TopicPartition::new(topic.clone(), it));
         let records: i64 = partitions.filter_map(|tp| end(&tp)).sum();
         let text = format!(
-            "Its partitions are empty, because the producers have chosen others for all the records in `{topic}`."
+            "Its partitions are empty, because producers have sent every record in `{topic}` to other partitions."
         );
         let remedy =
             Some("Records with the same key go to the same partition, so check how many keys there are.".into());

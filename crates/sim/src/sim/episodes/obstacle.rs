@@ -253,6 +253,8 @@ pub(super) enum Reason {
         protocol: GroupKind,
         /// Whether a new process can take the member's place before that.
         is_static: bool,
+        /// Whether a new coordinator has started the timer over.
+        is_restarted: bool,
     },
     BusyMember {
         member: HostId,
@@ -279,7 +281,7 @@ pub(super) enum Reason {
     TooManyWaits,
 }
 
-/// A topic that Kafka creates for a coordinator, when a client first needs that.
+/// A topic that Kafka creates the first time a client needs its coordinator.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct InternalTopic {
     pub(super) name: &'static str,
@@ -428,6 +430,15 @@ impl Obstacle {
     /// Marks an obstacle that doesn't stall any client until something else goes wrong.
     pub(super) fn only_aggravating(self) -> Self {
         Self { aggravating: self.causes.clone(), ..self }
+    }
+
+    /// Blames the failover that has started this obstacle's timer over.
+    pub(super) fn prolonged_by(mut self, failover: &Causes) -> Self {
+        let mut others = failover.clone();
+        others.remove(&self.causes);
+        self.causes.add(&others);
+        self.aggravating.add(&others);
+        self
     }
 
     /// Records that the path would be blocked until some time, even without the aggravating causes.

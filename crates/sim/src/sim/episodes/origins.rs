@@ -516,7 +516,7 @@ impl World {
             changes.push((Origin::Isr(tp.clone(), *id), trouble.unwrap_or_default()));
         }
 
-        // Without a cause, a change undoes an earlier failover, which keeps the blame.
+        // A change with no cause only undoes an earlier failover, so that failover keeps the blame.
         for (origin, causes) in changes.into_iter().filter(|(_, causes)| !causes.is_empty()) {
             self.episodes.origins.set(origin, causes);
         }

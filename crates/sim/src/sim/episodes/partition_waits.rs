@@ -56,7 +56,7 @@ impl Inquiry<'_> {
 
     /// A missing controller isn't to blame while a partition has fewer working replicas than it needs.
     fn if_irreplaceable(&self, obstacle: Obstacle, tp: &TopicPartition, needed: impl FnOnce() -> usize) -> Obstacle {
-        let Some(registration) = self.registration(tp).filter(|_| obstacle.reason.awaits_controller()) else {
+        let Some(registration) = self.registration(tp).filter(|_| !obstacle.aggravating.is_empty()) else {
             return obstacle;
         };
 
@@ -228,7 +228,7 @@ impl Inquiry<'_> {
         })
     }
 
-    /// Returns a leader's own timeout, if it has sent an ISR change to a controller that will never answer.
+    /// Returns a leader's own timeout, if it has sent an ISR change to a controller that will never respond.
     fn hung_isr_change(&self, leader: HostId) -> Option<Obstacle> {
         let broker = self.world.broker_on(leader)?;
         let (controller, connection) = isr_change_wait(broker)?;
@@ -321,12 +321,15 @@ impl Inquiry<'_> {
 
     /// Returns the obstacle if a cluster can't create an internal topic with all of its replicas.
     pub(super) fn too_few_brokers(&self, cluster: Cluster, topic: &'static InternalTopic) -> Option<Obstacle> {
-        let brokers = || self.world.servers_of(cluster).filter(|(_, server)| server.broker().is_some());
+        let brokers = || self.world.servers_of(cluster).filter(|(_, server)| server.broker_listener().is_some());
         let factor: usize = ConfigLayers::file(brokers().next()?.1.file()).number(topic.replication_setting);
-        let working = brokers().filter(|(host, _)| self.world.is_working(*host)).count();
 
-        let causes = self.world.servers_of(cluster).filter_map(|(host, _)| self.outage(host)).collect();
-        (working < factor).then(|| Obstacle::certain(Reason::TooFewBrokers { topic, factor }, causes))
+        // A KRaft controller also places replicas on fenced brokers.
+        let needs_live = self.world.spec_of(cluster).has_zookeeper();
+        let outages = Vec::from_iter(brokers().filter(|_| needs_live).filter_map(|(host, _)| self.outage(host)));
+        let usable = brokers().count() - outages.len();
+        let causes = outages.into_iter().collect();
+        (usable < factor).then(|| Obstacle::certain(Reason::TooFewBrokers { topic, factor }, causes))
     }
 
     /// Returns what keeps the coordinator of a transactional ID from storing anything.

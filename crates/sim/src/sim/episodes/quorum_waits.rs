@@ -169,6 +169,13 @@ impl<'a> Inquiry<'a> {
         let cluster = self.world.cluster_of(broker);
         let session = self.session_expiry(broker).map(|it| it.blaming(&causes));
 
+        // A new KRaft controller starts every session over.
+        let failover = self.origin(Origin::Controller(cluster as usize)).since(&causes);
+        let session = session.map(|it| match failover.is_empty() || self.world.spec_of(cluster).has_zookeeper() {
+            true => it,
+            false => it.prolonged_by(&failover).blocked_anyway_until(self.earliest_fencing(broker, &causes)),
+        });
+
         Some(match (self.controller(cluster), session) {
             // ZooKeeper expires a session whether or not there's a controller.
             (_, Some(session)) => session,

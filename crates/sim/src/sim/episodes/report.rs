@@ -10,6 +10,9 @@ use crate::base::reports::{Episode, EpisodeCause, EpisodeReport, EpisodeSubject,
 use crate::base::{EventId, HostId, SimTime, Sort, SortedMap};
 use crate::sim::World;
 
+/// A partition that stalls this many times in one outage keeps stalling.
+const MIN_REPEATS: usize = 3;
+
 /// Returns a world's episodes so far.
 pub fn episodes(world: &World) -> EpisodeReport {
     report(world, false)
@@ -149,7 +152,7 @@ struct Drafts {
 struct Draft {
     start: SimTime,
     causes: Causes,
-    /// The causes that have no action, because they're always there.
+    /// Descriptions of ongoing causes that have no `Action`, such as slow processing.
     workloads: Vec<String>,
     stalls: Vec<Stall>,
     harm: Harm,
@@ -250,6 +253,20 @@ impl Draft {
 
         let (client, kind) = (outage.0.client_text(), outage.0.kind);
         let (verb, seconds) = (kind.verb(), format_seconds(length(outage).0, 1));
+
+        // If one partition stalls again and again, some records are getting through.
+        let is_part = |it: &&Stall| {
+            (it.kind, &it.client) == (kind, &outage.0.client)
+                && (outage.0.start..=outage.1.unwrap_or(now)).contains(&it.start)
+        };
+        let parts = || self.stalls.iter().filter(is_part);
+        let first_partition = &outage.0.partitions[0];
+        if parts().filter(|it| it.partitions.contains(first_partition)).count() >= MIN_REPEATS {
+            let longest = format_seconds(parts().map(|it| it.length(now).0).max()?, 1);
+            let kept = if outage.1.is_some() { "kept" } else { "has kept" };
+            return Some(format!("{client} {kept} stalling for {seconds}, for up to {longest} at a time."));
+        }
+
         Some(match outage.1 {
             Some(_) => format!("{client} couldn't {verb} for {seconds}."),
             None => format!("{client} can't {verb}. The wait has lasted {seconds} so far."),

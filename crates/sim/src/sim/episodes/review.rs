@@ -280,7 +280,10 @@ impl Episodes {
         }
 
         if state.is_settled && !(is_settled && causes.is_empty()) {
-            state.rebalance_causes = Causes::default();
+            let finished = std::mem::take(&mut state.rebalance_causes);
+            if !finished.is_empty() {
+                state.earlier_causes = finished;
+            }
             self.origins.set(Origin::Rewind(readers.group.unwrap_or_default().into()), Causes::default());
         }
         state.rebalance_causes.add(&causes.into_iter().collect());
@@ -288,7 +291,9 @@ impl Episodes {
         // With the same members, it's about new partitions, or about a member that has trouble with its coordinator.
         if !is_settled && state.rebalance_causes.is_empty() {
             let topics = state.flows.keys().map(|tp| Origin::PartitionCount(tp.topic.clone()));
-            state.rebalance_causes = topics.map(|origin| self.origins.get(&origin)).collect();
+            let unsettled = working().filter(|(_, consumer)| !consumer.is_settled(world.now()));
+            let origins = topics.chain(unsettled.map(|(host, _)| Origin::Membership(*host)));
+            state.rebalance_causes = origins.map(|origin| self.origins.get(&origin)).collect();
         }
 
         // Whatever brought the members into the group has played out, unless a restart has left an old member behind.
@@ -358,7 +363,7 @@ impl Inquiry<'_> {
                 };
                 // It only writes to the partitions that it knows of.
                 let known = WaitingWrites(producer).known_partitions(producer.topic()).unwrap_or(usize::MAX);
-                // A record that is waiting for metadata, or behind a transaction's call, could go to any of them.
+                // A record that is waiting for metadata or for a transactional call could go to any of them.
                 let needs_any = is_steady(producer)
                     || matches!(WaitingWrites(producer).oldest(), Some((_, None)))
                     || WaitingWrites(producer).blocking_call().is_some();

@@ -24,10 +24,19 @@ pub(super) fn capitalized_name(world: &World, host: HostId) -> String {
     name[..1].to_uppercase() + &name[1..]
 }
 
-/// Describes the application's part in a wait, if it's too slow for its records.
+/// Describes the application's part in a wait, if it can't get through its records.
 pub(super) fn describe_workload(world: &World, reason: &Reason) -> Option<String> {
-    let Reason::Processing { client, per_record, .. } = reason else { return None };
-    Some(format!("{} takes {} for each record.", marked_name(world, *client), format_config_duration(*per_record)))
+    match reason {
+        Reason::Processing { client, per_record, .. } => Some(format!(
+            "{} takes {} to process a record.",
+            marked_name(world, *client),
+            format_config_duration(*per_record)
+        )),
+        Reason::FailingRecord { partition, offset, .. } => {
+            Some(format!("The application keeps failing on the record at offset {offset} of `{partition}`."))
+        }
+        _ => None,
+    }
 }
 
 /// Describes the wait for an obstacle. Without an end, it's described as ongoing.
@@ -50,14 +59,25 @@ pub(super) fn describe(world: &World, obstacle: &Obstacle, start: SimTime, end: 
         setting.suggestion = setting.suggestion.filter(|lower| (*lower as u64) < until.since(start).as_millis());
     }
 
-    // A client often starts its timer over just before it finds a way around.
+    // A client often restarts an expired timer just before it recovers, so use the deadline that expired.
     let has_ended_wait = |expired_at: &SimTime| end.is_some_and(|end| end <= *expired_at + StallWait::SHORT);
+    let deadline = obstacle.expired_at.filter(has_ended_wait).or(obstacle.until);
+
+    // If something else ended the wait, a shorter timer only helps if it would have expired first.
+    if let Some((setting, end)) = setting.as_mut().filter(|it| it.name.ends_with(".ms")).zip(end)
+        && deadline.is_none_or(|deadline| end + StallWait::SHORT < deadline)
+    {
+        let is_sooner = |lower: &i64| SimDuration::from_millis(*lower as u64) + StallWait::SHORT < end.since(start);
+        setting.suggestion = setting.suggestion.filter(is_sooner);
+    }
+
     StallWait {
         start,
         end,
         label: label.into(),
         text,
-        deadline: obstacle.expired_at.filter(has_ended_wait).or(obstacle.until),
+        // One throttle follows another.
+        deadline: deadline.filter(|_| !matches!(obstacle.reason, Reason::Throttled { .. })),
         setting,
         remedy: remedy(world, &obstacle.reason).filter(|_| end.is_none()),
     }
@@ -122,7 +142,7 @@ impl Sentences<'_> {
                 ),
             ),
             Reason::NoEligibleReplica => {
-                ("No leader", format!("The controller {had} no record of any replica that's safe to elect."))
+                ("No leader", format!("The controller {had} no replica that it could safely elect."))
             }
             Reason::OnlyReplica { broker } => (
                 "No leader",
@@ -336,6 +356,10 @@ impl Sentences<'_> {
                 "Gathering members",
                 format!("The group was empty, so the coordinator {waited} for more members to join."),
             ),
+            Reason::MemberSession { member, is_restarted: true, .. } => (
+                "Detecting the failure",
+                format!("A new coordinator started `{member}`'s session over, and {waited} for it to expire."),
+            ),
             Reason::MemberSession { member, is_static: true, .. } => (
                 "Waiting for a static member",
                 format!("The coordinator {waited} for static member `{member}` to return or time out."),
@@ -353,9 +377,9 @@ impl Sentences<'_> {
             Reason::NextHeartbeat { member, .. } => (
                 "Waiting for a heartbeat",
                 format!(
-                    "{} only {} of the rebalance from its next heartbeat.",
+                    "{} {} learn about the rebalance until its next heartbeat.",
                     name(member),
-                    tense("learned", "learns")
+                    tense("didn't", "won't")
                 ),
             ),
             Reason::Rejoining => ("Rebalancing", format!("The members {were} getting their new assignment.")),
@@ -394,7 +418,7 @@ fn setting(world: &World, reason: &Reason) -> Option<Setting> {
     let timer =
         |name, owner, value: &SimDuration, common: &[i64]| number(name, owner, value.as_millis() as i64, common);
 
-    // For the newer protocols, Kafka's defaults are also the lowest values that it accepts by default.
+    // In the consumer and share protocols, each default equals its default minimum, so both have to be lowered.
     let group_timer = |protocol: &str, name: &str, value: &SimDuration, lower: i64| {
         let setting = number(&format!("group.{protocol}.{name}"), Cluster, value.as_millis() as i64, &[lower])?;
         Some(Setting { minimum: Some(format!("group.{protocol}.min.{name}")), ..setting })

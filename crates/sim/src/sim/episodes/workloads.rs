@@ -32,7 +32,7 @@ impl World {
             Node::Server(server) if self.has_failed_disk(host) => (Origin::BrokenDisk(host), server.has_halted()),
             Node::Server(server) => (Origin::Process(host), server.has_halted()),
             Node::Consumer(consumer) => {
-                // An application that crashes does so in the same step. Any other error may have been harmless.
+                // A crash happens in the same step as its error. An earlier error only counts if the consumer failed.
                 let is_fatal = at == self.now() || at >= start && WaitingReads(consumer).has_failed();
                 let stops = self.episodes.origins.get(&Origin::Process(host));
                 let was_stopped = stops.iter().any(|action| action.is_command && action.at >= start);

@@ -162,7 +162,14 @@ impl<'a> Recorder<'a> {
         let (timeout, now) = (known.session_timeout, self.inquiry.now);
         let protocol = state.protocol.unwrap_or(GroupKind::Classic);
         let member = member_name::split(member).0.into();
-        let reason = Reason::MemberSession { member, host: Some(host), timeout, protocol, is_static: false };
+        let reason = Reason::MemberSession {
+            member,
+            host: Some(host),
+            timeout,
+            protocol,
+            is_static: false,
+            is_restarted: false,
+        };
         Basis::expiry(reason, causes, earlier(now, timeout), now)
     }
 
