@@ -337,7 +337,7 @@ fn an_open_transaction_stalls_a_read_committed_consumer() {
     assert_verdict(
         &compare_setting_from_start(branches(), producer("tx"), "transaction.timeout.ms", "5000"),
         "`g` stalled for 63..74 s with `transaction.timeout.ms=60000` and stalled for 8..19 s with it set to `5000`.",
-        "`t1`'s open transaction kept `read_committed` consumers from reading",
+        "`t1`’s open transaction kept `read_committed` consumers from reading",
     );
     let uncommitted =
         compare_setting_from_start(branches(), Owner::Consumer("rc".into()), "isolation.level", "read_uncommitted");

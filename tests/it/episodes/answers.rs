@@ -395,7 +395,7 @@ fn a_higher_min_isr_is_only_blamed_if_the_old_one_would_be_met() {
     check_traffic(&format!("{raise}\nstop broker 3\nrun 5s"), &["can't write", "replicas=3", "stop broker 3"]);
 
     let pair = TRAFFIC.replace("1:2:3,2:3:1", "1:3");
-    check(&format!("{CLUSTER}{pair}\n{raise}\nstop broker 3\nrun 5s"), &["No client", "replicas=3", "can't write"]);
+    check(&format!("{CLUSTER}{pair}\n{raise}\nstop broker 3\nrun 5s"), &["replicas=3", "No client", "can't write"]);
 }
 
 #[test]
@@ -595,7 +595,7 @@ consumer w --count 2 --topic u --group s --share\nrun 15s";
 
 #[test]
 fn a_removed_member_can_keep_processing() {
-    let setup = "kafka-topics.sh --create --topic u --replica-assignment 1,1\nproducer q --topic u --rate 10/s
+    let setup = "kafka-topics.sh --create --topic u --replica-assignment 2,2\nproducer q --topic u --rate 10/s
 consumer c --count 2 --topic u --group g --command-property session.timeout.ms=10000\nrun 12s";
     let phrases = ["processed again", "cut consumer c-2", "c-2 was removed from the group, but kept processing"];
     check(&format!("{CLUSTER}\n{setup}\ncut consumer c-2 coordinator(g)\nrun 25s"), &phrases);

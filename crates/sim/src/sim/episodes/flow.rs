@@ -87,7 +87,8 @@ impl Waits {
 
             // A short wait hardly changes a stall, unless it's what started it.
             let min_blamed = if is_slow(obstacle) { MIN_RECORD_WAIT } else { min_blamed };
-            if start == self.start() && obstacle.is_certain || until.unwrap_or(end).since(start) >= min_blamed {
+            let is_trigger = start == self.start() && obstacle.is_certain && !is_slow(obstacle);
+            if is_trigger || until.unwrap_or(end).since(start) >= min_blamed {
                 causes.add(&blamed);
             }
         }

@@ -167,8 +167,9 @@ impl World {
             *retried = (now, Causes::from_iter([retried.1.clone(), stall.0.causes(now)]));
         }
 
-        // A transaction that a command left open has been delayed by whatever stalled its records.
-        if self.producer_on(host).is_some_and(|producer| producer.config().transactional_id.is_some()) {
+        // If a command has left a transaction open, only this delay has kept it from timing out by now.
+        let config = self.producer_on(host).map(|it| it.config()).filter(|config| config.transactional_id.is_some());
+        if config.is_some_and(|config| now.since(start).as_millis() as i64 >= config.transaction_timeout_ms.into()) {
             let told = self.episodes.origins.get(&Origin::Application(host));
             if !told.is_empty() {
                 self.episodes.origins.set(Origin::Application(host), Causes::from_iter([told, stall.0.causes(now)]));

@@ -59,7 +59,9 @@ impl World {
     /// Reviews a command's effects right away, so that its episode is complete before time moves on.
     pub(in crate::sim) fn review_command(&mut self) {
         self.explain_decisions(None);
-        if self.episodes.schedule.changed_at == Some(self.now()) && self.episodes.schedule.gap <= MIN_GAP {
+        let Schedule { changed_at, alert_until, gap, .. } = self.episodes.schedule;
+        let has_just_changed = changed_at.is_some() && alert_until == self.now() + ALERT_TIME;
+        if has_just_changed && gap <= MIN_GAP {
             self.review();
         }
     }
