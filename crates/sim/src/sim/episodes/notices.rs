@@ -302,7 +302,7 @@ impl Inquiry<'_> {
             return None;
         }
 
-        let topic = qualified(prefix, &consumer.assigned().iter().next()?.topic);
+        let topic = qualified(prefix, &consumer.assigned().first()?.topic);
         let partitions = (0..self.partition_count(&topic) as i32).map(|it| TopicPartition::new(topic.clone(), it));
         let records: i64 = partitions.filter_map(|tp| end(&tp)).sum();
         let text = format!(
