@@ -103,12 +103,22 @@ impl Pattern {
     fn match_length(&self, text: &[u8]) -> Option<usize> {
         let mut rest = starts_with(text, &self.parts[0]).then(|| &text[self.parts[0].len()..])?;
         for part in &self.parts[1..] {
-            let mut gap = rest.iter().take(MAX_GAP_BYTES + 1).take_while(|byte| **byte != b'\n').enumerate();
-            let (skipped, _) =
-                gap.find(|(offset, byte)| Some(*byte) == part.first() && starts_with(&rest[*offset..], part))?;
-            rest = &rest[skipped + part.len()..];
+            rest = &rest[find_after_gap(rest, part)? + part.len()..];
         }
         Some(text.len() - rest.len())
+    }
+}
+
+/// Returns where a part starts, if that's within one gap and on the same line. Most of a log's time is spent here.
+fn find_after_gap(text: &[u8], part: &[u8]) -> Option<usize> {
+    let (gap, first) = (&text[..text.len().min(MAX_GAP_BYTES + 1)], *part.first()?);
+    let mut start = 0;
+    loop {
+        start += gap[start..].iter().position(|byte| *byte == first)?;
+        if starts_with(&text[start..], part) {
+            return (!gap[..start].contains(&b'\n')).then_some(start);
+        }
+        start += 1;
     }
 }
 

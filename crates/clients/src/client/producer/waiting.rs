@@ -4,6 +4,7 @@ use super::txn_sender::TxnRequestState;
 use super::{Producer, ProducerRequestContext};
 use crate::base::{SimDuration, SimTime, TopicPartition};
 use crate::client::waits::{Addresses, BrokerWait, ClientWait};
+use terrarium_protocol::network::ConnectionWait;
 
 /// A view of a producer's unfinished records.
 #[derive(Clone, Copy, Debug)]
@@ -73,6 +74,11 @@ impl<'a> WaitingWrites<'a> {
             Some(broker) => ClientWait::Leader(producer.net.broker_wait(broker)),
             None => ClientWait::Metadata,
         }
+    }
+
+    pub fn is_throttled(self) -> bool {
+        let mut waits = self.0.net.metadata().brokers().keys().map(|broker| self.0.net.broker_wait(*broker));
+        waits.any(|wait| matches!(wait.connection, ConnectionWait::Throttle { .. }))
     }
 
     pub fn addresses(self) -> Addresses<'a> {

@@ -99,7 +99,13 @@ impl Inquiry<'_> {
             let obstacle = self.transaction_state_obstacle(self.world.cluster_of(host), id)?;
             Some(Obstacle { is_certain: obstacle.is_certain && waiting.blocking_call().is_some(), ..obstacle })
         });
-        self.with_partition(in_partition(tp), last_of([own, rejected, coordinator]), host, tp)
+        let obstacle = self.with_partition(in_partition(tp), last_of([own, rejected, coordinator]), host, tp)?;
+
+        // A quota that is throttling it on another broker would hold up this partition too.
+        Some(match obstacle.is_certain && waiting.is_throttled() {
+            true => obstacle.also_blaming(&self.origins.quota(self.client_id(caller))),
+            false => obstacle,
+        })
     }
 
     /// Returns whether a broker is holding a producer's request until a partition's high watermark advances.
@@ -330,8 +336,7 @@ impl Inquiry<'_> {
         let client = caller.host;
         let own = match wait.connection {
             ConnectionWait::Throttle { until } => {
-                let name = self.world.host(client).node.client_name().unwrap_or_default();
-                let client_id = caller.config.client_id.as_deref().unwrap_or(name);
+                let client_id = self.client_id(caller);
                 let reason = Reason::Throttled { client, quota: self.origins.quotas.get(client_id).cloned() };
                 return Some(Obstacle::possible(reason, self.origins.quota(client_id)).until(until));
             }
@@ -342,6 +347,11 @@ impl Inquiry<'_> {
         };
         let wrong_address = self.wrong_address(client, wait.broker, broker);
         last_of([own, wrong_address, self.injected_fault(client, wait), self.slowness(client, broker)])
+    }
+
+    fn client_id<'c>(&'c self, caller: Caller<'c>) -> &'c str {
+        let name = self.world.host(caller.host).node.client_name().unwrap_or_default();
+        caller.config.client_id.as_deref().unwrap_or(name)
     }
 
     fn injected_fault(&self, client: HostId, wait: BrokerWait) -> Option<Obstacle> {

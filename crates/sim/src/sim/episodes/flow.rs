@@ -19,6 +19,8 @@ const RECOVERY_TIME: SimDuration = SimDuration::from_millis(500);
 pub(super) struct Flow {
     /// When a record last got through, or the client last had nothing to wait for.
     flowed_at: SimTime,
+    /// When a review last looked for its obstacle.
+    pub(super) examined_at: SimTime,
     /// Since when records have been waiting.
     waiting_since: Option<SimTime>,
     /// The next offset to read, once that's known.
@@ -158,7 +160,7 @@ impl Waits {
 
 impl Flow {
     pub(super) fn new(now: SimTime) -> Self {
-        Self { flowed_at: now, ..Self::default() }
+        Self { flowed_at: now, examined_at: now, ..Self::default() }
     }
 
     pub(super) fn waits(&self) -> Option<&Waits> {
@@ -168,6 +170,11 @@ impl Flow {
     /// Returns whether a record got through so recently that nothing can be overdue.
     pub(super) fn is_fresh(&self, now: SimTime) -> bool {
         self.idle_time(now) < IN_FLIGHT_TIME
+    }
+
+    /// Returns whether its records are getting through, so that only a new change could stop them.
+    pub(super) fn is_flowing(&self, now: SimTime) -> bool {
+        self.stall.is_none() && self.is_fresh(now)
     }
 
     pub(super) fn idle_time(&self, now: SimTime) -> SimDuration {

@@ -295,13 +295,21 @@ impl Inquiry<'_> {
         let in_group = in_group.filter(|it| !(unavailable.is_some() && it.reason.is_clients_own()));
         let obstacle = last_of([unavailable, in_group])?;
 
-        // A dead member's own partitions would be stuck without any rebalance.
+        // The partitions of a member that is dead or closing would be stuck without any rebalance.
         let members = readers.info(self).into_iter().flat_map(|info| &info.members);
         let mut owners = members.filter(|it| it.assigned.contains(tp)).filter_map(|it| readers.consumer_of(it));
-        let is_own = matches!(obstacle.reason, Reason::MemberSession { .. })
-            && owners.all(|(host, _)| !self.world.is_working(host) || Some(host) == obstacle.reason.awaited_host());
-        let causes = if is_own { &Causes::default() } else { &readers.rebalance_causes };
-        Some(Obstacle { is_certain: true, ..obstacle.blaming(causes) })
+        let is_gone = |(host, consumer): (HostId, &Consumer)| match obstacle.reason {
+            Reason::MemberSession { host: awaited, .. } => !self.world.is_working(host) || Some(host) == awaited,
+            _ => consumer.is_closing(),
+        };
+        let obstacle = match obstacle.causes.is_empty() {
+            true => obstacle.blaming(&readers.rebalance_causes),
+            false if owners.next().map_or(matches!(obstacle.reason, Reason::MemberSession { .. }), is_gone) => obstacle,
+            // On its own, a rebalance would have been over in a moment.
+            false if obstacle.aggravating.is_empty() => obstacle.prolonged_by(&readers.rebalance_causes),
+            false => obstacle.blaming(&readers.rebalance_causes),
+        };
+        Some(Obstacle { is_certain: true, ..obstacle })
     }
 
     /// Returns the command that added a partition, or else created its topic.

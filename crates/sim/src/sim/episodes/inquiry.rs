@@ -6,7 +6,7 @@ use crate::base::reports::Exchange;
 use crate::base::{ConnId, HostId, SimTime, SortedMap, TopicPartition};
 use crate::cluster::{Controller, PartitionRegistration};
 use crate::sim::World;
-use std::cell::OnceCell;
+use std::cell::{OnceCell, RefCell};
 
 /// Follows waits through the world as it is now. It never changes the world.
 pub(super) struct Inquiry<'a> {
@@ -16,14 +16,16 @@ pub(super) struct Inquiry<'a> {
     /// These are for each cluster, and are needed for every partition.
     metadata: [OnceCell<Option<&'a Controller>>; 2],
     pub(super) controllers: [OnceCell<Result<HostId, Obstacle>>; 2],
+    /// A partition can hold up its neighbors, so each of them asks about it.
+    pub(super) replication: RefCell<SortedMap<TopicPartition, Option<Obstacle>>>,
     /// By follower and leader.
     pub(super) replica_fetches: OnceCell<SortedMap<(HostId, HostId), Exchange>>,
 }
 
 impl<'a> Inquiry<'a> {
     pub(super) fn new(world: &'a World, origins: &'a Origins) -> Self {
-        let (metadata, controllers, replica_fetches) = Default::default();
-        Self { world, now: world.now(), origins, metadata, controllers, replica_fetches }
+        let (metadata, controllers, replication, replica_fetches) = Default::default();
+        Self { world, now: world.now(), origins, metadata, controllers, replication, replica_fetches }
     }
 
     pub(super) fn origin(&self, origin: Origin) -> Causes {
@@ -90,6 +92,11 @@ impl<'a> Inquiry<'a> {
         // Requests take so little CPU time that a slow CPU hardly adds to any other delay.
         let cpu = |id| (self.world.host(id).slow_cpu > 1).then(|| slow(SlowPart::Cpu, id, Origin::SlowCpu(id)));
         last_of([link].into_iter().chain(hosts)).or_else(|| last_of([cpu(a), cpu(b)]))
+    }
+
+    /// Returns whether an obstacle only adds a fraction of a millisecond to each request.
+    pub(super) fn is_slightly_slow_cpu(&self, obstacle: &Obstacle) -> bool {
+        matches!(obstacle.reason, Reason::Slow { part: SlowPart::Cpu, host } if self.world.host(host).slow_cpu < 10)
     }
 }
 

@@ -432,9 +432,9 @@ impl Obstacle {
         Self { aggravating: self.causes.clone(), ..self }
     }
 
-    /// Blames the failover that has started this obstacle's timer over.
-    pub(super) fn prolonged_by(mut self, failover: &Causes) -> Self {
-        let mut others = failover.clone();
+    /// Adds causes that only matter together with its own, such as a failover that has started its timer over.
+    pub(super) fn prolonged_by(mut self, causes: &Causes) -> Self {
+        let mut others = causes.clone();
         others.remove(&self.causes);
         self.causes.add(&others);
         self.aggravating.add(&others);

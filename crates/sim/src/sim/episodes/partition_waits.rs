@@ -136,6 +136,15 @@ impl Inquiry<'_> {
 
     /// Returns what keeps a working leader's high watermark from advancing.
     pub(super) fn replication_obstacle(&self, tp: &TopicPartition) -> Option<Obstacle> {
+        if let Some(known) = self.replication.borrow().get(tp) {
+            return known.clone();
+        }
+        let obstacle = self.find_replication_obstacle(tp);
+        self.replication.borrow_mut().insert(tp.clone(), obstacle.clone());
+        obstacle
+    }
+
+    fn find_replication_obstacle(&self, tp: &TopicPartition) -> Option<Obstacle> {
         let (registration, leader) = (self.registration(tp)?, self.leader(tp)?);
         let log_end_offset = self.world.replica(registration.leader, tp)?.log_end_offset();
         let local = self.world.split_partition(tp).1;
@@ -152,12 +161,11 @@ impl Inquiry<'_> {
     fn below_min_isr(&self, tp: &TopicPartition, leader: HostId, isr: &[i32], min_isr: usize) -> Obstacle {
         let replicas = self.registration(tp).map_or(&[][..], |registration| &registration.replicas);
         let missing = || replicas.iter().filter(|id| !isr.contains(id));
-        let mut causes: Causes = missing().map(|id| self.why_out_of_sync(*id, Some(leader), tp)).collect();
+        let causes: Causes = missing().map(|id| self.why_out_of_sync(*id, Some(leader), tp)).collect();
 
         // A higher minimum is only to blame if the ISR would have met the earlier one.
-        if self.origins.earlier_min_isr.get(&tp.topic).is_some_and(|earlier| isr.len() >= *earlier) {
-            causes.add(&self.origins.config(&tp.topic, MIN_ISR, MIN_ISR));
-        }
+        let was_enough = self.origins.earlier_min_isr.get(&tp.topic).is_some_and(|earlier| isr.len() >= *earlier);
+        let raised = if was_enough { self.origins.config(&tp.topic, MIN_ISR, MIN_ISR) } else { Causes::default() };
         let reason = Reason::BelowMinIsr { isr: isr.len(), min_isr, replicas: replicas.len() };
 
         // If enough followers are fetching again, only the controller can hold them up.
@@ -168,8 +176,9 @@ impl Inquiry<'_> {
         let returning: Vec<HostId> = hosts.filter(is_able).collect();
         let no_controller = self.controller(self.world.cluster_of(leader)).err();
         match no_controller.or_else(|| self.fencing(leader)).filter(|_| isr.len() + returning.len() >= min_isr) {
-            Some(obstacle) => obstacle.blaming(&causes),
-            None => Obstacle::certain(reason, causes),
+            Some(obstacle) => obstacle.blaming(&causes).blaming(&raised),
+            None if causes.is_empty() => Obstacle::certain(reason, raised),
+            None => Obstacle::certain(reason, causes).prolonged_by(&raised),
         }
     }
 
@@ -244,16 +253,16 @@ impl Inquiry<'_> {
 
         // A follower that can't get metadata keeps fetching from the old leader.
         let replica = broker.and_then(|it| it.partition(&self.world.split_partition(tp).1));
-        let is_misled = replica
-            .zip(self.registration(tp))
-            .is_some_and(|(it, current)| it.metadata.leader_epoch < current.leader_epoch);
+        let registration = self.registration(tp);
+        let is_misled = replica.zip(registration).is_some_and(|(it, now)| it.metadata.leader_epoch < now.leader_epoch);
+        let is_held_back = registration.is_some_and(|it| !it.isr.contains(&id)) && is_stalled(self.world, tp, id);
 
         any_of([
             self.outage(follower),
             is_starting.then(|| self.why_stopped(follower)),
             self.cut(leader, follower),
             self.world.is_log_offline(follower, tp).then(|| self.origin(Origin::BrokenDisk(follower))),
-            is_stalled(self.world, tp, id).then(|| self.origin(Origin::Isr(tp.clone(), id))),
+            is_held_back.then(|| self.origin(Origin::Isr(tp.clone(), id))),
             is_misled.then(|| self.missing_metadata(follower)).flatten(),
         ])
     }
@@ -271,7 +280,8 @@ impl Inquiry<'_> {
         ]);
 
         let peer = leader.or_else(|| self.controller(self.world.cluster_of(host)).ok());
-        trouble.or_else(|| Some(self.slowness(host, peer?)?.causes)).unwrap_or_default()
+        let slowness = || self.slowness(host, peer?).filter(|it| !self.is_slightly_slow_cpu(it));
+        trouble.or_else(|| Some(slowness()?.causes)).unwrap_or_default()
     }
 
     /// Returns what keeps a replica from rejoining the ISR.

@@ -8,13 +8,16 @@ use super::origins::{Causes, Origin};
 use super::roster::{Roster, is_steady};
 use super::{Client, ClientState, Episodes, Member};
 use crate::base::{ConnId, HostId, SimDuration, SimTime, SortedSet, TopicPartition};
-use crate::client::{Consumer, Producer, Reads, WaitingReads, WaitingWrites};
+use crate::client::{Consumer, Reads, WaitingReads, WaitingWrites};
 use crate::machine::{qualified, qualified_partition};
 use crate::sim::World;
 use std::sync::Arc;
 
 /// The time between reviews when nothing has changed. A quiet world only checks for overdue records.
 const TICK: SimDuration = SimDuration::from_millis(250);
+
+/// The time between full reviews when every stall is only waiting for a timer or an operator.
+const SLOW_TICK: SimDuration = SimDuration::from_secs(1);
 
 /// Changes come in bursts, which share a review.
 const MIN_GAP: SimDuration = SimDuration::from_millis(10);
@@ -32,9 +35,20 @@ pub(super) struct Schedule {
     /// The first change since the last review.
     changed_at: Option<SimTime>,
     alert_until: SimTime,
+    /// When to take another look at the stalls whose obstacles are certain.
+    stalls_due_at: SimTime,
     gap: SimDuration,
     /// The number of reviews and changes so far.
     pub(super) count: u64,
+}
+
+/// How soon the clients need a full review.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Urgency {
+    Never,
+    /// Nothing can end their waits but a timer or a change.
+    WhenDue,
+    Now,
 }
 
 impl Schedule {
@@ -43,6 +57,13 @@ impl Schedule {
         self.changed_at.get_or_insert(now);
         self.alert_until = now + ALERT_TIME;
         self.next_at = self.next_at.min(self.last_at + self.gap);
+    }
+}
+
+impl Urgency {
+    fn of(waits: &Waits) -> Self {
+        let is_settled = waits.all.last().is_some_and(|(_, it)| it.is_certain && !it.reason.is_brief());
+        if is_settled { Self::WhenDue } else { Self::Now }
     }
 }
 
@@ -71,13 +92,15 @@ impl World {
         let mut episodes = std::mem::take(&mut self.episodes);
         let (world, now) = (&*self, self.now());
 
-        let is_overdue = episodes.find_waiting_records(world);
-        let mut next_at = now + TICK.max(episodes.schedule.gap * 4);
-        if is_overdue || now < episodes.schedule.alert_until || episodes.schedule.changed_at.is_some() {
+        let urgency = episodes.find_waiting_records(world);
+        let Schedule { changed_at, alert_until, mut stalls_due_at, .. } = episodes.schedule;
+        let is_due = urgency == Urgency::Now || urgency == Urgency::WhenDue && now >= stalls_due_at;
+        if is_due || now < alert_until || changed_at.is_some() {
             let roster = Roster::of(world);
             episodes.follow_controllers(world);
             episodes.find_clients(world, &roster);
-            next_at = episodes.follow_waits(world, &roster).map_or(next_at, |deadline| next_at.min(deadline));
+            let deadline = episodes.follow_waits(world, &roster);
+            stalls_due_at = deadline.map_or(now + SLOW_TICK, |deadline| deadline.min(now + SLOW_TICK));
         }
         episodes.count_losses(world);
         episodes.count_group_harm(world);
@@ -85,22 +108,26 @@ impl World {
 
         let flows: usize = episodes.clients.values().map(|state| state.flows.len()).sum();
         let gap = MIN_GAP.max(GAP_PER_FLOW * flows as u64);
-        let Schedule { alert_until, count, .. } = episodes.schedule;
-        let next_at = next_at.max(now + gap);
-        episodes.schedule = Schedule { next_at, last_at: now, changed_at: None, alert_until, gap, count: count + 1 };
+        let tick_at = now + TICK.max(episodes.schedule.gap * 4);
+        let next_at = if stalls_due_at > now { tick_at.min(stalls_due_at) } else { tick_at }.max(now + gap);
+        let count = episodes.schedule.count + 1;
+        episodes.schedule =
+            Schedule { next_at, last_at: now, changed_at: None, alert_until, stalls_due_at, gap, count };
         self.episodes = episodes;
     }
 }
 
 impl Episodes {
-    /// Notes which flows have records waiting. Returns whether any is stalled, or has waited too long.
-    fn find_waiting_records(&mut self, world: &World) -> bool {
+    /// Notes which flows have records waiting.
+    fn find_waiting_records(&mut self, world: &World) -> Urgency {
         let inquiry = Inquiry::new(world, &self.origins);
         let (now, last_review) = (world.now(), self.schedule.last_at);
 
-        let mut is_overdue = false;
+        let mut urgency = Urgency::Never;
         for (client, state) in self.clients.iter_mut() {
-            is_overdue |= matches!(state.rebalance_waits, Some((_, None)));
+            if let Some((waits, None)) = &state.rebalance_waits {
+                urgency = urgency.max(Urgency::of(waits));
+            }
             for (tp, flow) in state.flows.iter_mut() {
                 if flow.waits().is_some() || !flow.is_fresh(now) {
                     flow.set_waiting(match client {
@@ -108,22 +135,23 @@ impl Episodes {
                         Client::Application(..) => None,
                         _ => (!state.is_opaque && inquiry.has_unread(tp, flow.next_offset)).then_some(last_review),
                     });
-                    is_overdue |= flow.waits().is_some() || flow.overdue_since(now).is_some();
+                    let overdue = flow.overdue_since(now).map_or(Urgency::Never, |_| Urgency::Now);
+                    urgency = urgency.max(flow.waits().map_or(overdue, Urgency::of));
                 }
             }
         }
 
         // A record can be stuck in a partition that its producer has no flow for yet.
-        let is_stuck = |producer: &Producer| {
-            let oldest = WaitingWrites(producer).oldest().map(|(since, _)| since);
-            let since = oldest.or_else(|| WaitingWrites(producer).blocking_call());
-            since.is_some_and(|since| now.since(since) >= super::MIN_RECORD_WAIT + producer.config().linger)
+        let is_stuck = |(client, state): (&Client, &ClientState)| {
+            let Client::Producer(host) = client else { return false };
+            let is_stalled = || state.flows.values().any(|flow| flow.waits().is_some());
+            world.producer_on(*host).is_some_and(|producer| {
+                let oldest = WaitingWrites(producer).oldest().map(|(since, _)| since);
+                let since = oldest.or_else(|| WaitingWrites(producer).blocking_call());
+                since.is_some_and(|since| now.since(since) >= super::MIN_RECORD_WAIT + producer.config().linger)
+            }) && !is_stalled()
         };
-        let producers = self.clients.keys().filter_map(|client| match client {
-            Client::Producer(host) => world.producer_on(*host),
-            _ => None,
-        });
-        is_overdue || producers.into_iter().any(is_stuck)
+        if self.clients.iter().any(is_stuck) { Urgency::Now } else { urgency }
     }
 
     /// Remembers each cluster's controller, to blame whatever takes it out.
@@ -197,6 +225,10 @@ impl Episodes {
             let backlog = state.follow_backlog(now);
             for tp in &partitions {
                 let flow = state.flows.entry(tp.clone()).or_insert_with(|| inquiry.new_flow(&client, tp));
+                if self.schedule.changed_at.is_none() && flow.is_flowing(now) {
+                    continue;
+                }
+
                 let has_traffic = roster.busy_topics.contains(&tp.topic);
                 let obstacle = inquiry.obstacle(&client, &readers, tp, flow, has_traffic);
                 let obstacle = obstacle.map(|it| match it.reason {
@@ -207,8 +239,10 @@ impl Episodes {
                 deadline =
                     crate::base::earlier(deadline, obstacle.as_ref().and_then(|it| it.until).filter(|at| *at > now));
 
-                // Without a known change, a new obstacle appeared at some time since the last review.
-                let unknown = if flow.waits().is_some() { now } else { self.schedule.last_at };
+                // Without a known change, a new obstacle appeared at some time since the last look.
+                let earliest = SimTime(self.schedule.last_at.0.saturating_sub(SLOW_TICK.0));
+                let examined_at = std::mem::replace(&mut flow.examined_at, now).max(earliest);
+                let unknown = if flow.waits().is_some() { now } else { examined_at };
                 let since = self.schedule.changed_at.unwrap_or(unknown);
                 let ended = match obstacle {
                     None if !readers.consumers.is_empty() => flow.on_delivery(now).or_else(|| flow.end(now)),
