@@ -114,9 +114,11 @@ fn find_after_gap(text: &[u8], part: &[u8]) -> Option<usize> {
     let (gap, first) = (&text[..text.len().min(MAX_GAP_BYTES + 1)], *part.first()?);
     let mut start = 0;
     loop {
-        start += gap[start..].iter().position(|byte| *byte == first)?;
-        if starts_with(&text[start..], part) {
-            return (!gap[..start].contains(&b'\n')).then_some(start);
+        start += gap[start..].iter().position(|byte| *byte == first || *byte == b'\n')?;
+        if gap[start] == b'\n' {
+            return None;
+        } else if starts_with(&text[start..], part) {
+            return Some(start);
         }
         start += 1;
     }
