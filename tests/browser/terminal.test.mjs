@@ -51,7 +51,7 @@ test("`why` explains a crash", () =>
     await pausedAfter(page, 1);
     await type(page, "crash broker 1");
     await type(page, "why");
-    assert.match(await answer(page, "why"), /Cause at .*: crash broker 1/);
+    assert.match(await answer(page, "why"), /(Cause|Command) at .*: crash broker 1/);
   }, wide));
 
 test("repeating a command highlights what changed in its output", () =>

@@ -37,9 +37,9 @@ def test_the_wheel_has_type_hints_and_serves_the_page(terrarium):
 
 
 def test_why_says_what_the_brokers_saw_of_a_real_producer(kafka):
-    kafka.command("kafka-topics.sh --create --topic orders --replica-assignment 2:1:3")
+    kafka.command("kafka-topics.sh --create --topic teas --replica-assignment 2:1:3")
     producer = Producer({"bootstrap.servers": kafka.bootstrap_servers})
-    producer.produce("orders", b"tea")
+    producer.produce("teas", b"tea")
     assert producer.flush(10) == 0
 
     kafka.command("crash broker 2\nrun 15s")
