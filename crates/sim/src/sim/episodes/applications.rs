@@ -12,7 +12,7 @@ use crate::client::ApplicationKind;
 use crate::sim::host::Node;
 use crate::sim::{World, process_of};
 
-/// After this long without a record, the brokers can't tell whether an application still needs a partition.
+/// After this long without a record, an application may no longer need the partition.
 const MAX_IDLE_TIME: SimDuration = SimDuration::from_secs(10);
 
 pub(super) fn name(kind: ApplicationKind) -> &'static str {
