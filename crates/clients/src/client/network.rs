@@ -83,6 +83,8 @@ pub(super) struct NetworkClient<T> {
     equivalent_responses: u32,
     metadata_not_before: SimTime,
     metadata_in_flight: bool,
+    /// The node that sent the latest metadata.
+    informant: Option<NodeId>,
     /// When the client started waiting for the outstanding metadata refresh.
     metadata_missing_since: Option<SimTime>,
     logger: Option<&'static Logger>,
@@ -118,6 +120,7 @@ impl<T: Clone> NetworkClient<T> {
             equivalent_responses: 0,
             metadata_not_before: SimTime::ZERO,
             metadata_in_flight: false,
+            informant: None,
             metadata_missing_since: None,
             logger: None,
         }
@@ -253,7 +256,8 @@ impl<T: Clone> NetworkClient<T> {
         ctx: &mut Ctx<'_>,
     ) -> Vec<NetEvent<T>> {
         let dispatch = |event| match event {
-            network::NetEvent::Response(_, RequestContext::Metadata(tag), response) => {
+            network::NetEvent::Response(node, RequestContext::Metadata(tag), response) => {
+                self.informant = Some(node);
                 let ResponseKind::Metadata(body) = &response.body else {
                     panic!("the response type doesn't match the request: {response:?}")
                 };
@@ -487,6 +491,15 @@ impl<T: Clone> NetworkClient<T> {
     /// Returns the node that it's asking for metadata.
     pub(super) fn metadata_source(&self) -> Option<BrokerWait> {
         self.source(|context| matches!(context, RequestContext::Metadata(_)))
+    }
+
+    pub(super) fn informant(&self) -> Option<NodeId> {
+        self.informant
+    }
+
+    /// Returns what its connection to each broker is waiting for.
+    pub(super) fn broker_waits(&self) -> impl Iterator<Item = BrokerWait> {
+        self.metadata.brokers().keys().map(|broker| self.broker_wait(*broker))
     }
 
     /// Returns the node that has one of the client's own lookups.

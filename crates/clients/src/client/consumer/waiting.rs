@@ -90,11 +90,16 @@ impl<'a> WaitingReads<'a> {
 
     /// Returns its connection to each broker, apart from the separate one to its coordinator.
     pub fn connections(self) -> impl Iterator<Item = BrokerWait> + 'a {
-        self.0.net.metadata().brokers().keys().map(move |broker| self.0.net.broker_wait(*broker))
+        self.0.net.broker_waits()
     }
 
     pub fn addresses(self) -> Addresses<'a> {
         self.0.net.addresses()
+    }
+
+    /// Returns the broker that sent its latest metadata.
+    pub fn informant(self) -> Option<i32> {
+        self.0.net.informant()
     }
 
     /// Returns the broker that it's asking for metadata.

@@ -77,12 +77,16 @@ impl<'a> WaitingWrites<'a> {
     }
 
     pub fn is_throttled(self) -> bool {
-        let mut waits = self.0.net.metadata().brokers().keys().map(|broker| self.0.net.broker_wait(*broker));
-        waits.any(|wait| matches!(wait.connection, ConnectionWait::Throttle { .. }))
+        self.0.net.broker_waits().any(|wait| matches!(wait.connection, ConnectionWait::Throttle { .. }))
     }
 
     pub fn addresses(self) -> Addresses<'a> {
         self.0.net.addresses()
+    }
+
+    /// Returns the broker that sent its latest metadata.
+    pub fn informant(self) -> Option<i32> {
+        self.0.net.informant()
     }
 
     /// Returns the broker that it's asking for metadata.

@@ -105,6 +105,7 @@ impl World {
             | Reason::BrokerStartup { .. }
             | Reason::LeaderMetadata { .. }
             | Reason::CutFromController { .. }
+            | Reason::StaleMetadata { .. }
             | Reason::FailedDisk { .. } => Blocker::BrokerDown,
             Reason::LaggingFollower { .. } | Reason::IsrChange { .. } | Reason::OutOfSync { .. } => {
                 Blocker::SlowFollower

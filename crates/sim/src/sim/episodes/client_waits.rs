@@ -197,8 +197,9 @@ impl Inquiry<'_> {
                 // It also waits for its last fetches.
                 let caller = Caller { host: client, config: &consumer.config().common, lookup: None };
                 let fetch = || last_of(WaitingReads(consumer).connections().map(|wait| self.hang(caller, wait)));
-                let closing = Obstacle::certain(Reason::Closing { client }, Causes::default());
-                commit.or_else(fetch).unwrap_or(closing).blaming(&self.why_stopped(client))
+                let told = self.why_stopped(client);
+                let held_up = commit.map(|it| it.blaming(&told)).or_else(|| Some(fetch()?.prolonged_by(&told)));
+                held_up.unwrap_or_else(|| Obstacle::certain(Reason::Closing { client }, told))
             }
             Activity::Paused => Obstacle::possible(Reason::PausedPartition { client }, told()),
             Activity::Failed => Obstacle::certain(Reason::FailedPartition { client }, Causes::default()),
@@ -253,11 +254,27 @@ impl Inquiry<'_> {
             let path = self.broker_path(caller, wait?, self.world.host_of_node(wait?.broker)?);
             path.filter(|it| !it.reason.is_brief())
         };
-        let obstacle = misled().or_else(lookup).or_else(|| slow(caller.lookup)).or_else(|| slow(wait));
+        let obstacle = misled().or_else(lookup).or_else(|| self.stale_metadata(client, tp));
+        let obstacle = obstacle.or_else(|| slow(caller.lookup)).or_else(|| slow(wait));
 
         // A consumer always finds out, but a producer only does once it has something to send.
         let finding = Obstacle { is_certain: self.world.consumer_on(client).is_some(), ..finding };
         Some(obstacle.unwrap_or(finding).blaming(&moved))
+    }
+
+    /// Returns the obstacle if a client keeps getting its metadata from a broker that hasn't heard of an election.
+    fn stale_metadata(&self, client: HostId, tp: &TopicPartition) -> Option<Obstacle> {
+        let from_producer = self.world.producer_on(client).map(|producer| WaitingWrites(producer).informant());
+        let informant = from_producer.or_else(|| Some(WaitingReads(self.world.consumer_on(client)?).informant()))??;
+        let broker = self.world.host_of_node(informant).filter(|host| self.world.is_working(*host))?;
+        let causes = self.missing_metadata(broker)?;
+
+        let local = self.world.split_partition(tp).1;
+        let topic = self.world.broker_on(broker)?.metadata_image().topics().by_name(&local.topic)?;
+        let is_stale = topic.partitions.get(&tp.partition)?.leader != self.registration(tp)?.leader;
+        let is_consumer = self.world.consumer_on(client).is_some();
+        let obstacle = Obstacle::possible(Reason::StaleMetadata { client, broker }, causes);
+        is_stale.then_some(Obstacle { is_certain: is_consumer, ..obstacle })
     }
 
     /// Returns the obstacle if a client's link to a broker is cut. Fencing that broker would end it too.

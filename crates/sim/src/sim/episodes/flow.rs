@@ -25,8 +25,10 @@ pub(super) struct Flow {
     waiting_since: Option<SimTime>,
     /// The next offset to read, once that's known.
     pub(super) next_offset: Option<i64>,
-    /// For an application, the process that last got a record through.
+    /// The process that last got a record through.
     pub(super) process: Option<HostId>,
+    /// What took the partition from that process, until its group has settled again.
+    pub(super) revoked_by: Causes,
     /// What the waiting records are held up by, until they have waited long enough for a stall.
     delay: Option<Box<Obstacle>>,
     stall: Option<Box<OpenStall>>,

@@ -26,7 +26,7 @@ pub(super) struct Readers<'a> {
     pub(super) consumers: Vec<(HostId, &'a Consumer)>,
     /// The group's members, if they aren't simulated consumers.
     pub(super) members: Vec<Member>,
-    /// What started the group's latest rebalance.
+    /// What started the rebalance that is moving the partition in question.
     pub(super) rebalance_causes: Causes,
     /// The group as its coordinator has it.
     pub(super) info: OnceCell<Option<GroupInfo>>,
@@ -98,6 +98,14 @@ impl Inquiry<'_> {
             ]);
         }
 
+        // A rebalance only takes a moment, so it adds nothing to a fault that blocks both the coordinator and the partition.
+        let absorb = |obstacle: Obstacle| match &in_partition {
+            Some(blocked) if obstacle.via.is_some() && obstacle.aggravating.overlaps(&blocked.causes) => {
+                Obstacle { aggravating: obstacle.causes.clone(), ..obstacle }
+            }
+            _ => obstacle,
+        };
+
         // One owner that can read is enough, even if the group has already given up on it.
         let working = readers.consumers.iter().filter(|(host, _)| self.world.is_working(*host));
         let owners = working.filter_map(|(host, it)| Some((*host, *it, WaitingReads(it).partition(&local, self.now)?)));
@@ -106,7 +114,7 @@ impl Inquiry<'_> {
             if wait == ClientWait::Nothing {
                 return None;
             }
-            let own = self.owner_obstacle(readers, (host, consumer), &wait, tp);
+            let own = self.owner_obstacle(readers, (host, consumer), &wait, tp).map(absorb);
             let obstacle = self.with_partition(in_partition.clone(), own, host, tp)?;
             if !obstacle.is_certain {
                 return Some(obstacle);
@@ -120,10 +128,8 @@ impl Inquiry<'_> {
         let obstacle = blocked.map(|it| it.blaming(&stopped)).or_else(|| {
             let unowned = self.assignment_obstacle(readers, tp, progress);
             let is_blocked = in_partition.as_ref().is_some_and(|it| it.is_certain);
-            last_of([
-                in_partition,
-                unowned.filter(|it| !(is_blocked && it.reason.is_clients_own() && it.via.is_none())),
-            ])
+            let unowned = unowned.filter(|it| !(is_blocked && it.reason.is_clients_own() && it.via.is_none()));
+            last_of([in_partition.clone(), unowned.map(absorb)])
         })?;
 
         if !obstacle.is_certain {
@@ -353,7 +359,15 @@ impl Inquiry<'_> {
         let is_target = |member: &MemberInfo| member.target.as_ref().is_some_and(|(_, target)| target.contains(tp));
 
         match info.state {
-            "PreparingRebalance" | "CompletingRebalance" => self.rebalance_obstacle(readers, info),
+            "PreparingRebalance" | "CompletingRebalance" => {
+                // Without this rebalance, a member that doesn't have the partition couldn't hold it up.
+                let mut obstacle = self.rebalance_obstacle(readers, info)?;
+                let others = info.members.iter().filter(|member| !member.assigned.contains(tp));
+                for (host, _) in others.filter_map(|member| readers.consumer_of(member)) {
+                    obstacle.redundant.remove(&self.origin(Origin::Membership(host)));
+                }
+                Some(obstacle)
+            }
             _ if info.members.iter().any(|it| it.assigned.contains(tp)) => waiting_for(&|it| it.assigned.contains(tp)),
 
             // A member that hasn't reached the group's epoch may still have to release the partition.

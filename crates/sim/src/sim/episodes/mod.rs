@@ -115,6 +115,8 @@ struct ClientState {
     /// What started the group's latest rebalance, and whether that rebalance is over.
     rebalance_causes: Causes,
     is_settled: bool,
+    /// Since when a member or the coordinator has held up that rebalance, and why.
+    holdup: Option<(SimTime, Causes)>,
     /// What started the last rebalance before that one that had a cause.
     earlier_causes: Causes,
     /// How many partitions its members had when it was last settled.
@@ -158,6 +160,7 @@ impl World {
         let now = self.now();
         let flow = self.episodes.clients.get_mut(&client)?.flows.get_mut(tp)?;
         flow.next_offset = next_offset.or(flow.next_offset);
+        flow.process = Some(host);
 
         let stall = flow.on_delivery(now)?;
         let start = stall.0.start();

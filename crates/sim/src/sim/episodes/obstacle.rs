@@ -164,6 +164,10 @@ pub(super) enum Reason {
         follower: HostId,
         age: SimDuration,
     },
+    StaleMetadata {
+        client: HostId,
+        broker: HostId,
+    },
     RequestTimeout {
         client: HostId,
         broker: Option<HostId>,
@@ -385,6 +389,7 @@ impl Reason {
             Self::RequestTimeout { .. }
                 | Self::ConnectTimeout { .. }
                 | Self::MetadataAge { .. }
+                | Self::StaleMetadata { .. }
                 | Self::Bootstrap { .. }
         )
     }
@@ -429,7 +434,7 @@ impl Obstacle {
 
     /// Marks an obstacle that doesn't stall any client until something else goes wrong.
     pub(super) fn only_aggravating(self) -> Self {
-        Self { aggravating: self.causes.clone(), ..self }
+        Self { aggravating: self.causes.clone(), redundant: Causes::default(), ..self }
     }
 
     /// Adds causes that only matter together with its own, such as a failover that has started its timer over.

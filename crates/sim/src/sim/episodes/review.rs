@@ -6,7 +6,7 @@ use super::inquiry::Inquiry;
 use super::obstacle::{GroupKind, Obstacle, Reason};
 use super::origins::{Causes, Origin};
 use super::roster::{Roster, is_steady};
-use super::{Client, ClientState, Episodes, Member};
+use super::{Client, ClientState, Episodes, MAX_BRIEF_WAIT, Member};
 use crate::base::{ConnId, HostId, SimDuration, SimTime, SortedSet, TopicPartition};
 use crate::client::{Consumer, Reads, WaitingReads, WaitingWrites};
 use crate::machine::{qualified, qualified_partition};
@@ -202,9 +202,6 @@ impl Episodes {
 
             if readers.group.is_some() {
                 self.follow_members(world, &readers, &mut state);
-                if !state.is_settled {
-                    readers.rebalance_causes = state.rebalance_causes.clone();
-                }
                 if state.is_opaque {
                     readers.members = state.members.clone();
                 }
@@ -212,6 +209,12 @@ impl Episodes {
 
             let inquiry = Inquiry::new(world, &self.origins);
             let rebalance = readers.info(&inquiry).and_then(|info| inquiry.rebalance_obstacle(&readers, info));
+            if let Some(group) = readers.group {
+                let outage = (!state.is_settled).then(|| inquiry.offsets_obstacle(group, true)).flatten();
+                let mut holdups = outage.iter().chain(&rebalance).filter(|it| it.is_certain && !it.causes.is_empty());
+                state.follow_holdup(holdups.next().map(|it| it.causes.clone()), now);
+                state.follow_revocations(&inquiry);
+            }
             state.follow_rebalance(rebalance, self.schedule.changed_at.unwrap_or(now));
 
             let partitions = inquiry.partitions_of(&client, &readers, &state);
@@ -229,6 +232,7 @@ impl Episodes {
                     continue;
                 }
 
+                readers.rebalance_causes = flow.revoked_by.clone();
                 let has_traffic = roster.busy_topics.contains(&tp.topic);
                 let obstacle = inquiry.obstacle(&client, &readers, tp, flow, has_traffic);
                 let obstacle = obstacle.map(|it| match it.reason {
@@ -358,6 +362,36 @@ impl ClientState {
             }
         }
         causes.clone()
+    }
+
+    /// Whatever holds up a rebalance for long is why the rest of it happens when it does.
+    fn follow_holdup(&mut self, holdup: Option<Causes>, now: SimTime) {
+        match (holdup, self.holdup.take()) {
+            (Some(causes), known) => self.holdup = known.or(Some((now, causes))),
+            (None, Some((since, causes))) if !self.is_settled && now.since(since) > MAX_BRIEF_WAIT => {
+                self.rebalance_causes.add(&causes);
+            }
+            (None, _) => {}
+        }
+    }
+
+    /// Updates what each partition's move would be blamed on. Once it has stalled, later changes can only prolong that.
+    fn follow_revocations(&mut self, inquiry: &Inquiry<'_>) {
+        let world = inquiry.world;
+        let has_left = |host: &HostId| {
+            !world.is_working(*host)
+                || world.consumer_on(*host).is_some_and(|it| it.is_closing() || it.membership().is_none())
+        };
+
+        for (_, flow) in self.flows.iter_mut() {
+            if self.is_settled {
+                flow.revoked_by = Causes::default();
+                flow.process = flow.process.filter(|host| self.members.iter().any(|it| it.host == Some(*host)));
+            } else if flow.waits().is_none() || flow.revoked_by.is_empty() {
+                let own = flow.process.filter(has_left).map(|host| inquiry.origin(Origin::Membership(host)));
+                flow.revoked_by = own.filter(|it| !it.is_empty()).unwrap_or_else(|| self.rebalance_causes.clone());
+            }
+        }
     }
 
     fn follow_rebalance(&mut self, obstacle: Option<Obstacle>, since: SimTime) {

@@ -270,6 +270,14 @@ impl Sentences<'_> {
                 "Wrong address",
                 format!("{} {couldnt} reach {} at its advertised address, `{address}`.", name(client), name(broker)),
             ),
+            Reason::StaleMetadata { client, broker } => (
+                "Stale metadata",
+                format!(
+                    "{} {was} getting its metadata from {}, which {couldnt} reach the controller.",
+                    name(client),
+                    name(broker)
+                ),
+            ),
             Reason::StaleFollower { client, follower, .. } => (
                 "Stale follower",
                 format!(
