@@ -606,3 +606,30 @@ fn a_timer_is_only_worth_lowering_if_it_would_expire_first() {
     check_traffic("run 5s\npause broker 1\nrun 2s\nresume broker 1\nrun 3s", &["is 9000.", "!Lowering it"]);
     check_traffic("run 5s\npause broker 1\nrun 6s\nresume broker 1\nrun 3s", &["is 9000. Lowering it to 4000"]);
 }
+
+#[test]
+fn a_broker_that_is_cut_off_hands_out_stale_metadata() {
+    let script = "cluster --brokers 3 --controllers 1 --network datacenter --set offsets.topic.num.partitions=1
+kafka-topics.sh --create --topic t --replica-assignment 1:2,3:2
+producer p --topic t --rate 20/s --keys uniform:100
+consumer c --topic t --group g
+run 10s
+crash broker 1
+run 3s
+cut broker 3 controller 101
+run 17s";
+    check(script, &["getting its metadata from broker 3, which", "reach the controller"]);
+}
+
+#[test]
+fn a_rebalance_that_was_held_up_shares_its_causes() {
+    let cooperative = "--topic t --group g --command-property partition.assignment.strategy=org.apache.kafka.clients.consumer.CooperativeStickyAssignor";
+    let commands = format!("consumer c1 {cooperative}\nrun 12s\nbusy c1 16s\nconsumer c2 {cooperative}\nrun 25s");
+    let mut runner = Script::parse(&format!("{CLUSTER}{TRAFFIC}\n{commands}")).unwrap().into_runner(1);
+    runner.finish();
+
+    // The partition that moves only stops after the busy member has rejoined.
+    let report = episodes(runner.world());
+    let handover = report.episodes.last().unwrap().stalls.iter().max_by_key(|stall| stall.start).unwrap();
+    assert_eq!(Vec::from_iter(handover.causes.iter().map(|it| &it.command[..7])), ["busy c1", "consume"]);
+}

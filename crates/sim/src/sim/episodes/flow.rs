@@ -2,6 +2,7 @@
 
 use super::obstacle::{Obstacle, Reason};
 use super::origins::{Action, Causes};
+use super::review::SLOW_TICK;
 use super::{MAX_BRIEF_WAIT, MIN_RECORD_WAIT};
 use crate::base::{HostId, SimDuration, SimTime};
 use std::sync::Arc;
@@ -47,8 +48,18 @@ struct OpenStall {
 #[derive(Clone, Debug)]
 pub(super) struct Waits {
     pub(super) all: Vec<(SimTime, Obstacle)>,
-    /// Each redundant cause, with the first and the last time that it was in the way.
-    redundant: Vec<(Arc<Action>, SimTime, SimTime)>,
+    redundant: Vec<RedundantCause>,
+}
+
+/// Something that would have blocked the same path, behind the wait that did.
+#[derive(Clone, Debug)]
+struct RedundantCause {
+    action: Arc<Action>,
+    /// The first and the last review that found it in the way.
+    first: SimTime,
+    last: SimTime,
+    /// How long it was going to stay there, as of the last one.
+    until: Option<SimTime>,
 }
 
 /// What a review found out about a flow.
@@ -78,9 +89,12 @@ impl Waits {
         // A slow part is only noticeable once it has held records up for longer than a healthy one might.
         let is_slow = |obstacle: &Obstacle| matches!(obstacle.reason, Reason::Slow { .. });
         for (start, until, obstacle) in self.spans() {
-            // If another timer would have outlasted the stall, then nothing can have made the stall longer.
             let mut blamed = obstacle.causes.clone();
-            let deadline = obstacle.blocked_anyway_until.max(earlier_deadline);
+
+            // If another timer would have outlasted the stall, then nothing can have made the stall longer.
+            // But if it ends as soon as a coordinator is back, the earlier timer must have been canceled.
+            let is_decisive = obstacle.via.is_some() && end.since(until.unwrap_or(end)) <= MAX_BRIEF_WAIT;
+            let deadline = obstacle.blocked_anyway_until.max(earlier_deadline.filter(|_| !is_decisive));
             let is_outlasted = deadline.is_some_and(|deadline| end.since(deadline) <= RECOVERY_TIME);
             if is_outlasted || Some(start) < operator_wait {
                 blamed.remove(&obstacle.aggravating);
@@ -103,9 +117,12 @@ impl Waits {
         }
 
         // A redundant cause only matters if it would have made for much of the stall on its own.
-        let lasting =
-            self.redundant.iter().filter(|(_, first, last)| last.since(*first).0 * 5 >= end.since(self.start()).0 * 2);
-        lasting.map(|(action, ..)| Causes::of(action.clone())).chain([causes]).collect()
+        let is_lasting = |cause: &&RedundantCause| {
+            let is_still_there = end.since(cause.last) <= SLOW_TICK;
+            let until = cause.until.filter(|_| is_still_there).unwrap_or_default().max(cause.last);
+            until.since(cause.first).0 >= end.since(self.start()).0 * 2 / 5
+        };
+        self.redundant.iter().filter(is_lasting).map(|it| Causes::of(it.action.clone())).chain([causes]).collect()
     }
 
     /// Returns the start of the last wait that no timer ended. It would have ended at the same time, however long the
@@ -123,18 +140,30 @@ impl Waits {
     }
 
     pub(super) fn new(start: SimTime, obstacle: Obstacle) -> Self {
-        let redundant = obstacle.redundant.iter().map(|action| (action.clone(), start, start)).collect();
-        Self { all: vec![(start, obstacle)], redundant }
+        let mut waits = Self { all: Vec::new(), redundant: Vec::new() };
+        waits.add_redundant(start, &obstacle);
+        waits.all.push((start, obstacle));
+        waits
     }
 
-    pub(super) fn add(&mut self, since: SimTime, mut obstacle: Obstacle) {
+    fn add_redundant(&mut self, since: SimTime, obstacle: &Obstacle) {
         for action in obstacle.redundant.iter() {
-            match self.redundant.iter().position(|(known, ..)| known.event == action.event) {
-                Some(index) => self.redundant[index].2 = since,
-                None if self.redundant.len() < MAX_WAITS => self.redundant.push((action.clone(), since, since)),
+            let cause = RedundantCause {
+                action: action.clone(),
+                first: since,
+                last: since,
+                until: obstacle.blocked_anyway_until,
+            };
+            match self.redundant.iter().position(|known| known.action.event == action.event) {
+                Some(index) => self.redundant[index] = RedundantCause { first: self.redundant[index].first, ..cause },
+                None if self.redundant.len() < MAX_WAITS => self.redundant.push(cause),
                 None => {}
             }
         }
+    }
+
+    pub(super) fn add(&mut self, since: SimTime, mut obstacle: Obstacle) {
+        self.add_redundant(since, &obstacle);
         if self.all.len() >= MAX_WAITS {
             obstacle = Obstacle { reason: Reason::TooManyWaits, until: None, message: None, via: None, ..obstacle };
         }

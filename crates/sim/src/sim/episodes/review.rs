@@ -17,7 +17,7 @@ use std::sync::Arc;
 const TICK: SimDuration = SimDuration::from_millis(250);
 
 /// The time between full reviews when every stall is only waiting for a timer or an operator.
-const SLOW_TICK: SimDuration = SimDuration::from_secs(1);
+pub(super) const SLOW_TICK: SimDuration = SimDuration::from_secs(1);
 
 /// Changes come in bursts, which share a review.
 const MIN_GAP: SimDuration = SimDuration::from_millis(10);
