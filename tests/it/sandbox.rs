@@ -8,7 +8,7 @@ use terrarium_model::activity::{Activity, suggested_what_ifs};
 use terrarium_model::experiment::ClusterNumbers;
 use terrarium_model::filter::Filter;
 use terrarium_model::metrics::{Axes, Chart};
-use terrarium_model::scenarios::{BuiltIn, SCENARIOS, Scenario, search, version_line};
+use terrarium_model::scenarios::{BuiltIn, SCENARIOS, Scenario, version_line};
 use terrarium_model::stage::Selection;
 use terrarium_watch::activity::activity;
 use terrarium_watch::history::lag_history;
@@ -332,13 +332,6 @@ fn crowded_fault_markers_share_a_label() {
             Chart { axes: Axes::of(Series::Lag, &[&metrics]), run: Some(&metrics), all_runs: &[], color: "key-0" };
         assert!(chart.svg(240.0, 96.0).contains(&format!(">{label}<")), "{label}");
     }
-}
-
-#[test]
-fn the_gallery_search_needs_every_word() {
-    let names = |query| search(query).iter().map(|it| it.name).collect::<Vec<_>>();
-    assert_eq!(names("Replaced LEADER doesn’t acks=1"), ["leader-cut-off"]);
-    assert_eq!((names(" ").len(), names("leader giraffe").len()), (SCENARIOS.len(), 0));
 }
 
 #[test]

@@ -1,9 +1,13 @@
 //! Searches the glossary, the error catalog, the lessons, and the scenarios.
 
-use crate::modules;
+mod extra_words;
+#[cfg(test)]
+mod question_tests;
+mod ranking;
+
 use terrarium_base::Sort;
 use terrarium_errors::{MESSAGES, Matcher, Message};
-use terrarium_model::scenarios::SCENARIOS;
+use terrarium_model::scenarios::{SCENARIOS, Scenario};
 use terrarium_model::terms::{term, terms};
 
 const MAX_HITS_PER_KIND: usize = 4;
@@ -26,7 +30,11 @@ pub struct Hit {
     pub summary: String,
 }
 
-/// Returns the best matches of each kind. Every word of the query has to start a word of the result.
+/// Returns the best matches, grouped by kind.
+///
+/// Terms and errors come first, and have to match every word of the query. Lessons and scenarios are ranked, so that a
+/// whole question finds them. Of those two kinds, the one with the best match comes first.
+///
 /// `fragments` is the error catalog's list, or empty until that has been downloaded.
 pub fn search(text: &str, fragments: &str) -> Vec<Hit> {
     let query = words(text);
@@ -39,23 +47,32 @@ pub fn search(text: &str, fragments: &str) -> Vec<Hit> {
             keywords(term.name),
         )
     });
-    let mut lessons = Vec::new();
-    for module in modules() {
-        for lesson in module.lessons {
-            let title = lesson.title.clone();
-            let hit = Hit { kind: Kind::Lesson, id: &lesson.id, title, summary: module.title.into() };
-            lessons.push((hit, lesson.terms.iter().flat_map(|name| keywords(name)).chain([&*lesson.id]).collect()));
-        }
+    let mut hits = best_hits(&query, glossary.collect());
+    hits.extend(search_errors(text, &query, fragments));
+
+    let is_plain_cluster = |hit: &Hit| Scenario::named(hit.id).is_some_and(|scenario| scenario.group.is_none());
+    let ranked = ranking::rank(&query, |hit| !is_plain_cluster(hit));
+    let kinds = match ranked.first() {
+        Some(best) if best.kind == Kind::Scenario => [Kind::Scenario, Kind::Lesson],
+        _ => [Kind::Lesson, Kind::Scenario],
+    };
+    for kind in kinds {
+        hits.extend(ranked.iter().copied().filter(|hit| hit.kind == kind).take(MAX_HITS_PER_KIND).cloned());
     }
-    let scenarios = SCENARIOS.iter().filter_map(|scenario| {
-        Some((
-            Hit { kind: Kind::Scenario, id: scenario.name, title: scenario.title().into(), summary: scenario.text() },
-            vec![scenario.name, scenario.group?],
-        ))
-    });
-    let [terms, lessons, scenarios] =
-        [glossary.collect(), lessons, scenarios.collect()].map(|candidates| best_hits(&query, candidates));
-    [terms, search_errors(text, &query, fragments), lessons, scenarios].concat()
+    hits
+}
+
+/// Returns the gallery's matches, best first. For a blank query, that's every scenario in display order.
+pub fn search_scenarios(text: &str) -> Vec<&'static Scenario> {
+    // A name such as `one-broker` means one scenario. A name such as `zookeeper` is also an ordinary word.
+    if let Some(scenario) = Scenario::named(text.trim()).filter(|scenario| scenario.name.contains('-')) {
+        return vec![scenario];
+    }
+    if text.trim().is_empty() {
+        return SCENARIOS.iter().collect();
+    }
+    let ranked = ranking::rank(&words(text), |hit| hit.kind == Kind::Scenario);
+    ranked.into_iter().filter_map(|hit| Scenario::named(hit.id)).collect()
 }
 
 /// Finds error messages in a whole log line, or else by their words.
@@ -96,13 +113,19 @@ fn best_hits(query: &[String], candidates: Vec<(Hit, Vec<&str>)>) -> Vec<Hit> {
     ranked.into_iter().take(MAX_HITS_PER_KIND).map(|(_, hit)| hit).collect()
 }
 
-/// Drops an ending, so that "rebalancing" finds "rebalance".
+/// Drops an ending, so that "rebalancing" finds "rebalance", and "stopped" finds "stops".
 fn stem(word: &str) -> &str {
-    let mut stems = ["ing", "es", "ed", "s", "e"].into_iter().filter_map(|ending| word.strip_suffix(ending));
-    stems.find(|stem| stem.len() > 3).unwrap_or(word)
+    let endings = ["ing", "ies", "ied", "es", "ed", "s", "e", "y"];
+    let Some(stem) = endings.into_iter().filter_map(|ending| word.strip_suffix(ending)).find(|stem| stem.len() > 2)
+    else {
+        return word;
+    };
+    let is_doubled = ["gg", "nn", "pp", "rr", "tt"].into_iter().any(|pair| stem.ends_with(pair));
+    if is_doubled { &stem[..stem.len() - 1] } else { stem }
 }
 
-/// Splits text into lowercase words. A number such as `6.1` is one word.
+/// Splits text into lowercase words. A number such as `6.1` is one word. An internal topic's name, such as
+/// `__consumer_offsets`, is a word in addition to its parts.
 fn words(text: &str) -> Vec<String> {
     let mut words = Vec::new();
     for word in text.split(|c: char| !c.is_alphanumeric() && c != '.') {
@@ -110,12 +133,15 @@ fn words(text: &str) -> Vec<String> {
         let parts = word.trim_matches('.').split(|c| c == '.' && !is_number);
         words.extend(parts.filter(|part| !part.is_empty()).map(str::to_ascii_lowercase));
     }
+    let names = text.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|name| name.starts_with("__"));
+    words.extend(names.map(str::to_ascii_lowercase));
     words
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::modules;
     use terrarium_errors::FRAGMENTS;
 
     fn hit_ids(query: &str, kind: Kind) -> Vec<&'static str> {
@@ -151,9 +177,26 @@ mod tests {
     }
 
     #[test]
-    fn every_word_has_to_match() {
-        for query in ["", " . ", "leader giraffe", "é…\u{0}"] {
+    fn unrelated_words_find_nothing() {
+        for query in ["", " . ", "giraffe", "why is my giraffe", "leader giraffe zebra walrus", "é…\u{0}"] {
             assert_eq!(search(query, FRAGMENTS), [], "{query}");
         }
+    }
+
+    #[test]
+    fn only_terms_and_errors_need_every_word() {
+        let found = [Kind::Term, Kind::Error, Kind::Lesson, Kind::Scenario]
+            .map(|kind| !hit_ids("leader giraffe", kind).is_empty());
+        assert_eq!(found, [false, false, true, true]);
+    }
+
+    #[test]
+    fn the_gallery_finds_scenarios_by_their_words_or_their_name() {
+        let names = |query: &str| search_scenarios(query).iter().map(|it| it.name).collect::<Vec<_>>();
+        assert_eq!(names("Replaced LEADER doesn’t acks=1")[0], "leader-cut-off");
+        assert_eq!(names("three-brokers"), ["three-brokers"]);
+        assert!(names("zookeeper").contains(&"zookeeper-no-majority"));
+        assert_eq!(names(" ").len(), SCENARIOS.len());
+        assert!(names("giraffe").is_empty());
     }
 }

@@ -23,7 +23,7 @@ macro_rules! scenarios {
 }
 
 /// All scenarios, in display order.
-pub const SCENARIOS: [Scenario; 39] = scenarios! {
+pub const SCENARIOS: [Scenario; 49] = scenarios! {
     None => "one-broker" "three-brokers" "empty" "first" "zookeeper";
     Some("When a broker fails") => "leader-crash" "controlled-shutdown" "leader-pause" "leader-cut-off" "follower-cut-off"
         "slow-followers" "unclean-election" "rack-loss" "cluster-failover";
@@ -35,6 +35,9 @@ pub const SCENARIOS: [Scenario; 39] = scenarios! {
     Some("Producers and consumers") => "first-record" "nearest-replica" "delivery-timeout" "poison-pill" "connect-dead-letters"
         "word-count";
     Some("In production") => "slow-disk" "reassignment-throttle" "big-cluster";
+    Some("More about rebalances") => "group-forms" "restart-waits" "slow-rebalance" "range-idle" "shared-group"
+        "new-partition" "cooperative-migration";
+    Some("Clients after a broker failure") => "bootstrap-down" "offsets-one-replica" "offset-jump";
 };
 
 /// The cluster on the home page. The gallery doesn't offer it.
@@ -76,17 +79,6 @@ impl Scenario {
     pub fn seed(&self) -> Option<u64> {
         self.group.map(|_| STORY_SEED)
     }
-}
-
-/// Returns the scenarios whose section, title, or description contains each word of `query`.
-pub fn search(query: &str) -> Vec<&'static Scenario> {
-    let query = query.to_lowercase().replace('’', "'");
-    let matches = |scenario: &&Scenario| {
-        let text =
-            [scenario.name, scenario.group.unwrap_or(""), scenario.title(), &scenario.text()].join(" ").to_lowercase();
-        query.split_whitespace().all(|word| text.contains(word))
-    };
-    SCENARIOS.iter().filter(matches).collect()
 }
 
 /// Returns the name, hash, and title of every version of every scenario. A save contains its scenario's text, so lines

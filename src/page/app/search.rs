@@ -6,6 +6,7 @@ use crate::widgets::links::use_error_fragments;
 use crate::widgets::rail::use_popup;
 use crate::widgets::shell::Shell;
 use crate::widgets::text::plain_prose;
+use terrarium_base::Sort;
 use terrarium_course::search::{Hit, Kind, search};
 use terrarium_model::route::View;
 use web_sys::HtmlInputElement;
@@ -70,12 +71,14 @@ pub(super) fn search_box(Props { shell, glossary }: &Props) -> Html {
             }
         }
     };
-    let groups = [
+    let mut groups = [
         (Kind::Term, "Terms"),
         (Kind::Error, "Error messages"),
         (Kind::Lesson, "Lessons"),
         (Kind::Scenario, "Scenarios"),
     ];
+    // The arrow keys follow the order of the hits, so the groups have to as well.
+    groups.order_by_key(|(kind, _)| hits.iter().position(|hit| hit.kind == *kind));
     let (glossary, open_state) = (glossary.clone(), Some((query.clone(), current)));
     let open = set_state.reform(move |_: MouseEvent| open_state.clone());
     html! {
@@ -95,7 +98,7 @@ pub(super) fn search_box(Props { shell, glossary }: &Props) -> Html {
                         <div id="search-results" role="listbox" aria-label="Results">{ for groups.map(group) }</div>
                     } else if !query.trim().is_empty() {
                         <p class="no-match" role="status">
-                            <b>{ format!("No results for “{}”", query.trim()) }</b>{ " Try fewer words." }
+                            <b>{ format!("No results for “{}”", query.trim()) }</b>{ " Try other words." }
                         </p>
                     }
                     <footer>

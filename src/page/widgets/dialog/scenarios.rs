@@ -5,8 +5,9 @@ use crate::widgets::cluster::{Action, OpenRequest, Sender};
 use crate::widgets::dialog;
 use crate::widgets::filter::FilterField;
 use std::cell::RefCell;
+use terrarium_course::search::search_scenarios;
 use terrarium_model::route::Dialog;
-use terrarium_model::scenarios::{SCENARIOS, Scenario, search};
+use terrarium_model::scenarios::{SCENARIOS, Scenario};
 use yew::prelude::*;
 
 thread_local! {
@@ -50,7 +51,7 @@ fn gallery(Props { sender }: &Props) -> Html {
     let change = Callback::from(move |text| setter.set(text));
     let field =
         FilterField { label: "Search scenarios", placeholder: "Search scenarios", text: &query, on_change: change };
-    let found = search(&query);
+    let found = search_scenarios(&query);
     let card = |scenario: &'static Scenario| {
         let open = sender.callback(move |_| OpenRequest::Scenario(scenario));
         let is_first = scenario.name == SCENARIOS[0].name;
@@ -72,8 +73,13 @@ fn gallery(Props { sender }: &Props) -> Html {
     html! {
         <div class="gallery">
             { field.view(Html::default()) }
-            if found.is_empty() { { field.no_match("scenarios", "Try fewer words, or a Kafka term such as leader.") } }
-            { for found.chunk_by(|a, b| a.group == b.group).map(group) }
+            if found.is_empty() { { field.no_match("scenarios", "Try other words, or a Kafka term such as leader.") } }
+            if query.trim().is_empty() {
+                { for found.chunk_by(|a, b| a.group == b.group).map(group) }
+            } else if !found.is_empty() {
+                // The best match comes first, whichever section it's in.
+                <div class="scenarios">{ for found.iter().copied().map(card) }</div>
+            }
         </div>
     }
 }
