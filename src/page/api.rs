@@ -415,7 +415,8 @@ fn notify(event: &Event) {
         Event::Opened => ("opened", JsValue::UNDEFINED),
         Event::Advanced => ("advanced", JsValue::UNDEFINED),
         Event::Notice(notice) => ("notice", crate::widgets::notices::notice_text(notice).into()),
-        Event::Changed | Event::Branched(_) | Event::Crashed | Event::Download(..) | Event::Recorded(_) => return,
+        Event::Changed | Event::Branched(_) | Event::RerunFinished(_) => return,
+        Event::Crashed | Event::Download(..) | Event::Recorded(_) => return,
     };
     for (_, listener) in LISTENERS.with_borrow(Vec::clone).iter().filter(|(wanted, _)| wanted == name) {
         // Ignore exceptions from the caller's listener.

@@ -111,6 +111,8 @@ pub(crate) enum Event {
     Advanced,
     /// A what-if has finished. These are the branch that it started from, and the new one.
     Branched([u32; 2]),
+    /// A rerun has finished, and whether its branch is open now.
+    RerunFinished(bool),
     /// The worker failed, and the pending requests will get no response.
     Crashed,
     Notice(Notice),

@@ -4,6 +4,7 @@ pub(crate) mod cluster;
 pub(crate) mod compare;
 pub(crate) mod detour;
 pub(crate) mod dialog;
+pub(crate) mod episodes;
 mod filter;
 pub(crate) mod links;
 pub(crate) mod notices;

@@ -12,7 +12,7 @@ use terrarium_model::link::{Answer, AnyRequest, Question, Request, WorkerMessage
 use terrarium_teach::export::export;
 use terrarium_teach::incident::OnCall;
 use terrarium_teach::lesson::{lesson_of, lesson_of_file};
-use terrarium_watch::activity::activity;
+use terrarium_watch::activity::{activity, episodes};
 use terrarium_watch::history::{explain_state, lag_history, log_page};
 use terrarium_watch::queries;
 use wasm_bindgen_futures::spawn_local;
@@ -68,6 +68,13 @@ impl Worker {
 
             AnyRequest::Ask(it) => try_respond(id, &it, self.answer(&it.question)),
             AnyRequest::GetActivity(it) => self.report(id, &it, |run| activity(run.branches.open(), it.at)),
+            AnyRequest::GetEpisodes(it) => {
+                self.report(id, &it, |run| episodes::list(&run.branches, it.end, it.playhead, it.chosen))
+            }
+            AnyRequest::GetLostRecords(it) => {
+                self.report(id, &it, |run| episodes::diverged_logs(run.branches.open(), it.loss))
+            }
+            AnyRequest::CompareRerun(it) => self.report(id, &it, |run| episodes::compare(&run.branches, it.original)),
             AnyRequest::ExplainState(it) => self.report(id, &it, |run| explain_state(run.watch(), &it.subject, it.at)),
             AnyRequest::GetLag(it) => self.report(id, &it, |run| lag_history(run.watch(), &it.group, &it.partitions)),
             AnyRequest::GetLogs(it) => self.report(id, &it, |run| log_page(run.watch(), it.at, &it.filter, annotate)),

@@ -13,6 +13,9 @@ use std::sync::Arc;
 /// are released and stored, so they can't get a field for it. No script command starts with this word.
 pub const WITHOUT_PREFIX: &str = "without ";
 
+/// Starts the line of a what-if that runs the whole session again, on a cluster with other startup settings.
+pub const STARTUP_PREFIX: &str = "cluster --set ";
+
 /// The most ready questions that leave out one of the user's actions.
 const MAX_OMISSION_QUESTIONS: usize = 3;
 

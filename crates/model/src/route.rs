@@ -22,7 +22,7 @@
 //! | `path=core` | the path that **Next** follows: `core`, `build`, or `run` |
 //! | `make=my-1` | the editor for a custom lesson |
 //! | `step=bet` | the lesson's step; a learner who hasn't reached it gets the prediction first |
-//! | `tab=log` | the tab below the stage |
+//! | `tab=log` | the drawer's page |
 //! | `dialog=keys` | the open dialog; `dialog=configs:topic:orders` shows a topic's configs |
 //! | `t=12.5` | the time to start at, in simulated seconds |
 //! | `present`, `embed` | presentation mode, or embedded in another page |
@@ -107,13 +107,58 @@ impl View {
     }
 }
 
-/// A tab below the stage.
+/// One of the drawer's five tabs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Section {
+    WhatHappened,
+    Inspect,
+    Events,
+    Charts,
+    Terminal,
+}
+
+impl Section {
+    pub const ALL: [Self; 5] = [Self::WhatHappened, Self::Inspect, Self::Events, Self::Charts, Self::Terminal];
+
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::WhatHappened => "What happened",
+            Self::Inspect => "Inspect",
+            Self::Events => "Events",
+            Self::Charts => "Charts",
+            Self::Terminal => "Terminal",
+        }
+    }
+
+    /// Returns its pages, in display order.
+    pub fn tabs(self) -> &'static [Tab] {
+        match self {
+            Self::WhatHappened => &[Tab::Episodes],
+            Self::Inspect => &[
+                Tab::Inspector,
+                Tab::Tables,
+                Tab::Groups,
+                Tab::Records,
+                Tab::ZooKeeper,
+                Tab::Applications,
+                Tab::Schemas,
+            ],
+            Self::Events => &[Tab::Log, Tab::Logs, Tab::Messages],
+            Self::Charts => &[Tab::Timeline, Tab::Metrics],
+            Self::Terminal => &[Tab::Terminal],
+        }
+    }
+}
+
+/// The page that the drawer shows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Tab {
-    /// Leadership over time.
     #[default]
+    Closed,
+    Episodes,
+    /// Leadership over time.
     Timeline,
-    /// The inspector, when there's no room for it at the side.
+    /// The selection's details.
     Inspector,
     /// The event log.
     Log,
@@ -136,26 +181,16 @@ pub enum Tab {
 }
 
 impl Tab {
-    /// All tabs, in display order.
-    pub const ALL: [Self; 13] = [
-        Self::Timeline,
-        Self::ZooKeeper,
-        Self::Inspector,
-        Self::Log,
-        Self::Logs,
-        Self::Messages,
-        Self::Groups,
-        Self::Applications,
-        Self::Records,
-        Self::Schemas,
-        Self::Metrics,
-        Self::Tables,
-        Self::Terminal,
-    ];
+    /// Returns the drawer's tab that has this page, unless the drawer is closed.
+    pub fn section(self) -> Option<Section> {
+        Section::ALL.into_iter().find(|section| section.tabs().contains(&self))
+    }
 
     /// Returns the tab's URL keyword.
     pub fn keyword(self) -> &'static str {
         match self {
+            Self::Closed => "",
+            Self::Episodes => "episodes",
             Self::Timeline => "timeline",
             Self::Inspector => "inspector",
             Self::Log => "log",
@@ -356,7 +391,7 @@ impl Route {
     /// Applies one parameter. Returns `None` if its name or value isn't recognized.
     fn apply_param(&mut self, name: &str, value: &str) -> Option<()> {
         match name {
-            "tab" => self.tab = Tab::ALL.into_iter().find(|tab| tab.keyword() == value)?,
+            "tab" => self.tab = *Section::ALL.iter().flat_map(|it| it.tabs()).find(|tab| tab.keyword() == value)?,
             "step" if STEPS.contains(&value) => self.step = Some(value.to_owned()),
             "path" if ["core", "build", "run"].contains(&value) => self.path = Some(value.to_owned()),
             "dialog" => self.dialog = Some(Dialog::from_keyword(value)?),
@@ -373,13 +408,14 @@ impl Route {
     }
 
     /// Returns the route for a session opened from a link. Whatever was open belonged to the previous session and is
-    /// closed, except for a comparison, which the link may ask for.
+    /// closed, except for a comparison or the episodes, which the link may ask for.
     pub fn of_session(before: &Self) -> Self {
         let Self { present, embed, rest, dialog, .. } = before.clone();
         let dialog = dialog.filter(|dialog| matches!(dialog, Dialog::Compare(Sides::Branches(_) | Sides::Modes)));
         // The code lab shows the same session, and a link created there is about its programs.
         let view = if matches!(before.view, View::Lab(_)) { View::Lab(String::new()) } else { View::Sandbox };
-        Self { view, dialog, present, embed, rest, ..Self::default() }
+        let tab = if before.tab == Tab::Episodes { Tab::Episodes } else { Tab::Closed };
+        Self { view, tab, dialog, present, embed, rest, ..Self::default() }
     }
 
     /// Formats the route as a URL query, including the `?`. Returns an empty string if everything has its default

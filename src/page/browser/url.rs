@@ -53,7 +53,8 @@ pub(crate) fn lesson_url(text: &str) -> String {
 /// Returns a session's URL. A session shared from the code lab opens there.
 pub(crate) fn session_url(link: &str) -> String {
     let view = if matches!(page_route().view, View::Lab(_)) { "lab" } else { "sandbox" };
-    format!("{}?{view}#session={link}", page())
+    let tab = if page_route().tab == terrarium_model::route::Tab::Episodes { "&tab=episodes" } else { "" };
+    format!("{}?{view}{tab}#session={link}", page())
 }
 
 /// Returns the URL of a lesson's step.

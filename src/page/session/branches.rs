@@ -15,6 +15,8 @@ pub(super) struct Branching {
     list: RefCell<BranchList>,
     /// The branch and the time that the user was at, while a what-if is being computed.
     origin: Cell<Option<(u32, SimTime)>>,
+    /// Whether that what-if is a rerun, which stays open.
+    is_rerun: Cell<bool>,
     /// The comparison view's callback.
     comparison_listener: RefCell<Callback<Option<PairResponse>>>,
 }
@@ -23,6 +25,7 @@ impl Branching {
     /// Resets the state for a new session or worker.
     pub(super) fn reset(&self) {
         self.origin.take();
+        self.is_rerun.take();
     }
 }
 
@@ -47,9 +50,12 @@ impl Session {
         self.seek(Goal::Time(at));
     }
 
-    /// Handles the end of a what-if. The worker has opened its branch if it `succeeded`, so this goes back.
+    /// Handles the end of a what-if. The worker has opened its branch if it `succeeded`, so this goes back, unless it's a rerun.
     pub(super) fn on_what_if(&self, succeeded: bool) {
-        if let Some((branch, at)) = self.branching.origin.take().filter(|_| succeeded) {
+        let Some((branch, at)) = self.branching.origin.take() else { return };
+        if self.branching.is_rerun.take() {
+            self.emit(&Event::RerunFinished(succeeded));
+        } else if succeeded {
             self.emit(&Event::Branched([branch, self.branches().open]));
             self.open_branch(branch, at);
         }
@@ -100,6 +106,15 @@ impl Session {
         self.branching.origin.set(Some((self.branches().open, SimTime(self.playhead() as u64))));
         self.send(&Instruction::WhatIf(what_if));
         self.emit(&Event::Changed);
+    }
+
+    /// Computes a what-if from the branch `parent`, and opens its branch.
+    pub(crate) fn start_rerun(&self, parent: u32, what_if: WhatIf) {
+        if self.branches().open != parent {
+            self.seek(Goal::Branch(parent));
+        }
+        self.start_what_if(what_if);
+        self.branching.is_rerun.set(true);
     }
 
     pub(crate) fn is_computing_what_if(&self) -> bool {

@@ -3,12 +3,15 @@
 use super::lifecycle::now_ms;
 use super::{Event, Phase, Session};
 use crate::base::reports::{EpisodeSubject, OperatorMetrics};
-use crate::base::{SimTime, TopicPartition};
+use crate::base::{EventId, SimTime, TopicPartition};
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use terrarium_model::activity::Activity;
+use terrarium_model::episode::{DivergedLogs, EpisodeKey, EpisodeList};
 use terrarium_model::inspector::Cause;
-use terrarium_model::link::requests::{ExplainState, GetActivity, GetLag, GetLogs, GetOperatorMetrics};
+use terrarium_model::link::requests::{
+    ExplainState, GetActivity, GetEpisodes, GetLag, GetLogs, GetLostRecords, GetOperatorMetrics,
+};
 use terrarium_model::logs::{LogFilter, LogPage};
 use terrarium_model::metrics::LagHistory;
 use terrarium_model::playback::{Player, Position};
@@ -33,6 +36,11 @@ enum Version {
 pub(super) struct Reports {
     activity: RefCell<Rc<Activity>>,
     activity_version: Cell<Option<Version>>,
+    episodes: RefCell<Rc<EpisodeList>>,
+    episodes_version: Cell<Option<(Version, Option<EpisodeKey>)>>,
+    lost_records: RefCell<Option<Rc<DivergedLogs>>>,
+    /// The branch, the loss, and the end of the history while that can still add records to show.
+    lost_records_version: Cell<Option<(u32, EventId, u64)>>,
     state_causes: RefCell<Rc<Vec<Cause>>>,
     operators: RefCell<Rc<OperatorMetrics>>,
     operators_version: Cell<Option<Version>>,
@@ -47,6 +55,10 @@ impl Reports {
     pub(super) fn reset(&self) {
         self.activity.take();
         self.activity_version.take();
+        self.episodes.take();
+        self.episodes_version.take();
+        self.lost_records.take();
+        self.lost_records_version.take();
         self.state_causes.take();
         self.operators.take();
         self.operators_version.take();
@@ -68,6 +80,39 @@ impl Session {
             );
         }
         self.reports.activity.borrow().clone()
+    }
+
+    /// Returns the episodes, with the details of the chosen one or else of the one at the playhead. A lesson has none.
+    pub(crate) fn episodes(&self, chosen: Option<EpisodeKey>) -> Rc<EpisodeList> {
+        let version = self.report_version(ACTIVITY_INTERVAL_MS).filter(|_| !self.is_for_lessons());
+        let version = version.map(|version| (version, chosen));
+        if self.reports.episodes_version.replace(version) != version && version.is_some() {
+            let end = SimTime(self.with_player(Player::end).unwrap_or(0.0) as u64);
+            self.request(GetEpisodes { end, playhead: SimTime(self.playhead() as u64), chosen }, |session, list| {
+                if **session.reports.episodes.borrow() != list {
+                    session.reports.episodes.replace(Rc::new(list));
+                    session.emit(&Event::Changed);
+                }
+            });
+        }
+        self.reports.episodes.borrow().clone()
+    }
+
+    /// Returns the logs that diverged in a loss, once they have arrived. `settled_at` is when its episode ended.
+    pub(crate) fn lost_records(&self, loss: EventId, settled_at: SimTime) -> Option<Rc<DivergedLogs>> {
+        let version = (self.branches().open, loss, settled_at.0 / 1_000_000);
+        let old = self.reports.lost_records_version.replace(Some(version));
+        if old != Some(version) {
+            self.reports
+                .lost_records
+                .borrow_mut()
+                .take_if(|_| old.is_none_or(|old| (old.0, old.1) != (version.0, loss)));
+            self.request(GetLostRecords { loss }, |session, logs| {
+                session.reports.lost_records.replace(logs.map(Rc::new));
+                session.emit(&Event::Changed);
+            });
+        }
+        self.reports.lost_records.borrow().clone()
     }
 
     /// Asks what led to a subject's state at the playhead.
@@ -123,6 +168,7 @@ impl Session {
     /// Makes the next read ask again, because a command can change the report without moving the playhead.
     pub(super) fn expire_activity(&self) {
         self.reports.activity_version.take();
+        self.reports.episodes_version.take();
     }
 
     pub(super) fn on_activity(&self, activity: Activity) {

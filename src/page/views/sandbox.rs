@@ -9,10 +9,10 @@ use crate::api;
 use crate::browser::tab_storage;
 use crate::session::actions::PlaybackAction;
 use crate::session::{Phase, Session, SessionOptions};
-use crate::widgets::cluster::panels::Panel;
 use crate::widgets::cluster::parts::Part;
 use crate::widgets::cluster::{Action, Cluster, OpenRequest};
 use crate::widgets::detour::{Detour, banner};
+use crate::widgets::panels::drawer;
 use crate::widgets::presentation::channel::PresentedContent;
 use crate::widgets::presentation::{self, Presented};
 use crate::widgets::rail::{Rail, Tool};
@@ -24,10 +24,11 @@ use gloo::events::EventListener;
 use gloo::utils::{document, window};
 use std::rc::Rc;
 use terrarium_model::caption::Caption;
+use terrarium_model::forms::Addition;
 use terrarium_model::open_task::OpenTask;
 use terrarium_model::playback::Player;
 use terrarium_model::presentation::Cues;
-use terrarium_model::route::{Dialog, Route, Tab, View};
+use terrarium_model::route::{Dialog, Route, Section, Tab, View};
 use terrarium_model::scenarios::{STORY_SEED, Scenario};
 use yew::prelude::*;
 
@@ -306,16 +307,56 @@ impl SandboxView {
         )
     }
 
+    /// A phone's play bar has no room for the tabs, and its caption has none for Undo.
+    fn phone_tools(&self) -> Vec<Tool> {
+        let (cluster, sender) = (&self.cluster, &self.cluster.sender);
+        let tab = |section: Section| {
+            let (icon, description) = match section {
+                Section::WhatHappened => ("pulse", "Who had to wait, and why"),
+                Section::Inspect => ("search", "Partitions, groups, and records"),
+                Section::Events => ("list", "Changes, logs, and requests"),
+                Section::Charts => ("water", "The timeline and the metrics"),
+                Section::Terminal => ("term", "Kafka’s tools and other commands"),
+            };
+            let tab = if let Action::Tab(tab) = drawer::open_action(cluster, section) { tab } else { Tab::Terminal };
+            Tool::new(icon, section.label(), description, sender.callback(move |()| Action::Tab(tab)))
+        };
+
+        let undoable = cluster.session.undoable();
+        let undo = Tool::new("undo", "Undo", "Take back the last command", sender.callback(|()| PlaybackAction::Undo));
+        let redo = Tool::new("redo", "Redo", "Run that command again", sender.callback(|()| PlaybackAction::Redo));
+        let history = [undo.enabled(undoable.undo.is_some())].into_iter().chain(undoable.redo.map(|_| redo));
+        Section::ALL.map(tab).into_iter().chain(history).collect()
+    }
+
+    fn add_menu(&self) -> Tool {
+        let sender = &self.cluster.sender;
+        let add = |addition: Addition| {
+            let (icon, description) = match addition {
+                Addition::Broker => ("broker", "One more, without any replicas (B)"),
+                Addition::Topic => ("topic", "A new one, with several partitions (T)"),
+                Addition::Producer => ("producer", "Writes at a steady rate (P)"),
+                Addition::Consumer => ("consumer", "Reads on its own (C)"),
+                Addition::Group | Addition::ShareGroup => ("group", "Consumers that share the partitions (G)"),
+            };
+            Tool::new(icon, addition.label(), description, sender.callback(move |()| Action::Add(addition)))
+        };
+        let custom = sender.callback(|()| Action::Open(Dialog::Add));
+        let custom = Tool::new("gear", "New…", "Any of these, with your own settings (N)", custom);
+        let menu = Addition::ALL.map(add).into_iter().chain([custom]).collect();
+        Tool::menu("plus", "Add", "A broker, topic, producer, or consumer", menu)
+    }
+
     fn rail(&self, source: &Source) -> Html {
         let (cluster, sender) = (&self.cluster, &self.cluster.sender);
         let open = |dialog: Dialog| sender.callback(move |()| Action::Open(dialog.clone()));
         let mut tools = Vec::new();
-        if cluster.lab_example().is_none() {
-            let is_open = cluster.panels.toolbox;
-            let toggle = sender.callback(move |()| Action::Panel(Panel::Toolbox, !is_open));
-            tools.push(Tool::new("plus", "Add", "A broker, topic, producer, or consumer", toggle).pressed(is_open));
+        if cluster.canvas.width < 900.0 {
+            tools.extend(self.phone_tools());
         }
-        tools.push(Tool::new("branch", "What if", "Change one thing in the past, and compare", open(Dialog::WhatIf)));
+        if cluster.lab_example().is_none() {
+            tools.push(self.add_menu());
+        }
         tools.extend(cluster.detour_tool());
         let original = match source {
             Source::Scenario(scenario) => Some(("scenario", scenario.script.to_owned(), scenario.seed())),
@@ -353,10 +394,6 @@ impl SandboxView {
                 ));
             }
             tools.push(Tool::your_app(&cluster.shell));
-        }
-        if cluster.canvas.width < 900.0 {
-            let panels = sender.callback(|()| Action::Tab(Tab::Timeline));
-            tools.push(Tool::new("list", "Panels", "Guarantees, timeline, logs, and terminal", panels));
         }
         let mut footer = vec![Tool::share("Share a link to this moment (U)", open(Dialog::Share))];
         if !cluster.route.detour {

@@ -11,6 +11,7 @@ pub(crate) mod panels;
 pub(crate) mod parts;
 mod update;
 
+use super::episodes::{self, EpisodeAction};
 use super::shell::{Shell, ShellAction, ViewProps};
 use super::stage::announcer::Announcer;
 use super::stage::canvas::Canvas;
@@ -34,7 +35,6 @@ use panels::Panels;
 use parts::{Part, PartCache};
 use std::rc::Rc;
 use terrarium_model::lesson::Step;
-use terrarium_model::picture::Detail;
 use terrarium_model::route::Route;
 use terrarium_model::stage::Selection;
 use yew::prelude::*;
@@ -78,6 +78,7 @@ pub(crate) struct Cluster {
     pub(crate) canvas: Canvas,
     pub(crate) selection: SelectionState,
     pub(crate) panels: Panels,
+    pub(crate) episodes: episodes::State,
     pub(crate) prompt: Prompt,
     pub(crate) dialog: dialog::State,
     pub(crate) exporter: Exporter,
@@ -112,7 +113,8 @@ impl Cluster {
             lesson: LessonStatus::default(),
             canvas,
             selection: SelectionState::default(),
-            panels: Panels::for_detail(props.preferences.detail),
+            panels: Panels::default(),
+            episodes: episodes::State::default(),
             prompt: Prompt::new(),
             dialog: dialog::State::default(),
             exporter: Exporter::default(),
@@ -128,9 +130,6 @@ impl Cluster {
 
     /// Takes the view's new props.
     pub(crate) fn changed(&mut self, props: &ViewProps) {
-        if (self.preferences.detail == Detail::Expert) != (props.preferences.detail == Detail::Expert) {
-            self.panels = Panels::for_detail(props.preferences.detail);
-        }
         let is_new_dialog = props.route.dialog != self.route.dialog;
         self.preferences = props.preferences;
         self.route.clone_from(&props.route);
@@ -182,7 +181,7 @@ impl Cluster {
                 // A separate fragment, because a layout has a key and its siblings don't.
                 <>{ compare::page(self).unwrap_or_else(layout) }</>
                 { tooltip::tooltip(self) }
-                { menu::menu(self) }
+                { if self.shows_card() { stage::card::card(self) } else { menu::menu(self) } }
                 { dialog::dialogs(self) }
                 <TermCards subject={Some(CardSubject::of(self))} has_letter_shortcuts={self.preferences.letter_shortcuts} />
                 { self.announcer.live_regions() }
@@ -237,6 +236,7 @@ impl Cluster {
 fn forward_events(session: &Session, sender: Sender, shell: Shell) {
     session.listen(move |event| match event {
         Event::Branched(pair) => sender.send_message(Action::Branched(*pair)),
+        Event::RerunFinished(succeeded) => sender.send_message(EpisodeAction::RerunFinished(*succeeded)),
         Event::Recorded(Ok(text)) => sender.send_message(Action::Recorded(text.clone())),
         Event::Recorded(Err(reason)) => shell.show_error(reason.clone()),
         Event::Download(key, bytes) => download::save_bytes(&format!("kafka-terrarium-{key}.save"), bytes),

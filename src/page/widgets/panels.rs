@@ -1,10 +1,10 @@
-//! The tabs below the stage. This file has the event log, the messages, and the tables.
+//! The drawer's pages. This file has the event log, the messages, and the tables.
 
 pub(crate) mod applications;
-pub(crate) mod bottom;
 pub(crate) mod branches;
 pub(crate) mod bytes;
 pub(crate) mod charts;
+pub(crate) mod drawer;
 pub(crate) mod groups;
 pub(crate) mod inspector;
 pub(crate) mod logs;
@@ -12,7 +12,6 @@ pub(crate) mod metrics;
 pub(crate) mod records;
 pub(crate) mod schemas;
 pub(crate) mod timeline;
-pub(crate) mod transport;
 pub(crate) mod znodes;
 
 use crate::base::format::format_log_time;

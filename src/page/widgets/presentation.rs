@@ -8,7 +8,7 @@ use super::cluster::{Action, Cluster};
 use super::panels::branches;
 use super::stage::caption::{self, render_caption};
 use super::stage::playbar::playbar;
-use super::stage::{self, suggestions, tools};
+use super::stage::{self, suggestions};
 use super::{notices, terminal};
 use crate::browser::icons::icon;
 use crate::browser::url;
@@ -68,7 +68,7 @@ pub(crate) fn slide(cluster: &Cluster, heading: impl FnOnce() -> Html, buttons: 
     // The other slides need the room for their text.
     let has_legend = !cluster.session.is_for_lessons() || matches!(cluster.lesson.step, Step::Run | Step::Task);
     let answers = || html! { if cluster.route.detour { { suggestions::answers(cluster) } } };
-    let stage = || html! { <>{ stage::stage(cluster) }if has_legend { { stage::legend::legend(cluster) } }{ tools::hint(cluster) }{ problem_banner(cluster) }{ branches::bar(cluster) }{ answers() }</> };
+    let stage = || html! { <>{ stage::stage(cluster) }if has_legend { { stage::legend::legend(cluster) } }{ stage::hint(cluster) }{ problem_banner(cluster) }{ branches::bar(cluster) }{ answers() }</> };
     html! {
         <main key="hall" class="hall">
             { if cluster.session.phase() == Phase::Open { notices::crash_notice(cluster) } else { cluster.notices() } }

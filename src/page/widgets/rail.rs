@@ -12,7 +12,7 @@ const DETAIL_LABEL: &str = "Detail";
 const LEVELS: [(Detail, &str, &str); 3] = [
     (Detail::Simple, "Simple", "Names, roles, and records"),
     (Detail::Standard, "Standard", "Adds offsets, the ISR, and lag"),
-    (Detail::Expert, "Expert", "Adds every request, and opens the panels"),
+    (Detail::Expert, "Expert", "Adds every request"),
 ];
 
 /// A button in the rail or in a menu.

@@ -3,8 +3,11 @@
 
 pub(crate) mod announcer;
 pub(crate) mod breakpoints;
+mod buttons;
 pub(crate) mod canvas;
 pub(crate) mod caption;
+pub(crate) mod card;
+mod clock;
 mod damage;
 pub(crate) mod export;
 pub(crate) mod guarantees;
@@ -17,7 +20,6 @@ pub(crate) mod screen;
 pub(crate) mod selection;
 pub(crate) mod suggestions;
 mod surface;
-pub(crate) mod tools;
 pub(crate) mod tooltip;
 pub(crate) mod zoom;
 
@@ -26,7 +28,7 @@ use crate::widgets::cluster::{Action, Cluster};
 use screen::{CastSource, StageOptions, text_size};
 use selection::SelectAction;
 use terrarium_model::lesson::Step;
-use terrarium_model::picture::Detail;
+use terrarium_model::route::Tab;
 use terrarium_model::scene::{Scene, is_system_topic};
 use terrarium_model::stage::{NavDirection, Selection};
 use wasm_bindgen::JsCast;
@@ -48,7 +50,7 @@ pub(crate) fn stage(cluster: &Cluster) -> Html {
         long_press.start(&event, move || sender.send_message(SelectAction::Menu(Some((x, y)))));
         (event.button() == 0).then(|| SelectAction::Press { x, y }.into())
     });
-    let has_actions = cluster.opens_actions();
+    let has_actions = cluster.can_act();
     let click = cluster
         .sender
         .batch_callback(move |event: MouseEvent| has_actions.then(|| SelectAction::Click(position(&event)).into()));
@@ -75,9 +77,22 @@ pub(crate) fn stage(cluster: &Cluster) -> Html {
                     aria-activedescendant={active} onkeydown={onkeydown} onpointerdown={press} onclick={click} oncontextmenu={menu}
                     onpointerup={release.clone()} onpointercancel={release} {ontouchend}
                     onpointermove={hover.clone()} onpointerout={hover}>{ options }</canvas>
+                if has_actions && !cluster.session.is_for_lessons() { { buttons::buttons(cluster) } }
             </div>
             if cluster.has_panels() || cluster.canvas.zoom > 0 { { zoom::buttons(cluster) } }
         </section>
+    }
+}
+
+/// Shows what a link tool is waiting for, or why the last action did nothing.
+pub(crate) fn hint(cluster: &Cluster) -> Html {
+    let armed = cluster.selection.armed_tool.and_then(|(tool, host)| {
+        let name = cluster.session.with_player(|p| p.scene().host_name(host))?;
+        Some(format!("{}: choose the other end of the link from {name}. Press Esc to cancel.", tool.label()))
+    });
+    match armed.or_else(|| cluster.selection.hint.clone()) {
+        Some(text) => html! { <p class="hint" role="status">{ text }</p> },
+        None => Html::default(),
     }
 }
 
@@ -110,9 +125,9 @@ impl Cluster {
         is_allowed && self.lesson.not_ready.is_none()
     }
 
-    /// Whether a click on an actor opens its actions. At the Expert level it only selects, for the toolbox and the inspector.
-    fn opens_actions(&self) -> bool {
-        self.can_act() && !(self.has_panels() && self.preferences.detail == Detail::Expert)
+    /// Whether the open menu is shown as a card. **More** has the rest of the actions.
+    pub(crate) fn shows_card(&self) -> bool {
+        !self.session.is_for_lessons() && !self.selection.shows_all_actions
     }
 
     /// How the stage should be drawn now.
@@ -129,8 +144,8 @@ impl Cluster {
                 challenge.map_or_else(|| CastSource::Lesson(lesson.stage.clone()), CastSource::Fixed)
             },
         );
-        // The toolbox and the inspector work on a default selection, so they need it to be visible.
-        let shows_default = self.has_panels() && (self.panels.toolbox || self.panels.inspector);
+        // The inspector works on a default selection, so it needs that to be visible.
+        let shows_default = self.has_panels() && self.route.tab == Tab::Inspector;
         StageOptions {
             text_size: text_size(
                 (self.canvas.width, self.canvas.height),

@@ -53,46 +53,14 @@ pub(crate) enum TerminalAction {
     Clear,
     /// Stop fast-forwarding.
     StopFastForward,
-    /// Move the terminal.
-    Move(Placement),
     /// Dismiss the last command's error.
     DismissError,
 }
 
 impl TerminalAction {
     pub(crate) fn affects_only_terminal(&self) -> bool {
-        !matches!(self, Self::Open | Self::Leave | Self::Move(_) | Self::DismissError)
+        !matches!(self, Self::Open | Self::Leave | Self::DismissError)
     }
-}
-
-/// The terminal's position.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Placement {
-    /// To the right of the stage.
-    Right,
-    /// Below the stage.
-    Below,
-    /// In place of the stage.
-    Full,
-}
-
-impl Placement {
-    const ALL: [Self; 3] = [Self::Right, Self::Below, Self::Full];
-
-    /// Returns the name used in storage and in CSS classes.
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Self::Right => "right",
-            Self::Below => "below",
-            Self::Full => "full",
-        }
-    }
-}
-
-/// Returns the terminal's position, or `None` if it's closed.
-pub(crate) fn placement(cluster: &Cluster) -> Option<Placement> {
-    let is_open = cluster.route.tab == Tab::Terminal && !cluster.route.embed && !cluster.route.present;
-    is_open.then(|| cluster.prompt.placement(cluster.canvas.width, cluster.canvas.height))
 }
 
 /// Moves the focus to the prompt. Returns `false` if no prompt is visible.
@@ -123,25 +91,23 @@ fn split_commands(text: &str) -> Vec<String> {
     commands
 }
 
-/// Renders the terminal, if it's open.
-pub(crate) fn terminal(cluster: &Cluster) -> Html {
-    let Some(position) = placement(cluster) else { return Html::default() };
-    // When the terminal covers the stage, it's the page's main content.
-    let landmark = if position == Placement::Full { "main" } else { "aside" };
+/// Renders the terminal, with the drawer's `buttons`.
+pub(crate) fn terminal(cluster: &Cluster, buttons: Html) -> Html {
     // As in any terminal, a click puts the cursor at the prompt. Dragging selects text instead.
     let focus = cluster.sender.batch_callback(|event: MouseEvent| {
         let is_on_button = event.target_dyn_into::<Element>()?.closest("button").ok()?.is_some();
         (!is_on_button && !clipboard::has_selection()).then_some(Action::Terminal(TerminalAction::Open))
     });
     html! {
-        <@{landmark} class="tm" aria-label="Terminal" onclick={focus}>
-            if position == Placement::Full { <h1 class="vh">{ cluster.session.title() }</h1> }
-            <div role="tabpanel" id="panel" aria-labelledby="tab-terminal">
-                { header(&cluster.sender, position) }
-                { within(cluster) }
-                { shortcut_buttons(cluster) }
-            </div>
-        </@>
+        <div class="tm" onclick={focus}>
+            <header>
+                <h2>{ "Terminal" }</h2>
+                <span class="q">{ "Run Kafka’s tools, or commands such as " }<code>{ "crash broker 2" }</code></span>
+                { buttons }
+            </header>
+            { within(cluster) }
+            { shortcut_buttons(cluster) }
+        </div>
     }
 }
 
@@ -150,28 +116,6 @@ pub(crate) fn within(cluster: &Cluster) -> Html {
     html! {
         <div class="tscroll" ref={cluster.prompt.scroll.clone()}>
             <div>{ transcript(cluster) }{ prompt_line(cluster) }{ completion_list(cluster) }</div>
-        </div>
-    }
-}
-
-fn header(sender: &Sender, position: Placement) -> Html {
-    let button = |to: Placement| {
-        let label = match to {
-            Placement::Right => "Right",
-            Placement::Below => "Below",
-            Placement::Full => "Full",
-        };
-        let onclick = sender.callback(move |_| Action::Terminal(TerminalAction::Move(to)));
-        html! { <button aria-pressed={(to == position).to_string()} onclick={onclick}>{ label }</button> }
-    };
-    let close = sender.callback(|_| Action::Tab(Tab::Timeline));
-    html! {
-        <div class="head">
-            <h2>{ "Terminal" }</h2>
-            <span class="q">{ "Run Kafka’s tools, or commands such as " }<code>{ "crash broker 2" }</code></span>
-            <span class="grow"></span>
-            <span class="seg" role="group" aria-label="Terminal position">{ for Placement::ALL.map(button) }</span>
-            <button class="tbtn" aria-label="Close the terminal" onclick={close}>{ icon("x", 16) }</button>
         </div>
     }
 }

@@ -633,3 +633,22 @@ fn a_rebalance_that_was_held_up_shares_its_causes() {
     let handover = report.episodes.last().unwrap().stalls.iter().max_by_key(|stall| stall.start).unwrap();
     assert_eq!(Vec::from_iter(handover.causes.iter().map(|it| &it.command[..7])), ["busy c1", "consume"]);
 }
+
+#[test]
+fn a_broker_that_is_stopping_is_not_called_starting() {
+    let script = "cluster --brokers 2 --controllers 1 --network datacenter
+kafka-topics.sh --create --topic t --replica-assignment 1
+consumer c --assign t-0
+run 3s
+stop broker 1
+run 2s";
+    check(script, &["Broker 1 was shutting down", "!starting"]);
+}
+
+#[test]
+fn one_line_for_a_whole_group_has_one_episode() {
+    let mut runner =
+        Script::parse(&format!("{CLUSTER}{TRAFFIC}\n{GROUP}\ntune group g --work 1ms\nrun 5s")).unwrap().into_runner(1);
+    runner.finish();
+    assert_eq!(why_text(&episodes(runner.world())).matches("tune group g").count(), 1);
+}

@@ -85,6 +85,8 @@ pub struct EpisodeCause {
     pub command: String,
     pub at: SimTime,
     pub event: EventId,
+    /// The first process that it stopped, started, or slowed down.
+    pub host: Option<HostId>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

@@ -30,7 +30,7 @@ pub use config::{CommonClientConfigs, ConfigError, ConfigErrorKind};
 pub use consumer::{
     ApplicationConfig, Call, Commits, Consumer, ConsumerChanges, ConsumerConfig, ConsumerRecord, GroupProtocol,
     OffsetReset, OnClose, OnFailure, PlannedCrash, Reads, RebalanceStep, SeekTo, ShareConfig, TimestampType,
-    WaitingReads, compile_pattern, consumer_memory, has_paused_all, last_exception, timestamp_types,
+    WaitingReads, compile_pattern, consumer_memory, has_paused_all, last_exception, set_work, timestamp_types,
 };
 pub use copier::{Copier, CopierChanges, CopierConfig};
 pub use http::{HttpCall, HttpError};
@@ -39,7 +39,7 @@ pub use producer::{
     Burst, GroupMetadata, Keys, LoadStats, Outcome, PartitionQueue, Produced, Producer, ProducerChanges,
     ProducerConfig, ProducerRecord, ProducerState, SendError, TransactionError, TransactionManager, TransactionOffset,
     TransactionStatus, TransactionalRequest, WaitingWrites, Workload, key_hash, last_failure, producer_memory,
-    retry_queue, sample_workload, write_backlog,
+    retry_queue, sample_workload, set_rate, write_backlog,
 };
 pub use settings::{ConsumerSettings, ProducerSettings};
 

@@ -2,7 +2,7 @@
 
 use crate::base::SortedMap;
 use crate::base::names::topic_name_error;
-use crate::scene::{Role, Scene};
+use crate::scene::{HostView, Role, Scene, is_real_client};
 use crate::text::{quoted, unused_name};
 use std::sync::Arc;
 
@@ -272,18 +272,27 @@ const OFFSET_RESET_POLICIES: [&str; 3] = ["earliest", "latest", "none"];
 
 /// Returns the command that adds a member to a group, or `None` if there are no topics.
 pub fn member_line(scene: &Scene, group: &str, topic: Option<&str>) -> Option<String> {
+    if let Some(original) = group_hosts(scene, group).map(|(_, host)| &host.name).next_back() {
+        let stem = original.trim_end_matches(|c: char| c.is_ascii_digit());
+        let name = (2..).map(|n| format!("{stem}{n}")).find(|name| !is_client(scene, name))?;
+        return Some(format!("clone consumer {original} {name}"));
+    }
+
     let addition = if scene.is_share(group) { Addition::ShareGroup } else { Addition::Group };
     let mut draft = Draft::new(addition, scene, topic)?;
     let field = draft.fields.iter_mut().find(|field| field.before == "--group")?;
     field.value = group.to_owned();
-    // Continue the members' numbering: `bill-3` joins `bill-1` and `bill-2`.
-    let members = scene.consumers.iter().filter(|(_, consumer)| consumer.group.as_deref() == Some(group));
-    let mut stems = members.map(|(name, _)| (name, name.trim_end_matches(|c: char| c.is_ascii_digit())));
-    if let Some((_, stem)) = stems.find(|(name, stem)| name.len() > stem.len()) {
-        let name = draft.fields.iter_mut().find(|field| matches!(field.rule, Rule::NewName(_)))?;
-        name.value = unused_name(stem, |name| is_client(scene, name));
-    }
     Some(draft.line())
+}
+
+/// Returns a group's simulated consumers, oldest first, including those that are down.
+pub fn group_hosts<'a>(scene: &'a Scene, group: &'a str) -> impl DoubleEndedIterator<Item = (u32, &'a HostView)> {
+    let is_member = move |(id, host): &(u32, &HostView)| {
+        let running = || scene.consumers.get(&host.name)?.group.as_deref();
+        let known = running().or_else(|| scene.clients.get(id)?.group.as_deref());
+        host.role == Role::Consumer && host.program.is_none() && !is_real_client(*id) && known == Some(group)
+    };
+    scene.hosts.iter().map(|(id, host)| (*id, host)).filter(is_member)
 }
 
 /// Returns `name`, with a number appended if a client already has that name.

@@ -3,5 +3,5 @@
 mod addition;
 mod configs;
 
-pub use addition::{Addition, Draft, FormField, free_client, member_line};
+pub use addition::{Addition, Draft, FormField, free_client, group_hosts, member_line};
 pub use configs::{ConfigCatalog, KnownConfig, Owner, Settings, Verdict};

@@ -5,7 +5,8 @@ use crate::activity::Activity;
 use crate::base::reports::{
     Diagnosis, EpisodeSubject, Experiment, HistoryAnalysis, OperatorMetrics, Outage, RunResult,
 };
-use crate::base::{SimTime, TopicPartition};
+use crate::base::{EventId, SimTime, TopicPartition};
+use crate::episode::{DivergedLogs, EpisodeKey, EpisodeList, RerunResult};
 use crate::experiment::{ClusterNumbers, FormCheck};
 use crate::incident::{Attempt, Briefing, Console, Postmortem};
 use crate::inspector::Cause;
@@ -73,6 +74,12 @@ requests! {
         Ask { question: Question } -> Answer;
         /// Gets the user's actions and their effects up to `at`.
         GetActivity { at: SimTime } -> Activity;
+        /// Gets the episodes up to `end`, with the details of the chosen one, or else of the one at the playhead.
+        GetEpisodes { end: SimTime, playhead: SimTime, chosen: Option<EpisodeKey> } -> EpisodeList;
+        /// Gets the old and the new leader's records, for the loss that this event reports.
+        GetLostRecords { loss: EventId } -> Option<DivergedLogs>;
+        /// Compares one of the parent branch's episodes with what happened in the open branch.
+        CompareRerun { original: EpisodeKey } -> Option<RerunResult>;
         /// Gets what led to the state that a subject is in at `at`.
         ExplainState { subject: EpisodeSubject, at: SimTime } -> Vec<Cause>;
         GetLag { group: String, partitions: Vec<TopicPartition> } -> LagHistory;

@@ -1,6 +1,8 @@
 //! The stage: its geometry, what can be selected, and the faults that each menu offers.
 
 mod actions;
+pub mod cards;
+pub mod controls;
 mod rect;
 mod route;
 mod selection;

@@ -79,6 +79,7 @@ pub fn access(statement: &Statement) -> Access {
         | Statement::LimitMemory(..)
         | Statement::CloneConsumer { .. }
         | Statement::Override(..)
+        | Statement::Tune(..)
         | Statement::Settle { .. }
         | Statement::ScaleTraffic(..)
         | Statement::Backlog(..)

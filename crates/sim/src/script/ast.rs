@@ -10,6 +10,7 @@ use crate::base::reports::Experiment;
 use crate::base::{EventId, HostId, SimDuration, SimTime, SortedSet, TopicPartition};
 use crate::client::ConsumerChanges;
 use crate::cluster::PartitionState;
+use crate::sim::Tuning;
 use crate::sim::request_faults::RequestFault;
 use crate::sim::{Backlog, ClusterSpec, Command, LinkLimits, World};
 use crate::storage::DiskFault;
@@ -187,6 +188,8 @@ pub enum Statement {
     },
     /// `override producer shop --command-property acks=1`.
     Override(Arc<Override>),
+    /// `tune producer shop --rate 20/s`.
+    Tune(Tuning),
     /// `settle --within 2m --jitter 5s`.
     Settle {
         within: SimDuration,

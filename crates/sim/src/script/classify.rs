@@ -5,6 +5,7 @@ use super::overrides::Override;
 use super::shell::only_reads_text;
 use crate::client::Call;
 use crate::script::ast::RollbackTarget;
+use crate::sim::Tuning;
 use crate::sim::{Command, Restart};
 
 /// A client or a group that a command disrupts or reconfigures.
@@ -31,6 +32,8 @@ pub fn targets(statement: &Statement) -> Vec<Target> {
             Override::Producer(name, _) => Target::Producer(name.clone()),
             Override::Consumer(..) | Override::Group(..) => Target::Consumers,
         }],
+        Statement::Tune(Tuning::Rate { producer, .. }) => vec![Target::Producer(producer.clone())],
+        Statement::Tune(Tuning::Work { .. }) => vec![Target::Consumers],
         Statement::RollBack(RollbackTarget::Producer, name) => vec![Target::Producer(name.clone())],
         Statement::RollBack(..)
         | Statement::CloneConsumer { .. }
@@ -95,6 +98,7 @@ impl Statement {
             | Self::LimitMemory(..)
             | Self::CloneConsumer { .. }
             | Self::Override(..)
+            | Self::Tune(..)
             | Self::Settle { .. }
             | Self::Rollout(..)
             | Self::ScaleTraffic(..)

@@ -88,6 +88,7 @@ impl SizeEstimate {
                 | Statement::LimitMemory(..)
                 | Statement::CloneConsumer { .. }
                 | Statement::Override(..)
+                | Statement::Tune(..)
                 | Statement::ScaleTraffic(..)
                 | Statement::LimitBandwidth { .. }
                 | Statement::Metrics

@@ -468,6 +468,12 @@ pub const VERBS: &[Verb] = &[
         &[],
     ),
     verb(
+        "tune",
+        "changes a producer's rate, or the processing time of a consumer or a whole group, without a restart",
+        &["tune producer shop --rate 20/s", "tune consumer c1 --work 2s", "tune group billing --work 50ms"],
+        &[("--rate", "the new steady rate"), ("--work", "the new processing time for each record")],
+    ),
+    verb(
         "limit",
         "sets how much memory the simulation may use, or how much bandwidth a broker's connections share",
         &["limit memory 4000MB", "limit bandwidth broker 1 100Mbit", "limit bandwidth brokers none"],

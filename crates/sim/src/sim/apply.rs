@@ -201,7 +201,7 @@ impl World {
         Ok(Applied::Done)
     }
 
-    fn running_producer(&self, name: &str) -> Result<HostId, CommandError> {
+    pub(super) fn running_producer(&self, name: &str) -> Result<HostId, CommandError> {
         let found = self.producers().find(|(_, p)| p.name() == name).map(|(host, _)| host);
         let host = found.ok_or_else(|| CommandError(format!("producer {name} is not running")))?;
         self.check_directly_controlled(host)?;
@@ -364,7 +364,7 @@ impl World {
     }
 
     /// Checks that a client is driven by commands, not by a copier or a tool.
-    fn check_directly_controlled(&self, host: HostId) -> Result<(), CommandError> {
+    pub(super) fn check_directly_controlled(&self, host: HostId) -> Result<(), CommandError> {
         match &self.host(host).node {
             Node::Copier(_) => {
                 let name = self.host_name(host);

@@ -48,6 +48,7 @@ mod spec;
 mod stalled_replicas;
 mod streams;
 mod trace;
+mod tuning;
 pub(crate) mod usage;
 mod world;
 
@@ -80,5 +81,6 @@ pub use spec::{
 pub use stalled_replicas::{is_stalled, unwritable_imports};
 pub use streams::{Counts, StreamsCommand};
 pub use trace::{Packet, TraceEvent, TraceKind};
+pub use tuning::Tuning;
 pub use usage::{MEGABYTE, default_memory_limit, set_default_memory_limit};
 pub use world::World;

@@ -1,15 +1,17 @@
 //! Reports the user's actions and their results. It all comes from the history, so it follows a rewind, undo, or reload.
 
 mod answers;
+pub mod episodes;
 
 use crate::base::SimTime;
+use crate::base::format::format_config_duration;
 use crate::branches::Track;
 use crate::client::Reads;
 use crate::narrate::{command_kind, describe_command, describe_fault, node_name};
 use crate::script::{Fault, Line, LocatedNode, Statement, TypedLine};
 use crate::session::{Session, SessionExt, TypedCommand};
-use crate::sim::Command;
 use crate::sim::episodes::episodes;
+use crate::sim::{Command, Tuning};
 use terrarium_model::activity::{Activity, UserAction};
 use terrarium_model::timeline::MarkKind;
 use terrarium_sim::script::only_reads_text;
@@ -22,13 +24,13 @@ const MAX_QUOTED_CHARS: usize = 60;
 
 /// Reports on a branch as it was at `now`.
 pub fn activity(track: &Track, now: SimTime) -> Activity {
-    let (session, mut activity) = (track.watch.full_session(), Activity::default());
+    let session = track.watch.full_session();
+    let mut activity = Activity { actions: actions(session), ..Activity::default() };
     let mut newest_consumer = None;
     let mut crash_times = Vec::new();
     for (nth, typed) in session.log().iter().enumerate().skip(session.log().len().saturating_sub(MAX_REPORTED_COMMANDS))
     {
         let Some(TypedLine { line, .. }) = session.typed_line(nth) else { continue };
-        activity.actions.extend(action(session, nth, typed, &line.kind));
         if typed.at <= now && command_kind(&line.kind) == MarkKind::Crash {
             crash_times.push(typed.at);
         }
@@ -36,7 +38,13 @@ pub fn activity(track: &Track, now: SimTime) -> Activity {
             && !matches!(reads, Reads::All(_) | Reads::Partitions(_))
             && let Some(group) = config.group_id.as_ref().filter(|_| typed.at <= now)
         {
-            newest_consumer = Some((name, group, typed.at));
+            newest_consumer = Some((name, group.clone(), typed.at));
+        }
+        if let Statement::CloneConsumer { name, .. } = &line.kind
+            && let Some(group) = session.world().upcoming_consumer(name).and_then(|it| it.group())
+            && typed.at <= now
+        {
+            newest_consumer = Some((name, group.to_owned(), typed.at));
         }
     }
 
@@ -44,9 +52,15 @@ pub fn activity(track: &Track, now: SimTime) -> Activity {
     activity.outcome = answers::outcome(&report, &activity.actions);
     activity.takeover = crash_times.into_iter().rev().find_map(|at| answers::takeover(track, at, now));
     if let Some((name, group, at)) = newest_consumer {
-        (activity.rebalance, activity.joining) = answers::rebalance(track, &report, name, group, at, now);
+        (activity.rebalance, activity.joining) = answers::rebalance(track, &report, name, &group, at, now);
     }
     Activity { acks: answers::acks(track), has_script_left: has_script_left(session), ..activity }
+}
+
+/// Returns the user's latest actions, oldest first.
+pub(crate) fn actions(session: &Session) -> Vec<UserAction> {
+    let latest = session.log().iter().enumerate().skip(session.log().len().saturating_sub(MAX_REPORTED_COMMANDS));
+    latest.filter_map(|(nth, typed)| action(session, nth, typed, session.typed_line(nth)?.statement())).collect()
 }
 
 fn has_script_left(session: &Session) -> bool {
@@ -77,6 +91,12 @@ fn action(session: &Session, nth: usize, typed: &TypedCommand, statement: &State
         Statement::Fault(fault) => Some(describe_fault(fault, &name)),
         Statement::Change(Command::Connect(_)) => None,
         Statement::Change(command) => describe_command(command),
+        Statement::CloneConsumer { name, .. } => Some(format!("started {name}")),
+        Statement::Tune(Tuning::Rate { producer, .. }) => Some(format!("changed {producer}’s rate")),
+        Statement::Tune(Tuning::Work { name, work, .. }) => {
+            Some(format!("set {name}’s processing time to {}", format_config_duration(*work)))
+        }
+        Statement::RestartGroup { group, .. } => Some(format!("restarted group {group}")),
         Statement::Tool(_) | Statement::Shell(_) if read_only => return None,
         Statement::At { .. } => None,
         _ if statement.acts_on_cluster() => None,
@@ -86,7 +106,11 @@ fn action(session: &Session, nth: usize, typed: &TypedCommand, statement: &State
     let quoted = if start == typed.line { start } else { format!("{start}…") };
     let question = match (statement, &description) {
         (Statement::Fault(Fault::Crash(node)), _) => format!("What if {} hadn’t crashed?", name(node)),
-        (Statement::Change(Command::Consumer { name, .. } | Command::Producer { name, .. }), _) => {
+        (
+            Statement::Change(Command::Consumer { name, .. } | Command::Producer { name, .. })
+            | Statement::CloneConsumer { name, .. },
+            _,
+        ) => {
             format!("What if you hadn’t added `{name}`?")
         }
         (_, Some(description)) => format!("What if you hadn’t {description}?"),

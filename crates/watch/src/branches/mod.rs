@@ -4,6 +4,7 @@
 //! which starts as a clone of its parent's, so opening a branch costs one seek.
 
 mod loading;
+mod startup;
 mod track;
 mod what_if;
 

@@ -1,13 +1,14 @@
 //! What-ifs: makes one change at an earlier moment and then reruns the commands that followed.
 
+use super::startup;
 use super::track::{BranchChange, Track};
 use crate::base::{SimDuration, SimTime};
-use crate::history::WatchExt;
+use crate::history::{HistoryCollector, Watch, WatchExt};
 use crate::queries::effective_setting;
 use crate::script::{CommandResult, Origin, Statement, Target, TypedLine, targets};
-use crate::session::{ChangedSetting, Fork, SessionExt, TypedCommand};
+use crate::session::{ChangedSetting, Fork, Session, SessionExt, TypedCommand};
 use std::collections::VecDeque;
-use terrarium_model::activity::WITHOUT_PREFIX;
+use terrarium_model::activity::{STARTUP_PREFIX, WITHOUT_PREFIX};
 use terrarium_model::compare::WhatIf;
 use terrarium_model::forms::Owner;
 use terrarium_model::playback::Goal;
@@ -58,6 +59,9 @@ impl Rerun {
     pub(super) fn new(parent: &Track, what_if: &WhatIf) -> Result<Self, String> {
         if let Some(line) = what_if.line.strip_prefix(WITHOUT_PREFIX) {
             return Self::without_command(parent, what_if, line);
+        }
+        if let Some(settings) = what_if.line.strip_prefix(STARTUP_PREFIX) {
+            return Self::from_startup(parent, what_if, settings);
         }
         let change = TypedLine::parse(&what_if.line).map_err(|error| error.message)?;
         if !change.statement().changes_history() {
@@ -114,14 +118,42 @@ impl Rerun {
         Ok(Self::continuing(parent, track, fork, nth + 1))
     }
 
+    /// Starts the session again, on a cluster whose nodes have some `name=value` settings from the start.
+    fn from_startup(parent: &Track, what_if: &WhatIf, settings: &str) -> Result<Self, String> {
+        let original = parent.watch.full_session();
+        if original.outside().next().is_some() {
+            return Err("real clients and code lab programs can’t run again".into());
+        }
+
+        let settings = settings.split(" --set ").filter_map(|setting| setting.split_once('='));
+        let source = settings.fold(original.source().to_owned(), |source, (name, value)| {
+            startup::with_cluster_setting(&source, name, value)
+        });
+        let mut session = Session::start(&source, original.seed()).map_err(|error| error.message)?;
+        session.rename(original.title().map(str::to_owned));
+
+        let mut history = HistoryCollector::default();
+        history.record_turn(&session, Vec::new());
+        let mut track = Track::new(Watch::after(session, history));
+
+        let broker = original.world().brokers().next().map(|(_, server)| Owner::Broker(server.id()));
+        let setting = what_if.setting.clone().map(|(_, name, value)| {
+            let old = broker.and_then(|broker| effective_setting(original.world(), &broker, &name));
+            ChangedSetting { name, values: [old.as_deref().unwrap_or(UNSET).to_owned(), value] }
+        });
+        let fork =
+            Fork { parent: parent.branch.id, at: SimTime::ZERO, line: what_if.line.clone(), setting, commands: 0 };
+        track.change = BranchChange::load(&fork);
+        Ok(Self::continuing(parent, track, fork, 0))
+    }
+
     /// Prepares to rerun the parent's commands from the one at index `next`.
     fn continuing(parent: &Track, track: Track, fork: Fork, next: usize) -> Self {
         let session = parent.watch.full_session();
-        // An override starts to matter only when something goes wrong.
-        let waits_for_fault = track
-            .change
-            .as_ref()
-            .is_some_and(|change| !change.is_omitted && matches!(change.line.kind, Statement::Override(_)));
+        // An override or a startup setting starts to matter only when something goes wrong.
+        let waits_for_fault = track.change.as_ref().is_some_and(|change| {
+            !change.is_omitted && matches!(change.line.kind, Statement::Override(_) | Statement::SetUp { .. })
+        });
         let settling_time = settling_time(track.changed_statement());
         let mut marks = parent.chronicle.marks().iter().filter(|_| waits_for_fault);
         let fault = marks.rfind(|mark| mark.at > fork.at && matches!(mark.kind, MarkKind::Fault | MarkKind::Crash));

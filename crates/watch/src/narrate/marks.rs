@@ -316,6 +316,7 @@ pub(crate) fn command_kind(statement: &Statement) -> MarkKind {
         | Statement::LimitMemory(..)
         | Statement::CloneConsumer { .. }
         | Statement::Override(..)
+        | Statement::Tune(..)
         | Statement::Settle { .. }
         | Statement::Rollout(..)
         | Statement::ScaleTraffic(..)

@@ -8,8 +8,7 @@ use super::layout;
 use crate::browser::files;
 use crate::session::Session;
 use crate::widgets::cluster::Cluster;
-use crate::widgets::cluster::parts::Part;
-use crate::widgets::terminal;
+use crate::widgets::panels::drawer;
 use gloo::utils::document;
 use js_sys::{Object, Promise, Reflect};
 use std::rc::Rc;
@@ -26,7 +25,7 @@ pub(super) fn lab(cluster: &Cluster, example: &str) -> Html {
     };
     let (session, instances) = (cluster.session.clone(), cluster.session.instances());
     html! {
-        <div key="lab" translate="no" class={classes!(layout::frame_classes(cluster), "with-code")}>
+        <div key="lab" translate="no" class={classes!(drawer::frame_classes(cluster), "with-code")}>
             <section class="code" aria-label="Code lab">
                 if is_included() {
                     <Panel {session} {instances} {selected} example={example.to_owned()} />
@@ -34,8 +33,7 @@ pub(super) fn lab(cluster: &Cluster, example: &str) -> Html {
                     { missing_notice() }
                 }
             </section>
-            { layout::center(cluster) }
-            { cluster.part(Part::Terminal, || terminal::terminal(cluster)) }
+            { layout::stage_and_drawer(cluster) }
         </div>
     }
 }

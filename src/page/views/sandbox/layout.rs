@@ -1,62 +1,27 @@
-//! The sandbox's layout. The code lab reuses its middle column.
+//! The sandbox's layout. The code lab reuses most of it.
 
 use crate::browser::icons::icon;
 use crate::session::Phase;
+use crate::session::actions::PlaybackAction;
 use crate::store::playlist;
-use crate::widgets::cluster::panels::Panel;
 use crate::widgets::cluster::parts::Part;
 use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::links::{error_bar, playlist_bar};
-use crate::widgets::panels::{bottom, branches, inspector};
+use crate::widgets::panels::{branches, drawer};
 use crate::widgets::stage;
-use crate::widgets::stage::{caption, guarantees, suggestions, tools};
-use crate::widgets::terminal;
+use crate::widgets::stage::{caption, guarantees, suggestions};
 use terrarium_model::link::SaveStatus;
 use terrarium_model::route::{Dialog, View};
 use terrarium_model::scenarios::Scenario;
 use yew::prelude::*;
 
-/// Renders the sandbox: the toolbox, the stage, the panels, and the inspector.
 pub(crate) fn sandbox(cluster: &Cluster) -> Html {
-    let has_inspector = cluster.panels.inspector && cluster.has_room_for_inspector();
-    let class = classes!(
-        frame_classes(cluster),
-        cluster.route.embed.then_some("embedded"),
-        (!cluster.panels.toolbox).then_some("no-tools"),
-        (!has_inspector).then_some("no-inspector"),
-    );
-    // The empty element keeps the toolbox's cell of the grid.
-    let toolbox = || {
-        if cluster.panels.toolbox {
-            tools::tools(cluster)
-        } else {
-            html! { <div class="tools"></div> }
-        }
-    };
-    let close = cluster.sender.callback(|_| Action::Panel(Panel::Inspector, false));
-    html! {
-        <div key="sandbox" {class} translate="no">
-            { cluster.part(Part::Top, toolbox) }
-            { center(cluster) }
-            if has_inspector {
-                <aside class="insp" aria-label="Inspector" tabindex="0">
-                    <button class="tbtn close" onclick={close} aria-label="Close the inspector">{ icon("x", 14) }</button>
-                    { cluster.part(Part::Inspector, || inspector::inspector(cluster)) }
-                </aside>
-            }
-            { cluster.part(Part::Terminal, || terminal::terminal(cluster)) }
-        </div>
-    }
+    let class = classes!(drawer::frame_classes(cluster), cluster.route.embed.then_some("embedded"));
+    html! { <div key="sandbox" {class} translate="no">{ stage_and_drawer(cluster) }</div> }
 }
 
-/// The classes that lay out the drawer and the terminal.
-pub(crate) fn frame_classes(cluster: &Cluster) -> Classes {
-    let terminal = terminal::placement(cluster).map(|place| format!("term-{}", place.name()));
-    classes!("frame", cluster.has_drawer().then_some("with-drawer"), terminal)
-}
-
-/// The caption, the stage, and the play bar or the drawer.
-pub(crate) fn center(cluster: &Cluster) -> Html {
+/// The caption, the stage, the play bar, and the drawer.
+pub(crate) fn stage_and_drawer(cluster: &Cluster) -> Html {
     let upper = || {
         html! {
             <>
@@ -65,19 +30,21 @@ pub(crate) fn center(cluster: &Cluster) -> Html {
                 { branches::bar(cluster) }
                 { caption::caption(cluster, status(cluster)) }
                 { stage::stage(cluster) }
-                { suggestions::answers(cluster) }
                 if cluster.route.view == View::Sandbox && cluster.is_sandbox { { suggestions::greeting(cluster) } }
-                { tools::hint(cluster) }
-                if cluster.has_drawer() || cluster.route.embed { { guarantees::strip(cluster) } }
+                { stage::hint(cluster) }
+                if cluster.route.embed { { guarantees::strip(cluster) } }
             </>
         }
     };
     html! {
-        <main class="center">
-            <h1 class="vh">{ cluster.session.title() }</h1>
-            <div class="upper">{ cluster.part(Part::Stage, upper) }</div>
-            { cluster.part(Part::Bottom, || bottom::bottom(cluster)) }
-        </main>
+        <>
+            <main class="center">
+                <h1 class="vh">{ cluster.session.title() }</h1>
+                <div class="upper">{ cluster.part(Part::Stage, upper) }</div>
+            </main>
+            { cluster.part(Part::Bottom, || drawer::bar(cluster)) }
+            <>{ drawer::drawer(cluster) }</>
+        </>
     }
 }
 
@@ -95,7 +62,7 @@ fn context_bar(cluster: &Cluster) -> Html {
     html! { <p class="notice" role="status">{ format!("Couldn’t find {missing}, so here’s the sandbox instead.") }</p> }
 }
 
-/// The guarantees and the session's name, next to the caption.
+/// Any broken guarantees, the session's name, Undo, and Redo, next to the caption.
 fn status(cluster: &Cluster) -> Html {
     let onclick = cluster.sender.callback(|_| Action::Open(Dialog::Sessions));
     html! {
@@ -106,7 +73,23 @@ fn status(cluster: &Cluster) -> Html {
             } else if !cluster.route.detour {
                 <div class="session-name">{ session_name(cluster) }</div>
             }
+            { undo_buttons(cluster) }
         }
+    }
+}
+
+fn undo_buttons(cluster: &Cluster) -> Html {
+    let undoable = cluster.session.undoable();
+    let button = |line: Option<String>, name, label: &'static str, key: &'static str, action: PlaybackAction| {
+        let onclick = cluster.sender.callback(move |_| action);
+        let title = line.as_ref().map_or(format!("{label} (unavailable)"), |line| format!("{label}: {line} ({key})"));
+        html! { <button class="tbtn undo" {onclick} disabled={line.is_none()} aria-label={label} {title}>{ icon(name, 18) }</button> }
+    };
+    html! {
+        <>
+            { button(undoable.undo, "undo", "Undo the last command", "Ctrl Z", PlaybackAction::Undo) }
+            { button(undoable.redo, "redo", "Redo", "Ctrl Shift Z", PlaybackAction::Redo) }
+        </>
     }
 }
 

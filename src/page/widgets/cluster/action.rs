@@ -1,9 +1,9 @@
 //! What can happen to a cluster on screen. Buttons and keys send the same actions.
 
 use super::open_request::OpenRequest;
-use super::panels::Panel;
 use crate::session::actions::PlaybackAction;
 use crate::widgets::dialog;
+use crate::widgets::episodes::EpisodeAction;
 use crate::widgets::stage::export::ExportAction;
 use crate::widgets::stage::selection::SelectAction;
 use crate::widgets::stage::suggestions::Suggestion;
@@ -41,8 +41,9 @@ pub(crate) enum Action {
     Close,
     /// Dismiss whatever is on top: a menu, a tool, a dialog, the detour, or the presentation.
     Dismiss,
-    /// Open or close a panel.
-    Panel(Panel, bool),
+    Episode(EpisodeAction),
+    /// Make the step buttons move by single events (`true`), or by notable ones.
+    StepEveryEvent(bool),
     Suggest(Suggestion),
     /// Save the stage as an image or a video.
     Export(ExportAction),
@@ -51,7 +52,7 @@ pub(crate) enum Action {
     TabNumber(usize),
     /// Show a group in the Groups tab.
     Group(Arc<str>),
-    /// Expand or shrink the panel below the stage.
+    /// Expand or shrink the drawer.
     ExpandPanel(bool),
     /// Start or exit presenter mode.
     Present,
@@ -103,7 +104,7 @@ impl Action {
             self,
             Self::Add(_)
                 | Self::RunCommand(_)
-                | Self::Select(SelectAction::Tool(_))
+                | Self::Select(SelectAction::Tool(_) | SelectAction::Adjust(_))
                 | Self::Terminal(TerminalAction::Open)
                 | Self::Suggest(Suggestion::AddConsumer | Suggestion::CrashLeader)
         )
@@ -119,6 +120,12 @@ impl From<PlaybackAction> for Action {
 impl From<SelectAction> for Action {
     fn from(action: SelectAction) -> Self {
         Self::Select(action)
+    }
+}
+
+impl From<EpisodeAction> for Action {
+    fn from(action: EpisodeAction) -> Self {
+        Self::Episode(action)
     }
 }
 

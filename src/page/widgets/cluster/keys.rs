@@ -26,7 +26,7 @@ enum Scope {
     Cluster,
     /// A lesson before its task.
     Lesson,
-    /// A lesson's task, which has a prompt but no toolbox.
+    /// A lesson's task, which has a prompt but no panels.
     Task,
     /// A modal dialog.
     Dialog,
@@ -68,9 +68,9 @@ impl Shortcuts {
     pub(super) fn update(&self, cluster: &Cluster) {
         let Cluster { session, route, lesson, .. } = cluster;
         let is_lesson_text = session.is_for_lessons() && lesson.step != Step::Task;
-        // A presented lesson has its own slides. With the drawer open, the arrows move by single events.
+        // A presented lesson has its own slides. If the step buttons move by single events, so do the arrows.
         let has_steps = session.has_tour() && !(is_lesson_text && route.present);
-        let arrows_apply = is_lesson_text || session.is_in_tour() && !(cluster.has_panels() && cluster.has_drawer());
+        let arrows_apply = is_lesson_text || session.is_in_tour() && !cluster.panels.steps_every_event;
         let scope = match &route.dialog {
             _ if !cluster.is_shown => Scope::Off,
             Some(Dialog::Compare(_)) => Scope::Off,
@@ -129,16 +129,16 @@ impl KeyState {
         }
         // Panels need these keys for scrolling.
         if let Some(step) =
-            self.tour_step_action(&key).filter(|_| !event.shift_key() && !is_in(".panel, .insp, .tm, .code, pre"))
+            self.tour_step_action(&key).filter(|_| !event.shift_key() && !is_in(".drawer, .quick, .code, pre"))
         {
             return Some(step.into());
         }
         let tag = target.as_ref().map(|it| it.tag_name().to_lowercase()).unwrap_or_default();
         let is_character = key.chars().count() == 1 && key != " ";
         let is_letter = is_character && key.chars().all(char::is_alphabetic);
-        // The stage and the toolbox keep their shortcuts while the terminal is open.
+        // The stage and its card keep their shortcuts while the terminal is open.
         let is_for_prompt = is_character && is_in(".tm, .typed, #tab-terminal")
-            || is_letter && scope == Scope::Cluster && !is_in(".glass, .tools");
+            || is_letter && scope == Scope::Cluster && !is_in(".glass, .quick");
         if is_for_prompt && terminal::focus_prompt() || is_letter && (event.repeat() || is_in(".code")) {
             return None;
         }
@@ -240,7 +240,7 @@ fn letter_action(key: &str) -> Option<Action> {
         "w" | "W" => Action::Open(Dialog::WhatIf),
         "u" | "U" => Action::Open(Dialog::Share),
         "n" | "N" => Action::Open(Dialog::Add),
-        digit @ ("1" | "2" | "3" | "4" | "5" | "6" | "7" | "8" | "9") => Action::TabNumber(digit.parse().ok()?),
+        digit @ ("1" | "2" | "3" | "4" | "5") => Action::TabNumber(digit.parse().ok()?),
         key if addition_for_key(key).is_some() => Action::Add(addition_for_key(key)?),
         key => {
             SelectAction::Tool(Tool::ALL.into_iter().find(|tool| key.eq_ignore_ascii_case(&tool.key().to_string()))?)

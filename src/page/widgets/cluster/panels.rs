@@ -1,47 +1,35 @@
-//! Which of the sandbox's panels are open. Expert starts with all of them; the other levels open one at a time.
+//! The state of the drawer and the clock's menu. The drawer's page is part of the route.
 
 use crate::widgets::cluster::Cluster;
-use terrarium_model::picture::Detail;
-use terrarium_model::route::{Tab, View};
+use terrarium_model::route::{Section, Tab, View};
 
-/// In a narrower window, the inspector is a tab in the drawer.
-const MIN_SIDE_BY_SIDE_WIDTH: f64 = 1280.0;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Panel {
-    Toolbox,
-    Inspector,
-    /// The area below the stage, with the tabs, the transport, and the timeline.
-    Drawer,
-}
-
-/// The panels that are open.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Panels {
-    pub(crate) toolbox: bool,
-    pub(crate) inspector: bool,
-    drawer: bool,
     /// Whether the user has enlarged the drawer.
-    pub(crate) is_drawer_tall: bool,
-}
-
-impl Panels {
-    /// The panels that a level starts with.
-    pub(crate) fn for_detail(detail: Detail) -> Self {
-        let is_open = detail == Detail::Expert;
-        Self { toolbox: is_open, inspector: is_open, drawer: is_open, is_drawer_tall: false }
-    }
+    pub(crate) is_expanded: bool,
+    /// Whether the user has closed the drawer, which keeps an episode from opening it again.
+    pub(crate) was_closed: bool,
+    /// Whether the step buttons move by single events instead of notable ones.
+    pub(crate) steps_every_event: bool,
 }
 
 impl Cluster {
-    /// Whether the drawer is open. A URL that names a tab opens it.
-    pub(crate) fn has_drawer(&self) -> bool {
-        !self.route.embed && (self.panels.drawer || self.route.tab != Tab::default())
+    /// Returns the drawer's open tab.
+    pub(crate) fn section(&self) -> Option<Section> {
+        self.route.tab.section().filter(|section| self.sections().contains(section))
     }
 
-    /// Whether the inspector has a place next to the stage.
-    pub(crate) fn has_room_for_inspector(&self) -> bool {
-        self.canvas.width >= MIN_SIDE_BY_SIDE_WIDTH && self.lab_example().is_none()
+    /// Returns the tabs that this view has.
+    pub(crate) fn sections(&self) -> &'static [Section] {
+        match () {
+            () if self.has_panels() => &Section::ALL,
+            () if self.route.embed && !self.route.present && !self.session.is_for_lessons() => &[Section::WhatHappened],
+            () => &[],
+        }
+    }
+
+    pub(crate) fn has_drawer(&self) -> bool {
+        self.section().is_some()
     }
 
     /// The example that the URL names, which may be empty, if the cluster is next to the code lab.
@@ -57,38 +45,13 @@ impl Cluster {
         !self.session.is_for_lessons() && !self.route.embed && !self.route.present
     }
 
-    /// Opens or closes a panel.
-    pub(crate) fn set_panel(&mut self, panel: Panel, open: bool) {
-        if open && self.preferences.detail != Detail::Expert {
-            self.panels = Panels { is_drawer_tall: self.panels.is_drawer_tall, ..Panels::default() };
-            self.route.tab = Tab::default();
-        }
-        match panel {
-            Panel::Toolbox => self.panels.toolbox = open,
-            Panel::Inspector if open && !self.has_room_for_inspector() => self.open_tab(Tab::Inspector),
-            // The terminal can take the inspector's place.
-            Panel::Inspector if open && self.route.tab == Tab::Terminal => {
-                self.panels.inspector = true;
-                self.route.tab = Tab::default();
-            }
-            Panel::Inspector => self.panels.inspector = open,
-            Panel::Drawer => (self.panels.drawer, self.route.tab) = (open, Tab::default()),
-        }
-    }
-
-    /// Opens the inspector for a link in the drawer. The list with the link stays open if there's room.
-    pub(super) fn show_inspector(&mut self) {
-        if self.has_room_for_inspector() {
-            self.panels.inspector = true;
-        } else {
-            self.open_tab(Tab::Inspector);
-        }
-    }
-
-    /// Opens the drawer at a tab.
+    /// Shows a page in the drawer, or closes it.
     pub(crate) fn open_tab(&mut self, tab: Tab) {
-        if self.has_panels() {
-            self.set_panel(Panel::Drawer, true);
+        if tab.section() != self.route.tab.section() {
+            self.panels.is_expanded = false;
+        }
+        if tab == Tab::Episodes || tab == Tab::Closed && self.route.tab == Tab::Episodes {
+            self.panels.was_closed = tab == Tab::Closed;
         }
         self.route.tab = tab;
     }

@@ -6,13 +6,13 @@ use yew::prelude::*;
 /// A separately cached part of the page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Part {
-    /// The toolbox, or a slide's heading.
+    /// A slide's heading.
     Top,
     /// The stage's screen reader list, and what's above and below the stage.
     Stage,
     /// The playback controls and the tabs.
     Bottom,
-    Inspector,
+    Drawer,
     Terminal,
     Rail,
 }

@@ -1,26 +1,25 @@
 //! What each [`Action`] does.
 
-use super::panels::Panel;
 use super::parts::{PART_COUNT, Part};
 use super::{Action, Cluster, OpenRequest};
 use crate::browser::dom;
 use crate::session::Phase;
 use crate::store::custom_lessons;
-use crate::widgets::panels::{bottom, groups};
+use crate::widgets::panels::{drawer, groups};
 use crate::widgets::shell::ShellAction;
 use crate::widgets::stage::announcer::Announcer;
 use crate::widgets::stage::export::ExportAction;
 use crate::widgets::stage::selection::{SelectAction, SelectionState};
-use crate::widgets::terminal::{self, TerminalAction};
-use crate::widgets::{dialog, notices, stage};
+use crate::widgets::terminal::TerminalAction;
+use crate::widgets::{dialog, episodes, notices, stage};
 use terrarium_model::compare::Sides;
 use terrarium_model::experiment::ClusterNumbers;
 use terrarium_model::forms::{Addition, Draft};
 use terrarium_model::lesson::Step;
 use terrarium_model::link::{Instruction, Question};
-use terrarium_model::picture::Detail;
 use terrarium_model::playback::{Goal, Player};
 use terrarium_model::route::{Dialog, Tab, View};
+use terrarium_model::stage::cards::settings_owner;
 
 /// When the open panels and dialogs last asked the worker for their data.
 #[derive(Default)]
@@ -68,11 +67,12 @@ impl Cluster {
                 let sender = self.sender.clone();
                 self.announcer.update(&self.session, move || sender.send_message(Action::Refresh));
                 self.refresh_queries();
-                self.remember_loss();
+                self.follow_episodes();
             }
             Action::Opened => {
                 self.canvas.reset();
                 self.selection = SelectionState::default();
+                self.episodes = episodes::State::default();
                 self.announcer = Announcer::default();
                 self.queries = Queries::default();
                 if self.session.with_player(|player| terrarium_model::scene::is_recording(player.scene())) == Some(true)
@@ -112,10 +112,8 @@ impl Cluster {
             Action::Play(on) => self.session.set_playing(on),
             Action::Select(action) => self.handle_select_action(action),
             Action::Terminal(action) => self.handle_terminal_action(action),
-            Action::Panel(panel, open) => {
-                self.selection.menu = None;
-                self.set_panel(panel, open);
-            }
+            Action::Episode(action) => self.handle_episode_action(action),
+            Action::StepEveryEvent(is_on) => self.panels.steps_every_event = is_on,
             Action::Suggest(suggestion) => self.suggest(suggestion),
             Action::Export(action) => {
                 self.export(action);
@@ -133,8 +131,8 @@ impl Cluster {
             },
             Action::Tab(tab) => self.show_tab(tab),
             Action::TabNumber(n) => {
-                if let Some(tab) = n.checked_sub(1).and_then(|n| bottom::available_tabs(self).get(n).copied()) {
-                    self.apply(bottom::open_tab_action(tab));
+                if let Some(section) = n.checked_sub(1).and_then(|n| self.sections().get(n)) {
+                    self.apply(drawer::open_action(self, *section));
                 }
             }
             Action::Group(group) => {
@@ -142,7 +140,7 @@ impl Cluster {
                 self.show_tab(Tab::Groups);
             }
             Action::ExpandPanel(tall) => {
-                self.panels.is_drawer_tall = tall;
+                self.panels.is_expanded = tall;
                 self.selection.reveal_again();
             }
             // A detour stays in the mode of its view, and a presentation would give away an assessment's answers.
@@ -183,25 +181,47 @@ impl Cluster {
     /// Runs a command. An audience needs to see its effect, so a presentation starts playing.
     fn run_command(&mut self, line: &str) {
         self.selection.menu = None;
+        self.await_episode();
         if self.route.present { self.run_and_play(line) } else { self.session.run_command(line) }
     }
 
     fn handle_select_action(&mut self, action: SelectAction) {
-        let is_in_use = self.has_panels() && (self.panels.inspector || self.panels.toolbox || self.has_drawer());
-        match action {
+        match &action {
             SelectAction::Menu(_) | SelectAction::Click(_) | SelectAction::Tool(_) if !self.can_act() => return,
-            // A click on the background clears the selection, unless an open panel is using it.
-            SelectAction::Press { .. } if !is_in_use => self.selection.deselect(),
-            SelectAction::Explain(..) if !self.has_room_for_inspector() => self.panels.is_drawer_tall = true,
-            // The causes come first, and an open inspector may be scrolled past them.
-            SelectAction::Explain(..) if let Some(inspector) = dom::find(".insp") => {
-                inspector.set_scroll_top(0);
+            // The drawer has just made the stage narrower, so something else is under the pointer now.
+            SelectAction::Press { .. } | SelectAction::Click(_) | SelectAction::Button(_)
+                if self.episodes.is_opening() =>
+            {
+                return;
             }
-            SelectAction::Inspect(_) | SelectAction::GoToMessage(..) => self.show_inspector(),
-            SelectAction::Record(Some(_)) if !self.panels.inspector => self.set_panel(Panel::Inspector, true),
+            // A click on the background clears the selection, unless the drawer is using it.
+            SelectAction::Press { .. } if !self.has_drawer() => self.selection.deselect(),
+            SelectAction::Button(line) => return self.sender.send_message(Action::RunCommand(line.clone())),
+            SelectAction::Tool(_) | SelectAction::Adjust(_) => self.await_episode(),
+            SelectAction::Explain(..) => {
+                // The causes come first, and an open inspector may be scrolled past them.
+                if let Some(inspector) = dom::find(".insp") {
+                    inspector.set_scroll_top(0);
+                }
+                self.open_tab(Tab::Inspector);
+            }
+            SelectAction::Inspect(_) | SelectAction::GoToMessage(..) | SelectAction::Record(Some(_)) => {
+                self.selection.menu = None;
+                self.open_tab(Tab::Inspector);
+            }
             _ => {}
         }
         self.selection.update(action, &self.session, &self.canvas);
+        self.request_card_data();
+    }
+
+    /// Asks for the settings that the open card shows.
+    fn request_card_data(&self) {
+        let subject = self.selection.menu.as_ref().filter(|_| self.shows_card()).map(|menu| &menu.subject);
+        let owner = subject.and_then(|it| self.session.with_player(|player| settings_owner(it, player.scene()))?);
+        if let Some(owner) = owner {
+            self.session.send_query(Question::Settings(owner));
+        }
     }
 
     fn handle_terminal_action(&mut self, action: TerminalAction) {
@@ -209,8 +229,8 @@ impl Cluster {
             TerminalAction::Open => self.open_tab(Tab::Terminal),
             TerminalAction::Leave => {
                 // A terminal that covers the stage closes.
-                if self.route.present || terminal::placement(self) == Some(terminal::Placement::Full) {
-                    self.set_panel(Panel::Drawer, self.preferences.detail == Detail::Expert);
+                if self.route.present || drawer::covers_stage(self) {
+                    self.open_tab(Tab::Closed);
                 }
                 stage::focus(&self.canvas.node);
             }
@@ -236,6 +256,7 @@ impl Cluster {
     }
 
     fn show_tab(&mut self, tab: Tab) {
+        self.selection.menu = None;
         self.open_tab(tab);
         self.selection.reveal_again();
         self.request_tab_data();
@@ -290,6 +311,7 @@ impl Cluster {
         if let Some((tp, offset)) = &self.selection.record {
             self.session.send_query(Question::Record(tp.clone(), *offset));
         }
+        self.request_card_data();
         self.request_tab_data();
     }
 }

@@ -1,4 +1,4 @@
-//! The sandbox's branch controls: the buttons, the lines on the timeline, and the Branches dialog.
+//! The sandbox's branch controls: the bar, the lines on the timeline, and the Branches dialog.
 
 use super::timeline::{TimelineLayout, span_style};
 use crate::base::format::format_seconds;
@@ -8,28 +8,9 @@ use crate::session::actions::PlaybackAction;
 use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::dialog;
 use terrarium_model::compare::{BranchEdit, BranchList, BranchView, Sides};
-use terrarium_model::route::Dialog;
+use terrarium_model::route::{Dialog, Tab};
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
-
-/// Renders the buttons next to the tabs.
-pub(crate) fn buttons(cluster: &Cluster) -> Html {
-    let button = |dialog: Dialog, name, label: &'static str, title: &'static str| {
-        let onclick = cluster.sender.callback(move |_| Action::Open(dialog.clone()));
-        html! { <button class="btn" {onclick} aria-label={label} {title}>{ icon(name, 16) }<span>{ label }</span></button> }
-    };
-    html! {
-        <div class="branch-buttons">
-            if has_zookeeper(cluster) {
-                { button(Dialog::Compare(Sides::Modes), "swap", "Compare to KRaft", "Show this session with ZooKeeper and with KRaft") }
-            }
-            if let Some(pair) = cluster.session.branches().pair() {
-                { button(Dialog::Compare(Sides::Branches(pair)), "split", "Compare", "Show two branches side by side") }
-                { button(Dialog::Branches, "list", "Branches", "Rename or remove branches") }
-            }
-        </div>
-    }
-}
 
 /// Names the open branch unless it's the first one, and offers the way back.
 pub(crate) fn bar(cluster: &Cluster) -> Html {
@@ -38,6 +19,9 @@ pub(crate) fn bar(cluster: &Cluster) -> Html {
     else {
         return Html::default();
     };
+    if cluster.episodes.is_comparing(*id) && cluster.route.tab == Tab::Episodes {
+        return Html::default();
+    }
     let (parent, at, sides) = (fork.parent, fork.at, Sides::Branches([fork.parent, *id]));
     let parent_name = list.get(parent).map_or("", |parent| &parent.name);
     let (session, script_session) = (cluster.session.clone(), cluster.session.clone());
@@ -51,7 +35,7 @@ pub(crate) fn bar(cluster: &Cluster) -> Html {
             { icon("branch", 16) }
             <p title={fork.change()}><b>{ format!("You’re in the branch “{name}”.") }</b>{ " " }<span>{ detail }</span></p>
             if has_script { <button class="btn line" onclick={move |_| script_session.cancel_script()}>{ "Stop the scenario" }</button> }
-            else if !cluster.has_drawer() {
+            else {
                 <button class="btn line" onclick={cluster.sender.callback(move |_| Action::Open(Dialog::Compare(sides)))}>{ "Compare" }</button>
             }
             <button class="btn line" onclick={move |_| session.open_branch(parent, at)}>{ format!("Back to {parent_name}") }</button>

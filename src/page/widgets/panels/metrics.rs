@@ -86,7 +86,7 @@ fn whole_run(runs: &Rc<Vec<RunMetrics>>, cluster: &Cluster) -> Html {
     html! {
         <>
             if has_real_clients { <p class="q">{ "Lag, latency, throughput, errors, and duplicates cover only simulated clients. Brokers can’t see when a real client waits, fails, or processes a record." }</p> }
-            <Charts columns={shown.map(column).collect::<Vec<_>>()} width={cluster.canvas.center_width() - 20.0} height={96.0} {playback} />
+            <Charts columns={shown.map(column).collect::<Vec<_>>()} width={cluster.canvas.drawer_width() - 20.0} height={96.0} {playback} />
             <p class="run-totals">
                 <button class="btn line" onclick={csv}>{ "CSV" }</button>
                 <button class="btn line" onclick={cluster.sender.callback(|_| Action::CompareRuns)}>{ "Compare runs" }</button>

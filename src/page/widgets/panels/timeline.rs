@@ -6,7 +6,6 @@ use crate::browser::icons::icon;
 use crate::session::actions::PlaybackAction;
 use crate::widgets::cluster::{Action, Cluster, Sender};
 use terrarium_model::playback::{Piece, Player};
-use terrarium_model::route::Tab;
 use terrarium_model::scene::Health;
 use terrarium_model::timeline::{Lane, MarkGroup, MarkKind, MemberLane, MemberSpan, Span, Timeline, timeline};
 use wasm_bindgen::JsCast;
@@ -21,7 +20,7 @@ pub(crate) type TimelineLayout = (Timeline, f64, f64);
 
 /// Lays out the timeline for the page's width.
 pub(crate) fn compute_layout(cluster: &Cluster) -> Option<TimelineLayout> {
-    let width = (cluster.canvas.center_width() - LABEL_WIDTH).max(200.0);
+    let width = (cluster.canvas.drawer_width() - LABEL_WIDTH).max(200.0);
     let longest = cluster.session.branches().all.iter().map(|branch| branch.end.0).max().unwrap_or(0) as f64;
     let make = |player: &Player| {
         let view = timeline(player.timeline(), player.scene(), player.end().max(longest), width);
@@ -46,16 +45,13 @@ pub(crate) fn timeline_scrubber(cluster: &Cluster, layout: Option<&TimelineLayou
             event.stop_propagation();
         }
     });
-    let logs = (cluster.route.tab == Tab::Logs).then(|| cluster.session.logs(&cluster.selection.logs_filter));
-    let warnings = logs.iter().flat_map(|page| &page.warnings).map(|time| time.0 as f64 / view.end);
-    let warnings = warnings.filter(|x| *x <= 1.0).map(|x| html! { <i class="warning" style={position_style(x)}></i> });
     let ms = |us: f64| format!("{:.0}", us / 1e3);
     let text = format!("{:.3} seconds", now * view.end / 1e6);
     html! {
         <div class="scrub" role="group" aria-label="Timeline">
             <span class="lab" aria-hidden="true">{ "Session" }</span>
             <div class="tracks">
-                <div class="baseline" aria-hidden="true"><i class="done" style={span_style(0.0, now)}></i><i class="rest" style={span_style(now, history_end)}></i>{ for warnings }</div>
+                <div class="baseline" aria-hidden="true"><i class="done" style={span_style(0.0, now)}></i><i class="rest" style={span_style(now, history_end)}></i></div>
                 <input type="range" min="0" max={ms(view.end)} step="1" value={ms(now * view.end)} oninput={scrub} onkeydown={onkeydown}
                     aria-label="Moment" aria-valuetext={text} />
                 { for view.marks.iter().map(|group| timeline_marker(&cluster.sender, group, now)) }

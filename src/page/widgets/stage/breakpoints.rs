@@ -1,11 +1,10 @@
-//! Breakpoint controls: the button, the dialog, and the bar that says why playback stopped. Each control runs a `break`
+//! Breakpoint controls: the dialog, and the bar that says why playback stopped. Each control runs a `break`
 //! command.
 
 use crate::browser::icons::icon;
 use crate::session::actions::PlaybackAction;
 use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::dialog;
-use terrarium_model::route::Dialog;
 use terrarium_model::terminal::CommandKind;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
@@ -17,17 +16,6 @@ const PRESETS: [(&str, &str); 4] = [
     ("group rebalances", "a group rebalances"),
     ("law breaks", "a guarantee is broken"),
 ];
-
-/// Renders the button that opens the dialog.
-pub(crate) fn button(cluster: &Cluster) -> Html {
-    let open = cluster.sender.callback(|_| Action::Open(Dialog::Breakpoints));
-    let count = cluster.session.breakpoints().len();
-    html! {
-        <button class="tbtn breaks" onclick={open} aria-haspopup="dialog" aria-label="Breakpoints" title="Breakpoints: stop when something happens">
-            { icon("flag", 18) }if count > 0 { <b aria-hidden="true">{ count }</b> }
-        </button>
-    }
-}
 
 /// Shows which breakpoint stopped playback, if one did.
 pub(crate) fn bar(cluster: &Cluster) -> Html {

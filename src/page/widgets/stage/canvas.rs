@@ -103,10 +103,9 @@ impl Canvas {
         self.zoom = 0;
     }
 
-    /// The width of the column between the toolbox and the inspector, without its margins.
-    pub(crate) fn center_width(&self) -> f64 {
-        let center = self.node.cast::<Element>().and_then(|canvas| canvas.closest(".center").ok().flatten());
-        center.map_or(self.width, |center| f64::from(center.client_width())) - 28.0
+    /// The drawer's width, without its margins.
+    pub(crate) fn drawer_width(&self) -> f64 {
+        crate::browser::dom::find(".drawer").map_or(self.width.min(470.0), |drawer| drawer.client_width().into()) - 40.0
     }
 
     /// Converts an area of the canvas to the window's coordinates.

@@ -1,8 +1,7 @@
 //! The caption above the stage: a tour's current step, or else what matters in the cluster right now.
 
 use super::selection::SelectAction;
-use crate::widgets::cluster::panels::Panel;
-use crate::widgets::cluster::{Action, Cluster};
+use crate::widgets::cluster::Cluster;
 use std::f64::consts::TAU;
 use terrarium_model::caption::{CaptionSpan, CaptionWeight, latest_event, names, pieces, subject_summary};
 use terrarium_model::lesson::Step;
@@ -127,7 +126,7 @@ pub(crate) fn caption(cluster: &Cluster, status: Html) -> Html {
         && cluster.announcer.caption().weight == CaptionWeight::Calm
         && cluster.announcer.why_target(&cluster.session).is_none()
     {
-        caption.detail = "*Click anything* to change it.".into();
+        caption.detail = "Click a power button to crash something, or *click anything* to change it.".into();
     }
     if caption.is_live && cluster.session.is_in_tour() && !cluster.session.is_playing() {
         caption.detail = "*Play* the scenario, or take it one step at a time.".into();
@@ -147,9 +146,7 @@ pub(crate) fn caption(cluster: &Cluster, status: Html) -> Html {
 /// Renders the button that opens the inspector at the caption's subject, where its causes are listed.
 fn why_button(cluster: &Cluster) -> Html {
     let Some((subject, target)) = cluster.announcer.why_target(&cluster.session) else { return Html::default() };
-    let explain = cluster.sender.batch_callback(move |_| {
-        vec![SelectAction::Explain(subject.clone(), target.clone()).into(), Action::Panel(Panel::Inspector, true)]
-    });
+    let explain = cluster.sender.callback(move |_| SelectAction::Explain(subject.clone(), target.clone()));
     html! { <button class="btn line" onclick={explain} title="What led to it">{ "Why?" }</button> }
 }
 

@@ -13,7 +13,27 @@ use terrarium_model::route::Dialog;
 use terrarium_model::scene::{GuaranteeView, has_real_clients, is_unchecked};
 use yew::prelude::*;
 
-/// Renders the strip that shows whether each guarantee holds.
+/// Renders the guarantees for the list of episodes, with the tools that check them.
+pub(crate) fn summary(cluster: &Cluster) -> Html {
+    let guarantees = sorted_guarantees(cluster);
+    let is_broken = guarantees.iter().any(|guarantee| !guarantee.holds);
+    let open = |dialog: Dialog| cluster.sender.callback(move |_: MouseEvent| Action::Open(dialog.clone()));
+    html! {
+        <section class="guarantees" aria-label="Guarantees">
+            <details open={is_broken}>
+                <summary class={is_broken.then_some("bad")}>{ status(&guarantees).1 }</summary>
+                <ul class="laws-list">{ for guarantees.iter().map(guarantee_item) }</ul>
+                { real_clients_note(cluster) }
+            </details>
+            <div class="button-row">
+                <button class="btn line" onclick={open(Dialog::Explorer)} aria-haspopup="dialog">{ "Find what breaks it" }</button>
+                <button class="btn line" onclick={open(Dialog::HistoryCheck)} aria-haspopup="dialog">{ "Check the history" }</button>
+            </div>
+        </section>
+    }
+}
+
+/// Renders an embedded cluster's strip, which shows whether each guarantee holds.
 pub(crate) fn strip(cluster: &Cluster) -> Html {
     let guarantees = sorted_guarantees(cluster);
     let list = cluster.session.branches();
@@ -37,19 +57,26 @@ fn sorted_guarantees(cluster: &Cluster) -> Vec<GuaranteeView> {
     guarantees
 }
 
-/// Renders a short summary of the guarantees, for layouts with no room for the strip.
-pub(crate) fn chip(cluster: &Cluster) -> Html {
-    let guarantees = sorted_guarantees(cluster);
-    let broken = guarantees.iter().filter(|guarantee| !guarantee.holds).count();
-    let (name, text) = match broken {
+/// Returns an icon and a few words for the state of the guarantees.
+fn status(guarantees: &[GuaranteeView]) -> (&'static str, String) {
+    match guarantees.iter().filter(|guarantee| !guarantee.holds).count() {
         0 if guarantees.iter().any(is_unchecked) => ("check", "Checked guarantees hold".to_owned()),
-        0 => ("check", "Guarantees hold".to_owned()),
+        0 => ("check", format!("All {} guarantees hold", guarantees.len())),
         1 => ("x", "1 guarantee broken".to_owned()),
         n => ("x", format!("{n} guarantees broken")),
-    };
+    }
+}
+
+/// Renders the number of broken guarantees, if there are any.
+pub(crate) fn chip(cluster: &Cluster) -> Html {
+    let guarantees = sorted_guarantees(cluster);
+    if guarantees.iter().all(|guarantee| guarantee.holds) {
+        return Html::default();
+    }
+    let (name, text) = status(&guarantees);
     let open = cluster.sender.callback(|_: MouseEvent| Action::Open(Dialog::Guarantees));
     html! {
-        <button class={classes!("btn", "laws-chip", (broken > 0).then_some("broken"))} onclick={open} aria-haspopup="dialog" title={text.clone()}>
+        <button class="btn laws-chip broken" onclick={open} aria-haspopup="dialog" title={text.clone()}>
             { icon(name, 16) }<span>{ text }</span>
         </button>
     }

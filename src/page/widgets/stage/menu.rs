@@ -5,14 +5,13 @@ use super::suggestions::{acks_question, consumer_line};
 use crate::base::Sort;
 use crate::browser::dom;
 use crate::browser::icons::icon;
-use crate::widgets::cluster::panels::Panel;
 use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::stage;
 use crate::widgets::text::plain_prose;
 use std::sync::Arc;
 use terrarium_model::forms::Owner;
 use terrarium_model::lesson::Step;
-use terrarium_model::route::Dialog;
+use terrarium_model::route::{Dialog, Tab};
 use terrarium_model::scene::{Role, Scene, is_real_client};
 use terrarium_model::stage::{Rect, Selection, StageAction, Tool, available_actions};
 use terrarium_model::terminal::CommandKind;
@@ -39,7 +38,12 @@ pub(crate) fn menu(cluster: &Cluster) -> Html {
         if cluster.session.is_for_lessons() {
             clone_consumer(&mut actions, &menu.subject, scene);
         }
-        (menu.subject.name(scene), actions, dialogs(&menu.subject, scene), what_if(cluster, &menu.subject, scene))
+        (
+            menu.subject.name(scene),
+            actions,
+            dialogs(&menu.subject, scene, cluster.session.is_for_lessons()),
+            what_if(cluster, &menu.subject, scene),
+        )
     };
     let (name, actions, dialogs, what_if) =
         cluster.session.with_player(|player| read(player.scene())).unwrap_or_default();
@@ -47,7 +51,7 @@ pub(crate) fn menu(cluster: &Cluster) -> Html {
     let mut entries: Vec<Html> = actions.iter().map(|action| entry(&run, action)).collect();
     let inspect = cluster
         .has_panels()
-        .then(|| plain_entry(cluster.sender.callback(|_| Action::Panel(Panel::Inspector, true)), "search", "Inspect"));
+        .then(|| plain_entry(cluster.sender.callback(|_| Action::Tab(Tab::Inspector)), "search", "Inspect"));
     // A broker has a dozen faults, so these come right after the first action.
     let second = entries.len().min(1);
     entries.splice(second..second, what_if.into_iter().chain(inspect));
@@ -161,9 +165,9 @@ fn clone_consumer(actions: &mut [StageAction], subject: &Selection, scene: &Scen
         Selection::Group(id) => scene.consumers.iter().find(|(_, it)| it.group.as_ref() == Some(id)).map(|it| it.0),
         _ => None,
     };
-    let Some((original, action)) =
-        original.zip(actions.iter_mut().find(|it| CommandKind::of(&it.line) == CommandKind::AddConsumer))
-    else {
+    let adds_consumer =
+        |line: &str| matches!(CommandKind::of(line), CommandKind::AddConsumer | CommandKind::CloneConsumer);
+    let Some((original, action)) = original.zip(actions.iter_mut().find(|it| adds_consumer(&it.line))) else {
         return;
     };
     let stem = original.trim_end_matches(|c: char| c.is_ascii_digit());
@@ -173,7 +177,7 @@ fn clone_consumer(actions: &mut [StageAction], subject: &Selection, scene: &Scen
 }
 
 /// The forms for a selection, each with its icon and its label.
-fn dialogs(subject: &Selection, scene: &Scene) -> Vec<(&'static str, String, Dialog)> {
+fn dialogs(subject: &Selection, scene: &Scene, is_lesson: bool) -> Vec<(&'static str, String, Dialog)> {
     let settings = |label: &str, owner| ("gear", label.to_owned(), Dialog::Configs(owner));
     let client = match subject {
         Selection::Client(host) => scene.hosts.get(host).filter(|it| !is_real_client(*host) && it.program.is_none()),
@@ -184,6 +188,12 @@ fn dialogs(subject: &Selection, scene: &Scene) -> Vec<(&'static str, String, Dia
             let send =
                 host.process.is_up().then(|| ("plus", "Send a record…".into(), Dialog::Send(host.name.to_string())));
             [settings("Settings…", Owner::Producer(host.name.clone()))].into_iter().chain(send).collect()
+        }
+        (None, None)
+            if let Selection::Group(id) = subject
+                && !is_lesson =>
+        {
+            vec![settings("Settings for all members…", Owner::Group(id.clone()))]
         }
         (Some(host), _) if host.role == Role::Consumer => {
             vec![settings("Settings…", Owner::Consumer(host.name.clone()))]
@@ -258,9 +268,9 @@ fn handle_key(event: &KeyboardEvent, canvas: &NodeRef) -> Option<()> {
     None
 }
 
-/// Focuses the open menu's first entry, or the menu itself if it has none.
+/// Focuses the open card or the open menu's first entry, or else the menu itself.
 pub(crate) fn focus_first() {
-    dom::focus(".menu .entry, .menu:not(:has(.entry))");
+    dom::focus(".quick, .menu .entry, .menu:not(:has(.entry))");
 }
 
 /// Explains why a tool did nothing.

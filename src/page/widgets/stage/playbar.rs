@@ -1,15 +1,21 @@
-//! The play bar: play and pause, the clock, the scrubber, and a tour's steps.
+//! The play bar: play and pause, the step buttons, the clock, the scrubber with its episodes, and a tour's steps.
 
 use super::caption::tone_class;
 use crate::base::SimTime;
 use crate::base::format::{format_seconds, format_time_of_day};
+use crate::base::reports::plain_text;
 use crate::browser::icons::icon;
 use crate::session::actions::PlaybackAction;
 use crate::widgets::cluster::Cluster;
+use crate::widgets::episodes::EpisodeAction;
+use crate::widgets::panels::timeline::{position_style, span_style};
 use crate::widgets::rail::tools_button;
 use terrarium_model::activity::UserAction;
+use terrarium_model::episode::{Span, spans};
 use terrarium_model::lesson::Step;
 use terrarium_model::playback::Player;
+use terrarium_model::route::Tab;
+use terrarium_model::scene::Tone;
 use terrarium_model::tour::Tour;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
@@ -20,7 +26,7 @@ const POSITIONS_PER_SEGMENT: f64 = 1_000.0;
 const MARK_WIDTH: f64 = 24.0;
 
 /// The approximate width of the play bar's other controls, in CSS pixels.
-const CONTROLS_WIDTH: f64 = 760.0;
+const CONTROLS_WIDTH: f64 = 850.0;
 
 /// The play bar, with `extra` at its right end.
 pub(crate) fn playbar(cluster: &Cluster, extra: Html) -> Html {
@@ -31,14 +37,22 @@ pub(crate) fn playbar(cluster: &Cluster, extra: Html) -> Html {
     let time = cluster
         .start_of_day
         .map_or(format_seconds(now as u64, 2), |start| format_time_of_day(start + (now / 1e6) as u32));
+    let tempo = if is_playing { tempo_label(rate) } else { "Paused".into() };
     // Before the prediction, scrubbing would give the answer away.
     let has_scrubber = !cluster.session.is_for_lessons() || cluster.lesson.step >= Step::Run;
     html! {
         <div class="playbar" role="group" aria-label="Playback">
             <button class="play" onclick={cluster.sender.callback(|_| PlaybackAction::Toggle)} aria-label={label} title={label}>{ icon(name, 20) }</button>
+            if cluster.has_panels() && cluster.session.tour().is_none() || cluster.panels.steps_every_event {
+                { event_buttons(cluster) }
+            }
             <div class="time">
                 <b role="timer" translate="no" aria-live="off" aria-label="Simulated time">{ time }</b>
-                <small>{ if is_playing { tempo_label(rate) } else { "Paused".into() } }</small>
+                if cluster.has_panels() {
+                    { super::clock::menu(cluster, tempo) }
+                } else {
+                    <small>{ tempo }</small>
+                }
             </div>
             if has_scrubber { { scrubber(cluster) } } else { <span class="grow"></span> }
             { extra }
@@ -47,8 +61,26 @@ pub(crate) fn playbar(cluster: &Cluster, extra: Html) -> Html {
     }
 }
 
+fn event_buttons(cluster: &Cluster) -> Html {
+    let buttons = match cluster.panels.steps_every_event {
+        true => [
+            (PlaybackAction::StepBack, "Step back one event", "←"),
+            (PlaybackAction::Step, "Step forward one event", "→"),
+        ],
+        false => [
+            (PlaybackAction::Mark(false), "Previous notable event", "Shift ←"),
+            (PlaybackAction::Mark(true), "Next notable event", "Shift →"),
+        ],
+    };
+    let button = |((action, label, key), name): ((PlaybackAction, &'static str, &str), &str)| {
+        let onclick = cluster.sender.callback(move |_| action);
+        html! { <button class="tbtn step" {onclick} aria-label={label} title={format!("{label} ({key})")}>{ icon(name, 18) }</button> }
+    };
+    buttons.into_iter().zip(["stepb", "stepf"]).map(button).collect()
+}
+
 /// Names a tempo, given the simulated seconds that pass in one second on screen.
-fn tempo_label(rate: f64) -> String {
+pub(super) fn tempo_label(rate: f64) -> String {
     match rate {
         rate if rate <= 0.0 => "Playing".into(),
         rate if rate < 0.01 => "Slow motion".into(),
@@ -59,7 +91,7 @@ fn tempo_label(rate: f64) -> String {
 }
 
 /// Renders the play bar's scrubber. A tour adds a segment for each step, and previous and next buttons.
-pub(crate) fn scrubber(cluster: &Cluster) -> Html {
+fn scrubber(cluster: &Cluster) -> Html {
     let (tour, now) = (cluster.session.tour(), cluster.session.playhead());
     let edges = segment_edges(cluster, tour.as_ref());
     let count = edges.len() - 1;
@@ -74,7 +106,8 @@ pub(crate) fn scrubber(cluster: &Cluster) -> Html {
     };
     let step = tour.as_ref().zip(cluster.session.current_step());
     let step = step.map(|(tour, n)| format!("Step {} of {}, ", n + 1, tour.steps.len())).unwrap_or_default();
-    let marks = action_marks(cluster, &edges, now);
+    let (marks, spans) = (action_marks(cluster, &edges, now), episode_spans(cluster, &edges));
+    let warnings = log_warnings(cluster, &edges);
     let oninput = cluster.sender.callback(move |event: InputEvent| {
         let position = event.target_unchecked_into::<HtmlInputElement>().value_as_number() / POSITIONS_PER_SEGMENT;
         let n = (position as usize).min(count - 1);
@@ -84,6 +117,7 @@ pub(crate) fn scrubber(cluster: &Cluster) -> Html {
         <>
             <div class="scrubber">
                 { for fractions.iter().enumerate().map(segment) }
+                { warnings }{ spans }
                 <input type="range" min="0" max={format!("{:.0}", count as f64 * POSITIONS_PER_SEGMENT)} value={format!("{:.0}", position * POSITIONS_PER_SEGMENT)}
                     {oninput} aria-label="Time" aria-valuetext={format!("{step}{:.2} seconds", now / 1e6)} />
                 <u style={format!("left: {:.2}%", position / count as f64 * 100.0)}></u>
@@ -94,14 +128,59 @@ pub(crate) fn scrubber(cluster: &Cluster) -> Html {
     }
 }
 
-/// Marks the user's actions on the scrubber. Actions that are too close share a mark, which goes to each one in turn.
+/// Returns a moment's position on the scrubber, as a fraction of its width.
+fn position(edges: &[f64], at: SimTime) -> f64 {
+    edges.windows(2).map(|segment| filled_fraction(segment, at.0 as f64)).sum::<f64>() / (edges.len() - 1) as f64
+}
+
+/// An estimate of the scrubber's width, in CSS pixels.
+fn scrubber_width(cluster: &Cluster) -> f64 {
+    (cluster.canvas.width - CONTROLS_WIDTH).max(cluster.canvas.width / 3.0)
+}
+
+/// Draws the episodes on the scrubber. A span that has several goes to each one in turn.
+fn episode_spans(cluster: &Cluster, edges: &[f64]) -> Html {
+    if cluster.sections().is_empty() {
+        return Html::default();
+    }
+    let list = cluster.episode_list();
+    let open = list.open.as_ref().map(|view| view.entry.key).filter(|_| cluster.route.tab == Tab::Episodes);
+
+    let span = |span: Span<'_>| {
+        let current = span.entries.iter().position(|entry| Some(entry.key) == open);
+        let entry = span.entries[current.map_or(0, |index| (index + 1) % span.entries.len())];
+        let tone =
+            span.entries.iter().map(|entry| entry.tone).max_by_key(|tone| (*tone == Tone::Bad, *tone == Tone::Warn));
+
+        let (key, label) = (entry.key, plain_text(&entry.causes));
+        let class = classes!("episode-span", tone.map(tone_class), current.map(|_| "open"));
+        html! {
+            <span {class} style={span_style(span.from, span.to)}>
+                <button onclick={cluster.sender.callback(move |_| EpisodeAction::Replay(key))} aria-label={label.clone()} title={label}>
+                    { span.name }
+                </button>
+            </span>
+        }
+    };
+    spans(&list.entries, scrubber_width(cluster), &|at| position(edges, at)).into_iter().map(span).collect()
+}
+
+/// Marks the warnings in the logs that are on screen.
+fn log_warnings(cluster: &Cluster, edges: &[f64]) -> Html {
+    let logs = (cluster.route.tab == Tab::Logs).then(|| cluster.session.logs(&cluster.selection.logs_filter));
+    let warnings = logs.iter().flat_map(|page| &page.warnings);
+    warnings.map(|at| html! { <span class="warning" style={position_style(position(edges, *at))}></span> }).collect()
+}
+
+/// Marks the user's other actions on the scrubber. Actions that are too close share a mark, which goes to each one in turn.
 fn action_marks(cluster: &Cluster, edges: &[f64], now: f64) -> Html {
     let activity = cluster.session.activity();
-    let width = (cluster.canvas.width - CONTROLS_WIDTH).max(cluster.canvas.width / 3.0);
+    let (width, episodes) = (scrubber_width(cluster), (!cluster.sections().is_empty()).then(|| cluster.episode_list()));
+    let starts_episode = |at: SimTime| episodes.iter().flat_map(|list| &list.entries).any(|it| it.key.start == at);
+
     let mut groups: Vec<(f64, Vec<&UserAction>)> = Vec::new();
-    for action in &activity.actions {
-        let fractions = edges.windows(2).map(|segment| filled_fraction(segment, action.at.0 as f64));
-        let x = fractions.sum::<f64>() / (edges.len() - 1) as f64;
+    for action in activity.actions.iter().filter(|action| !starts_episode(action.at)) {
+        let x = position(edges, action.at);
         match groups.last_mut().filter(|(start, _)| (x - *start) * width < MARK_WIDTH) {
             Some((_, group)) => group.push(action),
             None => groups.push((x, vec![action])),

@@ -85,6 +85,13 @@ pub(crate) fn text_size((width, height): (f64, f64), is_lesson: bool, is_present
     }
 }
 
+/// Returns the actors that the stage's buttons are placed on.
+fn fixed_actors(picture: &Picture) -> impl Iterator<Item = &(Selection, Rect)> {
+    let has_button =
+        |actor: &Selection| matches!(actor, Selection::Broker(_) | Selection::Client(_) | Selection::Group(_));
+    picture.actors.iter().filter(move |(actor, _)| has_button(actor))
+}
+
 /// A canvas in a box. The box scrolls only if the picture is zoomed or can't be folded any further.
 pub(crate) struct Screen {
     surface: Surface,
@@ -97,7 +104,7 @@ pub(crate) struct Screen {
     pixels_per_unit: f64,
     was_moving: bool,
     pub(crate) marks: RecentMarks,
-    /// Counts the changes to what the rest of the page shows: the picture's rows, its names, and its legend.
+    /// Counts the changes to what the rest of the page shows: the picture's actors, rows, names, and legend.
     pub(crate) layout_version: u64,
 }
 
@@ -170,7 +177,9 @@ impl Screen {
         }
         let has_new_marks = self.marks.update(&picture.legend, is_moving);
         let old = self.picture();
-        self.layout_version += u64::from(has_new_marks || picture.rows != old.rows || picture.aliases != old.aliases);
+        let has_moved = !fixed_actors(&picture).eq(fixed_actors(old));
+        self.layout_version +=
+            u64::from(has_new_marks || has_moved || picture.rows != old.rows || picture.aliases != old.aliases);
         let pixels = ((size.0 * ratio).round() as u32, (size.1 * ratio).round() as u32);
         self.surface.paint(picture, pixels, self.pixels_per_unit * ratio, is_moving);
     }

@@ -12,6 +12,7 @@ use terrarium_model::caption::WhyTarget;
 use terrarium_model::link::Question;
 use terrarium_model::logs::LogFilter;
 use terrarium_model::scene::Scene;
+use terrarium_model::stage::controls::power_command;
 use terrarium_model::stage::{NavDirection, Rect, Selection, Tool, tool_action};
 
 /// A selection action.
@@ -49,7 +50,13 @@ pub(crate) enum SelectAction {
     Record(Option<(TopicPartition, i64)>),
     /// Open the menu for what's at a position, or for the selection if there's no position.
     Menu(Option<(f64, f64)>),
+    /// Replace the card with the menu of all actions.
+    ShowAllActions,
     CloseMenu,
+    /// Run the command of a button on the stage.
+    Button(String),
+    /// Run the command of a card's control, and keep the card open.
+    Adjust(String),
     /// Apply a tool to the selection.
     Tool(Tool),
 }
@@ -73,6 +80,7 @@ pub(crate) struct SelectionState {
     /// What the user asked about, if they selected this by asking why.
     pub(crate) why: Option<WhyTarget>,
     pub(crate) menu: Option<Menu>,
+    pub(crate) shows_all_actions: bool,
     /// The tool that's waiting for the other end of a link, and the host at the first end.
     pub(crate) armed_tool: Option<(Tool, u32)>,
     /// Why the last action did nothing. The next action clears it.
@@ -132,7 +140,9 @@ impl SelectionState {
                 self.record = record;
             }
             SelectAction::Menu(position) => self.open_menu(position, session, canvas),
+            SelectAction::ShowAllActions => (self.shows_all_actions, self.is_menu_focused) = (true, false),
             SelectAction::CloseMenu => self.menu = None,
+            SelectAction::Button(line) | SelectAction::Adjust(line) => session.run_command(&line),
             SelectAction::Tool(tool) => self.use_tool(tool, session),
         }
     }
@@ -143,6 +153,7 @@ impl SelectionState {
             canvas.scroll_into_view(selected);
             self.revealed = Some(selected.clone());
         }
+        self.shows_all_actions &= self.menu.is_some();
         if self.menu.is_some() != self.is_menu_focused {
             self.is_menu_focused = self.menu.is_some();
             if self.is_menu_focused { menu::focus_first() } else { super::focus(&canvas.node) }
@@ -232,8 +243,13 @@ impl SelectionState {
     }
 
     fn apply_tool(&mut self, tool: Tool, selection: &Selection, session: &Session) {
-        match session.with_player(|p| tool_action(tool, selection, p.scene())).flatten() {
-            Some(action) => session.run_command(&action.line),
+        // Like the power button, the key for a crash also starts a process that's down.
+        let line = |scene: &Scene| {
+            let start = || power_command(scene, selection.host(scene)?).filter(|_| tool == Tool::Crash);
+            tool_action(tool, selection, scene).map(|action| action.line).or_else(|| Some(start()?.line))
+        };
+        match session.with_player(|p| line(p.scene())).flatten() {
+            Some(line) => session.run_command(&line),
             None => {
                 let name = session.with_player(|p| selection.name(p.scene())).unwrap_or_default();
                 self.hint = Some(menu::no_effect_hint(tool, &name));

@@ -1,21 +1,19 @@
 //! One-click experiments, for a first visit and for a teacher who is presenting.
 
-use crate::base::{SimTime, Sort, TopicPartition};
+use crate::base::{Sort, TopicPartition};
 use crate::browser::icons::icon;
-use crate::browser::tab_storage;
 use crate::store::preferences::Preference;
 use crate::widgets::cluster::{Action, Cluster, Sender};
 use crate::widgets::detour::{Detour, Start};
-use crate::widgets::panels::bottom;
 use crate::widgets::shell::ShellAction;
+use crate::widgets::terminal::TerminalAction;
 use crate::widgets::text::plain_prose;
-use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::sync::Arc;
 use terrarium_model::activity::{Answer, acks_what_if};
 use terrarium_model::forms::{Addition, Draft, member_line};
 use terrarium_model::picture::Detail;
-use terrarium_model::route::{Tab, View};
+use terrarium_model::route::Tab;
 use terrarium_model::scenarios::Scenario;
 use terrarium_model::scene::{Scene, is_system_topic};
 use yew::prelude::*;
@@ -24,18 +22,6 @@ const TAKEOVER_QUESTION: &str = "Who takes over?";
 const REBALANCE_QUESTION: &str = "Who stops reading?";
 const OUTCOME_QUESTION: &str = "What happened?";
 const ACKS_QUESTION: &str = "Is acks=1 safe?";
-
-/// The tab storage key of the [`LossQuestion`].
-const LOSS_QUESTION_KEY: &str = "terrarium-loss-question";
-
-/// Carries the answer about `acks=1` from its detour back to the session that asked.
-#[derive(Serialize, Deserialize)]
-struct LossQuestion {
-    /// The seed of the session that asked. It's text because a JavaScript number can't hold every seed.
-    seed: String,
-    asked: SimTime,
-    answer: Option<String>,
-}
 
 /// Something to try.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -73,7 +59,10 @@ impl Cluster {
             ),
         };
         match line.flatten() {
-            Some(line) => self.run_and_play(&line),
+            Some(line) => {
+                self.await_episode();
+                self.run_and_play(&line);
+            }
             None => self.selection.hint = Some(failure_hint.into()),
         }
     }
@@ -81,15 +70,10 @@ impl Cluster {
     /// Plays the scenario in which an acknowledged record is lost, as a detour.
     fn show_loss(&self) {
         let scenario = loss_scenario();
-        let asked = SimTime(self.session.playhead() as u64);
-        tab_storage::set(
-            LOSS_QUESTION_KEY,
-            &LossQuestion { seed: self.session.seed().to_string(), asked, answer: None },
-        );
         let start = Start::Run { script: scenario.script.into(), seed: scenario.seed(), at: None };
         let description = format!("The scenario “{}”, in a separate cluster.", scenario.title());
         let detour = Detour::new(&self.route, scenario.title().into(), description, self.back_label(), start);
-        detour.pending.set(vec![Action::Play(!self.preferences.reduced_motion)]);
+        detour.pending.set(vec![Action::Tab(Tab::Episodes), Action::Play(!self.preferences.reduced_motion)]);
         self.shell.send(ShellAction::Detour(detour));
     }
 
@@ -97,16 +81,6 @@ impl Cluster {
     fn loss_answer(&self) -> Option<Answer> {
         (self.route.detour && self.session.title() == loss_scenario().title())
             .then(|| self.session.activity().acks.clone())?
-    }
-
-    /// Stores that answer for the sandbox.
-    pub(crate) fn remember_loss(&self) {
-        if let Some(Answer { text, .. }) = self.loss_answer()
-            && let Some(question) = tab_storage::get::<LossQuestion>(LOSS_QUESTION_KEY).filter(|it| it.answer.is_none())
-        {
-            let answer = Some(format!("{text} That was in a separate cluster."));
-            tab_storage::set(LOSS_QUESTION_KEY, &LossQuestion { answer, ..question });
-        }
     }
 
     /// Runs a command, and plays unless the user prefers reduced motion.
@@ -147,11 +121,6 @@ fn click(sender: &Sender, suggestion: Suggestion) -> Callback<MouseEvent> {
     sender.callback(move |_| Action::Suggest(suggestion.clone()))
 }
 
-/// Whether a panel takes the room that the suggestions need.
-fn has_open_panel(cluster: &Cluster) -> bool {
-    cluster.has_drawer() || cluster.panels.toolbox || cluster.panels.inspector
-}
-
 fn has_suggestions(cluster: &Cluster) -> bool {
     let has_topic = cluster.session.with_player(|player| player.tour().is_none() && !player.scene().topics.is_empty())
         == Some(true);
@@ -159,15 +128,11 @@ fn has_suggestions(cluster: &Cluster) -> bool {
     is_beginner && has_topic && !cluster.route.embed
 }
 
-/// The answers to the suggestions' questions, newest first.
+/// The answers to a class's questions in a presented detour, newest first.
 pub(crate) fn answers(cluster: &Cluster) -> Html {
     let mut answers = Vec::new();
-    let is_question_from_class = cluster.route.present && cluster.route.detour && cluster.loss_answer().is_none();
-    if is_question_from_class || cluster.is_sandbox && cluster.route.view == View::Sandbox && has_suggestions(cluster) {
+    if cluster.loss_answer().is_none() {
         let activity = cluster.session.activity();
-        let loss = tab_storage::get::<LossQuestion>(LOSS_QUESTION_KEY)
-            .filter(|it| it.seed == cluster.session.seed().to_string());
-
         answers.extend(activity.rebalance.clone().map(|answer| (REBALANCE_QUESTION, answer)));
         answers.extend(activity.takeover.clone().map(|answer| (TAKEOVER_QUESTION, answer)));
 
@@ -178,9 +143,6 @@ pub(crate) fn answers(cluster: &Cluster) -> Html {
                 answers.push((OUTCOME_QUESTION, outcome));
             }
         }
-
-        // No time passes during its detour, so an action at the same moment is newer.
-        answers.extend(loss.and_then(|it| Some((ACKS_QUESTION, Answer { since: it.asked, text: it.answer? }))));
     } else if let Some(mut answer) = cluster.loss_answer() {
         if cluster.session.playhead() < answer.since.0 as f64 {
             answer.text = "Watch what happens to the records from the producer that uses it.".into();
@@ -188,9 +150,6 @@ pub(crate) fn answers(cluster: &Cluster) -> Html {
         answers.push((ACKS_QUESTION, answer));
     }
     answers.order_by_key(|(_, answer)| Reverse(answer.since));
-    if has_open_panel(cluster) && !cluster.route.detour {
-        answers.truncate(1);
-    }
     if let Some((_, newest)) = answers.first_mut().filter(|(question, _)| *question != ACKS_QUESTION)
         && !cluster.session.is_playing()
         && cluster.session.playhead() <= newest.since.0 as f64
@@ -212,11 +171,11 @@ pub(crate) fn answers(cluster: &Cluster) -> Html {
 
 /// The suggestions that greet a first visit.
 pub(crate) fn greeting(cluster: &Cluster) -> Html {
-    if !has_suggestions(cluster) || has_open_panel(cluster) {
+    if !has_suggestions(cluster) || cluster.has_drawer() {
         return Html::default();
     }
     let button = |suggestion, name, label: &'static str, question: &'static str| {
-        html! { <button class={name} onclick={click(&cluster.sender, suggestion)}>{ icon(name, 22) }<span><b>{ label }</b><small>{ question }</small></span></button> }
+        html! { <button class={name} onclick={click(&cluster.sender, suggestion)} title={question}>{ icon(name, 18) }<b>{ label }</b></button> }
     };
     html! {
         <section class="try-this" aria-label="Try this">
@@ -242,7 +201,7 @@ pub(crate) fn teacher_buttons(cluster: &Cluster) -> Html {
             <button class="btn line" onclick={click(&cluster.sender, Suggestion::AddConsumer)}>{ "Add a consumer" }</button>
             <button class="btn line" onclick={click(&cluster.sender, Suggestion::CrashLeader)}>{ "Crash a leader" }</button>
             if cluster.route.detour {
-                <button class="btn line" onclick={cluster.sender.callback(|_| bottom::open_tab_action(Tab::Terminal))}>{ "Terminal" }</button>
+                <button class="btn line" onclick={cluster.sender.callback(|_| Action::Terminal(TerminalAction::Open))}>{ "Terminal" }</button>
             } else {
                 <button class="btn line" onclick={click(&cluster.sender, Suggestion::LoseRecord)}>{ "Lose a record" }</button>
             }

@@ -1,16 +1,13 @@
 //! The terminal's prompt: key handling, history, and completion.
 
+use super::TerminalAction;
 use super::command_history::CommandHistory;
-use super::{Placement, TerminalAction};
 use crate::base::syntax::Continuation;
-use crate::browser::local_storage;
 use crate::session::Session;
 use gloo::utils::document;
 use terrarium_model::terminal::{Completion, Completions, complete, is_command};
 use web_sys::{Element, HtmlInputElement};
 use yew::prelude::*;
-
-const PLACEMENT_KEY: &str = "terrarium-terminal";
 
 pub(crate) struct Prompt {
     pub(super) input: NodeRef,
@@ -26,8 +23,6 @@ pub(crate) struct Prompt {
     pub(super) selected_completion: Option<usize>,
     /// Whether the input is searching the history.
     pub(super) is_searching: bool,
-    /// The position that the user chose for the terminal.
-    placement: Option<Placement>,
     /// Whether to focus the prompt once it has been rendered.
     wants_focus: bool,
     /// The ID of the last command whose error was dismissed.
@@ -36,7 +31,7 @@ pub(crate) struct Prompt {
 }
 
 impl Prompt {
-    /// Loads the stored history and position.
+    /// Loads the stored history.
     pub(crate) fn new() -> Self {
         Self {
             input: NodeRef::default(),
@@ -47,21 +42,9 @@ impl Prompt {
             completions: Completions::default(),
             selected_completion: None,
             is_searching: false,
-            placement: local_storage::get::<String>(PLACEMENT_KEY)
-                .and_then(|name| Placement::ALL.into_iter().find(|placement| placement.name() == name)),
             wants_focus: false,
             dismissed_error: None,
             is_open: false,
-        }
-    }
-
-    /// Returns the terminal's position in a window of this size.
-    pub(crate) fn placement(&self, width: f64, height: f64) -> Placement {
-        match self.placement {
-            _ if width < 768.0 || height < 560.0 => Placement::Full,
-            Some(placement) => placement,
-            None if width < 1_200.0 => Placement::Below,
-            None => Placement::Right,
         }
     }
 
@@ -74,10 +57,6 @@ impl Prompt {
                 self.dismissed_error = session.terminal_entries().last().map(|entry| entry.id)
             }
             TerminalAction::StopFastForward => session.stop_fast_forward(),
-            TerminalAction::Move(placement) => {
-                self.placement = Some(placement);
-                local_storage::set(PLACEMENT_KEY, placement.name());
-            }
             TerminalAction::Clear => session.clear_terminal(),
             _ => {
                 if let Some(input) = self.input.cast::<HtmlInputElement>() {

@@ -129,6 +129,7 @@ fn mutate(report: &mut EpisodeReport, case: &Case, mutant: Mutant) {
             command: action.line.clone(),
             at: action.at,
             event: EventId(0),
+            host: None,
         })
     };
     for stall in report.episodes.iter_mut().flat_map(|episode| &mut episode.stalls) {

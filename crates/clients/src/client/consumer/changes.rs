@@ -153,3 +153,9 @@ impl Consumer {
         Ok(Self::with_settings(&self.name, reads, config, bootstrap))
     }
 }
+
+/// Changes a running consumer's processing time, starting with its next record.
+pub fn set_work(consumer: &mut super::Consumer, work: SimDuration, spread: SimDuration) {
+    consumer.config.application.work = work;
+    consumer.config.application.work_spread = spread;
+}

@@ -42,7 +42,7 @@ mod worker_thread;
 pub use application::{
     ApplicationConfig, Call, Commits, ConsumerRecord, OnClose, PlannedCrash, SeekTo, TimestampType, timestamp_types,
 };
-pub use changes::ConsumerChanges;
+pub use changes::{ConsumerChanges, set_work};
 pub use config::{ConsumerConfig, GroupProtocol, OffsetReset};
 pub use failures::{OnFailure, last_exception};
 pub use fetcher::{consumer_memory, has_paused_all};

@@ -36,7 +36,7 @@ pub use transaction_manager::{ProducerState, TransactionManager};
 pub use transactions::{GroupMetadata, TransactionError, TransactionOffset, TransactionalRequest};
 pub use usage::{Produced, producer_memory};
 pub use waiting::WaitingWrites;
-pub use workload::{Burst, Keys, Workload, sample_workload, write_backlog};
+pub use workload::{Burst, Keys, Workload, sample_workload, set_rate, write_backlog};
 
 use super::avro::Codec;
 use super::metadata::{CachedLeaders, RequestedTopics};

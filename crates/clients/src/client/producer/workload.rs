@@ -94,6 +94,14 @@ pub fn write_backlog(producer: &mut Producer, counts: &[u64]) {
     producer.running_workload = Some(RunningWorkload { backlog, burst_remaining, ..RunningWorkload::new(workload) });
 }
 
+/// Makes a running producer write at a steady rate, with the same keys and values as before.
+pub fn set_rate(producer: &mut Producer, interval: SimDuration, now: SimTime) {
+    let idle = Workload { interval: None, burst: None, keys: Keys::None, value_size: Workload::VALUE_SIZE };
+    let running = producer.running_workload.get_or_insert_with(|| RunningWorkload::new(idle));
+    running.workload.interval = Some(interval);
+    running.next_record_at = earlier(running.next_record_at, Some(now + interval));
+}
+
 /// Samples a Zipf distribution from 1 to `n`. It uses rejection-inversion (Hörmann and Derflinger 1996), which needs no
 /// lookup table for any `n`.
 fn zipf(n: u32, exponent: f64, rng: &mut Rng) -> u64 {

@@ -1,14 +1,15 @@
-//! Parses the commands that affect several hosts: `consumer --count`, `restart group`, `clone`, `override`,
+//! Parses the commands that affect several hosts: `consumer --count`, `restart group`, `clone`, `override`, `tune`,
 //! `scale group`, `rollback`, `settle`, and faults in a rack.
 
 use super::{faults, flags, parse_duration};
 use crate::base::SimDuration;
+use crate::client::{ConsumerChanges, ProducerChanges};
 use crate::script::ast::{Line, RollbackTarget, Statement};
 use crate::script::cursor::{Cursor, Word};
 use crate::script::error::Error;
 use crate::script::overrides::Override;
 use crate::script::source::quoted;
-use crate::sim::{Command, RackFault};
+use crate::sim::{Command, RackFault, Tuning};
 
 const MAX_CONSUMERS: i64 = 1_000;
 
@@ -50,7 +51,8 @@ pub(super) fn command(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Option<Sta
     let statement = match verb.text.as_str() {
         "roll" => Some(super::roll::command(&mut ahead)?),
         "settle" => Some(settle(&mut ahead)?),
-        "override" => Some(override_client(verb, &mut ahead)?),
+        "override" => Some(Statement::Override(client_changes(verb, &mut ahead)?.into())),
+        "tune" => Some(Statement::Tune(tuning(verb, &mut ahead)?)),
         "clone" => Some(clone_consumer(&mut ahead)?),
         "restart" if ahead.take_word("--force").is_some() => {
             let name = ahead.expect_word("a client name")?.text;
@@ -105,17 +107,36 @@ fn clone_consumer(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     Ok(Statement::CloneConsumer { original, name })
 }
 
-/// `override producer|consumer|group NAME …`, with the flags of `restart`.
-fn override_client(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
+/// `producer|consumer|group NAME …`, with the flags of `restart`.
+fn client_changes(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Override, Error> {
     let kind = cursor.expect_word("`producer`, `consumer`, or `group`")?;
     let name = cursor.expect_word("a name")?.text;
-    let change = match kind.text.as_str() {
-        "producer" => Override::Producer(name, super::clients::producer_changes("override", cursor)?),
-        "consumer" => Override::Consumer(name, super::consumers::changes("override", verb, cursor)?),
-        "group" => Override::Group(name, super::consumers::changes("override", verb, cursor)?),
+    Ok(match kind.text.as_str() {
+        "producer" => Override::Producer(name, super::clients::producer_changes(&verb.text, cursor)?),
+        "consumer" => Override::Consumer(name, super::consumers::changes(&verb.text, verb, cursor)?),
+        "group" => Override::Group(name, super::consumers::changes(&verb.text, verb, cursor)?),
         other => return Err(kind.error(format!("expected `producer`, `consumer`, or `group`, found `{other}`"))),
+    })
+}
+
+/// `tune producer NAME --rate RATE`, or `tune consumer|group NAME --work DURATION`.
+fn tuning(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Tuning, Error> {
+    let changes = client_changes(verb, cursor)?;
+    let is_group = matches!(changes, Override::Group(..));
+
+    let tuning = match changes {
+        Override::Producer(producer, changes) => {
+            let only_rate = ProducerChanges { interval: changes.interval, ..ProducerChanges::default() };
+            changes.interval.filter(|_| changes == only_rate).map(|interval| Tuning::Rate { producer, interval })
+        }
+        Override::Consumer(name, changes) | Override::Group(name, changes) => {
+            let (work, spread) = (changes.work, changes.work_spread);
+            let only_work = ConsumerChanges { work, work_spread: spread, ..ConsumerChanges::default() };
+            work.filter(|_| changes == only_work).map(|work| Tuning::Work { name, is_group, work, spread })
+        }
     };
-    Ok(Statement::Override(change.into()))
+    let expected = "expected only `--rate` for a producer, or only `--work` for a consumer or a group";
+    tuning.ok_or_else(|| verb.error(format!("{expected}: use `restart` to change any other setting")))
 }
 
 /// `consumer NAME --count N …`, which stands for one `consumer` line each for `NAME-1` to `NAME-N`.

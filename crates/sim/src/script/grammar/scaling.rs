@@ -225,6 +225,7 @@ fn scale_line(line: &mut Line, factor: u64) -> Result<(), Error> {
             return unsupported("a bandwidth limit");
         }
         Statement::Override(_) => return unsupported("`override`"),
+        Statement::Tune(_) => return unsupported("`tune`"),
         Statement::Note(..)
         | Statement::SetUp { .. }
         | Statement::Change(..)

@@ -207,6 +207,10 @@ impl Runner {
             Statement::Backlog(topic, backlog) => return self.start_backlog(topic, backlog, source),
             Statement::ScaleTraffic(factor) => return self.scale_traffic(*factor, &source),
             Statement::Override(change) => self.overrides.push_back(change.clone()),
+            Statement::Tune(tuning) => {
+                let result = self.world.tune(&source.command, tuning);
+                return result.or_else(|error| self.reject(error.0, &source));
+            }
             Statement::Why => self.push_output(&source, CommandResult::Status(super::why_text(&episodes(&self.world)))),
             Statement::Metrics => self.push_output(&source, CommandResult::Status(super::status::metrics(&self.world))),
             Statement::LimitMemory(bytes) => {

@@ -103,6 +103,7 @@ impl World {
             | Reason::ElectionCommit
             | Reason::OldSession { .. }
             | Reason::BrokerStartup { .. }
+            | Reason::BrokerShutdown { .. }
             | Reason::LeaderMetadata { .. }
             | Reason::CutFromController { .. }
             | Reason::StaleMetadata { .. }

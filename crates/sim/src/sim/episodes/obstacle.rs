@@ -76,6 +76,9 @@ pub(super) enum Reason {
     BrokerStartup {
         broker: HostId,
     },
+    BrokerShutdown {
+        broker: HostId,
+    },
     LeaderMetadata {
         broker: HostId,
     },

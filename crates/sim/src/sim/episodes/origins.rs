@@ -15,13 +15,21 @@ use crate::wire::{ErrorCode, Message, RequestKind};
 use std::sync::Arc;
 
 /// Something that can be blamed: a command, or what an application did without one.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Eq)]
 pub(super) struct Action {
     pub(super) event: EventId,
     pub(super) at: SimTime,
     /// The command as it was typed, or else a sentence.
     pub(super) line: Arc<str>,
     pub(super) is_command: bool,
+    /// The first process that it acted on.
+    pub(super) host: Option<HostId>,
+}
+
+impl PartialEq for Action {
+    fn eq(&self, other: &Self) -> bool {
+        self.event == other.event
+    }
 }
 
 /// A set of actions, oldest first.
@@ -243,11 +251,18 @@ impl Origins {
 impl World {
     /// Remembers the command that is being applied, in case it has to be blamed.
     pub(in crate::sim) fn begin_action(&mut self, event: EventId, line: Arc<str>) {
-        self.episodes.action = Some(Arc::new(Action { event, at: self.now(), line, is_command: true }));
+        self.episodes.action = Some(Arc::new(Action { event, at: self.now(), line, is_command: true, host: None }));
     }
 
     /// Blames the command that is being applied for a change.
     pub(in crate::sim) fn blame(&mut self, origin: Origin) {
+        if let Origin::Process(host) | Origin::Membership(host) | Origin::Application(host) | Origin::Workload(host) =
+            origin
+            && let Some(action) = self.episodes.action.as_mut().filter(|action| action.host.is_none())
+        {
+            Arc::make_mut(action).host = Some(host);
+        }
+
         let now = self.now();
         self.keep_action();
         self.blame_if_it_stalls(origin);

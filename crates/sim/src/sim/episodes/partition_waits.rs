@@ -33,10 +33,18 @@ impl Inquiry<'_> {
         (!knows).then(|| {
             let reason = match broker.process() {
                 BrokerProcess::Running => Reason::LeaderMetadata { broker: leader },
-                _ => Reason::BrokerStartup { broker: leader },
+                _ => self.startup_or_shutdown(leader),
             };
             self.through_controller(leader, reason, self.origin(Origin::Leader(tp.clone())))
         })
+    }
+
+    /// Returns the reason for a broker whose process is up, but not in service.
+    fn startup_or_shutdown(&self, broker: HostId) -> Reason {
+        match self.world.broker_on(broker).is_some_and(|it| it.process() > BrokerProcess::Running) {
+            true => Reason::BrokerShutdown { broker },
+            false => Reason::BrokerStartup { broker },
+        }
     }
 
     /// Returns what keeps a partition from committing new records, starting with its leader.
@@ -106,7 +114,7 @@ impl Inquiry<'_> {
         let back = |ids: &[i32]| ids.iter().filter_map(|id| self.world.host_of_node(*id)).find(is_back);
         if let Some(broker) = back(&candidates) {
             let is_starting = self.world.broker_on(broker).is_some_and(|it| it.process() != BrokerProcess::Running);
-            let step = if is_starting { Reason::BrokerStartup { broker } } else { Reason::ElectionCommit };
+            let step = if is_starting { self.startup_or_shutdown(broker) } else { Reason::ElectionCommit };
             return match (self.controller(self.world.cluster_of(broker)), self.silence(broker)) {
                 (Err(no_controller), _) => no_controller.blaming(&causes),
                 (Ok(_), Some(silence)) if !is_starting => {

@@ -27,8 +27,11 @@ fn report(world: &World, is_over: bool) -> EpisodeReport {
     let (state, now) = (&world.episodes, world.now());
     let mut drafts = Drafts::default();
 
-    for action in state.history.actions.iter() {
-        drafts.add(Draft { start: action.at, causes: Causes::of(action.clone()), ..Draft::default() }, action.at);
+    // One line can run a command for each of a group's members.
+    let actions = Vec::from_iter(state.history.actions.iter());
+    for line in actions.chunk_by(|a, b| (a.at, &a.line) == (b.at, &b.line)) {
+        let (start, causes) = (line[0].at, line.iter().map(|action| Causes::of((*action).clone())).collect());
+        drafts.add(Draft { start, causes, ..Draft::default() }, start);
     }
 
     let finished = state.history.stalls.iter().map(|stall| stall_draft(world, stall, Some(stall.end)));
@@ -131,8 +134,12 @@ pub(super) fn to_stall(world: &World, stall: &StoredStall, end: Option<SimTime>)
 
 fn to_causes(causes: &Causes) -> Vec<EpisodeCause> {
     let commands = causes.iter().filter(|action| action.is_command);
-    let mut causes =
-        Vec::from_iter(commands.map(|it| EpisodeCause { command: it.line.to_string(), at: it.at, event: it.event }));
+    let mut causes = Vec::from_iter(commands.map(|it| EpisodeCause {
+        command: it.line.to_string(),
+        at: it.at,
+        event: it.event,
+        host: it.host,
+    }));
 
     // One line can run a command for each of a group's members.
     causes.dedup_by(|a, b| (a.at, &a.command) == (b.at, &b.command));

@@ -169,6 +169,9 @@ impl Sentences<'_> {
             Reason::BrokerStartup { broker } => {
                 ("Starting a broker", format!("{} {was} starting, and {couldnt} serve clients yet.", node(broker)))
             }
+            Reason::BrokerShutdown { broker } => {
+                ("Stopping a broker", format!("{} {was} shutting down.", node(broker)))
+            }
             Reason::LeaderMetadata { broker } => {
                 ("Electing a leader", format!("{} {waited} for the metadata that makes it the leader.", node(broker)))
             }

@@ -1,0 +1,126 @@
+//! What the page shows of the episodes: a list, and one episode with a bar and a diagram for each client that waited.
+//!
+//! Every number comes from the world's report. This only merges, rounds, and lays them out. In sentences, backticks mark
+//! names, and asterisks mark the emphasized phrase.
+
+mod diagram;
+mod drawing;
+mod knobs;
+mod outage;
+mod rerun;
+mod spans;
+
+pub use diagram::{Actor, Arrow, Diagram, Names, Row, RowKind};
+pub use knobs::{Knob, KnobChoice};
+pub use outage::{Outage, Segment, SegmentKind, outages};
+pub use rerun::RerunResult;
+pub use spans::{Span, spans};
+
+use crate::base::reports::{Episode, Harm, Notice};
+use crate::base::{EventId, SimTime, TopicPartition};
+use crate::scene::Tone;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// Identifies an episode while it grows or merges with another one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EpisodeKey {
+    pub start: SimTime,
+    /// Its first command.
+    pub cause: Option<EventId>,
+}
+
+impl EpisodeKey {
+    pub fn of(episode: &Episode) -> Self {
+        Self { start: episode.start, cause: episode.causes.first().map(|cause| cause.event) }
+    }
+
+    pub fn matches(self, episode: &Episode) -> bool {
+        match self.cause {
+            Some(event) => episode.causes.iter().any(|cause| cause.event == event),
+            None => episode.causes.is_empty() && episode.start == self.start,
+        }
+    }
+}
+
+/// A branch's episodes, up to the end of what has been shown.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct EpisodeList {
+    pub time: SimTime,
+    /// Oldest first.
+    pub entries: Vec<EpisodeEntry>,
+    pub open: Option<EpisodeView>,
+    /// Whatever is waiting, idle, or dead at that time.
+    pub notices: Vec<Notice>,
+    /// Episodes before this time are missing or incomplete.
+    pub dropped_before: Option<SimTime>,
+}
+
+/// An episode in the list, and on the scrubber.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct EpisodeEntry {
+    pub key: EpisodeKey,
+    /// When its last stall ended, or the list's time.
+    pub end: SimTime,
+    pub last_cause_at: SimTime,
+    /// One or two words, such as `Failover`.
+    pub name: String,
+    pub tone: Tone,
+    pub summary: String,
+    /// For example, "You crashed broker 2 at 20.0 s".
+    pub causes: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct EpisodeView {
+    pub entry: EpisodeEntry,
+    /// Sentences about its records and its workloads.
+    pub facts: Vec<String>,
+    pub harm: Harm,
+    /// The most important first.
+    pub outages: Vec<Outage>,
+    /// The event that reports its first loss.
+    pub loss: Option<EventId>,
+    /// The producers that lost records without waiting for all replicas, and their `acks`.
+    pub hasty_producers: Vec<(Arc<str>, i16)>,
+}
+
+impl EpisodeView {
+    pub fn is_ongoing(&self) -> bool {
+        self.outages.iter().any(|outage| outage.end.is_none())
+    }
+}
+
+/// The same offsets in the log that lost some records, and in the log that replaced it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DivergedLogs {
+    pub partition: TopicPartition,
+    /// The old leader and the new one.
+    pub brokers: [i32; 2],
+    /// The first offset at which the logs can differ.
+    pub diverges_at: i64,
+    /// Each offset, with the value and the leader epoch of each broker's record.
+    pub rows: Vec<(i64, [Option<(String, i32)>; 2])>,
+    /// How many of the old leader's records had been acknowledged.
+    pub acknowledged: u64,
+}
+
+/// Returns the sentences about an episode's records. It always says whether any were lost.
+pub fn facts(episode: &Episode) -> Vec<String> {
+    let Harm { lost, failed, skipped, duplicates, duplicate_writes } = episode.harm;
+    let fates = [
+        (failed, "failed to send"),
+        (skipped, "were skipped"),
+        (duplicates, "were processed again"),
+        (duplicate_writes, "were written twice"),
+    ];
+    let sentence = |(number, fate): (u64, &str)| match number {
+        0 => None,
+        1 => Some(format!("1 record {}.", fate.replace("were", "was"))),
+        _ => Some(format!("{} {fate}.", crate::text::count(number as i64, "record"))),
+    };
+
+    let none_lost = (lost == 0 && !episode.stalls.is_empty()).then(|| "No acknowledged records were lost.".into());
+    let counts = fates.into_iter().filter_map(sentence).filter(|_| !episode.stalls.is_empty() || lost > 0);
+    episode.workloads.iter().cloned().chain(counts).chain(none_lost).chain(episode.details.iter().cloned()).collect()
+}

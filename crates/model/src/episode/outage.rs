@@ -1,0 +1,246 @@
+//! One client's outage in an episode, as a bar of at most four segments that add up to its length.
+
+use super::{Diagram, Names};
+use crate::base::format::{count, format_seconds};
+use crate::base::reports::{Episode, EpisodeSubject, Stall, StallKind, StallWait};
+use crate::base::{SimDuration, SimTime, Sort, SortedSet};
+use serde::{Deserialize, Serialize};
+use std::cmp::Reverse;
+
+const MAX_SEGMENTS: usize = 4;
+
+const MAX_OUTAGES: usize = 12;
+
+/// If a partition stalls this many times in a row, some records are getting through.
+const MIN_REPEATS: usize = 3;
+
+/// A longer wait without a timer is a problem, and not a step toward the end.
+const MAX_STEP: SimDuration = SimDuration::from_secs(3);
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Outage {
+    pub kind: StallKind,
+    pub client: String,
+    pub subject: EpisodeSubject,
+    pub headline: String,
+    /// For example, `P0–P2`.
+    pub partitions: String,
+    /// The topic of its first partition.
+    pub topic: std::sync::Arc<str>,
+    pub start: SimTime,
+    pub end: Option<SimTime>,
+    /// Its length, or its length so far.
+    pub length: SimDuration,
+    pub segments: Vec<Segment>,
+    pub diagram: Diagram,
+    /// What else to know about this client.
+    pub notes: Vec<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Segment {
+    /// Its longest wait, stretched over the whole segment.
+    pub wait: StallWait,
+    pub kind: SegmentKind,
+    /// Its length in tenths of a second, rounded so that the segments add up to the headline.
+    pub tenths: u64,
+    /// How many other waits it includes.
+    pub merged: usize,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum SegmentKind {
+    /// A timer is running.
+    Detect,
+    /// Machines are exchanging messages.
+    Agree,
+    /// The client is getting going again.
+    Resume,
+    /// No timer ends it.
+    Stuck,
+}
+
+impl SegmentKind {
+    pub fn css_class(self) -> &'static str {
+        match self {
+            Self::Detect => "detect",
+            Self::Agree => "agree",
+            Self::Resume => "resume",
+            Self::Stuck => "stuck",
+        }
+    }
+}
+
+impl Segment {
+    pub fn length_text(&self) -> String {
+        if self.tenths == 0 { "<0.1 s".into() } else { format!("{}.{} s", self.tenths / 10, self.tenths % 10) }
+    }
+}
+
+impl Outage {
+    pub fn length_text(&self) -> String {
+        format_seconds(self.length.0, 1)
+    }
+
+    pub fn is_same_client(&self, other: &Self) -> bool {
+        (self.kind, &self.client) == (other.kind, &other.client)
+    }
+
+    /// Returns when a timer will end the current wait.
+    pub fn deadline(&self) -> Option<SimTime> {
+        self.segments.last().filter(|_| self.end.is_none())?.wait.deadline
+    }
+}
+
+/// Returns each client's longest outage: producers first, and then those with the most partitions.
+pub fn outages(episode: &Episode, now: SimTime, names: &dyn Names) -> Vec<Outage> {
+    let by_client = episode.stalls.chunk_by(|a, b| (a.kind, &a.client) == (b.kind, &b.client));
+    let mut longest = Vec::from_iter(by_client.map(|stalls| longest_run(stalls, now)));
+    longest.order_by_key(|run| (run[0].kind, Reverse(partitions(run).len())));
+    longest.into_iter().take(MAX_OUTAGES).map(|run| outage(episode, run, now, names)).collect()
+}
+
+/// Returns the longest run of overlapping stalls. An unfinished one matters more than any other.
+fn longest_run(stalls: &[Stall], now: SimTime) -> &[Stall] {
+    let mut runs = Vec::new();
+    let (mut first, mut end) = (0, SimTime::ZERO);
+    for (index, stall) in stalls.iter().enumerate() {
+        if index > 0 && stall.start > end {
+            runs.push(&stalls[first..index]);
+            first = index;
+        }
+        end = end.max(stall.end.unwrap_or(now));
+    }
+    runs.push(&stalls[first..]);
+
+    let rank = |run: &&[Stall]| {
+        let last = last_to_end(run);
+        (last.end.is_none(), last.end.unwrap_or(now).since(run[0].start))
+    };
+    runs.into_iter().rev().max_by_key(rank).expect("a client has a stall")
+}
+
+fn last_to_end(stalls: &[Stall]) -> &Stall {
+    stalls.iter().rev().max_by_key(|stall| (stall.end.is_none(), stall.end)).expect("a run has a stall")
+}
+
+fn outage(episode: &Episode, mut run: &[Stall], now: SimTime, names: &dyn Names) -> Outage {
+    let mut notes = Vec::new();
+    let repeats = run.iter().filter(|stall| stall.partitions.contains(&run[0].partitions[0])).count();
+    if repeats >= MIN_REPEATS {
+        notes.push("It kept stalling, and this was its longest stall.".into());
+        run = std::slice::from_ref(run.iter().max_by_key(|stall| stall.length(now)).expect("a run has a stall"));
+    }
+
+    let (start, last) = (run[0].start, last_to_end(run));
+    if last.is_brokers_view {
+        notes.push("This is what the brokers can see. The client may have waited longer.".into());
+    }
+
+    let length = last.end.unwrap_or(now).since(start);
+    let (client, verb, seconds) = (last.client_text(), last.kind.verb(), format_seconds(length.0, 1));
+    let headline = match last.end {
+        Some(_) => format!("{client} couldn’t {verb} for *{seconds}*."),
+        None if length.0 == 0 => format!("{client} *can’t {verb}*."),
+        None => format!("{client} still can’t {verb} after *{seconds}*."),
+    };
+
+    let segments = segments(consecutive_waits(run, now), now);
+    Outage {
+        kind: last.kind,
+        client: last.client.clone(),
+        subject: last.subject.clone(),
+        headline,
+        partitions: partitions_text(run),
+        topic: last.partitions[0].topic.clone(),
+        start,
+        end: last.end,
+        length,
+        diagram: Diagram::new(&episode.causes, last, &segments, names),
+        segments,
+        notes,
+    }
+}
+
+/// Returns the waits of the stall that ends last. Before that one starts, they come from the earlier ones.
+fn consecutive_waits(run: &[Stall], now: SimTime) -> Vec<StallWait> {
+    let mut waits = last_to_end(run).waits.clone();
+    loop {
+        let start = waits[0].start;
+        let Some(earlier) = run.iter().find(|it| it.start < start && start <= it.end.unwrap_or(now)) else {
+            return waits;
+        };
+        let clip =
+            |wait: &StallWait| StallWait { end: Some(wait.end.map_or(start, |end| end.min(start))), ..wait.clone() };
+        waits.splice(0..0, earlier.waits.iter().filter(|wait| wait.start < start).map(clip));
+    }
+}
+
+fn segments(waits: Vec<StallWait>, now: SimTime) -> Vec<Segment> {
+    let start = waits[0].start;
+    let mut merged: Vec<(StallWait, usize)> = Vec::new();
+    for wait in waits {
+        let is_short = |wait: &StallWait| wait.end.is_some() && wait.length(now) < StallWait::SHORT;
+        match merged.last_mut() {
+            Some(last) if last.0.text == wait.text => last.0 = StallWait { start: last.0.start, ..wait },
+            Some(last) if last.0.label == wait.label && is_short(&wait) => *last = join(last.clone(), (wait, 0), now),
+            _ => merged.push((wait, 0)),
+        }
+    }
+
+    // The current wait says what would end the outage, so it keeps its own segment.
+    while merged.len() > MAX_SEGMENTS {
+        let cost = |index: &usize| {
+            let (first, second) = (&merged[*index].0, &merged[*index + 1].0);
+            let lengths = [first.length(now), second.length(now)];
+            (second.end.is_none(), lengths[0].min(lengths[1]) >= StallWait::SHORT, lengths[0] + lengths[1])
+        };
+        let index = (0..merged.len() - 1).min_by_key(cost).expect("there are several segments");
+        let second = merged.remove(index + 1);
+        merged[index] = join(merged[index].clone(), second, now);
+    }
+
+    let last = merged.len() - 1;
+    let segment = |(index, (wait, merged)): (usize, (StallWait, usize))| {
+        let kind = match wait.deadline {
+            Some(_) => SegmentKind::Detect,
+            None if wait.remedy.is_some() || wait.length(now) > MAX_STEP => SegmentKind::Stuck,
+            None if index == last && wait.end.is_some() => SegmentKind::Resume,
+            None => SegmentKind::Agree,
+        };
+        let tenths = tenths(wait.end.unwrap_or(now).since(start)) - tenths(wait.start.since(start));
+        Segment { wait, kind, tenths, merged }
+    };
+    merged.into_iter().enumerate().map(segment).collect()
+}
+
+/// Joins two neighbors, each with the number of other waits that it includes. The longer one describes both.
+fn join(first: (StallWait, usize), second: (StallWait, usize), now: SimTime) -> (StallWait, usize) {
+    let (start, end, merged) = (first.0.start, second.0.end, first.1 + second.1 + 1);
+    let longer = if second.0.length(now) > first.0.length(now) { second.0 } else { first.0 };
+    (StallWait { start, end, ..longer }, merged)
+}
+
+/// Rounds exactly as a headline does.
+fn tenths(length: SimDuration) -> u64 {
+    format_seconds(length.0, 1)
+        .bytes()
+        .filter(u8::is_ascii_digit)
+        .fold(0, |sum, digit| sum * 10 + u64::from(digit - b'0'))
+}
+
+fn partitions(run: &[Stall]) -> Vec<&crate::base::TopicPartition> {
+    SortedSet::from_iter(run.iter().flat_map(|stall| &stall.partitions)).into_iter().collect()
+}
+
+fn partitions_text(run: &[Stall]) -> String {
+    let all = partitions(run);
+    let (first, last) = (all[0], all[all.len() - 1]);
+    let is_range = first.topic == last.topic && (last.partition - first.partition) as usize + 1 == all.len();
+    match all.len() {
+        1 => format!("P{}", first.partition),
+        2 if first.topic == last.topic => format!("P{}, P{}", first.partition, last.partition),
+        _ if is_range => format!("P{}–P{}", first.partition, last.partition),
+        number => count(number as i64, "partition"),
+    }
+}

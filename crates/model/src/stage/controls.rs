@@ -1,0 +1,149 @@
+//! The buttons on the stage itself: power, a group's size, and scissors. Each one runs a script command.
+
+use super::{Rect, Selection, node_words};
+use crate::forms::{group_hosts, member_line};
+use crate::picture::Picture;
+use crate::scene::{Process, Role, Scene, is_real_client};
+
+/// The diameters of a button, in the picture's units.
+const LARGE: f64 = 26.0;
+const SMALL: f64 = 20.0;
+
+/// Beyond this many actors, there's no room for a button on each.
+const MAX_ACTORS: usize = 48;
+
+/// A script command, and what to call it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Command {
+    pub label: String,
+    pub line: String,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub enum Button {
+    Power { command: Command, is_on: bool, is_on_color: bool },
+    Scissors { command: Command, is_cut: bool },
+    Size { size: usize, fewer: Option<Command>, more: Option<Command> },
+}
+
+/// Returns the command that crashes a process, or else starts or resumes it.
+pub fn power_command(scene: &Scene, host: u32) -> Option<Command> {
+    let (node, view) = (node_words(scene, host).filter(|_| !is_real_client(host))?, scene.hosts.get(&host)?);
+    let (label, verb) = match view.process {
+        Process::Running => ("Crash", "crash"),
+        Process::Paused => ("Resume", "resume"),
+        _ if view.role.is_server() => ("Start", "start"),
+        _ => ("Start", "restart"),
+    };
+    Some(Command { label: format!("{label} {}", scene.host_name(host)), line: format!("{verb} {node}") })
+}
+
+/// Returns the commands that would bring back every failed process and link.
+pub fn repairs(scene: &Scene) -> Vec<Command> {
+    let is_down = |(_, host): &(&u32, &crate::scene::HostView)| match host.process {
+        Process::Running => false,
+        Process::Stopped => host.role.is_server(),
+        Process::Crashed | Process::Paused => true,
+    };
+    let starts = scene.hosts.iter().filter(is_down).filter_map(|(host, _)| power_command(scene, *host));
+    let heal = Command { label: "Heal all links".into(), line: "heal".into() };
+    starts.chain(scene.links.values().any(|link| link.cut).then_some(heal)).collect()
+}
+
+/// Returns each button with its area, in the picture's units.
+pub fn buttons(picture: &Picture, scene: &Scene, selected: Option<&Selection>) -> Vec<(Button, Rect)> {
+    let is_actor = |it: &Selection| matches!(it, Selection::Broker(_) | Selection::Client(_) | Selection::Group(_));
+    let is_first = |(actor, area): &&(Selection, Rect)| is_actor(actor) && picture.area_of(actor) == Some(*area);
+    let actors = Vec::from_iter(picture.actors.iter().filter(is_first));
+    let is_crowded = actors.len() > MAX_ACTORS;
+
+    let mut buttons = Vec::new();
+    for (actor, area) in actors.iter().filter(|(actor, _)| !is_crowded || Some(actor) == selected) {
+        buttons.extend(match actor {
+            Selection::Group(id) => size_button(scene, id, *area, picture),
+            _ => power_button(scene, actor, *area, picture),
+        });
+    }
+
+    if let Some((selected, area)) = actors.iter().find(|(actor, _)| Some(actor) == selected).filter(|_| !is_crowded) {
+        buttons.extend(
+            actors.iter().filter_map(|(peer, peer_area)| scissors(scene, (selected, *area), (peer, *peer_area))),
+        );
+    }
+    buttons
+}
+
+fn square(x: f64, y: f64, size: f64) -> Rect {
+    Rect::new(x - size / 2.0, y - size / 2.0, size, size)
+}
+
+/// Returns the first area that covers no text and no record, or else the last one.
+fn first_free<const N: usize>(picture: &Picture, candidates: [Rect; N]) -> (usize, Rect) {
+    let is_free = |area: &Rect| {
+        let mut taken = picture.texts().map(|(_, area)| area).chain(picture.records.iter().map(|(_, area)| *area));
+        !taken.any(|other| other.overlaps(&area.grown(-1.0)))
+    };
+    let index = candidates.iter().position(is_free).unwrap_or(N - 1);
+    (index, candidates[index])
+}
+
+fn power_button(scene: &Scene, actor: &Selection, area: Rect, picture: &Picture) -> Option<(Button, Rect)> {
+    let host = actor.host(scene)?;
+    let is_broker = matches!(actor, Selection::Broker(_));
+
+    // A broker's button goes below its number if its panel is tall enough, and otherwise on its corner.
+    let (index, place) = if is_broker {
+        let has_room = area.h >= 100.0 && area.w >= 300.0;
+        let corner = square(area.x, area.y + 4.0, SMALL);
+        let below = if has_room { square(area.x + 24.0, area.bottom() - 19.0, LARGE) } else { corner };
+        let (index, place) = first_free(picture, [below, corner]);
+        (index + usize::from(!has_room), place)
+    } else {
+        let inside = square(area.right() - 18.0, area.y + 18.0, LARGE);
+        let edge = square(area.right() - 4.0, area.y + 2.0, SMALL);
+        first_free(picture, [if area.h >= 44.0 { inside } else { edge }, edge])
+    };
+
+    let is_on = scene.hosts.get(&host)?.process == Process::Running;
+    Some((Button::Power { command: power_command(scene, host)?, is_on, is_on_color: is_broker && index == 0 }, place))
+}
+
+fn size_button(scene: &Scene, group: &str, area: Rect, picture: &Picture) -> Option<(Button, Rect)> {
+    group_hosts(scene, group).next()?;
+    let running = Vec::from_iter(group_hosts(scene, group).filter(|(_, host)| host.process.is_up()));
+    let newest = running.iter().rfind(|(_, host)| host.process == Process::Running);
+
+    let fewer =
+        newest.map(|(_, it)| Command { label: format!("Shut down {}", it.name), line: format!("close {}", it.name) });
+    let more = member_line(scene, group, None).map(|line| Command { label: format!("Add a member to {group}"), line });
+
+    let at = |x: f64, y: f64| Rect::new(x - 42.0, y.min(picture.height - 13.0) - 12.0, 84.0, 24.0);
+    let candidates = [
+        at(area.center(), area.bottom() + 8.0),
+        at(area.right() - 50.0, area.bottom() - 4.0),
+        at(area.center(), area.y - 6.0),
+        at(area.center(), area.bottom() + 8.0),
+    ];
+    Some((Button::Size { size: running.len(), fewer, more }, first_free(picture, candidates).1))
+}
+
+/// Returns the scissors for the link between the selected actor and a peer, on the side of the peer that faces it.
+fn scissors(scene: &Scene, selected: (&Selection, Rect), peer: (&Selection, Rect)) -> Option<(Button, Rect)> {
+    let host = |actor: &Selection| actor.host(scene).filter(|_| !matches!(actor, Selection::Group(_)));
+    let (from, to) = (host(selected.0)?, host(peer.0)?);
+    let is_broker = |host| matches!(scene.role(host), Some(Role::Broker(_)));
+    if from == to || !is_broker(from) && !is_broker(to) {
+        return None;
+    }
+
+    let is_cut = scene.link(from, to).cut;
+    let (label, verb) = if is_cut { ("Heal", "heal") } else { ("Cut", "cut") };
+    let command = Command {
+        label: format!("{label} the link to {}", scene.host_name(to)),
+        line: format!("{verb} {} {}", node_words(scene, from)?, node_words(scene, to)?),
+    };
+
+    let area = peer.1;
+    let x = if selected.1.right() <= area.x { area.x - 16.0 } else { area.right() + 14.0 };
+    Some((Button::Scissors { command, is_cut }, square(x, area.y + area.h * 0.7, LARGE)))
+}

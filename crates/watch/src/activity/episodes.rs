@@ -1,0 +1,314 @@
+//! Fills in what the page shows of a branch's episodes, and compares an episode with its rerun.
+
+use crate::api_label;
+use crate::base::format::{format_seconds, list as list_of};
+use crate::base::reports::{Episode, EpisodeCause, EpisodeReport, StallKind};
+use crate::base::{EventId, HostId, SimDuration, SimTime, TopicPartition};
+use crate::branches::{Branches, Track};
+use crate::history::WatchExt;
+use crate::session::{Session, limits};
+use crate::sim::episodes::{episodes, situation};
+use crate::sim::{World, client_of};
+use terrarium_model::activity::UserAction;
+use terrarium_model::episode::{
+    Actor, DivergedLogs, EpisodeEntry, EpisodeKey, EpisodeList, EpisodeView, Names, RerunResult, facts, outages,
+};
+use terrarium_model::scene::{Cell, Scene, Tone, is_system_topic};
+use terrarium_model::text::{capitalize, curl_apostrophes};
+use terrarium_model::timeline::{Mark, MarkKind};
+
+const MAX_ENTRIES: usize = 100;
+
+/// The most causes that a sentence names.
+const MAX_CAUSES: usize = 3;
+
+/// A comparison runs both sides for up to this long after their ends, so that their stalls can finish.
+const MAX_EXTENSION_SECONDS: u64 = 60;
+
+/// The most offsets to show after two logs diverge.
+const MAX_DIVERGED_ROWS: i64 = 8;
+
+/// Returns the open branch's episodes up to `end`.
+pub fn list(branches: &Branches, end: SimTime, playhead: SimTime, chosen: Option<EpisodeKey>) -> EpisodeList {
+    let track = branches.open();
+    let report = match track.watch.tip().filter(|_| end > track.watch.position().at) {
+        Some(_) => episodes(track.watch.full_session().world()),
+        None => track.watch.at_moment(end, |world, _| episodes(world)),
+    };
+
+    let reader = Reader::new(track, track.watch.full_session().world(), &report);
+    let setup_end = setup_end(&branches.all()[0]);
+    let mut shown = Vec::from_iter(report.episodes.iter().filter(|episode| !reader.is_setup(episode, setup_end)));
+    shown.drain(..shown.len().saturating_sub(MAX_ENTRIES));
+
+    let chosen = chosen.and_then(|key| shown.iter().find(|episode| key.matches(episode)));
+    let open = chosen.or_else(|| shown.iter().rfind(|episode| episode.start <= playhead)).or(shown.first());
+    EpisodeList {
+        time: report.time,
+        entries: shown.iter().map(|episode| reader.entry(episode)).collect(),
+        open: open.map(|episode| reader.view(episode)),
+        notices: report.notices.clone(),
+        dropped_before: report.dropped_before,
+    }
+}
+
+/// Returns when a session's script had started everything, and before anything went wrong.
+fn setup_end(track: &Track) -> SimTime {
+    track.watch.tour().map_or(track.chronicle.ready(), |tour| tour.start)
+}
+
+/// Compares one of the parent branch's episodes with the open branch.
+pub fn compare(branches: &Branches, original: EpisodeKey) -> Option<RerunResult> {
+    let rerun = branches.open();
+    let parent = branches.get(rerun.branch.fork.as_ref()?.parent)?;
+    let sessions = [parent, rerun].map(|track| with_stalls_finished(track.watch.full_session(), rerun.end()));
+    let reports = [0, 1].map(|side| episodes(sessions[side].world()));
+
+    let original = reports[0].episodes.iter().find(|episode| original.matches(episode))?;
+    let distance = |episode: &&Episode| episode.start.0.abs_diff(original.start.0);
+    let is_same = |episode: &&Episode| match original.causes.first() {
+        Some(first) => episode.causes.iter().any(|cause| cause.command == first.command),
+        None => episode.causes.is_empty(),
+    };
+    let counterpart = reports[1].episodes.iter().filter(is_same).min_by_key(distance);
+
+    let role_change = |cause: &EpisodeCause| {
+        let again = counterpart?.causes.iter().find(|it| it.command == cause.command)?;
+        let (before, after) = (role(parent, cause)?, role(rerun, again)?);
+        (before != after)
+            .then(|| format!("`{}` hit {before} in the original, but {after} in the rerun.", cause.command))
+    };
+    Some(RerunResult {
+        original: Reader::new(parent, sessions[0].world(), &reports[0]).view(original),
+        rerun: counterpart.map(|episode| Reader::new(rerun, sessions[1].world(), &reports[1]).view(episode)),
+        role_change: original.causes.iter().find_map(role_change),
+    })
+}
+
+/// Runs a copy of a session until at least `end`, and then for as long as a client is stalled.
+fn with_stalls_finished(session: &Session, end: SimTime) -> Session {
+    let mut session = session.clone();
+    limits::skip_to(&mut session, end);
+    for _ in 0..MAX_EXTENSION_SECONDS {
+        if situation(session.world()).stalls.is_empty() {
+            break;
+        }
+        let next = session.world().now() + SimDuration::from_secs(1);
+        limits::skip_to(&mut session, next);
+    }
+    session
+}
+
+/// Describes what a broker or a controller was doing just before a command hit it.
+fn role(track: &Track, cause: &EpisodeCause) -> Option<String> {
+    let mut track = track.clone();
+    track.seek_to(SimTime(cause.at.0.saturating_sub(1)));
+    let (scene, host) = (track.watch.stage_scene(), cause.host?.0);
+
+    if let Some((id, _)) = scene.controllers.iter().find(|(id, it)| it.host == host && !scene.brokers.contains_key(*id))
+    {
+        let is_active = scene.quorum_of(*id).active == Some(*id);
+        return Some(if is_active { "the active controller" } else { "a standby controller" }.into());
+    }
+
+    let (id, _) = scene.brokers.iter().find(|(_, broker)| broker.host == host)?;
+    let led = scene.partitions.iter().filter(|(tp, it)| it.leader == Some(*id) && !is_system_topic(&tp.topic));
+    let groups = scene.groups.iter().filter(|(_, group)| group.coordinator == Some(*id));
+
+    let led = Vec::from_iter(led.map(|(tp, _)| format!("`{tp}`")));
+    let mut duties = vec![format!("led {}", if led.is_empty() { "nothing".into() } else { list_of(led, "and") })];
+    duties.extend(groups.map(|(group, _)| format!("coordinated `{group}`")));
+    duties.extend(scene.is_controller(*id).then(|| "was the controller".into()));
+    Some(format!("a broker that {}", list_of(duties, "and")))
+}
+
+/// Returns the old and the new leader's records, for the loss that an event reports.
+pub fn diverged_logs(track: &Track, event: EventId) -> Option<DivergedLogs> {
+    let loss = track.watch.full_session().world().losses().iter().find(|loss| loss.event == event)?.clone();
+    let at = track.chronicle.marks().iter().find(|mark| mark.id == event)?.at;
+    let (tp, from) = (&loss.partition, loss.offsets.start);
+
+    // The old leader's records are only there until it truncates them.
+    let mut track = track.clone();
+    track.seek_to(SimTime(at.0.saturating_sub(1)));
+    let is_lost = |cell: &Cell| loss.offsets.contains(&cell.offset) && cell.epoch < loss.epochs.end;
+    let replicas = track.watch.stage_scene().replicas.iter().filter(|((partition, _), _)| partition == tp);
+    let old = replicas.max_by_key(|(_, replica)| replica.tail.iter().filter(|cell| is_lost(cell)).count())?.0.1;
+    let old_cells = cells(track.watch.stage_scene(), tp, old);
+
+    track.seek_to(at + SimDuration::from_millis(600));
+    let new = track.watch.stage_scene().partitions.get(tp)?.leader.filter(|new| *new != old)?;
+    let new_cells = cells(track.watch.stage_scene(), tp, new);
+
+    let record = |cells: &[Cell], offset| {
+        let cell = cells.iter().find(|cell| cell.offset == offset)?;
+        let text = cell.text.as_deref().or(cell.key.as_deref()).unwrap_or("a record");
+        Some((text.trim_end_matches(['.', '…']).to_owned(), cell.epoch))
+    };
+    let diverges_at = (from - MAX_DIVERGED_ROWS..from).rev().take_while(|offset| {
+        let old = record(&old_cells, *offset);
+        old.is_some() && old != record(&new_cells, *offset)
+    });
+    let diverges_at = diverges_at.last().unwrap_or(from);
+
+    let offsets = (diverges_at - 1).max(0)..loss.offsets.end.min(diverges_at + MAX_DIVERGED_ROWS);
+    let rows = Vec::from_iter(offsets.map(|offset| (offset, [record(&old_cells, offset), record(&new_cells, offset)])));
+
+    // A busy partition's latest records can all be past the loss.
+    let is_complete = rows.iter().all(|(_, [old, _])| old.is_some());
+    is_complete.then(|| DivergedLogs {
+        partition: tp.clone(),
+        brokers: [old, new],
+        diverges_at,
+        rows,
+        acknowledged: loss.records,
+    })
+}
+
+fn cells(scene: &Scene, tp: &TopicPartition, broker: i32) -> Vec<Cell> {
+    scene.replicas.get(&(tp.clone(), broker)).map(|replica| replica.tail.clone()).unwrap_or_default()
+}
+
+/// Reads a report together with its branch's history.
+struct Reader<'a> {
+    track: &'a Track,
+    world: &'a World,
+    report: &'a EpisodeReport,
+    actions: Vec<UserAction>,
+}
+
+impl<'a> Reader<'a> {
+    fn new(track: &'a Track, world: &'a World, report: &'a EpisodeReport) -> Self {
+        Self { track, world, report, actions: super::actions(track.watch.full_session()) }
+    }
+
+    fn mark(&self, cause: &EpisodeCause) -> Option<&Mark> {
+        self.track.chronicle.marks().iter().rfind(|mark| mark.id == cause.event)
+    }
+
+    fn action(&self, cause: &EpisodeCause) -> Option<&UserAction> {
+        self.actions.iter().find(|action| action.at == cause.at && action.line.trim() == cause.command)
+    }
+
+    fn is_fault(&self, cause: &EpisodeCause) -> bool {
+        self.mark(cause).is_some_and(|mark| matches!(mark.kind, MarkKind::Crash | MarkKind::Fault))
+    }
+
+    /// Returns whether an episode is only a script's clients getting started.
+    fn is_setup(&self, episode: &Episode, setup_end: SimTime) -> bool {
+        let is_routine =
+            |cause: &EpisodeCause| cause.at < setup_end && !self.is_fault(cause) && self.action(cause).is_none();
+        let has_ended = episode
+            .stalls
+            .iter()
+            .all(|stall| stall.end.is_some_and(|end| end <= setup_end + SimDuration::from_secs(1)));
+        episode.start < setup_end
+            && has_ended
+            && episode.harm == Default::default()
+            && episode.causes.iter().all(is_routine)
+    }
+
+    fn entry(&self, episode: &Episode) -> EpisodeEntry {
+        let now = self.report.time;
+        let end = episode.stalls.iter().map(|stall| stall.end.unwrap_or(now)).max().unwrap_or(episode.start);
+        let waits = || episode.stalls.iter().filter_map(|stall| stall.waits.last());
+        let is_stuck = waits().any(|wait| wait.end.is_none() && wait.remedy.is_some());
+
+        let (name, tone) = match episode.main_stall(now) {
+            _ if episode.harm.lost > 0 => ("Records lost", Tone::Bad),
+            Some(stall) if is_stuck && stall.kind == StallKind::Writes => ("Writes blocked", Tone::Bad),
+            Some(_) if is_stuck => ("Reads blocked", Tone::Bad),
+            Some(_) => (self.name(episode, end), Tone::Warn),
+            None => ("No stall", Tone::Plain),
+        };
+        EpisodeEntry {
+            key: EpisodeKey::of(episode),
+            end,
+            last_cause_at: episode.causes.last().map_or(episode.start, |cause| cause.at),
+            name: name.into(),
+            tone,
+            summary: curl_apostrophes(&episode.summary),
+            causes: self.causes_text(episode),
+        }
+    }
+
+    /// Names an episode after the kind of host that its first cause hit.
+    fn name(&self, episode: &Episode, end: SimTime) -> &'static str {
+        let first = episode.causes.first();
+        let host = first.and_then(|cause| cause.host);
+        let marks = || self.track.chronicle.marks().iter().filter(|mark| (episode.start..=end).contains(&mark.at));
+        let has_election = || marks().any(|mark| matches!(mark.kind, MarkKind::Election | MarkKind::UncleanElection));
+
+        match host.and_then(|host| client_of(self.world.host_name(host))).map(|(kind, _)| kind.to_string()) {
+            Some(kind) if kind == "consumer" && first.is_some_and(|cause| self.is_fault(cause)) => "Consumer fault",
+            Some(kind) if kind == "consumer" => "Rebalance",
+            None if host.is_some() && has_election() => "Failover",
+            _ => "Stall",
+        }
+    }
+
+    fn causes_text(&self, episode: &Episode) -> String {
+        let phrase = |cause: &EpisodeCause| {
+            let action = self.action(cause).map(|action| action.label.replacen("You", "you", 1));
+            format!("{} at {}", action.unwrap_or_else(|| format!("`{}`", cause.command)), format_seconds(cause.at.0, 1))
+        };
+        let others = episode.causes.len().saturating_sub(MAX_CAUSES);
+        let phrases = episode.causes.iter().take(MAX_CAUSES).map(phrase);
+        match episode.causes.is_empty() {
+            true => format!("It started at {}", format_seconds(episode.start.0, 1)),
+            false => capitalize(&list_of(phrases.chain((others > 0).then(|| format!("{others} more"))), "and")),
+        }
+    }
+
+    fn view(&self, episode: &Episode) -> EpisodeView {
+        let has_lost = episode.harm.lost > 0;
+        let marks = self.track.chronicle.marks().iter().filter(|mark| has_lost && mark.at >= episode.start);
+        let loss = marks.map(|mark| mark.id).find(|id| self.world.losses().iter().any(|loss| loss.event == *id));
+
+        let producers = self.world.producers().map(|(_, producer)| (producer.name(), producer.config().acks));
+        let hasty = producers.filter(|(name, acks)| has_lost && *acks != -1 && self.world.lost_of(name) > Some(0));
+
+        let mut outages = outages(episode, self.report.time, self);
+        for wait in outages.iter_mut().flat_map(|outage| &mut outage.segments).map(|segment| &mut segment.wait) {
+            wait.text = curl_apostrophes(&wait.text);
+        }
+        EpisodeView {
+            entry: self.entry(episode),
+            facts: facts(episode).iter().map(|fact| curl_apostrophes(fact)).collect(),
+            harm: episode.harm,
+            outages,
+            loss,
+            hasty_producers: hasty.map(|(name, acks)| (name.into(), acks)).collect(),
+        }
+    }
+}
+
+impl Names for Reader<'_> {
+    fn actor(&self, host: HostId) -> Actor {
+        let name = self.world.host_name(host);
+        let is_broker = self.world.brokers().any(|(broker, _)| broker == host);
+        let is_controller = self.world.controllers().iter().any(|controller| controller.host == host);
+        let (name, role) = match client_of(name) {
+            Some((kind, name)) => (name.to_owned(), kind.to_string()),
+            None if is_broker => (capitalize(name), String::new()),
+            None if is_controller => ("Controller".into(), "quorum".into()),
+            None if self.world.zookeeper_servers().any(|(server, _)| server == host) => {
+                ("ZooKeeper".into(), "ensemble".into())
+            }
+            None => (name.to_owned(), String::new()),
+        };
+        Actor { name, role }
+    }
+
+    fn api(&self, key: i16) -> String {
+        api_label(key).unwrap_or_else(|| format!("API {key}"))
+    }
+
+    fn effect(&self, cause: &EpisodeCause) -> String {
+        let is_quorum = cause.host.is_some_and(|host| matches!(&*self.actor(host).role, "quorum" | "ensemble"));
+        match self.mark(cause).map(|mark| mark.kind) {
+            Some(MarkKind::Crash) if !is_quorum => "Crashed".into(),
+            _ => cause.command.split(" --").next().unwrap_or_default().into(),
+        }
+    }
+}

@@ -1,0 +1,211 @@
+//! **What happened**: the list of episodes, one episode with its waits, and its reruns.
+
+mod detail;
+mod diagram;
+mod list;
+mod rerun;
+mod waits;
+
+use crate::base::SimTime;
+use crate::base::reports::StallKind;
+use crate::widgets::cluster::Cluster;
+use std::rc::Rc;
+use terrarium_model::episode::{EpisodeKey, EpisodeList, Knob, KnobChoice, RerunResult};
+use terrarium_model::link::requests::CompareRerun;
+use terrarium_model::playback::{Goal, Player};
+use terrarium_model::route::Tab;
+use yew::prelude::*;
+
+/// For this long after the drawer has opened by itself, the stage ignores clicks.
+const OPENING_MS: f64 = 300.0;
+
+/// After a timer expires, the clients need about this long to get going again.
+const RECOVERY_SECONDS: f64 = 2.0;
+
+pub(crate) enum EpisodeAction {
+    ShowList,
+    Show(EpisodeKey),
+    /// Show an episode, and go to its start.
+    Replay(EpisodeKey),
+    /// Show this client's outage, or else the lost records.
+    Choose(Option<(StallKind, String)>),
+    /// Fast-forward to just after a timer expires.
+    SkipTo(SimTime),
+    /// Rerun the session with another value, and compare the episode that's on screen.
+    Try(Box<(Knob, KnobChoice)>),
+    RerunFinished(bool),
+    Compared(Option<Box<RerunResult>>),
+    /// Stop comparing, and continue in the rerun (`true`) or in the original.
+    Keep(bool),
+}
+
+#[derive(Default)]
+pub(crate) struct State {
+    /// Without a choice, the panel follows the playhead.
+    chosen: Option<EpisodeKey>,
+    shows_list: bool,
+    /// The chosen tile. The inner `None` is the one for lost records.
+    tile: Option<Option<(StallKind, String)>>,
+    /// When the user acted, until that action has an episode.
+    awaited: Option<SimTime>,
+    opened_at_ms: f64,
+    rerun: Option<Rerun>,
+}
+
+struct Rerun {
+    parent: u32,
+    /// The parent's episode, and where the user was in that branch.
+    original: EpisodeKey,
+    playhead: SimTime,
+    knob: Knob,
+    value: String,
+    /// The rerun's branch, once it exists.
+    branch: Option<u32>,
+    /// The comparison, or why there is none.
+    result: Option<Result<RerunResult, String>>,
+}
+
+impl State {
+    pub(crate) fn is_opening(&self) -> bool {
+        js_sys::Date::now() - self.opened_at_ms < OPENING_MS
+    }
+
+    pub(crate) fn is_comparing(&self, branch: u32) -> bool {
+        self.rerun.as_ref().is_some_and(|rerun| rerun.branch == Some(branch))
+    }
+
+    fn show(&mut self, key: EpisodeKey) {
+        if self.chosen.replace(key) != Some(key) {
+            self.tile = None;
+        }
+        self.shows_list = false;
+    }
+}
+
+impl Cluster {
+    pub(crate) fn episode_list(&self) -> Rc<EpisodeList> {
+        self.session.episodes(self.episodes.chosen)
+    }
+
+    /// Notes that the user is about to act, so that the action's episode opens.
+    pub(crate) fn await_episode(&mut self) {
+        self.episodes.awaited = Some(SimTime(self.session.playhead() as u64));
+        self.episodes.rerun.take_if(|rerun| rerun.result.is_some());
+    }
+
+    /// Opens the episode of the user's latest action, and ends a comparison whose branch isn't open anymore.
+    pub(super) fn follow_episodes(&mut self) {
+        let open = self.session.branches().open;
+        self.episodes.rerun.take_if(|rerun| rerun.branch.is_some_and(|branch| branch != open));
+
+        let Some(at) = self.episodes.awaited.filter(|_| !self.sections().is_empty()) else { return };
+        let list = self.episode_list();
+        let Some(entry) = list.entries.iter().rfind(|entry| entry.last_cause_at == at) else { return };
+        self.episodes.awaited = None;
+        self.episodes.show(entry.key);
+
+        // A card would lose its place, and the code lab needs the room.
+        let has_room = self.selection.menu.is_none() && self.lab_example().is_none() && !self.route.embed;
+        if self.route.tab == Tab::Closed && !self.panels.was_closed && has_room {
+            self.open_tab(Tab::Episodes);
+            self.episodes.opened_at_ms = js_sys::Date::now();
+            self.parts.invalidate_all();
+        }
+    }
+
+    pub(super) fn handle_episode_action(&mut self, action: EpisodeAction) {
+        match action {
+            EpisodeAction::ShowList => self.episodes.shows_list = true,
+            EpisodeAction::Show(key) => self.episodes.show(key),
+            EpisodeAction::Replay(key) => {
+                self.episodes.show(key);
+                self.open_tab(Tab::Episodes);
+                self.session.seek(Goal::Time(key.start));
+            }
+            EpisodeAction::Choose(tile) => self.episodes.tile = Some(tile),
+            EpisodeAction::SkipTo(at) => {
+                self.session.advance((at.0 as f64 - self.session.playhead()).max(0.0) / 1e6 + RECOVERY_SECONDS);
+            }
+            EpisodeAction::Try(choice) => self.start_rerun(choice.0, choice.1),
+            EpisodeAction::RerunFinished(succeeded) => self.finish_rerun(succeeded),
+            EpisodeAction::Compared(result) => {
+                let Some(rerun) = &mut self.episodes.rerun else { return };
+                let entry = result.as_ref().and_then(|result| Some(&result.rerun.as_ref()?.entry));
+                self.episodes.chosen = entry.map(|entry| entry.key);
+                self.session.seek(Goal::Time(entry.map_or(rerun.original.start, |entry| entry.end)));
+                rerun.result =
+                    Some(result.map(|it| *it).ok_or_else(|| "the original episode is no longer available".into()));
+            }
+            EpisodeAction::Keep(is_kept) => {
+                if let Some(rerun) = self.episodes.rerun.take().filter(|_| !is_kept) {
+                    self.episodes.chosen = Some(rerun.original);
+                    self.session.cancel_what_if();
+                    self.session.open_branch(rerun.parent, rerun.playhead);
+                }
+            }
+        }
+    }
+
+    fn start_rerun(&mut self, knob: Knob, choice: KnobChoice) {
+        let Some(what_if) = choice.what_if else { return self.handle_episode_action(EpisodeAction::Keep(false)) };
+
+        // Another value for the same episode starts from the original too.
+        let earlier = self.episodes.rerun.take().map(|rerun| (rerun.parent, rerun.original, rerun.playhead));
+        let current = || {
+            let playhead = SimTime(self.session.with_player(Player::now)? as u64);
+            Some((self.session.branches().open, self.episode_list().open.as_ref()?.entry.key, playhead))
+        };
+        let Some((parent, original, playhead)) = earlier.or_else(current) else { return };
+
+        self.session.start_rerun(parent, what_if);
+        self.episodes.rerun =
+            Some(Rerun { parent, original, playhead, knob, value: choice.label, branch: None, result: None });
+    }
+
+    fn finish_rerun(&mut self, succeeded: bool) {
+        let Some(rerun) = &mut self.episodes.rerun else { return };
+        let branches = self.session.branches();
+        if !succeeded {
+            rerun.result = Some(Err(branches.refused.unwrap_or_else(|| "it was canceled".into())));
+            return;
+        }
+
+        rerun.branch = Some(branches.open);
+        let name = format!("{}: {}", rerun.knob.name, rerun.value);
+        self.session.edit_branch(terrarium_model::compare::BranchEdit::Rename(branches.open, name));
+
+        let sender = self.sender.clone();
+        self.session.request(CompareRerun { original: rerun.original }, move |_, result| {
+            sender.send_message(EpisodeAction::Compared(result.map(Box::new)));
+        });
+    }
+}
+
+/// Renders the panel, with the drawer's `buttons`.
+pub(crate) fn panel(cluster: &Cluster, buttons: Html) -> Html {
+    let list = cluster.episode_list();
+    let open = list.open.as_ref().filter(|_| !cluster.episodes.shows_list);
+    let (causes, body) = match (&cluster.episodes.rerun, open) {
+        (Some(rerun), _) if !cluster.episodes.shows_list => {
+            (open.map(|it| &it.entry.causes), rerun::rerun(cluster, rerun))
+        }
+        (_, Some(view)) => (Some(&view.entry.causes), detail::detail(cluster, &list, view)),
+        (_, None) => (None, list::list(cluster, &list)),
+    };
+
+    let show_list = cluster.sender.callback(|_| EpisodeAction::ShowList);
+    html! {
+        <>
+            <header>
+                if let Some(causes) = causes {
+                    <button class="back" onclick={show_list} aria-label="All episodes">{ crate::browser::icons::icon("left", 14) }{ "All" }</button>
+                    <p title={crate::base::reports::plain_text(causes)}>{ super::text::plain_prose(causes) }</p>
+                } else {
+                    <p>{ "All episodes" }</p>
+                }
+                { buttons }
+            </header>
+            <div class="panel episode" tabindex="0">{ body }</div>
+        </>
+    }
+}

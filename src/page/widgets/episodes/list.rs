@@ -1,0 +1,119 @@
+//! The list of episodes, what's still waiting or down, and the guarantees.
+
+use super::EpisodeAction;
+use crate::base::SimTime;
+use crate::base::format::{format_elapsed, format_seconds};
+use crate::base::reports::Notice;
+use crate::browser::icons::icon;
+use crate::widgets::cluster::{Action, Cluster};
+use crate::widgets::stage::caption::tone_class;
+use crate::widgets::stage::guarantees;
+use crate::widgets::stage::suggestions::Suggestion;
+use crate::widgets::text::plain_prose;
+use terrarium_model::episode::{EpisodeEntry, EpisodeList};
+use terrarium_model::route::Dialog;
+use terrarium_model::stage::controls::{Command, repairs};
+use terrarium_model::text::{capitalize, curl_apostrophes};
+use yew::prelude::*;
+
+const MAX_NOTICES: usize = 6;
+
+const MAX_REPAIRS: usize = 6;
+
+pub(super) fn list(cluster: &Cluster, list: &EpisodeList) -> Html {
+    let entry = |entry: &EpisodeEntry| {
+        let key = entry.key;
+        html! {
+            <li><button onclick={cluster.sender.callback(move |_| EpisodeAction::Show(key))}>
+                <span class={classes!("length", tone_class(entry.tone))}>{ &entry.name }</span>
+                <b>{ plain_prose(&entry.summary) }</b>
+                <small>{ plain_prose(&entry.causes) }</small>
+            </button></li>
+        }
+    };
+    let suggest = |label: &'static str, suggestion: Suggestion| {
+        html! { <button class="btn line" onclick={cluster.sender.callback(move |_| Action::Suggest(suggestion.clone()))}>{ label }</button> }
+    };
+
+    html! {
+        <>
+            if list.entries.is_empty() {
+                <h2>{ "Nothing has gone wrong yet." }</h2>
+                <p class="facts">{ "Break something to see who it affects, and why." }</p>
+                <div class="button-row">
+                    { suggest("Crash a leader", Suggestion::CrashLeader) }
+                    { suggest("Add a consumer", Suggestion::AddConsumer) }
+                    if cluster.has_panels() && !cluster.route.detour { { suggest("Lose a record", Suggestion::LoseRecord) } }
+                </div>
+            } else {
+                <h2 class="vh">{ "Episodes" }</h2>
+                <ol class="entries">{ for list.entries.iter().rev().map(entry) }</ol>
+            }
+            if let Some(at) = list.dropped_before {
+                <p class="q">{ format!("Episodes before {} were dropped to save memory.", format_seconds(at.0, 1)) }</p>
+            }
+            { notices(cluster, list) }
+            { repair_buttons(cluster) }
+            if cluster.has_panels() {
+                <div class="button-row">{ try_another(cluster) }</div>
+                { guarantees::summary(cluster) }
+            }
+        </>
+    }
+}
+
+pub(super) fn try_another(cluster: &Cluster) -> Html {
+    let onclick = cluster.sender.callback(|_| Action::Open(Dialog::WhatIf));
+    html! { <button class="btn rerun" {onclick} aria-haspopup="dialog">{ icon("branch", 15) }{ "Try another change" }</button> }
+}
+
+/// Renders whatever is waiting, idle, or dead at the end of the history.
+pub(super) fn notices(cluster: &Cluster, list: &EpisodeList) -> Html {
+    let item = |notice: &Notice| {
+        let setting = notice.setting.as_ref().map(|it| format!(" `{}` is {}.", it.name, it.value_text()));
+        let remedy = notice.remedy.as_ref().map(|remedy| format!(" {remedy}"));
+        let text = [Some(notice.text.clone()), setting, remedy].into_iter().flatten().collect::<String>();
+        html! {
+            <li>
+                <p><b>{ capitalize(&notice.name) }{ ": " }</b>{ plain_prose(&curl_apostrophes(&text)) }</p>
+                { notice.deadline.and_then(|deadline| skip_button(cluster, deadline, list.time)) }
+            </li>
+        }
+    };
+    let others = list.notices.len().saturating_sub(MAX_NOTICES);
+    html! {
+        if !list.notices.is_empty() {
+            <section class="notices">
+                <h3>{ "Waiting or idle now" }</h3>
+                <ul>{ for list.notices.iter().take(MAX_NOTICES).map(item) }</ul>
+                if others > 0 { <p class="q">{ format!("There are {others} more. Click anything to see why it’s waiting.") }</p> }
+            </section>
+        }
+    }
+}
+
+/// Renders the button that fast-forwards past a deadline, unless that has passed.
+pub(super) fn skip_button(cluster: &Cluster, deadline: SimTime, now: SimTime) -> Option<Html> {
+    let left = format_elapsed(deadline.since(now).as_millis().div_ceil(1_000));
+    let onclick = cluster.sender.callback(move |_| EpisodeAction::SkipTo(deadline));
+    (deadline > now).then(|| {
+        html! {
+            <button class="btn go" {onclick}>{ icon("stepf", 15) }{ "Skip ahead" }<small>{ left }</small></button>
+        }
+    })
+}
+
+/// Renders the buttons that bring back whatever is down at the playhead.
+pub(super) fn repair_buttons(cluster: &Cluster) -> Html {
+    let repairs = cluster.session.with_player(|player| player.tip().is_none().then(|| repairs(player.scene())));
+    let repairs = repairs.flatten().unwrap_or_default();
+    let button = |Command { label, line }: Command| {
+        let onclick = cluster.sender.callback(move |_| Action::RunCommand(line.clone()));
+        html! { <button class="btn line" {onclick}>{ icon("power", 14) }{ label }</button> }
+    };
+    html! {
+        if !repairs.is_empty() {
+            <div class="button-row still-down"><b>{ "Still down" }</b>{ for repairs.into_iter().take(MAX_REPAIRS).map(button) }</div>
+        }
+    }
+}

@@ -1,0 +1,80 @@
+//! An episode next to its rerun: both bars on one scale, and the trade-off.
+
+use super::waits::{self, Values};
+use super::{EpisodeAction, Rerun, detail, diagram};
+use crate::widgets::cluster::{Action, Cluster};
+use crate::widgets::stage::caption::render_caption;
+use crate::widgets::text::plain_prose;
+use terrarium_model::compare::Sides;
+use terrarium_model::episode::{Outage, RerunResult};
+use terrarium_model::route::Dialog;
+use yew::prelude::*;
+
+pub(super) fn rerun(cluster: &Cluster, rerun: &Rerun) -> Html {
+    let back = cluster.sender.callback(|_| EpisodeAction::Keep(false));
+    match &rerun.result {
+        None => html! {
+            <>
+                <h2 class="rerun-tone" role="status">{ render_caption(&format!("Rerunning with *{}*…", rerun.value)) }</h2>
+                <progress aria-label="Rerun"></progress>
+                <div class="button-row"><button class="btn line" onclick={back}>{ "Cancel" }</button></div>
+            </>
+        },
+        Some(Err(reason)) => html! {
+            <>
+                <h2>{ format!("The rerun with {} failed.", rerun.value) }</h2>
+                <p class="facts" role="alert">{ plain_prose(&format!("Reason: {}. The original is unchanged.", reason.trim_end_matches('.'))) }</p>
+                <div class="button-row"><button class="btn line" onclick={back}>{ "Back to the original" }</button></div>
+            </>
+        },
+        Some(Ok(result)) => comparison(cluster, rerun, result),
+    }
+}
+
+fn comparison(cluster: &Cluster, rerun: &Rerun, result: &RerunResult) -> Html {
+    let original = detail::chosen_outage(cluster, &result.original);
+    let counterpart = original.and_then(|original| result.counterpart(original));
+    let facts = result.role_change.clone().unwrap_or_else(|| result.records_text());
+
+    let remark =
+        |outage: &Outage| format!("→ {}", result.counterpart(outage).map_or("none".into(), Outage::length_text));
+    let steps =
+        result.rerun.as_ref().zip(counterpart).map(|(view, it)| diagram::diagram(cluster, view.entry.key, &it.diagram));
+    html! {
+        <>
+            <h2 class="rerun-tone">{ render_caption(&result.headline(original)) }</h2>
+            <p class="facts">{ plain_prose(&facts) }</p>
+            if result.role_change.is_none() {
+                { detail::tiles(cluster, &result.original, original, &remark) }
+                { original.map(|original| bars(cluster, original, counterpart)) }
+            }
+            { trade_off(cluster, rerun) }
+            { steps }
+        </>
+    }
+}
+
+fn bars(cluster: &Cluster, original: &Outage, rerun: Option<&Outage>) -> Html {
+    let total = original.length.max(rerun.map(|it| it.length).unwrap_or_default());
+    let row = |name: &'static str, outage: Option<&Outage>| {
+        let length = outage.map_or("none".into(), |it| it.length_text() + if it.end.is_none() { "+" } else { "" });
+        html! { <><span>{ name }</span><div>{ outage.map(|it| waits::bar(cluster, it, total, false)) }</div><b>{ length }</b></> }
+    };
+    html! { <div class="both">{ row("Original", Some(original)) }{ row("Rerun", rerun) }</div> }
+}
+
+fn trade_off(cluster: &Cluster, rerun: &Rerun) -> Html {
+    let (sender, knob) = (&cluster.sender, &rerun.knob);
+    let sides = Sides::Branches([rerun.parent, rerun.branch.unwrap_or(rerun.parent)]);
+    html! {
+        <div class="trade-off">
+            <div class="knob"><Values knob={knob.clone()} choose={waits::try_callback(cluster, knob)} value={rerun.value.clone()} /></div>
+            <p><b>{ "Trade-off: " }</b>{ plain_prose(&terrarium_model::text::curl_apostrophes(knob.trade_off)) }</p>
+            <div class="button-row">
+                <button class="btn keep" onclick={sender.callback(|_| EpisodeAction::Keep(true))}>{ format!("Keep {}", rerun.value) }</button>
+                <button class="btn line" onclick={sender.callback(|_| EpisodeAction::Keep(false))}>{ format!("Back to {}", knob.value) }</button>
+                <button class="link" onclick={sender.callback(move |_| Action::Open(Dialog::Compare(sides)))}>{ "Watch side by side" }</button>
+            </div>
+        </div>
+    }
+}
