@@ -33,7 +33,7 @@ use std::rc::{Rc, Weak};
 pub(crate) use steps::is_within_tour;
 use terrarium_model::link::{AnyRequest, Instruction, Notice, Notification, Opened, Request};
 use terrarium_model::playback::{Player, PlayerExt};
-use terrarium_model::scenarios::Scenario;
+use terrarium_model::scenarios::{STORY_SEED, Scenario};
 
 /// The scenario of a visitor's first session.
 const FIRST_SCRIPT: &str = include_str!("../../www/scenarios/first.terra");
@@ -313,7 +313,7 @@ impl Session {
         };
         Some(Instruction::Open {
             script,
-            seed: seed.or_else(|| scenario?.seed()),
+            seed: seed.or((scenario.is_some() || self.tab.is_none()).then_some(STORY_SEED)),
             is_temporary: is_ephemeral,
             link: self.tab.as_ref().and_then(|tab| tab.link.borrow().clone()),
             skips_save: self.lifecycle.should_skip_save.take(),

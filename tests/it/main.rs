@@ -6,6 +6,7 @@ mod branches;
 mod cli;
 mod config;
 mod connect;
+mod controls;
 mod detours;
 mod episodes;
 mod errors;

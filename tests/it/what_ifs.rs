@@ -3,13 +3,13 @@
 use kafka_terrarium::base::{SimDuration, SimTime, TopicPartition};
 use kafka_terrarium::session::Session;
 use kafka_terrarium::view::{Branches, Comparison, Goal, MarkKind, Owner, Pair, PairResponse, Watch, WhatIf};
-use terrarium_model::scenarios::Scenario;
+use terrarium_model::scenarios::{STORY_SEED, Scenario};
 use terrarium_model::scene::Tone;
 
 /// Runs a scenario from the gallery, followed by the lines in `more`.
 fn scenario(name: &str, more: &str) -> Branches {
     let scenario = Scenario::named(name).expect("the gallery has it");
-    let session = Session::start(&format!("{}\n{more}\n", scenario.script), scenario.seed().unwrap_or(1));
+    let session = Session::start(&format!("{}\n{more}\n", scenario.script), STORY_SEED);
     Branches::new(Watch::start(session.expect("a valid script")))
 }
 
@@ -136,7 +136,7 @@ fn a_blocked_producer_is_named_even_if_another_one_keeps_writing() {
     assert!(!rows.iter().any(|row| row.contains("Still no writes") && row.contains(" stop")), "{rows:?}");
     assert_verdict(
         &comparison,
-        "after 14..25 s, `checkout` never stalled with `min.insync.replicas=2` and stalled for at least 18..20 s with \
+        "after 25..26 s, `checkout` never stalled with `min.insync.replicas=2` and stalled for at least 18..20 s with \
          `min.insync.replicas=3`.",
         "With `min.insync.replicas=3`, the ISR had 2 replicas, but 3 were required",
     );
@@ -192,7 +192,7 @@ fn an_outage_is_not_over_while_a_producer_is_blocked() {
     let what_if = WhatIf::command(branches.open().end(), "crash broker 1");
     assert_verdict(
         &compare(branches, &what_if).expect("it runs"),
-        "after 14..25 s, `checkout` never stalled without broker 1’s crash and stalled for at least 18..30 s with it.",
+        "after 25..26 s, `checkout` never stalled without broker 1’s crash and stalled for at least 18..30 s with it.",
         "the ISR had 1 replica, but 2 were required",
     );
 }

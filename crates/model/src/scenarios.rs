@@ -23,8 +23,8 @@ macro_rules! scenarios {
 }
 
 /// All scenarios, in display order.
-pub const SCENARIOS: [Scenario; 49] = scenarios! {
-    None => "one-broker" "three-brokers" "empty" "first" "zookeeper";
+pub const SCENARIOS: [Scenario; 50] = scenarios! {
+    None => "one-broker" "three-brokers" "empty" "first" "three-racks" "zookeeper";
     Some("When a broker fails") => "leader-crash" "controlled-shutdown" "leader-pause" "leader-cut-off" "follower-cut-off"
         "slow-followers" "unclean-election" "rack-loss" "cluster-failover";
     Some("Consumer groups") => "group-eager" "group-cooperative" "group-consumer-protocol" "static-member" "poll-too-slow"
@@ -44,7 +44,7 @@ pub const SCENARIOS: [Scenario; 49] = scenarios! {
 pub static HOME: Scenario =
     Scenario { name: "home", group: None, script: include_str!("../../../www/scenarios/hero/cluster.terra") };
 
-/// The seed that stories run with, so that the run matches the thumbnail.
+/// The seed that scenarios run with, so that a story matches its thumbnail and a starter always has the same leaders.
 pub const STORY_SEED: u64 = 1;
 
 impl Scenario {
@@ -73,11 +73,6 @@ impl Scenario {
     /// Returns the description.
     pub fn text(&self) -> String {
         notes(self.script).skip(1).collect::<Vec<_>>().join(" ")
-    }
-
-    /// Returns the seed that its sessions use, or `None` if any seed will do.
-    pub fn seed(&self) -> Option<u64> {
-        self.group.map(|_| STORY_SEED)
     }
 }
 

@@ -206,7 +206,7 @@ fn create_session(page: &ViewProps, source: &Source) -> Rc<Session> {
             format!("terrarium-scenario {}", scenario.name),
             None,
             scenario.script.into(),
-            scenario.seed(),
+            Some(STORY_SEED),
         ),
         Source::Task(module, file) => {
             Session::in_tab(format!("terrarium-task {module}"), None, setup_of(file), Some(1))
@@ -359,7 +359,7 @@ impl SandboxView {
         }
         tools.extend(cluster.detour_tool());
         let original = match source {
-            Source::Scenario(scenario) => Some(("scenario", scenario.script.to_owned(), scenario.seed())),
+            Source::Scenario(scenario) => Some(("scenario", scenario.script.to_owned(), Some(STORY_SEED))),
             Source::Cause(_, script) => Some(("scenario", script.to_string(), Some(STORY_SEED))),
             Source::Task(_, file) => Some(("cluster", setup_of(file), Some(1))),
             _ => None,

@@ -200,6 +200,7 @@ impl Cluster {
         self.selection.after_render(look.selected.as_ref(), &self.canvas);
         self.canvas.options.replace(look);
         self.prompt.after_render();
+        super::panels::drawer::restore_focus();
         let top = dialog::visible_dialog(self);
         self.dialog.focus.update(top, &self.canvas.node);
         let is_measuring = self.is_due(Part::Stage);

@@ -4,16 +4,19 @@ mod detail;
 mod diagram;
 mod list;
 mod rerun;
+pub(crate) mod slide;
 mod waits;
 
-use crate::base::SimTime;
 use crate::base::reports::StallKind;
+use crate::base::{SimDuration, SimTime};
 use crate::widgets::cluster::Cluster;
 use std::rc::Rc;
 use terrarium_model::episode::{EpisodeKey, EpisodeList, Knob, KnobChoice, RerunResult};
 use terrarium_model::link::requests::CompareRerun;
+use terrarium_model::picture::Spotlight;
 use terrarium_model::playback::{Goal, Player};
-use terrarium_model::route::Tab;
+use terrarium_model::route::{Section, Tab};
+use terrarium_model::scene::Tone;
 use yew::prelude::*;
 
 /// For this long after the drawer has opened by itself, the stage ignores clicks.
@@ -22,6 +25,11 @@ const OPENING_MS: f64 = 300.0;
 /// After a timer expires, the clients need about this long to get going again.
 const RECOVERY_SECONDS: f64 = 2.0;
 
+/// In CSS pixels.
+const PHONE_WIDTH: f64 = 620.0;
+
+const SETTLING_TIME: SimDuration = SimDuration::from_secs(10);
+
 pub(crate) enum EpisodeAction {
     ShowList,
     Show(EpisodeKey),
@@ -29,6 +37,8 @@ pub(crate) enum EpisodeAction {
     Replay(EpisodeKey),
     /// Show this client's outage, or else the lost records.
     Choose(Option<(StallKind, String)>),
+    /// Go to the diagram's next (`true`) or previous row.
+    Step(bool),
     /// Fast-forward to just after a timer expires.
     SkipTo(SimTime),
     /// Rerun the session with another value, and compare the episode that's on screen.
@@ -87,6 +97,31 @@ impl Cluster {
         self.session.episodes(self.episodes.chosen)
     }
 
+    /// Returns the start and the end of the episode that's on screen.
+    pub(crate) fn episode_period(&self) -> Option<(SimTime, SimTime)> {
+        let list = (self.route.tab == Tab::Episodes && !self.episodes.shows_list).then(|| self.episode_list())?;
+        let view = list.open.as_ref()?;
+
+        // An episode without a stall ends with its command, and its moves come a little later.
+        let end = if view.is_ongoing() { SimTime(u64::MAX) } else { view.entry.end + SETTLING_TIME };
+        Some((view.entry.key.start, end))
+    }
+
+    pub(crate) fn presents_episode(&self) -> bool {
+        self.route.present && self.has_drawer() && self.episode_list().open.is_some()
+    }
+
+    /// Returns the actors to show if an episode leaves too little room for the others. A detour keeps its lesson's picture.
+    pub(crate) fn spotlight(&self) -> Option<Spotlight> {
+        let is_cramped = (self.route.present || self.canvas.width < PHONE_WIDTH) && !self.route.detour;
+        let is_open = self.section() == Some(Section::WhatHappened) && !self.episodes.shows_list;
+        let list = (is_cramped && is_open).then(|| self.episode_list())?;
+
+        let view = list.open.as_ref()?;
+        let outage = detail::chosen_outage(self, view).or(view.outages.first())?;
+        Some(Spotlight { subject: outage.subject.clone(), partitions: outage.sample.clone() })
+    }
+
     /// Notes that the user is about to act, so that the action's episode opens.
     pub(crate) fn await_episode(&mut self) {
         self.episodes.awaited = Some(SimTime(self.session.playhead() as u64));
@@ -100,12 +135,13 @@ impl Cluster {
 
         let Some(at) = self.episodes.awaited.filter(|_| !self.sections().is_empty()) else { return };
         let list = self.episode_list();
-        let Some(entry) = list.entries.iter().rfind(|entry| entry.last_cause_at == at) else { return };
+        let own = list.entries.iter().filter(|entry| entry.last_cause_at == at);
+        let Some(entry) = own.max_by_key(|entry| entry.tone != Tone::Plain) else { return };
         self.episodes.awaited = None;
         self.episodes.show(entry.key);
 
-        // A card would lose its place, and the code lab needs the room.
-        let has_room = self.selection.menu.is_none() && self.lab_example().is_none() && !self.route.embed;
+        // A card would lose its place, and the code lab needs the room. A teacher decides when to give the answer.
+        let has_room = self.selection.menu.is_none() && self.lab_example().is_none() && self.has_panels();
         if self.route.tab == Tab::Closed && !self.panels.was_closed && has_room {
             self.open_tab(Tab::Episodes);
             self.episodes.opened_at_ms = js_sys::Date::now();
@@ -123,6 +159,7 @@ impl Cluster {
                 self.session.seek(Goal::Time(key.start));
             }
             EpisodeAction::Choose(tile) => self.episodes.tile = Some(tile),
+            EpisodeAction::Step(is_forward) => self.step_through_diagram(is_forward),
             EpisodeAction::SkipTo(at) => {
                 self.session.advance((at.0 as f64 - self.session.playhead()).max(0.0) / 1e6 + RECOVERY_SECONDS);
             }
@@ -143,6 +180,19 @@ impl Cluster {
                     self.session.open_branch(rerun.parent, rerun.playhead);
                 }
             }
+        }
+    }
+
+    fn step_through_diagram(&mut self, is_forward: bool) {
+        let (list, now) = (self.episode_list(), SimTime(self.session.playhead().ceil() as u64));
+        let Some(view) = &list.open else { return };
+        let outage = detail::chosen_outage(self, view).or(view.outages.first());
+        let mut times = outage.iter().flat_map(|it| &it.diagram.rows).map(|row| row.at);
+
+        if let Some(at) = if is_forward { times.find(|at| *at > now) } else { times.rfind(|at| *at < now) } {
+            self.episodes.show(view.entry.key);
+            self.session.set_playing(false);
+            self.session.seek(Goal::Time(at));
         }
     }
 

@@ -5,6 +5,7 @@ pub(crate) mod channel;
 
 use super::cluster::parts::Part;
 use super::cluster::{Action, Cluster};
+use super::episodes::slide as episode;
 use super::panels::branches;
 use super::stage::caption::{self, render_caption};
 use super::stage::playbar::playbar;
@@ -61,16 +62,34 @@ pub(crate) fn slide(cluster: &Cluster, heading: impl FnOnce() -> Html, buttons: 
                         { "Try it here" }
                     </button>
                 }
-                { buttons() }<Buttons />
+                { episode::toggle(cluster) }{ buttons() }<Buttons />
             </>
         }
     };
+    let has_episode = cluster.presents_episode();
+    let heading = || if has_episode { episode::heading(cluster) } else { heading() };
+
     // The other slides need the room for their text.
     let has_legend = !cluster.session.is_for_lessons() || matches!(cluster.lesson.step, Step::Run | Step::Task);
-    let answers = || html! { if cluster.route.detour { { suggestions::answers(cluster) } } };
-    let stage = || html! { <>{ stage::stage(cluster) }if has_legend { { stage::legend::legend(cluster) } }{ stage::hint(cluster) }{ problem_banner(cluster) }{ branches::bar(cluster) }{ answers() }</> };
+    let below = || {
+        html! {
+            <>
+                if has_legend { { stage::legend::legend(cluster) } }
+                { stage::hint(cluster) }{ problem_banner(cluster) }{ branches::bar(cluster) }
+                if cluster.route.detour { { suggestions::answers(cluster) } }
+            </>
+        }
+    };
+    let stage = || {
+        html! {
+            <>
+                <div class="stage-row">{ stage::stage(cluster) }if has_episode { { episode::figure(cluster) } }</div>
+                if !has_episode { { below() } }
+            </>
+        }
+    };
     html! {
-        <main key="hall" class="hall">
+        <main key="hall" class={classes!("hall", has_episode.then_some("with-episode"))}>
             { if cluster.session.phase() == Phase::Open { notices::crash_notice(cluster) } else { cluster.notices() } }
             { cluster.part(Part::Top, heading) }
             { cluster.part(Part::Stage, stage) }

@@ -70,8 +70,9 @@ pub(crate) fn stage(cluster: &Cluster) -> Html {
     let selected = cluster.selected();
     let options = listing(cluster, selected.as_ref());
     let active = selected.as_ref().map(Selection::id);
+    let is_grid = cluster.canvas.screen.with(|screen| screen.picture().is_grid).unwrap_or(false);
     html! {
-        <section class={classes!("glass", cluster.selection.armed_tool.is_some().then_some("armed"))} aria-label="Stage">
+        <section class={classes!("glass", is_grid.then_some("is-grid"), cluster.selection.armed_tool.is_some().then_some("armed"))} aria-label="Stage">
             <div class="scroll" onwheel={wheel}>
                 <canvas ref={cluster.canvas.node.clone()} class={has_actions.then_some("has-actions")} tabindex="0" role="listbox" translate="no" aria-label={label(cluster)}
                     aria-activedescendant={active} onkeydown={onkeydown} onpointerdown={press} onclick={click} oncontextmenu={menu}
@@ -157,6 +158,8 @@ impl Cluster {
             cast_source,
             hides_causes: self.lesson.hides_causes,
             selected: self.selected().filter(|selected| shows_default || self.selection.is_user_selection(selected)),
+            episode: self.episode_period(),
+            spotlight: self.spotlight(),
             reduced_motion: self.preferences.reduced_motion,
         }
     }

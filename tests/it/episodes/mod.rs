@@ -3,6 +3,7 @@
 mod answers;
 mod milestones;
 mod swarm;
+pub(crate) mod views;
 
 use crate::cli::terrarium;
 use serde_json::{Value, json};

@@ -17,7 +17,7 @@ use terrarium_teach::lesson::{Lesson, Screen, Stop, StopKind, check_stops, wrong
 use terrarium_watch::history::Watch;
 
 /// The sandbox's stage at 1440x900, at 1280x720, in presenter mode, and on a phone.
-const SANDBOXES: [(f64, f64); 4] = [(1376.0, 756.0), (1216.0, 576.0), (756.0, 320.0), (422.0, 509.0)];
+pub(super) const SANDBOXES: [(f64, f64); 4] = [(1376.0, 756.0), (1216.0, 576.0), (756.0, 320.0), (422.0, 509.0)];
 
 fn stops_of(text: &str) -> Vec<Stop> {
     Stop::of_lesson(&Lesson::parse(text).unwrap(), 1).unwrap()
@@ -601,32 +601,6 @@ fn a_truncation_is_not_called_harmless_while_only_a_stopped_leader_has_the_recor
 fn a_one_way_cut_blocks_only_its_own_direction() {
     let is_cut = |step| find_stop("5.3", step).draw(Screen::ALL[0]).legend.contains(&Mark::Broken);
     assert_eq!(["The first attempt", "The lost response"].map(is_cut), [false, true]);
-}
-
-#[test]
-#[ignore = "CI tier"]
-fn a_large_cluster_names_its_topics_and_follows_the_traffic() {
-    let topic =
-        |name: String| format!("kafka-topics.sh --create --topic {name} --partitions 3 --replication-factor 2\n");
-    let topics: String = (10..40).map(|n| format!("app-{n}")).chain(["orders".into()]).map(topic).collect();
-    let script = format!(
-        "cluster --brokers 9 --controllers 1\n{topics}producer idle --topic app-10\n\
-         producer shop --topic orders --rate 9/s --keys uniform:9\nrun 3s\n"
-    );
-    // With this many brokers, each partition is only a dot.
-    let (dots, _) = play_to_end(&script.replace("--brokers 9", "--brokers 30").replace(" --keys uniform:9", ""), 1);
-    let dots = picture(&dots, &Cast::everyone(), SANDBOXES[0], Detail::Simple);
-    assert!(
-        contains_text(&dots, "93 partitions: all healthy")
-            && (10..40).all(|n| contains_text(&dots, &format!("app-{n}")))
-    );
-    assert!(!dots.records.is_empty(), "the unfolded partition is the one that gets the records");
-    let picture = picture(&play_to_end(&script, 1).0, &Cast::everyone(), SANDBOXES[0], Detail::Simple);
-    assert!(!picture.records.is_empty() && picture.records.iter().all(|((tp, ..), _)| &*tp.topic == "orders"));
-    for (tp, area) in picture.actors.iter().filter_map(|(actor, area)| Some((actor.partition()?, area))) {
-        let mut in_row = picture.labels.iter().filter(|label| (label.area.middle() - area.middle()).abs() < 1.0);
-        assert!(in_row.any(|label| label.text.starts_with(&*tp.topic)), "{tp}");
-    }
 }
 
 #[test]

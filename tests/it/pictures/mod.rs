@@ -5,6 +5,7 @@
 mod contrast;
 mod errors;
 mod evidence;
+mod grid;
 mod previews;
 mod runs;
 mod shares;
@@ -264,7 +265,7 @@ fn text_on_live_actors_has_enough_contrast_in_both_themes() {
 }
 
 #[test]
-fn a_large_cluster_folds_until_it_fits_and_keeps_every_broker() {
+fn a_large_cluster_keeps_every_broker_and_scrolls_only_once_its_rows_are_thin() {
     let script = "cluster --brokers 30 --controllers 1\nkafka-topics.sh --create --topic orders --partitions 90 --replication-factor 3\n";
     let mut watch = Watch::start(Session::start(script, 1).unwrap()).0;
     let end = watch.position().at;
@@ -272,7 +273,8 @@ fn a_large_cluster_folds_until_it_fits_and_keeps_every_broker() {
     for (layout, width, height) in SIZES {
         let picture = picture(&player, &Cast::everyone(), (width, height), Detail::Simple);
         check_labels(&picture, Detail::Simple, layout);
-        assert_eq!(picture.height, height, "{layout}");
+        let row = picture.area_of(&Selection::Broker(1)).unwrap();
+        assert!(picture.height == height || row.h <= 15.0, "{layout}");
         assert!((1..=30).all(|id| picture.area_of(&Selection::Broker(id)).is_some()), "{layout}");
         assert!(contains_text(&picture, "90 partitions: all healthy"), "{layout}");
     }

@@ -1,6 +1,7 @@
 //! Draws a sequence diagram as SVG. Rows and arrows carry their indexes, so the page can react to clicks.
 
 use super::{Arrow, Diagram, Outage, Row, RowKind};
+use crate::base::SimTime;
 use crate::base::reports::plain_text;
 use std::fmt::Write as _;
 
@@ -35,6 +36,22 @@ impl Diagram {
             bottom - ROW_HEIGHT / 2.0
         };
         (self.rows.iter().map(center).collect(), bottom)
+    }
+
+    /// Returns the rows that fit a height. They're the first ones, unless that would leave out the row at `now`.
+    pub fn excerpt(&self, now: SimTime, height: f64) -> Self {
+        let mut excerpt = self.clone();
+        let mut current = self.row_at(now).unwrap_or(0);
+        while excerpt.row_positions().1 > height && excerpt.rows.len() > 2 {
+            if current + 1 < excerpt.rows.len() {
+                excerpt.rows.pop();
+            } else {
+                excerpt.rows.remove(0);
+                excerpt.rows[0].fold = None;
+                current -= 1;
+            }
+        }
+        excerpt
     }
 
     /// Returns the elements of a drawing with this width.

@@ -1,5 +1,6 @@
 //! The settings that a session can be rerun with: their usual values, and what a change costs.
 
+use super::Outage;
 use crate::activity::STARTUP_PREFIX;
 use crate::base::reports::{EpisodeSubject, Setting, SettingOwner};
 use crate::base::{SimDuration, SimTime, Sort};
@@ -121,8 +122,8 @@ pub struct KnobChoice {
 }
 
 impl Knob {
-    /// Returns the knob for a wait of `subject` in an episode that began at `start`, if a rerun can change its setting.
-    pub fn of(setting: &Setting, subject: &EpisodeSubject, start: SimTime, topic: &str, scene: &Scene) -> Option<Self> {
+    /// Returns the knob for an outage's setting, if a rerun can change it. `start` is the start of its episode.
+    pub fn of(setting: &Setting, outage: &Outage, start: SimTime, scene: &Scene) -> Option<Self> {
         let &(_, default, trade_off) = TRADE_OFFS.iter().find(|(name, ..)| setting.name.ends_with(name))?;
         let mut knob = Self {
             name: setting.name.clone(),
@@ -130,7 +131,11 @@ impl Knob {
             choices: Vec::new(),
             suggestion: None,
             trade_off,
-            number: Some((setting.clone(), owner(setting.owner, subject, topic, scene)?, start)),
+            number: Some((
+                setting.clone(),
+                owner(setting.owner, &outage.subject, &outage.sample[0].topic, scene)?,
+                start,
+            )),
         };
 
         let mut values = Vec::from_iter(setting.suggestion.into_iter().chain([setting.value, default]));

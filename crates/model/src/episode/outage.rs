@@ -3,11 +3,13 @@
 use super::{Diagram, Names};
 use crate::base::format::{count, format_seconds};
 use crate::base::reports::{Episode, EpisodeSubject, Stall, StallKind, StallWait};
-use crate::base::{SimDuration, SimTime, Sort, SortedSet};
+use crate::base::{SimDuration, SimTime, Sort, SortedSet, TopicPartition};
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 
 const MAX_SEGMENTS: usize = 4;
+
+const SAMPLE_SIZE: usize = 3;
 
 const MAX_OUTAGES: usize = 12;
 
@@ -25,8 +27,8 @@ pub struct Outage {
     pub headline: String,
     /// For example, `P0–P2`.
     pub partitions: String,
-    /// The topic of its first partition.
-    pub topic: std::sync::Arc<str>,
+    /// The first few partitions of its last stall.
+    pub sample: Vec<TopicPartition>,
     pub start: SimTime,
     pub end: Option<SimTime>,
     /// Its length, or its length so far.
@@ -80,6 +82,11 @@ impl Segment {
 impl Outage {
     pub fn length_text(&self) -> String {
         format_seconds(self.length.0, 1)
+    }
+
+    /// Returns how long it will have lasted when its current timer expires.
+    pub fn length_to_deadline(&self) -> SimDuration {
+        self.deadline().map_or(self.length, |deadline| deadline.since(self.start).max(self.length))
     }
 
     pub fn is_same_client(&self, other: &Self) -> bool {
@@ -152,7 +159,7 @@ fn outage(episode: &Episode, mut run: &[Stall], now: SimTime, names: &dyn Names)
         subject: last.subject.clone(),
         headline,
         partitions: partitions_text(run),
-        topic: last.partitions[0].topic.clone(),
+        sample: last.partitions.iter().take(SAMPLE_SIZE).cloned().collect(),
         start,
         end: last.end,
         length,

@@ -350,6 +350,15 @@ fn is_visible(view: &View, truncation: &CutView, first_offset: f64) -> bool {
         && (truncation.lost > 0 || is_recent && truncation.from as f64 >= first_offset)
 }
 
+/// Says how many acknowledged records a broker without log bars has truncated, if any.
+pub(super) fn truncation_total(view: &View, broker: i32) -> Option<Text> {
+    let is_shown = |tp| view.shown_partition(tp).is_some_and(|it| !it.is_internal);
+    let own =
+        view.scene.cuts.iter().filter(|((tp, id), it)| *id == broker && is_shown(tp) && is_visible(view, it, f64::MAX));
+    let truncations = Vec::from_iter(own.map(|(_, truncation)| truncation));
+    (!truncations.is_empty()).then(|| truncation_text(view, &format!("Broker {broker}: "), &truncations))
+}
+
 /// Says how many records one broker's truncations removed.
 fn truncation_text(view: &View, prefix: &str, truncations: &[&CutView]) -> Text {
     let lost: u32 = truncations.iter().map(|it| it.lost).sum();

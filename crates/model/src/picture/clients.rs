@@ -6,7 +6,7 @@ use super::marks::{self, CHECK};
 use super::shapes::{Align, Color, Point, Shape};
 use super::sketch::{Rank, Sketch, Text, glyph, rounded, square};
 use super::status::{status, subtitle};
-use super::view::{Client, View, is_same_client};
+use super::view::{Client, View};
 use crate::base::reports::{ProcessReport, TaskHealth, TaskReport};
 use crate::base::{Sort, TopicPartition};
 use crate::scene::{ConsumedRecord, Process, Role, Signal, lag_text};
@@ -63,16 +63,7 @@ pub(super) fn draw_group_frames(sketch: &mut Sketch, view: &View, layout: &Layou
 
 /// Returns where each of a consumer's partitions is plugged in, and how many chips the card can have.
 pub(super) fn partition_ports<'a>(view: &View<'a>, card: &Card) -> (Vec<(&'a TopicPartition, Point)>, usize) {
-    let mut partitions = view.assigned(&card.client);
-    // A consumer that is down keeps its partitions until the coordinator removes it.
-    if card.client.host.is_some_and(|host| !view.process(host).is_up()) {
-        let members = view.group_of(&card.client).into_iter().flat_map(|group| &group.members);
-        // A static member keeps its first client ID when another consumer takes its place.
-        let members =
-            members.filter(|it| view.scene.consumers.values().all(|live| live.member.as_ref() != Some(&it.id)));
-        partitions =
-            members.filter(|it| is_same_client(&it.client, &card.client.name)).flat_map(|it| &it.assigned).collect();
-    }
+    let mut partitions = view.held_by(&card.client);
     partitions.retain(|tp| view.shown_partition(tp).is_some_and(|it| !it.is_internal));
     let (room, pitch) = port_room_and_pitch(view, card);
     let is_wanted = view.cast.coordinator
@@ -114,6 +105,12 @@ fn draw_assignment(sketch: &mut Sketch, view: &View, card: &Card) {
 
 /// Draws a producer, a consumer, or another client as a card.
 pub(super) fn draw_client_card(sketch: &mut Sketch, view: &View, card: &Card) {
+    draw_compact_card(sketch, view, card);
+    draw_assignment(sketch, view, card);
+}
+
+/// Draws a client's card without the chips for its partitions.
+pub(super) fn draw_compact_card(sketch: &mut Sketch, view: &View, card: &Card) {
     let (client, area) = (&card.client, card.area);
     let r = (area.h * 0.3).min(15.0);
     let process = client.host.map(|host| view.process(host));
@@ -193,7 +190,6 @@ pub(super) fn draw_client_card(sketch: &mut Sketch, view: &View, card: &Card) {
             draw_subjects(sketch, view, list);
         }
     }
-    draw_assignment(sketch, view, card);
     if let Some(host) = client.host {
         sketch.add_actor(Selection::Client(host), area);
     }

@@ -4,7 +4,7 @@ use super::layout::{BrokerPanel, ClusterBox, Layout};
 use super::marks::{self, broker_color, partition_color};
 use super::panel_contents::Item;
 use super::shapes::{Align, Color, Fill, Point, Shape, Stroke};
-use super::sketch::{Rank, Sketch, Text, glyph, rounded};
+use super::sketch::{Rank, Sketch, Text, glyph, rounded, square};
 use super::view::{ShownPartition, View};
 use super::{coordinators, log_bars};
 use crate::scene::{BrokerPhase, Health, Process};
@@ -157,9 +157,8 @@ fn draw_racks(sketch: &mut Sketch, view: &View, layout: &Layout, cluster_box: &C
 fn draw_partition_dots(sketch: &mut Sketch, view: &View, cluster_box: &ClusterBox, area: Rect) {
     let partitions: Vec<&ShownPartition> =
         view.partitions.iter().filter(|it| view.scene.side_of_name(&it.tp.topic) == cluster_box.side).collect();
-    let (summary, color) = worst_health_summary(partitions.iter().copied()).unwrap_or(("all healthy".into(), "ink-2"));
-    let text =
-        Text::new(format!("{}: {summary}", count(partitions.len() as i64, "partition")), Rank::Status).bold(color);
+    let (text, color) = health_text(partitions.iter().copied());
+    let text = Text::new(text, Rank::Status).bold(color);
     let dots = Rect::new(area.x, area.y + 20.0, area.w, area.h - 20.0);
     let cells = match named_cells(view, &partitions, dots) {
         Some((cells, names)) => {
@@ -226,6 +225,12 @@ fn named_cells(view: &View, partitions: &[&ShownPartition], area: Rect) -> Optio
         }
         Some((cells, names))
     })
+}
+
+/// Counts some partitions, and says how they're doing.
+pub(super) fn health_text<'a>(partitions: impl Iterator<Item = &'a ShownPartition<'a>> + Clone) -> (String, Color) {
+    let (summary, color) = worst_health_summary(partitions.clone()).unwrap_or(("all healthy".into(), "ink-2"));
+    (format!("{}: {summary}", count(partitions.count() as i64, "partition")), color)
 }
 
 /// The worst thing that is wrong with some partitions, in words.
@@ -326,6 +331,15 @@ pub(super) fn draw_broker_panel(sketch: &mut Sketch, view: &View, layout: &Layou
     let (x, y) = (area.x + broker_panel.id_strip_width / 2.0, area.middle());
     let size = if broker_panel.id_strip_width < 30.0 { 16.0 } else { (area.h * 0.25).clamp(18.0, 30.0).floor() };
     let number = Text::new(id, Rank::Essential).bold("brk-ink").size(size).fit_width(broker_panel.id_strip_width);
+
+    // The power button goes below the number, which moves up if that's the only way to fit both.
+    let button = (broker_panel.id_strip_width - 4.0).min(26.0);
+    let needed = if broker_panel.id_strip_width < 30.0 { 10.0 } else { size / 2.0 + 10.0 };
+    let has_button = !view.is_guided() && area.h >= 2.0 * needed + button + 6.0;
+    let y = if has_button { y.min(area.bottom() - button - 5.0 - needed) } else { y };
+    let place = has_button.then(|| square((x, area.bottom() - 4.0 - button / 2.0), button));
+    sketch.picture.power_buttons.extend(place.map(|place| (Selection::Broker(id), place)));
+
     if broker_panel.id_strip_width < 30.0 {
         sketch.label(number, (x, y), Align::Center);
         if broker_panel.items.first().is_some_and(|(_, row)| row.y - area.y > 24.0) {
@@ -339,6 +353,7 @@ pub(super) fn draw_broker_panel(sketch: &mut Sketch, view: &View, layout: &Layou
         sketch.label(Text::new("Broker", Rank::Tag).color("brk-ink"), (x, y - size / 2.0 - 1.0), Align::Center);
         sketch.label(number, (x, y + 8.0), Align::Center);
     }
+    let y = area.middle();
     let first = layout.bars.iter().find(|bar| bar.broker == id).map_or(area.y, |bar| bar.body.y);
     let top = if first - area.y > 44.0 { area.y + 15.0 } else { (area.y - 1.0).min(first - 9.0) };
     let is_bare = broker_panel.items.is_empty();
@@ -363,7 +378,7 @@ pub(super) fn draw_broker_panel(sketch: &mut Sketch, view: &View, layout: &Layou
 }
 
 /// What is unusual about a broker, with the colors of its pill.
-fn broker_status(view: &View, id: i32) -> Option<(String, Color, Color)> {
+pub(super) fn broker_status(view: &View, id: i32) -> Option<(String, Color, Color)> {
     let broker = view.scene.brokers.get(&id).filter(|_| !view.cast.from_outside)?;
     let host = view.scene.hosts.get(&broker.host)?;
     let label = match (host.process, broker.phase) {

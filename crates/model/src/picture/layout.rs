@@ -120,6 +120,8 @@ pub(super) struct Card {
 #[derive(Default)]
 pub(super) struct Layout<'a> {
     pub(super) height: f64,
+    /// Whether any partition has no log bar.
+    pub(super) has_folded_partitions: bool,
     pub(super) cluster_boxes: Vec<ClusterBox>,
     pub(super) broker_panels: Vec<BrokerPanel<'a>>,
     pub(super) bars: Vec<LogBar<'a>>,
@@ -384,6 +386,7 @@ impl<'a> Layout<'a> {
             area.h - top_height - if view.is_dense || view.is_phone { 7.0 } else { 14.0 },
         );
         let (fold, contents) = panel_contents::fit_contents(view, &brokers, inside.h);
+        self.has_folded_partitions |= fold >= Fold::Partitions;
         let folded: Vec<i32> =
             brokers.iter().copied().filter(|id| contents.iter().all(|(broker, _)| broker != id)).collect();
         let columns = ((inside.w / FOLDED_BROKER_SIZE.0) as usize).max(1);

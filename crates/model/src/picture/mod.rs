@@ -8,6 +8,7 @@ mod audit;
 mod clients;
 mod cluster;
 mod coordinators;
+mod grid;
 mod layout;
 mod legend;
 mod log_bars;
@@ -31,16 +32,18 @@ pub use legend::Mark;
 pub use shapes::{Align, Color, Fill, Font, Op, Point, Shape, Stroke};
 pub use sketch::has_words;
 
-use crate::base::reports::Situation;
-use crate::base::{SimDuration, TopicPartition};
+use crate::base::reports::{EpisodeSubject, Situation};
+use crate::base::{SimDuration, SimTime, TopicPartition};
 use crate::playback::{Player, PlayerExt};
 use crate::scene::{PacketView, Scene, StageDetails};
 use crate::stage::{Rect, Selection};
+use crate::timeline::TimelineLog;
 use crate::tour::Cast;
 use layout::Layout;
 use quorum_panel::QuorumPanel;
 use serde::{Deserialize, Serialize};
 use sketch::{Sketch, rounded};
+use std::sync::Arc;
 use view::View;
 use wires::Wires;
 
@@ -71,6 +74,8 @@ pub struct Moment<'a> {
     pub details: Option<&'a StageDetails>,
     /// What is going wrong.
     pub situation: &'a Situation,
+    /// The history, which says where a partition was assigned before.
+    pub timeline: Option<&'a TimelineLog>,
     /// The messages in flight.
     pub in_flight: &'a [PacketView],
     /// The time in microseconds.
@@ -86,6 +91,7 @@ impl<'a> Moment<'a> {
             scene: player.scene(),
             details: player.details(),
             situation: player.situation(),
+            timeline: Some(player.timeline()),
             in_flight: player.flights(),
             now: player.now(),
             hop: player.hop(),
@@ -105,12 +111,23 @@ pub struct Setup {
     pub cast: Cast,
     /// What the user has selected. It gets an outline, and a selected partition is never folded.
     pub selected: Option<Selection>,
+    /// The start and the end of the episode whose moves the grid marks.
+    pub episode: Option<(SimTime, SimTime)>,
+    /// Reduces the picture to one outage's actors.
+    pub spotlight: Option<Spotlight>,
     /// Reduced motion: nothing eases, and messages sit halfway along a highlighted wire.
     pub has_reduced_motion: bool,
     /// Whether time is passing too fast to follow single messages, so that busy wires become streams.
     pub is_blurred: bool,
     /// Whether time is passing. In a paused picture, a message slides along its wire until it covers nothing.
     pub is_moving: bool,
+}
+
+/// A client, and the partitions that it waited for.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Spotlight {
+    pub subject: EpisodeSubject,
+    pub partitions: Vec<TopicPartition>,
 }
 
 /// A piece of text in a picture.
@@ -169,6 +186,11 @@ pub struct Picture {
     pub tiles: usize,
     /// The partitions that go by a shorter name here, such as `orders-0` and `P0`.
     pub aliases: Vec<(String, String)>,
+    pub is_grid: bool,
+    /// The room that is kept free for the page's buttons. Other actors get theirs wherever it covers nothing.
+    pub power_buttons: Vec<(Selection, Rect)>,
+    pub rack_buttons: Vec<(Arc<str>, Rect)>,
+    pub size_buttons: Vec<(Arc<str>, Rect)>,
 }
 
 impl Picture {
@@ -215,7 +237,15 @@ impl Detail {
 pub fn draw(moment: Moment<'_>, setup: &Setup) -> Picture {
     let setup = &Setup { width: setup.width.max(MIN_SIZE.0), height: setup.height.max(MIN_SIZE.1), ..setup.clone() };
     let view = &View::new(moment, setup);
+    if let Some(picture) = setup.spotlight.as_ref().and_then(|spotlight| grid::spotlight::draw(view, spotlight)) {
+        return picture;
+    }
+
     let layout = &Layout::new(view);
+    if layout.has_folded_partitions && grid::is_possible(view) {
+        return grid::draw(view);
+    }
+
     let quorum_panels: Vec<Option<QuorumPanel>> =
         layout.cluster_boxes.iter().map(|cluster_box| QuorumPanel::new(view, cluster_box)).collect();
     let wires = Wires { view, layout, quorum_panels: &quorum_panels };

@@ -9,6 +9,7 @@ use crate::scene::{
     StageDetails, Token, is_real_client, is_system_topic,
 };
 use crate::stage::Selection;
+use crate::timeline::TimelineLog;
 use crate::tour::Cast;
 use std::sync::Arc;
 
@@ -50,6 +51,7 @@ pub(super) struct ShownPartition<'a> {
 pub(super) struct View<'a> {
     pub(super) scene: &'a Scene,
     pub(super) situation: &'a Situation,
+    pub(super) timeline: Option<&'a TimelineLog>,
     pub(super) in_flight: &'a [PacketView],
     pub(super) now: f64,
     pub(super) setup: &'a Setup,
@@ -102,6 +104,7 @@ impl<'a> View<'a> {
         Self {
             scene,
             situation: moment.situation,
+            timeline: moment.timeline,
             in_flight: moment.in_flight,
             now: moment.now,
             setup,
@@ -293,6 +296,19 @@ impl<'a> View<'a> {
         let client_members =
             members.filter(|it| is_running && (is_same_client(&it.client, &client.name) || is_sink(&it.client)));
         client_members.flat_map(|member| &member.assigned).collect()
+    }
+
+    /// Like [`Self::assigned`], but a consumer that is down keeps its partitions until the coordinator removes it.
+    pub(super) fn held_by(&self, client: &Client) -> Vec<&'a TopicPartition> {
+        if client.host.is_none_or(|host| self.process(host).is_up()) {
+            return self.assigned(client);
+        }
+
+        // A static member keeps its first client ID when another consumer takes its place.
+        let members = self.group_of(client).into_iter().flat_map(|group| &group.members);
+        let members =
+            members.filter(|it| self.scene.consumers.values().all(|live| live.member.as_ref() != Some(&it.id)));
+        members.filter(|it| is_same_client(&it.client, &client.name)).flat_map(|it| &it.assigned).collect()
     }
 
     /// The broker that a client believes is a partition's leader.

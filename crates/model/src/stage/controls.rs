@@ -4,6 +4,7 @@ use super::{Rect, Selection, node_words};
 use crate::forms::{group_hosts, member_line};
 use crate::picture::Picture;
 use crate::scene::{Process, Role, Scene, is_real_client};
+use crate::text::quoted;
 
 /// The diameters of a button, in the picture's units.
 const LARGE: f64 = 26.0;
@@ -57,7 +58,7 @@ pub fn buttons(picture: &Picture, scene: &Scene, selected: Option<&Selection>) -
     let actors = Vec::from_iter(picture.actors.iter().filter(is_first));
     let is_crowded = actors.len() > MAX_ACTORS;
 
-    let mut buttons = Vec::new();
+    let mut buttons = Vec::from_iter(picture.rack_buttons.iter().map(|(rack, area)| (rack_button(scene, rack), *area)));
     for (actor, area) in actors.iter().filter(|(actor, _)| !is_crowded || Some(actor) == selected) {
         buttons.extend(match actor {
             Selection::Group(id) => size_button(scene, id, *area, picture),
@@ -78,34 +79,32 @@ fn square(x: f64, y: f64, size: f64) -> Rect {
 }
 
 /// Returns the first area that covers no text and no record, or else the last one.
-fn first_free<const N: usize>(picture: &Picture, candidates: [Rect; N]) -> (usize, Rect) {
+fn first_free<const N: usize>(picture: &Picture, candidates: [Rect; N]) -> Rect {
     let is_free = |area: &Rect| {
         let mut taken = picture.texts().map(|(_, area)| area).chain(picture.records.iter().map(|(_, area)| *area));
         !taken.any(|other| other.overlaps(&area.grown(-1.0)))
     };
-    let index = candidates.iter().position(is_free).unwrap_or(N - 1);
-    (index, candidates[index])
+    candidates.into_iter().find(is_free).unwrap_or(candidates[N - 1])
 }
 
 fn power_button(scene: &Scene, actor: &Selection, area: Rect, picture: &Picture) -> Option<(Button, Rect)> {
     let host = actor.host(scene)?;
     let is_broker = matches!(actor, Selection::Broker(_));
+    let reserved = picture.power_buttons.iter().find(|(owner, _)| owner == actor).map(|(_, place)| *place);
 
-    // A broker's button goes below its number if its panel is tall enough, and otherwise on its corner.
-    let (index, place) = if is_broker {
-        let has_room = area.h >= 100.0 && area.w >= 300.0;
-        let corner = square(area.x, area.y + 4.0, SMALL);
-        let below = if has_room { square(area.x + 24.0, area.bottom() - 19.0, LARGE) } else { corner };
-        let (index, place) = first_free(picture, [below, corner]);
-        (index + usize::from(!has_room), place)
-    } else {
-        let inside = square(area.right() - 18.0, area.y + 18.0, LARGE);
-        let edge = square(area.right() - 4.0, area.y + 2.0, SMALL);
-        first_free(picture, [if area.h >= 44.0 { inside } else { edge }, edge])
-    };
+    let inside = square(area.right() - 18.0, area.y + 18.0, LARGE);
+    let edge = square(area.right() - 4.0, area.y + 2.0, SMALL);
+    let lower_edge = square(area.right() - 4.0, area.bottom() - 6.0, SMALL);
+    let place = reserved.unwrap_or_else(|| match is_broker {
+        true => square(area.x, area.y + 4.0, SMALL),
+        false => first_free(picture, [if area.h >= 42.0 { inside } else { edge }, edge, lower_edge]),
+    });
 
     let is_on = scene.hosts.get(&host)?.process == Process::Running;
-    Some((Button::Power { command: power_command(scene, host)?, is_on, is_on_color: is_broker && index == 0 }, place))
+    Some((
+        Button::Power { command: power_command(scene, host)?, is_on, is_on_color: is_broker && reserved.is_some() },
+        place,
+    ))
 }
 
 fn size_button(scene: &Scene, group: &str, area: Rect, picture: &Picture) -> Option<(Button, Rect)> {
@@ -124,7 +123,19 @@ fn size_button(scene: &Scene, group: &str, area: Rect, picture: &Picture) -> Opt
         at(area.center(), area.y - 6.0),
         at(area.center(), area.bottom() + 8.0),
     ];
-    Some((Button::Size { size: running.len(), fewer, more }, first_free(picture, candidates).1))
+    let reserved = picture.size_buttons.iter().find(|(id, _)| **id == *group).map(|(_, place)| *place);
+    Some((
+        Button::Size { size: running.len(), fewer, more },
+        reserved.unwrap_or_else(|| first_free(picture, candidates)),
+    ))
+}
+
+fn rack_button(scene: &Scene, rack: &str) -> Button {
+    let mut brokers = scene.brokers.iter().filter(|(_, broker)| broker.rack.as_deref() == Some(rack));
+    let is_on = brokers.any(|(id, _)| scene.broker_process(*id).is_up());
+    let (label, verb) = if is_on { ("Crash", "crash") } else { ("Start", "start") };
+    let command = Command { label: format!("{label} rack {rack}"), line: format!("{verb} rack {}", quoted(rack)) };
+    Button::Power { command, is_on, is_on_color: false }
 }
 
 /// Returns the scissors for the link between the selected actor and a peer, on the side of the peer that faces it.
@@ -143,7 +154,7 @@ fn scissors(scene: &Scene, selected: (&Selection, Rect), peer: (&Selection, Rect
         line: format!("{verb} {} {}", node_words(scene, from)?, node_words(scene, to)?),
     };
 
-    let area = peer.1;
+    let (area, size) = (peer.1, LARGE.min(peer.1.h));
     let x = if selected.1.right() <= area.x { area.x - 16.0 } else { area.right() + 14.0 };
-    Some((Button::Scissors { command, is_cut }, square(x, area.y + area.h * 0.7, LARGE)))
+    Some((Button::Scissors { command, is_cut }, square(x, area.bottom() - (area.h * 0.3).max(size / 2.0), size)))
 }

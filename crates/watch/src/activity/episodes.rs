@@ -42,7 +42,11 @@ pub fn list(branches: &Branches, end: SimTime, playhead: SimTime, chosen: Option
     shown.drain(..shown.len().saturating_sub(MAX_ENTRIES));
 
     let chosen = chosen.and_then(|key| shown.iter().find(|episode| key.matches(episode)));
-    let open = chosen.or_else(|| shown.iter().rfind(|episode| episode.start <= playhead)).or(shown.first());
+
+    // Commands that run together start their episodes together, and most of those can be harmless.
+    let started = shown.iter().filter(|episode| episode.start <= playhead);
+    let latest = started.max_by_key(|episode| (episode.start, episode.harm.lost, !episode.stalls.is_empty()));
+    let open = chosen.or(latest).or(shown.first());
     EpisodeList {
         time: report.time,
         entries: shown.iter().map(|episode| reader.entry(episode)).collect(),
@@ -306,9 +310,15 @@ impl Names for Reader<'_> {
 
     fn effect(&self, cause: &EpisodeCause) -> String {
         let is_quorum = cause.host.is_some_and(|host| matches!(&*self.actor(host).role, "quorum" | "ensemble"));
-        match self.mark(cause).map(|mark| mark.kind) {
-            Some(MarkKind::Crash) if !is_quorum => "Crashed".into(),
-            _ => cause.command.split(" --").next().unwrap_or_default().into(),
-        }
+        let effect = match cause.command.split(' ').next().filter(|_| !is_quorum) {
+            Some("crash") => "Crashed",
+            Some("power-loss") => "Lost power",
+            Some("pause") => "Paused",
+            Some("stop" | "close") => "Shuts down",
+            Some("restart" | "roll") => "Restarts",
+            Some("consumer" | "clone" | "start") => "Starts",
+            _ => cause.command.split(" --").next().unwrap_or_default(),
+        };
+        effect.into()
     }
 }

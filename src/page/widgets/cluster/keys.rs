@@ -5,6 +5,7 @@
 use super::{Action, Cluster, LessonKey, Sender};
 use crate::browser::dom::{self, KeyOrder, is_in_field};
 use crate::session::actions::PlaybackAction;
+use crate::widgets::episodes::EpisodeAction;
 use crate::widgets::stage::selection::SelectAction;
 use crate::widgets::stage::suggestions::Suggestion;
 use crate::widgets::stage::zoom::Zoom;
@@ -40,6 +41,7 @@ enum Scope {
 struct KeyState {
     has_letter_shortcuts: bool,
     is_presenting: bool,
+    presents_episode: bool,
     offers_detour: bool,
     scope: Scope,
     /// Whether a clicker's keys move through a tour's steps.
@@ -83,6 +85,7 @@ impl Shortcuts {
         self.keys.set(KeyState {
             has_letter_shortcuts: cluster.preferences.letter_shortcuts,
             is_presenting: route.present,
+            presents_episode: cluster.presents_episode(),
             offers_detour: cluster.offers_detour(),
             scope,
             page_keys_step_tour: has_steps && (!is_lesson_text || lesson.step == Step::Run),
@@ -96,6 +99,7 @@ impl Shortcuts {
         match keys.scope {
             Scope::Off | Scope::Dialog => None,
             Scope::Lesson => keys.lesson_action(key, ""),
+            _ if let Some(step) = keys.episode_step_action(key) => Some(step),
             _ => keys
                 .tour_step_action(key)
                 .or_else(|| playback_action(key, false, ""))
@@ -127,6 +131,9 @@ impl KeyState {
         if scope == Scope::Dialog {
             return (key == "Escape").then_some(Action::Dismiss);
         }
+        if let Some(step) = self.episode_step_action(&key) {
+            return Some(step);
+        }
         // Panels need these keys for scrolling.
         if let Some(step) =
             self.tour_step_action(&key).filter(|_| !event.shift_key() && !is_in(".drawer, .quick, .code, pre"))
@@ -154,6 +161,12 @@ impl KeyState {
             terminal::focus_prompt();
         }
         action
+    }
+
+    /// Returns the move through a presented episode's diagram that a key triggers.
+    fn episode_step_action(&self, key: &str) -> Option<Action> {
+        let is_step = self.presents_episode && matches!(key, "PageDown" | "PageUp" | "ArrowRight" | "ArrowLeft");
+        is_step.then(|| EpisodeAction::Step(matches!(key, "PageDown" | "ArrowRight")).into())
     }
 
     /// Returns the move through a tour's steps that a key triggers.

@@ -9,7 +9,7 @@ use gloo::file::File;
 use terrarium_model::link::SaveStatus;
 use terrarium_model::link::requests::{ParseLesson, ParseScript};
 use terrarium_model::route::{Dialog, Route, View};
-use terrarium_model::scenarios::Scenario;
+use terrarium_model::scenarios::{STORY_SEED, Scenario};
 use yew::prelude::*;
 
 /// Something to open.
@@ -64,7 +64,7 @@ impl Cluster {
             _ if !self.is_sandbox => self.shell.open(request),
             OpenRequest::Scenario(scenario) => {
                 self.show_sandbox(None);
-                self.session.start_new_session(Some(scenario.script.into()), scenario.seed());
+                self.session.start_new_session(Some(scenario.script.into()), Some(STORY_SEED));
             }
             OpenRequest::Script(source) => self.check_script(source, |source, parsed| {
                 Some(match parsed {

@@ -23,8 +23,8 @@ impl Cluster {
     pub(crate) fn sections(&self) -> &'static [Section] {
         match () {
             () if self.has_panels() => &Section::ALL,
-            () if self.route.embed && !self.route.present && !self.session.is_for_lessons() => &[Section::WhatHappened],
-            () => &[],
+            () if self.session.is_for_lessons() => &[],
+            () => &[Section::WhatHappened],
         }
     }
 

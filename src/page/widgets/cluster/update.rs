@@ -126,6 +126,7 @@ impl Cluster {
             Action::Close => self.route.dialog = None,
             Action::Dismiss => match () {
                 () if self.selection.dismiss() || self.route.dialog.take().is_some() => {}
+                () if self.presents_episode() => self.show_tab(Tab::Closed),
                 () if self.route.detour => self.shell.send(ShellAction::Return),
                 () => self.route.present = false,
             },

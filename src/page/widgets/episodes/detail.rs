@@ -13,14 +13,7 @@ use yew::prelude::*;
 
 pub(super) fn detail(cluster: &Cluster, list: &EpisodeList, view: &EpisodeView) -> Html {
     let outage = chosen_outage(cluster, view);
-    let headline = match outage {
-        Some(outage) => outage.headline.clone(),
-        None if view.harm.lost > 0 => {
-            let were = if view.harm.lost == 1 { "was" } else { "were" };
-            format!("*{} {were} lost.*", count(view.harm.lost as i64, "acknowledged record"))
-        }
-        None => view.entry.summary.clone(),
-    };
+    let headline = headline(view, outage);
 
     let notes = outage.into_iter().flat_map(|outage| outage.notes.clone());
     let facts = Vec::from_iter(answers(cluster, view).into_iter().chain(notes).chain(view.facts.clone())).join(" ");
@@ -38,6 +31,17 @@ pub(super) fn detail(cluster: &Cluster, list: &EpisodeList, view: &EpisodeView) 
             if is_latest && !view.is_ongoing() { { list::notices(cluster, list) }{ list::repair_buttons(cluster) } }
             if cluster.has_panels() { { footer(cluster, view, outage) } }
         </>
+    }
+}
+
+pub(super) fn headline(view: &EpisodeView, outage: Option<&Outage>) -> String {
+    match outage {
+        Some(outage) => outage.headline.clone(),
+        None if view.harm.lost > 0 => {
+            let were = if view.harm.lost == 1 { "was" } else { "were" };
+            format!("*{} {were} lost.*", count(view.harm.lost as i64, "acknowledged record"))
+        }
+        None => view.entry.summary.clone(),
     }
 }
 
@@ -89,10 +93,9 @@ pub(super) fn tiles(
 fn outage_detail(cluster: &Cluster, list: &EpisodeList, view: &EpisodeView, outage: &Outage) -> Html {
     let remedy = outage.segments.last().and_then(|segment| segment.wait.remedy.as_ref());
     let skip = outage.deadline().and_then(|deadline| list::skip_button(cluster, deadline, list.time));
-    let total = outage.deadline().map_or(outage.length, |deadline| deadline.since(outage.start).max(outage.length));
     html! {
         <>
-            { waits::bar(cluster, outage, total, true) }
+            { waits::bar(cluster, outage, outage.length_to_deadline(), true) }
             { waits::waits(cluster, view, outage) }
             if outage.end.is_none() {
                 <div class="ends">
@@ -123,18 +126,25 @@ fn protocols(cluster: &Cluster, outage: &Outage) -> Option<Html> {
 }
 
 fn loss(cluster: &Cluster, view: &EpisodeView) -> Html {
-    let logs = view.loss.and_then(|loss| cluster.session.lost_records(loss, view.entry.end));
+    html! {
+        <>
+            { lost_records(cluster, view) }
+            { hasty_producers(cluster, view) }
+            { view.outages.first().map(|outage| diagram::diagram(cluster, view.entry.key, &outage.diagram)) }
+        </>
+    }
+}
+
+pub(super) fn hasty_producers(cluster: &Cluster, view: &EpisodeView) -> Html {
     let producer = |(name, acks): &(std::sync::Arc<str>, i16)| {
         let text = format!("`{name}` didn’t wait for the followers to fetch its records.");
         html! { <div class="hasty"><p>{ plain_prose(&text) }</p>{ waits::knob(cluster, Knob::acks(name, *acks), Html::default()) }</div> }
     };
-    html! {
-        <>
-            { logs.as_deref().map(diverged_logs) }
-            { for view.hasty_producers.iter().map(producer) }
-            { view.outages.first().map(|outage| diagram::diagram(cluster, view.entry.key, &outage.diagram)) }
-        </>
-    }
+    view.hasty_producers.iter().map(producer).collect()
+}
+
+pub(super) fn lost_records(cluster: &Cluster, view: &EpisodeView) -> Option<Html> {
+    cluster.session.lost_records(view.loss?, view.entry.end).as_deref().map(diverged_logs)
 }
 
 fn diverged_logs(logs: &DivergedLogs) -> Html {

@@ -14,10 +14,14 @@ use yew::prelude::*;
 const MAX_WIDTH: f64 = 760.0;
 
 pub(super) fn diagram(cluster: &Cluster, key: EpisodeKey, diagram: &Diagram) -> Html {
+    with_width(cluster, key, diagram, cluster.canvas.drawer_width().min(MAX_WIDTH))
+}
+
+pub(super) fn with_width(cluster: &Cluster, key: EpisodeKey, diagram: &Diagram, width: f64) -> Html {
     if diagram.actors.is_empty() || diagram.rows.len() < 2 {
         return Html::default();
     }
-    let (width, (centers, height)) = (cluster.canvas.drawer_width().min(MAX_WIDTH), diagram.row_positions());
+    let (centers, height) = diagram.row_positions();
     let current = diagram.row_at(SimTime(cluster.session.playhead().ceil() as u64));
 
     // The first row can be before the episode starts, so going there must not open an earlier one.

@@ -11,6 +11,15 @@ use terrarium_model::route::Dialog;
 use yew::prelude::*;
 
 pub(super) fn rerun(cluster: &Cluster, rerun: &Rerun) -> Html {
+    let Some(Ok(result)) = &rerun.result else { return summary(cluster, rerun) };
+    let counterpart = detail::chosen_outage(cluster, &result.original).and_then(|it| result.counterpart(it));
+    let steps =
+        result.rerun.as_ref().zip(counterpart).map(|(view, it)| diagram::diagram(cluster, view.entry.key, &it.diagram));
+    html! { <>{ summary(cluster, rerun) }{ trade_off(cluster, rerun) }{ steps }</> }
+}
+
+/// Renders the progress, the failure, or the headline with both bars.
+pub(super) fn summary(cluster: &Cluster, rerun: &Rerun) -> Html {
     let back = cluster.sender.callback(|_| EpisodeAction::Keep(false));
     match &rerun.result {
         None => html! {
@@ -27,19 +36,17 @@ pub(super) fn rerun(cluster: &Cluster, rerun: &Rerun) -> Html {
                 <div class="button-row"><button class="btn line" onclick={back}>{ "Back to the original" }</button></div>
             </>
         },
-        Some(Ok(result)) => comparison(cluster, rerun, result),
+        Some(Ok(result)) => comparison(cluster, result),
     }
 }
 
-fn comparison(cluster: &Cluster, rerun: &Rerun, result: &RerunResult) -> Html {
+fn comparison(cluster: &Cluster, result: &RerunResult) -> Html {
     let original = detail::chosen_outage(cluster, &result.original);
     let counterpart = original.and_then(|original| result.counterpart(original));
     let facts = result.role_change.clone().unwrap_or_else(|| result.records_text());
 
     let remark =
         |outage: &Outage| format!("→ {}", result.counterpart(outage).map_or("none".into(), Outage::length_text));
-    let steps =
-        result.rerun.as_ref().zip(counterpart).map(|(view, it)| diagram::diagram(cluster, view.entry.key, &it.diagram));
     html! {
         <>
             <h2 class="rerun-tone">{ render_caption(&result.headline(original)) }</h2>
@@ -48,8 +55,6 @@ fn comparison(cluster: &Cluster, rerun: &Rerun, result: &RerunResult) -> Html {
                 { detail::tiles(cluster, &result.original, original, &remark) }
                 { original.map(|original| bars(cluster, original, counterpart)) }
             }
-            { trade_off(cluster, rerun) }
-            { steps }
         </>
     }
 }
@@ -63,7 +68,7 @@ fn bars(cluster: &Cluster, original: &Outage, rerun: Option<&Outage>) -> Html {
     html! { <div class="both">{ row("Original", Some(original)) }{ row("Rerun", rerun) }</div> }
 }
 
-fn trade_off(cluster: &Cluster, rerun: &Rerun) -> Html {
+pub(super) fn trade_off(cluster: &Cluster, rerun: &Rerun) -> Html {
     let (sender, knob) = (&cluster.sender, &rerun.knob);
     let sides = Sides::Branches([rerun.parent, rerun.branch.unwrap_or(rerun.parent)]);
     html! {

@@ -47,17 +47,6 @@ pub(super) fn bar(cluster: &Cluster, outage: &Outage, total: SimDuration, is_liv
 
 pub(super) fn waits(cluster: &Cluster, view: &EpisodeView, outage: &Outage) -> Html {
     let item = |segment: &Segment| {
-        let setting = segment.wait.setting.as_ref().map(|setting| {
-            let (subject, start) = (&outage.subject, view.entry.key.start);
-            match cluster
-                .session
-                .with_player(|it| Knob::of(setting, subject, start, &outage.topic, it.scene()))
-                .flatten()
-            {
-                Some(it) => knob(cluster, it, Html::default()),
-                None => html! { <div class="knob"><code>{ &setting.name }</code><b>{ setting.value_text() }</b></div> },
-            }
-        });
         html! {
             <li>
                 <span class={classes!("length", segment.kind.css_class())}>{ segment.length_text() }</span>
@@ -65,11 +54,21 @@ pub(super) fn waits(cluster: &Cluster, view: &EpisodeView, outage: &Outage) -> H
                     { plain_prose(&segment.wait.text) }
                     if segment.merged > 0 { <small>{ format!(" This includes {}.", count(segment.merged as i64, "shorter wait")) }</small> }
                 </p>
-                { setting }
+                { setting(cluster, view, outage, segment) }
             </li>
         }
     };
     html! { <ol class="waits">{ for outage.segments.iter().map(item) }</ol> }
+}
+
+/// Renders the setting that controls a wait, if one does.
+pub(super) fn setting(cluster: &Cluster, view: &EpisodeView, outage: &Outage, segment: &Segment) -> Option<Html> {
+    let setting = segment.wait.setting.as_ref()?;
+    let found = cluster.session.with_player(|it| Knob::of(setting, outage, view.entry.key.start, it.scene()));
+    Some(match found.flatten() {
+        Some(it) => knob(cluster, it, Html::default()),
+        None => html! { <div class="knob"><code>{ &setting.name }</code><b>{ setting.value_text() }</b></div> },
+    })
 }
 
 /// Renders a setting with its other values, and **Try** or else `instead`.

@@ -11,12 +11,19 @@ use crate::widgets::stage::playbar::playbar;
 use crate::widgets::stage::selection::SelectAction;
 use crate::widgets::terminal::{self, TerminalAction};
 use crate::widgets::{episodes, panels};
+use std::cell::Cell;
 use terrarium_model::forms::free_client;
 use terrarium_model::route::{Section, Tab};
+use web_sys::HtmlElement;
 use yew::prelude::*;
 
 /// In a narrower window, the drawer is below the stage.
 const MIN_SIDE_BY_SIDE_WIDTH: f64 = 900.0;
+
+thread_local! {
+    /// The element in the drawer that had the focus before the latest rendering.
+    static FOCUSED: Cell<Option<HtmlElement>> = const { Cell::new(None) };
+}
 
 fn label(tab: Tab) -> &'static str {
     match tab {
@@ -98,6 +105,7 @@ fn section_id(section: Section) -> String {
 
 /// Renders the drawer, if it's open.
 pub(crate) fn drawer(cluster: &Cluster) -> Html {
+    FOCUSED.set(dom::find(".drawer :focus"));
     let Some(section) = cluster.section() else { return Html::default() };
     let content = match section {
         Section::Terminal => cluster.part(Part::Terminal, || terminal::terminal(cluster, corner_buttons(cluster))),
@@ -105,6 +113,14 @@ pub(crate) fn drawer(cluster: &Cluster) -> Html {
         _ => cluster.part(Part::Drawer, || paged(cluster, section)),
     };
     html! { <aside key={section.label()} class="drawer" id="drawer" aria-label={section.label()}>{ content }</aside> }
+}
+
+/// Keeps the focus nearby if rendering has removed the drawer's button that had it.
+pub(crate) fn restore_focus() {
+    let was_removed = FOCUSED.take().is_some_and(|element| !element.is_connected());
+    if was_removed && dom::find(":focus").is_none() {
+        dom::focus(if dom::find(".drawer .panel").is_some() { ".drawer .panel" } else { ".glass canvas" });
+    }
 }
 
 fn corner_buttons(cluster: &Cluster) -> Html {

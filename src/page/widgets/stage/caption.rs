@@ -7,6 +7,7 @@ use terrarium_model::caption::{CaptionSpan, CaptionWeight, latest_event, names, 
 use terrarium_model::lesson::Step;
 use terrarium_model::playback::Player;
 use terrarium_model::presentation::Subject;
+use terrarium_model::route::Tab;
 use terrarium_model::scene::{Tone, Wait};
 use terrarium_model::stage::Selection;
 use yew::prelude::*;
@@ -137,7 +138,7 @@ pub(crate) fn caption(cluster: &Cluster, status: Html) -> Html {
         <section class={classes!("story", caption.class, cluster.session.is_in_tour().then_some("with-steps"))} aria-label="Caption">
             if let Some(wait) = wait { { countdown_ring(wait, now, 32.0) } }
             <p title={caption.detail.replace(['`', '*'], "")}><b>{ render_caption(&caption.headline) }</b>{ " " }<span>{ render_caption(&caption.detail) }</span></p>
-            if caption.is_live && cluster.has_panels() { { why_button(cluster) } }
+            if caption.is_live && cluster.has_panels() && cluster.route.tab != Tab::Episodes { { why_button(cluster) } }
             { status }
         </section>
     }

@@ -81,11 +81,16 @@ pub(crate) fn card(cluster: &Cluster) -> Html {
 
 /// Returns the style that puts the card above or below an actor, on the side that has more room.
 fn place(actor: Rect, (width, height): (f64, f64)) -> String {
-    // A tall actor, such as a group, can leave room on neither side.
+    // A tall actor, such as a group, can leave room on neither side. Then the card goes next to it.
     const MIN_ROOM: f64 = 400.0;
 
-    let left = (actor.center() - WIDTH / 2.0).min(width - WIDTH - GAP).max(GAP);
     let (above, below) = (actor.y, height - actor.bottom());
+    let left = match () {
+        () if above.max(below) >= MIN_ROOM => actor.center() - WIDTH / 2.0,
+        () if actor.x > width - actor.right() => actor.x - WIDTH - GAP,
+        () => actor.right() + GAP,
+    };
+    let left = left.min(width - WIDTH - GAP).max(GAP);
     let offset = (height - above.max(below) + GAP).min(height - MIN_ROOM).max(GAP);
     let side = if below >= above { "top" } else { "bottom" };
     format!("left: {left:.0}px; {side}: {offset:.0}px; width: {WIDTH}px; max-height: {:.0}px", height - offset - GAP)

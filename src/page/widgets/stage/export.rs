@@ -182,6 +182,7 @@ impl Cluster {
         // A video moves even for someone who prefers reduced motion, because it's made for others.
         let options = StageOptions {
             selected: None,
+            spotlight: None,
             reduced_motion: self.preferences.reduced_motion && !is_moving,
             ..self.stage_options()
         };

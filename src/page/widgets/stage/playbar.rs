@@ -152,12 +152,13 @@ fn episode_spans(cluster: &Cluster, edges: &[f64]) -> Html {
         let tone =
             span.entries.iter().map(|entry| entry.tone).max_by_key(|tone| (*tone == Tone::Bad, *tone == Tone::Warn));
 
-        let (key, label) = (entry.key, plain_text(&entry.causes));
+        let (key, label) =
+            (entry.key, format!("{}: {}", span.name, plain_text(&entry.causes)).trim_start_matches(": ").to_owned());
         let class = classes!("episode-span", tone.map(tone_class), current.map(|_| "open"));
         html! {
             <span {class} style={span_style(span.from, span.to)}>
                 <button onclick={cluster.sender.callback(move |_| EpisodeAction::Replay(key))} aria-label={label.clone()} title={label}>
-                    { span.name }
+                    <span>{ span.name }</span>
                 </button>
             </span>
         }

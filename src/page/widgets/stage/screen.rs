@@ -2,9 +2,10 @@
 
 use super::legend::RecentMarks;
 use super::surface::Surface;
+use crate::base::SimTime;
 use crate::session::is_within_tour;
 use gloo::utils::window;
-use terrarium_model::picture::{Detail, MIN_FONT_SIZE, Moment, Picture, Setup, draw};
+use terrarium_model::picture::{Detail, MIN_FONT_SIZE, Moment, Picture, Setup, Spotlight, draw};
 use terrarium_model::playback::Player;
 use terrarium_model::presentation::Subject;
 use terrarium_model::stage::{Rect, Selection};
@@ -43,6 +44,9 @@ pub(crate) struct StageOptions {
     /// Whether the learner is still looking for the cause of a problem.
     pub(crate) hides_causes: bool,
     pub(crate) selected: Option<Selection>,
+    /// The start and the end of the episode that's on screen.
+    pub(crate) episode: Option<(SimTime, SimTime)>,
+    pub(crate) spotlight: Option<Spotlight>,
     pub(crate) reduced_motion: bool,
 }
 
@@ -67,6 +71,8 @@ impl StageOptions {
             detail: self.detail,
             cast: self.cast(player),
             selected: self.selected.clone(),
+            episode: self.episode,
+            spotlight: self.spotlight.clone(),
             has_reduced_motion: self.reduced_motion,
             is_blurred: player.playing() && player.hop_ms() < FLICKER_MS,
             is_moving,

@@ -14,7 +14,7 @@ use terrarium_model::activity::{Answer, acks_what_if};
 use terrarium_model::forms::{Addition, Draft, member_line};
 use terrarium_model::picture::Detail;
 use terrarium_model::route::Tab;
-use terrarium_model::scenarios::Scenario;
+use terrarium_model::scenarios::{STORY_SEED, Scenario};
 use terrarium_model::scene::{Scene, is_system_topic};
 use yew::prelude::*;
 
@@ -70,7 +70,7 @@ impl Cluster {
     /// Plays the scenario in which an acknowledged record is lost, as a detour.
     fn show_loss(&self) {
         let scenario = loss_scenario();
-        let start = Start::Run { script: scenario.script.into(), seed: scenario.seed(), at: None };
+        let start = Start::Run { script: scenario.script.into(), seed: Some(STORY_SEED), at: None };
         let description = format!("The scenario “{}”, in a separate cluster.", scenario.title());
         let detour = Detour::new(&self.route, scenario.title().into(), description, self.back_label(), start);
         detour.pending.set(vec![Action::Tab(Tab::Episodes), Action::Play(!self.preferences.reduced_motion)]);

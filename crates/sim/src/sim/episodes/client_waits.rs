@@ -247,6 +247,11 @@ impl Inquiry<'_> {
         if let Some(hang) = wait.and_then(|wait| self.hang(caller, wait)) {
             return Some(hang);
         }
+
+        // An injected fault holds up its request no matter who leads by now.
+        if let Some(injected) = wait.and_then(|wait| self.injected_fault(client, wait)) {
+            return Some(injected);
+        }
         let moved = self.origin(Origin::Leader(tp.clone()));
         let lookup = || self.hang(caller, caller.lookup?);
         let misled = || self.old_leader_obstacle(caller, wait?, believed?, tp);
@@ -363,7 +368,9 @@ impl Inquiry<'_> {
             ConnectionWait::Response { .. } | ConnectionWait::Nothing { .. } => None,
         };
         let wrong_address = self.wrong_address(client, wait.broker, broker);
-        last_of([own, wrong_address, self.injected_fault(client, wait), self.slowness(client, broker)])
+        let injected = self.injected_fault(client, wait);
+        let slowness = self.slowness(client, broker).filter(|it| injected.is_none() || !self.is_slightly_slow_cpu(it));
+        last_of([own, wrong_address, injected, slowness])
     }
 
     fn client_id<'c>(&'c self, caller: Caller<'c>) -> &'c str {

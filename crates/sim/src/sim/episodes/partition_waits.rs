@@ -127,10 +127,14 @@ impl Inquiry<'_> {
 
         match back(replicas).and_then(|broker| self.next_unclean_election(broker, tp)) {
             Some((at, interval)) => Obstacle::certain(Reason::UncleanElection { interval }, causes).until(at),
+            None if let [broker] = replicas[..]
+                && back(replicas).is_none() =>
+            {
+                Obstacle::certain(Reason::OnlyReplica { broker }, causes)
+            }
             // Changing the minimum ISR makes the controller forget the eligible leader replicas.
             None if candidates.is_empty() => Obstacle::certain(Reason::NoEligibleReplica, causes)
                 .blaming(&self.origins.config(&tp.topic, MIN_ISR, MIN_ISR)),
-            None if let [broker] = replicas[..] => Obstacle::certain(Reason::OnlyReplica { broker }, causes),
             None => Obstacle::certain(Reason::NoLeader { candidates, needs_all }, causes),
         }
     }

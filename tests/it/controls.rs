@@ -1,0 +1,123 @@
+//! Tests the stage's cards and buttons: every one of them is a command that works.
+
+use crate::episodes::views::{act, starter};
+use kafka_terrarium::base::TopicPartition;
+use kafka_terrarium::view::Branches;
+use terrarium_model::forms::member_line;
+use terrarium_model::scene::Scene;
+use terrarium_model::stage::Selection;
+use terrarium_model::stage::cards::{Card, Protocol, card, settings_owner};
+use terrarium_model::stage::controls::{power_command, repairs};
+use terrarium_watch::history::WatchExt;
+use terrarium_watch::queries::settings;
+
+fn scene(branches: &Branches) -> &Scene {
+    branches.open().watch.stage_scene()
+}
+
+fn client(branches: &Branches, name: &str) -> Selection {
+    Selection::Client(*scene(branches).hosts.iter().find(|(_, host)| &*host.name == name).unwrap().0)
+}
+
+fn card_of(branches: &Branches, selection: &Selection) -> Card {
+    let world = branches.open().watch.session().world();
+    let settings = settings_owner(selection, scene(branches)).map(|owner| settings(world, &owner));
+    card(selection, scene(branches), settings.as_ref())
+}
+
+fn choose(branches: &mut Branches, selection: &Selection, control: &str, choice: &str, seconds: u64) {
+    let control = card_of(branches, selection).controls.into_iter().find(|it| it.label == control).expect(control);
+    act(branches, &control.choices.iter().find(|it| it.label == choice).expect(choice).line, seconds);
+}
+
+fn every_kind(branches: &Branches) -> Vec<Selection> {
+    let host = |id| scene(branches).brokers[&id].host;
+    vec![
+        Selection::Broker(1),
+        Selection::Controller(101),
+        Selection::Partition(TopicPartition::new("orders", 0)),
+        Selection::Group("billing".into()),
+        Selection::link(host(1), host(2)),
+        client(branches, "checkout"),
+        client(branches, "audit"),
+        client(branches, "bill-1"),
+    ]
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn every_choice_on_a_card_becomes_its_current_value() {
+    let original = starter("first");
+    for selection in every_kind(&original) {
+        let card = card_of(&original, &selection);
+        assert!((1..=4).contains(&card.controls.len()) && (1..=5).contains(&card.actions.len()), "{card:?}");
+
+        for action in &card.actions {
+            act(&mut starter("first"), &action.line, 0);
+        }
+        for control in &card.controls {
+            for (index, choice) in control.choices.iter().enumerate().filter(|(it, _)| Some(*it) != control.current) {
+                let mut branches = starter("first");
+                act(&mut branches, &choice.line, 2);
+                let changed = card_of(&branches, &selection).controls.into_iter().find(|it| it.label == control.label);
+                assert_eq!(changed.and_then(|it| it.current), Some(index), "{}", choice.line);
+            }
+        }
+    }
+}
+
+#[test]
+fn a_new_member_copies_its_groups_protocol_and_processing_time() {
+    let (mut branches, group) = (starter("first"), Selection::Group("billing".into()));
+    for protocol in [Protocol::Consumer, Protocol::Cooperative, Protocol::Eager] {
+        choose(&mut branches, &group, "Protocol", protocol.label(), 12);
+        assert_eq!(Protocol::of(&scene(&branches).groups["billing"]), Some(protocol));
+    }
+
+    choose(&mut branches, &group, "Protocol", "KIP-848", 10);
+    choose(&mut branches, &group, "Processing time", "50 ms per record", 0);
+    let line = member_line(scene(&branches), "billing", None).unwrap();
+    act(&mut branches, &line, 12);
+
+    let view = &scene(&branches).groups["billing"];
+    assert_eq!((Protocol::of(view), view.members.len()), (Some(Protocol::Consumer), 3));
+    assert!(view.members.iter().all(|member| member.assigned.len() == 1));
+    assert_eq!(card_of(&branches, &client(&branches, "bill-3")).controls[0].value, "50 ms per record");
+}
+
+#[test]
+fn the_rate_and_the_processing_time_change_without_a_restart() {
+    let mut branches = starter("first");
+    let state = |branches: &Branches| {
+        let scene = scene(branches);
+        (
+            scene.producers["checkout"].acked,
+            scene.group_lag(&scene.groups["billing"]),
+            scene.groups["billing"].generation,
+        )
+    };
+    let (acked, _, generation) = state(&branches);
+
+    act(&mut branches, "tune group billing --work 1s", 0);
+    act(&mut branches, "tune producer checkout --rate 50/s", 10);
+    let (acked_later, lag, generation_later) = state(&branches);
+    assert!((470..=510).contains(&(acked_later - acked)), "{}", acked_later - acked);
+    assert!(lag > 450, "{lag}");
+    assert_eq!(generation_later, generation);
+}
+
+#[test]
+fn the_power_button_crashes_and_then_starts_every_process() {
+    let mut branches = starter("first");
+    let hosts = Vec::from_iter(scene(&branches).hosts.iter().filter(|(_, it)| it.process.is_up()).map(|(id, _)| *id));
+    assert_eq!(hosts.len(), 11);
+
+    for host in hosts {
+        for (verb, repairs_left) in [("Crash", 1), ("Start", 0)] {
+            let command = power_command(scene(&branches), host).unwrap();
+            act(&mut branches, &command.line, 0);
+            assert!(command.label.starts_with(verb), "{command:?}");
+            assert_eq!(repairs(scene(&branches)).len(), repairs_left, "{command:?}");
+        }
+    }
+}

@@ -1,0 +1,213 @@
+//! Tests what the page shows of an episode, and its reruns.
+
+use crate::branches::{play, seek_to, start, what_if};
+use kafka_terrarium::base::SimDuration;
+use kafka_terrarium::session::Session;
+use kafka_terrarium::view::{Branches, Goal, Watch};
+use terrarium_model::episode::{EpisodeView, Knob, KnobChoice, Outage, RerunResult, RowKind};
+use terrarium_model::scenarios::{STORY_SEED, Scenario};
+use terrarium_watch::activity::episodes::{compare, diverged_logs, list};
+use terrarium_watch::history::WatchExt;
+
+pub(crate) fn starter(name: &str) -> Branches {
+    Branches::new(Watch::start(Session::start(Scenario::named(name).unwrap().script, STORY_SEED).unwrap()))
+}
+
+/// Runs a command, and plays for some seconds.
+pub(crate) fn act(branches: &mut Branches, line: &str, seconds: u64) {
+    branches.command(line, false).expect(line);
+    play(branches, branches.open().end() + SimDuration::from_secs(seconds));
+}
+
+fn latest(branches: &Branches) -> EpisodeView {
+    let end = branches.open().end();
+    list(branches, end, end, None).open.expect("an episode")
+}
+
+fn after(name: &str, line: &str, seconds: u64) -> (Branches, EpisodeView) {
+    let mut branches = starter(name);
+    act(&mut branches, line, seconds);
+    let view = latest(&branches);
+    (branches, view)
+}
+
+/// Reruns an episode, and goes back to the original.
+fn rerun(branches: &mut Branches, view: &EpisodeView, choice: &KnobChoice) -> RerunResult {
+    let (original, end) = (branches.list().open, branches.open().end());
+    assert_eq!(what_if(branches, choice.what_if.as_ref().expect("another value")), None, "{choice:?}");
+    let result = compare(branches, view.entry.key).expect("a comparison");
+    seek_to(branches, Goal::Branch(original));
+    seek_to(branches, Goal::Time(end));
+    result
+}
+
+/// Returns each knob that has a Try button, with the first outage that offers it.
+fn suggestions<'a>(branches: &Branches, view: &'a EpisodeView) -> Vec<(Knob, &'a Outage)> {
+    let (mut found, scene) = (Vec::<(Knob, &Outage)>::new(), branches.open().watch.stage_scene());
+    for outage in &view.outages {
+        for setting in outage.segments.iter().filter_map(|segment| segment.wait.setting.as_ref()) {
+            let knob = Knob::of(setting, outage, view.entry.key.start, scene);
+            assert!(knob.is_some() || setting.suggestion.is_none(), "`{}` has no trade-off", setting.name);
+
+            let is_new = |knob: &Knob| knob.suggestion.is_some() && found.iter().all(|(other, _)| other != knob);
+            found.extend(knob.filter(is_new).map(|knob| (knob, outage)));
+        }
+    }
+    found
+}
+
+fn check_shape(outage: &Outage, context: &str) {
+    let tenths: u64 = outage.segments.iter().map(|segment| segment.tenths).sum();
+    assert!((1..=4).contains(&outage.segments.len()), "{context}");
+    assert_eq!(tenths, (outage.length.0 + 50_000) / 100_000, "{context}");
+    assert!(outage.headline.contains(&outage.length_text()), "{context}: {}", outage.headline);
+
+    let diagram = &outage.diagram;
+    assert!(diagram.actors.len() <= 4 && diagram.rows.len() <= 9, "{context}");
+    assert!(diagram.rows.is_sorted_by_key(|row| row.at), "{context}");
+    for row in &diagram.rows {
+        let excerpt = diagram.excerpt(row.at, 200.0);
+        assert!(excerpt.row_positions().1 <= 200.0 && excerpt.rows.iter().any(|it| it.at == row.at), "{context}");
+
+        // A response is only ever drawn after its request.
+        if let [request, response] = row.arrows[..] {
+            assert_eq!((request.from, request.to), (response.to, response.from), "{context}");
+            assert!(request.sent_at < response.sent_at, "{context}");
+        }
+        assert!(row.arrows.iter().all(|arrow| arrow.sent_at <= row.at), "{context}");
+    }
+}
+
+#[test]
+fn a_starter_opens_without_an_episode_and_after_its_first_commit() {
+    for name in ["first", "three-racks", "zookeeper"] {
+        let branches = starter(name);
+        let (end, scene) = (branches.open().end(), branches.open().watch.stage_scene());
+        assert_eq!(list(&branches, end, end, None).entries, [], "{name}");
+        for group in scene.groups.values() {
+            assert!(terrarium_model::scene::is_lag_complete(scene, group), "{name}");
+        }
+    }
+}
+
+#[test]
+fn a_leader_crash_has_its_waits_and_its_decisive_messages() {
+    let (_, view) = after("first", "crash leader(orders-0)", 15);
+    let clients = Vec::from_iter(view.outages.iter().map(|outage| &*outage.client));
+    assert_eq!((&*view.entry.name, &clients[..2]), ("Failover", &["checkout", "kiosk"][..]));
+    view.outages.iter().for_each(|outage| check_shape(outage, &outage.client));
+
+    let outage = &view.outages[0];
+    assert_eq!(outage.segments[0].wait.setting.as_ref().unwrap().name, "broker.session.timeout.ms");
+    let rows = &outage.diagram.rows;
+    assert_eq!((rows[1].kind, &*rows[1].text), (RowKind::Cause, "Crashed"));
+    assert_eq!((&*rows[rows.len() - 1].text, rows[rows.len() - 1].arrows.len()), ("Writes again (Produce)", 2));
+    assert!(outage.image(&view.entry.causes).contains("Crashed"));
+}
+
+#[test]
+fn an_unfinished_episode_knows_how_far_to_skip() {
+    let (mut branches, view) = after("first", "crash consumer bill-1", 2);
+    let deadline = view.outages[0].deadline().expect("a session timer");
+    assert!((41..=45).contains(&(deadline.since(branches.open().end()).as_millis() / 1_000)), "{deadline}");
+
+    play(&mut branches, deadline + SimDuration::from_secs(5));
+    assert!(!latest(&branches).is_ongoing());
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn every_try_on_the_starters_gives_a_shorter_wait() {
+    let brokers = |count: i32| (1..=count).map(|id| (format!("crash broker {id}"), 15));
+    let others = |lines: &[&str]| Vec::from_iter(lines.iter().map(|line| (line.to_string(), 55)));
+    let first = ["crash consumer bill-1", "close bill-2", "power-loss broker 1", "pause broker 2"];
+    let starters = [
+        ("first", Vec::from_iter(brokers(3).chain(others(&first)))),
+        ("zookeeper", Vec::from_iter(brokers(3).map(|(line, _)| (line, 25)))),
+        ("three-racks", Vec::from_iter(brokers(2).chain(others(&["crash consumer ship-2"])))),
+    ];
+
+    let (mut tries, mut failures) = (0, Vec::new());
+    for (name, line, seconds) in starters.iter().flat_map(|(name, all)| all.iter().map(move |it| (name, &it.0, it.1))) {
+        let (mut branches, view) = after(name, line, seconds);
+        view.outages.iter().for_each(|outage| check_shape(outage, line));
+
+        for (knob, outage) in suggestions(&branches, &view) {
+            let result = rerun(&mut branches, &view, &knob.choices[knob.suggestion.unwrap()]);
+            let wait = |outage: &Outage| {
+                let named = outage.segments.iter().filter(|it| it.wait.setting.iter().any(|it| it.name == knob.name));
+                named.map(|segment| segment.tenths).sum::<u64>()
+            };
+
+            // A timer that was about to expire anyway can't get much shorter.
+            let original = result.original.outages.iter().find(|it| it.is_same_client(outage)).unwrap();
+            let is_shorter = result.counterpart(original).map_or(0, wait) < wait(original).max(11);
+            if result.role_change.is_some() || !is_shorter {
+                let headline = result.headline(Some(original));
+                failures.push(format!("{name}, {line}, {}: {headline} {:?}", knob.name, result.role_change));
+            }
+            tries += 1;
+        }
+    }
+    assert!(failures.is_empty() && tries >= 15, "{tries} tries\n{}", failures.join("\n"));
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn a_join_can_be_rerun_with_every_other_protocol() {
+    let (mut branches, view) = after("first", "clone consumer bill-2 bill-3", 12);
+    let knob = Knob::protocol(&"billing".into(), branches.open().watch.stage_scene()).unwrap();
+    assert_eq!((&*knob.value, &*view.outages[0].partitions), ("Eager", "P0–P2"));
+
+    for choice in &knob.choices[1..] {
+        let result = rerun(&mut branches, &view, choice);
+        let moved = result.counterpart(&view.outages[0]).map(|outage| outage.partitions.len());
+        assert_eq!((result.role_change, moved), (None, Some("P0".len())), "{}", choice.label);
+    }
+}
+
+#[test]
+fn a_rerun_whose_fault_hits_another_role_is_not_compared() {
+    let mut branches = start(
+        "cluster --brokers 3 --controllers 1 --network datacenter
+kafka-topics.sh --create --topic t --replica-assignment 1:2:3
+producer p --topic t --rate 10/s
+run 2s",
+    );
+
+    // With the default session, broker 1 survives its pause and still leads. With a shorter one, it doesn't.
+    act(&mut branches, "pause broker 1", 6);
+    act(&mut branches, "resume broker 1", 10);
+    act(&mut branches, "crash broker 1", 15);
+    let view = latest(&branches);
+    let (knob, _) = &suggestions(&branches, &view)[0];
+    let result = rerun(&mut branches, &view, &knob.parse_choice("4 s").unwrap());
+
+    let expected =
+        "`crash broker 1` hit a broker that led `t-0` in the original, but a broker that led nothing in the rerun.";
+    assert_eq!(result.role_change.as_deref(), Some(expected));
+    assert_eq!(result.headline(view.outages.first()), "These runs *can’t be compared*.");
+}
+
+#[test]
+fn a_loss_shows_both_logs_and_acks_all_prevents_it() {
+    let mut branches = start(
+        "cluster --brokers 2 --controllers 1 --network datacenter
+kafka-topics.sh --create --topic t --replica-assignment 1:2
+producer p --topic t --rate 2/s --command-property acks=1
+run 5s",
+    );
+    act(&mut branches, "cut broker 1 broker 2", 2);
+    act(&mut branches, "crash broker 1", 15);
+
+    let view = latest(&branches);
+    let logs = diverged_logs(branches.open(), view.loss.expect("a loss")).expect("both logs");
+    assert_eq!((logs.brokers, u64::from(logs.acknowledged)), ([1, 2], view.harm.lost));
+    for (offset, [old, new]) in &logs.rows {
+        assert_eq!(old == new, *offset < logs.diverges_at, "{logs:?}");
+    }
+
+    let (producer, acks) = &view.hasty_producers[0];
+    let result = rerun(&mut branches, &view, &Knob::acks(producer, *acks).choices[2]);
+    assert_eq!(result.headline(None), format!("The rerun lost *no records* instead of {}.", view.harm.lost));
+}
