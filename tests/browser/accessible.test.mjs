@@ -1,10 +1,10 @@
-// Runs axe on every list, every dialog, a menu, a card, and a question, in both themes and on a phone.
+// Runs axe on every page of the drawer, every dialog, the menus, the cards, and a question, in both themes and on a phone.
 
 import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import { test } from "node:test";
 import { fullTier, withPage } from "./harness.mjs";
-import { goTo, pausedAfter, skipRun, state, until } from "./terrarium.mjs";
+import { goTo, openTab, pausedAfter, select, showAllActions, skipRun, state, until, useClock } from "./terrarium.mjs";
 
 const axe = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
 
@@ -38,8 +38,35 @@ test("a pasted log and an error's page, on a phone", () =>
     }
   }, { path: "?explain", viewport: { width: 390, height: 664 }, colorScheme: "dark" }));
 
-const LISTS = ["Timeline", "Event log", "Logs", "Messages", "Groups", "Records", "Metrics", "Tables", "Terminal"];
+const TABS = [
+  ["What happened"],
+  ...["Timeline", "Metrics"].map((name) => ["Charts", name]),
+  ...["Event log", "Logs", "Messages"].map((name) => ["Events", name]),
+  ["Terminal"],
+  ...["Groups", "Records", "Tables", "Selection"].map((name) => ["Inspect", name]),
+];
 const DIALOGS = ["keys", "terms", "sessions", "laws", "judgement", "rebalancing:joins", "new", "cluster", "configs:topic:orders", "configs:brokers", "configs:producer:checkout", "configs:consumer:bill-1"];
+
+/** Opens each page of the drawer, and then the clock's menu. */
+async function drawerAndClock(page) {
+  for (const tab of TABS) {
+    await openTab(page, ...tab);
+    await check(page, tab.join(" > "));
+  }
+  await page.locator(".tempo-button").click();
+  await page.getByRole("group", { name: "Clock" }).waitFor();
+  await check(page, "the clock's menu");
+  await page.keyboard.press("Escape");
+}
+
+/** Opens the card of a group, which has every kind of control. */
+async function groupCard(page) {
+  await select(page, "at-group-billing");
+  await page.keyboard.press("Enter");
+  await page.locator(".quick").getByRole("slider").waitFor();
+  await check(page, "a group's card");
+  await page.keyboard.press("Escape");
+}
 
 /** Opens each dialog through its link, without reloading the page. */
 async function dialogs(page) {
@@ -61,25 +88,23 @@ for (const colorScheme of ["light", "dark"]) {
       async (page) => {
         await pausedAfter(page, 2);
         assert.equal(await page.evaluate(() => document.documentElement.dataset.theme), colorScheme);
-        for (const name of LISTS) {
-          await page.getByRole("tab", { name }).click();
-          await check(page, name);
-        }
-        // The terminal replaces the inspector.
-        await page.getByRole("tab", { name: "Timeline" }).click();
-        await dialogs(page);
+        await drawerAndClock(page);
         await page.locator(".insp").getByRole("button", { name: "High watermark" }).click();
         await page.locator(".card").waitFor();
-        await check(page, "a card");
+        await check(page, "a term's card");
         await page.keyboard.press("Escape");
-        await page.locator("canvas[role=listbox]").focus();
+        await dialogs(page);
+        await groupCard(page);
+        await select(page, "at-broker-2");
         await page.keyboard.press("Enter");
-        await page.getByRole("menu").waitFor();
+        await showAllActions(page);
         await check(page, "a menu");
         await page.getByRole("menuitem", { name: /^Crash broker/ }).click();
         await until(page, (s) => s.scene.brokers.some((broker) => broker.process === "down"));
         await page.evaluate(() => window.terrarium.advance(12));
-        await check(page, "a broker that is down");
+        await page.getByRole("listbox", { name: "Sequence of events" }).waitFor();
+        await check(page, "a broker that is down, and its episode");
+        await openTab(page, "Charts", "Timeline");
         const { time } = await state(page);
         await page.keyboard.press("Shift+ArrowLeft");
         await until(page, `(s) => s.time < ${time}`);
@@ -89,7 +114,7 @@ for (const colorScheme of ["light", "dark"]) {
         await page.getByRole("dialog", { name: "What if…?" }).waitFor();
         await check(page, "a what-if");
         await page.getByRole("button", { name: "Cancel" }).click();
-        await page.getByRole("button", { name: "Compare" }).click();
+        await useClock(page, "Compare");
         await page.getByRole("list", { name: "Differences" }).waitFor();
         await check(page, "a comparison");
       },
@@ -100,10 +125,8 @@ for (const colorScheme of ["light", "dark"]) {
     withPage(
       async (page) => {
         await pausedAfter(page, 2);
-        for (const name of ["Inspector", ...LISTS]) {
-          await page.getByRole("tab", { name }).tap();
-          await check(page, name);
-        }
+        await groupCard(page);
+        await drawerAndClock(page);
         await dialogs(page);
       },
       { colorScheme, viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true, deviceScaleFactor: 2 },

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withPage } from "./harness.mjs";
-import { opened, pausedAfter, state, until, useTool } from "./terrarium.mjs";
+import { opened, openTab, pausedAfter, state, until, useTool } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
 const advance = (page, seconds) => page.evaluate((span) => window.terrarium.advance(span), seconds);
@@ -16,7 +16,7 @@ test("a broker can be added with one click and removed permanently", () =>
     await page.keyboard.press("b");
     await advance(page, 5);
     await until(page, (s) => s.scene.brokers.length === 4);
-    await page.getByRole("tab", { name: "Tables" }).click();
+    await openTab(page, "Inspect", "Tables");
     await page.locator("tr", { hasText: "Broker 4" }).locator("td", { hasText: "in service" }).waitFor();
     await command(page, "stop broker 4");
     await advance(page, 8);
@@ -49,7 +49,7 @@ test("the add dialog validates input as you type, and adds the result", () =>
     await dialog.waitFor({ state: "detached" });
     await until(page, (s) => s.scene.producers.some((p) => p.name === "careful"));
     // The config dialog shows the chosen settings.
-    await page.getByRole("tab", { name: "Tables" }).click();
+    await openTab(page, "Inspect", "Tables");
     await page.locator(".panel").getByRole("button", { name: "careful" }).click();
     await page.getByRole("button", { name: "Configure careful" }).click();
     const configs = page.getByRole("dialog", { name: "Configs for careful" });
@@ -86,7 +86,7 @@ test("the add dialog validates input as you type, and adds the result", () =>
 
 async function configureCheckoutOnPhone(page) {
   await pausedAfter(page, 1);
-  await page.getByRole("tab", { name: "Tables" }).click();
+  await openTab(page, "Inspect", "Tables");
   await page.locator(".panel").getByRole("button", { name: "checkout" }).click();
   await page.getByRole("button", { name: "Configure checkout" }).click();
   await page.setViewportSize({ width: 390, height: 664 });
@@ -95,7 +95,7 @@ async function configureCheckoutOnPhone(page) {
 test("a config's description shows names as code, without backticks", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
-    await page.getByRole("tab", { name: "Tables" }).click();
+    await openTab(page, "Inspect", "Tables");
     await page.locator(".panel").getByRole("button", { name: "Broker 2" }).click();
     await page.getByRole("button", { name: "Configure broker 2" }).click();
     assert.equal(await page.locator(".configs small code").first().evaluate((it) => getComputedStyle(it).display), "inline");
@@ -128,7 +128,7 @@ test("typing in the lowest visible config keeps its field in view", () =>
 test("per-broker and cluster-wide configs can be set and reset", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
-    await page.getByRole("tab", { name: "Tables" }).click();
+    await openTab(page, "Inspect", "Tables");
     await page.locator(".panel").getByRole("button", { name: "Broker 2" }).click();
     await page.getByRole("button", { name: "Configure all brokers" }).click();
     const all = page.getByRole("dialog", { name: "Configs for all brokers" });
@@ -157,7 +157,7 @@ test("per-broker and cluster-wide configs can be set and reset", () =>
 test("a record can be inspected and traced back to its producer", () =>
   withPage(async (page) => {
     await pausedAfter(page, 3);
-    await page.getByRole("tab", { name: "Records" }).click();
+    await openTab(page, "Inspect", "Records");
     await page.locator(".browser tbody th button").nth(6).click();
     await page.getByRole("heading", { name: /orders-\d at \d+/ }).waitFor();
     const inspector = page.locator(".insp");
@@ -177,7 +177,7 @@ test("a topic can get another partition and be deleted", () =>
     const made = command(page, "kafka-topics.sh --create --topic quiet --partitions 1 --replication-factor 3");
     await advance(page, 3);
     await made;
-    await page.getByRole("tab", { name: "Tables" }).click();
+    await openTab(page, "Inspect", "Tables");
     await page.locator(".panel").getByRole("button", { name: "quiet-0" }).click();
     await page.getByRole("button", { name: "Add a partition to quiet" }).click();
     await advance(page, 3);
@@ -207,7 +207,7 @@ test("a cluster can be built from scratch and deliver a custom record", () =>
     await page.keyboard.press("t");
     await advance(page, 5);
     await until(page, (s) => s.scene.topics.includes("topic-1"));
-    await page.getByRole("tab", { name: "Records" }).click();
+    await openTab(page, "Inspect", "Records");
     await page.getByRole("button", { name: "Add one" }).click();
     await page.keyboard.press("c");
     await advance(page, 2);
@@ -242,6 +242,7 @@ test("a config that is set in the past starts a branch", () =>
     const { time } = await pausedAfter(page, 2);
     await page.keyboard.press("Shift+ArrowLeft");
     await until(page, `(s) => s.time < ${time}`);
+    await openTab(page, "Inspect", "Selection");
     await page.getByRole("button", { name: "Configure topic orders" }).click();
     const configs = page.getByRole("dialog", { name: "Configs for orders" });
     await configs.getByLabel(/^min\.insync\.replicas/).fill("1");

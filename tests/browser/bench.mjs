@@ -13,7 +13,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { brotliCompress, brotliCompressSync } from "node:zlib";
 import { withPageToMeasure as withPage } from "./harness.mjs";
-import { opened, paused, state } from "./terrarium.mjs";
+import { opened, paused, state, useClock } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 }, detail: process.env.TERRARIUM_DETAIL ?? "Simple" };
 const percentile = (all, p) => [...all].sort((a, b) => a - b)[Math.min(all.length - 1, Math.floor(all.length * p))];
@@ -290,8 +290,7 @@ async function comparing(page) {
     await terrarium.seek(terrarium.state().time - 0.5);
     await terrarium.command("crash producer kiosk", true);
   });
-  await page.keyboard.press("1");
-  await page.getByRole("button", { name: "Compare" }).click();
+  await useClock(page, "Compare");
   await page.getByLabel("What to show").selectOption("Whole cluster");
   for (const name of ["Go to the start", "Slow", "Play"]) await page.getByRole("button", { name, exact: true }).click();
   await page.waitForTimeout(4_000);

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { becomes, withPage } from "./harness.mjs";
-import { opened, pausedAfter, skipRun, state, until, useTool } from "./terrarium.mjs";
+import { opened, openEpisodeList, openTab, pausedAfter, skipRun, state, until, useClock } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
 const press = (page, name) => page.getByRole("button", { name }).click();
@@ -12,7 +12,8 @@ const press = (page, name) => page.getByRole("button", { name }).click();
 test("a what-if can be compared, shared, and undone", () =>
   withPage(async (page) => {
     await opened(page);
-    await useTool(page, "What if");
+    await openEpisodeList(page);
+    await press(page, "Try another change");
     await page.getByLabel("New value").fill("2");
     await press(page, "Run and compare");
     const sentence = { name: /^In this run, Kafka lost \d+ orders with min\.insync\.replicas=1 and none with min\.insync\.replicas=2\.$/ };
@@ -38,7 +39,7 @@ test("branches and their names survive a reload", () =>
     const main = await pausedAfter(page, 2);
     await page.evaluate((at) => window.terrarium.seek(at), main.time - 1);
     await page.evaluate(() => window.terrarium.command("crash broker 2", true));
-    await press(page, "Branches");
+    await useClock(page, "Branches");
     await page.getByLabel("Name of what if").fill("crash");
     await page.keyboard.press("Enter");
     await until(page, (s) => s.branch === "crash");
@@ -46,6 +47,7 @@ test("branches and their names survive a reload", () =>
     await page.reload();
     assert.deepEqual((await opened(page)).branches, branches);
     await press(page, /^Close$/);
+    await openTab(page, "Charts", "Timeline");
     await page.evaluate(() => window.terrarium.save());
     // Block messages to the worker, so only the journal knows which branch is open.
     await page.evaluate(() => void (Worker.prototype.postMessage = () => {}));

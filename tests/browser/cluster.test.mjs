@@ -1,10 +1,10 @@
-// Tests breaking and repairing a replicated cluster with tools, keys, menus, and clicks. Each fault is a script
+// Tests breaking and repairing a replicated cluster with keys, cards, menus, and clicks. Each fault is a script
 // command.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withPage } from "./harness.mjs";
-import { paused, pausedAfter, pointOf, select, state, until } from "./terrarium.mjs";
+import { openTab, paused, pausedAfter, pointOf, select, showAllActions, state, until } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
 
@@ -12,11 +12,11 @@ const wide = { viewport: { width: 1440, height: 900 } };
 const own = (it) => it.scene.partitions.filter((p) => !p.name.startsWith("__"));
 const broker = (it, id) => it.scene.brokers.find((b) => b.id === id);
 
-/** Checks that the terminal shows `line`, then returns to the stage. */
+/** Checks that the terminal shows `line`, then returns to the selection's details. */
 async function typed(page, line) {
-  await page.getByRole("tab", { name: "Terminal" }).click();
+  await openTab(page, "Terminal");
   await page.locator(".term li", { hasText: line }).first().waitFor();
-  await page.getByRole("tab", { name: "Timeline" }).click();
+  await openTab(page, "Inspect", "Selection");
 }
 
 test("after a leader crash, another broker is elected, and the old leader returns and catches up", () =>
@@ -58,13 +58,13 @@ test("the active controller dies and another takes over", () =>
     assert.ok(next && next.id !== active.id && next.epoch > active.epoch, JSON.stringify(next));
   }, wide));
 
-test("a link can be cut with a tool and two clicks, and healed from its menu", () =>
+test("a link can be cut with a key and two clicks, and healed with the same key", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     const [one, three] = [await pointOf(page, "at-broker-1"), await pointOf(page, "at-broker-3")];
     await page.mouse.click(one.x, one.y);
     await page.getByRole("heading", { name: "Broker 1" }).waitFor();
-    await page.getByRole("button", { name: "Cut link" }).click();
+    await page.keyboard.press("k");
     await page.getByText("choose the other end of the link from broker 1").waitFor();
     await page.mouse.click(three.x, three.y);
     await typed(page, "cut broker 1 broker 3");
@@ -85,13 +85,13 @@ test("a broker's menu opens by right-click or keyboard, and explains unavailable
     await pausedAfter(page, 1);
     const one = await pointOf(page, "at-broker-1");
     await page.mouse.click(one.x, one.y, { button: "right" });
-    const menu = page.getByRole("menu");
-    await menu.waitFor();
+    const menu = await showAllActions(page);
     await page.getByRole("menuitem", { name: "Pause it" }).click();
     await typed(page, "pause broker 1");
     await until(page, (s) => s.scene.brokers.find((b) => b.id === 1).process === "paused");
     await page.locator("canvas[role=listbox]").focus();
     await page.keyboard.press("Enter");
+    await page.locator(".quick:focus").getByRole("button", { name: "More" }).press("Enter");
     await menu.waitFor();
     await page.waitForFunction(() => document.activeElement?.getAttribute("role") === "menuitem");
     await page.keyboard.press("Escape");
@@ -110,10 +110,10 @@ test("a phone shows the cluster and a broker's actions", () =>
       await pausedAfter(page, 2);
       const canvas = await page.locator("canvas[role=listbox]").boundingBox();
       assert.ok(canvas.height > 330, JSON.stringify(canvas));
+      const { x, y } = await pointOf(page, "at-broker-1");
+      await page.touchscreen.tap(x, y);
       await page.getByRole("button", { name: "More", exact: true }).tap();
-      await page.getByRole("menu").waitFor();
-      // The initial selection is the leader of the first partition, which can be any broker.
-      await page.getByRole("menuitem", { name: /^Crash broker/ }).tap();
+      await page.getByRole("menuitem", { name: "Crash broker 1" }).tap();
       await until(page, (s) => s.scene.brokers.some((b) => b.process === "down"));
     },
     { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true, deviceScaleFactor: 2 },

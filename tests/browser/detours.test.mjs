@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { becomes, fullTier, withPage } from "./harness.mjs";
-import { goTo, makeMoves, opened, pausedAfter, SOLVES_1_1, shown, state, toExplanation, until, useTool } from "./terrarium.mjs";
+import { goTo, makeMoves, opened, openEpisodeList, pausedAfter, shown, SOLVES_1_1, state, toExplanation, until, useTool } from "./terrarium.mjs";
 
 const still = { viewport: { width: 1280, height: 720 }, reducedMotion: "reduce", detail: "Simple" };
 const button = (page, name) => page.getByRole("button", { name, exact: true });
@@ -192,7 +192,8 @@ test("a what-if in the sandbox returns to main at the same time, even after a re
     await pausedAfter(page, 2);
     await page.evaluate(() => window.terrarium.command("crash broker 2"));
     const { time, traceHash } = await pausedAfter(page, 5);
-    await useTool(page, "What if");
+    await openEpisodeList(page);
+    await button(page, "Try another change").click();
     await page.getByLabel("New value").fill("3");
     await button(page, "Run and compare").click();
     await page.getByRole("heading", { name: /^In this run/ }).waitFor();

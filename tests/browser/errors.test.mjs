@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { becomes, withPage } from "./harness.mjs";
-import { drop, paste } from "./terrarium.mjs";
+import { drop, openTab, paste, state } from "./terrarium.mjs";
 
 const button = (page, name) => page.getByRole("button", { name });
 const link = (page, name) => page.getByRole("link", { name });
@@ -26,16 +26,16 @@ test("clicking a log line goes to its moment and explains it", () =>
     await becomes(() => seconds(page.getByRole("timer")), await seconds(line.locator("time")));
     assert.match(await line.innerText(), /Act now/);
     assert.equal(await link(line, "Explain this message").getAttribute("href"), "?error=poll-timeout");
-    assert.ok((await page.locator(".baseline .warning").count()) > 0);
+    assert.ok((await page.locator(".scrubber .warning").count()) > 0);
     await page.getByLabel("Filter log lines").fill("giraffe");
     await page.getByText("No log lines match these filters.").waitFor();
     // Reading logs in the past doesn't start a branch.
-    await page.getByRole("tab", { name: "Terminal" }).click();
+    await openTab(page, "Terminal");
     await page.locator("#line").fill("logs bill-1 | grep WARN");
     await page.keyboard.press("Enter");
     await page.getByText(/WARN \[Consumer clientId=bill-1/).first().waitFor();
     await page.getByText("The logs end at this moment").first().waitFor();
-    assert.equal(await button(page, "Branches").count(), 0);
+    assert.equal((await state(page)).branches.length, 1);
     await link(page, "Back to the error message").click();
     await title(page, "Commit cannot be completed").waitFor();
   }, { path: "?cause=slow-batch&tab=logs&from=commit-failed", reducedMotion: "reduce" }));

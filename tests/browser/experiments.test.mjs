@@ -6,7 +6,7 @@ import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { deflateRawSync } from "node:zlib";
 import { becomes, withPage } from "./harness.mjs";
-import { begun, goTo, state, until, useTool } from "./terrarium.mjs";
+import { begun, goTo, openTab, state, until, useTool } from "./terrarium.mjs";
 
 const home = { path: "?experiments", viewport: { width: 1440, height: 900 }, permissions: ["clipboard-read", "clipboard-write"] };
 const button = (page, name) => page.getByRole("button", { name }).first();
@@ -176,7 +176,7 @@ test("the Metrics tab charts time that was never on screen", () =>
   withPage(
     async (page) => {
       await begun(page, "kafka-topics.sh --create --topic t --partitions 4 --replication-factor 3\nrun 3s\nstop broker 1\nrun 5s\nstart broker 1\nrun 12s");
-      await page.getByRole("tab", { name: "Metrics" }).click();
+      await openTab(page, "Charts", "Metrics");
       const chart = page.locator(".plots figure", { hasText: "Under-replicated partitions" });
       await chart.getByText("stop broker 1").waitFor();
       const { width } = await chart.boundingBox();

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { becomes, withPage } from "./harness.mjs";
-import { opened, paused, state, until } from "./terrarium.mjs";
+import { opened, openEpisodeList, paused, state, until, useClock } from "./terrarium.mjs";
 
 const viewport = { width: 1440, height: 900 };
 const button = (page, name) => page.getByRole("button", { name, exact: true });
@@ -28,7 +28,7 @@ test("a breakpoint stops time, both during playback and when skipping ahead", ()
     async (page) => {
       await begun(page, "all");
       const before = await state(page);
-      await button(page, "Breakpoints").click();
+      await useClock(page, "Breakpoints");
       await page.getByRole("checkbox", { name: "a leader changes" }).click();
       await page.getByLabel("Another condition").fill("acked(p) >");
       await button(page.getByRole("dialog"), "Add").click();
@@ -56,6 +56,7 @@ test("the explorer finds how acks=1 loses records, and plays it", () =>
   withPage(
     async (page) => {
       await begun(page, "1");
+      await openEpisodeList(page);
       await button(page, "Find what breaks it").click();
       await button(page, "t loses no records").click();
       await button(page, "Search").click();
@@ -63,15 +64,15 @@ test("the explorer finds how acks=1 loses records, and plays it", () =>
       assert.ok((await page.locator(".script li").count()) <= 8);
       await button(page, "Play it").click();
       await until(page, (now) => now.playing);
-      await page.locator(".law.broken").first().waitFor({ state: "detached" });
+      await page.locator(".laws-chip").waitFor({ state: "detached" });
       await page.evaluate(() => window.terrarium.advance(90));
       assert.ok(Number(await command(page, "show lost()")) > 0);
       // The explanation continues on the title's line, instead of squeezing the title into a column.
       await page.setViewportSize({ width: 1280, height: 600 });
       await page.locator(".laws-chip:visible").click();
-      const title = page.locator(".laws-list .broken .explained").first();
+      const title = page.locator(".dialog .laws-list .broken .explained").first();
       assert.equal(await title.evaluate((element) => element.getClientRects().length), 1);
-      assert.match(await page.locator(".laws-list .broken").first().innerText(), /lost \(broken\): /);
+      assert.match(await page.locator(".dialog .laws-list .broken").first().innerText(), /lost \(broken\): /);
     },
     { viewport },
   ));
@@ -80,6 +81,7 @@ test("a search can be stopped, and reports what it tried", () =>
   withPage(
     async (page) => {
       await begun(page, "all");
+      await openEpisodeList(page);
       await button(page, "Find what breaks it").click();
       await button(page, "t loses no records").waitFor();
       await page.getByLabel("It’s broken if").fill("acked(p) < 0");

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withPage } from "./harness.mjs";
-import { pausedAfter, shown, state } from "./terrarium.mjs";
+import { openTab, pausedAfter, shown, state } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
 const advance = (page, seconds) => page.evaluate((span) => window.terrarium.advance(span), seconds);
@@ -17,7 +17,7 @@ async function withGroup(page) {
     window.terrarium.command("consumer m1 --topic orders --group group-1 --consumer-property auto.offset.reset=earliest --consumer-property auto.commit.interval.ms=1000"),
   );
   await advance(page, 14);
-  await page.getByRole("tab", { name: "Groups" }).click();
+  await openTab(page, "Inspect", "Groups");
   await panel(page).getByRole("button", { name: "group-1" }).click();
   await panel(page).locator(".state", { hasText: "Stable" }).waitFor();
 }

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fullTier, withPage } from "./harness.mjs";
-import { opened, paused, pausedAfter, pointOf, select, shown, state, until } from "./terrarium.mjs";
+import { opened, openTab, paused, pausedAfter, pointOf, select, shown, state, until } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
 const billing = (it) => it.scene.groups.find((group) => group.name === "billing");
@@ -25,6 +25,7 @@ test("the first session shows an active group", () =>
 test("a new member triggers a rebalance, which appears on the timeline", () =>
   withPage(async (page) => {
     const before = await pausedAfter(page, 2);
+    await openTab(page, "Charts", "Timeline");
     await page.evaluate(() => window.terrarium.command("consumer bill-3 --topic orders --group billing"));
     const states = new Set();
     for (let n = 0; n < 40; n += 1) {
@@ -43,6 +44,7 @@ test("a new member triggers a rebalance, which appears on the timeline", () =>
 test("a group is selected by mouse and by keyboard", () =>
   withPage(async (page) => {
     await pausedAfter(page, 6);
+    await openTab(page, "Inspect", "Selection");
     const heading = page.getByRole("heading", { name: "Group billing" });
     await select(page, "at-group-billing");
     await heading.waitFor();
@@ -85,6 +87,7 @@ test("a group's state is unknown while its coordinator is down, and its offsets 
 test("the timeline shows each member's assignments and the playback speed", () =>
   withPage(async (page) => {
     await opened(page);
+    await openTab(page, "Charts", "Timeline");
     assert.equal(await page.locator(".tempo i").count(), 0, "nothing has been watched yet");
     await page.evaluate(() => (window.terrarium.speed(16), window.terrarium.play()));
     await page.waitForFunction(() => document.querySelectorAll(".tempo i").length > 0);

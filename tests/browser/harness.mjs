@@ -173,7 +173,7 @@ async function closePages() {
  * Options:
  * - `path`: appended to the page's URL. The default is the sandbox.
  * - `front`: opens the home page instead of the sandbox.
- * - `detail`: the initial level of detail. The default, Expert, opens every panel. `null` is a real first visit.
+ * - `detail`: the initial level of detail. The default is Expert. `null` is a real first visit.
  * - `allow`: errors that the test expects.
  * - `ownProfile`: uses a new browser profile. Set it if the test changes more of the profile than its storage.
  * - `everyFrame`: doesn't limit the frame rate.

@@ -8,7 +8,7 @@ import { createRequire } from "node:module";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
 import { withPage } from "./harness.mjs";
-import { opened, select, shown, state } from "./terrarium.mjs";
+import { opened, openTab, select, shown, state } from "./terrarium.mjs";
 
 const { Kafka, Partitioners, logLevel } = createRequire(new URL("../../lab/package.json", import.meta.url))("kafkajs");
 const axe = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
@@ -161,7 +161,7 @@ test("a test's recording opens paused, under its name, and shows what its client
     assert.equal((await state(page)).playing, false);
     await page.getByText(/Last fault, at .* reset outside/).first().waitFor();
     await page.getByText("lost-ack").filter({ visible: true }).first().waitFor();
-    await page.getByRole("tab", { name: "Messages" }).click();
+    await openTab(page, "Events", "Messages");
     await page.getByRole("button", { name: /^Produce/ }).first().waitFor();
     assert.doesNotMatch(await page.locator("#panel table").innerText(), /broker \d to broker|controller|outside/);
   }));

@@ -4,15 +4,14 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { withPage } from "./harness.mjs";
-import { opened, pausedAfter, state, until } from "./terrarium.mjs";
+import { opened, openEpisodeList, openTab, pausedAfter, state, until } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
-const tab = (page, name) => page.getByRole("tab", { name }).click();
 
 test("a message's fields and bytes highlight each other", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
-    await tab(page, "Messages");
+    await openTab(page, "Events", "Messages");
     await page.getByRole("button", { name: /^Produce v\d+ request/ }).last().click();
     await page.getByRole("heading", { name: "Produce request" }).waitFor();
     const field = page.locator(".tree [role=option]", { hasText: "RequestApiKey" });
@@ -34,7 +33,7 @@ test("a message's fields and bytes highlight each other", () =>
 test("records can be browsed, filtered, and sent", () =>
   withPage(async (page) => {
     await pausedAfter(page, 2);
-    await tab(page, "Records");
+    await openTab(page, "Inspect", "Records");
     await page.locator(".browser tbody tr").nth(1).waitFor();
     await page.getByLabel("key", { exact: true }).fill("by-hand");
     await page.getByLabel("value", { exact: true }).fill('{"n": 1}');
@@ -50,7 +49,7 @@ test("records can be browsed, filtered, and sent", () =>
 test("metrics use Kafka's names and track the cluster", () =>
   withPage(async (page) => {
     await pausedAfter(page, 2);
-    await tab(page, "Metrics");
+    await openTab(page, "Charts", "Metrics");
     const row = page.locator(".metrics tr", { hasText: "kafka.controller:type=KafkaController,name=FencedBrokerCount" });
     await row.waitFor();
     assert.equal(await row.locator("td.r").textContent(), "0");
@@ -64,6 +63,7 @@ test("metrics use Kafka's names and track the cluster", () =>
 test("a topic config is validated as you type, and can be set and reset", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
+    await openTab(page, "Inspect", "Selection");
     await page.getByRole("button", { name: "Configure topic orders" }).click();
     const dialog = page.getByRole("dialog", { name: "Configs for orders" });
     const field = dialog.getByLabel(/^min\.insync\.replicas/);
@@ -75,7 +75,7 @@ test("a topic config is validated as you type, and can be set and reset", () =>
     await page.keyboard.press("Escape");
     await dialog.waitFor({ state: "detached" });
     await page.locator(".insp", { hasText: "Topic config" }).waitFor();
-    await tab(page, "Terminal");
+    await openTab(page, "Terminal");
     await page.locator(".term", { hasText: "--add-config" }).waitFor();
     const value = await page.evaluate(() => {
       const answer = window.terrarium.command("kafka-configs.sh --describe --entity-type topics --entity-name orders");
@@ -113,7 +113,7 @@ test("sessions can be saved, renamed, exported, imported, opened, and deleted", 
     await dialog.locator("li", { hasText: "First light" }).waitFor();
   }, wide));
 
-test("presentation mode has large text, a caption, and clicker keys; an embed has only the stage and playback", async () => {
+test("presentation mode has large text, a caption, and clicker keys; an embed has only the stage, playback, and episodes", async () => {
   await withPage(async (page) => {
     await pausedAfter(page, 1);
     await page.keyboard.press("f");
@@ -132,7 +132,8 @@ test("presentation mode has large text, a caption, and clicker keys; an embed ha
     async (page) => {
       await opened(page);
       await page.getByRole("button", { name: "Pause" }).waitFor();
-      assert.equal(await page.locator(".tools").isVisible(), false);
+      assert.equal(await page.locator(".rail").isVisible(), false);
+      assert.deepEqual(await page.locator(".sections button").allTextContents(), ["What happened"]);
     },
     { ...wide, path: "?embed" },
   );
@@ -156,6 +157,7 @@ test("the Jepsen-style history check links to each finding's time", () =>
       await does("heal");
       await window.terrarium.advance(40);
     });
+    await openEpisodeList(page);
     await page.getByRole("button", { name: "Check the history" }).click();
     const dialog = page.getByRole("dialog", { name: "Jepsen-style history check" });
     await dialog.getByRole("heading", { name: "duplicate: 1" }).waitFor();

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { becomes, fullTier, withPage } from "./harness.mjs";
-import { flipSwitch, opened, paused, pausedAfter, pointOf, select, selected, state, until } from "./terrarium.mjs";
+import { flipSwitch, opened, openTab, paused, pausedAfter, pointOf, select, selected, state, until, useClock, useTool } from "./terrarium.mjs";
 
 const overflow = (page) =>
   page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth);
@@ -23,6 +23,7 @@ test("everything can be done from the keyboard", () =>
     await until(page, (s) => s.speed === 1);
     await page.evaluate(() => window.terrarium.advance(1));
     await select(page, "at-broker-2");
+    await page.keyboard.press("2");
     await page.getByRole("heading", { name: "Broker 2" }).waitFor();
     await page.keyboard.press("ArrowRight");
     await becomes(async () => (await selected(page)) !== "at-broker-2", true);
@@ -37,9 +38,12 @@ test("everything can be done from the keyboard", () =>
     await page.keyboard.press("Enter");
     await page.evaluate(() => window.terrarium.advance(1));
     assert.ok((await state(page)).steps > steps);
-    await page.getByRole("tab", { name: "Terminal" }).focus();
-    await page.keyboard.press("ArrowRight");
-    await page.locator('[role="tab"][aria-selected="true"]', { hasText: "Timeline" }).waitFor();
+    await page.locator(".sections").getByRole("button", { name: "Charts" }).press("Enter");
+    await page.getByRole("tab", { name: "Timeline", selected: true }).press("ArrowRight");
+    await page.getByRole("tab", { name: "Metrics", selected: true }).and(page.locator(":focus")).waitFor();
+    await page.getByRole("button", { name: "Close the drawer" }).press("Enter");
+    await page.locator(".drawer").waitFor({ state: "detached" });
+    await becomes(() => page.evaluate(() => document.activeElement === document.body), false);
   }));
 
 test("single-letter shortcuts work and can be disabled", () =>
@@ -57,21 +61,33 @@ test("single-letter shortcuts work and can be disabled", () =>
 test("Tab reaches every part of the page, and the focus is always visible", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
-    await page.getByRole("tab", { name: "Terminal" }).click();
-    await page.locator(".brand").focus();
+    await openTab(page, "Terminal");
     const seen = new Set();
-    for (let n = 0; n < 90; n += 1) {
-      await page.keyboard.press("Tab");
-      seen.add(
-        await page.evaluate(() => {
-          const element = document.activeElement;
-          const style = getComputedStyle(element);
-          if (element !== document.body && style.outlineStyle === "none") throw new Error(`no focus ring: ${element.outerHTML}`);
-          return element.getAttribute("aria-label") ?? (element.id || element.textContent.trim().replace(/^[A-Z](?=[A-Z])/, ""));
-        }),
-      );
+    const tabThrough = async (stops) => {
+      for (let n = 0; n < stops; n += 1) {
+        await page.keyboard.press("Tab");
+        seen.add(
+          await page.evaluate(() => {
+            const element = document.activeElement;
+            const style = getComputedStyle(element);
+            if (element !== document.body && style.outlineStyle === "none") throw new Error(`no focus ring: ${element.outerHTML}`);
+            return element.getAttribute("aria-label") ?? (element.id || (element.querySelector("b") ?? element).textContent.trim());
+          }),
+        );
+      }
+    };
+    await page.locator(".brand").focus();
+    await tabThrough(50);
+    await select(page, "at-broker-2");
+    for (const opener of ["canvas[role=listbox]", ".tempo-button", ".rail [title^='A broker']"]) {
+      await page.locator(opener).press("Enter");
+      await page.locator(".quick, .popup").waitFor();
+      await tabThrough(10);
+      await page.keyboard.press("Escape");
+      await page.locator(".quick, .popup").waitFor({ state: "detached" });
     }
-    for (const name of ["Add Topic", "Crash", "Cut link", "Play", "Step forward one event", "Speed", "line"]) assert.ok(seen.has(name), `${name} in ${[...seen]}`);
+    const expected = ["Add", "Topic", "Crash", "More", "Play", "Next notable event", "Speed", "Every event", "tab-what-happened", "Close the drawer", "line"];
+    for (const name of expected) assert.ok(seen.has(name), `${name} in ${[...seen]}`);
     assert.ok([...seen].some((name) => name.startsWith("Cluster: 3 controllers, 3 brokers")), [...seen].join());
   }));
 
@@ -97,16 +113,21 @@ test("on a phone, a tap selects, there's no horizontal scrolling, and targets ar
       await select(page, "at-broker-2");
       await page.locator(".scroll").evaluate((it) => it.scrollTo(0, 0));
       await page.touchscreen.tap(x, y);
-      for (const name of [/^Play$/, "Step forward one event", "Add producer"]) {
+      const assertLarge = async (name) => {
         const box = await page.getByRole("button", { name }).boundingBox();
         assert.ok(box.width >= 44 && box.height >= 44, `${name}: ${box.width} × ${box.height}`);
-      }
-      await page.getByRole("tab", { name: "Inspector" }).tap();
+      };
+      for (const name of [/^Play$/, "Tools", "Close the card"]) await assertLarge(name);
+      await page.locator(".quick").getByRole("button", { name: "Inspect" }).tap();
       await page.getByRole("heading", { name: "Broker 1" }).waitFor();
       assert.equal(await overflow(page), 0);
-      await page.getByRole("tab", { name: "Groups" }).tap();
+      await openTab(page, "Inspect", "Groups");
       await page.locator(".groups table").first().waitFor();
       assert.equal(await overflow(page), 0);
+      await useClock(page, "Every event");
+      await assertLarge("Step forward one event");
+      await useTool(page, "Add");
+      await assertLarge(/^Producer/);
       await page.getByRole("button", { name: "New…" }).tap();
       await page.getByRole("dialog", { name: "Add to the cluster" }).waitFor();
       assert.equal(await overflow(page), 0);

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { LESSON_IDS, becomes, fullTier, withPage } from "./harness.mjs";
-import { hardToRead, makeMoves, shown, skipRun, toExplanation, useTool } from "./terrarium.mjs";
+import { hardToRead, makeMoves, shown, skipRun, toExplanation, useClock, useTool } from "./terrarium.mjs";
 
 /** The size of the smallest text, in the picture's units. */
 const TEXT = 13;
@@ -113,8 +113,7 @@ test("a presented comparison is readable, and a lesson's two runs take turns", (
     await useTool(page, "Clusters");
     await page.getByText("With ZooKeeper: a leader dies", { exact: true }).click();
     await page.locator(".session-name", { hasText: "ZooKeeper" }).waitFor();
-    await page.getByRole("button", { name: "Timeline", exact: true }).click();
-    await page.getByRole("button", { name: "Compare to KRaft" }).click();
+    await useClock(page, "Compare to KRaft");
     await page.locator(".futures").waitFor();
     await page.keyboard.press("f");
     await check(2);

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fullTier, withPage } from "./harness.mjs";
-import { opened, paused, pausedAfter, state, until, written } from "./terrarium.mjs";
+import { opened, openTab, paused, pausedAfter, state, until, useClock, useTool, written } from "./terrarium.mjs";
 
 test("a new session plays automatically: offsets advance, commits keep up, and guarantees hold", () =>
   withPage(async (page) => {
@@ -16,8 +16,8 @@ test("a new session plays automatically: offsets advance, commits keep up, and g
     assert.ok(written(later) > written(first) + 5, `${written(first)} to ${written(later)} records`);
     assert.ok(delivered(later) > delivered(first) + 5, `${delivered(first)} to ${delivered(later)} delivered`);
     assert.ok(later.scene.laws.length > 0 && later.scene.laws.every((law) => law.holds));
-    assert.match(await page.locator(".clock").innerText(), /^\d+\.\d{3}\s*s$/);
-    await page.getByRole("tab", { name: "Event log" }).click();
+    assert.match(await page.getByRole("timer").innerText(), /^\d+\.\d{2}\s*s$/);
+    await openTab(page, "Events", "Event log");
     await page.locator(".log li").nth(10).waitFor();
   }));
 
@@ -75,6 +75,7 @@ test("the clock stops while paused, and a step is one event", () =>
       await page.evaluate(() => window.terrarium.step());
       assert.equal((await state(page)).steps, before.steps + n);
     }
+    await useClock(page, "Every event");
     await page.getByRole("button", { name: "Step forward one event" }).click();
     await until(page, `(s) => s.steps === ${before.steps + 6}`);
     await page.getByRole("button", { name: "Play", exact: true }).click();
@@ -98,7 +99,7 @@ test("the same seed gives the same history, at any speed", async () => {
   assert.equal(seen[0], seen[1]);
 });
 
-test("script commands show their output or an error with its column, and the Add buttons work", () =>
+test("script commands show their output or an error with its column, and the Add menu works", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     const list = page.evaluate(() => window.terrarium.command("kafka-topics.sh --list"));
@@ -107,12 +108,10 @@ test("script commands show their output or an error with its column, and the Add
     const refused = await page.evaluate(() => window.terrarium.command("producer p9 --topic").catch((e) => e.message));
     assert.match(refused, /^column \d+: /);
     await page.getByRole("alert").filter({ hasText: "column" }).waitFor();
-    for (const name of ["topic", "producer", "consumer"]) {
-      await page.getByRole("button", { name: `Add ${name}` }).click();
-    }
+    for (const name of ["Topic", "Producer", "Consumer"]) await useTool(page, "Add", name);
     await page.evaluate(() => window.terrarium.advance(2));
     await until(page, (s) => s.scene.topics.includes("topic-1") && s.scene.producers.length === 3 && s.scene.consumers.length === 4);
-    await page.getByRole("tab", { name: "Terminal" }).click();
+    await openTab(page, "Terminal");
     await page.getByText("kafka-topics.sh --create --topic topic-1").waitFor();
     await page.getByLabel("Command line").fill("show hw(orders-0)");
     await page.getByRole("button", { name: "Run" }).click();

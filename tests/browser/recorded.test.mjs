@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
 import { withPage } from "./harness.mjs";
-import { opened, paused, state, until } from "./terrarium.mjs";
+import { opened, openTab, paused, state, until } from "./terrarium.mjs";
 
 const program = process.env.TERRARIUM_BIN;
 
@@ -64,7 +64,7 @@ test("a recorded gateway run can be opened and scrubbed", { skip: !program && "n
       await paused(page);
       const end = await state(page);
       assert.deepEqual(end.scene.topics, ["from-outside"]);
-      await page.getByRole("tab", { name: "Event log" }).click();
+      await openTab(page, "Events", "Event log");
       await page.locator(".log", { hasText: "External clients can now connect" }).waitFor();
       await page.evaluate((to) => window.terrarium.seek(to), end.time - 2.9);
       const before = await state(page);

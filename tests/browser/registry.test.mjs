@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { becomes, withPage } from "./harness.mjs";
-import { begun } from "./terrarium.mjs";
+import { begun, openTab } from "./terrarium.mjs";
 
 /** @param {string} more Additional fields after `item`. */
 const order = (more) => `'{"type":"record","name":"Order","fields":[{"name":"item","type":"string"}${more}]}'`;
@@ -23,11 +23,11 @@ test("the registry's versions are listed, and records are shown decoded", () =>
   withPage(
     async (page) => {
       await begun(page, SCRIPT);
-      await page.getByRole("tab", { name: "Schemas" }).click();
+      await openTab(page, "Inspect", "Schemas");
       const changes = () => page.locator(".schemas ins, .schemas del").allTextContents();
       await becomes(changes, ["+ note: null | string = null", "count: int"]);
       assert.match(await page.locator(".schemas h3").innerText(), /orders-value\s+BACKWARD/);
-      await page.getByRole("tab", { name: "Records" }).click();
+      await openTab(page, "Inspect", "Records");
       const values = () => page.locator(".browser pre:has(.avro)").allTextContents();
       await becomes(values, ['{"item":"jam","note":"a gift"} Avro, ID 2', '{"item":"tea","count":2} Avro, ID 1']);
     },

@@ -1,16 +1,15 @@
-// Tests what leads a beginner through the sandbox: answers, ready questions, marks, filters, and the gallery.
+// Tests what leads a beginner through the sandbox: episodes, ready questions, marks, filters, and the gallery.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { becomes, withPage } from "./harness.mjs";
-import { opened, paused, state, until, useTool } from "./terrarium.mjs";
+import { opened, openTab, paused, state, until, useTool } from "./terrarium.mjs";
 
 const beginner = { detail: null, reducedMotion: "reduce", viewport: { width: 1280, height: 720 }, path: "?sandbox&seed=1" };
 const button = (page, name) => page.getByRole("button", { name });
-const tab = (page, name) => page.getByRole("tab", { name }).click();
 const advance = (page, seconds) => page.evaluate((span) => window.terrarium.advance(span), seconds);
 const command = (page, line) => page.evaluate((text) => window.terrarium.command(text), line);
-const answer = (page, text) => page.getByRole("region", { name: "Answers" }).getByText(text).waitFor();
+const answer = (page, text) => page.locator(".drawer .episode").getByText(text).first().waitFor();
 
 test("a crash gets its answer, its causes, a mark, and a what-if without it", () =>
   withPage(async (page) => {
@@ -19,18 +18,19 @@ test("a crash gets its answer, its causes, a mark, and a what-if without it", ()
     const leaderIn = ({ partitions }) => partitions.find(({ name }) => name === "orders-0").leader;
     const old = leaderIn(scene);
     await button(page, /^Crash a leader/).click();
-    await answer(page, `Broker ${old} crashed, and no new leader`);
-    await answer(page, "Click Play to find out.");
+    await page.locator(".drawer > header", { hasText: `You crashed broker ${old}` }).waitFor();
+    await answer(page, "Click Play to see what happens.");
     await advance(page, 14);
     await answer(page, `Broker ${leaderIn((await state(page)).scene)} took over orders-0`);
 
+    await button(page, "Close the drawer").click();
     await button(page, "Why?").click();
     await becomes(() => page.locator(".insp h3").first().textContent(), "What led to it");
     assert.match(await page.locator(".insp .causes li").first().textContent(), new RegExp(`You crashed broker ${old}`));
-    await button(page, `You crashed broker ${old} at`).click();
+    await page.locator(".scrubber").getByRole("button", { name: `You crashed broker ${old}` }).click();
     await becomes(async () => (await state(page)).time, time);
 
-    await useTool(page, "What if");
+    await button(page, "Try another change").click();
     await button(page, `What if broker ${old} hadn’t crashed?`).click();
     const heading = page.getByRole("heading", { name: new RegExp(`with broker ${old}’s crash and .* without it`) });
     const sentence = await heading.textContent();
@@ -46,6 +46,7 @@ test("Why? still blames the crash after a consumer joins, and scrolls to its ans
     await advance(page, 20);
     await button(page, /^Add a consumer/).click();
     await advance(page, 15);
+    await button(page, "Close the drawer").click();
     const why = page.locator(".story", { hasText: "Broker 2 is down." }).getByRole("button", { name: "Why?" });
     await why.click();
     await page.locator(".insp .causes li", { hasText: "You crashed broker 2" }).waitFor();
@@ -59,30 +60,34 @@ test("Why? still blames the crash after a consumer joins, and scrolls to its ans
     await becomes(scrollTop, 0);
   }, beginner));
 
-test("the answers about a new consumer and acks=1 stay in the sandbox", () =>
+test("the answer about acks=1 comes from a detour, and the one about a new consumer is still there afterward", () =>
   withPage(async (page) => {
     await opened(page);
     await button(page, /^Add a consumer/).click();
     await page.getByRole("region", { name: "Caption" }).getByText("bill-3 is joining group billing.").waitFor();
     await advance(page, 5);
+    await button(page, "Close the drawer").click();
     await button(page, /^Lose a record/).click();
-    await answer(page, "Watch what happens");
+    await page.getByRole("region", { name: "Detour" }).waitFor();
+    await page.locator(".drawer .episode").waitFor();
     await page.getByRole("slider", { name: "Time" }).fill("7000");
-    await answer(page, /hasty lost \d+ acknowledged records/);
+    await answer(page, /\d+ acknowledged records were lost/);
+    await answer(page, "hasty didn’t wait for the followers");
+    assert.doesNotMatch(await page.locator(".hasty").innerText(), /careful/);
     await button(page, "Back to the sandbox").click();
-    await answer(page, "careful lost none. That was in a separate cluster.");
+    await page.getByRole("region", { name: "Detour" }).waitFor({ state: "detached" });
+    await openTab(page, "What happened");
     await answer(page, /bill-1 and bill-2 stopped reading for up to .* bill-3 got orders-2\./);
   }, beginner));
 
-test("an answer stays next to an open panel, and the suggestions come back when it closes", () =>
+test("the suggestions make room for an answer, and come back when the drawer closes", () =>
   withPage(async (page) => {
     await opened(page);
     await button(page, /^Crash a leader/).click();
-    await useTool(page, "Add");
     await page.getByRole("region", { name: "Try this" }).waitFor({ state: "detached" });
     await advance(page, 14);
     await answer(page, "took over orders-0");
-    await useTool(page, "Add");
+    await button(page, "Close the drawer").click();
     await button(page, /^Crash a leader/).waitFor();
   }, beginner));
 
@@ -90,8 +95,7 @@ test("the partitions table shows the leader, or says that there is none", () =>
   withPage(async (page) => {
     await opened(page);
     const { scene } = await paused(page);
-    await button(page, "Timeline").click();
-    await tab(page, "Tables");
+    await openTab(page, "Inspect", "Tables");
     const row = page.getByRole("table", { name: "Partitions" }).getByRole("row", { name: /^orders-0/ });
     const leader = () => row.getByRole("cell").first().textContent();
     await becomes(leader, String(scene.partitions.find(({ name }) => name === "orders-0").leader));
@@ -106,8 +110,7 @@ test("tables and messages have filters, and their links open the inspector", () 
     await advance(page, 8);
     await command(page, "consumer late --topic orders --group billing");
     await advance(page, 0.6);
-    await button(page, "Timeline").click();
-    await tab(page, "Tables");
+    await openTab(page, "Inspect", "Tables");
     const rows = () => page.locator(".panel tbody th").allTextContents();
     await becomes(async () => (await rows())[0], "orders-0");
     await page.getByLabel("Filter tables").fill("billing");
@@ -117,7 +120,7 @@ test("tables and messages have filters, and their links open the inspector", () 
     await button(page, "Clear the filter").click();
     await becomes(async () => (await rows())[0], "orders-0");
 
-    await tab(page, "Messages");
+    await openTab(page, "Events", "Messages");
     const topics = page.getByLabel("Filter by topic");
     await becomes(() => topics.getByRole("option").allTextContents(), ["All topics", "orders", "__consumer_offsets"]);
     await topics.selectOption("orders");
@@ -128,14 +131,15 @@ test("tables and messages have filters, and their links open the inspector", () 
     await becomes(() => topics.inputValue(), "");
     await page.getByRole("row", { name: "MEMBER_ID_REQUIRED" }).getByRole("button").click();
     await page.getByRole("heading", { name: "JoinGroup response" }).waitFor();
-    assert.equal(await page.locator(".panel tbody tr").count(), 1);
+    await openTab(page, "Events", "Messages");
+    await becomes(() => page.locator(".panel tbody tr").count(), 1);
 
-    await tab(page, "Terminal");
+    await openTab(page, "Terminal");
     await page.locator(".tm").waitFor();
-    assert.ok(await page.getByRole("tablist").evaluate((it) => it.scrollWidth <= it.clientWidth), "every tab fits");
+    assert.ok(await page.locator(".sections").evaluate((it) => it.scrollWidth <= it.clientWidth), "every tab fits");
 
     // After a reload, the page has played none of the history.
-    await tab(page, "Groups");
+    await openTab(page, "Inspect", "Groups");
     await page.evaluate(() => window.terrarium.save());
     await page.reload();
     await opened(page);
@@ -171,7 +175,7 @@ test("the gallery has a search, keeps every replaced session, and marks an impor
     await becomes(marked, ["2", "4", "5"]);
   }, beginner));
 
-test("a long press opens the actions at the Expert level without a contextmenu event", () =>
+test("a long press opens a card without a contextmenu event", () =>
   withPage(async (page) => {
     await opened(page);
     const canvas = page.locator("canvas[role=listbox]");
@@ -181,7 +185,7 @@ test("a long press opens the actions at the Expert level without a contextmenu e
       for (const type of ["pointerdown", "pointerup"]) it.dispatchEvent(new PointerEvent(type, { ...init, bubbles: true }));
     }, finger);
     await page.waitForTimeout(700);
-    assert.equal(await page.locator(".menu").count(), 0, "a tap only selects");
+    assert.equal(await page.locator(".quick").count(), 0, "a short press only selects");
     await canvas.dispatchEvent("pointerdown", finger);
-    await page.locator(".menu").waitFor();
+    await page.locator(".quick").waitFor();
   }, { ...beginner, detail: "Expert" }));

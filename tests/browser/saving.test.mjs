@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withPage } from "./harness.mjs";
-import { opened, paused, pausedAfter, state, workerWith } from "./terrarium.mjs";
+import { opened, openTab, paused, pausedAfter, state, workerWith } from "./terrarium.mjs";
 
 test("a reload restores the same session", () =>
   withPage(async (page) => {
@@ -18,7 +18,7 @@ test("a reload restores the same session", () =>
     // The first session plays until it's paused. Screen time belongs to the visit, so it isn't saved with the session.
     assert.deepEqual(after, { ...before, played: 0 });
     assert.ok(after.scene.producers.some((p) => p.name === "late"));
-    await page.getByRole("tab", { name: "Event log" }).click();
+    await openTab(page, "Events", "Event log");
     await page.locator(".log li").nth(10).waitFor();
     await page.evaluate(() => window.terrarium.advance(1));
     assert.ok((await state(page)).steps > before.steps);

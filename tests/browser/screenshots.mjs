@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { withPage } from "./harness.mjs";
-import { opened, pausedAfter, shown, toExplanation } from "./terrarium.mjs";
+import { opened, openTab, pausedAfter, shown, toExplanation } from "./terrarium.mjs";
 
 /** @typedef {import("playwright-core").Page} Page */
 
@@ -41,7 +41,7 @@ const SHOTS = {
     { path: "?sandbox&seed=1", viewport: { width: 1440, height: 900 } },
     async (page) => {
       await pausedAfter(page, 1);
-      await page.getByRole("tab", { name: "Messages" }).click();
+      await openTab(page, "Events", "Messages");
       await page.getByRole("button", { name: /^Produce v\d+ request/ }).last().click();
     },
   ],

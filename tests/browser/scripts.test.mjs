@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { becomes, withPage } from "./harness.mjs";
-import { drop, opened, paste, state, until } from "./terrarium.mjs";
+import { drop, opened, openTab, paste, state, until } from "./terrarium.mjs";
 
 const still = { viewport: { width: 1440, height: 900 }, reducedMotion: "reduce" };
 const SCRIPT = "cluster --brokers 2 --controllers 1\nkafka-topics.sh --create --topic mine\nrun 2s\nshow leo(mine-0)\n";
@@ -35,7 +35,7 @@ test("a dropped script opens as the run that the CLI makes, with its output in t
       await page.locator(".session-name", { hasText: "mine.terra" }).waitFor();
       await page.getByText("The script ran with seed 1. Its output is in the terminal.").waitFor();
       assert.equal((await state(page)).traceHash, nativeHash(SCRIPT));
-      await page.getByRole("tab", { name: "Terminal" }).click();
+      await openTab(page, "Terminal");
       await becomes(() => page.locator(".term .out").allTextContents(), ["Created topic mine.", "0"]);
       await button(page, "Undo the last command").click();
       await page.locator(".session-name", { hasText: "First light" }).waitFor();
@@ -58,7 +58,7 @@ test("a whole script can be pasted on the page or into the terminal", () =>
     await opened(page);
     await paste(page, `> # Pasted\n${SCRIPT}`);
     await page.locator(".session-name", { hasText: "Pasted" }).waitFor();
-    await page.getByRole("tab", { name: "Terminal" }).click();
+    await openTab(page, "Terminal");
     await becomes(() => page.evaluate(() => document.activeElement.id), "line");
     await paste(page, `# a comment\n${SCRIPT.replace("--brokers 2", "--brokers 4")}`);
     await until(page, (it) => it.scene.brokers.length === 4);
@@ -101,7 +101,7 @@ test("pasted commands stop at the first one that fails", async () => {
   for (const failing of ["crash broker 9", "kafka-topics.sh --create --topic orders"]) {
     await withPage(async (page) => {
       await opened(page);
-      await page.getByRole("tab", { name: "Terminal" }).click();
+      await openTab(page, "Terminal");
       await becomes(() => page.evaluate(() => document.activeElement.id), "line");
       await paste(page, `status\n${failing}\ncrash broker 1\ncrash broker 2\n`);
       await page.getByText("The paste stopped here, so 2 more commands didn’t run.").waitFor();

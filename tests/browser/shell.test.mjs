@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { becomes, fullTier, withPage } from "./harness.mjs";
-import { goTo, opened, shown, useTool } from "./terrarium.mjs";
+import { goTo, opened, openTab, shown, state, until, useTool } from "./terrarium.mjs";
 
 const current = (page) => page.locator(".views [aria-current] b").textContent();
 
@@ -84,20 +84,23 @@ test("on a phone, every dialog's controls can be tapped", () =>
     }
   }, { viewport: { width: 390, height: 664 }, detail: null, reducedMotion: "reduce" }));
 
-test("the playback controls fit next to the terminal, and the speed list follows the keys", () =>
+test("the playback controls fit next to the terminal, and the speed slider follows the keys", () =>
   withPage(async (page) => {
     await opened(page);
-    for (const name of ["Timeline", "Terminal"]) {
-      await page.getByRole("tab", { name }).click();
-      for (const width of [1920, 1440, 1280]) {
+    for (const name of ["Charts", "Terminal"]) {
+      await openTab(page, name);
+      for (const width of [1920, 1440, 1280, 900]) {
         await page.setViewportSize({ width, height: 720 });
-        await becomes(() => page.locator(".transport").evaluate((bar) => [innerWidth, bar.scrollWidth - bar.clientWidth]), [width, 0]);
+        await becomes(() => page.locator(".playbar").evaluate((bar) => [innerWidth, bar.scrollWidth - bar.clientWidth]), [width, 0]);
       }
     }
-    const list = page.getByRole("combobox", { name: "Speed" });
-    await list.selectOption("4×");
-    for (const [key, speed] of [["]", "16×"], ["[", "4×"]]) {
+    const slider = page.getByRole("slider", { name: "Speed" });
+    await page.locator(".tempo-button").click();
+    const normal = Number(await slider.inputValue());
+    await slider.press("ArrowRight");
+    await until(page, (it) => it.speed === 4);
+    for (const [key, speed, stop] of [["]", 16, normal + 2], ["[", 4, normal + 1]]) {
       await page.locator("canvas[role=listbox]").press(key);
-      await becomes(() => list.inputValue(), speed);
+      await becomes(async () => [(await state(page)).speed, Number(await slider.inputValue())], [speed, stop]);
     }
   }, { reducedMotion: "reduce" }));

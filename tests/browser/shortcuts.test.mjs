@@ -3,22 +3,21 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { becomes, withPage } from "./harness.mjs";
-import { opened, shown, state, until, useTool } from "./terrarium.mjs";
+import { opened, openTab, showAllActions, shown, state, until, useTool } from "./terrarium.mjs";
 
 const still = { viewport: { width: 1440, height: 900 }, reducedMotion: "reduce" };
 const LINE = "crash broker 2";
-const tab = (page, name) => page.getByRole("tab", { name });
 
 test("typing goes to the prompt however the terminal was reached", () =>
   withPage(async (page) => {
     const { traceHash } = await opened(page);
     const ways = {
-      "its tab": () => tab(page, "Terminal").click(),
+      "its tab": () => openTab(page, "Terminal"),
       "its empty area": () => page.locator(".tscroll").click(),
-      "one of its buttons": () => page.getByRole("button", { name: "Below", exact: true }).click(),
+      "one of its buttons": () => page.getByRole("button", { name: "Expand the drawer" }).click(),
       "a button elsewhere": () => page.getByRole("button", { name: "Dark theme" }).click(),
-      "its number": () => tab(page, "Tables").click().then(() => page.keyboard.press("9")),
-      "an arrow key": () => tab(page, "Tables").click().then(() => page.keyboard.press("ArrowRight")),
+      "its number": () => openTab(page, "Inspect", "Tables").then(() => page.keyboard.press("5")),
+      "Enter on its tab": () => openTab(page, "Inspect", "Tables").then(() => page.locator("#tab-terminal").press("Enter")),
       "a reload": () => page.reload().then(() => opened(page)),
     };
     for (const [way, reach] of Object.entries(ways)) {
@@ -41,7 +40,7 @@ test("a key takes effect before the next one can arrive, however slow the machin
       // Every piece of work now seems to take 20 ms.
       let now = Date.now();
       Date.now = () => (now += 20);
-      document.body.dispatchEvent(new KeyboardEvent("keydown", { key: "9", bubbles: true }));
+      document.body.dispatchEvent(new KeyboardEvent("keydown", { key: "5", bubbles: true }));
       for (let microtasks = 0; microtasks < 20; microtasks += 1) await Promise.resolve();
       return document.activeElement.id;
     });
@@ -84,8 +83,8 @@ test("the shortcuts in an open menu work, and no others do", () =>
     await opened(page);
     const processes = async () => (await state(page)).scene.brokers.map((it) => it.process).sort();
     for (const [key, expected] of [["z", "paused"], ["z", "running"], ["X", "down"]]) {
-      await page.getByRole("button", { name: "More", exact: true }).click();
-      await page.getByRole("menu").waitFor();
+      await page.locator("canvas[role=listbox]").press("Enter");
+      await showAllActions(page);
       await shown(page);
       await page.keyboard.press("b");
       await page.keyboard.press(key);

@@ -6,7 +6,7 @@ import { readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { test } from "node:test";
 import { becomes, fullTier, withPage } from "./harness.mjs";
-import { goTo, opened, paused, pointOf, showMoves, shown, state, until, useTool } from "./terrarium.mjs";
+import { goTo, opened, paused, pointOf, showAllActions, showMoves, shown, state, until, useTool } from "./terrarium.mjs";
 
 const axe = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
 const RAIL = 64;
@@ -33,7 +33,7 @@ async function scan(page, across, visit) {
   assert.fail("nothing on the stage responded");
 }
 
-test("a first visit gives the stage 80% of the height, and panels open one at a time", () =>
+test("a first visit gives the stage 80% of the height, and the drawer's tabs open one at a time", () =>
   withPage(async (page) => {
     await opened(page);
     await paused(page);
@@ -48,19 +48,24 @@ test("a first visit gives the stage 80% of the height, and panels open one at a 
     assert.equal(await button(page, /^Simple/).getAttribute("aria-pressed"), "true");
     await page.keyboard.press("Escape");
     await accessible(page, "a first visit");
-    const open = async () => Promise.all(["nav.tools", ".tabs", ".insp"].map((selector) => page.locator(selector).count()));
-    assert.deepEqual(await open(), [0, 0, 0]);
-    await useTool(page, "Add");
-    await becomes(open, [1, 0, 0]);
-    await button(page, "Event log").click();
-    await becomes(open, [0, 1, 0]);
-    await becomes(() => isCropped(page), false);
-    await button(page, "Close the panel").click();
-    await becomes(open, [0, 0, 0]);
+    const open = () => page.locator(".drawer, .sections [aria-expanded=true]").evaluateAll((all) => all.map((it) => it.ariaLabel ?? it.textContent));
+    assert.deepEqual(await open(), []);
+    for (const name of ["Events", "Charts"]) {
+      await button(page, name).click();
+      await becomes(open, [name, name]);
+      await becomes(() => isCropped(page), false);
+    }
+    await button(page, "Charts").click();
+    await becomes(open, []);
+    await button(page, "Inspect").click();
+    await button(page, "Close the drawer").click();
+    await becomes(open, []);
     await useTool(page, "Detail", "Expert");
     await page.reload();
     await opened(page);
-    await becomes(open, [1, 1, 1]);
+    await useTool(page, "Detail");
+    assert.deepEqual([await button(page, /^Expert/).getAttribute("aria-pressed"), await open()], ["true", []]);
+    await page.keyboard.press("Escape");
     await goTo(page, "Learn");
     await page.locator(".modules").waitFor();
   }, visitor));
@@ -72,6 +77,7 @@ test("three suggestions stay until they're dismissed", () =>
     const { leader } = (await paused(page)).scene.partitions.find(({ name }) => name === "orders-0");
     await button(page, /^Crash a leader/).click();
     await until(page, `(it) => it.playing && it.scene.brokers.find(({ id }) => id === ${leader}).process === "down"`);
+    await button(page, "Close the drawer").click();
     await button(page, /^Add a consumer/).waitFor();
     await button(page, "Hide suggestions").click();
     await page.locator(".try-this").waitFor({ state: "detached" });
@@ -82,7 +88,7 @@ test("three suggestions stay until they're dismissed", () =>
     assert.equal(await page.locator(".try-this").count(), 0);
   }, visitor));
 
-test("clicking an actor opens its actions, and pointing at a record shows its contents", () =>
+test("clicking an actor opens its card, and pointing at a record shows its contents", () =>
   withPage(async (page) => {
     await opened(page);
     await paused(page);
@@ -97,18 +103,20 @@ test("clicking an actor opens its actions, and pointing at a record shows its co
     await page.mouse.down();
     await page.mouse.up();
     await shown(page);
-    assert.deepEqual([await page.getByRole("tooltip").count(), await page.getByRole("menu").count()], [1, 0], "a click on a record opens no menu");
+    assert.deepEqual([await page.getByRole("tooltip").count(), await page.locator(".quick, .menu").count()], [1, 0], "a click on a record opens no card");
     const { x, y } = await pointOf(page, "at-broker-1");
     await page.keyboard.press("Escape");
     await page.mouse.click(x, y);
-    const first = page.getByRole("menuitem").first();
-    const [, broker] = (await first.textContent()).match(/^Crash broker (\d)/);
-    await page.getByRole("menuitem", { name: "Inspect" }).click();
-    await page.locator(".insp").getByRole("button", { name: `Crash broker ${broker}` }).click();
-    await until(page, `(it) => it.scene.brokers.find(({ id }) => id === ${broker}).process === "down"`);
-    await button(page, "Close the inspector").click();
+    const card = page.getByRole("region", { name: "Card for Broker 1" });
+    const first = card.locator("footer button").first();
+    assert.equal(await first.textContent(), "Crash");
+    await card.getByRole("button", { name: "Inspect" }).click();
+    await page.locator(".insp").getByRole("button", { name: "Crash broker 1" }).click();
+    await until(page, (it) => it.scene.brokers[0].process === "down");
+    await button(page, "Close the drawer").click();
     await page.locator(".glass canvas").press("Enter");
-    assert.match(await first.textContent(), /^Start it again/);
+    assert.equal(await first.textContent(), "Start");
+    assert.match(await (await showAllActions(page)).getByRole("menuitem").first().textContent(), /^Start it again/);
   }, visitor));
 
 test("playing to a time and scrubbing to it give identical pixels", () =>

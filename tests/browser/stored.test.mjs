@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { fullTier, withPage } from "./harness.mjs";
-import { opened, paused, pausedAfter, state, workerWith } from "./terrarium.mjs";
+import { opened, openTab, paused, pausedAfter, state, workerWith } from "./terrarium.mjs";
 
 const command = (page, line) => page.evaluate((line) => window.terrarium.command(line), line);
 const save = (page) => page.evaluate(() => window.terrarium.save());
@@ -102,7 +102,7 @@ for (const [how, leave] of [
         // Alternate between paused and playing.
         if (n % 2) await paused(page);
         else await page.evaluate(() => window.terrarium.play());
-        await page.getByRole("tab", { name: "Terminal" }).click();
+        await openTab(page, "Terminal");
         const prompt = page.getByRole("textbox").last();
         await prompt.fill(`producer last${n} --topic orders --rate 3/s`);
         await prompt.press("Enter");

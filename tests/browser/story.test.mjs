@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { becomes, fullTier, withPage } from "./harness.mjs";
-import { begun, flipSwitch, opened, paused } from "./terrarium.mjs";
+import { begun, flipSwitch, opened, openTab, paused } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
 const told = (page) => page.locator(".story p").innerText().then((text) => text.replaceAll(/\s+/g, " "));
@@ -24,7 +24,7 @@ async function causes(page, lines, thing) {
     await page.evaluate((text) => window.terrarium.command(text), line);
     await page.evaluate((span) => window.terrarium.advance(span), seconds);
   }
-  if (thing) await page.getByRole("tab", { name: "Tables" }).click();
+  await openTab(page, "Inspect", thing ? "Tables" : "Selection");
   if (thing) await page.getByRole("button", { name: thing, exact: true }).first().click();
   const list = page.locator(".insp .causes");
   await list.locator(".outcome").waitFor();

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { becomes, withPage } from "./harness.mjs";
-import { begun, opened, paused, state, until, useTool } from "./terrarium.mjs";
+import { begun, opened, openTab, paused, state, until, useTool } from "./terrarium.mjs";
 
 const still = { viewport: { width: 1440, height: 900 }, reducedMotion: "reduce" };
 const button = (page, name) => page.getByRole("button", { name, exact: true });
@@ -18,8 +18,11 @@ async function choose(page, title) {
 test("after 4× and then 1×, a scenario plays at the default pace, also after a reload", () =>
   withPage(async (page) => {
     await opened(page);
-    await button(page, "Speed 4×").click();
-    await button(page, "Speed 1×").click();
+    await page.locator(".tempo-button").click();
+    for (const [key, speed] of [["ArrowRight", 4], ["ArrowLeft", 1]]) {
+      await page.getByRole("slider", { name: "Speed" }).press(key);
+      await until(page, `(it) => it.speed === ${speed}`);
+    }
     await page.reload();
     await opened(page);
     await choose(page, "The leader dies");
@@ -31,7 +34,7 @@ test("after 4× and then 1×, a scenario plays at the default pace, also after a
 test("after a seek, Metrics shows current values and leaves skipped time empty", () =>
   withPage(async (page) => {
     await begun(page, "cluster --brokers 3 --controllers 1\nkafka-topics.sh --create --topic t --replica-assignment 1:2:3\nrun 9s\ncrash broker 1\nrun 20s\n");
-    await page.getByRole("tab", { name: "Metrics" }).click();
+    await openTab(page, "Charts", "Metrics");
     const row = (name, of) => page.locator(".metrics tr", { hasText: name }).filter({ hasText: of });
     const now = (name, of) => row(name, of).locator("td.r").textContent();
     await page.evaluate(() => window.terrarium.seek(4).then(() => window.terrarium.advance(2)));
@@ -62,7 +65,7 @@ test("the selection, an armed tool, and the terminal's tools stay with their ses
     assert.match(await producer, /another session was opened/);
     await becomes(selected, first);
     assert.equal(await page.locator(".hint").count(), 0);
-    await page.getByRole("tab", { name: "Terminal" }).click();
+    await openTab(page, "Terminal");
     await page.keyboard.type("show leo(orders-0)\n");
     await becomes(async () => (await page.locator(".term > li").allTextContents()).map((it) => /\$ show leo\(orders-0\)\d+$/.test(it)), [true]);
   }, still));

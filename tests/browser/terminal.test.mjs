@@ -8,6 +8,7 @@ import { opened, paste, pausedAfter, shown, state, until } from "./terrarium.mjs
 const wide = { viewport: { width: 1440, height: 900 }, path: "?tab=terminal" };
 const phone = { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true, path: "?tab=terminal" };
 const line = (page) => page.getByLabel("Command line");
+const drawer = (page) => page.getByRole("complementary", { name: "Terminal" });
 const blocks = (page) => page.locator(".term > li");
 
 async function type(page, text) {
@@ -181,20 +182,23 @@ test("the latest output and the prompt stay in view", () =>
     assert.ok(prompt.y > panel.y + panel.height - 100, "below a long output it stands at the lower end");
   }, wide));
 
-test("the terminal docks next to, below, or over the stage, and remembers its position", () =>
+test("the terminal opens wide enough for a group's offsets, and expands", () =>
   withPage(async (page) => {
-    await opened(page);
-    const box = () => page.getByRole("tabpanel", { name: "Terminal" }).boundingBox();
-    const right = await box();
-    assert.ok(right.x > 400 && right.height > 800, JSON.stringify(right));
-    await page.getByRole("button", { name: "Full" }).click();
-    const full = await box();
-    assert.ok(full.width > 1_300 && full.height > 800, JSON.stringify(full));
-    await page.getByRole("button", { name: "Below" }).click();
-    await page.reload();
-    await opened(page);
-    const below = await box();
-    assert.ok(below.y > 350 && below.height > 350 && below.width > 1_300, JSON.stringify(below));
+    await pausedAfter(page, 1);
+    await type(page, "kafka-consumer-groups.sh --describe --group billing");
+    assert.match(await answer(page, "billing"), /CURRENT-OFFSET/);
+    const box = await drawer(page).boundingBox();
+    assert.ok(box.x > 400 && box.height > 750, JSON.stringify(box));
+    const lagEnd = await page.locator(".term .out").last().evaluate((out) => {
+      const walker = document.createTreeWalker(out, NodeFilter.SHOW_TEXT);
+      while (walker.nextNode() && !walker.currentNode.data.includes("LAG"));
+      const range = document.createRange();
+      range.setStart(walker.currentNode, walker.currentNode.data.indexOf("LAG") + 3);
+      return range.getBoundingClientRect().right;
+    });
+    assert.ok(lagEnd < box.x + box.width, `the LAG column ends at ${lagEnd}`);
+    await page.getByRole("button", { name: "Expand the drawer" }).click();
+    await becomes(async () => (await drawer(page).boundingBox()).width > box.width, true);
   }, wide));
 
 test("on a phone, the terminal fills the page, and a tap accepts a completion", () =>
@@ -204,11 +208,11 @@ test("on a phone, the terminal fills the page, and a tap accepts a completion", 
     await page.getByRole("option", { name: /^--list/ }).tap();
     await page.getByRole("button", { name: "Run" }).tap();
     assert.match(await answer(page, "--list"), /^orders$/m);
-    const panel = await page.getByRole("tabpanel", { name: "Terminal" }).boundingBox();
-    assert.ok(panel.height > 780, JSON.stringify(panel));
+    const [top, panel, bar] = await Promise.all([page.locator(".topbar"), drawer(page), page.locator(".bottom")].map((it) => it.boundingBox()));
+    assert.deepEqual([panel.y, panel.y + panel.height, bar.y + bar.height], [top.height, bar.y, 844]);
     const width = await page.evaluate(() => document.documentElement.scrollWidth);
     assert.equal(width, 390);
-    await page.getByRole("button", { name: "Close the terminal" }).tap();
+    await page.getByRole("button", { name: "Close the drawer" }).tap();
     await page.locator("canvas[role=listbox]").waitFor();
   }, phone));
 

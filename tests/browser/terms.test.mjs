@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isCiTier, withPage } from "./harness.mjs";
-import { pausedAfter } from "./terrarium.mjs";
+import { openEpisodeList, openTab, pausedAfter } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
 const card = (page, name) => page.locator(".card").and(page.getByRole("dialog", { name, exact: true }));
@@ -18,8 +18,9 @@ test("every term that the page marks has a card", () =>
   withPage(async (page) => {
     await pausedAfter(page, 2);
     const marked = new Set();
-    for (const name of ["Event log", "Messages", "Groups", "Records", "Metrics", "Tables"]) {
-      await page.getByRole("tab", { name }).click();
+    const inspect = ["Selection", "Groups", "Records", "Tables"].map((name) => ["Inspect", name]);
+    for (const tab of [["What happened"], ["Events", "Event log"], ["Events", "Messages"], ["Charts", "Metrics"], ...inspect]) {
+      await openTab(page, ...tab);
       for (const term of await page.$$eval("[data-term]", (all) => all.map((it) => it.dataset.term))) marked.add(term);
     }
     assert.ok(marked.size > 25, [...marked].join());
@@ -42,6 +43,7 @@ test("every term that the page marks has a card", () =>
 test("hovering over a term opens its card next to it, and moving away closes it", () =>
   withPage(async (page) => {
     await pausedAfter(page, 2);
+    await openTab(page, "Inspect", "Selection");
     const term = page.locator(".insp").getByRole("button", { name: "High watermark" });
     await term.hover();
     await card(page, "High watermark").waitFor();
@@ -90,6 +92,7 @@ test("E explains the focused item, Tab moves into the card, and Escape returns",
     await page.keyboard.press("Escape");
     await card(page, "Partition").waitFor({ state: "detached" });
     assert.equal(await page.evaluate(() => document.activeElement.getAttribute("role")), "listbox");
+    await openTab(page, "Inspect", "Selection");
     const term = page.locator(".insp").getByRole("button", { name: "Leader epoch" });
     await term.focus();
     await page.keyboard.press("Enter");
@@ -102,7 +105,9 @@ test("E explains the focused item, Tab moves into the card, and Escape returns",
 test("guarantees have cards, too", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
-    await page.locator(".laws").getByRole("button", { name: "No acknowledged record lost" }).click();
+    await openEpisodeList(page);
+    await page.getByText(/^All \d+ guarantees hold$/).click();
+    await page.locator(".laws-list").getByRole("button", { name: "No acknowledged record lost" }).click();
     await card(page, "No acknowledged record lost").getByText("No violations so far.").waitFor();
   }, wide));
 
@@ -110,7 +115,7 @@ test("on a touch screen, the card is a bottom sheet", () =>
   withPage(
     async (page) => {
       await pausedAfter(page, 2);
-      await page.getByRole("tab", { name: "Inspector" }).tap();
+      await openTab(page, "Inspect", "Selection");
       await page.locator(".panel").getByRole("button", { name: "ISR", exact: true }).first().tap();
       await card(page, "In-sync replicas").waitFor();
       const sheet = await box(card(page, "In-sync replicas"));

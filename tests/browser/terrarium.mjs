@@ -208,6 +208,47 @@ export async function useTool(page, ...names) {
   }
 }
 
+/** Opens one of the drawer's five tabs unless it's open, and then one of its pages. On a phone, the five are in Tools. */
+export async function openTab(page, section, subTab) {
+  const drawer = page.locator(`.drawer[aria-label="${section}"]`);
+  await page.locator(".sections").waitFor({ state: "attached" });
+  if ((await drawer.count()) === 0) {
+    if (page.viewportSize().width < 900) await useTool(page, section);
+    else await page.locator(".sections").getByRole("button", { name: section }).click();
+  }
+  await drawer.waitFor();
+  if (subTab) await drawer.getByRole("tab", { name: subTab, exact: true }).click();
+}
+
+/** Opens the list of episodes, which also has the guarantees and Try another change. */
+export async function openEpisodeList(page) {
+  await openTab(page, "What happened");
+  await shown(page);
+  const all = page.getByRole("button", { name: "All episodes" });
+  if ((await all.count()) > 0) await all.click();
+  await page.getByRole("region", { name: "Guarantees" }).waitFor();
+}
+
+/** Clicks a button in the clock's menu, and leaves the menu closed. */
+export async function useClock(page, name) {
+  const menu = page.getByRole("group", { name: "Clock" });
+  await page.locator(".tempo-button").click();
+  const button = menu.getByRole("button", { name, exact: true });
+  // Only the footer's buttons close the menu.
+  const staysOpen = await button.evaluate((it) => !it.closest("footer"));
+  await button.click();
+  if (staysOpen) await page.keyboard.press("Escape");
+  await menu.waitFor({ state: "detached" });
+}
+
+/** Replaces the open card with the menu of all actions, and returns that menu. */
+export async function showAllActions(page) {
+  await page.locator(".quick").getByRole("button", { name: "More" }).click();
+  const menu = page.getByRole("menu");
+  await menu.waitFor();
+  return menu;
+}
+
 /** Flips a switch in the Help menu, and returns whether it's on now. */
 export async function flipSwitch(page, name) {
   await page.getByRole("button", { name: "Help", exact: true }).click();
@@ -227,7 +268,8 @@ export const hardToRead = (page) =>
       const text = walker.currentNode.data.trim();
       const element = walker.currentNode.parentElement;
       if (!text || !element.checkVisibility({ opacityProperty: true, visibilityProperty: true }) || element.closest(".vh, canvas")) continue;
-      const size = parseFloat(getComputedStyle(element).fontSize) * (element instanceof SVGTextElement ? element.getScreenCTM().a : 1);
+      const scale = element instanceof SVGTextElement ? element.getScreenCTM().a : element.currentCSSZoom;
+      const size = parseFloat(getComputedStyle(element).fontSize) * scale;
       const range = document.createRange();
       range.selectNodeContents(walker.currentNode);
       const box = range.getBoundingClientRect();

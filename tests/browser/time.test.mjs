@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withPage } from "./harness.mjs";
-import { opened, pausedAfter, shown, state, until } from "./terrarium.mjs";
+import { opened, openTab, pausedAfter, shown, state, until } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
 const call = (page, name, ...given) => page.evaluate(([name, given]) => window.terrarium[name](...given), [name, given]);
@@ -88,6 +88,7 @@ test("a command can be undone and redone from the keyboard", () =>
 test("timeline marks seek to their events, keys move the playhead, and lanes show the leaders", () =>
   withPage(async (page) => {
     const { after } = await elected(page);
+    await openTab(page, "Charts", "Timeline");
     await page.getByRole("button", { name: "Previous notable event" }).click();
     await until(page, `(s) => s.time < ${after.time}`);
     const crash = page.locator(".knot.octagon").last();

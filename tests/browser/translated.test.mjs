@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withPage } from "./harness.mjs";
-import { opened, paused, shown, state, until } from "./terrarium.mjs";
+import { opened, openTab, paused, shown, state, until } from "./terrarium.mjs";
 
 /**
  * Imitates browser translation by replacing each text node with an element, both now and whenever new text appears.
@@ -39,11 +39,12 @@ function translate(asks) {
 async function use(page) {
   const before = await state(page);
   await page.evaluate(() => window.terrarium.play());
-  for (const key of ["1", "2", "3", "4", "5", "?", "Escape", "s", "Escape", "n", "Escape", "ArrowDown", "f", "Escape"]) {
+  for (const key of ["1", "2", "3", "4", "5", "Escape", "?", "Escape", "s", "Escape", "n", "Escape", "ArrowDown", "f", "Escape"]) {
     await page.keyboard.press(key);
     await page.waitForTimeout(150);
   }
   await paused(page);
+  await openTab(page, "What happened");
   await page.evaluate(() => window.terrarium.command("crash broker 2"));
   await page.evaluate(() => window.terrarium.advance(12));
   await until(page, (it) => it.scene.brokers.some((b) => b.process === "down"));
