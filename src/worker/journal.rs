@@ -104,5 +104,5 @@ fn seek_to_entry(entry: &Entry, run: &mut Run) {
 }
 
 fn advance(run: &mut Run, to: SimTime) {
-    while run.advance(to, &mut Vec::new()) {}
+    while run.advance(to, false, &mut Vec::new()) {}
 }

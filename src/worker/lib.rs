@@ -191,6 +191,7 @@ impl Worker {
             Instruction::SearchOptions { text } => self.search_alternatives(&text),
 
             Instruction::Advance { to } => self.start_task(Task::Advance(to)),
+            Instruction::Skip { to } => self.start_task(Task::Skip(to)),
             Instruction::FindEvent { within } => self.start_task(Task::Find(within)),
             Instruction::Step => self.start_task(Task::Step),
             Instruction::Seek { goal } => self.seek(goal),

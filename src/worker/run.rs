@@ -176,8 +176,9 @@ impl Run {
     }
 
     /// Advances toward `to`. Returns `false` once it has arrived.
-    pub(super) fn advance(&mut self, to: SimTime, frames: &mut Vec<StageFrame>) -> bool {
-        let (frame, has_arrived) = self.branches.open_mut().watch.play(to, &mut self.breakpoints);
+    pub(super) fn advance(&mut self, to: SimTime, is_skipping: bool, frames: &mut Vec<StageFrame>) -> bool {
+        let (watch, breakpoints) = (&mut self.branches.open_mut().watch, &mut self.breakpoints);
+        let (frame, has_arrived) = if is_skipping { watch.skip(to, breakpoints) } else { watch.play(to, breakpoints) };
         self.record_frame(frame, frames);
         !has_arrived
     }

@@ -22,6 +22,8 @@ const MAX_SLICE_FRAMES: usize = 1_000;
 pub(super) enum Task {
     /// Simulates up to a time.
     Advance(SimTime),
+    /// The same, without the details of a period that won't be shown.
+    Skip(SimTime),
     /// Simulates up to the next notable event, or at most up to a time.
     Find(SimTime),
     /// Takes one step.
@@ -37,7 +39,7 @@ impl Worker {
     /// Starts a task. A running task stops where it is, and every task is reported as done exactly once.
     pub(super) fn start_task(self: Rc<Self>, task: Task) {
         self.finish_seeking();
-        if let (Task::Advance(_), Some(run)) = (task, self.run.borrow_mut().as_mut()) {
+        if let (Task::Advance(_) | Task::Skip(_), Some(run)) = (task, self.run.borrow_mut().as_mut()) {
             run.start_lookahead();
         }
         self.started_tasks.update(|count| count + 1);
@@ -52,7 +54,7 @@ impl Worker {
         match self.task.take() {
             None => {}
             Some(Task::Seek(goal)) => self.notify(Notification::SeekFinished { goal, result: None }),
-            Some(Task::Advance(_) | Task::Find(_) | Task::Step) => self.send_frames(Vec::new(), true),
+            Some(Task::Advance(_) | Task::Skip(_) | Task::Find(_) | Task::Step) => self.send_frames(Vec::new(), true),
         }
     }
 
@@ -201,12 +203,12 @@ fn compute(run: &mut crate::run::Run, task: Task, worker: &Worker) -> (Vec<Stage
             run.step(&mut frames);
             return (frames, true);
         }
-        Task::Advance(to) | Task::Find(to) => to,
+        Task::Advance(to) | Task::Skip(to) | Task::Find(to) => to,
         Task::Seek(_) => panic!("seeks are handled by `seek_slice`"),
     };
     let started_ms = worker.clock_ms();
     let stops_at_event = matches!(task, Task::Find(_));
-    while run.advance(to, &mut frames) {
+    while run.advance(to, matches!(task, Task::Skip(_)), &mut frames) {
         if stops_at_event && frames.last().is_some_and(|frame| !frame.base.chapter.marks.is_empty()) {
             return (frames, true);
         }

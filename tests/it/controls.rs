@@ -1,13 +1,16 @@
 //! Tests the stage's cards and buttons: every one of them is a command that works.
 
 use crate::episodes::views::{act, starter};
-use kafka_terrarium::base::TopicPartition;
+use kafka_terrarium::base::{SimDuration, TopicPartition};
 use kafka_terrarium::view::Branches;
+use terrarium_base::reports::Situation;
 use terrarium_model::forms::member_line;
+use terrarium_model::picture::{Moment, Setup, draw};
 use terrarium_model::scene::Scene;
 use terrarium_model::stage::Selection;
 use terrarium_model::stage::cards::{Card, Protocol, card, settings_owner};
-use terrarium_model::stage::controls::{power_command, repairs};
+use terrarium_model::stage::controls::{leadership_command, power_command, repairs};
+use terrarium_model::tour::Cast;
 use terrarium_watch::history::WatchExt;
 use terrarium_watch::queries::settings;
 
@@ -120,4 +123,44 @@ fn the_power_button_crashes_and_then_starts_every_process() {
             assert_eq!(repairs(scene(&branches)).len(), repairs_left, "{command:?}");
         }
     }
+}
+
+#[test]
+fn an_idle_broker_can_be_given_a_partition_to_lead() {
+    let mut branches = starter("first");
+    let leads = |branches: &Branches, id| {
+        scene(branches).partitions.iter().any(|(tp, it)| &*tp.topic == "orders" && it.leader == Some(id))
+    };
+    assert_eq!(leadership_command(scene(&branches), 2), None);
+
+    for (line, broker, label) in [("restart broker 2", 2, "Elect preferred"), ("broker 4", 4, "Reassign orders-")] {
+        act(&mut branches, line, 15);
+        let command = card_of(&branches, &Selection::Broker(broker)).actions.pop().unwrap();
+        assert!(!leads(&branches, broker) && command.label.starts_with(label), "{command:?}");
+
+        act(&mut branches, &command.line, 10);
+        assert!(leads(&branches, broker), "{command:?}");
+    }
+}
+
+#[test]
+fn a_click_reaches_every_wire_and_the_topic() {
+    let branches = starter("first");
+    let (scene, situation) = (scene(&branches), &Situation::default());
+    let moment =
+        Moment { scene, situation, details: None, timeline: None, in_flight: &[], now: 2e7, hop: SimDuration(1) };
+    let picture = draw(moment, &Setup { width: 1_376.0, height: 746.0, cast: Cast::everyone(), ..Setup::default() });
+
+    // Some wires run on top of each other for part of their way.
+    for (link, _) in &picture.wires {
+        let paths = picture.wires.iter().filter(|(other, _)| other == link).map(|(_, path)| path);
+        assert!(paths.flatten().any(|(x, y)| picture.actor_at(*x, *y) == Some(link)), "{link:?}");
+    }
+    assert_eq!(picture.wires.len(), 6 + 6 + 6);
+
+    let title = picture.labels.iter().find(|label| label.text == "Topic: orders").unwrap().area;
+    assert_eq!(
+        picture.actor_at(title.center(), title.middle()).and_then(Selection::partition).unwrap().topic,
+        "orders".into()
+    );
 }

@@ -6,11 +6,11 @@ use yew::prelude::*;
 
 const PLAYBACK_SHORTCUTS: [(&str, &str); 9] = [
     ("Space", "Play or pause"),
-    ("← →", "Previous or next step (or event, if there are no steps or a panel is open)"),
+    ("← →", "Previous or next step (or event, if there are no steps or you chose Every event)"),
     ("PageUp PageDown", "Previous or next step of a scenario"),
     ("Shift ← →", "Previous or next notable event"),
     ("[ ]", "Slower or faster"),
-    ("A", "Auto-tempo: speed up quiet stretches, slow down for important events"),
+    ("A", "Auto speed: speed up quiet stretches, slow down for important events"),
     ("Ctrl Z", "Undo the last command"),
     ("Ctrl Shift Z", "Redo"),
     ("Home End", "On the timeline: go to the start or the end"),
@@ -28,7 +28,7 @@ const STAGE_SHORTCUTS: [(&str, &str); 7] = [
 
 const PAGE_SHORTCUTS: [(&str, &str); 8] = [
     ("E", "Explain the focused term. Tab moves into the card, and Esc closes it"),
-    ("1 to 9", "Open a tab below the stage"),
+    ("1 to 5", "Open one of the drawer’s tabs"),
     ("/", "Go to the terminal"),
     ("S", "Saved sessions"),
     ("W", "What if…? Change one thing in the past and compare"),

@@ -54,7 +54,11 @@ impl WorkerHealth {
     pub(super) fn on_instruction(&self, instruction: &Instruction) {
         if matches!(
             instruction,
-            Instruction::Advance { .. } | Instruction::FindEvent { .. } | Instruction::Step | Instruction::Seek { .. }
+            Instruction::Advance { .. }
+                | Instruction::Skip { .. }
+                | Instruction::FindEvent { .. }
+                | Instruction::Step
+                | Instruction::Seek { .. }
         ) {
             self.start_waiting();
         }

@@ -8,7 +8,7 @@ use std::cell::{Cell, RefCell};
 use terrarium_model::link::requests::{ExportSave, OpenLink, Save};
 use terrarium_model::link::{Instruction, Notice, Opened, SaveStatus, SavedSessionEntry};
 use terrarium_model::save::REPLACED;
-use terrarium_model::scenarios::{STORY_SEED, Scenario};
+use terrarium_model::scenarios::Scenario;
 
 /// How long a notice about a passing event stays on screen, in milliseconds.
 const BRIEF_NOTICE_MS: u32 = 20_000;
@@ -92,7 +92,6 @@ impl Session {
         self.metadata.pending_replaced.replace(Some(replaced));
         self.stepping.stops_at_last_step.take();
         self.lifecycle.is_restart_queued.set(self.lifecycle.stage.get() != WorkerStage::Opened);
-        let seed = seed.or(script.is_none().then_some(STORY_SEED));
         self.send(&Instruction::Restart { script: script.unwrap_or_else(|| FIRST_SCRIPT.into()), seed });
     }
 

@@ -62,6 +62,7 @@ impl PlaybackState {
         if matches!(
             message,
             Instruction::Advance { .. }
+                | Instruction::Skip { .. }
                 | Instruction::FindEvent { .. }
                 | Instruction::Step
                 | Instruction::Seek { .. }
@@ -339,7 +340,7 @@ impl Session {
         }
         let now = self.with_player(Player::now).unwrap_or_default();
         let to = SimTime((now + seconds.max(0.0) * 1e6) as u64);
-        self.send(&Instruction::Advance { to });
+        self.send(&Instruction::Skip { to });
     }
 
     pub(crate) fn set_speed(&self, speed: Speed) {

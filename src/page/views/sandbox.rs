@@ -333,10 +333,10 @@ impl SandboxView {
         let sender = &self.cluster.sender;
         let add = |addition: Addition| {
             let (icon, description) = match addition {
-                Addition::Broker => ("broker", "One more, without any replicas (B)"),
-                Addition::Topic => ("topic", "A new one, with several partitions (T)"),
+                Addition::Broker => ("broker", "Starts without any replicas (B)"),
+                Addition::Topic => ("topic", "Has several partitions (T)"),
                 Addition::Producer => ("producer", "Writes at a steady rate (P)"),
-                Addition::Consumer => ("consumer", "Reads on its own (C)"),
+                Addition::Consumer => ("consumer", "Reads without a group (C)"),
                 Addition::Group | Addition::ShareGroup => ("group", "Consumers that share the partitions (G)"),
             };
             Tool::new(icon, addition.label(), description, sender.callback(move |()| Action::Add(addition)))

@@ -41,7 +41,7 @@ pub(crate) fn notice_text(notice: &Notice) -> String {
                 [first, ..] => format!(" {} lines failed, starting with line {first}.", failed.len()),
             };
             format!(
-                "The script ran with seed {seed}.{outcome} Its output is in the terminal. To watch the run, go back on the timeline."
+                "The script ran with seed {seed}.{outcome} Its output is in the terminal. To watch the run, drag the play bar’s slider back."
             )
         }
         Notice::TourProblem { reason } => format!("The script ran, but its steps have a problem on line {reason}."),

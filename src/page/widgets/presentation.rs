@@ -62,7 +62,7 @@ pub(crate) fn slide(cluster: &Cluster, heading: impl FnOnce() -> Html, buttons: 
                         { "Try it here" }
                     </button>
                 }
-                { episode::toggle(cluster) }{ buttons() }<Buttons />
+                { episode::toggle(cluster) }if !cluster.presents_episode() { { buttons() } }<Buttons />
             </>
         }
     };

@@ -112,7 +112,22 @@ fn an_unfinished_episode_knows_how_far_to_skip() {
     assert!((41..=45).contains(&(deadline.since(branches.open().end()).as_millis() / 1_000)), "{deadline}");
 
     play(&mut branches, deadline + SimDuration::from_secs(5));
-    assert!(!latest(&branches).is_ongoing());
+    let view = latest(&branches);
+    assert!(!view.is_ongoing());
+
+    // The other member's partition is the last to recover, but the diagram starts with the crashed member's.
+    let rows = Vec::from_iter(view.outages[0].diagram.rows.iter().map(|row| row.text.split(" (").next().unwrap()));
+    assert_eq!(rows[..3], ["Last contact", "Crashed", "Removes bill-1"]);
+}
+
+#[test]
+fn an_earlier_outage_is_still_mentioned_when_another_fault_joins_its_episode() {
+    let (mut branches, first) = after("first", "crash broker 2", 15);
+    act(&mut branches, "crash broker 3", 15);
+
+    let (outage, length) = (&latest(&branches).outages[0], first.outages[0].length_text());
+    assert_eq!(outage.end, None);
+    assert_eq!(outage.notes, [format!("It also couldn’t write for {length}, starting at 11.4 s.")]);
 }
 
 #[test]

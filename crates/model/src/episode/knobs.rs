@@ -75,7 +75,7 @@ const TRADE_OFFS: [(&str, i64, &str); 22] = [
     (
         "max.poll.interval.ms",
         300_000,
-        "A shorter interval keeps a busy member from holding up the group, but it's removed and its records are processed again.",
+        "A shorter interval keeps a busy member from holding up the group, but that member is removed and its records are processed again.",
     ),
     ("topic.replication.factor", 3, FEWER_REPLICAS),
     ("log.replication.factor", 3, FEWER_REPLICAS),
@@ -93,7 +93,7 @@ const TRADE_OFFS: [(&str, i64, &str); 22] = [
 ];
 
 const FREQUENT_HEARTBEATS: &str =
-    "More frequent heartbeats spread the news of a rebalance sooner, but the coordinator has to handle more requests.";
+    "More frequent heartbeats tell members about a rebalance sooner, but the coordinator has to handle more requests.";
 
 const FEWER_REPLICAS: &str = "With fewer replicas, the internal topic needs fewer brokers, but losing one of them can take its coordinator down.";
 

@@ -9,6 +9,10 @@ use std::cmp::Reverse;
 
 const MAX_SEGMENTS: usize = 4;
 
+/// A client's other outages in the same episode get a sentence each, if they're at least this long.
+const MIN_MENTIONED: SimDuration = SimDuration::from_secs(2);
+const MAX_MENTIONED: usize = 2;
+
 const SAMPLE_SIZE: usize = 3;
 
 const MAX_OUTAGES: usize = 12;
@@ -27,7 +31,7 @@ pub struct Outage {
     pub headline: String,
     /// For example, `P0–P2`.
     pub partitions: String,
-    /// The first few partitions of its last stall.
+    /// The first few partitions of its first stall.
     pub sample: Vec<TopicPartition>,
     pub start: SimTime,
     pub end: Option<SimTime>,
@@ -102,13 +106,27 @@ impl Outage {
 /// Returns each client's longest outage: producers first, and then those with the most partitions.
 pub fn outages(episode: &Episode, now: SimTime, names: &dyn Names) -> Vec<Outage> {
     let by_client = episode.stalls.chunk_by(|a, b| (a.kind, &a.client) == (b.kind, &b.client));
-    let mut longest = Vec::from_iter(by_client.map(|stalls| longest_run(stalls, now)));
-    longest.order_by_key(|run| (run[0].kind, Reverse(partitions(run).len())));
-    longest.into_iter().take(MAX_OUTAGES).map(|run| outage(episode, run, now, names)).collect()
+    let mut all = Vec::from_iter(by_client.map(|stalls| runs(stalls, now)));
+    all.order_by_key(|runs| (runs[0][0].kind, Reverse(partitions(runs[0]).len())));
+
+    let outage = |runs: Vec<&[Stall]>| {
+        let mut outage = outage(episode, runs[0], now, names);
+        let others = runs[1..].iter().filter(|run| run_length(run, now) >= MIN_MENTIONED).take(MAX_MENTIONED);
+        outage.notes.extend(others.map(|run| {
+            let (length, start) = (format_seconds(run_length(run, now).0, 1), format_seconds(run[0].start.0, 1));
+            format!("It also couldn’t {} for {length}, starting at {start}.", run[0].kind.verb())
+        }));
+        outage
+    };
+    all.into_iter().take(MAX_OUTAGES).map(outage).collect()
 }
 
-/// Returns the longest run of overlapping stalls. An unfinished one matters more than any other.
-fn longest_run(stalls: &[Stall], now: SimTime) -> &[Stall] {
+fn run_length(run: &[Stall], now: SimTime) -> SimDuration {
+    last_to_end(run).end.unwrap_or(now).since(run[0].start)
+}
+
+/// Returns the runs of overlapping stalls, longest first. An unfinished one matters more than any other.
+fn runs(stalls: &[Stall], now: SimTime) -> Vec<&[Stall]> {
     let mut runs = Vec::new();
     let (mut first, mut end) = (0, SimTime::ZERO);
     for (index, stall) in stalls.iter().enumerate() {
@@ -120,11 +138,8 @@ fn longest_run(stalls: &[Stall], now: SimTime) -> &[Stall] {
     }
     runs.push(&stalls[first..]);
 
-    let rank = |run: &&[Stall]| {
-        let last = last_to_end(run);
-        (last.end.is_none(), last.end.unwrap_or(now).since(run[0].start))
-    };
-    runs.into_iter().rev().max_by_key(rank).expect("a client has a stall")
+    runs.order_by_key(|run| (last_to_end(run).end.is_some(), Reverse(run_length(run, now)), run[0].start));
+    runs
 }
 
 fn last_to_end(stalls: &[Stall]) -> &Stall {
@@ -159,14 +174,22 @@ fn outage(episode: &Episode, mut run: &[Stall], now: SimTime, names: &dyn Names)
         subject: last.subject.clone(),
         headline,
         partitions: partitions_text(run),
-        sample: last.partitions.iter().take(SAMPLE_SIZE).cloned().collect(),
+        sample: run[0].partitions.iter().take(SAMPLE_SIZE).cloned().collect(),
         start,
         end: last.end,
         length,
-        diagram: Diagram::new(&episode.causes, last, &segments, names),
+        diagram: Diagram::new(&episode.causes, &with_beginning(last, &run[0]), &segments, names),
         segments,
         notes,
     }
+}
+
+/// Adds what happened to the first stall before the last one started, such as the crash that led to a rebalance.
+fn with_beginning(last: &Stall, first: &Stall) -> Stall {
+    let earlier = first.milestones.iter().filter(|it| it.at < last.start && !last.milestones.contains(it));
+    let mut milestones = Vec::from_iter(earlier.chain(&last.milestones).cloned());
+    milestones.order_by_key(|milestone| (milestone.at, milestone.event));
+    Stall { milestones, causes: [&first.causes[..], &last.causes].concat(), ..last.clone() }
 }
 
 /// Returns the waits of the stall that ends last. Before that one starts, they come from the earlier ones.

@@ -44,7 +44,7 @@ impl RerunResult {
 
         match (original.end, rerun.end) {
             (None, None) => format!("`{client}` is *still waiting* in both runs."),
-            (_, None) => format!("`{client}` is *still waiting* after {after}, instead of {before}."),
+            (_, None) => format!("`{client}` is *still waiting* after {after}. In the original, it waited {before}."),
             (None, _) => format!("`{client}` waited *{after}*. In the original, it’s still waiting."),
             _ if original.length.0.abs_diff(rerun.length.0) <= noise => format!("`{client}` waited *about as long*."),
             _ => format!("`{client}` waited *{after}* instead of {before}."),

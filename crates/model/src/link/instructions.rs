@@ -56,6 +56,8 @@ pub enum Instruction {
     },
     /// Simulates up to the given time.
     Advance { to: SimTime },
+    /// The same, for a period that the page jumps over instead of playing it.
+    Skip { to: SimTime },
     /// Jumps to another point in history.
     Seek { goal: Goal },
     /// Simulates up to the next notable event, but no further than `within`.

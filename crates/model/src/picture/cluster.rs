@@ -13,7 +13,8 @@ use crate::text::{count, format_duration};
 
 const DOOR: &str = "M-.55 1V-.45A.55 .55 0 0 1 .55-.45V1zM.25 .15V.16";
 
-pub(super) fn draw_cluster_box(sketch: &mut Sketch, view: &View, layout: &Layout, cluster_box: &ClusterBox) {
+/// Returns the area of its title.
+pub(super) fn draw_cluster_box(sketch: &mut Sketch, view: &View, layout: &Layout, cluster_box: &ClusterBox) -> Rect {
     let (area, r) = (cluster_box.area, cluster_box.radius);
     sketch.fill(Shape::Box(Rect::new(area.center() - 18.0, area.y - 8.0, 36.0, 10.0), [8.0, 8.0, 0.0, 0.0]), "soil");
     let edge = Stroke { color: "glass-edge", width: 2.0, dash: None };
@@ -62,7 +63,9 @@ pub(super) fn draw_cluster_box(sketch: &mut Sketch, view: &View, layout: &Layout
     .fit_width(area.w - 20.0);
     // On a phone, a group's messages cross the bottom of the cluster box.
     let is_on_top = view.is_phone && view.cast.coordinator && !view.cast.controller && !view.client_groups.is_empty();
-    sketch.label(title, (area.center(), if is_on_top { area.y - 2.0 } else { base.middle() }), Align::Center);
+    let title_center = (area.center(), if is_on_top { area.y - 2.0 } else { base.middle() });
+    let title_area = title.area(title_center, Align::Center);
+    sketch.label(title, title_center, Align::Center);
     if cluster_box.brokers.is_empty() {
         sketch.label(
             Text::new("No brokers yet", Rank::Status),
@@ -87,6 +90,7 @@ pub(super) fn draw_cluster_box(sketch: &mut Sketch, view: &View, layout: &Layout
     if let Some(area) = cluster_box.dots_area {
         draw_partition_dots(sketch, view, cluster_box, area);
     }
+    title_area
 }
 
 fn cluster_title(view: &View, side: usize) -> String {

@@ -53,6 +53,9 @@ pub const MIN_FONT_SIZE: f64 = 13.0;
 /// The minimum width and height of a picture.
 const MIN_SIZE: (f64, f64) = (260.0, 200.0);
 
+/// A click selects a wire from this far away.
+const WIRE_REACH: f64 = 7.0;
+
 /// How much detail the stage shows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Detail {
@@ -165,6 +168,8 @@ pub struct Picture {
     pub ops: Vec<Op>,
     /// Where each selectable thing is, from back to front.
     pub actors: Vec<(Selection, Rect)>,
+    /// The path of each wire that can be selected, with its link.
+    pub wires: Vec<(Selection, Vec<Point>)>,
     /// Where each record is: its partition, broker, and offset.
     pub records: Vec<((TopicPartition, i32, i64), Rect)>,
     /// What the arrow keys reach, row by row.
@@ -211,9 +216,13 @@ impl Picture {
         self.aliases.iter().fold(caption.to_owned(), replace)
     }
 
-    /// Returns the frontmost selectable thing at a position.
+    /// Returns the frontmost selectable thing at a position, or else the link of a wire that's near it.
     pub fn actor_at(&self, x: f64, y: f64) -> Option<&Selection> {
-        self.actors.iter().rev().find(|(_, area)| area.holds(x, y)).map(|(actor, _)| actor)
+        let wire = || {
+            let distances = self.wires.iter().map(|(link, path)| (link, wires::distance_to_path((x, y), path)));
+            Some(distances.filter(|(_, distance)| *distance <= WIRE_REACH).min_by(|a, b| a.1.total_cmp(&b.1))?.0)
+        };
+        self.actors.iter().rev().find(|(_, area)| area.holds(x, y)).map(|(actor, _)| actor).or_else(wire)
     }
 
     /// Returns the area of a selectable thing.
@@ -251,9 +260,8 @@ pub fn draw(moment: Moment<'_>, setup: &Setup) -> Picture {
     let wires = Wires { view, layout, quorum_panels: &quorum_panels };
     let mut sketch = Sketch::new(setup.width, layout.height);
     let s = &mut sketch;
-    for cluster_box in &layout.cluster_boxes {
-        cluster::draw_cluster_box(s, view, layout, cluster_box);
-    }
+    let titles = Vec::from_iter(layout.cluster_boxes.iter().map(|it| cluster::draw_cluster_box(s, view, layout, it)));
+    let title_area = titles.first().copied().filter(|_| titles.len() == 1);
     clients::draw_group_frames(s, view, layout);
     for broker_panel in &layout.broker_panels {
         cluster::draw_broker_background(s, view, layout, broker_panel);
@@ -293,6 +301,15 @@ pub fn draw(moment: Moment<'_>, setup: &Setup) -> Picture {
             matches!(setup.selected, Some(Selection::Controller(_) | Selection::ZooKeeper(_) | Selection::Packet(_)));
         let outline = |s: &mut Sketch| s.stroke(rounded(area.grown(3.0), 14.0), "select", 2.5);
         if is_on_top { s.behind_labels(outline) } else { s.insert(background, outline) }
+    }
+    let selected_wires = s.picture.wires.iter().filter(|(link, _)| Some(link) == setup.selected.as_ref());
+    for path in Vec::from_iter(selected_wires.map(|(_, path)| path.clone())) {
+        s.insert(background, |s| s.faded(0.4, |s| s.stroke(Shape::Line(path), "select", 6.0)));
+    }
+
+    // A topic's settings are on the card of any of its partitions.
+    if let Some((title, tp)) = title_area.zip(view.focus).filter(|_| !view.is_guided() && !view.cast.from_outside) {
+        s.add_actor(Selection::Partition(tp.clone()), title);
     }
     s.picture.rows = navigation_rows(view, layout, &quorum_panels, &s.picture);
     sketch.finish(setup.detail.max_labels())

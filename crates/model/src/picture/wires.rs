@@ -40,6 +40,16 @@ fn distance(a: Point, b: Point) -> f64 {
     ((a.0 - b.0) * (a.0 - b.0) + (a.1 - b.1) * (a.1 - b.1)).sqrt()
 }
 
+/// Returns the distance from a point to the nearest part of a path.
+pub(super) fn distance_to_path(point: Point, path: &[Point]) -> f64 {
+    let to_segment = |ends: &[Point]| {
+        let (from, (dx, dy)) = (ends[0], (ends[1].0 - ends[0].0, ends[1].1 - ends[0].1));
+        let along = ((point.0 - from.0) * dx + (point.1 - from.1) * dy) / (dx * dx + dy * dy).max(f64::EPSILON);
+        distance(point, (from.0 + dx * along.clamp(0.0, 1.0), from.1 + dy * along.clamp(0.0, 1.0)))
+    };
+    path.windows(2).map(to_segment).fold(f64::MAX, f64::min)
+}
+
 pub(super) fn path_length(points: &[Point]) -> f64 {
     points.windows(2).map(|pair| distance(pair[0], pair[1])).sum()
 }
@@ -436,6 +446,10 @@ impl Wires<'_> {
         progress: f64,
     ) -> Option<Point> {
         let view = self.view;
+        if !view.is_guided() {
+            sketch.picture.wires.push((Selection::link(ends.0, ends.1), points.clone()));
+        }
+
         let (is_down, is_cut) =
             (!view.process(ends.1).is_up(), !view.cast.from_outside && self.looks_cut(ends.0, ends.1));
         if is_down || is_cut {

@@ -1,6 +1,6 @@
 //! The small card that a click on the stage opens: a few settings and a few actions, each a script command.
 
-use super::controls::{Command, power_command};
+use super::controls::{Command, leadership_command, power_command, size_commands};
 use super::{Selection, node_words};
 use crate::base::format::format_config_duration;
 use crate::base::{SimDuration, TopicPartition};
@@ -86,7 +86,7 @@ impl Protocol {
         match self {
             Self::Eager => "Every member stops",
             Self::Cooperative => "Only the moving partitions stop",
-            Self::Consumer => "The coordinator moves them",
+            Self::Consumer => "The coordinator assigns them",
         }
     }
 
@@ -206,7 +206,7 @@ fn host_card(id: u32, scene: &Scene, settings: Option<&Settings>) -> Option<Card
     match (host.role, settings) {
         (Role::Producer, Some(settings)) => {
             card.controls = producer_controls(host, settings);
-            card.actions.push(command("Send one", format!("send {} value=hello", host.name)));
+            card.actions.push(command("Send a record", format!("send {} value=hello", host.name)));
         }
         (Role::Consumer, Some(settings)) => {
             card.controls = consumer_controls(host, settings);
@@ -216,8 +216,9 @@ fn host_card(id: u32, scene: &Scene, settings: Option<&Settings>) -> Option<Card
         (role, _) if role.is_server() => {
             card.controls = server_controls(host, &node);
             let pause = command("Pause (GC)", format!("pause {node}"));
-            let power_loss = command("Cut power", format!("power-loss {node}"));
-            card.actions.extend([command("Shut down", format!("stop {node}")), restart, pause, power_loss]);
+            let lead = if let Role::Broker(id) = role { leadership_command(scene, id) } else { None };
+            let last = lead.unwrap_or_else(|| command("Cut power", format!("power-loss {node}")));
+            card.actions.extend([command("Shut down", format!("stop {node}")), restart, pause, last]);
         }
         _ => card.actions.push(restart),
     }
@@ -283,6 +284,9 @@ fn group_card(id: &Arc<str>, scene: &Scene, settings: Option<&Settings>) -> Card
 
     let is_running = group_hosts(scene, id).any(|(_, host)| host.process.is_up());
     let Some(settings) = settings.filter(|_| is_running) else { return card };
+    let (_, fewer, more) = size_commands(scene, id);
+    card.actions.extend(more.map(|it| command("Add a member", it.line)));
+    card.actions.extend(fewer.map(|it| command("Remove one", it.line)));
     card.actions.push(command("Rolling restart", format!("roll group {group}")));
 
     if view.is_some_and(|view| !view.is_share()) {
@@ -312,7 +316,7 @@ fn protocol_controls(group: &str, scene: &Scene, settings: &Settings) -> Vec<Con
     let option = |it: Protocol| command(it.label(), format!("restart group {group} {}", it.flags()));
     let protocols = Control {
         label: "Protocol".into(),
-        note: "Restarts all",
+        note: "Restarts all members",
         style: ControlStyle::Segments,
         value: protocol.label().into(),
         current: Protocol::available(scene).position(|it| it == protocol),
@@ -380,7 +384,7 @@ fn link_card(a: u32, b: u32, scene: &Scene) -> Option<Card> {
     let actions = vec![
         command("Cut", format!("cut {ends}")),
         command("Cut one way", format!("cut {ends} --one-way")),
-        command("Reset", format!("reset {ends}")),
+        command("Reset connections", format!("reset {ends}")),
     ];
     Some(Card { title, controls: vec![latency], actions })
 }

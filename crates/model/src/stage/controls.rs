@@ -3,7 +3,7 @@
 use super::{Rect, Selection, node_words};
 use crate::forms::{group_hosts, member_line};
 use crate::picture::Picture;
-use crate::scene::{Process, Role, Scene, is_real_client};
+use crate::scene::{Process, Role, Scene, is_real_client, is_system_topic};
 use crate::text::quoted;
 
 /// The diameters of a button, in the picture's units.
@@ -49,6 +49,48 @@ pub fn repairs(scene: &Scene) -> Vec<Command> {
     let starts = scene.hosts.iter().filter(is_down).filter_map(|(host, _)| power_command(scene, *host));
     let heal = Command { label: "Heal all links".into(), line: "heal".into() };
     starts.chain(scene.links.values().any(|link| link.cut).then_some(heal)).collect()
+}
+
+/// Returns the command that would make a running broker a leader, if it leads none of the user's partitions.
+pub fn leadership_command(scene: &Scene, broker: i32) -> Option<Command> {
+    let partitions = || scene.partitions.iter().filter(|(tp, it)| !is_system_topic(&tp.topic) && it.adding.is_empty());
+    let led_by = |id: i32| partitions().filter(|(_, it)| it.leader == Some(id)).count();
+    let is_ready = scene.brokers.get(&broker).is_some_and(|it| !it.fenced) && scene.broker_process(broker).is_up();
+    if !is_ready || scene.clusters.is_some() || led_by(broker) > 0 {
+        return None;
+    }
+
+    if let Some((_, preferred)) = partitions().find(|(_, it)| it.replicas.first() == Some(&broker)) {
+        let line = "kafka-leader-election.sh --election-type preferred --all-topic-partitions".into();
+        return preferred.isr.contains(&broker).then(|| Command { label: "Elect preferred leaders now".into(), line });
+    }
+
+    // It takes the place of the busiest leader. If it's a follower already, the two only change places.
+    let busiest = scene.brokers.keys().copied().max_by_key(|id| led_by(*id))?;
+    let (tp, partition) = partitions().find(|(_, it)| it.leader == Some(busiest))?;
+    let replaced = if partition.replicas.contains(&broker) { broker } else { busiest };
+    let replicas =
+        Vec::from_iter([broker].into_iter().chain(partition.replicas.iter().copied().filter(|id| *id != replaced)));
+
+    let plan = format!(
+        r#"{{"version":1,"partitions":[{{"topic":"{}","partition":{},"replicas":{replicas:?}}}]}}"#,
+        tp.topic, tp.partition
+    );
+    let line = format!("echo '{plan}' | kafka-reassign-partitions.sh --execute --reassignment-json-file /dev/stdin");
+    Some(Command { label: format!("Reassign {tp} to broker {broker}"), line })
+}
+
+/// Returns the number of a group's running members, and the commands that make it one smaller and one larger.
+pub(super) fn size_commands(scene: &Scene, group: &str) -> (usize, Option<Command>, Option<Command>) {
+    let is_closing = |name: &str| scene.consumers.get(name).is_some_and(|consumer| consumer.is_closing);
+    let running =
+        Vec::from_iter(group_hosts(scene, group).filter(|(_, it)| it.process.is_up() && !is_closing(&it.name)));
+    let newest = running.iter().rfind(|(_, host)| host.process == Process::Running);
+
+    let fewer =
+        newest.map(|(_, it)| Command { label: format!("Shut down {}", it.name), line: format!("close {}", it.name) });
+    let more = member_line(scene, group, None).map(|line| Command { label: format!("Add a member to {group}"), line });
+    (running.len(), fewer, more)
 }
 
 /// Returns each button with its area, in the picture's units.
@@ -109,12 +151,7 @@ fn power_button(scene: &Scene, actor: &Selection, area: Rect, picture: &Picture)
 
 fn size_button(scene: &Scene, group: &str, area: Rect, picture: &Picture) -> Option<(Button, Rect)> {
     group_hosts(scene, group).next()?;
-    let running = Vec::from_iter(group_hosts(scene, group).filter(|(_, host)| host.process.is_up()));
-    let newest = running.iter().rfind(|(_, host)| host.process == Process::Running);
-
-    let fewer =
-        newest.map(|(_, it)| Command { label: format!("Shut down {}", it.name), line: format!("close {}", it.name) });
-    let more = member_line(scene, group, None).map(|line| Command { label: format!("Add a member to {group}"), line });
+    let (size, fewer, more) = size_commands(scene, group);
 
     let at = |x: f64, y: f64| Rect::new(x - 42.0, y.min(picture.height - 13.0) - 12.0, 84.0, 24.0);
     let candidates = [
@@ -124,10 +161,7 @@ fn size_button(scene: &Scene, group: &str, area: Rect, picture: &Picture) -> Opt
         at(area.center(), area.bottom() + 8.0),
     ];
     let reserved = picture.size_buttons.iter().find(|(id, _)| **id == *group).map(|(_, place)| *place);
-    Some((
-        Button::Size { size: running.len(), fewer, more },
-        reserved.unwrap_or_else(|| first_free(picture, candidates)),
-    ))
+    Some((Button::Size { size, fewer, more }, reserved.unwrap_or_else(|| first_free(picture, candidates))))
 }
 
 fn rack_button(scene: &Scene, rack: &str) -> Button {

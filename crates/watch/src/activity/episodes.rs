@@ -314,9 +314,9 @@ impl Names for Reader<'_> {
             Some("crash") => "Crashed",
             Some("power-loss") => "Lost power",
             Some("pause") => "Paused",
-            Some("stop" | "close") => "Shuts down",
-            Some("restart" | "roll") => "Restarts",
-            Some("consumer" | "clone" | "start") => "Starts",
+            Some("stop" | "close") => "Shut down",
+            Some("restart" | "roll") => "Restarted",
+            Some("consumer" | "clone" | "start") => "Started",
             _ => cause.command.split(" --").next().unwrap_or_default(),
         };
         effect.into()

@@ -62,6 +62,8 @@ pub struct Watch {
     /// Snapshots from the start of the last few batches, which make it cheap to rewind to the time on screen.
     recent_snapshots: Vec<Snapshot>,
     last_notable_at: SimTime,
+    /// The first event of a skip that hasn't been followed by an ordinary frame yet.
+    first_skipped: Option<EventId>,
     /// The earlier moment that the last question was about.
     question_snapshot: RefCell<Option<Snapshot>>,
     /// The step count and time up to which history has been shown, or at which a command was run.
@@ -152,6 +154,7 @@ impl Watch {
             pending_seek: None,
             recent_snapshots: Vec::new(),
             last_notable_at,
+            first_skipped: None,
             question_snapshot: RefCell::default(),
             shown_until,
             tour,
@@ -261,7 +264,10 @@ impl Watch {
 
     /// Builds the next playback frame for the page from new trace events.
     fn build_frame(&mut self, events: &[TraceEvent]) -> Option<StageFrame> {
-        let frame = self.observer.next_frame(self.session.world(), events);
+        let mut frame = self.observer.next_frame(self.session.world(), events);
+        if !self.observer.is_skipping {
+            self.list_skipped_events(&mut frame.base);
+        }
         if frame.base.news.is_some() {
             self.last_notable_at = frame.base.position.at;
         }
@@ -280,8 +286,21 @@ impl Watch {
             events: events_now.clone(),
         });
         limits::trim_snapshots(&mut self.ladder, world);
-        let has_changes = !frame.base.delta.is_empty() || frame.details.is_some() || frame.situation.is_some();
+        let has_news = !frame.base.delta.is_empty() || !frame.base.lines.is_empty();
+        let has_changes = has_news || frame.details.is_some() || frame.situation.is_some();
         (!events.is_empty() || has_changes).then_some(frame)
+    }
+
+    /// Puts the last messages and log lines of a skip before a frame's own, so that the lists end as they would have.
+    fn list_skipped_events(&mut self, frame: &mut Frame) {
+        let Some(first) = self.first_skipped.take() else { return };
+        let skipped = self.events.iter().filter(|event| event.id >= first);
+        let earlier = self.observer.recall_with(skipped, |event| EventDetails::of(event, self.session.world()));
+
+        frame.sent.splice(0..0, earlier.sent);
+        frame.lines.splice(0..0, earlier.lines);
+        frame.delayed.splice(0..0, earlier.delayed);
+        frame.lost.splice(0..0, earlier.lost);
     }
 
     /// Takes a snapshot of the session, which a seek can return to.
@@ -374,6 +393,7 @@ impl Watch {
         session.set_runtime(self.session.runtime());
         self.session = session;
         self.events = events;
+        self.first_skipped = None;
         self.last_notable_at = self.session.world().now();
         self.observer.rebuild(self.session.world(), digest);
         let mut frame = self.recent_frame();
@@ -393,6 +413,9 @@ pub trait WatchExt {
     /// Advances toward `to` by one turn, or by several if `to` is so far away that playback must be fast-forwarding. Returns
     /// the frame and whether it arrived. A turn that hits a breakpoint ends the frame and counts as arriving.
     fn play(&mut self, to: SimTime, breakpoints: &mut Breakpoints) -> (Option<StageFrame>, bool);
+
+    /// Like [`Self::play`], for a period that won't be shown at all. Only its last messages and log lines are listed.
+    fn skip(&mut self, to: SimTime, breakpoints: &mut Breakpoints) -> (Option<StageFrame>, bool);
 
     /// Advances the simulation by one step.
     fn step_frame(&mut self) -> Option<StageFrame>;
@@ -450,6 +473,21 @@ impl WatchExt for Watch {
         self.advance_turns(to, max_span, breakpoints)
     }
 
+    fn skip(&mut self, to: SimTime, breakpoints: &mut Breakpoints) -> (Option<StageFrame>, bool) {
+        // A breakpoint can end it anywhere.
+        if to.since(self.position().at) <= UNWATCHED_THRESHOLD || !breakpoints.is_empty() {
+            return self.advance_turns(to, UNWATCHED_STRIDE, breakpoints);
+        }
+
+        self.first_skipped.get_or_insert(EventId(self.session.world().event_count()));
+        self.observer.is_skipping = true;
+        let (frame, has_stopped) = self.advance_turns(to - UNWATCHED_THRESHOLD, UNWATCHED_STRIDE, breakpoints);
+        self.observer.is_skipping = false;
+
+        // A session that has reached a limit stops early.
+        (frame, has_stopped && self.position().at < to - UNWATCHED_THRESHOLD)
+    }
+
     fn step_frame(&mut self) -> Option<StageFrame> {
         self.session.step();
         self.shown_until = self.shown_until.max(steps_and_time(&self.session));
@@ -476,7 +514,8 @@ impl WatchExt for Watch {
                         .next_back()
                         .is_some_and(|last| last.at > self.position().at)
                 {
-                    output.stderr += "The logs end at this moment. The Logs tab also has the later lines.\n";
+                    output.stderr +=
+                        "The logs end at this moment. The Logs page, under Events, also has the later lines.\n";
                 }
                 return Ok((reply, None, None));
             }

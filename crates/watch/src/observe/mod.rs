@@ -33,7 +33,7 @@ mod traffic;
 mod zookeeper;
 
 use crate::messages::{api_label, is_metadata};
-use crate::narrate::{PreviousPartitions, changed_partition, event_line, mark_breach_in, mark_event};
+use crate::narrate::{PreviousPartitions, changed_partition, event_line, is_marked, mark_breach_in, mark_event};
 use crate::script::{EventDetails, Fault, Statement, unchecked_reason};
 use crate::storage::DiskFault;
 pub(crate) use details::WantedDetails;
@@ -82,6 +82,8 @@ pub struct Observer {
     zxid: Option<i64>,
     /// The readouts of the settings that a lesson shows.
     settings: Vec<Readout>,
+    /// Whether frames leave out the messages and the log lines, which take longer to describe than to simulate.
+    pub(crate) is_skipping: bool,
 }
 
 /// What a step may have changed.
@@ -197,7 +199,16 @@ impl Observer {
             delta.laws = Some(guarantees);
         }
         for event in events {
+            match event.kind {
+                TraceKind::Lost { .. } | TraceKind::Delayed { .. } | TraceKind::Fact(_) => {}
+                _ if self.is_skipping && !is_marked(event) => continue,
+                _ => {}
+            }
             self.add_to_frame(event, &EventDetails::of(event, world), &before, &mut frame);
+        }
+        if self.is_skipping {
+            frame.sent.clear();
+            frame.lines.clear();
         }
         frame.chapter.marks.extend(broken.marks);
         frame.news = NotableEvent::greatest(

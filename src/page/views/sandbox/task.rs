@@ -67,7 +67,7 @@ fn instructions(cluster: &Cluster, module: u32, file: &str, task: &OpenTask<'_>)
     let directions = match task.program() {
         Some(_) => "Edit the program. The tests deploy it in three new clusters with faults that you haven’t seen.",
         None => {
-            "Work in the terminal (on a phone, it’s under Tools, then Panels). The tests copy your cluster three times, and add faults that you haven’t seen."
+            "Work in the terminal (on a phone, it’s under Tools). The tests copy your cluster three times, and add faults that you haven’t seen."
         }
     };
     let hint = |(n, text): (usize, &str)| html! { <details><summary>{ format!("Hint {}", n + 1) }</summary>{ paragraph(text) }</details> };

@@ -165,7 +165,7 @@ fn diverged_logs(logs: &DivergedLogs) -> Html {
     let [old, new] = logs.brokers;
     html! {
         <table class="diverged">
-            <caption>{ format!("{}. The producers had an acknowledgment for {} of the lost records.", logs.partition, logs.acknowledged) }</caption>
+            <caption>{ format!("{}: {} of the lost records had been acknowledged.", logs.partition, logs.acknowledged) }</caption>
             <thead><tr>
                 <th scope="col">{ "Offset" }</th>
                 <th scope="col"><b>{ format!("Broker {old}") }</b>{ " old leader" }</th>

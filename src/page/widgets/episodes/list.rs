@@ -12,7 +12,7 @@ use crate::widgets::stage::suggestions::Suggestion;
 use crate::widgets::text::plain_prose;
 use terrarium_model::episode::{EpisodeEntry, EpisodeList};
 use terrarium_model::route::Dialog;
-use terrarium_model::stage::controls::{Command, repairs};
+use terrarium_model::stage::controls::{Command, leadership_command, repairs};
 use terrarium_model::text::{capitalize, curl_apostrophes};
 use yew::prelude::*;
 
@@ -86,10 +86,27 @@ pub(super) fn notices(cluster: &Cluster, list: &EpisodeList) -> Html {
             <section class="notices">
                 <h3>{ "Waiting or idle now" }</h3>
                 <ul>{ for list.notices.iter().take(MAX_NOTICES).map(item) }</ul>
-                if others > 0 { <p class="q">{ format!("There are {others} more. Click anything to see why it’s waiting.") }</p> }
+                { leadership_buttons(cluster) }
+                if others > 0 { <p class="q">{ format!("And {others} more. Click anything to see why it’s waiting.") }</p> }
             </section>
         }
     }
+}
+
+/// Renders the buttons that give idle brokers something to lead.
+fn leadership_buttons(cluster: &Cluster) -> Html {
+    let commands = cluster.session.with_player(|player| {
+        let (scene, is_live) = (player.scene(), player.tip().is_none());
+        let brokers = scene.brokers.keys().filter(|_| is_live);
+        Vec::from_iter(brokers.filter_map(|id| leadership_command(scene, *id)).take(2))
+    });
+    let mut commands = commands.unwrap_or_default();
+    commands.dedup();
+
+    let button = |Command { label, line }: Command| {
+        html! { <button class="btn line" onclick={cluster.sender.callback(move |_| Action::RunCommand(line.clone()))}>{ label }</button> }
+    };
+    html! { if !commands.is_empty() { <div class="button-row">{ for commands.into_iter().map(button) }</div> } }
 }
 
 /// Renders the button that fast-forwards past a deadline, unless that has passed.

@@ -70,6 +70,7 @@ fn bars(cluster: &Cluster, original: &Outage, rerun: Option<&Outage>) -> Html {
 
 pub(super) fn trade_off(cluster: &Cluster, rerun: &Rerun) -> Html {
     let (sender, knob) = (&cluster.sender, &rerun.knob);
+    let original = knob.choices.iter().find(|choice| choice.what_if.is_none()).map_or(&knob.value, |it| &it.label);
     let sides = Sides::Branches([rerun.parent, rerun.branch.unwrap_or(rerun.parent)]);
     html! {
         <div class="trade-off">
@@ -77,7 +78,7 @@ pub(super) fn trade_off(cluster: &Cluster, rerun: &Rerun) -> Html {
             <p><b>{ "Trade-off: " }</b>{ plain_prose(&terrarium_model::text::curl_apostrophes(knob.trade_off)) }</p>
             <div class="button-row">
                 <button class="btn keep" onclick={sender.callback(|_| EpisodeAction::Keep(true))}>{ format!("Keep {}", rerun.value) }</button>
-                <button class="btn line" onclick={sender.callback(|_| EpisodeAction::Keep(false))}>{ format!("Back to {}", knob.value) }</button>
+                <button class="btn line" onclick={sender.callback(|_| EpisodeAction::Keep(false))}>{ format!("Back to {original}") }</button>
                 <button class="link" onclick={sender.callback(move |_| Action::Open(Dialog::Compare(sides)))}>{ "Watch side by side" }</button>
             </div>
         </div>

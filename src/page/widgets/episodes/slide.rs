@@ -30,7 +30,8 @@ pub(crate) fn toggle(cluster: &Cluster) -> Html {
     let onclick = cluster.sender.callback(move |_| Action::Tab(if is_open { Tab::Closed } else { Tab::Episodes }));
     html! {
         if !cluster.sections().is_empty() && cluster.episode_list().open.is_some() {
-            <button class="btn line" {onclick} onmousedown={keep_focus()} aria-pressed={is_open.to_string()}>{ "What happened" }</button>
+            <button class="btn line" {onclick} onmousedown={keep_focus()} aria-pressed={is_open.to_string()}
+                title="Show what happened, and where the time went">{ "Why?" }</button>
         }
     }
 }

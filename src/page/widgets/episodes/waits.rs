@@ -128,7 +128,7 @@ pub(super) fn values(props: &Props) -> Html {
         set_invalid.set(choice.is_none());
         choice.into_iter().for_each(|choice| submit.emit(choice));
     };
-    let example = if props.knob.name.ends_with(".ms") { "Such as 6 s" } else { "A whole number" };
+    let example = if props.knob.name.ends_with(".ms") { "a duration, such as 6 s" } else { "a whole number" };
 
     html! {
         <div class="chooser">
@@ -142,8 +142,8 @@ pub(super) fn values(props: &Props) -> Html {
                     { for props.knob.choices.iter().map(item) }
                     if props.knob.takes_any_number() {
                         <form {onsubmit}>
-                            <label><b>{ "Other" }</b><input ref={input} placeholder={example} aria-invalid={is_invalid.to_string()} /></label>
-                            if *is_invalid { <p class="bad" role="alert">{ format!("That isn’t a valid value. {example}.") }</p> }
+                            <label><b>{ "Other" }</b><input ref={input} placeholder={if props.knob.name.ends_with(".ms") { "Such as 6 s" } else { "A whole number" }} aria-invalid={is_invalid.to_string()} /></label>
+                            if *is_invalid { <p class="bad" role="alert">{ format!("Invalid value: expected {example}.") }</p> }
                         </form>
                     }
                 </div>

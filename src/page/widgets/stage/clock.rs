@@ -71,13 +71,13 @@ fn speed_fields(cluster: &Cluster) -> Html {
     html! {
         <>
             <div class="field">
-                <span>{ "Speed" }</span><small>{ "Auto hurries through long waits" }</small>
+                <span>{ "Speed" }</span><small>{ "Auto speeds through long waits" }</small>
                 <div class="segments" role="group" aria-label="Tempo">
                     { preset("Auto", true, Speed::ONE) }{ preset("Slow", false, Speed::ONE) }{ preset("Near real time", false, nearest) }
                 </div>
             </div>
             <div class="field">
-                <span>{ if is_auto { "While something happens" } else { "Or choose a fixed speed" } }</span><b>{ &text }</b>
+                <span>{ if is_auto { "Speed during events" } else { "Or choose a fixed speed" } }</span><b>{ &text }</b>
                 <input type="range" min="0" max={(Speed::ALL.len() - 1).to_string()} value={current.index().to_string()} {oninput}
                     aria-label="Speed" aria-valuetext={text.clone()} aria-keyshortcuts="[ ]" />
             </div>

@@ -15,6 +15,7 @@ use super::view::View;
 use super::{Picture, clients, cluster};
 use crate::base::reports::{Stall, StallKind};
 use crate::base::{SimDuration, SimTime};
+use crate::scene::Health;
 use crate::stage::{Rect, Selection};
 use columns::Columns;
 use groups::Section;
@@ -104,8 +105,7 @@ pub(super) fn draw(view: &View) -> Picture {
     grid.columns.draw_header(s, view, rows);
     grid.draw_brokers(s, &brokers, rows, broker_row);
 
-    let (health, _) = cluster::health_text(view.partitions.iter().filter(|it| !it.is_internal));
-    let health = Text::new(health, Rank::Essential).pill("part-ink", "soil").fit_width(glass.w);
+    let health = Text::new(health_text(view), Rank::Essential).pill("part-ink", "soil").fit_width(glass.w);
     s.label(health, (glass.center(), glass.bottom() + 5.0), Align::Center);
 
     let mut y = glass.bottom() + BASE_HEIGHT - 4.0;
@@ -224,6 +224,16 @@ fn draw_glass(sketch: &mut Sketch, view: &View, area: Rect, brokers: &[i32]) {
     if let Some(panel) = QuorumPanel::new(view, &cluster_box) {
         panel.draw_controller_quorum(sketch, view);
         sketch.picture.rows.push(quorum_panel::voter_selections(view, &panel));
+    }
+}
+
+/// The partitions' health is the controller's view, so a crash doesn't change it right away.
+fn health_text(view: &View) -> String {
+    let partitions = view.partitions.iter().filter(|it| !it.is_internal);
+    let is_whole = partitions.clone().all(|it| it.health == Health::Whole);
+    match is_whole && partitions.clone().flat_map(|it| it.replicas).any(|id| !view.is_broker_up(*id)) {
+        true => "The ISRs haven’t changed yet".into(),
+        false => cluster::health_text(partitions).0,
     }
 }
 

@@ -3,8 +3,9 @@
 use super::*;
 use crate::base::SortedMap;
 use terrarium_model::link::Question;
-use terrarium_model::playback::Player;
+use terrarium_model::playback::{Player, PlayerExt};
 use terrarium_model::released::SeekResult;
+use terrarium_model::timeline::TimelineLog;
 
 const SCRIPT: &str = "\
 cluster --brokers 3 --controllers 1 --network teaching
@@ -228,4 +229,30 @@ fn strides_produce_the_same_history_in_fewer_frames() {
             .filter(|(_, event)| matches!(event, terrarium_model::playback::NotableEvent::Mark(_)))
     };
     assert!(notable_marks(&fine).eq(notable_marks(&coarse)), "a notable event ends a frame");
+}
+
+#[test]
+fn a_skip_ends_with_the_same_scene_timeline_and_lists_as_playing() {
+    let [(played, played_sent), (skipped, skipped_sent)] = [Watch::play, Watch::skip].map(|advance| {
+        let script = format!("{SCRIPT}at 10s crash broker 2\n");
+        let (mut watch, history) = Watch::start(Session::start(&script, 3).expect("a script"));
+        let hop = watch.session().world().spec().network.typical_hop();
+        let mut player = Player::new(watch.stage_scene().clone(), watch.position(), hop);
+        let (mut timeline, mut frames) = (TimelineLog::default(), Vec::new());
+        timeline.apply(history);
+
+        let to = watch.position().at + SimDuration::from_secs(30);
+        while watch.position().at < to {
+            frames.extend(advance(&mut watch, to, &mut Breakpoints::default()).0);
+        }
+        frames.iter().for_each(|frame| timeline.apply(frame.base.chapter.clone()));
+        let sent: usize = frames.iter().map(|frame| frame.base.sent.len()).sum();
+        player.receive_frames(frames, watch.position(), watch.tip(), true);
+
+        let messages = Vec::from_iter(player.messages().iter().map(|packet| packet.id));
+        let marks = Vec::from_iter(timeline.marks().iter().map(|mark| (mark.id, mark.kind)));
+        ((messages, marks, timeline.writes().clone(), player.scene().partitions.clone(), player.flights().len()), sent)
+    });
+    assert_eq!(played, skipped);
+    assert!(skipped_sent * 4 < played_sent, "{skipped_sent} of {played_sent}");
 }
