@@ -368,9 +368,7 @@ impl Inquiry<'_> {
             ConnectionWait::Response { .. } | ConnectionWait::Nothing { .. } => None,
         };
         let wrong_address = self.wrong_address(client, wait.broker, broker);
-        let injected = self.injected_fault(client, wait);
-        let slowness = self.slowness(client, broker).filter(|it| injected.is_none() || !self.is_slightly_slow_cpu(it));
-        last_of([own, wrong_address, injected, slowness])
+        last_of([own, wrong_address, self.injected_fault(client, wait), self.slowness(client, broker)])
     }
 
     fn client_id<'c>(&'c self, caller: Caller<'c>) -> &'c str {

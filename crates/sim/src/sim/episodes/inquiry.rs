@@ -8,6 +8,9 @@ use crate::cluster::{Controller, PartitionRegistration};
 use crate::sim::World;
 use std::cell::{OnceCell, RefCell};
 
+/// A CPU that is slowed down less only adds a fraction of a millisecond to each request.
+const MIN_CPU_SLOWDOWN: u32 = 10;
+
 /// Follows waits through the world as it is now. It never changes the world.
 pub(super) struct Inquiry<'a> {
     pub(super) world: &'a World,
@@ -90,13 +93,10 @@ impl<'a> Inquiry<'a> {
         });
 
         // Requests take so little CPU time that a slow CPU hardly adds to any other delay.
-        let cpu = |id| (self.world.host(id).slow_cpu > 1).then(|| slow(SlowPart::Cpu, id, Origin::SlowCpu(id)));
+        let cpu = |id| {
+            (self.world.host(id).slow_cpu >= MIN_CPU_SLOWDOWN).then(|| slow(SlowPart::Cpu, id, Origin::SlowCpu(id)))
+        };
         last_of([link].into_iter().chain(hosts)).or_else(|| last_of([cpu(a), cpu(b)]))
-    }
-
-    /// Returns whether an obstacle only adds a fraction of a millisecond to each request.
-    pub(super) fn is_slightly_slow_cpu(&self, obstacle: &Obstacle) -> bool {
-        matches!(obstacle.reason, Reason::Slow { part: SlowPart::Cpu, host } if self.world.host(host).slow_cpu < 10)
     }
 }
 

@@ -292,8 +292,7 @@ impl Inquiry<'_> {
         ]);
 
         let peer = leader.or_else(|| self.controller(self.world.cluster_of(host)).ok());
-        let slowness = || self.slowness(host, peer?).filter(|it| !self.is_slightly_slow_cpu(it));
-        trouble.or_else(|| Some(slowness()?.causes)).unwrap_or_default()
+        trouble.or_else(|| Some(self.slowness(host, peer?)?.causes)).unwrap_or_default()
     }
 
     /// Returns what keeps a replica from rejoining the ISR.
