@@ -14,6 +14,9 @@ use wasm_bindgen::JsCast;
 /// How long a slice runs before the worker checks for messages again.
 pub(super) const SLICE_MS: f64 = 8.0;
 
+/// After each slice, the page renders and asks for new reports, which can take longer than a short slice of a skip.
+const SKIP_SLICE_MS: f64 = 200.0;
+
 /// The maximum number of frames in a slice, because the page has to process them too.
 const MAX_SLICE_FRAMES: usize = 1_000;
 
@@ -208,12 +211,14 @@ fn compute(run: &mut crate::run::Run, task: Task, worker: &Worker) -> (Vec<Stage
     };
     let started_ms = worker.clock_ms();
     let stops_at_event = matches!(task, Task::Find(_));
-    while run.advance(to, matches!(task, Task::Skip(_)), &mut frames) {
+    let is_skipping = matches!(task, Task::Skip(_));
+    let slice_ms = if is_skipping { SKIP_SLICE_MS } else { SLICE_MS };
+    while run.advance(to, is_skipping, &mut frames) {
         if stops_at_event && frames.last().is_some_and(|frame| !frame.base.chapter.marks.is_empty()) {
             return (frames, true);
         }
         let is_full = frames.len() >= MAX_SLICE_FRAMES;
-        if is_full || frames.len() % 4 == 0 && worker.clock_ms() - started_ms > SLICE_MS {
+        if is_full || frames.len() % 4 == 0 && worker.clock_ms() - started_ms > slice_ms {
             return (frames, false);
         }
     }
