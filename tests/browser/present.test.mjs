@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fullTier, withPage } from "./harness.mjs";
-import { begun, goTo, hardToRead, pointOf, readSetup, shown, state, until } from "./terrarium.mjs";
+import { begun, goTo, hardToRead, pausedAfter, pointOf, readSetup, shown, state, until } from "./terrarium.mjs";
 
 const hall = { viewport: { width: 1280, height: 720 } };
 const headline = (page) => page.locator(".caption h1").innerText();
@@ -110,13 +110,13 @@ fullTier("a consumer crash shows which member reads each partition", () =>
     await onStage(page, "consumer c1, in group billing, owns orders-0, orders-1");
   }, hall));
 
-test("a broker can be crashed from its menu during a presentation", () =>
+test("a broker can be crashed from its card during a presentation", () =>
   withPage(async (page) => {
     await begun(page, ORDERS);
     await present(page);
     const { x, y } = await pointOf(page, "at-broker-2");
     await page.mouse.click(x, y);
-    await page.getByRole("menuitem", { name: /^Crash/ }).click();
+    await page.locator(".quick").getByRole("button", { name: "Crash" }).click();
     await page.locator(".caption h1", { hasText: "Broker 2 is not responding." }).waitFor();
     await until(page, (s) => s.playing);
     await page.locator(".caption h1", { hasText: "Broker 3 is the new leader" }).waitFor({ timeout: 30_000 });
@@ -125,6 +125,31 @@ test("a broker can be crashed from its menu during a presentation", () =>
     await page.keyboard.press("b");
     await page.keyboard.press("Escape");
     await page.locator(".topbar").waitFor();
+  }, hall));
+
+test("an episode is presented on request, in large text, and a clicker steps through its diagram", () =>
+  withPage(async (page) => {
+    await begun(page, ORDERS);
+    await present(page);
+    await page.locator(".stage-buttons").getByRole("button", { name: "Crash broker 2" }).click();
+    await until(page, (s) => s.playing);
+    await pausedAfter(page, 15);
+    const episode = page.locator(".episode.presented");
+    assert.equal(await episode.count(), 0);
+
+    await page.getByRole("button", { name: "Why?" }).click();
+    await episode.getByRole("heading", { name: /^checkout couldn’t write for/ }).waitFor();
+    const row = () => page.locator(".sequence [aria-selected=true]").textContent();
+    for (const [key, direction] of [["PageUp", -1], ["ArrowLeft", -1], ["PageDown", 1]]) {
+      const { time } = await state(page);
+      await page.keyboard.press(key);
+      await until(page, `(s) => Math.sign(s.time - ${time}) === ${direction}`);
+      await shown(page);
+      assert.equal(Number.parseFloat(await row()).toFixed(1), (await state(page)).time.toFixed(1), key);
+      assert.deepEqual(await hardToRead(page), [], key);
+    }
+    await page.keyboard.press("Escape");
+    await page.locator("main.hall .caption").waitFor();
   }, hall));
 
 /** Presses a key, waits for the heading of the lesson's next slide, and checks that an audience can read it. */

@@ -1,4 +1,4 @@
-// A seeded random walk through every view, tab, dialog, and way to switch sessions, by clicking. After each click, the stage
+// A seeded random walk through every view, tab, dialog, stage control, and way to switch sessions, by clicking. After each click, the stage
 // must be drawn and must match a fresh load of the same state. Leaving a view and returning must restore it too.
 // To try another walk, set WALK_SEED.
 
@@ -14,7 +14,6 @@ const MOST_CLICKS = 250;
 const CLICK_TIMEOUT_MS = 180_000;
 const MOST_ZOOM_STEPS = 5;
 // With reduced motion, nothing plays until it's asked to, so every picture is a function of the state.
-// In a window of this height, the guarantees have a dialog.
 const options = { viewport: { width: 1280, height: 720 }, reducedMotion: "reduce" };
 
 const MANY_PARTITIONS = `cluster --brokers 3
@@ -29,6 +28,10 @@ const button = (name) => css(`button[aria-label="${name}"], button:text-is("${na
 const view = (name) => css(`.views b:text-is("${name}")`);
 const tool = (name, within = "*") => css(`${within} ~ .rail .item:has(> b:text-is("${name}"))`);
 const tab = (name) => css(`[role=tab]:text-is("${name}")`);
+const section = (name) => css(`.sections button[aria-expanded=false]:text-is("${name}")`);
+const onStage = (label) => css(`.stage-buttons button[aria-label^="${label}"]`);
+const inDrawer = (name) => css(".episode button", name);
+const CLOCK = css(".frame .tempo-button");
 const scenario = (title) => css(".dialog .scenario b", new RegExp(`^${title}$`));
 
 /**
@@ -66,45 +69,49 @@ const MOVES = [
   ["playlist: scenario", css(".playlist li a", "The leader dies"), { via: "playlist" }],
   ["lesson maker", button("Turn into a lesson"), { via: "sessions", act: makeLesson }],
   ["presentation", tool("Present")],
-  ["comparison", button("Compare to KRaft"), { via: "ZooKeeper scenario" }],
+  ["comparison", css(".frame:has([id^=at-zookeeper]) .tempo-button"), { via: "ZooKeeper scenario", act: choose("Compare to KRaft") }],
   ["theme", css(".topbar button", "Theme")],
   // Detours.
   ["lesson: detour", tool("Try it here", ".lesson"), { via: "lesson", act: takeDetour }],
   ["scenario: detour", tool("Try it here", ".frame"), { via: "failover scenario", act: takeDetour }],
   ["leave the detour", css(".detour .primary"), { via: "scenario: detour" }],
-  // Levels and panels. The walk starts at Expert, where all panels are open.
-  ["Simple", css(".frame:has(.insp) ~ .rail .levels"), { act: simplify }],
-  ["Standard", tool("Detail"), { act: choose("Standard") }],
-  ["Expert", css(".frame.no-inspector ~ .rail .levels"), { via: "Simple", act: choose("Expert") }],
-  ["toolbox", tool("Add"), { act: andBack(tool("Add")) }],
-  ["play bar: timeline", css(".panel-buttons .btn", "Timeline"), { via: "Simple", act: andBack(button("Close the panel")) }],
-  ["play bar: guarantees", css(".panel-buttons .btn", "Guarantees"), { via: "Simple" }],
+  // Levels and steps.
+  ...["Simple", "Standard", "Expert"].map((name) => [name, tool("Detail"), { act: choose(name) }]),
   ["next step", css(".frame .next-step:not([aria-disabled])"), { via: "failover scenario" }],
   ["previous step", css(".frame .previous-step:not([aria-disabled])"), { via: "next step" }],
   ["presenter: crash a leader", css("main.hall .btn", "Crash a leader"), { via: "presentation" }],
+  ["presenter: episode", css("main.hall .btn", "Why?"), { via: "presenter: crash a leader" }],
   ["save image", button("Save image"), { via: "share" }],
-  // Tabs.
-  ...["Timeline", "Event log", "Logs", "Messages", "Groups", "Records", "Metrics", "Tables", "Terminal"].map((name) => [name, tab(name)]),
-  ["ZooKeeper", tab("ZooKeeper"), { via: "ZooKeeper scenario" }],
-  ["Applications", tab("Applications"), { via: "Streams scenario" }],
-  ["Schemas", tab("Schemas"), { via: "run script" }],
-  ["terminal below", button("Below"), { via: "Terminal" }],
-  ["terminal right", button("Right"), { via: "Terminal" }],
+  // The drawer.
+  ...["What happened", "Inspect", "Events", "Charts", "Terminal"].map((name) => [name, section(name)]),
+  ...["Selection", "Tables", "Groups", "Records"].map((name) => [name, tab(name), { via: "Inspect" }]),
+  ...["Event log", "Logs", "Messages"].map((name) => [name, tab(name), { via: "Events" }]),
+  ...["Timeline", "Metrics"].map((name) => [name, tab(name), { via: "Charts" }]),
+  ["ZooKeeper", tab("ZooKeeper"), { via: ["ZooKeeper scenario", "Inspect"] }],
+  ["Applications", tab("Applications"), { via: ["Streams scenario", "Inspect"] }],
+  ["Schemas", tab("Schemas"), { via: ["run script", "Inspect"] }],
+  ["expand the drawer", button("Expand the drawer"), { via: "Inspect", act: andBack(button("Expand the drawer")) }],
+  ["close the drawer", button("Close the drawer"), { via: "Inspect" }],
+  // Episodes.
+  ["episode on the scrubber", css(".episode-span button"), { via: "failover scenario", any: true }],
+  ["all episodes", button("All episodes"), { via: "What happened" }],
+  ["episode", css(".entries button"), { via: ["all episodes", "episode on the scrubber"], any: true }],
+  ["diagram row", css(".sequence [data-row] .time"), { via: "episode on the scrubber", any: true }],
+  ["rerun", inDrawer(/^Try \d/), { via: "episode on the scrubber", act: rerunAndKeep }],
   // Dialogs.
-  ["sessions", css("button.session-name")],
+  ["sessions", css("button.session-name"), { via: "close the drawer" }],
   ["new cluster", tool("Clusters")],
   ["share", tool("Share", ".frame")],
   ["terms", css(".search input"), { act: browseTerms }],
   ["keys", css(".topbar button", "Help"), { act: choose("Keyboard shortcuts") }],
-  ["guarantees", css(".laws-chip")],
-  ["history check", css(".dialog button", "Check the history"), { via: "guarantees" }],
-  ["explorer", css(".dialog button", "Find what breaks it"), { via: "guarantees" }],
-  ["breakpoints", button("Breakpoints")],
+  ["history check", inDrawer("Check the history"), { via: "all episodes" }],
+  ["explorer", inDrawer("Find what breaks it"), { via: "all episodes" }],
+  ["breakpoints", CLOCK, { act: choose("Breakpoints") }],
   ["rebalance comparison", css("button", "Compare how groups rebalance"), { via: ["Groups", "first scenario"] }],
-  ["what-if", tool("What if")],
-  ["branches", button("Branches"), { via: "branch" }],
-  ["new", css(".tools button", "New…")],
-  ["configs", css(".insp .wide[aria-haspopup=dialog]"), { via: "Timeline" }],
+  ["what-if", inDrawer("Try another change"), { via: "What happened" }],
+  ["branches", css(".frame:has(.branch-bar) .tempo-button"), { via: "branch", act: choose("Branches") }],
+  ["new", tool("Add"), { act: choose("New…") }],
+  ["configs", css(".insp .wide[aria-haspopup=dialog]"), { via: "Selection" }],
   ["import", button("Import a cluster"), { via: "new cluster" }],
   ["export", button("Export as code"), { via: "sessions" }],
   ["script", button("Open a script"), { via: "new cluster" }],
@@ -120,12 +127,19 @@ const MOVES = [
   ["open a copy", css(".dialog button[aria-label^='Open ']"), { via: "keep a copy", act: switchSession }],
   ["undo", button("Undo the last command"), { via: "crash", act: undo }],
   // Time and the cluster.
-  ["play", css(".frame .transport [aria-label=Play]"), { act: playAMoment }],
-  ["previous event", button("Previous notable event")],
-  ["next event", button("Next notable event")],
-  ["branch", css(".tools button", "Add Broker"), { act: addInThePast }],
-  ["crash", css(".tools button", "Crash")],
-  ["menu", css(".tools .more")],
+  ["play", css(".frame .playbar [aria-label=Play]"), { act: playAMoment }],
+  ["go to now", CLOCK, { act: choose("Go to now") }],
+  ["previous event", button("Previous notable event"), { via: "first scenario" }],
+  ["next event", button("Next notable event"), { via: "first scenario" }],
+  ["branch", button("Previous notable event"), { via: "first scenario", act: addInThePast }],
+  ["crash", onStage("Crash"), { any: true }],
+  ["start", onStage("Start"), { via: "crash" }],
+  ["plus", onStage("Add a member"), { via: "first scenario" }],
+  ["minus", onStage("Shut down"), { via: "first scenario" }],
+  ["card", css(".frame canvas.has-actions"), { act: (_, canvas) => canvas.press("Enter") }],
+  ["card: setting", css(".quick .segments [aria-pressed=false]"), { via: "card", any: true }],
+  ["close the card", button("Close the card"), { via: "card" }],
+  ["menu", css(".quick [aria-haspopup=menu]"), { via: "card" }],
   ["menu entry", css(".menu .entry"), { via: "menu", any: true }],
   ["zoom in", button("Zoom in")],
   ["zoom out", button("Zoom out"), { via: "zoom in" }],
@@ -135,15 +149,8 @@ const MOVES = [
 function choose(name) {
   return async (page, menu) => {
     await menu.click();
-    await button(name)(page).click();
+    await button(name)(page.locator(".popup")).click();
   };
-}
-
-/** A tab that the URL names keeps the drawer open at any level, in place of the play bar. */
-async function simplify(page, menu) {
-  await choose("Simple")(page, menu);
-  await drawn(page);
-  if (await hasDrawer(page)) await button("Close the panel")(page).click();
 }
 
 async function search(page, field) {
@@ -168,12 +175,12 @@ async function takeDetour(page, target) {
   await page.locator(".detour").waitFor();
 }
 
-/** Open panels aren't stored, so a move that opens or closes one undoes that with `back` once the stage has followed. */
+/** The drawer's size isn't stored, so a move that changes it undoes that with `back` once the stage has followed. */
 function andBack(back) {
   return async (page, target) => {
     const before = await drawn(page);
     await target.click();
-    assert.notDeepEqual(await drawn(page), before, "the panel resizes the stage");
+    assert.notDeepEqual(await drawn(page), before, "the drawer resizes the stage");
     await back(page).click();
   };
 }
@@ -196,12 +203,16 @@ async function makeLesson(page, make) {
   await page.waitForURL(/make=/);
 }
 
-async function addInThePast(page, add) {
-  // With the terminal on the right, the playback controls have no room for this button.
-  if (await button("Previous notable event")(page).isHidden()) await button("Below")(page).click();
-  await button("Previous notable event")(page).click();
+async function addInThePast(page, previous) {
+  await previous.click();
   await paused(page);
-  await add.click();
+  await page.locator(".glass canvas").press("b");
+}
+
+/** A comparison isn't stored, and it hides the branch's bar, so this ends it. */
+async function rerunAndKeep(page, tryIt) {
+  await tryIt.click();
+  await inDrawer(/^Keep /)(page).click();
 }
 
 async function runScript(page, field) {
@@ -213,7 +224,7 @@ async function runScript(page, field) {
 async function playAMoment(page, play) {
   await play.click();
   await page.waitForTimeout(300);
-  await page.locator(".transport [aria-label=Pause]").click();
+  await page.locator(".playbar [aria-label=Pause]").click();
 }
 
 /** Returns a function that draws whole numbers below its argument (mulberry32). */
@@ -286,8 +297,6 @@ const zoomLevel = (page) =>
     return canvas && (canvas.clientWidth / canvas.parentElement.clientWidth).toFixed(2);
   });
 
-const hasDrawer = async (page) => (await button("Close the panel")(page).count()) > 0;
-
 /** Loads the page's address in `fresh`, which is in another browser profile, with a copy of its storage. */
 async function loadFresh(fresh, page) {
   await page.evaluate(() => window.terrarium.save());
@@ -298,18 +307,15 @@ async function loadFresh(fresh, page) {
   await fresh.evaluate((all) => sessionStorage.clear() ?? void Object.assign(sessionStorage, all), inTab);
   await fresh.goto(page.url());
   await drawn(fresh);
-  // The stage is drawn before the engine has answered with the Records tab's log, or with a suggestion's answer.
-  for (const late of [css("#panel[aria-labelledby=tab-records]", "Segments"), css(".try-answers")]) {
-    if ((await late(page).count()) > 0) await late(fresh).waitFor({ state: "attached" });
+  // The stage is drawn before the engine has answered with the Records tab's log, a suggestion's answer, or an episode.
+  for (const late of [css("#panel[aria-labelledby=tab-records]", "Segments"), css(".try-answers"), css(".episode-span")]) {
+    if ((await late(page).count()) > 0) await late(fresh).first().waitFor({ state: "attached" });
   }
-  return arrange(fresh, await arrangement(page));
+  return zoomTo(fresh, await zoomLevel(page));
 }
 
-const arrangement = async (page) => ({ drawer: await hasDrawer(page), zoom: await zoomLevel(page) });
-
-/** Neither the zoom nor a drawer that shows its default tab is stored. These events also work behind a dialog. */
-async function arrange(page, { drawer, zoom }) {
-  if (drawer && !(await hasDrawer(page))) await css(".panel-buttons .btn", "Timeline")(page).dispatchEvent("click");
+/** The zoom isn't stored. These events also work behind a dialog. */
+async function zoomTo(page, zoom) {
   let picture = await drawn(page);
   for (let steps = 0; steps < MOST_ZOOM_STEPS && (await zoomLevel(page)) !== zoom; steps += 1) {
     await page.locator(".glass canvas").dispatchEvent("wheel", { ctrlKey: true, deltaY: -1 });
@@ -324,7 +330,7 @@ const placeOf = (page) => new URL(page.url()).search.replace(/&tab=\w+/, "");
 /** Goes to another view, and comes back with the browser's Back button. */
 async function leaveAndReturn(page) {
   const experiment = () => page.locator(".experiments:visible :is(h1, h2, .variants, [aria-pressed=true])").allTextContents();
-  const [address, before, question] = [page.url(), await arrangement(page), await experiment()];
+  const [address, zoom, question] = [page.url(), await zoomLevel(page), await experiment()];
   const [name, query, content] = address.includes("?oncall") ? ["Teach", "?teach", ".teach"] : ["On call", "?oncall", ".on-call"];
   // A presentation has no top bar, so the way out is another history entry.
   if (await view(name)(page).isVisible()) await view(name)(page).click();
@@ -334,7 +340,7 @@ async function leaveAndReturn(page) {
   await page.locator(content).waitFor({ state: "detached" });
   await drawn(page);
   await dismissMessages(page);
-  await arrange(page, before);
+  await zoomTo(page, zoom);
   assert.equal(page.url(), address);
   await becomes(experiment, question);
 }
@@ -347,7 +353,7 @@ function inTime(work) {
 
 /** Runs in the page. Rules out most selectors in one call, because asking Playwright about each one takes seconds. */
 function mightMatch(selectors) {
-  const scope = document.querySelector(".dialog, .menu") ?? document;
+  const scope = document.querySelector(".dialog, .menu, .quick") ?? document;
   return selectors.map((selector) => {
     const text = selector.match(/:text-is\("(.*?)"\)/)?.[1] ?? "";
     const hasText = (it) => `${it.ariaLabel} ${it.textContent}`.replaceAll(/\s+/g, " ").includes(text);
@@ -359,10 +365,10 @@ function mightMatch(selectors) {
 async function available(page) {
   const look = async (move) => {
     const targets = move.find(page).filter({ visible: true });
-    const countUsable = (all) => all.filter((it) => !it.disabled && (document.querySelector(".dialog, .menu") ?? document).contains(it)).length;
+    const countUsable = (all) => all.filter((it) => !it.disabled && (document.querySelector(".dialog, .menu, .quick") ?? document).contains(it)).length;
     if (move.name !== "back") return { move, targets, count: await targets.evaluateAll(countUsable) };
-    // Going back from the course could leave the page, and a menu isn't in the browser's history.
-    return { move, targets, count: (await page.locator(".hero, .menu").count()) > 0 ? 0 : 1 };
+    // Going back from the course could leave the page, and a menu or a card isn't in the browser's history.
+    return { move, targets, count: (await page.locator(".hero, .menu, .quick").count()) > 0 ? 0 : 1 };
   };
   const isPossible = await page.evaluate(mightMatch, MOVES.map((move) => move.find.selector));
   const possible = MOVES.filter((move, n) => isPossible[n] || move.name === "back");
@@ -372,9 +378,6 @@ async function available(page) {
 /** Usually picks a move that is new, or that leads to a new one, so that the walk reaches everything soon. */
 function pick(moves, missing, draw) {
   const wanted = new Set();
-  // Most moves need the panels that Expert opens.
-  const expert = moves.find(({ move }) => move.name === "Expert");
-  if (expert && !moves.some(({ move }) => missing.has(move.name))) return expert;
   for (let name of missing) {
     while (name && !moves.some(({ move }) => move.name === name)) {
       const via = [MOVES.find((move) => move.name === name).via].flat();
@@ -395,14 +398,14 @@ function pick(moves, missing, draw) {
 async function identity(page) {
   const address = new URL(page.url());
   if (!address.searchParams.get("dialog")?.startsWith("compare")) address.searchParams.delete("dialog");
-  if (!["tables", "records", "logs"].includes(address.searchParams.get("tab"))) address.searchParams.delete("tab");
+  if (!["inspector", "tables", "records", "logs"].includes(address.searchParams.get("tab"))) address.searchParams.delete("tab");
   const rest = await page.evaluate(() => {
     const { seed, traceHash, time, branches } = window.terrarium.state() ?? {};
-    const terminal = document.querySelector(".frame")?.className;
+    const layout = document.querySelector(".frame")?.className;
     const level = Object.entries(localStorage).filter(([key]) => key.startsWith("terrarium-detail")).sort();
-    return [seed, traceHash, time, branches, terminal, level, document.documentElement.dataset.theme];
+    return [seed, traceHash, time, branches, layout, level, document.documentElement.dataset.theme];
   });
-  return JSON.stringify([address.search, rest, await zoomLevel(page), await hasDrawer(page), await page.locator(".lesson :is([role=timer], [aria-current])").allTextContents()]);
+  return JSON.stringify([address.search, rest, await zoomLevel(page), await page.locator(".lesson :is([role=timer], [aria-current])").allTextContents()]);
 }
 
 /** The CI tier makes every move too, but fresh loads take most of the time. */
@@ -437,7 +440,7 @@ test(`a random walk by clicking always shows what a fresh load shows (seed ${SEE
           if (!known.has(key)) known.set(key, await loadFresh(fresh, page));
           await becomes(() => stage(page), known.get(key));
           const place = placeOf(page);
-          if ((!left.has(place) || draw(8) === 0) && (await page.locator(".dialog, .menu").count()) === 0) {
+          if ((!left.has(place) || draw(8) === 0) && (await page.locator(".dialog, .menu, .quick").count()) === 0) {
             left.add(place);
             await leaveAndReturn(page);
             await becomes(() => stage(page), known.get(key));
