@@ -74,7 +74,9 @@ impl Worker {
             AnyRequest::GetLostRecords(it) => {
                 self.report(id, &it, |run| episodes::diverged_logs(run.branches.open(), it.loss))
             }
-            AnyRequest::CompareRerun(it) => self.report(id, &it, |run| episodes::compare(&run.branches, it.original)),
+            AnyRequest::CompareRerun(it) => {
+                self.report(id, &it, |run| episodes::compare(&run.branches, it.original, it.group.as_deref()))
+            }
             AnyRequest::ExplainState(it) => self.report(id, &it, |run| explain_state(run.watch(), &it.subject, it.at)),
             AnyRequest::GetLag(it) => self.report(id, &it, |run| lag_history(run.watch(), &it.group, &it.partitions)),
             AnyRequest::GetLogs(it) => self.report(id, &it, |run| log_page(run.watch(), it.at, &it.filter, annotate)),

@@ -1,15 +1,16 @@
 //! Tests the stage's cards and buttons: every one of them is a command that works.
 
+use crate::branches::start;
 use crate::episodes::views::{act, starter};
 use kafka_terrarium::base::{SimDuration, TopicPartition};
 use kafka_terrarium::view::Branches;
 use terrarium_base::reports::Situation;
 use terrarium_model::forms::member_line;
-use terrarium_model::picture::{Moment, Setup, draw};
+use terrarium_model::picture::{Mark, Moment, Picture, Setup, draw};
 use terrarium_model::scene::Scene;
 use terrarium_model::stage::Selection;
-use terrarium_model::stage::cards::{Card, Protocol, card, settings_owner};
-use terrarium_model::stage::controls::{leadership_command, power_command, repairs};
+use terrarium_model::stage::cards::{Card, Protocol, card, rack_card, settings_owner};
+use terrarium_model::stage::controls::{leadership_command, power_command, remove_member_command, repairs};
 use terrarium_model::tour::Cast;
 use terrarium_watch::history::WatchExt;
 use terrarium_watch::queries::settings;
@@ -144,12 +145,56 @@ fn an_idle_broker_can_be_given_a_partition_to_lead() {
 }
 
 #[test]
-fn a_click_reaches_every_wire_and_the_topic() {
+#[ignore = "CI tier"]
+fn a_racks_card_offers_its_faults_and_their_repairs() {
+    let original = starter("three-racks");
+    let rack = scene(&original).brokers[&1].rack.clone().unwrap();
+    let labels = |card: &Card| Vec::from_iter(card.actions.iter().map(|action| action.label.clone()));
+    let healthy = rack_card(&rack, scene(&original));
+    assert_eq!(labels(&healthy), ["Crash", "Cut power", "Isolate"]);
+
+    let mut branches = original;
+    for (fault, repair) in healthy.actions.iter().zip(["Start", "Start", "Heal"]) {
+        act(&mut branches, &fault.line, 1);
+        let repair = rack_card(&rack, scene(&branches)).actions.into_iter().find(|it| it.label == repair).unwrap();
+        act(&mut branches, &repair.line, 1);
+        assert_eq!(rack_card(&rack, scene(&branches)), healthy, "{fault:?}");
+    }
+    for index in [2, 0] {
+        act(&mut branches, &healthy.controls[0].choices[index].line, 0);
+        assert_eq!(rack_card(&rack, scene(&branches)).controls[0].current, Some(index));
+    }
+}
+
+#[test]
+fn the_key_for_minus_shuts_down_the_selected_groups_newest_member() {
     let branches = starter("first");
-    let (scene, situation) = (scene(&branches), &Situation::default());
+    for selection in [None, Some(Selection::Group("billing".into())), Some(client(&branches, "bill-1"))] {
+        assert_eq!(remove_member_command(scene(&branches), selection.as_ref()).unwrap().line, "close bill-2");
+    }
+}
+
+#[test]
+fn a_log_bar_marks_the_records_that_have_scrolled_out_of_view() {
+    let has_mark = |branches: &Branches| picture_of(scene(branches)).legend.contains(&Mark::Earlier);
+    let mut branches =
+        start("cluster --brokers 1\nkafka-topics.sh --create --topic t\nproducer p --topic t --rate 2/s\nrun 1s");
+    assert!(!has_mark(&branches));
+
+    act(&mut branches, "tune producer p --rate 20/s", 5);
+    assert!(has_mark(&branches));
+}
+
+fn picture_of(scene: &Scene) -> Picture {
+    let situation = &Situation::default();
     let moment =
         Moment { scene, situation, details: None, timeline: None, in_flight: &[], now: 2e7, hop: SimDuration(1) };
-    let picture = draw(moment, &Setup { width: 1_376.0, height: 746.0, cast: Cast::everyone(), ..Setup::default() });
+    draw(moment, &Setup { width: 1_376.0, height: 746.0, cast: Cast::everyone(), ..Setup::default() })
+}
+
+#[test]
+fn a_click_reaches_every_wire_and_the_topic() {
+    let picture = picture_of(scene(&starter("first")));
 
     // Some wires run on top of each other for part of their way.
     for (link, _) in &picture.wires {

@@ -8,6 +8,7 @@ pub mod activity;
 pub mod caption;
 pub mod compare;
 pub mod episode;
+pub mod events;
 pub mod experiment;
 pub mod filter;
 pub mod forms;

@@ -143,7 +143,7 @@ impl Section {
                 Tab::Applications,
                 Tab::Schemas,
             ],
-            Self::Events => &[Tab::Log, Tab::Logs, Tab::Messages],
+            Self::Events => &[Tab::Events, Tab::Log, Tab::Logs, Tab::Messages],
             Self::Charts => &[Tab::Timeline, Tab::Metrics],
             Self::Terminal => &[Tab::Terminal],
         }
@@ -160,6 +160,8 @@ pub enum Tab {
     Timeline,
     /// The selection's details.
     Inspector,
+    /// The event log, the processes' logs, and the messages, in one list.
+    Events,
     /// The event log.
     Log,
     /// The processes' logs.
@@ -193,6 +195,7 @@ impl Tab {
             Self::Episodes => "episodes",
             Self::Timeline => "timeline",
             Self::Inspector => "inspector",
+            Self::Events => "events",
             Self::Log => "log",
             Self::Logs => "logs",
             Self::Messages => "messages",

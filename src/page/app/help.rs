@@ -16,12 +16,13 @@ const PLAYBACK_SHORTCUTS: [(&str, &str); 9] = [
     ("Home End", "On the timeline: go to the start or the end"),
 ];
 
-const STAGE_SHORTCUTS: [(&str, &str); 7] = [
+const STAGE_SHORTCUTS: [(&str, &str); 8] = [
     ("← → ↑ ↓", "On the stage: move the selection"),
     ("Home End", "On the stage: select the first or last item in the row"),
     ("Enter", "On the stage: open the selection’s actions"),
     ("+ − 0", "Zoom in, zoom out, or fit"),
     ("B T P C G", "Add a broker, topic, producer, consumer, or group"),
+    ("Shift C", "Shut down the selected group’s newest member"),
     ("N", "Add something with custom settings"),
     ("Esc", "Close a menu or dialog, cancel a tool, leave a detour, or exit presenter mode"),
 ];

@@ -19,7 +19,7 @@ pub(super) struct Prompt {
     waiting: RefCell<VecDeque<String>>,
     /// The ID of the paste's first line.
     pasted_from: Cell<u32>,
-    /// The lines whose output the user or a program is waiting for. Toolbox buttons don't count.
+    /// The lines whose output the user or a program is waiting for.
     awaited: RefCell<SortedSet<u32>>,
     /// Whether auto-play starts as soon as the time that was asked for has passed.
     is_auto_play_postponed: Cell<bool>,
@@ -136,6 +136,12 @@ impl Session {
         self.set_visible(true);
         self.await_next_line();
         self.send_command(line, starts_branch)
+    }
+
+    /// Runs a control's command. A tool only has an effect once it has heard from the cluster, so time passes for it.
+    pub(crate) fn run_control(&self, line: &str) {
+        self.await_next_line();
+        self.run_command(line);
     }
 
     fn await_next_line(&self) {

@@ -3,6 +3,7 @@
 mod detail;
 mod diagram;
 mod list;
+mod protocols;
 mod rerun;
 pub(crate) mod slide;
 mod waits;
@@ -11,6 +12,7 @@ use crate::base::reports::StallKind;
 use crate::base::{SimDuration, SimTime};
 use crate::widgets::cluster::Cluster;
 use std::rc::Rc;
+use std::sync::Arc;
 use terrarium_model::episode::{EpisodeKey, EpisodeList, Knob, KnobChoice, RerunResult};
 use terrarium_model::link::requests::CompareRerun;
 use terrarium_model::picture::Spotlight;
@@ -43,6 +45,10 @@ pub(crate) enum EpisodeAction {
     SkipTo(SimTime),
     /// Rerun the session with another value, and compare the episode that's on screen.
     Try(Box<(Knob, KnobChoice)>),
+    /// Rerun it with each of a group's other protocols.
+    CompareProtocols(Arc<str>),
+    /// Put the protocol with this branch on the stage.
+    ShowProtocol(u32),
     RerunFinished(bool),
     Compared(Option<Box<RerunResult>>),
     /// Stop comparing, and continue in the rerun (`true`) or in the original.
@@ -73,15 +79,32 @@ struct Rerun {
     branch: Option<u32>,
     /// The comparison, or why there is none.
     result: Option<Result<RerunResult, String>>,
+    protocols: Option<Protocols>,
+}
+
+/// A comparison of protocols, which reruns them one at a time, from the last to the first.
+struct Protocols {
+    group: Arc<str>,
+    waiting: Vec<KnobChoice>,
+    finished: Vec<ProtocolRun>,
+}
+
+struct ProtocolRun {
+    protocol: String,
+    branch: u32,
+    result: RerunResult,
+}
+
+impl Rerun {
+    fn has_branch(&self, branch: u32) -> bool {
+        let mut others = self.protocols.iter().flat_map(|it| &it.finished);
+        self.branch == Some(branch) || others.any(|it| it.branch == branch)
+    }
 }
 
 impl State {
     pub(crate) fn is_opening(&self) -> bool {
         js_sys::Date::now() - self.opened_at_ms < OPENING_MS
-    }
-
-    pub(crate) fn is_comparing(&self, branch: u32) -> bool {
-        self.rerun.as_ref().is_some_and(|rerun| rerun.branch == Some(branch))
     }
 
     fn show(&mut self, key: EpisodeKey) {
@@ -99,7 +122,12 @@ impl Cluster {
 
     /// Returns the start and the end of the episode that's on screen.
     pub(crate) fn episode_period(&self) -> Option<(SimTime, SimTime)> {
-        let list = (self.route.tab == Tab::Episodes && !self.episodes.shows_list).then(|| self.episode_list())?;
+        (self.route.tab == Tab::Episodes && !self.episodes.shows_list).then(|| self.open_episode_period())?
+    }
+
+    /// Returns the start and the end of the chosen episode, or else of the one at the playhead.
+    pub(crate) fn open_episode_period(&self) -> Option<(SimTime, SimTime)> {
+        let list = self.episode_list();
         let view = list.open.as_ref()?;
 
         // An episode without a stall ends with its command, and its moves come a little later.
@@ -118,7 +146,7 @@ impl Cluster {
         let list = (is_cramped && is_open).then(|| self.episode_list())?;
 
         let view = list.open.as_ref()?;
-        let outage = detail::chosen_outage(self, view).or(view.outages.first())?;
+        let outage = detail::chosen_outage(self, view).or(view.outages.first()).filter(|it| !it.is_idle())?;
         Some(Spotlight { subject: outage.subject.clone(), partitions: outage.sample.clone() })
     }
 
@@ -131,7 +159,7 @@ impl Cluster {
     /// Opens the episode of the user's latest action, and ends a comparison whose branch isn't open anymore.
     pub(super) fn follow_episodes(&mut self) {
         let open = self.session.branches().open;
-        self.episodes.rerun.take_if(|rerun| rerun.branch.is_some_and(|branch| branch != open));
+        self.episodes.rerun.take_if(|rerun| rerun.branch.is_some() && !rerun.has_branch(open));
 
         let Some(at) = self.episodes.awaited.filter(|_| !self.sections().is_empty()) else { return };
         let list = self.episode_list();
@@ -163,16 +191,11 @@ impl Cluster {
             EpisodeAction::SkipTo(at) => {
                 self.session.advance((at.0 as f64 - self.session.playhead()).max(0.0) / 1e6 + RECOVERY_SECONDS);
             }
-            EpisodeAction::Try(choice) => self.start_rerun(choice.0, choice.1),
+            EpisodeAction::Try(choice) => self.start_rerun(choice.0, choice.1, None),
+            EpisodeAction::CompareProtocols(group) => self.compare_protocols(group),
+            EpisodeAction::ShowProtocol(branch) => self.show_protocol(branch),
             EpisodeAction::RerunFinished(succeeded) => self.finish_rerun(succeeded),
-            EpisodeAction::Compared(result) => {
-                let Some(rerun) = &mut self.episodes.rerun else { return };
-                let entry = result.as_ref().and_then(|result| Some(&result.rerun.as_ref()?.entry));
-                self.episodes.chosen = entry.map(|entry| entry.key);
-                self.session.seek(Goal::Time(entry.map_or(rerun.original.start, |entry| entry.end)));
-                rerun.result =
-                    Some(result.map(|it| *it).ok_or_else(|| "the original episode is no longer available".into()));
-            }
+            EpisodeAction::Compared(result) => self.show_comparison(result.map(|it| *it)),
             EpisodeAction::Keep(is_kept) => {
                 if let Some(rerun) = self.episodes.rerun.take().filter(|_| !is_kept) {
                     self.episodes.chosen = Some(rerun.original);
@@ -196,7 +219,7 @@ impl Cluster {
         }
     }
 
-    fn start_rerun(&mut self, knob: Knob, choice: KnobChoice) {
+    fn start_rerun(&mut self, knob: Knob, choice: KnobChoice, protocols: Option<Protocols>) {
         let Some(what_if) = choice.what_if else { return self.handle_episode_action(EpisodeAction::Keep(false)) };
 
         // Another value for the same episode starts from the original too.
@@ -208,8 +231,38 @@ impl Cluster {
         let Some((parent, original, playhead)) = earlier.or_else(current) else { return };
 
         self.session.start_rerun(parent, what_if);
-        self.episodes.rerun =
-            Some(Rerun { parent, original, playhead, knob, value: choice.label, branch: None, result: None });
+        self.episodes.rerun = Some(Rerun {
+            parent,
+            original,
+            playhead,
+            knob,
+            value: choice.label,
+            branch: None,
+            result: None,
+            protocols,
+        });
+    }
+
+    fn compare_protocols(&mut self, group: Arc<str>) {
+        let Some(knob) = self.session.with_player(|player| Knob::protocol(&group, player.scene())).flatten() else {
+            return;
+        };
+        let mut waiting = Vec::from_iter(knob.choices.iter().filter(|choice| choice.what_if.is_some()).cloned());
+        if let Some(choice) = waiting.pop() {
+            self.start_rerun(knob, choice, Some(Protocols { group, waiting, finished: Vec::new() }));
+        }
+    }
+
+    fn show_protocol(&mut self, branch: u32) {
+        let Some(rerun) = &mut self.episodes.rerun else { return };
+        let Some(run) = rerun.protocols.iter().flat_map(|it| &it.finished).find(|it| it.branch == branch) else {
+            return;
+        };
+        let entry = run.result.rerun.as_ref().map(|view| &view.entry);
+
+        self.episodes.chosen = entry.map(|entry| entry.key);
+        self.session.open_branch(branch, entry.map_or(rerun.original.start, |entry| entry.end));
+        (rerun.value, rerun.branch, rerun.result) = (run.protocol.clone(), Some(branch), Some(Ok(run.result.clone())));
     }
 
     fn finish_rerun(&mut self, succeeded: bool) {
@@ -224,10 +277,27 @@ impl Cluster {
         let name = format!("{}: {}", rerun.knob.name, rerun.value);
         self.session.edit_branch(terrarium_model::compare::BranchEdit::Rename(branches.open, name));
 
-        let sender = self.sender.clone();
-        self.session.request(CompareRerun { original: rerun.original }, move |_, result| {
+        let (sender, group) = (self.sender.clone(), rerun.protocols.as_ref().map(|it| it.group.to_string()));
+        self.session.request(CompareRerun { original: rerun.original, group }, move |_, result| {
             sender.send_message(EpisodeAction::Compared(result.map(Box::new)));
         });
+    }
+
+    /// Shows a rerun's result, unless another protocol has to run first.
+    fn show_comparison(&mut self, result: Option<RerunResult>) {
+        let Some(rerun) = &mut self.episodes.rerun else { return };
+        if let (Some(protocols), Some(branch), Some(result)) = (&mut rerun.protocols, rerun.branch, &result) {
+            protocols.finished.push(ProtocolRun { protocol: rerun.value.clone(), branch, result: result.clone() });
+            if let Some(next) = protocols.waiting.pop() {
+                let (knob, protocols) = (rerun.knob.clone(), rerun.protocols.take());
+                return self.start_rerun(knob, next, protocols);
+            }
+        }
+
+        let entry = result.as_ref().and_then(|result| Some(&result.rerun.as_ref()?.entry));
+        self.episodes.chosen = entry.map(|entry| entry.key);
+        self.session.seek(Goal::Time(entry.map_or(rerun.original.start, |entry| entry.end)));
+        rerun.result = Some(result.ok_or_else(|| "the original episode is no longer available".into()));
     }
 }
 

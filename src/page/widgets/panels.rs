@@ -5,6 +5,7 @@ pub(crate) mod branches;
 pub(crate) mod bytes;
 pub(crate) mod charts;
 pub(crate) mod drawer;
+mod events;
 pub(crate) mod groups;
 pub(crate) mod inspector;
 pub(crate) mod logs;
@@ -32,6 +33,14 @@ const MAX_LIST_ROWS: usize = 80;
 
 const MAX_TABLE_ROWS: usize = 200;
 
+fn weight_class(weight: Weight) -> &'static str {
+    match weight {
+        Weight::Routine => "routine",
+        Weight::Notable => "notable",
+        Weight::Alarm => "alarm",
+    }
+}
+
 /// Renders the event log, newest first.
 pub(crate) fn event_log(cluster: &Cluster) -> Html {
     // Playback redraws the list all the time, so it gets a shorter one.
@@ -43,11 +52,7 @@ pub(crate) fn event_log(cluster: &Cluster) -> Html {
             .rev()
             .take(max_rows)
             .map(|(n, line)| {
-                let class = match line.weight {
-                    Weight::Routine => "routine",
-                    Weight::Notable => "notable",
-                    Weight::Alarm => "alarm",
-                };
+                let class = weight_class(line.weight);
                 let at = line.at;
                 let seek = cluster.sender.callback(move |_| PlaybackAction::Seek(at));
                 html! { <li key={*n} {class}><button class="link" onclick={seek} title="Go to this moment"><time>{ format_log_time(line.at.0) }</time></button>{ &line.text }</li> }

@@ -205,6 +205,45 @@ pub(crate) fn use_popup(is_open: bool, first_selector: &'static str, close: Call
     html! { if is_open { <div class="popup-shade" {onclick}></div> } }
 }
 
+#[derive(PartialEq, Properties)]
+pub(crate) struct DropdownProps {
+    /// The popup's accessible name and its class.
+    pub(crate) name: &'static str,
+    pub(crate) class: &'static str,
+    /// The button's class, accessible name, and content.
+    pub(crate) button_class: &'static str,
+    pub(crate) label: String,
+    pub(crate) face: Html,
+    /// The selector of the element that gets the focus.
+    pub(crate) focus: &'static str,
+    pub(crate) children: Html,
+}
+
+/// A button that opens a popup. The buttons in the popup's footer lead elsewhere, so they close it.
+#[function_component(Dropdown)]
+pub(crate) fn dropdown(props: &DropdownProps) -> Html {
+    let is_open = use_state_eq(|| false);
+    let (set_open, was_open) = (is_open.setter(), *is_open);
+    let close = Callback::from(move |()| set_open.set(false));
+    let backdrop = use_popup(was_open, props.focus, close.clone());
+
+    let onclick = move |event: MouseEvent| {
+        if dom::is_in(&event, "footer button") {
+            close.emit(());
+        }
+    };
+    html! {
+        <>
+            <button class={props.button_class} onclick={move |_| is_open.set(!was_open)} aria-expanded={was_open.to_string()}
+                aria-label={props.label.clone()}>{ props.face.clone() }</button>
+            { backdrop }
+            if was_open {
+                <div class={classes!("popup", props.class)} role="group" aria-label={props.name} tabindex="-1" {onclick}>{ props.children.clone() }</div>
+            }
+        </>
+    }
+}
+
 /// The button that opens the rail in a window that has no room for it.
 pub(crate) fn tools_button(shell: &Shell) -> Html {
     let onclick = shell.callback(|shell| shell.inboxes.rail.send(()));

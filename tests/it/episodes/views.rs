@@ -4,7 +4,7 @@ use crate::branches::{play, seek_to, start, what_if};
 use kafka_terrarium::base::SimDuration;
 use kafka_terrarium::session::Session;
 use kafka_terrarium::view::{Branches, Goal, Watch};
-use terrarium_model::episode::{EpisodeView, Knob, KnobChoice, Outage, RerunResult, RowKind};
+use terrarium_model::episode::{EpisodeView, Knob, KnobChoice, Outage, ProtocolComparison, RerunResult, RowKind};
 use terrarium_model::scenarios::{STORY_SEED, Scenario};
 use terrarium_watch::activity::episodes::{compare, diverged_logs, list};
 use terrarium_watch::history::WatchExt;
@@ -35,7 +35,7 @@ fn after(name: &str, line: &str, seconds: u64) -> (Branches, EpisodeView) {
 fn rerun(branches: &mut Branches, view: &EpisodeView, choice: &KnobChoice) -> RerunResult {
     let (original, end) = (branches.list().open, branches.open().end());
     assert_eq!(what_if(branches, choice.what_if.as_ref().expect("another value")), None, "{choice:?}");
-    let result = compare(branches, view.entry.key).expect("a comparison");
+    let result = compare(branches, view.entry.key, Some("billing")).expect("a comparison");
     seek_to(branches, Goal::Branch(original));
     seek_to(branches, Goal::Time(end));
     result
@@ -174,10 +174,52 @@ fn a_join_can_be_rerun_with_every_other_protocol() {
     let knob = Knob::protocol(&"billing".into(), branches.open().watch.stage_scene()).unwrap();
     assert_eq!((&*knob.value, &*view.outages[0].partitions), ("Eager", "P0–P2"));
 
+    let mut runs = Vec::new();
     for choice in &knob.choices[1..] {
         let result = rerun(&mut branches, &view, choice);
         let moved = result.counterpart(&view.outages[0]).map(|outage| outage.partitions.len());
         assert_eq!((result.role_change, moved), (None, Some("P0".len())), "{}", choice.label);
+
+        // Only the partition that goes to the new member pauses.
+        let [original, run] = result.group.unwrap();
+        for lane in &run.lanes {
+            assert_eq!(lane.has_moved(), !lane.pauses.is_empty(), "{lane:?}");
+            assert_eq!(lane.has_moved(), lane.owners[1].as_deref() == Some("bill-3"), "{lane:?}");
+        }
+        runs.extend(runs.is_empty().then_some(("Eager", original)));
+        runs.push((&choice.label, run));
+    }
+
+    let comparison = ProtocolComparison(runs.iter().map(|(name, run)| (*name, run)).collect());
+    assert_eq!(comparison.headline(), "Eager paused *all 3 partitions*.");
+    assert_eq!(comparison.detail(), "Cooperative paused 1 and KIP-848 paused 1.");
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn an_idle_time_has_a_bar_a_rerun_and_a_lasting_length() {
+    let grow = "kafka-topics.sh --alter --topic orders --partitions 4";
+    let cases = [
+        (grow, 5, "checkout", "metadata.max.age.ms", "`checkout` took *"),
+        ("restart broker 2", 20, "broker 2", "leader.imbalance.check.interval.seconds", "Broker 2 led nothing for *"),
+    ];
+    for (line, seconds, client, setting, headline) in cases {
+        let (mut branches, view) = after("first", line, seconds);
+        let (knob, outage) = suggestions(&branches, &view).into_iter().find(|(_, it)| it.is_idle()).expect(line);
+        assert_eq!((&*outage.client, &*knob.name, outage.end), (client, setting, None));
+        check_shape(outage, line);
+
+        let result = rerun(&mut branches, &view, &knob.choices[knob.suggestion.unwrap()]);
+        let shorter = result.counterpart(outage).expect(line);
+        assert!(shorter.end.is_some() && shorter.length < SimDuration::from_secs(11), "{shorter:?}");
+
+        let deadline = outage.deadline().unwrap();
+        play(&mut branches, deadline + SimDuration::from_secs(10));
+        let end = branches.open().end();
+        let later = list(&branches, end, end, Some(view.entry.key)).open.unwrap();
+        let finished = later.outages.iter().find(|it| it.is_same_client(outage)).unwrap();
+        assert!(finished.headline.starts_with(headline), "{}", finished.headline);
+        assert!(finished.end.unwrap().since(deadline) < SimDuration::from_secs(1), "{finished:?}");
     }
 }
 

@@ -125,17 +125,14 @@ impl Knob {
     /// Returns the knob for an outage's setting, if a rerun can change it. `start` is the start of its episode.
     pub fn of(setting: &Setting, outage: &Outage, start: SimTime, scene: &Scene) -> Option<Self> {
         let &(_, default, trade_off) = TRADE_OFFS.iter().find(|(name, ..)| setting.name.ends_with(name))?;
+        let topic = outage.sample.first().map(|tp| &*tp.topic);
         let mut knob = Self {
             name: setting.name.clone(),
             value: setting.value_text(),
             choices: Vec::new(),
             suggestion: None,
             trade_off,
-            number: Some((
-                setting.clone(),
-                owner(setting.owner, &outage.subject, &outage.sample[0].topic, scene)?,
-                start,
-            )),
+            number: Some((setting.clone(), owner(setting.owner, &outage.subject, topic, scene)?, start)),
         };
 
         let mut values = Vec::from_iter(setting.suggestion.into_iter().chain([setting.value, default]));
@@ -228,13 +225,13 @@ impl Knob {
     }
 }
 
-fn owner(kind: SettingOwner, subject: &EpisodeSubject, topic: &str, scene: &Scene) -> Option<Owner> {
+fn owner(kind: SettingOwner, subject: &EpisodeSubject, topic: Option<&str>, scene: &Scene) -> Option<Owner> {
     let host = if let EpisodeSubject::Host(host) = subject { scene.hosts.get(&host.0) } else { None };
     let name = |role: Role| host.filter(|host| host.role == role).map(|host| host.name.clone());
 
     match (kind, subject) {
         (SettingOwner::Cluster, _) => Some(Owner::Brokers),
-        (SettingOwner::Topic, _) => Some(Owner::Topic(topic.into())),
+        (SettingOwner::Topic, _) => Some(Owner::Topic(topic?.into())),
         (SettingOwner::Consumer, EpisodeSubject::Group(group) | EpisodeSubject::Member(group, _)) => {
             Some(Owner::Group(group.clone()))
         }

@@ -7,12 +7,14 @@ mod diagram;
 mod drawing;
 mod knobs;
 mod outage;
+mod protocols;
 mod rerun;
 mod spans;
 
 pub use diagram::{Actor, Arrow, Diagram, Names, Row, RowKind};
 pub use knobs::{Knob, KnobChoice};
 pub use outage::{Outage, Segment, SegmentKind, outages};
+pub use protocols::{GroupRun, Lane, Owners, ProtocolComparison};
 pub use rerun::RerunResult;
 pub use spans::{Span, spans};
 

@@ -2,8 +2,9 @@
 
 use super::{Diagram, Names};
 use crate::base::format::{count, format_seconds};
-use crate::base::reports::{Episode, EpisodeSubject, Stall, StallKind, StallWait};
+use crate::base::reports::{Episode, EpisodeSubject, Notice, NoticeKind, SettingOwner, Stall, StallKind, StallWait};
 use crate::base::{SimDuration, SimTime, Sort, SortedSet, TopicPartition};
+use crate::text::capitalize;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 
@@ -31,7 +32,7 @@ pub struct Outage {
     pub headline: String,
     /// For example, `P0–P2`.
     pub partitions: String,
-    /// The first few partitions of its first stall.
+    /// The first few partitions of its first stall. An idle time has none.
     pub sample: Vec<TopicPartition>,
     pub start: SimTime,
     pub end: Option<SimTime>,
@@ -84,6 +85,44 @@ impl Segment {
 }
 
 impl Outage {
+    /// Returns the outage for a process that's only idle until a timer fires. `name` is what a sentence calls it.
+    pub fn idle(name: &str, notice: &Notice, (start, end): (SimTime, Option<SimTime>), now: SimTime) -> Self {
+        let length = end.unwrap_or(now).since(start);
+        let (is_broker, seconds) = (notice.kind == NoticeKind::Idle, format_seconds(length.0, 1));
+        let headline = match (is_broker, end) {
+            (true, None) => format!("{} is in sync, but has led nothing for *{seconds}*.", capitalize(name)),
+            (true, Some(_)) => format!("{} led nothing for *{seconds}*.", capitalize(name)),
+            (false, None) => format!("`{name}` still hasn’t found the new partition after *{seconds}*."),
+            (false, Some(_)) => format!("`{name}` took *{seconds}* to find the new partition."),
+        };
+
+        let (label, text) = match is_broker {
+            true => ("Waiting for the next check", "The controller restores preferred leaders on a timer."),
+            false => ("Waiting for a refresh", "A client only finds new partitions when it refreshes its metadata."),
+        };
+        let Notice { subject, deadline, setting, remedy, .. } = notice.clone();
+        let is_producer = setting.as_ref().is_some_and(|setting| setting.owner == SettingOwner::Producer);
+        let wait = StallWait { start, end, label: label.into(), text: text.into(), deadline, setting, remedy };
+        Self {
+            kind: if is_producer { StallKind::Writes } else { StallKind::Reads },
+            client: name.into(),
+            subject,
+            headline,
+            partitions: "idle".into(),
+            sample: Vec::new(),
+            start,
+            end,
+            length,
+            segments: segments(vec![wait], now),
+            diagram: Diagram::default(),
+            notes: Vec::new(),
+        }
+    }
+
+    pub fn is_idle(&self) -> bool {
+        self.sample.is_empty()
+    }
+
     pub fn length_text(&self) -> String {
         format_seconds(self.length.0, 1)
     }

@@ -1,6 +1,6 @@
 //! Compares an episode with the same episode in a rerun.
 
-use super::{EpisodeView, Outage};
+use super::{EpisodeView, GroupRun, Outage};
 use crate::base::SimDuration;
 use crate::base::format::count_or_no;
 use serde::{Deserialize, Serialize};
@@ -15,6 +15,8 @@ pub struct RerunResult {
     pub rerun: Option<EpisodeView>,
     /// Why the runs can't be compared, if a fault hit a broker or a controller that had another role.
     pub role_change: Option<String>,
+    /// How it went for the group that was asked about, in the original and in the rerun.
+    pub group: Option<[GroupRun; 2]>,
 }
 
 impl RerunResult {

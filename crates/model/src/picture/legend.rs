@@ -16,6 +16,8 @@ pub enum Mark {
     Pending,
     /// A record that is too old for the scene to have its key.
     Old,
+    /// Records that have scrolled out of a log bar.
+    Earlier,
     /// A bare "+N", which counts what didn't fit.
     More,
     Tombstone,
@@ -67,6 +69,7 @@ impl Mark {
             Self::NoKey => "No key",
             Self::Pending => "In progress",
             Self::Old => "Older record",
+            Self::Earlier => "Earlier records",
             Self::More => "Not shown",
             Self::Tombstone => "Tombstone",
             Self::Aborted => "Aborted",
@@ -118,6 +121,7 @@ impl Mark {
             Self::Record | Self::Pending => marks::draw_tile(s, token, AT, 24.0, self == Self::Record),
             Self::NoKey => marks::draw_tile(s, Token::among(None, &[]), AT, 24.0, true),
             Self::Old => marks::draw_old_tile(s, AT, 24.0),
+            Self::Earlier => marks::draw_earlier(s, AT, 22.0),
             Self::More => s.write(Text::new("+N", Rank::Essential).bold("ink"), AT),
             Self::Tombstone => marks::draw_tombstone(s, token, AT, 24.0),
             Self::Aborted => marks::draw_aborted_tile(s, token, AT, 24.0),

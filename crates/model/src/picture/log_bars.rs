@@ -80,6 +80,12 @@ pub(super) fn draw_log_bar(sketch: &mut Sketch, view: &View, bar: &LogBar) {
         (false, _) => "line-2",
     };
     sketch.stroke(rounded(body, r), outline, if is_leader { 1.8 } else { 1.0 });
+
+    // Without this, records that scroll away would look deleted.
+    if (bar.first_offset + 0.5).min(replica.leo as f64) >= replica.start as f64 + 1.0 {
+        marks::draw_earlier(sketch, (body.x + bar.label_width + 1.5, body.middle()), (body.h - 4.0).clamp(8.0, 16.0));
+    }
+
     sketch.add_name(tp);
     sketch.add_name(&tp.topic);
     sketch.add_readable(&["leo", "record", "start", "replicas"], tp);

@@ -102,6 +102,18 @@ pub(super) fn draw_old_tile(sketch: &mut Sketch, at: Point, size: f64) {
     sketch.fill(rounded(square(at, size), size * 0.24), "line-3");
 }
 
+/// A small tab that points to the records before a log bar's first one.
+pub(super) fn draw_earlier(sketch: &mut Sketch, (x, y): Point, height: f64) {
+    sketch.add_to_legend(Mark::Earlier);
+    let (width, reach) = (height * 0.55, height * 0.2);
+    let tab = rounded(Rect::new(x - width / 2.0, y - height / 2.0, width, height), width / 2.0);
+    sketch.fill(tab.clone(), "shelf");
+    sketch.stroke(tab, "line-3", 1.0);
+
+    let arrow = vec![(x + reach / 2.0, y - reach), (x - reach * 0.6, y), (x + reach / 2.0, y + reach)];
+    sketch.stroke(Shape::Line(arrow), "ink", 1.4);
+}
+
 pub(super) fn draw_tombstone(sketch: &mut Sketch, token: Token, at: Point, size: f64) {
     sketch.add_to_legend(Mark::Tombstone);
     sketch.fill(Shape::Box(square(at, size), [size / 2.0, size / 2.0, 2.0, 2.0]), "ink-2");

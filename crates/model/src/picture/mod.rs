@@ -195,6 +195,8 @@ pub struct Picture {
     /// The room that is kept free for the page's buttons. Other actors get theirs wherever it covers nothing.
     pub power_buttons: Vec<(Selection, Rect)>,
     pub rack_buttons: Vec<(Arc<str>, Rect)>,
+    /// The area next to each rack's brokers, which opens its card.
+    pub racks: Vec<(Arc<str>, Rect)>,
     pub size_buttons: Vec<(Arc<str>, Rect)>,
 }
 

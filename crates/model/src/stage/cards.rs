@@ -370,6 +370,32 @@ fn partition_card(tp: &TopicPartition, scene: &Scene) -> Card {
     card
 }
 
+/// Returns a rack's card. Its links are the ones to the other racks.
+pub fn rack_card(rack: &str, scene: &Scene) -> Card {
+    let (inside, outside): (Vec<_>, Vec<_>) =
+        scene.brokers.iter().partition(|(_, it)| it.rack.as_deref() == Some(rack));
+    let link = inside.first().zip(outside.first()).map(|((_, a), (_, b))| scene.link(a.host, b.host));
+    let (title, target) = (format!("Rack {rack}"), format!("rack {}", quoted(rack)));
+    let action = |label, verb| command(label, format!("{verb} {target}"));
+
+    let running = inside.iter().filter(|(id, _)| scene.broker_process(**id).is_up()).count();
+    let mut actions = Vec::new();
+    if running > 0 {
+        actions.extend([action("Crash", "crash"), action("Cut power", "power-loss")]);
+    }
+    actions.extend((running < inside.len()).then(|| action("Start", "start")));
+    actions.extend(link.map(|link| if link.cut { action("Heal", "heal") } else { action("Isolate", "cut") }));
+
+    let latency = link.filter(|link| !link.cut).map(|link| latency_slider(link.latency, &target));
+    Card { title, controls: Vec::from_iter(latency), actions }
+}
+
+fn latency_slider(latency: Option<SimDuration>, ends: &str) -> Control {
+    let text = |ms| if ms == 0 { "Normal".into() } else { format_config_duration(SimDuration::from_millis(ms)) };
+    let line = |ms| if ms == 0 { format!("heal {ends}") } else { format!("slow link {ends} --latency {ms}ms") };
+    slider("Latency", latency.map_or(0, SimDuration::as_millis), &[0, 100, 300, 1_000, 2_000], text, line)
+}
+
 fn link_card(a: u32, b: u32, scene: &Scene) -> Option<Card> {
     let (ends, link) = (format!("{} {}", node_words(scene, a)?, node_words(scene, b)?), scene.link(a, b));
     let title = format!("{} to {}", scene.host_name(a), scene.host_name(b));
@@ -377,14 +403,10 @@ fn link_card(a: u32, b: u32, scene: &Scene) -> Option<Card> {
         return Some(Card { title, controls: Vec::new(), actions: vec![command("Heal", format!("heal {ends}"))] });
     }
 
-    let text = |ms| if ms == 0 { "Normal".into() } else { format_config_duration(SimDuration::from_millis(ms)) };
-    let line = |ms| if ms == 0 { format!("heal {ends}") } else { format!("slow link {ends} --latency {ms}ms") };
-    let latency =
-        slider("Latency", link.latency.map_or(0, SimDuration::as_millis), &[0, 100, 300, 1_000, 2_000], text, line);
     let actions = vec![
         command("Cut", format!("cut {ends}")),
         command("Cut one way", format!("cut {ends} --one-way")),
         command("Reset connections", format!("reset {ends}")),
     ];
-    Some(Card { title, controls: vec![latency], actions })
+    Some(Card { title, controls: vec![latency_slider(link.latency, &ends)], actions })
 }

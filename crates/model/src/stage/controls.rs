@@ -5,6 +5,7 @@ use crate::forms::{group_hosts, member_line};
 use crate::picture::Picture;
 use crate::scene::{Process, Role, Scene, is_real_client, is_system_topic};
 use crate::text::quoted;
+use std::sync::Arc;
 
 /// The diameters of a button, in the picture's units.
 const LARGE: f64 = 26.0;
@@ -22,9 +23,22 @@ pub struct Command {
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum Button {
-    Power { command: Command, is_on: bool, is_on_color: bool },
-    Scissors { command: Command, is_cut: bool },
-    Size { size: usize, fewer: Option<Command>, more: Option<Command> },
+    Power {
+        command: Command,
+        is_on: bool,
+        is_on_color: bool,
+    },
+    Scissors {
+        command: Command,
+        is_cut: bool,
+    },
+    Size {
+        size: usize,
+        fewer: Option<Command>,
+        more: Option<Command>,
+    },
+    /// Opens a rack's card.
+    Rack(Arc<str>),
 }
 
 /// Returns the command that crashes a process, or else starts or resumes it.
@@ -93,6 +107,20 @@ pub(super) fn size_commands(scene: &Scene, group: &str) -> (usize, Option<Comman
     (running.len(), fewer, more)
 }
 
+/// Returns the command that shuts down the newest member of the selection's group, or else of the first group.
+pub fn remove_member_command(scene: &Scene, selection: Option<&Selection>) -> Option<Command> {
+    let is_selected = |group: &&Arc<str>| match selection {
+        Some(Selection::Group(id)) => id == *group,
+        Some(Selection::Client(id)) => group_hosts(scene, group).any(|(host, _)| host == *id),
+        _ => false,
+    };
+    let selected = scene.groups.keys().find(is_selected);
+    selected
+        .into_iter()
+        .chain(scene.groups.keys().filter(|_| selected.is_none()))
+        .find_map(|it| size_commands(scene, it).1)
+}
+
 /// Returns each button with its area, in the picture's units.
 pub fn buttons(picture: &Picture, scene: &Scene, selected: Option<&Selection>) -> Vec<(Button, Rect)> {
     let is_actor = |it: &Selection| matches!(it, Selection::Broker(_) | Selection::Client(_) | Selection::Group(_));
@@ -100,7 +128,8 @@ pub fn buttons(picture: &Picture, scene: &Scene, selected: Option<&Selection>) -
     let actors = Vec::from_iter(picture.actors.iter().filter(is_first));
     let is_crowded = actors.len() > MAX_ACTORS;
 
-    let mut buttons = Vec::from_iter(picture.rack_buttons.iter().map(|(rack, area)| (rack_button(scene, rack), *area)));
+    let mut buttons = Vec::from_iter(picture.racks.iter().map(|(rack, area)| (Button::Rack(rack.clone()), *area)));
+    buttons.extend(picture.rack_buttons.iter().map(|(rack, area)| (rack_button(scene, rack), *area)));
     for (actor, area) in actors.iter().filter(|(actor, _)| !is_crowded || Some(actor) == selected) {
         buttons.extend(match actor {
             Selection::Group(id) => size_button(scene, id, *area, picture),

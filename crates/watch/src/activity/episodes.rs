@@ -2,16 +2,17 @@
 
 use crate::api_label;
 use crate::base::format::{format_seconds, list as list_of};
-use crate::base::reports::{Episode, EpisodeCause, EpisodeReport, StallKind};
-use crate::base::{EventId, HostId, SimDuration, SimTime, TopicPartition};
+use crate::base::reports::{Episode, EpisodeCause, EpisodeReport, EpisodeSubject, NoticeKind, StallKind};
+use crate::base::{EventId, HostId, SimDuration, SimTime, Sort, TopicPartition};
 use crate::branches::{Branches, Track};
 use crate::history::WatchExt;
 use crate::session::{Session, limits};
-use crate::sim::episodes::{episodes, situation};
+use crate::sim::episodes::{IdleTime, episodes, idle_times, situation};
 use crate::sim::{World, client_of};
 use terrarium_model::activity::UserAction;
 use terrarium_model::episode::{
-    Actor, DivergedLogs, EpisodeEntry, EpisodeKey, EpisodeList, EpisodeView, Names, RerunResult, facts, outages,
+    Actor, DivergedLogs, EpisodeEntry, EpisodeKey, EpisodeList, EpisodeView, GroupRun, Names, Outage, Owners,
+    RerunResult, facts, outages,
 };
 use terrarium_model::scene::{Cell, Scene, Tone, is_system_topic};
 use terrarium_model::text::{capitalize, curl_apostrophes};
@@ -24,6 +25,12 @@ const MAX_CAUSES: usize = 3;
 
 /// A comparison runs both sides for up to this long after their ends, so that their stalls can finish.
 const MAX_EXTENSION_SECONDS: u64 = 60;
+
+/// The same for idle times, which can last for minutes.
+const MAX_IDLE_EXTENSION_SECONDS: u64 = 15;
+
+/// The most idle times that an episode shows.
+const MAX_IDLE_TIMES: usize = 4;
 
 /// The most offsets to show after two logs diverge.
 const MAX_DIVERGED_ROWS: i64 = 8;
@@ -62,7 +69,7 @@ fn setup_end(track: &Track) -> SimTime {
 }
 
 /// Compares one of the parent branch's episodes with the open branch.
-pub fn compare(branches: &Branches, original: EpisodeKey) -> Option<RerunResult> {
+pub fn compare(branches: &Branches, original: EpisodeKey, group: Option<&str>) -> Option<RerunResult> {
     let rerun = branches.open();
     let parent = branches.get(rerun.branch.fork.as_ref()?.parent)?;
     let sessions = [parent, rerun].map(|track| with_stalls_finished(track.watch.full_session(), rerun.end()));
@@ -82,19 +89,35 @@ pub fn compare(branches: &Branches, original: EpisodeKey) -> Option<RerunResult>
         (before != after)
             .then(|| format!("`{}` hit {before} in the original, but {after} in the rerun.", cause.command))
     };
+    let runs = |group: &str| {
+        let run = |side: usize, track, episode| group_run(track, group, episode, original.start, reports[side].time);
+        [run(0, parent, Some(original)), run(1, rerun, counterpart)]
+    };
     Some(RerunResult {
+        group: group.map(runs),
         original: Reader::new(parent, sessions[0].world(), &reports[0]).view(original),
         rerun: counterpart.map(|episode| Reader::new(rerun, sessions[1].world(), &reports[1]).view(episode)),
         role_change: original.causes.iter().find_map(role_change),
     })
 }
 
-/// Runs a copy of a session until at least `end`, and then for as long as a client is stalled.
+/// Returns how an episode that starts at `start` went for a group.
+fn group_run(track: &Track, group: &str, episode: Option<&Episode>, start: SimTime, now: SimTime) -> GroupRun {
+    let ends = episode.iter().flat_map(|it| &it.stalls).map(|stall| stall.end.unwrap_or(now));
+    let owners = |at: SimTime| -> Owners<'_> {
+        let earlier = track.chronicle.assignments_of(group).iter().rev().filter(|it| it.at <= at);
+        earlier.filter_map(|it| it.assigned.as_deref()).next().unwrap_or_default()
+    };
+    GroupRun::new(&group.into(), episode, [owners(start), owners(ends.max().unwrap_or(start))], now)
+}
+
+/// Runs a copy of a session until at least `end`, and then for as long as a client is stalled or idle.
 fn with_stalls_finished(session: &Session, end: SimTime) -> Session {
     let mut session = session.clone();
     limits::skip_to(&mut session, end);
-    for _ in 0..MAX_EXTENSION_SECONDS {
-        if situation(session.world()).stalls.is_empty() {
+    for second in 0..MAX_EXTENSION_SECONDS {
+        let is_idle = second < MAX_IDLE_EXTENSION_SECONDS && idle_times(session.world()).any(|it| it.end.is_none());
+        if !is_idle && situation(session.world()).stalls.is_empty() {
             break;
         }
         let next = session.world().now() + SimDuration::from_secs(1);
@@ -179,11 +202,39 @@ struct Reader<'a> {
     world: &'a World,
     report: &'a EpisodeReport,
     actions: Vec<UserAction>,
+    /// Each idle time so far, with the episode that shows it.
+    idle: Vec<(EpisodeKey, &'a IdleTime)>,
 }
 
 impl<'a> Reader<'a> {
     fn new(track: &'a Track, world: &'a World, report: &'a EpisodeReport) -> Self {
-        Self { track, world, report, actions: super::actions(track.watch.full_session()) }
+        // A broker is idle because it once crashed, but that only shows after the command that started it again.
+        let with_episode = |idle: &'a IdleTime| {
+            let is_related = |cause: &EpisodeCause| {
+                let is_subject = cause.host.is_some_and(|host| idle.notice.subject == EpisodeSubject::Host(host));
+                let is_broker = idle.notice.kind == NoticeKind::Idle;
+                cause.at <= idle.start && (idle.causes.contains(&cause.event) || is_subject && is_broker)
+            };
+            let episode = report.episodes.iter().rfind(|episode| episode.causes.iter().any(is_related))?;
+            Some((EpisodeKey::of(episode), idle))
+        };
+        let idle = idle_times(world).filter(|idle| idle.start <= report.time).filter_map(with_episode).collect();
+        Self { track, world, report, actions: super::actions(track.watch.full_session()), idle }
+    }
+
+    /// Returns an episode's idle times, with the producers first.
+    fn idle_outages(&self, episode: &Episode) -> Vec<Outage> {
+        let (key, now) = (EpisodeKey::of(episode), self.report.time);
+        let outage = |(_, idle): &(EpisodeKey, &IdleTime)| {
+            let name = client_of(&idle.notice.name).map_or(&*idle.notice.name, |(_, name)| name);
+            Outage::idle(name, &idle.notice, (idle.start, idle.end.filter(|end| *end <= now)), now)
+        };
+
+        let mut outages = Vec::from_iter(self.idle.iter().filter(|it| it.0 == key).map(outage));
+        outages.order_by_key(|outage| (outage.kind, outage.client.clone(), outage.start));
+        outages.dedup_by(|a, b| a.is_same_client(b));
+        outages.truncate(MAX_IDLE_TIMES);
+        outages
     }
 
     fn mark(&self, cause: &EpisodeCause) -> Option<&Mark> {
@@ -214,7 +265,9 @@ impl<'a> Reader<'a> {
 
     fn entry(&self, episode: &Episode) -> EpisodeEntry {
         let now = self.report.time;
-        let end = episode.stalls.iter().map(|stall| stall.end.unwrap_or(now)).max().unwrap_or(episode.start);
+        let idle = self.idle_outages(episode).into_iter().next().filter(|_| episode.stalls.is_empty());
+        let ends = episode.stalls.iter().map(|stall| stall.end).chain(idle.iter().map(|idle| idle.end));
+        let end = ends.map(|end| end.unwrap_or(now)).max().unwrap_or(episode.start);
         let waits = || episode.stalls.iter().filter_map(|stall| stall.waits.last());
         let is_stuck = waits().any(|wait| wait.end.is_none() && wait.remedy.is_some());
 
@@ -223,15 +276,17 @@ impl<'a> Reader<'a> {
             Some(stall) if is_stuck && stall.kind == StallKind::Writes => ("Writes blocked", Tone::Bad),
             Some(_) if is_stuck => ("Reads blocked", Tone::Bad),
             Some(_) => (self.name(episode, end), Tone::Warn),
+            None if idle.is_some() => ("Idle", Tone::Plain),
             None => ("No stall", Tone::Plain),
         };
+        let idle = idle.filter(|_| episode.harm == Default::default());
         EpisodeEntry {
             key: EpisodeKey::of(episode),
             end,
             last_cause_at: episode.causes.last().map_or(episode.start, |cause| cause.at),
             name: name.into(),
             tone,
-            summary: curl_apostrophes(&episode.summary),
+            summary: idle.map_or_else(|| curl_apostrophes(&episode.summary), |idle| idle.headline.replace('*', "")),
             causes: self.causes_text(episode),
         }
     }
@@ -276,6 +331,14 @@ impl<'a> Reader<'a> {
         for wait in outages.iter_mut().flat_map(|outage| &mut outage.segments).map(|segment| &mut segment.wait) {
             wait.text = curl_apostrophes(&wait.text);
         }
+
+        // An idle time that came first is the main story, as when a new partition leads to a rebalance minutes later.
+        let mut idle = self.idle_outages(episode);
+        idle.retain(|idle| !outages.iter().any(|outage| outage.is_same_client(idle)));
+        let is_first = idle.first().is_some_and(|idle| outages.iter().all(|outage| idle.start < outage.start));
+        let index = if is_first { 0 } else { outages.len() };
+        outages.splice(index..index, idle);
+
         EpisodeView {
             entry: self.entry(episode),
             facts: facts(episode).iter().map(|fact| curl_apostrophes(fact)).collect(),

@@ -27,7 +27,6 @@ pub(crate) fn stage_and_drawer(cluster: &Cluster) -> Html {
             <>
                 { context_bar(cluster) }
                 { cluster.notices() }
-                { branches::bar(cluster) }
                 { caption::caption(cluster, status(cluster)) }
                 { stage::stage(cluster) }
                 if cluster.route.view == View::Sandbox && cluster.is_sandbox { { suggestions::greeting(cluster) } }
@@ -62,19 +61,22 @@ fn context_bar(cluster: &Cluster) -> Html {
     html! { <p class="notice" role="status">{ format!("Couldn’t find {missing}, so here’s the sandbox instead.") }</p> }
 }
 
-/// Any broken guarantees, the session's name, Undo, and Redo, next to the caption.
+/// The open branch, any broken guarantees, the session's name, Undo, and Redo, next to the caption.
 fn status(cluster: &Cluster) -> Html {
     let onclick = cluster.sender.callback(|_| Action::Open(Dialog::Sessions));
     html! {
-        if cluster.has_panels() && cluster.session.phase() == Phase::Open {
-            { guarantees::chip(cluster) }
-            if cluster.is_sandbox {
-                <button class="session-name" {onclick} aria-haspopup="dialog" title="Saved sessions (S)">{ session_name(cluster) }</button>
-            } else if !cluster.route.detour {
-                <div class="session-name">{ session_name(cluster) }</div>
+        <>
+            { branches::chip(cluster) }
+            if cluster.has_panels() && cluster.session.phase() == Phase::Open {
+                { guarantees::chip(cluster) }
+                if cluster.is_sandbox {
+                    <button class="session-name" {onclick} aria-haspopup="dialog" title="Saved sessions (S)">{ session_name(cluster) }</button>
+                } else if !cluster.route.detour {
+                    <div class="session-name">{ session_name(cluster) }</div>
+                }
+                { undo_buttons(cluster) }
             }
-            { undo_buttons(cluster) }
-        }
+        </>
     }
 }
 

@@ -104,7 +104,7 @@ impl Action {
             self,
             Self::Add(_)
                 | Self::RunCommand(_)
-                | Self::Select(SelectAction::Tool(_) | SelectAction::Adjust(_))
+                | Self::Select(SelectAction::Tool(_) | SelectAction::Adjust(_) | SelectAction::RemoveMember)
                 | Self::Terminal(TerminalAction::Open)
                 | Self::Suggest(Suggestion::AddConsumer | Suggestion::CrashLeader)
         )

@@ -152,6 +152,9 @@ impl KeyState {
         let is_harmless = matches!(key.as_str(), "Escape" | "?" | "e" | "E");
         let action = match scope {
             Scope::Lesson => self.lesson_action(&key, &tag),
+            Scope::Cluster if self.has_letter_shortcuts && event.shift_key() && key.eq_ignore_ascii_case("c") => {
+                Some(SelectAction::RemoveMember.into())
+            }
             Scope::Task if is_letter && !is_harmless && !self.is_presenting && !key.eq_ignore_ascii_case("f") => None,
             _ => {
                 playback_action(&key, event.shift_key(), &tag).map(Action::Playback).or_else(|| self.page_action(&key))

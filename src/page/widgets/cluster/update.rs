@@ -183,12 +183,22 @@ impl Cluster {
     fn run_command(&mut self, line: &str) {
         self.selection.menu = None;
         self.await_episode();
-        if self.route.present { self.run_and_play(line) } else { self.session.run_command(line) }
+        if self.route.present {
+            self.run_and_play(line)
+        } else if self.session.is_for_lessons() {
+            self.session.run_command(line)
+        } else {
+            self.session.run_control(line)
+        }
     }
 
     fn handle_select_action(&mut self, action: SelectAction) {
         match &action {
-            SelectAction::Menu(_) | SelectAction::Click(_) | SelectAction::Tool(_) if !self.can_act() => return,
+            SelectAction::Menu(_) | SelectAction::Click(_) | SelectAction::Tool(_) | SelectAction::RemoveMember
+                if !self.can_act() =>
+            {
+                return;
+            }
             // The drawer has just made the stage narrower, so something else is under the pointer now.
             SelectAction::Press { .. } | SelectAction::Click(_) | SelectAction::Button(_)
                 if self.episodes.is_opening() =>
@@ -198,7 +208,7 @@ impl Cluster {
             // A click on the background clears the selection, unless the drawer is using it.
             SelectAction::Press { .. } if !self.has_drawer() => self.selection.deselect(),
             SelectAction::Button(line) => return self.sender.send_message(Action::RunCommand(line.clone())),
-            SelectAction::Tool(_) | SelectAction::Adjust(_) => self.await_episode(),
+            SelectAction::Tool(_) | SelectAction::Adjust(_) | SelectAction::RemoveMember => self.await_episode(),
             SelectAction::Explain(..) => {
                 // The causes come first, and an open inspector may be scrolled past them.
                 if let Some(inspector) = dom::find(".insp") {

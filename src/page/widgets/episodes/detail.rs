@@ -2,8 +2,9 @@
 
 use super::{EpisodeAction, diagram, list, waits};
 use crate::base::format::count;
-use crate::base::reports::{EpisodeSubject, MemberChange};
+use crate::base::reports::EpisodeSubject;
 use crate::browser::download;
+use crate::browser::icons::icon;
 use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::stage::caption::{render_caption, tone_class};
 use crate::widgets::text::plain_prose;
@@ -29,7 +30,7 @@ pub(super) fn detail(cluster: &Cluster, list: &EpisodeList, view: &EpisodeView) 
                 { loss(cluster, view) }
             }
             if is_latest && !view.is_ongoing() { { list::notices(cluster, list) }{ list::repair_buttons(cluster) } }
-            if cluster.has_panels() { { footer(cluster, view, outage) } }
+            if cluster.has_panels() { { list::why(cluster) }{ footer(cluster, view, outage) } }
         </>
     }
 }
@@ -99,9 +100,10 @@ fn outage_detail(cluster: &Cluster, list: &EpisodeList, view: &EpisodeView, outa
             { waits::waits(cluster, view, outage) }
             if outage.end.is_none() {
                 <div class="ends">
-                    if let Some(remedy) = remedy { <p>{ plain_prose(remedy) }</p> }
+                    if let Some(remedy) = remedy.filter(|_| !outage.is_idle()) { <p>{ plain_prose(remedy) }</p> }
                     if let Some(skip) = skip { <div class="button-row">{ skip }</div> }
                     if !cluster.session.is_playing() && outage.length.0 == 0 { <p>{ "Time is paused. Click Play to see what happens." }</p> }
+                    if outage.is_idle() { { list::leadership_buttons(cluster) } }
                     { list::repair_buttons(cluster) }
                 </div>
             }
@@ -120,8 +122,9 @@ fn protocols(cluster: &Cluster, outage: &Outage) -> Option<Html> {
     });
     let knob = cluster.session.with_player(|player| Knob::protocol(group, player.scene()))??;
 
-    let onclick = cluster.sender.callback(|_| Action::Open(Dialog::Rebalancing(MemberChange::Joins)));
-    let compare = html! { <button class="btn rerun" {onclick} aria-haspopup="dialog">{ "Compare protocols" }</button> };
+    let group = group.clone();
+    let onclick = cluster.sender.callback(move |_| EpisodeAction::CompareProtocols(group.clone()));
+    let compare = html! { <button class="btn rerun" {onclick}>{ icon("branch", 15) }{ "Compare protocols" }</button> };
     has_rebalanced?.then(|| waits::knob(cluster, knob, compare))
 }
 

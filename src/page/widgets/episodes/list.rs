@@ -6,8 +6,9 @@ use crate::base::format::{format_elapsed, format_seconds};
 use crate::base::reports::Notice;
 use crate::browser::icons::icon;
 use crate::widgets::cluster::{Action, Cluster};
-use crate::widgets::stage::caption::tone_class;
+use crate::widgets::stage::caption::{self, tone_class};
 use crate::widgets::stage::guarantees;
+use crate::widgets::stage::selection::SelectAction;
 use crate::widgets::stage::suggestions::Suggestion;
 use crate::widgets::text::plain_prose;
 use terrarium_model::episode::{EpisodeEntry, EpisodeList};
@@ -55,6 +56,7 @@ pub(super) fn list(cluster: &Cluster, list: &EpisodeList) -> Html {
             { notices(cluster, list) }
             { repair_buttons(cluster) }
             if cluster.has_panels() {
+                { why(cluster) }
                 <div class="button-row">{ try_another(cluster) }</div>
                 { guarantees::summary(cluster) }
             }
@@ -65,6 +67,19 @@ pub(super) fn list(cluster: &Cluster, list: &EpisodeList) -> Html {
 pub(super) fn try_another(cluster: &Cluster) -> Html {
     let onclick = cluster.sender.callback(|_| Action::Open(Dialog::WhatIf));
     html! { <button class="btn rerun" {onclick} aria-haspopup="dialog">{ icon("branch", 15) }{ "Try another change" }</button> }
+}
+
+/// Renders the caption with a button that lists what led to it, which also works for things that aren't episodes.
+pub(super) fn why(cluster: &Cluster) -> Option<Html> {
+    let (subject, target) = cluster.announcer.why_target(&cluster.session)?;
+    let caption = Some(caption::current(cluster)).filter(|caption| caption.is_live)?;
+    let onclick = cluster.sender.callback(move |_| SelectAction::Explain(subject.clone(), target.clone()));
+    Some(html! {
+        <p class="why-now">
+            <span><b>{ "On the stage: " }</b>{ plain_prose(&caption.headline.replace('*', "")) }</span>
+            <button class="btn line" {onclick} title="What led to it">{ "Why?" }</button>
+        </p>
+    })
 }
 
 /// Renders whatever is waiting, idle, or dead at the end of the history.
@@ -94,7 +109,7 @@ pub(super) fn notices(cluster: &Cluster, list: &EpisodeList) -> Html {
 }
 
 /// Renders the buttons that give idle brokers something to lead.
-fn leadership_buttons(cluster: &Cluster) -> Html {
+pub(super) fn leadership_buttons(cluster: &Cluster) -> Html {
     let commands = cluster.session.with_player(|player| {
         let (scene, is_live) = (player.scene(), player.tip().is_none());
         let brokers = scene.brokers.keys().filter(|_| is_live);

@@ -1,7 +1,7 @@
 //! An episode next to its rerun: both bars on one scale, and the trade-off.
 
 use super::waits::{self, Values};
-use super::{EpisodeAction, Rerun, detail, diagram};
+use super::{EpisodeAction, Rerun, detail, diagram, protocols};
 use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::stage::caption::render_caption;
 use crate::widgets::text::plain_prose;
@@ -12,6 +12,10 @@ use yew::prelude::*;
 
 pub(super) fn rerun(cluster: &Cluster, rerun: &Rerun) -> Html {
     let Some(Ok(result)) = &rerun.result else { return summary(cluster, rerun) };
+    if let Some(lanes) = rerun.protocols.as_ref().and_then(|it| protocols::comparison(cluster, it, &rerun.knob.value)) {
+        return html! { <>{ lanes }{ trade_off(cluster, rerun) }</> };
+    }
+
     let counterpart = detail::chosen_outage(cluster, &result.original).and_then(|it| result.counterpart(it));
     let steps =
         result.rerun.as_ref().zip(counterpart).map(|(view, it)| diagram::diagram(cluster, view.entry.key, &it.diagram));
@@ -74,7 +78,9 @@ pub(super) fn trade_off(cluster: &Cluster, rerun: &Rerun) -> Html {
     let sides = Sides::Branches([rerun.parent, rerun.branch.unwrap_or(rerun.parent)]);
     html! {
         <div class="trade-off">
-            <div class="knob"><Values knob={knob.clone()} choose={waits::try_callback(cluster, knob)} value={rerun.value.clone()} /></div>
+            if rerun.protocols.is_none() {
+                <div class="knob"><Values knob={knob.clone()} choose={waits::try_callback(cluster, knob)} value={rerun.value.clone()} /></div>
+            }
             <p><b>{ "Trade-off: " }</b>{ plain_prose(&terrarium_model::text::curl_apostrophes(knob.trade_off)) }</p>
             <div class="button-row">
                 <button class="btn keep" onclick={sender.callback(|_| EpisodeAction::Keep(true))}>{ format!("Keep {}", rerun.value) }</button>

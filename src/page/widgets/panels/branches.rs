@@ -1,4 +1,4 @@
-//! The sandbox's branch controls: the bar, the lines on the timeline, and the Branches dialog.
+//! The sandbox's branch controls: the chip, the lines on the timeline, and the Branches dialog.
 
 use super::timeline::{TimelineLayout, span_style};
 use crate::base::format::format_seconds;
@@ -7,21 +7,38 @@ use crate::browser::icons::icon;
 use crate::session::actions::PlaybackAction;
 use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::dialog;
+use crate::widgets::rail::Dropdown;
 use terrarium_model::compare::{BranchEdit, BranchList, BranchView, Sides};
-use terrarium_model::route::{Dialog, Tab};
+use terrarium_model::route::Dialog;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
-/// Names the open branch unless it's the first one, and offers the way back.
-pub(crate) fn bar(cluster: &Cluster) -> Html {
+/// Names the open branch next to the caption, unless it's the first one. Its menu has the way back.
+pub(crate) fn chip(cluster: &Cluster) -> Option<Html> {
+    let (name, text, buttons) = open_branch(cluster)?;
+    let face = html! { <>{ icon("branch", 14) }<span>{ &name }</span>{ icon("down", 12) }</> };
+    Some(html! {
+        <div class="branch-chip">
+            <span class="vh" role="status">{ format!("Branch {name} is open.") }</span>
+            <Dropdown name="Branch" class="branch-menu" button_class="name" label={format!("Branch: {name}")} {face} focus=".branch-menu button">
+                { text }<footer>{ buttons }</footer>
+            </Dropdown>
+        </div>
+    })
+}
+
+/// The same as a bar, which an audience can read.
+pub(crate) fn bar(cluster: &Cluster) -> Option<Html> {
+    let (_, text, buttons) = open_branch(cluster).filter(|_| !cluster.presents_episode())?;
+    Some(html! { <div class="branch-bar" role="status">{ icon("branch", 16) }{ text }{ buttons }</div> })
+}
+
+/// Returns the open branch's name, its description, and its buttons, unless it's the first one.
+fn open_branch(cluster: &Cluster) -> Option<(String, Html, Html)> {
     let list = cluster.session.branches();
-    let Some(Branch { id, name, fork: Some(fork) }) = list.get(list.open).filter(|_| !cluster.session.is_for_lessons())
-    else {
-        return Html::default();
-    };
-    if cluster.episodes.is_comparing(*id) && cluster.route.tab == Tab::Episodes {
-        return Html::default();
-    }
+    let Branch { id, name, fork } = list.get(list.open).filter(|_| !cluster.session.is_for_lessons())?;
+    let fork = fork.as_ref()?;
+
     let (parent, at, sides) = (fork.parent, fork.at, Sides::Branches([fork.parent, *id]));
     let parent_name = list.get(parent).map_or("", |parent| &parent.name);
     let (session, script_session) = (cluster.session.clone(), cluster.session.clone());
@@ -30,17 +47,18 @@ pub(crate) fn bar(cluster: &Cluster) -> Html {
         true => "The scenario’s remaining faults and restarts will still happen.".to_owned(),
         false => format!("It split from {parent_name} at {}, and {parent_name} is unchanged.", format_seconds(at.0, 1)),
     };
-    html! {
-        <div class="branch-bar" role="status">
-            { icon("branch", 16) }
-            <p title={fork.change()}><b>{ format!("You’re in the branch “{name}”.") }</b>{ " " }<span>{ detail }</span></p>
+
+    let text = html! { <p title={fork.change()}><b>{ format!("You’re in the branch “{name}”.") }</b>{ " " }<span>{ detail }</span></p> };
+    let buttons = html! {
+        <>
             if has_script { <button class="btn line" onclick={move |_| script_session.cancel_script()}>{ "Stop the scenario" }</button> }
             else {
                 <button class="btn line" onclick={cluster.sender.callback(move |_| Action::Open(Dialog::Compare(sides)))}>{ "Compare" }</button>
             }
             <button class="btn line" onclick={move |_| session.open_branch(parent, at)}>{ format!("Back to {parent_name}") }</button>
-        </div>
-    }
+        </>
+    };
+    Some((name.clone(), text, buttons))
 }
 
 /// Whether the cluster is in ZooKeeper mode.

@@ -30,6 +30,7 @@ fn label(tab: Tab) -> &'static str {
         Tab::Closed | Tab::Episodes => "What happened",
         Tab::Timeline => "Timeline",
         Tab::Inspector => "Selection",
+        Tab::Events => "All",
         Tab::Log => "Event log",
         Tab::Logs => "Logs",
         Tab::Messages => "Messages",
@@ -145,6 +146,7 @@ fn paged(cluster: &Cluster, section: Section) -> Html {
             let layout = layout.as_ref();
             html! { <>{ timeline::timeline_scrubber(cluster, layout) }{ branches::lines(cluster, layout) }{ timeline::lanes(layout) }</> }
         }
+        Tab::Events => super::events::events(cluster),
         Tab::Log => panels::event_log(cluster),
         Tab::Logs => super::logs::tab(cluster),
         Tab::Messages => panels::messages(cluster),

@@ -34,6 +34,11 @@ fn button(cluster: &Cluster, button: Button, Rect { x, y, w, h }: Rect) -> Html 
         Button::Scissors { command, is_cut } => {
             run(&Some(command), classes!("scissors", is_cut.then_some("off")), "cut", Some(style))
         }
+        Button::Rack(name) => {
+            let label = format!("Rack {name}");
+            let onclick = cluster.sender.callback(move |_| SelectAction::Rack(name.clone()));
+            html! { <button class="rack" {style} {onclick} tabindex="-1" aria-label={label.clone()} title={label}></button> }
+        }
         Button::Size { size, fewer, more } => html! {
             <div class="stepper" {style}>
                 { run(&fewer, Classes::new(), "minus", None) }<b>{ size }</b>{ run(&more, Classes::new(), "plus", None) }

@@ -1,13 +1,11 @@
 //! The caption above the stage: a tour's current step, or else what matters in the cluster right now.
 
-use super::selection::SelectAction;
 use crate::widgets::cluster::Cluster;
 use std::f64::consts::TAU;
 use terrarium_model::caption::{CaptionSpan, CaptionWeight, latest_event, names, pieces, subject_summary};
 use terrarium_model::lesson::Step;
 use terrarium_model::playback::Player;
 use terrarium_model::presentation::Subject;
-use terrarium_model::route::Tab;
 use terrarium_model::scene::{Tone, Wait};
 use terrarium_model::stage::Selection;
 use yew::prelude::*;
@@ -138,17 +136,9 @@ pub(crate) fn caption(cluster: &Cluster, status: Html) -> Html {
         <section class={classes!("story", caption.class, cluster.session.is_in_tour().then_some("with-steps"))} aria-label="Caption">
             if let Some(wait) = wait { { countdown_ring(wait, now, 32.0) } }
             <p title={caption.detail.replace(['`', '*'], "")}><b>{ render_caption(&caption.headline) }</b>{ " " }<span>{ render_caption(&caption.detail) }</span></p>
-            if caption.is_live && cluster.has_panels() && cluster.route.tab != Tab::Episodes { { why_button(cluster) } }
             { status }
         </section>
     }
-}
-
-/// Renders the button that opens the inspector at the caption's subject, where its causes are listed.
-fn why_button(cluster: &Cluster) -> Html {
-    let Some((subject, target)) = cluster.announcer.why_target(&cluster.session) else { return Html::default() };
-    let explain = cluster.sender.callback(move |_| SelectAction::Explain(subject.clone(), target.clone()));
-    html! { <button class="btn line" onclick={explain} title="What led to it">{ "Why?" }</button> }
 }
 
 /// Renders a caption, with names as code and the emphasized phrase highlighted.

@@ -21,9 +21,18 @@ const GAP: f64 = 8.0;
 pub(crate) fn card(cluster: &Cluster) -> Html {
     let Some(menu) = &cluster.selection.menu else { return Html::default() };
     let (subject, settings) = (&menu.subject, cluster.session.settings());
-    let Some((card, notice)) = cluster.session.with_player(|player| {
+    let is_rack = cluster.selection.rack.is_some();
+    let Some((card, notice, rack)) = cluster.session.with_player(|player| {
         let scene = player.scene();
-        (cards::card(subject, scene, settings.as_deref()), notice_about(subject, scene, player.situation()))
+        if let Some(rack) = &cluster.selection.rack {
+            return (cards::rack_card(rack, scene), None, None);
+        }
+        let rack = if let Selection::Broker(id) = subject {
+            scene.brokers.get(id).and_then(|it| it.rack.clone())
+        } else {
+            None
+        };
+        (cards::card(subject, scene, settings.as_deref()), notice_about(subject, scene, player.situation()), rack)
     }) else {
         return Html::default();
     };
@@ -52,7 +61,10 @@ pub(crate) fn card(cluster: &Cluster) -> Html {
         <section class="quick" {style} aria-label={format!("Card for {}", card.title)} tabindex="-1" {onkeydown}>
             <header>
                 <h2 translate="no">{ &card.title }</h2>
-                if cluster.has_panels() {
+                if let Some((label, rack)) = rack.map(|rack| (format!("Rack {rack}"), rack)) {
+                    <button class="link" onclick={sender.callback(move |_| SelectAction::Rack(rack.clone()))}>{ label }</button>
+                }
+                if cluster.has_panels() && !is_rack {
                     <button class="link" onclick={sender.callback(|_| Action::Tab(Tab::Inspector))}>{ "Inspect" }</button>
                 }
                 <button class="tbtn" onclick={sender.callback(|_| SelectAction::CloseMenu)} aria-label="Close the card">{ icon("x", 14) }</button>
@@ -71,9 +83,11 @@ pub(crate) fn card(cluster: &Cluster) -> Html {
                 if matches!(subject, Selection::Group(_)) && card.controls.len() > 2 {
                     <button class="btn line" onclick={compare} aria-haspopup="dialog">{ "Compare protocols" }</button>
                 }
-                <button class="btn line" onclick={sender.callback(|_| SelectAction::ShowAllActions)} aria-haspopup="menu">
-                    { "More" }{ icon("down", 14) }
-                </button>
+                if !is_rack {
+                    <button class="btn line" onclick={sender.callback(|_| SelectAction::ShowAllActions)} aria-haspopup="menu">
+                        { "More" }{ icon("down", 14) }
+                    </button>
+                }
             </footer>
         </section>
     }

@@ -6,7 +6,7 @@ use crate::browser::icons::icon;
 use crate::session::actions::PlaybackAction;
 use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::panels::branches::has_zookeeper;
-use crate::widgets::rail::use_popup;
+use crate::widgets::rail::Dropdown;
 use terrarium_model::compare::Sides;
 use terrarium_model::playback::{Player, Speed};
 use terrarium_model::route::Dialog;
@@ -15,35 +15,11 @@ use yew::prelude::*;
 
 /// Renders the button below the clock. `tempo` says how fast time is passing.
 pub(super) fn menu(cluster: &Cluster, tempo: String) -> Html {
-    html! { <Menu {tempo}>{ speed_fields(cluster) }{ step_field(cluster) }{ links(cluster) }</Menu> }
-}
-
-#[derive(PartialEq, Properties)]
-struct Props {
-    tempo: String,
-    children: Html,
-}
-
-#[function_component(Menu)]
-fn clock_menu(props: &Props) -> Html {
-    let is_open = use_state_eq(|| false);
-    let (set_open, was_open) = (is_open.setter(), *is_open);
-    let close = Callback::from(move |()| set_open.set(false));
-    let backdrop = use_popup(was_open, ".clock-menu [aria-pressed=true]", close.clone());
-
-    // The footer's buttons lead elsewhere.
-    let onclick = move |event: MouseEvent| {
-        if crate::browser::dom::is_in(&event, "footer button") {
-            close.emit(());
-        }
-    };
+    let (label, face) = (format!("{tempo}. Speed and more"), html! { <>{ tempo }{ icon("down", 12) }</> });
     html! {
-        <>
-            <button class="tempo-button" onclick={move |_| is_open.set(!was_open)} aria-expanded={was_open.to_string()}
-                aria-label={format!("{}. Speed and more", props.tempo)}>{ &props.tempo }{ icon("down", 12) }</button>
-            { backdrop }
-            if was_open { <div class="popup clock-menu" role="group" aria-label="Clock" {onclick}>{ props.children.clone() }</div> }
-        </>
+        <Dropdown name="Clock" class="clock-menu" button_class="tempo-button" {label} {face} focus=".clock-menu [aria-pressed=true]">
+            { speed_fields(cluster) }{ step_field(cluster) }{ links(cluster) }
+        </Dropdown>
     }
 }
 

@@ -1,6 +1,7 @@
 //! The legend of the picture that is on the stage.
 
 use crate::widgets::cluster::Cluster;
+use crate::widgets::rail::Dropdown;
 use terrarium_model::picture::Mark;
 use yew::prelude::*;
 
@@ -30,11 +31,34 @@ impl RecentMarks {
     }
 }
 
+/// Renders the button that opens the legend, in a view that doesn't always show it.
+pub(super) fn button(cluster: &Cluster) -> Html {
+    html! {
+        <Dropdown name="Symbols" class="symbols" button_class="legend-button" label="Legend" face={html! { "Legend" }} focus=".symbols">
+            <Legend marks={marks(cluster)} />
+        </Dropdown>
+    }
+}
+
 pub(crate) fn legend(cluster: &Cluster) -> Html {
+    html! { <Legend marks={marks(cluster)} /> }
+}
+
+fn marks(cluster: &Cluster) -> Vec<Mark> {
+    cluster.canvas.screen.with(|screen| screen.marks.list()).unwrap_or_default()
+}
+
+#[derive(PartialEq, Properties)]
+struct Props {
+    marks: Vec<Mark>,
+}
+
+/// It's a component so that its pictures are only drawn when it's open, and when they change.
+#[function_component(Legend)]
+fn list(props: &Props) -> Html {
     let entry = |mark: Mark| {
         let picture = Html::from_html_unchecked(mark.picture().svg().into());
         html! { <li><span aria-hidden="true">{ picture }</span>{ mark.name() }</li> }
     };
-    let marks = cluster.canvas.screen.with(|screen| screen.marks.list()).unwrap_or_default();
-    html! { <ul class="legend" aria-label="Legend">{ for marks.into_iter().map(entry) }</ul> }
+    html! { <ul class="legend" aria-label="Legend">{ for props.marks.iter().copied().map(entry) }</ul> }
 }

@@ -9,10 +9,11 @@ use crate::base::{EventId, SimTime, TopicPartition};
 use crate::session::Session;
 use std::sync::Arc;
 use terrarium_model::caption::WhyTarget;
+use terrarium_model::events::EventFilter;
 use terrarium_model::link::Question;
 use terrarium_model::logs::LogFilter;
-use terrarium_model::scene::Scene;
-use terrarium_model::stage::controls::power_command;
+use terrarium_model::scene::{BrokerView, Scene};
+use terrarium_model::stage::controls::{power_command, remove_member_command};
 use terrarium_model::stage::{NavDirection, Rect, Selection, Tool, tool_action};
 
 /// A selection action.
@@ -29,6 +30,7 @@ pub(crate) enum SelectAction {
     /// Set the text that filters the Messages tab.
     FilterMessages(String),
     FilterLogs(LogFilter),
+    FilterEvents(EventFilter),
     /// Expand a log line.
     LogLine(LogLine),
     /// Show or hide the log lines in a lesson.
@@ -50,6 +52,10 @@ pub(crate) enum SelectAction {
     Record(Option<(TopicPartition, i64)>),
     /// Open the menu for what's at a position, or for the selection if there's no position.
     Menu(Option<(f64, f64)>),
+    /// Open a rack's card, next to one of its brokers.
+    Rack(Arc<str>),
+    /// Shut down the newest member of the selected group.
+    RemoveMember,
     /// Replace the card with the menu of all actions.
     ShowAllActions,
     CloseMenu,
@@ -75,12 +81,15 @@ pub(crate) struct SelectionState {
     pub(crate) tables_filter: String,
     pub(crate) messages_filter: String,
     pub(crate) logs_filter: LogFilter,
+    pub(crate) events_filter: EventFilter,
     pub(crate) log_line: Option<LogLine>,
     pub(crate) shows_logs: bool,
     /// What the user asked about, if they selected this by asking why.
     pub(crate) why: Option<WhyTarget>,
     pub(crate) menu: Option<Menu>,
     pub(crate) shows_all_actions: bool,
+    /// The rack whose card replaces that of the menu's subject.
+    pub(crate) rack: Option<Arc<str>>,
     /// The tool that's waiting for the other end of a link, and the host at the first end.
     pub(crate) armed_tool: Option<(Tool, u32)>,
     /// Why the last action did nothing. The next action clears it.
@@ -105,6 +114,7 @@ impl SelectionState {
             SelectAction::FilterTables(text) => self.tables_filter = text,
             SelectAction::FilterMessages(text) => self.messages_filter = text,
             SelectAction::FilterLogs(filter) => self.logs_filter = filter,
+            SelectAction::FilterEvents(filter) => self.events_filter = filter,
             SelectAction::LogLine(line) => self.log_line = Some(line),
             SelectAction::ToggleLogs => self.shows_logs = !self.shows_logs,
             SelectAction::Move(direction) => {
@@ -140,9 +150,25 @@ impl SelectionState {
                 self.record = record;
             }
             SelectAction::Menu(position) => self.open_menu(position, session, canvas),
+            SelectAction::Rack(name) => {
+                let is_inside = |broker: &BrokerView| broker.rack.as_ref() == Some(&name);
+                let broker =
+                    session.with_player(|it| it.scene().brokers.iter().find(|it| is_inside(it.1)).map(|it| *it.0));
+                self.menu = broker.flatten().map(|id| Menu { subject: Selection::Broker(id), x: 0.0, y: 0.0 });
+                (self.rack, self.is_menu_focused) = (Some(name), false);
+            }
+            SelectAction::RemoveMember => {
+                match session
+                    .with_player(|it| remove_member_command(it.scene(), self.user_selection.as_ref()))
+                    .flatten()
+                {
+                    Some(command) => session.run_command(&command.line),
+                    None => self.hint = Some("There’s no running member to shut down.".into()),
+                }
+            }
             SelectAction::ShowAllActions => (self.shows_all_actions, self.is_menu_focused) = (true, false),
             SelectAction::CloseMenu => self.menu = None,
-            SelectAction::Button(line) | SelectAction::Adjust(line) => session.run_command(&line),
+            SelectAction::Button(line) | SelectAction::Adjust(line) => session.run_control(&line),
             SelectAction::Tool(tool) => self.use_tool(tool, session),
         }
     }
@@ -154,6 +180,7 @@ impl SelectionState {
             self.revealed = Some(selected.clone());
         }
         self.shows_all_actions &= self.menu.is_some();
+        self.rack.take_if(|_| self.menu.is_none());
         if self.menu.is_some() != self.is_menu_focused {
             self.is_menu_focused = self.menu.is_some();
             if self.is_menu_focused { menu::focus_first() } else { super::focus(&canvas.node) }
@@ -266,7 +293,7 @@ impl SelectionState {
         let (x, y) = position
             .or_else(|| canvas.screen.area_of(&selected).map(|area| (area.center(), area.bottom())))
             .unwrap_or((40.0, 40.0));
-        self.menu = Some(Menu { subject: selected, x, y });
+        (self.menu, self.rack) = (Some(Menu { subject: selected, x, y }), None);
     }
 }
 

@@ -30,7 +30,7 @@ impl Zoom {
     }
 }
 
-/// Renders the zoom buttons in the stage's corner.
+/// Renders the legend's button and the zoom buttons in the stage's corner.
 pub(crate) fn buttons(cluster: &Cluster) -> Html {
     let button = |zoom: Zoom, name: &'static str, label: &'static str, key: &'static str, is_disabled: bool| {
         let onclick = cluster.sender.callback(move |_| Action::Zoom(zoom));
@@ -42,6 +42,7 @@ pub(crate) fn buttons(cluster: &Cluster) -> Html {
     };
     html! {
         <div class="zoom" role="group" aria-label="Zoom">
+            if cluster.has_panels() { { super::legend::button(cluster) } }
             { button(Zoom::In, "plus", "Zoom in", "+", cluster.canvas.zoom + 1 == LEVELS.len()) }
             { button(Zoom::Out, "minus", "Zoom out", "-", cluster.canvas.zoom == 0) }
             { button(Zoom::Fit, "fit", "Fit the stage", "0", cluster.canvas.zoom == 0) }

@@ -193,6 +193,7 @@ fn draw_rack(sketch: &mut Sketch, name: &Arc<str>, area: Rect) {
         sketch.label(title, (area.center(), y - 14.0), Align::Center);
     }
     sketch.label(rack_name(name).fit_width(area.w), (area.center(), y), Align::Center);
+    sketch.picture.racks.push((name.clone(), area));
     if has_button {
         sketch.picture.rack_buttons.push((name.clone(), square((area.center(), y + 20.0), 20.0)));
     }

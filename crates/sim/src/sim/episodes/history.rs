@@ -159,7 +159,7 @@ impl History {
 }
 
 /// Adds an entry. Returns the oldest one if it had to make room.
-fn push_bounded<T: Clone>(entries: &mut Vector<T>, entry: T) -> Option<T> {
+pub(super) fn push_bounded<T: Clone>(entries: &mut Vector<T>, entry: T) -> Option<T> {
     entries.push_back(entry);
     (entries.len() > MAX_ENTRIES).then(|| entries.pop_front()).flatten()
 }

@@ -16,7 +16,7 @@
 //! | `decisions` | Records what led to each election, fencing, and rebalance |
 //! | `milestones` | Finds the decisions and the messages that determined a stall's length |
 //! | `report`, `wording` | Group stalls into episodes, and put them into words |
-//! | `notices` | Explains whatever is waiting, idle, or dead |
+//! | `notices`, `idle` | Explain whatever is waiting, idle, or dead, and record how long a timer kept it idle |
 //! | `questions`, `blockers` | Answer questions about one event or subject, and about an experiment's stuck records |
 
 mod applications;
@@ -27,6 +27,7 @@ mod flow;
 mod group_waits;
 mod harms;
 mod history;
+mod idle;
 mod inquiry;
 mod milestones;
 mod notices;
@@ -41,6 +42,7 @@ mod roster;
 mod wording;
 mod workloads;
 
+pub use idle::{IdleTime, idle_times};
 pub(super) use origins::Origin;
 pub use questions::{change_count, grounds, keep_only_stalls, partition_wait, replica_wait, situation, state_grounds};
 pub use report::{episodes, episodes_in_past_tense};
@@ -88,6 +90,7 @@ pub(super) struct Episodes {
     /// Each process's latest error, and its time.
     errors: OrdMap<HostId, (SimTime, Arc<str>)>,
     history: History,
+    idle: idle::IdleTimes,
     schedule: review::Schedule,
 }
 

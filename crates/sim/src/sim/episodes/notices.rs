@@ -129,6 +129,14 @@ impl Explanation {
     fn until(self, deadline: SimTime, (name, owner): (&str, SettingOwner), value: u64) -> Self {
         Self { deadline: Some(deadline), setting: Some(Setting::new(name, owner, value as i64)), ..self }
     }
+
+    /// Suggests a value for its setting, if that's lower than the current one.
+    fn suggesting(mut self, value: i64) -> Self {
+        if let Some(setting) = self.setting.as_mut().filter(|setting| value < setting.value) {
+            setting.suggestion = Some(value);
+        }
+        self
+    }
 }
 
 impl Inquiry<'_> {
@@ -211,11 +219,10 @@ impl Inquiry<'_> {
         };
         let controller = self.controller(cluster).ok().and_then(|host| self.quorum_controller_on(host));
         Some(match controller.and_then(|it| ControllerWaits(it).preferred_election()) {
-            Some((at, interval)) => waiting.until(
-                at,
-                ("leader.imbalance.check.interval.seconds", SettingOwner::Cluster),
-                interval.as_millis() / 1_000,
-            ),
+            Some((at, interval)) => {
+                let setting = ("leader.imbalance.check.interval.seconds", SettingOwner::Cluster);
+                waiting.until(at, setting, interval.as_millis() / 1_000).suggesting(10)
+            }
             None => waiting,
         })
     }
@@ -349,6 +356,6 @@ impl Inquiry<'_> {
     ) -> Explanation {
         let text = format!("It doesn't know about `{tp}` yet, and won't until it refreshes its metadata.");
         let unaware = Explanation { causes: self.why_added(tp), ..plain(NoticeKind::Unaware, text) };
-        unaware.until(refresh_at, ("metadata.max.age.ms", owner), age.as_millis())
+        unaware.until(refresh_at, ("metadata.max.age.ms", owner), age.as_millis()).suggesting(10_000)
     }
 }

@@ -114,6 +114,10 @@ impl World {
         episodes.schedule =
             Schedule { next_at, last_at: now, changed_at: None, alert_until, stalls_due_at, gap, count };
         self.episodes = episodes;
+
+        if !self.is_lean {
+            self.follow_idle_times(now < alert_until);
+        }
     }
 }
 

@@ -1,0 +1,129 @@
+//! Compares one rebalance under each protocol: which partitions paused, and for how long.
+
+use crate::base::format::{count, format_seconds, list};
+use crate::base::reports::{Episode, EpisodeSubject};
+use crate::base::{SimDuration, SimTime, Sort, TopicPartition};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+const MAX_LANES: usize = 6;
+
+/// How one episode went for one group.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct GroupRun {
+    /// One for each of the group's partitions, in order.
+    pub lanes: Vec<Lane>,
+    pub duplicates: u64,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Lane {
+    pub partition: TopicPartition,
+    /// Its owner before and after the episode.
+    pub owners: [Option<Arc<str>>; 2],
+    /// The start and the end of each time that the group couldn't read it.
+    pub pauses: Vec<(SimTime, SimTime)>,
+}
+
+/// Each member's partitions.
+pub type Owners<'a> = &'a [(Arc<str>, Vec<TopicPartition>)];
+
+impl GroupRun {
+    /// `episode` is `None` if nothing went wrong in this run.
+    pub fn new(group: &Arc<str>, episode: Option<&Episode>, owners: [Owners<'_>; 2], now: SimTime) -> Self {
+        let subject = EpisodeSubject::Group(group.clone());
+        let stalls = || episode.iter().flat_map(|it| &it.stalls).filter(|stall| stall.subject == subject);
+
+        let assigned = owners.iter().copied().flatten().flat_map(|(_, partitions)| partitions);
+        let mut partitions = Vec::from_iter(assigned.chain(stalls().flat_map(|stall| &stall.partitions)));
+        partitions.order();
+        partitions.dedup();
+
+        let lane = |tp: &TopicPartition| Lane {
+            partition: tp.clone(),
+            owners: owners.map(|members| Some(members.iter().find(|(_, owned)| owned.contains(tp))?.0.clone())),
+            pauses: stalls()
+                .filter(|it| it.partitions.contains(tp))
+                .map(|it| (it.start, it.end.unwrap_or(now)))
+                .collect(),
+        };
+        Self {
+            lanes: partitions.into_iter().map(lane).collect(),
+            duplicates: episode.map_or(0, |episode| episode.harm.duplicates),
+        }
+    }
+
+    pub fn paused(&self) -> usize {
+        self.lanes.iter().filter(|lane| !lane.pauses.is_empty()).count()
+    }
+
+    /// For example, `2 duplicates · *1* paused for *3.5 s*`.
+    pub fn summary(&self) -> String {
+        let longest = format_seconds(self.lanes.iter().map(|lane| lane.paused_time().0).max().unwrap_or(0), 1);
+        let pauses = match self.paused() {
+            0 => "*None* paused".into(),
+            1 => format!("*1* paused for *{longest}*"),
+            paused => format!("*{paused}* paused for up to *{longest}*"),
+        };
+        match self.duplicates {
+            0 => pauses,
+            duplicates => format!("{} · {pauses}", count(duplicates as i64, "duplicate")),
+        }
+    }
+}
+
+impl Lane {
+    pub fn paused_time(&self) -> SimDuration {
+        SimDuration(self.pauses.iter().map(|(start, end)| end.since(*start).0).sum())
+    }
+
+    pub fn has_moved(&self) -> bool {
+        self.owners[0] != self.owners[1]
+    }
+}
+
+/// The same episode under several protocols, each with its name. The original comes first.
+pub struct ProtocolComparison<'a>(pub Vec<(&'a str, &'a GroupRun)>);
+
+impl ProtocolComparison<'_> {
+    pub fn headline(&self) -> String {
+        let (name, run) = self.0[0];
+        match (run.paused(), run.lanes.len()) {
+            (0, _) => format!("{name} paused *no partitions*."),
+            (1, 1) => format!("{name} paused *the only partition*."),
+            (paused, all) if paused == all => format!("{name} paused *all {all} partitions*."),
+            (paused, all) => format!("{name} paused *{paused} of {all} partitions*."),
+        }
+    }
+
+    /// Says how many partitions the other protocols paused.
+    pub fn detail(&self) -> String {
+        let phrase = |(name, run): &(&str, &GroupRun)| match run.paused() {
+            0 => format!("{name} paused none"),
+            paused => format!("{name} paused {paused}"),
+        };
+        format!("{}.", list(self.0[1..].iter().map(phrase), "and"))
+    }
+
+    /// Returns the partitions to draw for every protocol. If there are too many, the ones that moved are kept.
+    pub fn partitions(&self) -> Vec<&TopicPartition> {
+        let has_moved = |tp: &TopicPartition| {
+            self.0.iter().flat_map(|it| &it.1.lanes).any(|it| it.partition == *tp && it.has_moved())
+        };
+        let mut partitions = Vec::from_iter(self.0[0].1.lanes.iter().map(|lane| &lane.partition));
+        partitions.order_by_key(|tp| (!has_moved(tp), *tp));
+        partitions.truncate(MAX_LANES);
+        partitions.order();
+        partitions
+    }
+
+    /// Returns the time axis that they share. It leaves room for the owners' names on both sides of the pauses.
+    pub fn period(&self) -> (SimTime, SimTime) {
+        let pauses = || self.0.iter().flat_map(|(_, run)| &run.lanes).flat_map(|lane| &lane.pauses);
+        let start = pauses().map(|pause| pause.0).min().unwrap_or_default();
+        let end = pauses().map(|pause| pause.1).max().unwrap_or_default();
+
+        let margin = (end.since(start).0 * 3 / 10).max(1);
+        (SimTime(start.0.saturating_sub(margin)), SimTime(end.0 + margin))
+    }
+}

@@ -1,0 +1,101 @@
+//! The Events tab's list, which merges the event log, the processes' logs, and the messages.
+
+use crate::base::logs::{Level, LogLine};
+use crate::base::{SimTime, Sort};
+use crate::filter::Filter;
+use crate::scene::{Arrival, PacketView, Scene};
+use crate::timeline::{Line, Weight};
+use std::cmp::Reverse;
+
+/// Which events to list.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct EventFilter {
+    pub text: String,
+    /// Whether to include routine changes, informational log lines, and messages without errors.
+    pub shows_routine: bool,
+    /// Whether to list only the time of the open episode.
+    pub is_episode_only: bool,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub enum Event<'a> {
+    Change(&'a Line),
+    Log(&'a LogLine),
+    Message(&'a PacketView),
+}
+
+impl Event<'_> {
+    pub fn at(self) -> SimTime {
+        match self {
+            Self::Change(line) => line.at,
+            Self::Log(line) => line.at,
+            Self::Message(packet) => packet.sent,
+        }
+    }
+
+    fn is_routine(self) -> bool {
+        match self {
+            Self::Change(line) => line.weight == Weight::Routine,
+            Self::Log(line) => line.level == Level::Info,
+            Self::Message(packet) => !packet.is_rejection() && matches!(Arrival::of(packet), Arrival::At(_)),
+        }
+    }
+
+    fn matches(self, filter: &Filter, scene: &Scene) -> bool {
+        match self {
+            Self::Change(line) => filter.matches(&line.text),
+            Self::Log(line) => filter.matches(&line.message) || filter.matches(&line.process),
+            Self::Message(packet) => filter.matches_message(packet, scene),
+        }
+    }
+}
+
+/// Returns the matching events in a period, newest first. Each source has to be in the order of its times.
+pub fn merge<'a>(
+    sources: impl DoubleEndedIterator<Item = Event<'a>>,
+    options: &EventFilter,
+    (start, end): (SimTime, SimTime),
+    scene: &Scene,
+) -> Vec<Event<'a>> {
+    let filter = Filter::new(&options.text);
+    let is_listed = |event: &Event<'_>| {
+        (start..=end).contains(&event.at())
+            && (options.shows_routine || !event.is_routine())
+            && event.matches(&filter, scene)
+    };
+
+    let mut events = Vec::from_iter(sources.rev().filter(is_listed).enumerate());
+    events.order_by_key(|(index, event)| (Reverse(event.at()), *index));
+    events.into_iter().map(|(_, event)| event).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_sources_are_interleaved_and_filtered() {
+        let change = |at, weight, text: &str| Line { at: SimTime(at), weight, text: text.into() };
+        let log = |at, level, text: &str| LogLine {
+            at: SimTime(at),
+            process: "broker 1".into(),
+            level,
+            message: text.into(),
+        };
+        let changes = [
+            change(1, Weight::Alarm, "crashed"),
+            change(2, Weight::Routine, "tick"),
+            change(5, Weight::Notable, "elected"),
+        ];
+        let logs = [log(3, Level::Warn, "disconnected"), log(4, Level::Info, "fencing"), log(9, Level::Error, "later")];
+
+        let times = |options: EventFilter| {
+            let sources = changes.iter().map(Event::Change).chain(logs.iter().map(Event::Log));
+            let events = merge(sources, &options, (SimTime(1), SimTime(5)), &Scene::default());
+            Vec::from_iter(events.iter().map(|event| event.at().0))
+        };
+        assert_eq!(times(EventFilter::default()), [5, 3, 1]);
+        assert_eq!(times(EventFilter { shows_routine: true, ..EventFilter::default() }), [5, 4, 3, 2, 1]);
+        assert_eq!(times(EventFilter { text: "Broker 1".into(), shows_routine: true, is_episode_only: false }), [4, 3]);
+    }
+}
