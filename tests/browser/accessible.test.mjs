@@ -41,7 +41,7 @@ test("a pasted log and an error's page, on a phone", () =>
 const TABS = [
   ["What happened"],
   ...["Timeline", "Metrics"].map((name) => ["Charts", name]),
-  ...["Event log", "Logs", "Messages"].map((name) => ["Events", name]),
+  ...["All", "Event log", "Logs", "Messages"].map((name) => ["Events", name]),
   ["Terminal"],
   ...["Groups", "Records", "Tables", "Selection"].map((name) => ["Inspect", name]),
 ];

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { becomes, fullTier, withPage } from "./harness.mjs";
-import { goTo, makeMoves, opened, openEpisodeList, pausedAfter, shown, SOLVES_1_1, state, toExplanation, until, useTool } from "./terrarium.mjs";
+import { goTo, makeMoves, openBranchMenu, opened, openEpisodeList, pausedAfter, shown, SOLVES_1_1, state, toExplanation, until, useTool } from "./terrarium.mjs";
 
 const still = { viewport: { width: 1280, height: 720 }, reducedMotion: "reduce", detail: "Simple" };
 const button = (page, name) => page.getByRole("button", { name, exact: true });
@@ -158,23 +158,26 @@ test("a change to a playlist's scenario is announced, can stop the script, and s
     await turnTo(page, 2);
     await page.keyboard.press("b");
     const warning = page.getByText("The scenario’s remaining faults and restarts will still happen.");
+    await openBranchMenu(page);
     await warning.waitFor();
     await page.evaluate(() => window.terrarium.save());
     await page.reload();
+    await openBranchMenu(page);
     await warning.waitFor();
     await button(page, "Stop the scenario").click();
-    await warning.waitFor({ state: "detached" });
+    await (await openBranchMenu(page)).getByText("It split from main").waitFor();
+    await page.keyboard.press("Escape");
     await advance(page, 60);
     assert.equal(await page.evaluate(() => window.terrarium.save()), true);
     await page.reload();
     const after = await opened(page);
     assert.deepEqual([after.scene.brokers.length, down(after)], [4, [1]]);
-    await page.getByText("You’re in the branch “what if”.").waitFor();
+    await button(page, "Branch: what if").waitFor();
     await useTool(page, "Reset");
     await until(page, (it) => it.branches.length === 1);
     await button(page, "Undo").click();
     await until(page, (it) => it.scene.brokers.length === 4);
-    await button(page, "Back to main").click();
+    await button(await openBranchMenu(page), "Back to main").click();
     await until(page, (it) => it.branch === "main" && it.scene.brokers.length === 3);
 
     // The class gets the scenario's steps, whichever branch its teacher left open.

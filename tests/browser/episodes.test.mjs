@@ -78,6 +78,9 @@ test("plus clones a group's member, and minus shuts down the newest one", () =>
     await onStage(page, "Shut down bill-2").waitFor();
     await advance(page, 8);
     assert.deepEqual(await members(), ["bill-1", "bill-2"]);
+
+    await page.locator("canvas[role=listbox]").press("Shift+C");
+    await becomes(() => page.locator(".stepper b").textContent(), "1");
   }, still));
 
 test("a card's slider and segments run commands, by mouse and by keyboard, and the card stays open", () =>
@@ -189,9 +192,56 @@ test("Try reruns an episode in a branch, Back returns to the original, and Keep 
 
     await rerun();
     await button(drawer(page), /^Keep /).click();
-    await page.locator(".branch-bar", { hasText: "broker.session.timeout.ms" }).waitFor();
+    await page.locator(".branch-chip", { hasText: "broker.session.timeout.ms" }).waitFor();
     assert.match((await state(page)).branch, /^broker\.session\.timeout\.ms: /);
     await headline(page).filter({ hasText: fast.toFixed(1) }).waitFor();
+  }, still));
+
+test("Compare protocols reruns a rebalance with each of them, and any rerun can go on the stage", () =>
+  withPage(async (page) => {
+    await opened(page);
+    await onStage(page, "Add a member to billing").click();
+    await episodeOpened(page);
+    await advance(page, 12);
+    await button(drawer(page), "Compare protocols").click();
+    await headline(page).filter({ hasText: "Eager paused all 3 partitions." }).waitFor();
+    assert.deepEqual(await page.locator(".protocol h3").allTextContents(), ["Eager", "Cooperative", "KIP-848"]);
+    await until(page, (it) => it.branch === "Protocol: Cooperative");
+
+    await button(drawer(page), "Show KIP-848 on the stage").click();
+    await page.locator(".protocol.open", { hasText: "KIP-848" }).waitFor();
+    await button(drawer(page), "Keep KIP-848").click();
+    await button(page, "Branch: Protocol: KIP-848").waitFor();
+  }, still));
+
+test("a card's tool takes effect while paused, and a new partition's wait can be skipped", () =>
+  withPage(async (page) => {
+    await begun(page, ORDERS);
+    await select(page, "at-orders-0");
+    await page.keyboard.press("Enter");
+    await button(page.locator(".quick"), "Add a partition").click();
+    await until(page, (it) => it.scene.partitions.some(({ name }) => name === "orders-1") && !it.playing);
+
+    await advance(page, 2);
+    await openTab(page, "What happened");
+    await headline(page).filter({ hasText: "checkout still hasn’t found the new partition" }).waitFor();
+    await button(drawer(page), /^Skip ahead/).click();
+    await headline(page).filter({ hasText: /^checkout took 29\d\.\d\ss to find/ }).waitFor();
+  }, still));
+
+test("Events lists changes and log lines together, and the stage has a legend", () =>
+  withPage(async (page) => {
+    await failOver(page);
+    await openTab(page, "Events");
+    await page.locator(".log li", { hasText: "WARN [checkout]" }).first().waitFor();
+    await page.getByRole("searchbox", { name: "Filter events" }).fill("Fetch request");
+    await page.getByText("No events contain").waitFor();
+    await button(page, "Show routine").click();
+    await button(page.locator(".log"), "Fetch request").first().click();
+    await page.locator(".insp").getByRole("heading", { name: /^Fetch request/ }).first().waitFor();
+
+    await button(page, "Legend").click();
+    await page.getByRole("list", { name: "Legend" }).getByText("Earlier records").waitFor();
   }, still));
 
 test("an episode can be saved as an image, and its link opens it even if there's a later one", () =>
@@ -244,6 +294,10 @@ test("a large cluster is a grid, with power buttons and a card for each column",
     await onStage(page, `Start broker ${leader}`).click();
     await becomes(() => down(page), []);
     assert.equal(await page.locator(".glass.is-grid").count(), 1);
+
+    await onStage(page, "Rack b").click({ position: { x: 4, y: 4 } });
+    await button(page.getByRole("region", { name: "Card for Rack b" }), "Cut power").click();
+    await becomes(async () => (await down(page)).length, 2);
   }, { ...still, path: "?scenario=three-racks" }));
 
 test("on a phone, a tap on a power button opens its episode below the stage, and Tools has Undo", () =>

@@ -23,7 +23,6 @@ test("a crash gets its answer, its causes, a mark, and a what-if without it", ()
     await advance(page, 14);
     await answer(page, `Broker ${leaderIn((await state(page)).scene)} took over orders-0`);
 
-    await button(page, "Close the drawer").click();
     await button(page, "Why?").click();
     await becomes(() => page.locator(".insp h3").first().textContent(), "What led to it");
     assert.match(await page.locator(".insp .causes li").first().textContent(), new RegExp(`You crashed broker ${old}`));
@@ -46,8 +45,7 @@ test("Why? still blames the crash after a consumer joins, and scrolls to its ans
     await advance(page, 20);
     await button(page, /^Add a consumer/).click();
     await advance(page, 15);
-    await button(page, "Close the drawer").click();
-    const why = page.locator(".story", { hasText: "Broker 2 is down." }).getByRole("button", { name: "Why?" });
+    const why = page.locator(".why-now", { hasText: "Broker 2 is down." }).getByRole("button", { name: "Why?" });
     await why.click();
     await page.locator(".insp .causes li", { hasText: "You crashed broker 2" }).waitFor();
     assert.doesNotMatch(await page.locator(".insp .causes").textContent(), /bill-3/);
@@ -56,6 +54,7 @@ test("Why? still blames the crash after a consumer joins, and scrolls to its ans
     const scrollTop = () => inspector.evaluate((element) => element.scrollTop);
     await inspector.evaluate((element) => element.scrollTo(0, 100));
     await becomes(scrollTop, 100);
+    await openTab(page, "What happened");
     await why.click();
     await becomes(scrollTop, 0);
   }, beginner));

@@ -104,7 +104,8 @@ run 15s
     );
     await page.evaluate(() => window.terrarium.command("crash consumer c2"));
     await page.evaluate(() => window.terrarium.advance(3));
-    await page.locator(".story", { hasText: "c2 is not responding." }).getByRole("button", { name: "Why?" }).click();
+    await openTab(page, "What happened");
+    await page.locator(".why-now", { hasText: "c2 is not responding." }).getByRole("button", { name: "Why?" }).click();
     await page.getByRole("heading", { name: /billing/ }).waitFor();
     const found = await causes(page, [["show time()", 17]]);
     assert.equal(found[0], "You crashed c2.");

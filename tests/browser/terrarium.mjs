@@ -241,6 +241,12 @@ export async function useClock(page, name) {
   await menu.waitFor({ state: "detached" });
 }
 
+/** Opens the menu of the branch that's named next to the caption, and returns that menu. */
+export async function openBranchMenu(page) {
+  await page.getByRole("button", { name: /^Branch: / }).click();
+  return page.getByRole("group", { name: "Branch", exact: true });
+}
+
 /** Replaces the open card with the menu of all actions, and returns that menu. */
 export async function showAllActions(page) {
   await page.locator(".quick").getByRole("button", { name: "More" }).click();

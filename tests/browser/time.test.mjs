@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withPage } from "./harness.mjs";
-import { opened, openTab, pausedAfter, shown, state, until } from "./terrarium.mjs";
+import { openBranchMenu, opened, openTab, pausedAfter, shown, state, until } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
 const call = (page, name, ...given) => page.evaluate(([name, given]) => window.terrarium[name](...given), [name, given]);
@@ -38,8 +38,9 @@ test("going back to before a leader crash and acting differently starts a branch
     await page.locator("canvas[role=listbox]").focus();
     await page.keyboard.press("x");
     await until(page, (s) => s.branch === "what if");
-    const bar = page.locator(".branch-bar", { hasText: "You’re in the branch “what if”. It split from main" });
-    await bar.getByRole("button", { name: "Back to main" }).waitFor();
+    const menu = (await openBranchMenu(page)).filter({ hasText: "You’re in the branch “what if”. It split from main" });
+    await menu.getByRole("button", { name: "Back to main" }).waitFor();
+    await page.keyboard.press("Escape");
     await call(page, "undo");
     assert.equal((await state(page)).end, after.time, "nothing was replaced");
     const other = (leader % 3) + 1;

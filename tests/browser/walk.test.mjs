@@ -85,7 +85,7 @@ const MOVES = [
   // The drawer.
   ...["What happened", "Inspect", "Events", "Charts", "Terminal"].map((name) => [name, section(name)]),
   ...["Selection", "Tables", "Groups", "Records"].map((name) => [name, tab(name), { via: "Inspect" }]),
-  ...["Event log", "Logs", "Messages"].map((name) => [name, tab(name), { via: "Events" }]),
+  ...["All", "Event log", "Logs", "Messages"].map((name) => [name, tab(name), { via: "Events" }]),
   ...["Timeline", "Metrics"].map((name) => [name, tab(name), { via: "Charts" }]),
   ["ZooKeeper", tab("ZooKeeper"), { via: ["ZooKeeper scenario", "Inspect"] }],
   ["Applications", tab("Applications"), { via: ["Streams scenario", "Inspect"] }],
@@ -109,7 +109,7 @@ const MOVES = [
   ["breakpoints", CLOCK, { act: choose("Breakpoints") }],
   ["rebalance comparison", css("button", "Compare how groups rebalance"), { via: ["Groups", "first scenario"] }],
   ["what-if", inDrawer("Try another change"), { via: "What happened" }],
-  ["branches", css(".frame:has(.branch-bar) .tempo-button"), { via: "branch", act: choose("Branches") }],
+  ["branches", css(".frame:has(.branch-chip) .tempo-button"), { via: "branch", act: choose("Branches") }],
   ["new", tool("Add"), { act: choose("New…") }],
   ["configs", css(".insp .wide[aria-haspopup=dialog]"), { via: "Selection" }],
   ["import", button("Import a cluster"), { via: "new cluster" }],

@@ -471,7 +471,14 @@ mod tests {
         });
         for query in parameters.iter().cloned().chain(mixed) {
             let (route, released) = (Route::parse(&query), Address::parse(&query));
-            assert_eq!((route.query(), &route.rest), (released.query(), &released.rest), "{query}");
+
+            // The timeline was the default, so only a route has to name it.
+            let mut unnamed = route.clone();
+            if route.tab.keyword() == Tab::Timeline.word() {
+                assert_eq!(released.tab, Tab::Timeline, "{query}");
+                unnamed.tab = Default::default();
+            }
+            assert_eq!((unnamed.query(), &route.rest), (released.query(), &released.rest), "{query}");
             assert_eq!(Route::parse(&route.query()), route, "{query}");
         }
     }

@@ -517,6 +517,11 @@ producer checkout --topic orders\nrun 30s\n";
     }
 }
 
+/// The grid can't show voters, so with this cast, many partitions collapse into chips.
+fn with_chips() -> Cast {
+    Cast { voters: true, ..Cast::everyone() }
+}
+
 #[test]
 fn a_consumer_counts_the_partitions_that_have_no_room_for_a_chip() {
     let script = "cluster --brokers 3 --controllers 1 --network datacenter
@@ -524,7 +529,7 @@ kafka-topics.sh --create --topic orders --partitions 40
 consumer billing-1 --topic orders --group billing\nconsumer billing-1-v2 --topic orders --group billing\nrun 15s\n";
     let (player, _) = play_to_end(script, 1);
     for size in SANDBOXES {
-        let picture = picture(&player, &Cast::everyone(), size, Detail::Simple);
+        let picture = picture(&player, &with_chips(), size, Detail::Simple);
         let card = picture.area_of(&Selection::Client(player.scene().consumers["billing-1"].host)).unwrap().grown(2.0);
         let on_card = picture.texts().filter(|(_, area)| card.holds(area.center(), area.middle()));
         let partitions = on_card.filter_map(|(text, _)| match text.split_at_checked(1)? {
@@ -534,7 +539,7 @@ consumer billing-1 --topic orders --group billing\nconsumer billing-1-v2 --topic
         });
         assert_eq!(partitions.sum::<u32>(), 20, "{size:?}");
     }
-    assert!(contains_text(&picture(&player, &Cast::everyone(), SANDBOXES[0], Detail::Simple), "1′"));
+    assert!(contains_text(&picture(&player, &with_chips(), SANDBOXES[0], Detail::Simple), "1′"));
 }
 
 #[test]
@@ -563,7 +568,10 @@ kafka-topics.sh --create --topic t --partitions 30 --replication-factor 3
 producer p --topic t --rate 2/s\nrun 2s\nstop broker 2\nrun 5s\n";
     let (player, _) = play_to_end(script, 1);
     for size in SANDBOXES {
-        let picture = picture(&player, &Cast::everyone(), size, Detail::Simple);
+        let grid = picture(&player, &Cast::everyone(), size, Detail::Simple);
+        assert!(grid.labels.iter().any(|label| label.text.ends_with(": 30 under-replicated")), "{size:?}");
+
+        let picture = picture(&player, &with_chips(), size, Detail::Simple);
         let counts = picture.labels.iter().filter_map(|label| label.text.strip_suffix(" under-replicated"));
         assert_eq!(counts.map(|count| count.parse::<u32>().unwrap()).sum::<u32>(), 30, "{size:?}");
     }

@@ -10,7 +10,7 @@ use terrarium_model::picture::{Detail, Fill, Moment, Picture, Setup, Shape, Spot
 use terrarium_model::playback::{Player, PlayerExt};
 use terrarium_model::scenarios::Scenario;
 use terrarium_model::scene::Scene;
-use terrarium_model::stage::controls::buttons;
+use terrarium_model::stage::controls::{Button, buttons};
 use terrarium_model::stage::{Rect, Selection};
 use terrarium_model::timeline::TimelineLog;
 use terrarium_model::tour::Cast;
@@ -122,7 +122,10 @@ fn no_button_covers_text_or_another_button() {
     let run = three_racks("");
     for size in NEXT_TO_DRAWER.into_iter().chain([SANDBOXES[3]]) {
         let picture = grid(&run, size, Detail::Simple);
-        let areas = Vec::from_iter(buttons(&picture, run.scene(), None).into_iter().map(|(_, area)| area.grown(-1.0)));
+
+        // A rack's button is the transparent area around its name.
+        let drawn = buttons(&picture, run.scene(), None).into_iter().filter(|(it, _)| !matches!(it, Button::Rack(_)));
+        let areas = Vec::from_iter(drawn.map(|(_, area)| area.grown(-1.0)));
         assert!(areas.len() >= 11, "{size:?}: {}", areas.len());
 
         for (index, area) in areas.iter().enumerate() {
