@@ -72,7 +72,13 @@ fn setup_end(track: &Track) -> SimTime {
 pub fn compare(branches: &Branches, original: EpisodeKey, group: Option<&str>) -> Option<RerunResult> {
     let rerun = branches.open();
     let parent = branches.get(rerun.branch.fork.as_ref()?.parent)?;
-    let sessions = [parent, rerun].map(|track| with_stalls_finished(track.watch.full_session(), rerun.end()));
+    let mut sessions = [parent, rerun].map(|track| with_stalls_finished(track.watch.full_session(), rerun.end()));
+
+    // Unfinished waits are only comparable at the same moment.
+    let end = sessions[0].world().now().max(sessions[1].world().now());
+    for session in &mut sessions {
+        limits::skip_to(session, end);
+    }
     let reports = [0, 1].map(|side| episodes(sessions[side].world()));
 
     let original = reports[0].episodes.iter().find(|episode| original.matches(episode))?;

@@ -49,8 +49,7 @@ fn comparison(cluster: &Cluster, result: &RerunResult) -> Html {
     let counterpart = original.and_then(|original| result.counterpart(original));
     let facts = result.role_change.clone().unwrap_or_else(|| result.records_text());
 
-    let remark =
-        |outage: &Outage| format!("→ {}", result.counterpart(outage).map_or("none".into(), Outage::length_text));
+    let remark = |outage: &Outage| format!("→ {}", length_text(result.counterpart(outage)));
     html! {
         <>
             <h2 class="rerun-tone">{ render_caption(&result.headline(original)) }</h2>
@@ -63,11 +62,15 @@ fn comparison(cluster: &Cluster, result: &RerunResult) -> Html {
     }
 }
 
+/// A plus means that it hasn't ended.
+fn length_text(outage: Option<&Outage>) -> String {
+    outage.map_or("none".into(), |it| it.length_text() + if it.end.is_none() { "+" } else { "" })
+}
+
 fn bars(cluster: &Cluster, original: &Outage, rerun: Option<&Outage>) -> Html {
     let total = original.length.max(rerun.map(|it| it.length).unwrap_or_default());
     let row = |name: &'static str, outage: Option<&Outage>| {
-        let length = outage.map_or("none".into(), |it| it.length_text() + if it.end.is_none() { "+" } else { "" });
-        html! { <><span>{ name }</span><div>{ outage.map(|it| waits::bar(cluster, it, total, false)) }</div><b>{ length }</b></> }
+        html! { <><span>{ name }</span><div>{ outage.map(|it| waits::bar(cluster, it, total, false)) }</div><b>{ length_text(outage) }</b></> }
     };
     html! { <div class="both">{ row("Original", Some(original)) }{ row("Rerun", rerun) }</div> }
 }
