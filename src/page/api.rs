@@ -385,16 +385,34 @@ fn add_seek_functions(api: &Object) {
         run_when_open(move |session| session.seek(Goal::Time(SimTime((seconds.max(0.0) * 1e6) as u64))))
     };
     set_property(api, "seek", &Closure::<dyn Fn(f64) -> JsValue>::new(seek).into_js_value());
-    let open = move |name: String| {
-        let found = current_session().branches().all.into_iter().find(|view| view.branch.name == name);
-        let found = found.ok_or_else(|| Error::new(&format!("unknown branch `{name}`")))?;
-        Ok(run_when_open(move |session| session.seek(Goal::Branch(found.branch.id))))
-    };
-    set_property(api, "openBranch", &Closure::<dyn Fn(String) -> Result<JsValue, JsValue>>::new(open).into_js_value());
+    set_property(
+        api,
+        "openBranch",
+        &Closure::<dyn Fn(String) -> Result<JsValue, JsValue>>::new(open_branch).into_js_value(),
+    );
     let mark = move |next: JsValue| run_when_open(move |session| session.seek_mark(next != JsValue::FALSE));
     set_property(api, "seekMark", &Closure::<dyn Fn(JsValue) -> JsValue>::new(mark).into_js_value());
     let tempo = move |on: bool| current_session().set_auto_tempo(on);
     set_property(api, "autoTempo", &Closure::<dyn Fn(bool)>::new(tempo).into_js_value());
+}
+
+/// A session that's still opening has no branches yet, so then an unknown name rejects the promise instead of throwing.
+fn open_branch(name: String) -> Result<JsValue, JsValue> {
+    let error = Error::new(&format!("unknown branch `{name}`"));
+    let find =
+        move |session: &Session| session.branches().all.iter().find(|it| it.branch.name == name).map(|it| it.branch.id);
+    if !current_session().is_opening() && find(&current_session()).is_none() {
+        return Err(error.into());
+    }
+
+    let mut reject = None;
+    let failure = Promise::new(&mut |_, callback| reject = Some(callback));
+    let success = run_when_open(move |session| match (find(session), &reject) {
+        (Some(id), _) => session.seek(Goal::Branch(id)),
+        // A promise's reject function doesn't throw.
+        (None, reject) => drop(reject.as_ref().map(|reject| reject.call1(&JsValue::NULL, &error))),
+    });
+    Ok(Promise::race(&js_sys::Array::of2(&failure, &success)).into())
 }
 
 fn run_when_open(control: impl Fn(&Session) + 'static) -> JsValue {

@@ -12,7 +12,7 @@ use crate::browser::dom::{self, KeyOrder};
 use crate::browser::icons::icon;
 use crate::browser::url;
 use crate::store::custom_lessons;
-use crate::store::preferences::Preferences;
+use crate::store::preferences::{Preference, Preferences};
 use crate::views::experiments::Experiments;
 use crate::views::incident::IncidentView;
 use crate::views::learn::LearnView;
@@ -228,7 +228,7 @@ fn toast(toast: &Toast, dismiss: Callback<()>) -> Html {
     }
 }
 
-/// Listens to the window, the browser's history, and the keys that work in every view.
+/// Listens to the window, the browser's history, the system's theme, and the keys that work in every view.
 fn listeners(ctx: &Context<App>) -> Vec<EventListener> {
     let listen = |name: &'static str, msg: fn() -> Msg| {
         let link = ctx.link().clone();
@@ -244,10 +244,17 @@ fn listeners(ctx: &Context<App>) -> Vec<EventListener> {
         }
         true
     });
-    vec![
+    let theme = window().match_media("(prefers-color-scheme: dark)").ok().flatten().map(|query| {
+        let link = ctx.link().clone();
+        EventListener::new(&query.clone(), "change", move |_| {
+            link.send_message(Msg::Shell(ShellAction::Preference(Preference::SystemTheme(query.matches()))));
+        })
+    });
+    let listeners = [
         keys,
         listen("resize", || Msg::Resized),
         listen("popstate", || Msg::HistoryMoved),
         listen("hashchange", || Msg::FragmentChanged),
-    ]
+    ];
+    listeners.into_iter().chain(theme).collect()
 }

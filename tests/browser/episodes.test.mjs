@@ -229,16 +229,26 @@ test("a card's tool takes effect while paused, and a new partition's wait can be
     await headline(page).filter({ hasText: /^checkout took 29\d\.\d\ss to find/ }).waitFor();
   }, still));
 
+test("a broker that's started again shows how long it will lead nothing", () =>
+  withPage(async (page) => {
+    await failOver(page);
+    await onStage(page, "Start broker 2").click();
+    await advance(page, 10);
+    await headline(page).filter({ hasText: "Broker 2 is in sync, but has led nothing for" }).waitFor();
+    await button(drawer(page), "Elect preferred leaders now").click();
+    await until(page, (it) => it.scene.partitions[0].leader === 2);
+  }, still));
+
 test("Events lists changes and log lines together, and the stage has a legend", () =>
   withPage(async (page) => {
     await failOver(page);
     await openTab(page, "Events");
     await page.locator(".log li", { hasText: "WARN [checkout]" }).first().waitFor();
-    await page.getByRole("searchbox", { name: "Filter events" }).fill("Fetch request");
+    await page.getByRole("searchbox", { name: "Filter events" }).fill("Produce v");
     await page.getByText("No events contain").waitFor();
     await button(page, "Show routine").click();
-    await button(page.locator(".log"), "Fetch request").first().click();
-    await page.locator(".insp").getByRole("heading", { name: /^Fetch request/ }).first().waitFor();
+    await button(page.locator(".log"), "Produce request").first().click();
+    await page.locator(".insp").getByRole("heading", { name: /^Produce request/ }).first().waitFor();
 
     await button(page, "Legend").click();
     await page.getByRole("list", { name: "Legend" }).getByText("Earlier records").waitFor();

@@ -230,7 +230,7 @@ test("a challenge is solved on the stage, with a value that no prepared move has
     assert.equal(await page.locator(".offer").count(), 0);
     await actOn(page, "email", "Close it");
     await page.locator(".goals .done").waitFor();
-    await actOn(page, "email", "Settings…");
+    await actOn(page, "email", "Configs…");
     const first = page.locator(".configs li").first();
     await becomes(() => first.locator("code").innerText(), "--work");
     for (const width of [390, 1280]) {

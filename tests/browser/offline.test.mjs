@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fullTier, withPage } from "./harness.mjs";
 import { built, host } from "./host.mjs";
-import { opened, paused, state } from "./terrarium.mjs";
+import { opened, paused, state, useTool } from "./terrarium.mjs";
 
 const options = { skip: !built && "no built page: `cargo xtask build`, then TERRARIUM_BUILT=dist" };
 
@@ -140,7 +140,8 @@ test("the page shows how much is downloaded, and says so if the download fails",
       await page.route(/\/page\.js/, (route) => hasStalled().then(() => route.continue()), { times: 1 });
       await page.reload({ waitUntil: "commit" });
       await page.getByText("Downloading the simulator…").waitFor();
-      assert.equal(await page.locator(".tool").first().evaluate((tool) => getComputedStyle(tool).pointerEvents), "none");
+      await useTool(page, "Add", "Broker");
+      await page.getByText("The cluster is still starting.").waitFor();
       resume();
       await opened(page);
 

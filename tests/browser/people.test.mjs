@@ -82,7 +82,7 @@ test("Tab reaches every part of the page, and the focus is always visible", () =
     for (const opener of ["canvas[role=listbox]", ".tempo-button", ".rail [title^='A broker']"]) {
       await page.locator(opener).press("Enter");
       await page.locator(".quick, .popup").waitFor();
-      await tabThrough(10);
+      await tabThrough(12);
       await page.keyboard.press("Escape");
       await page.locator(".quick, .popup").waitFor({ state: "detached" });
     }

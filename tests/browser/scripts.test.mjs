@@ -38,7 +38,7 @@ test("a dropped script opens as the run that the CLI makes, with its output in t
       await openTab(page, "Terminal");
       await becomes(() => page.locator(".term .out").allTextContents(), ["Created topic mine.", "0"]);
       await button(page, "Undo the last command").click();
-      await page.locator(".session-name", { hasText: "First light" }).waitFor();
+      await page.locator(".session-name", { hasText: "First light" }).waitFor({ state: "attached" });
     },
     { ...still, front: true },
   ));

@@ -104,3 +104,20 @@ test("the playback controls fit next to the terminal, and the speed slider follo
       await becomes(async () => [(await state(page)).speed, Number(await slider.inputValue())], [speed, stop]);
     }
   }, { reducedMotion: "reduce" }));
+
+test("the theme follows the system's until the user chooses one", () =>
+  withPage(async (page) => {
+    const theme = () => page.evaluate(() => document.documentElement.dataset.theme);
+    const toggle = page.getByRole("button", { name: "Dark theme" });
+    await opened(page);
+    await page.emulateMedia({ colorScheme: "dark" });
+    await becomes(() => toggle.getAttribute("aria-pressed"), "true");
+    assert.equal(await theme(), "dark");
+
+    await toggle.click();
+    for (const colorScheme of ["light", "dark"]) {
+      await page.emulateMedia({ colorScheme });
+      await shown(page);
+    }
+    assert.equal(await theme(), "light");
+  }, { colorScheme: "light" }));

@@ -132,3 +132,18 @@ test("pausing stops at the displayed time, even if the simulation has run ahead"
     assert.equal(end, time, "what nobody saw has not happened");
     assert.ok(time - playing.time < 0.1, `${playing.time} to ${time}`);
   }));
+
+test("a promise doesn't wait for a later pause, and openBranch waits for a session that's still opening", () =>
+  withPage(async (page) => {
+    await pausedAfter(page, 1);
+    await page.evaluate(() => Promise.all([window.terrarium.advance(1), window.terrarium.play()]));
+    assert.equal((await state(page)).playing, true);
+
+    await call(page, "seek", (await state(page)).time - 0.5);
+    await call(page, "command", "crash broker 1", true);
+    const message = await page.evaluate(() => {
+      window.terrarium.restart("cluster --brokers 1\nrun 1s");
+      return window.terrarium.openBranch("what if").catch((error) => error.message);
+    });
+    assert.equal(message, "unknown branch `what if`");
+  }));

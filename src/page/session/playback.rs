@@ -113,11 +113,17 @@ impl Session {
     pub(super) fn on_task_done(&self) {
         self.prompt.set_fast_forwarding(None);
         self.playback.outstanding.set(self.playback.outstanding.get().saturating_sub(1));
-        if !self.is_playing() && !self.playback.is_busy() && self.playback.deferred.borrow().is_empty() {
-            for (resolve, _) in self.playback.done_promises.take() {
-                // A promise's resolve function doesn't throw.
-                let _ = resolve.call0(&JsValue::NULL);
-            }
+
+        // Playback always has another task, so then a promise only waits for its seek.
+        let is_waiting = if self.is_playing() { self.is_seeking() } else { self.playback.is_busy() };
+        if is_waiting || !self.playback.deferred.borrow().is_empty() {
+            return;
+        }
+        for (resolve, _) in self.playback.done_promises.take() {
+            // A promise's resolve function doesn't throw.
+            let _ = resolve.call0(&JsValue::NULL);
+        }
+        if !self.is_playing() {
             self.emit(&Event::Advanced);
             self.resume_auto_play();
         }
@@ -373,9 +379,14 @@ impl Session {
 
     /// Runs the calls that are waiting, unless a session is still opening.
     fn run_deferred_controls(&self) {
-        if self.phase() == Phase::Open && self.switch.get().is_none() && !self.lifecycle.is_restart_queued.get() {
+        if !self.is_opening() {
             self.flush_deferred_controls();
         }
+    }
+
+    /// Whether the session isn't open yet, or is about to be replaced.
+    pub(crate) fn is_opening(&self) -> bool {
+        self.phase() != Phase::Open || self.switch.get().is_some() || self.lifecycle.is_restart_queued.get()
     }
 
     /// Runs the calls that are waiting, even if a session is still opening.

@@ -17,6 +17,8 @@ pub(crate) enum Preference {
     Letters,
     /// Toggle the theme.
     Theme,
+    /// The system's theme has become dark (`true`) or light. That only applies if the user hasn't chosen a theme.
+    SystemTheme(bool),
     /// Toggle screen reader announcements.
     Mute,
     /// Show or hide the sandbox's suggestions.
@@ -74,12 +76,23 @@ impl Preferences {
                 local_storage::set(DETAIL_KEY, detail);
             }
             Preference::Theme => {
-                self.is_dark = !self.is_dark;
-                let name = if self.is_dark { "dark" } else { "light" };
-                // This fails only for an invalid attribute name.
-                let _ = document_element().set_attribute("data-theme", name);
-                local_storage::set(THEME_KEY, name);
+                local_storage::set(THEME_KEY, self.apply_theme(!self.is_dark));
+            }
+            Preference::SystemTheme(is_dark) => {
+                let is_in_url = window().location().search().is_ok_and(|query| query.contains("theme="));
+                if !is_in_url && local_storage::get::<String>(THEME_KEY).is_none() {
+                    self.apply_theme(is_dark);
+                }
             }
         }
+    }
+
+    /// Returns the theme's name.
+    fn apply_theme(&mut self, is_dark: bool) -> &'static str {
+        self.is_dark = is_dark;
+        let name = if is_dark { "dark" } else { "light" };
+        // This fails only for an invalid attribute name.
+        let _ = document_element().set_attribute("data-theme", name);
+        name
     }
 }

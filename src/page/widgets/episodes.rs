@@ -164,9 +164,16 @@ impl Cluster {
         let Some(at) = self.episodes.awaited.filter(|_| !self.sections().is_empty()) else { return };
         let list = self.episode_list();
         let own = list.entries.iter().filter(|entry| entry.last_cause_at == at);
-        let Some(entry) = own.max_by_key(|entry| entry.tone != Tone::Plain) else { return };
+        if let Some(entry) = own.max_by_key(|entry| entry.tone != Tone::Plain) {
+            self.episodes.show(entry.key);
+        } else {
+            // A repair has no episode, but the broker that it starts is idle as a part of the fault's.
+            let Some(view) = &list.open else { return };
+            let Some(idle) = view.outages.iter().find(|it| it.is_idle() && it.start >= at) else { return };
+            self.episodes.show(view.entry.key);
+            self.episodes.tile = Some(Some((idle.kind, idle.client.clone())));
+        }
         self.episodes.awaited = None;
-        self.episodes.show(entry.key);
 
         // A card would lose its place, and the code lab needs the room. A teacher decides when to give the answer.
         let has_room = self.selection.menu.is_none() && self.lab_example().is_none() && self.has_panels();

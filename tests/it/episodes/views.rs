@@ -1,12 +1,13 @@
 //! Tests what the page shows of an episode, and its reruns.
 
 use crate::branches::{play, seek_to, start, what_if};
-use kafka_terrarium::base::SimDuration;
+use kafka_terrarium::base::{SimDuration, SimTime};
 use kafka_terrarium::session::Session;
 use kafka_terrarium::view::{Branches, Goal, Watch};
 use terrarium_model::episode::{EpisodeView, Knob, KnobChoice, Outage, ProtocolComparison, RerunResult, RowKind};
 use terrarium_model::scenarios::{STORY_SEED, Scenario};
 use terrarium_watch::activity::episodes::{compare, diverged_logs, list};
+use terrarium_watch::branches::BranchesLoader;
 use terrarium_watch::history::WatchExt;
 
 pub(crate) fn starter(name: &str) -> Branches {
@@ -220,6 +221,20 @@ fn an_idle_time_has_a_bar_a_rerun_and_a_lasting_length() {
         let finished = later.outages.iter().find(|it| it.is_same_client(outage)).unwrap();
         assert!(finished.headline.starts_with(headline), "{}", finished.headline);
         assert!(finished.end.unwrap().since(deadline) < SimDuration::from_secs(1), "{finished:?}");
+    }
+}
+
+#[test]
+fn a_scenarios_rerun_has_no_steps_even_after_it_is_saved_and_loaded() {
+    let mut branches = starter("leader-crash");
+    let view = list(&branches, branches.open().end(), SimTime::ZERO, None).open.unwrap();
+    let (knob, _) = &suggestions(&branches, &view)[0];
+    assert_eq!(what_if(&mut branches, knob.choices[0].what_if.as_ref().unwrap()), None);
+
+    let mut loader = BranchesLoader::new(&branches.to_save()).unwrap();
+    let loaded = std::iter::repeat_with(|| loader.advance(u64::MAX).unwrap()).flatten().next().unwrap();
+    for branches in [branches, loaded] {
+        assert_eq!(Vec::from_iter(branches.all().iter().map(|track| track.watch.tour().is_some())), [true, false]);
     }
 }
 

@@ -88,8 +88,9 @@ pub struct EpisodeView {
 }
 
 impl EpisodeView {
+    /// An idle time only counts if it's the main story.
     pub fn is_ongoing(&self) -> bool {
-        self.outages.iter().any(|outage| outage.end.is_none())
+        self.outages.iter().enumerate().any(|(index, outage)| outage.end.is_none() && (index == 0 || !outage.is_idle()))
     }
 }
 

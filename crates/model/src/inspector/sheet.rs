@@ -285,7 +285,7 @@ fn members_table(view: &GroupView) -> Option<Table> {
         (vec![member.client.to_string(), assigned, state], Tone::Plain)
     };
     let rows: Vec<_> = view.members.iter().map(row).collect();
-    (!rows.is_empty()).then_some(Table { title: "Members", head: vec!["", "assigned", ""], rows })
+    (!rows.is_empty()).then_some(Table { title: "Members", head: vec!["", "assigned", "state"], rows })
 }
 
 /// Describes a KIP-848 member's progress toward its target assignment.

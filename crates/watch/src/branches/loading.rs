@@ -2,7 +2,7 @@
 
 use super::Branches;
 use super::track::{BranchChange, Track};
-use crate::history::{Replay, ReplayProgress};
+use crate::history::{Replay, ReplayProgress, WatchExt};
 use crate::session::{Branch, LoadError, Tree};
 use std::collections::VecDeque;
 
@@ -50,7 +50,14 @@ impl BranchesLoader {
             ReplayProgress::Part(permille) => self.permille = ((done * 1_000 + usize::from(permille)) / total) as u16,
             ReplayProgress::Whole(watched) => {
                 let change = branch.fork.as_ref().and_then(BranchChange::load);
-                self.tracks.push(Track { branch: branch.clone(), change, ..Track::new(*watched) });
+                let mut track = Track { branch: branch.clone(), change, ..Track::new(*watched) };
+
+                // A rerun with a startup setting has an edited script, whose steps still describe the original.
+                let source = track.watch.full_session().source();
+                if self.tracks.first().is_some_and(|first| first.watch.full_session().source() != source) {
+                    track.watch.discard_tour();
+                }
+                self.tracks.push(track);
                 self.remaining.pop_front();
             }
         }

@@ -407,6 +407,8 @@ impl Watch {
 pub trait WatchExt {
     fn stage_scene(&self) -> &Scene;
 
+    fn discard_tour(&mut self);
+
     /// Returns the most recent messages and log lines before the current moment, and the current details.
     fn recent_frame(&self) -> StageFrame;
 
@@ -444,6 +446,10 @@ pub trait WatchExt {
 }
 
 impl WatchExt for Watch {
+    fn discard_tour(&mut self) {
+        self.tour = None;
+    }
+
     fn stage_scene(&self) -> &Scene {
         self.observer.stage_scene()
     }

@@ -322,7 +322,7 @@ fn common_configs(config: &CommonClientConfigs) -> Vec<(&'static str, String)> {
     ];
     configs.extend(config.client_id.clone().map(|id| ("client.id", id)));
     configs.extend(config.uses_sasl.then(|| ("security.protocol", "SASL_PLAINTEXT".into())));
-    configs.extend(config.sasl_mechanism.clone().map(|name| ("sasl.mechanism", name)));
+    configs.push(("sasl.mechanism", config.sasl_mechanism.clone().unwrap_or_else(|| "GSSAPI".into())));
     configs.extend(config.sasl_jaas_config.clone().map(|text| ("sasl.jaas.config", text)));
     if !config.bootstrap.is_empty() {
         let servers: Vec<String> = config.bootstrap.iter().map(ToString::to_string).collect();

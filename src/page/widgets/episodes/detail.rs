@@ -29,7 +29,7 @@ pub(super) fn detail(cluster: &Cluster, list: &EpisodeList, view: &EpisodeView) 
             } else if view.harm.lost > 0 {
                 { loss(cluster, view) }
             }
-            if is_latest && !view.is_ongoing() { { list::notices(cluster, list) }{ list::repair_buttons(cluster) } }
+            if is_latest && !view.is_ongoing() && outage.is_none_or(|it| it.end.is_some()) { { list::notices(cluster, list) }{ list::repair_buttons(cluster) } }
             if cluster.has_panels() { { list::why(cluster) }{ footer(cluster, view, outage) } }
         </>
     }

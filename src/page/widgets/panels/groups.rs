@@ -140,7 +140,9 @@ fn catch_up_text(drain: Drain) -> String {
                  finishes {committed:.1}."
             )
         }
-        Drain::Unknown => "It’s too early to tell whether the group is catching up.".into(),
+        Drain::Unknown => {
+            "To tell whether the group is catching up, play for a few seconds while its lag is known.".into()
+        }
     }
 }
 

@@ -187,18 +187,18 @@ fn dialogs(subject: &Selection, scene: &Scene, is_lesson: bool) -> Vec<(&'static
         (Some(host), _) if host.role == Role::Producer => {
             let send =
                 host.process.is_up().then(|| ("plus", "Send a record…".into(), Dialog::Send(host.name.to_string())));
-            [settings("Settings…", Owner::Producer(host.name.clone()))].into_iter().chain(send).collect()
+            [settings("Configs…", Owner::Producer(host.name.clone()))].into_iter().chain(send).collect()
         }
         (None, None)
             if let Selection::Group(id) = subject
                 && !is_lesson =>
         {
-            vec![settings("Settings for all members…", Owner::Group(id.clone()))]
+            vec![settings("Configs for all members…", Owner::Group(id.clone()))]
         }
         (Some(host), _) if host.role == Role::Consumer => {
-            vec![settings("Settings…", Owner::Consumer(host.name.clone()))]
+            vec![settings("Configs…", Owner::Consumer(host.name.clone()))]
         }
-        (_, Some(tp)) => vec![settings("Topic settings…", Owner::Topic(tp.topic.clone()))],
+        (_, Some(tp)) => vec![settings("Topic configs…", Owner::Topic(tp.topic.clone()))],
         _ => Vec::new(),
     }
 }
