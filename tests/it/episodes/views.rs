@@ -262,6 +262,19 @@ run 2s",
 }
 
 #[test]
+fn a_loss_shows_where_the_logs_diverge_even_if_many_records_followed() {
+    let branches = starter("leader-cut-off");
+    let view = list(&branches, branches.open().end(), SimTime::ZERO, None).open.unwrap();
+    assert!(view.harm.lost > 50, "{:?}", view.harm);
+
+    let logs = diverged_logs(branches.open(), view.loss.unwrap()).expect("both logs");
+    assert_eq!((logs.brokers, logs.rows[0].0, logs.rows.len()), ([1, 2], logs.diverges_at - 1, 9));
+    for (offset, [old, new]) in &logs.rows {
+        assert_eq!(old == new, *offset < logs.diverges_at, "{logs:?}");
+    }
+}
+
+#[test]
 fn a_loss_shows_both_logs_and_acks_all_prevents_it() {
     let mut branches = start(
         "cluster --brokers 2 --controllers 1 --network datacenter

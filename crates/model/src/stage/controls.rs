@@ -163,12 +163,14 @@ fn power_button(scene: &Scene, actor: &Selection, area: Rect, picture: &Picture)
     let is_broker = matches!(actor, Selection::Broker(_));
     let reserved = picture.power_buttons.iter().find(|(owner, _)| owner == actor).map(|(_, place)| *place);
 
+    // A low, wide card has its latest records at its right end.
+    let has_free_corner = area.h >= if area.w > 230.0 { 84.0 } else { 42.0 };
     let inside = square(area.right() - 18.0, area.y + 18.0, LARGE);
     let edge = square(area.right() - 4.0, area.y + 2.0, SMALL);
     let lower_edge = square(area.right() - 4.0, area.bottom() - 6.0, SMALL);
     let place = reserved.unwrap_or_else(|| match is_broker {
         true => square(area.x, area.y + 4.0, SMALL),
-        false => first_free(picture, [if area.h >= 42.0 { inside } else { edge }, edge, lower_edge]),
+        false => first_free(picture, [if has_free_corner { inside } else { edge }, edge, lower_edge]),
     });
 
     let is_on = scene.hosts.get(&host)?.process == Process::Running;

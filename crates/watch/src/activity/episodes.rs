@@ -3,9 +3,10 @@
 use crate::api_label;
 use crate::base::format::{format_seconds, list as list_of};
 use crate::base::reports::{Episode, EpisodeCause, EpisodeReport, EpisodeSubject, NoticeKind, StallKind};
-use crate::base::{EventId, HostId, SimDuration, SimTime, Sort, TopicPartition};
+use crate::base::{EventId, HostId, SimDuration, SimTime, Sort};
 use crate::branches::{Branches, Track};
 use crate::history::WatchExt;
+use crate::observe::cells_between;
 use crate::session::{Session, limits};
 use crate::sim::episodes::{IdleTime, episodes, idle_times, situation};
 use crate::sim::{World, client_of};
@@ -14,7 +15,7 @@ use terrarium_model::episode::{
     Actor, DivergedLogs, EpisodeEntry, EpisodeKey, EpisodeList, EpisodeView, GroupRun, Names, Outage, Owners,
     RerunResult, facts, outages,
 };
-use terrarium_model::scene::{Cell, Scene, Tone, is_system_topic};
+use terrarium_model::scene::{Cell, Tone, is_system_topic};
 use terrarium_model::text::{capitalize, curl_apostrophes};
 use terrarium_model::timeline::{Mark, MarkKind};
 
@@ -34,6 +35,9 @@ const MAX_IDLE_TIMES: usize = 4;
 
 /// The most offsets to show after two logs diverge.
 const MAX_DIVERGED_ROWS: i64 = 8;
+
+/// How far before the first lost record to look for the point where the logs diverge.
+const MAX_DIVERGENCE_DISTANCE: i64 = 1_000;
 
 /// Returns the open branch's episodes up to `end`.
 pub fn list(branches: &Branches, end: SimTime, playhead: SimTime, chosen: Option<EpisodeKey>) -> EpisodeList {
@@ -164,21 +168,25 @@ pub fn diverged_logs(track: &Track, event: EventId) -> Option<DivergedLogs> {
     // The old leader's records are only there until it truncates them.
     let mut track = track.clone();
     track.seek_to(SimTime(at.0.saturating_sub(1)));
-    let is_lost = |cell: &Cell| loss.offsets.contains(&cell.offset) && cell.epoch < loss.epochs.end;
-    let replicas = track.watch.stage_scene().replicas.iter().filter(|((partition, _), _)| partition == tp);
-    let old = replicas.max_by_key(|(_, replica)| replica.tail.iter().filter(|cell| is_lost(cell)).count())?.0.1;
-    let old_cells = cells(track.watch.stage_scene(), tp, old);
+    let range = from - MAX_DIVERGENCE_DISTANCE..from + MAX_DIVERGED_ROWS;
+    let cells = |track: &Track, broker| {
+        let world = track.watch.session().world();
+        world.replica(broker, tp).map(|log| cells_between(world, log, range.clone())).unwrap_or_default()
+    };
+    let is_lost = |cell: &&Cell| loss.offsets.contains(&cell.offset) && cell.epoch < loss.epochs.end;
+    let replicas = track.watch.stage_scene().partitions.get(tp)?.replicas.iter().map(|id| (*id, cells(&track, *id)));
+    let (old, old_cells) = replicas.max_by_key(|(_, cells)| cells.iter().filter(is_lost).count())?;
 
     track.seek_to(at + SimDuration::from_millis(600));
     let new = track.watch.stage_scene().partitions.get(tp)?.leader.filter(|new| *new != old)?;
-    let new_cells = cells(track.watch.stage_scene(), tp, new);
+    let new_cells = cells(&track, new);
 
     let record = |cells: &[Cell], offset| {
         let cell = cells.iter().find(|cell| cell.offset == offset)?;
         let text = cell.text.as_deref().or(cell.key.as_deref()).unwrap_or("a record");
         Some((text.trim_end_matches(['.', '…']).to_owned(), cell.epoch))
     };
-    let diverges_at = (from - MAX_DIVERGED_ROWS..from).rev().take_while(|offset| {
+    let diverges_at = (range.start..from).rev().take_while(|offset| {
         let old = record(&old_cells, *offset);
         old.is_some() && old != record(&new_cells, *offset)
     });
@@ -187,7 +195,7 @@ pub fn diverged_logs(track: &Track, event: EventId) -> Option<DivergedLogs> {
     let offsets = (diverges_at - 1).max(0)..loss.offsets.end.min(diverges_at + MAX_DIVERGED_ROWS);
     let rows = Vec::from_iter(offsets.map(|offset| (offset, [record(&old_cells, offset), record(&new_cells, offset)])));
 
-    // A busy partition's latest records can all be past the loss.
+    // A power loss or a failed disk can take the old leader's records too.
     let is_complete = rows.iter().all(|(_, [old, _])| old.is_some());
     is_complete.then(|| DivergedLogs {
         partition: tp.clone(),
@@ -196,10 +204,6 @@ pub fn diverged_logs(track: &Track, event: EventId) -> Option<DivergedLogs> {
         rows,
         acknowledged: loss.records,
     })
-}
-
-fn cells(scene: &Scene, tp: &TopicPartition, broker: i32) -> Vec<Cell> {
-    scene.replicas.get(&(tp.clone(), broker)).map(|replica| replica.tail.clone()).unwrap_or_default()
 }
 
 /// Reads a report together with its branch's history.

@@ -37,6 +37,7 @@ use crate::narrate::{PreviousPartitions, changed_partition, event_line, is_marke
 use crate::script::{EventDetails, Fault, Statement, unchecked_reason};
 use crate::storage::DiskFault;
 pub(crate) use details::WantedDetails;
+pub(crate) use partitions::cells_between;
 pub(crate) use readouts::is_setting;
 pub use sampler::Sampler;
 pub(crate) use signal::classify;

@@ -342,6 +342,15 @@ pub(super) fn cells(
     })
 }
 
+/// Returns a log's records at some offsets, newest first.
+pub(crate) fn cells_between(world: &World, log: &Log, offsets: std::ops::Range<i64>) -> Vec<Cell> {
+    let batches = log.batches_newest_first().skip_while(|batch| batch.base_offset >= offsets.end);
+    let all = batches.flat_map(|batch| {
+        cells(world, records::decode(&batch.bytes).unwrap_or_default(), 0, batch.leader_epoch, None).rev()
+    });
+    all.take_while(|cell| cell.offset >= offsets.start).filter(|cell| cell.offset < offsets.end).collect()
+}
+
 /// Formats a record's timestamp and its first headers as labels.
 fn timestamp_and_headers(record: &Record) -> (String, String) {
     const END_OF_9999: i64 = 253_402_300_799_999;

@@ -92,12 +92,14 @@ pub(crate) fn figure(cluster: &Cluster) -> Html {
     let (width, height) = (cluster.canvas.width * DIAGRAM_WIDTH / zoom, cluster.canvas.height / zoom - OTHER_HEIGHT);
     let content = match (&cluster.episodes.rerun, &list.open) {
         (Some(it), _) => it.result.as_ref().is_some_and(Result::is_ok).then(|| rerun::trade_off(cluster, it)),
-        (None, view) => view.as_ref().and_then(|view| match detail::chosen_outage(cluster, view) {
-            Some(outage) => {
+        (None, view) => view.as_ref().and_then(|view| {
+            let chosen = detail::chosen_outage(cluster, view);
+            let steps = |outage: &Outage| {
                 let rows = outage.diagram.excerpt(SimTime(cluster.session.playhead().ceil() as u64), height);
-                Some(diagram::with_width(cluster, view.entry.key, &rows, width - 8.0))
-            }
-            None => detail::lost_records(cluster, view),
+                diagram::with_width(cluster, view.entry.key, &rows, width - 8.0)
+            };
+            let logs = chosen.is_none().then(|| detail::lost_records(cluster, view)).flatten();
+            logs.or_else(|| chosen.or(view.outages.first()).map(steps))
         }),
     };
     html! { <div class="episode figure" style={format!("zoom: {zoom:.3}; width: {width:.0}px")}>{ content }</div> }

@@ -73,7 +73,10 @@ impl Cluster {
         let start = Start::Run { script: scenario.script.into(), seed: Some(STORY_SEED), at: None };
         let description = format!("The scenario “{}”, in a separate cluster.", scenario.title());
         let detour = Detour::new(&self.route, scenario.title().into(), description, self.back_label(), start);
-        detour.pending.set(vec![Action::Tab(Tab::Episodes), Action::Play(!self.preferences.reduced_motion)]);
+
+        // A teacher decides when to give the answer.
+        let episode = (!self.route.present).then_some(Action::Tab(Tab::Episodes));
+        detour.pending.set(episode.into_iter().chain([Action::Play(!self.preferences.reduced_motion)]).collect());
         self.shell.send(ShellAction::Detour(detour));
     }
 
