@@ -102,6 +102,7 @@ for (const colorScheme of ["light", "dark"]) {
         await page.getByRole("menuitem", { name: /^Crash broker/ }).click();
         await until(page, (s) => s.scene.brokers.some((broker) => broker.process === "down"));
         await page.evaluate(() => window.terrarium.advance(12));
+        await openTab(page, "What happened");
         await page.getByRole("listbox", { name: "Sequence of events" }).waitFor();
         await check(page, "a broker that is down, and its episode");
         await openTab(page, "Charts", "Timeline");

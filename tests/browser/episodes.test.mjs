@@ -229,6 +229,18 @@ test("a card's tool takes effect while paused, and a new partition's wait can be
     await headline(page).filter({ hasText: /^checkout took 29\d\.\d\ss to find/ }).waitFor();
   }, still));
 
+test("a restarted consumer's group can be inspected while its old member is still in it", () =>
+  withPage(async (page) => {
+    await opened(page);
+    for (const [label, seconds] of [["Crash bill-1", 5], ["Start bill-1", 10]]) {
+      await onStage(page, label).click();
+      await episodeOpened(page);
+      await advance(page, seconds);
+    }
+    await button(drawer(page), "Why?").click();
+    await becomes(() => page.locator(".insp").getByRole("rowheader", { name: "bill-1" }).count(), 2);
+  }, still));
+
 test("a broker that's started again shows how long it will lead nothing", () =>
   withPage(async (page) => {
     await failOver(page);

@@ -18,7 +18,6 @@ use terrarium_model::link::requests::CompareRerun;
 use terrarium_model::picture::Spotlight;
 use terrarium_model::playback::{Goal, Player};
 use terrarium_model::route::{Section, Tab};
-use terrarium_model::scene::Tone;
 use yew::prelude::*;
 
 /// For this long after the drawer has opened by itself, the stage ignores clicks.
@@ -163,9 +162,9 @@ impl Cluster {
 
         let Some(at) = self.episodes.awaited.filter(|_| !self.sections().is_empty()) else { return };
         let list = self.episode_list();
-        let own = list.entries.iter().filter(|entry| entry.last_cause_at == at);
-        if let Some(entry) = own.max_by_key(|entry| entry.tone != Tone::Plain) {
-            self.episodes.show(entry.key);
+        if list.entries.iter().any(|entry| entry.last_cause_at == at) {
+            // Which of several actions matters only shows later, so the panel follows the playhead.
+            (self.episodes.chosen, self.episodes.tile, self.episodes.shows_list) = (None, None, false);
         } else {
             // A repair has no episode, but the broker that it starts is idle as a part of the fault's.
             let Some(view) = &list.open else { return };

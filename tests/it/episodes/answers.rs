@@ -581,7 +581,7 @@ fn a_throttled_group_keeps_stalling_instead_of_being_stuck() {
 fn a_commit_between_polls_is_not_a_rebalance() {
     let consumer = "consumer c --topic t --group g --work 100ms --commit sync --command-property max.poll.records=10 \
                     --command-property auto.offset.reset=earliest";
-    let phrases = ["still processing records from its other partitions", "!getting their new assignment"];
+    let phrases = ["still processing the records from its last poll", "!getting their new assignment"];
     check_traffic(&format!("backlog t 300\n{consumer}\nrun 30s"), &phrases);
 }
 

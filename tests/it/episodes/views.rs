@@ -1,7 +1,7 @@
 //! Tests what the page shows of an episode, and its reruns.
 
 use crate::branches::{play, seek_to, start, what_if};
-use kafka_terrarium::base::{SimDuration, SimTime};
+use kafka_terrarium::base::{SimDuration, SimTime, TopicPartition};
 use kafka_terrarium::session::Session;
 use kafka_terrarium::view::{Branches, Goal, Watch};
 use terrarium_model::episode::{EpisodeView, Knob, KnobChoice, Outage, ProtocolComparison, RerunResult, RowKind};
@@ -119,6 +119,35 @@ fn an_unfinished_episode_knows_how_far_to_skip() {
     // The other member's partition is the last to recover, but the diagram starts with the crashed member's.
     let rows = Vec::from_iter(view.outages[0].diagram.rows.iter().map(|row| row.text.split(" (").next().unwrap()));
     assert_eq!(rows[..3], ["Last contact", "Crashed", "Removes bill-1"]);
+}
+
+#[test]
+fn a_slowed_consumer_that_leaves_its_group_is_one_episode_and_says_why() {
+    let mut branches = starter("first");
+    act(&mut branches, "restart group billing --command-property max.poll.interval.ms=10000", 8);
+    act(&mut branches, "tune group billing --work 5s", 60);
+
+    let (end, view) = (branches.open().end(), latest(&branches));
+    assert!(view.entry.causes.contains("processing time"), "{}", view.entry.causes);
+    assert_eq!(view.facts.iter().filter(|fact| fact.contains("so it left the group")).count(), 1, "{:?}", view.facts);
+    assert!(view.facts[0].contains("The same goes for `bill-"), "{:?}", view.facts);
+
+    let notices = list(&branches, end, end, None).notices;
+    assert_eq!(
+        notices.iter().filter(|it| it.text.starts_with("It missed its poll deadline")).count(),
+        2,
+        "{notices:?}"
+    );
+}
+
+#[test]
+fn the_open_episode_is_the_one_with_the_latest_cause_that_matters() {
+    let mut branches = starter("first");
+    act(&mut branches, "crash broker 2", 15);
+    act(&mut branches, "restart consumer audit", 5);
+    act(&mut branches, "crash broker 3", 0);
+    act(&mut branches, "crash controller 101", 15);
+    assert!(latest(&branches).entry.causes.contains("crashed broker 3"), "{:?}", latest(&branches).entry);
 }
 
 #[test]
@@ -264,7 +293,7 @@ run 2s",
 #[test]
 fn a_loss_shows_where_the_logs_diverge_even_if_many_records_followed() {
     let branches = starter("leader-cut-off");
-    let view = list(&branches, branches.open().end(), SimTime::ZERO, None).open.unwrap();
+    let view = list(&branches, branches.open().end(), branches.open().watch.tour().unwrap().start, None).open.unwrap();
     assert!(view.harm.lost > 50, "{:?}", view.harm);
 
     let logs = diverged_logs(branches.open(), view.loss.unwrap()).expect("both logs");
@@ -272,6 +301,18 @@ fn a_loss_shows_where_the_logs_diverge_even_if_many_records_followed() {
     for (offset, [old, new]) in &logs.rows {
         assert_eq!(old == new, *offset < logs.diverges_at, "{logs:?}");
     }
+}
+
+#[test]
+fn a_loss_shows_the_new_leaders_records_even_if_it_gets_a_backlog() {
+    let mut branches = starter("first");
+    let cut_at = branches.open().watch.stage_scene().replicas[&(TopicPartition::new("orders", 0), 3)].leo;
+    act(&mut branches, "cut broker 2 broker 3", 4);
+    act(&mut branches, "crash broker 2", 15);
+
+    let logs = diverged_logs(branches.open(), latest(&branches).loss.unwrap()).expect("both logs");
+    assert!((cut_at..=cut_at + 1).contains(&logs.diverges_at), "{cut_at}: {logs:?}");
+    assert!(logs.rows[0].1[1].is_some() && logs.rows[0].1[0] == logs.rows[0].1[1], "{logs:?}");
 }
 
 #[test]
@@ -287,7 +328,7 @@ run 5s",
 
     let view = latest(&branches);
     let logs = diverged_logs(branches.open(), view.loss.expect("a loss")).expect("both logs");
-    assert_eq!((logs.brokers, u64::from(logs.acknowledged)), ([1, 2], view.harm.lost));
+    assert_eq!((logs.brokers, logs.acknowledged), ([1, 2], view.harm.lost));
     for (offset, [old, new]) in &logs.rows {
         assert_eq!(old == new, *offset < logs.diverges_at, "{logs:?}");
     }

@@ -102,7 +102,8 @@ fn subject_stems(query: &[String]) -> Vec<&str> {
     let has_subject = query.iter().any(|word| !is_stop_word(word));
     let mut stems = Vec::new();
     for word in query {
-        if !(has_subject && is_stop_word(word)) && !stems.contains(&stem(word)) {
+        let is_ignored = has_subject && is_stop_word(word);
+        if !is_ignored && !stems.contains(&stem(word)) {
             stems.push(stem(word));
         }
     }

@@ -77,7 +77,7 @@ impl Diagram {
         let row = |at, kind, text, actor| Row { at, kind, text, actor, arrows: Vec::new(), segment: None, fold: None };
         let cause_row = |cause: &&EpisodeCause| match cause.host.and_then(column) {
             Some(actor) => row(cause.at, RowKind::Cause, names.effect(cause), Some(actor)),
-            None => row(cause.at, RowKind::Cause, cause.command.chars().take(48).collect(), None),
+            None => row(cause.at, RowKind::Cause, short_command(&cause.command), None),
         };
         let step_row = |milestone: &Milestone| {
             let (actor, arrows) = (column(milestone.host)?, arrows(milestone, &column).unwrap_or_default());
@@ -101,6 +101,12 @@ impl Diagram {
     pub fn row_at(&self, now: SimTime) -> Option<usize> {
         self.rows.iter().rposition(|row| row.at <= now)
     }
+}
+
+/// Returns a command without its options, or the last one in a pipeline.
+fn short_command(line: &str) -> String {
+    let command = line.rsplit(" | ").next().unwrap_or(line);
+    command.split(" --").next().unwrap_or(command).chars().take(48).collect()
 }
 
 /// Returns the most important actors, in the order in which they appear.

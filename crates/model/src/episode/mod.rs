@@ -94,6 +94,9 @@ impl EpisodeView {
     }
 }
 
+/// A record's value and its leader epoch.
+pub type LoggedRecord = (String, i32);
+
 /// The same offsets in the log that lost some records, and in the log that replaced it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DivergedLogs {
@@ -102,8 +105,8 @@ pub struct DivergedLogs {
     pub brokers: [i32; 2],
     /// The first offset at which the logs can differ.
     pub diverges_at: i64,
-    /// Each offset, with the value and the leader epoch of each broker's record.
-    pub rows: Vec<(i64, [Option<(String, i32)>; 2])>,
+    /// Each offset, with each broker's record.
+    pub rows: Vec<(i64, [Option<LoggedRecord>; 2])>,
     /// How many of the old leader's records had been acknowledged.
     pub acknowledged: u64,
 }
@@ -125,5 +128,31 @@ pub fn facts(episode: &Episode) -> Vec<String> {
 
     let none_lost = (lost == 0 && !episode.stalls.is_empty()).then(|| "No acknowledged records were lost.".into());
     let counts = fates.into_iter().filter_map(sentence).filter(|_| !episode.stalls.is_empty() || lost > 0);
-    episode.workloads.iter().cloned().chain(counts).chain(none_lost).chain(episode.details.iter().cloned()).collect()
+    without_repeats(&episode.workloads)
+        .chain(counts)
+        .chain(none_lost)
+        .chain(without_repeats(&episode.details))
+        .collect()
+}
+
+/// Keeps only the first of the sentences that differ just in the name that they start with.
+fn without_repeats(sentences: &[String]) -> impl Iterator<Item = String> {
+    fn split(sentence: &str) -> Option<(&str, &str)> {
+        sentence.strip_prefix('`')?.split_once('`')
+    }
+
+    let mut groups: Vec<(&String, Vec<String>)> = Vec::new();
+    for sentence in sentences {
+        let parts = split(sentence);
+        let is_same = |first: &str| split(first).zip(parts).is_some_and(|(first, it)| first.1 == it.1);
+        match groups.iter_mut().find(|(first, _)| is_same(first)) {
+            Some((_, others)) => others.extend(parts.map(|(name, _)| format!("`{name}`"))),
+            None => groups.push((sentence, Vec::new())),
+        }
+    }
+
+    groups.into_iter().map(|(first, others)| match others.is_empty() {
+        true => first.clone(),
+        false => format!("{first} The same goes for {}.", crate::base::format::list(others, "and")),
+    })
 }

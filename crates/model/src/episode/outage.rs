@@ -14,7 +14,7 @@ const MAX_SEGMENTS: usize = 4;
 const MIN_MENTIONED: SimDuration = SimDuration::from_secs(2);
 const MAX_MENTIONED: usize = 2;
 
-const SAMPLE_SIZE: usize = 3;
+const SAMPLE_SIZE: usize = 12;
 
 const MAX_OUTAGES: usize = 12;
 
@@ -32,7 +32,7 @@ pub struct Outage {
     pub headline: String,
     /// For example, `P0–P2`.
     pub partitions: String,
-    /// The first few partitions of its first stall. An idle time has none.
+    /// Its first few partitions. An idle time has none.
     pub sample: Vec<TopicPartition>,
     pub start: SimTime,
     pub end: Option<SimTime>,
@@ -117,6 +117,11 @@ impl Outage {
             diagram: Diagram::default(),
             notes: Vec::new(),
         }
+    }
+
+    /// Like [`Self::length_text`], with a plus if it hasn't ended.
+    pub fn short_length_text(&self) -> String {
+        self.length_text() + if self.end.is_none() { "+" } else { "" }
     }
 
     pub fn is_idle(&self) -> bool {
@@ -213,7 +218,7 @@ fn outage(episode: &Episode, mut run: &[Stall], now: SimTime, names: &dyn Names)
         subject: last.subject.clone(),
         headline,
         partitions: partitions_text(run),
-        sample: run[0].partitions.iter().take(SAMPLE_SIZE).cloned().collect(),
+        sample: partitions(run).into_iter().take(SAMPLE_SIZE).cloned().collect(),
         start,
         end: last.end,
         length,

@@ -80,7 +80,7 @@ pub fn leadership_command(scene: &Scene, broker: i32) -> Option<Command> {
     }
 
     // It takes the place of the busiest leader. If it's a follower already, the two only change places.
-    let busiest = scene.brokers.keys().copied().max_by_key(|id| led_by(*id))?;
+    let busiest = scene.brokers.keys().rev().copied().max_by_key(|id| led_by(*id))?;
     let (tp, partition) = partitions().find(|(_, it)| it.leader == Some(busiest))?;
     let replaced = if partition.replicas.contains(&broker) { broker } else { busiest };
     let replicas =

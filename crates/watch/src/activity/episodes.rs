@@ -56,7 +56,10 @@ pub fn list(branches: &Branches, end: SimTime, playhead: SimTime, chosen: Option
 
     // Commands that run together start their episodes together, and most of those can be harmless.
     let started = shown.iter().filter(|episode| episode.start <= playhead);
-    let latest = started.max_by_key(|episode| (episode.start, episode.harm.lost, !episode.stalls.is_empty()));
+    let latest = started.max_by_key(|episode| {
+        let last_cause_at = episode.causes.iter().map(|cause| cause.at).filter(|at| *at <= playhead).max();
+        (last_cause_at.unwrap_or(episode.start), episode.harm.lost, !episode.stalls.is_empty())
+    });
     let open = chosen.or(latest).or(shown.first());
     EpisodeList {
         time: report.time,
@@ -307,11 +310,13 @@ impl<'a> Reader<'a> {
         let host = first.and_then(|cause| cause.host);
         let marks = || self.track.chronicle.marks().iter().filter(|mark| (episode.start..=end).contains(&mark.at));
         let has_election = || marks().any(|mark| matches!(mark.kind, MarkKind::Election | MarkKind::UncleanElection));
+        let has_rebalance = || marks().any(|mark| matches!(mark.kind, MarkKind::Rebalance | MarkKind::Assigned));
 
         match host.and_then(|host| client_of(self.world.host_name(host))).map(|(kind, _)| kind.to_string()) {
             Some(kind) if kind == "consumer" && first.is_some_and(|cause| self.is_fault(cause)) => "Consumer fault",
-            Some(kind) if kind == "consumer" => "Rebalance",
+            Some(kind) if kind == "consumer" && has_rebalance() => "Rebalance",
             None if host.is_some() && has_election() => "Failover",
+            None if host.is_none() && has_rebalance() => "Rebalance",
             _ => "Stall",
         }
     }
@@ -390,6 +395,10 @@ impl Names for Reader<'_> {
             Some("stop" | "close") => "Shut down",
             Some("restart" | "roll") => "Restarted",
             Some("consumer" | "clone" | "start") => "Started",
+            Some("cut") => "Link cut",
+            Some("slow") => "Slowed down",
+            Some("tune") => "Load changed",
+            Some("busy") => "Stopped polling",
             _ => cause.command.split(" --").next().unwrap_or_default(),
         };
         effect.into()

@@ -2,19 +2,24 @@
 
 use super::{EpisodeAction, diagram, list, waits};
 use crate::base::format::count;
-use crate::base::reports::EpisodeSubject;
+use crate::base::reports::{EpisodeSubject, Harm};
 use crate::browser::download;
 use crate::browser::icons::icon;
 use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::stage::caption::{render_caption, tone_class};
 use crate::widgets::text::plain_prose;
-use terrarium_model::episode::{DivergedLogs, EpisodeList, EpisodeView, Knob, Outage};
+use terrarium_model::episode::{DivergedLogs, EpisodeList, EpisodeView, Knob, LoggedRecord, Outage};
 use terrarium_model::route::Dialog;
 use yew::prelude::*;
 
 pub(super) fn detail(cluster: &Cluster, list: &EpisodeList, view: &EpisodeView) -> Html {
     let outage = chosen_outage(cluster, view);
-    let headline = headline(view, outage);
+    let others = list::unfinished(cluster, list, view.entry.key);
+    let is_harmless = view.outages.is_empty() && view.harm == Harm::default();
+    let headline = match others {
+        Some(_) if is_harmless => "This change hasn’t affected any client.".into(),
+        _ => headline(view, outage),
+    };
 
     let notes = outage.into_iter().flat_map(|outage| outage.notes.clone());
     let facts = Vec::from_iter(answers(cluster, view).into_iter().chain(notes).chain(view.facts.clone())).join(" ");
@@ -23,13 +28,16 @@ pub(super) fn detail(cluster: &Cluster, list: &EpisodeList, view: &EpisodeView) 
         <>
             <h2 class={tone_class(view.entry.tone)}>{ render_caption(&headline) }</h2>
             if !facts.is_empty() { <p class="facts">{ plain_prose(&facts) }</p> }
-            { tiles(cluster, view, outage, &|it| if it.end.is_some() { it.partitions.clone() } else { "so far".into() }) }
+            { tiles(cluster, view, outage, &|it| it.partitions.clone()) }
             if let Some(outage) = outage {
                 { outage_detail(cluster, list, view, outage) }
             } else if view.harm.lost > 0 {
                 { loss(cluster, view) }
             }
-            if is_latest && !view.is_ongoing() && outage.is_none_or(|it| it.end.is_some()) { { list::notices(cluster, list) }{ list::repair_buttons(cluster) } }
+            { others }
+            if outage.is_some_and(|it| it.end.is_none()) {
+                { list::side_effects(list) }
+            } else if is_latest { { list::notices(cluster, list) }{ list::repair_buttons(cluster) } }
             if cluster.has_panels() { { list::why(cluster) }{ footer(cluster, view, outage) } }
         </>
     }
@@ -83,7 +91,7 @@ pub(super) fn tiles(
         }
     };
     let lost = (view.harm.lost > 0).then(|| tile(None, "Records", format!("{} lost", view.harm.lost), String::new()));
-    let outages = view.outages.iter().map(|it| tile(Some(it), &it.client, it.length_text(), remark(it)));
+    let outages = view.outages.iter().map(|it| tile(Some(it), &it.client, it.short_length_text(), remark(it)));
     html! {
         if view.outages.len() + usize::from(lost.is_some()) > 1 {
             <div class="tiles" role="group" aria-label="Clients">{ for lost.into_iter().chain(outages) }</div>
@@ -151,9 +159,9 @@ pub(super) fn lost_records(cluster: &Cluster, view: &EpisodeView) -> Option<Html
 }
 
 fn diverged_logs(logs: &DivergedLogs) -> Html {
-    let row = |(offset, [old, new]): &(i64, [Option<(String, i32)>; 2])| {
+    let row = |(offset, [old, new]): &(i64, [Option<LoggedRecord>; 2])| {
         let is_lost = *offset >= logs.diverges_at && old != new;
-        let cell = |record: &Option<(String, i32)>, is_lost: bool| match record {
+        let cell = |record: &Option<LoggedRecord>, is_lost: bool| match record {
             Some((text, _)) if is_lost => html! { <td class="lost"><span><b>{ text }</b>{ "lost" }</span></td> },
             Some((text, epoch)) => html! { <td><span><b>{ text }</b>{ format!("epoch {epoch}") }</span></td> },
             None => html! { <td class="q">{ "No record yet" }</td> },

@@ -1,9 +1,10 @@
 //! The list of episodes, what's still waiting or down, and the guarantees.
 
 use super::EpisodeAction;
+use super::waits::time_left;
 use crate::base::SimTime;
-use crate::base::format::{format_elapsed, format_seconds};
-use crate::base::reports::Notice;
+use crate::base::format::format_seconds;
+use crate::base::reports::{Notice, NoticeKind};
 use crate::browser::icons::icon;
 use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::stage::caption::{self, tone_class};
@@ -11,8 +12,9 @@ use crate::widgets::stage::guarantees;
 use crate::widgets::stage::selection::SelectAction;
 use crate::widgets::stage::suggestions::Suggestion;
 use crate::widgets::text::plain_prose;
-use terrarium_model::episode::{EpisodeEntry, EpisodeList};
+use terrarium_model::episode::{EpisodeEntry, EpisodeKey, EpisodeList};
 use terrarium_model::route::Dialog;
+use terrarium_model::scene::Tone;
 use terrarium_model::stage::controls::{Command, leadership_command, repairs};
 use terrarium_model::text::{capitalize, curl_apostrophes};
 use yew::prelude::*;
@@ -22,16 +24,6 @@ const MAX_NOTICES: usize = 6;
 const MAX_REPAIRS: usize = 6;
 
 pub(super) fn list(cluster: &Cluster, list: &EpisodeList) -> Html {
-    let entry = |entry: &EpisodeEntry| {
-        let key = entry.key;
-        html! {
-            <li><button onclick={cluster.sender.callback(move |_| EpisodeAction::Show(key))}>
-                <span class={classes!("length", tone_class(entry.tone))}>{ &entry.name }</span>
-                <b>{ plain_prose(&entry.summary) }</b>
-                <small>{ plain_prose(&entry.causes) }</small>
-            </button></li>
-        }
-    };
     let suggest = |label: &'static str, suggestion: Suggestion| {
         html! { <button class="btn line" onclick={cluster.sender.callback(move |_| Action::Suggest(suggestion.clone()))}>{ label }</button> }
     };
@@ -48,7 +40,7 @@ pub(super) fn list(cluster: &Cluster, list: &EpisodeList) -> Html {
                 </div>
             } else {
                 <h2 class="vh">{ "Episodes" }</h2>
-                <ol class="entries">{ for list.entries.iter().rev().map(entry) }</ol>
+                <ol class="entries">{ for list.entries.iter().rev().map(|it| entry(cluster, it)) }</ol>
             }
             if let Some(at) = list.dropped_before {
                 <p class="q">{ format!("Episodes before {} were dropped to save memory.", format_seconds(at.0, 1)) }</p>
@@ -62,6 +54,46 @@ pub(super) fn list(cluster: &Cluster, list: &EpisodeList) -> Html {
             }
         </>
     }
+}
+
+fn entry(cluster: &Cluster, entry: &EpisodeEntry) -> Html {
+    let key = entry.key;
+    html! {
+        <li><button onclick={cluster.sender.callback(move |_| EpisodeAction::Show(key))}>
+            <span class={classes!("length", tone_class(entry.tone))}>{ &entry.name }</span>
+            <b>{ plain_prose(&entry.summary) }</b>
+            <small>{ plain_prose(&entry.causes) }</small>
+        </button></li>
+    }
+}
+
+/// Renders the other episodes in which a client is still waiting, if there are any.
+pub(super) fn unfinished(cluster: &Cluster, list: &EpisodeList, open: EpisodeKey) -> Option<Html> {
+    let is_unfinished = |it: &&EpisodeEntry| it.key != open && it.end == list.time && it.tone != Tone::Plain;
+    let entries = Vec::from_iter(list.entries.iter().rev().filter(is_unfinished).map(|it| entry(cluster, it)));
+    (!entries.is_empty()).then(|| {
+        html! { <section class="notices"><h3>{ "Still going on" }</h3><ol class="entries">{ for entries }</ol></section> }
+    })
+}
+
+/// Renders what an unfinished stall's own waits don't say, such as that a consumer can't commit.
+pub(super) fn side_effects(list: &EpisodeList) -> Html {
+    let is_listed =
+        |it: &&Notice| matches!(it.kind, NoticeKind::Uncoordinated | NoticeKind::Overworked | NoticeKind::Exited);
+    let items = Vec::from_iter(
+        list.notices.iter().filter(is_listed).take(MAX_NOTICES).map(|it| html! { <li>{ notice_text(it) }</li> }),
+    );
+    html! { if !items.is_empty() { <section class="notices"><h3>{ "Also now" }</h3><ul>{ for items }</ul></section> } }
+}
+
+fn notice_text(notice: &Notice) -> Html {
+    let setting = notice.setting.as_ref().map(|it| format!(" `{}` is {}.", it.name, it.value_text()));
+    let remedy = notice.remedy.as_ref().map(|remedy| format!(" {remedy}"));
+    let text = [Some(notice.text.clone()), setting, remedy].into_iter().flatten().collect::<String>();
+
+    // A partition's name keeps its case.
+    let name = if notice.name.contains(' ') { capitalize(&notice.name) } else { notice.name.clone() };
+    html! { <p><b>{ name }{ ": " }</b>{ plain_prose(&curl_apostrophes(&text)) }</p> }
 }
 
 pub(super) fn try_another(cluster: &Cluster) -> Html {
@@ -85,15 +117,7 @@ pub(super) fn why(cluster: &Cluster) -> Option<Html> {
 /// Renders whatever is waiting, idle, or dead at the end of the history.
 pub(super) fn notices(cluster: &Cluster, list: &EpisodeList) -> Html {
     let item = |notice: &Notice| {
-        let setting = notice.setting.as_ref().map(|it| format!(" `{}` is {}.", it.name, it.value_text()));
-        let remedy = notice.remedy.as_ref().map(|remedy| format!(" {remedy}"));
-        let text = [Some(notice.text.clone()), setting, remedy].into_iter().flatten().collect::<String>();
-        html! {
-            <li>
-                <p><b>{ capitalize(&notice.name) }{ ": " }</b>{ plain_prose(&curl_apostrophes(&text)) }</p>
-                { notice.deadline.and_then(|deadline| skip_button(cluster, deadline, list.time)) }
-            </li>
-        }
+        html! { <li>{ notice_text(notice) }{ notice.deadline.and_then(|deadline| skip_button(cluster, deadline, list.time)) }</li> }
     };
     let others = list.notices.len().saturating_sub(MAX_NOTICES);
     html! {
@@ -126,7 +150,7 @@ pub(super) fn leadership_buttons(cluster: &Cluster) -> Html {
 
 /// Renders the button that fast-forwards past a deadline, unless that has passed.
 pub(super) fn skip_button(cluster: &Cluster, deadline: SimTime, now: SimTime) -> Option<Html> {
-    let left = format_elapsed(deadline.since(now).as_millis().div_ceil(1_000));
+    let left = time_left(deadline, now);
     let onclick = cluster.sender.callback(move |_| EpisodeAction::SkipTo(deadline));
     (deadline > now).then(|| {
         html! {
@@ -145,7 +169,7 @@ pub(super) fn repair_buttons(cluster: &Cluster) -> Html {
     };
     html! {
         if !repairs.is_empty() {
-            <div class="button-row still-down"><b>{ "Still down" }</b>{ for repairs.into_iter().take(MAX_REPAIRS).map(button) }</div>
+            <div class="button-row still-down"><b>{ "Still broken" }</b>{ for repairs.into_iter().take(MAX_REPAIRS).map(button) }</div>
         }
     }
 }

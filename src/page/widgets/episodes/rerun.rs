@@ -62,9 +62,8 @@ fn comparison(cluster: &Cluster, result: &RerunResult) -> Html {
     }
 }
 
-/// A plus means that it hasn't ended.
 fn length_text(outage: Option<&Outage>) -> String {
-    outage.map_or("none".into(), |it| it.length_text() + if it.end.is_none() { "+" } else { "" })
+    outage.map_or("none".into(), Outage::short_length_text)
 }
 
 fn bars(cluster: &Cluster, original: &Outage, rerun: Option<&Outage>) -> Html {

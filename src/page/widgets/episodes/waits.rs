@@ -1,8 +1,8 @@
 //! An outage's bar, its waits, and the settings that rerun it.
 
 use super::EpisodeAction;
-use crate::base::SimDuration;
 use crate::base::format::{count, format_elapsed};
+use crate::base::{SimDuration, SimTime};
 use crate::browser::icons::icon;
 use crate::session::actions::PlaybackAction;
 use crate::widgets::cluster::Cluster;
@@ -29,15 +29,15 @@ pub(super) fn bar(cluster: &Cluster, outage: &Outage, total: SimDuration, is_liv
     };
 
     let rest = fraction(total.0.saturating_sub(outage.length.0) as f64);
-    let left = outage.deadline().filter(|_| is_live).map(|deadline| deadline.since(end).as_millis().div_ceil(1_000));
+    let left = outage.deadline().filter(|_| is_live).map(|deadline| time_left(deadline, end));
     let playhead = fraction(cluster.session.playhead() - outage.start.0 as f64);
     let class = classes!("outage", (outage.end.is_none() && left.is_none()).then_some("unfinished"));
     html! {
         <div {class} aria-hidden="true">
             { for outage.segments.iter().map(segment) }
             if rest > 0.0 {
-                <i class={left.map(|_| "left")} style={format!("flex: {rest:.4} 1 0")}>
-                    { left.filter(|_| rest >= MIN_LABELED_FRACTION / 2.0).map(|seconds| format!("{} left", format_elapsed(seconds))) }
+                <i class={left.is_some().then_some("left")} style={format!("flex: {rest:.4} 1 0")}>
+                    { left.filter(|_| rest >= MIN_LABELED_FRACTION / 2.0).map(|time| format!("{time} left")) }
                 </i>
             }
             if is_live && (0.0..=1.0).contains(&playhead) { <u style={format!("left: {:.2}%", playhead * 100.0)}></u> }
@@ -45,8 +45,14 @@ pub(super) fn bar(cluster: &Cluster, outage: &Outage, total: SimDuration, is_liv
     }
 }
 
+/// Rounds to the nearest second, but never down to zero.
+pub(super) fn time_left(deadline: SimTime, now: SimTime) -> String {
+    format_elapsed(((deadline.since(now).as_millis() + 500) / 1_000).max(1))
+}
+
 pub(super) fn waits(cluster: &Cluster, view: &EpisodeView, outage: &Outage) -> Html {
-    let item = |segment: &Segment| {
+    let item = |(index, segment): (usize, &Segment)| {
+        let is_repeat = outage.segments[..index].iter().any(|earlier| earlier.wait.setting == segment.wait.setting);
         html! {
             <li>
                 <span class={classes!("length", segment.kind.css_class())}>{ segment.length_text() }</span>
@@ -54,11 +60,11 @@ pub(super) fn waits(cluster: &Cluster, view: &EpisodeView, outage: &Outage) -> H
                     { plain_prose(&segment.wait.text) }
                     if segment.merged > 0 { <small>{ format!(" This includes {}.", count(segment.merged as i64, "shorter wait")) }</small> }
                 </p>
-                { setting(cluster, view, outage, segment) }
+                if !is_repeat { { setting(cluster, view, outage, segment) } }
             </li>
         }
     };
-    html! { <ol class="waits">{ for outage.segments.iter().map(item) }</ol> }
+    html! { <ol class="waits">{ for outage.segments.iter().enumerate().map(item) }</ol> }
 }
 
 /// Renders the setting that controls a wait, if one does.

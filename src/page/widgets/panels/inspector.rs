@@ -216,7 +216,7 @@ fn record(cluster: &Cluster, (tp, offset): &(TopicPartition, i64)) -> Html {
     let back = cluster.sender.callback(|_| SelectAction::Record(None));
     let record = cluster.session.record().filter(|it| it.tp == *tp && it.offset == *offset);
     let pairs = |title: &str, rows: &[(String, String)]| {
-        let row = |(name, value): &(String, String)| html! { <tr key={name.clone()}><th scope="row">{ name }</th><td>{ value }</td></tr> };
+        let row = |(name, value): &(String, String)| html! { <tr><th scope="row">{ name }</th><td>{ value }</td></tr> };
         html! {
             if !rows.is_empty() {
                 <section class="sec"><h3>{ title.to_owned() }</h3><table><tbody>{ for rows.iter().map(row) }</tbody></table></section>
@@ -281,7 +281,8 @@ pub(super) fn table(table: &Table) -> Html {
         |n: usize| if n == 0 || (n == last_column && table.head[last_column] == "state") { "" } else { "r" };
     let row = |(cells, tone): &(Vec<String>, Tone)| {
         let rest = cells.iter().enumerate().skip(1).map(|(n, cell)| html! { <td class={alignment(n)}>{ cell }</td> });
-        html! { <tr key={cells[0].clone()} class={tone_class(*tone)}><th scope="row">{ &cells[0] }</th>{ for rest }</tr> }
+        // Rows have no keys, because a restarted consumer has the same name as its old member.
+        html! { <tr class={tone_class(*tone)}><th scope="row">{ &cells[0] }</th>{ for rest }</tr> }
     };
     let header =
         |(n, name): (usize, &&'static str)| html! { <th scope="col" class={alignment(n)}>{ link_terms(name) }</th> };

@@ -96,7 +96,7 @@ pub(crate) fn card(cluster: &Cluster) -> Html {
 /// Returns the style that puts the card above or below an actor, on the side that has more room.
 fn place(actor: Rect, (width, height): (f64, f64)) -> String {
     // A tall actor, such as a group, can leave room on neither side. Then the card goes next to it.
-    const MIN_ROOM: f64 = 400.0;
+    const MIN_ROOM: f64 = 480.0;
 
     let (above, below) = (actor.y, height - actor.bottom());
     let left = match () {

@@ -22,6 +22,9 @@ struct Replicas {
     out_of_sync: Vec<f64>,
 }
 
+/// A partition's column, its old leader, and its new one.
+type LeaderMove = (f64, i32, i32);
+
 fn rack<'a>(view: &View<'a>, broker: i32) -> Option<&'a Arc<str>> {
     view.scene.brokers[&broker].rack.as_ref()
 }
@@ -76,8 +79,8 @@ impl Grid<'_, '_> {
         self.draw_moves(sketch, moves.into_iter().filter_map(ends).collect());
     }
 
-    /// Returns each broker's replicas as the controller sees them, and the column and both brokers of each new leader.
-    fn replicas(&self) -> (SortedMap<i32, Replicas>, Vec<(f64, i32, i32)>) {
+    /// Returns each broker's replicas as the controller sees them, and the leaders that moved.
+    fn replicas(&self) -> (SortedMap<i32, Replicas>, Vec<LeaderMove>) {
         let view = self.view;
         let (mut all, mut moves) = (SortedMap::<i32, Replicas>::new(), Vec::new());
         for (shown, x, color) in self.columns.all() {

@@ -19,6 +19,8 @@ const MAX_CLIENTS: usize = 3;
 const CLIENT_WIDTH: f64 = 112.0;
 const CLIENT_HEIGHT: f64 = 50.0;
 
+const MAX_PARTITIONS: usize = 3;
+
 /// The width of a replica's name and role.
 const REPLICA_WIDTH: f64 = 44.0;
 
@@ -26,8 +28,7 @@ const REPLICA_WIDTH: f64 = 44.0;
 pub(in crate::picture) fn draw(view: &View, spotlight: &Spotlight) -> Option<Picture> {
     let left = CLIENT_WIDTH + 20.0;
     let room = view.setup.width - left - NAME_WIDTH - 26.0;
-    let existing = spotlight.partitions.iter().filter(|tp| view.scene.partitions.contains_key(*tp));
-    let partitions = Vec::from_iter(existing.take(((room / REPLICA_WIDTH) as usize).max(1)));
+    let partitions = partitions(view, spotlight, ((room / REPLICA_WIDTH) as usize).clamp(1, MAX_PARTITIONS));
     let brokers = brokers(view, &partitions, &spotlight.subject).filter(|it| !it.is_empty())?;
 
     let header = if view.cast.controller { CONTROLLER_HEIGHT } else { 14.0 };
@@ -56,6 +57,20 @@ pub(in crate::picture) fn draw(view: &View, spotlight: &Spotlight) -> Option<Pic
 
     s.picture.aliases = partitions.iter().map(|tp| (tp.to_string(), format!("P{}", tp.partition))).collect();
     Some(sketch.finish(view.setup.detail.max_labels()))
+}
+
+/// Returns as many partitions as fit. Those whose preferred leader is down or has been replaced matter the most.
+fn partitions<'a>(view: &View, spotlight: &'a Spotlight, room: usize) -> Vec<&'a TopicPartition> {
+    let is_as_usual = |tp: &TopicPartition| {
+        let partition = &view.scene.partitions[tp];
+        partition.leader.is_some_and(|id| partition.replicas.first() == Some(&id) && view.is_broker_up(id))
+    };
+
+    let mut partitions =
+        Vec::from_iter(spotlight.partitions.iter().filter(|tp| view.scene.partitions.contains_key(*tp)));
+    partitions.order_by_key(|tp| (is_as_usual(tp), *tp));
+    partitions.truncate(room);
+    partitions
 }
 
 /// Returns the first partition's brokers, and then as many of the others' and the group's coordinator as fit.

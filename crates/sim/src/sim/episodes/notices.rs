@@ -228,12 +228,8 @@ impl Inquiry<'_> {
     }
 
     fn idle_consumer(&self, host: HostId, consumer: &Consumer, roster: &Roster<'_>) -> Option<Explanation> {
-        if let Some(countdown) = consumer.poll_timeout_countdown() {
-            let text = "It won't finish its records in time, so it will leave the group.";
-            let remedy = Some("Lower `max.poll.records`, or raise `max.poll.interval.ms`.".into());
-            let overworked = Explanation { remedy, ..plain(NoticeKind::Overworked, text) };
-            let setting = ("max.poll.interval.ms", SettingOwner::Consumer);
-            return Some(overworked.until(countdown.until, setting, countdown.span().as_millis()));
+        if let Some(overworked) = self.overworked_consumer(host, consumer) {
+            return Some(overworked);
         }
 
         // A member can keep reading without its coordinator, but it can't commit or rebalance.
@@ -299,6 +295,25 @@ impl Inquiry<'_> {
         } else {
             idle(format!("The {} assignor gave every partition to the other members.", info.protocol?))
         })
+    }
+
+    /// Explains a consumer that will miss its poll deadline, or that has missed it and hasn't polled since.
+    fn overworked_consumer(&self, host: HostId, consumer: &Consumer) -> Option<Explanation> {
+        let overworked = |text: &str| Explanation {
+            remedy: Some("Lower `max.poll.records`, or raise `max.poll.interval.ms`.".into()),
+            ..plain(NoticeKind::Overworked, text)
+        };
+        if let Some(countdown) = consumer.poll_timeout_countdown() {
+            let text = "It won't finish its records in time, so it will leave the group.";
+            let setting = ("max.poll.interval.ms", SettingOwner::Consumer);
+            return Some(overworked(text).until(countdown.until, setting, countdown.span().as_millis()));
+        }
+
+        let causes = self.origin(Origin::Membership(host));
+        let has_left = consumer.membership().is_none() && !consumer.assigned().is_empty();
+        let text = "It missed its poll deadline and left the group. It will rejoin when it has finished its records.";
+        (has_left && causes.overlaps(&self.origin(Origin::Workload(host))))
+            .then(|| Explanation { causes, ..overworked(text) })
     }
 
     /// Explains a consumer whose partitions are empty, although plenty of records have gone to the others.

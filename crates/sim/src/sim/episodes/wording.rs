@@ -332,7 +332,7 @@ impl Sentences<'_> {
                 format!("The leader {waited} for enough records to meet {}'s `fetch.min.bytes`.", name(client)),
             ),
             Reason::Processing { client, .. } => {
-                ("Busy consumer", format!("{} {was} still processing records from its other partitions.", name(client)))
+                ("Busy consumer", format!("{} {was} still processing the records from its last poll.", name(client)))
             }
             Reason::OtherWork { client } => ("Busy consumer", format!("{} {was} too busy to poll.", name(client))),
             Reason::FailingRecord { client, partition, offset } => (

@@ -20,8 +20,11 @@ impl World {
             return;
         }
 
+        // A command may have made its records take this long.
+        let earlier = origins.get(&Origin::Workload(host));
         let text = "took longer than `max.poll.interval.ms` to process one poll's records, so it left the group";
-        let causes = self.own_action(Origin::Workload(host), host, event, text);
+        let causes = Causes::from_iter([earlier, self.own_action(Origin::Workload(host), host, event, text)]);
+        self.episodes.origins.set(Origin::Workload(host), causes.clone());
         self.episodes.origins.set(Origin::Membership(host), causes);
     }
 
