@@ -125,10 +125,7 @@ impl Inquiry<'_> {
     ) -> Option<Obstacle> {
         let is_blocked = in_partition.as_ref().is_some_and(|it| it.is_certain);
         let obstacle = match (in_partition, own) {
-            (Some(blocked), Some(own)) if is_blocked && own.reason.is_clients_own() => match own.is_certain {
-                true => blocked.hiding(&own),
-                false => blocked,
-            },
+            (Some(blocked), Some(own)) if is_blocked && own.reason.is_clients_own() => blocked.hiding(&own),
             (in_partition, own) => last_of([in_partition, own])?,
         };
         let cut = self.leader(tp).and_then(|leader| self.cut(client, leader));

@@ -16,6 +16,9 @@ const MAX_WAITS: usize = 200;
 /// After a timer expires, a client needs about this long to get going again.
 const RECOVERY_TIME: SimDuration = SimDuration::from_millis(500);
 
+/// A slow disk or link only holds records up for a few seconds at a time, so it can't account for half of a longer stall.
+const MAX_SLOWED_STALL: SimDuration = SimDuration::from_secs(8);
+
 #[derive(Clone, Debug, Default)]
 pub(super) struct Flow {
     /// When a record last got through, or the client last had nothing to wait for.
@@ -69,6 +72,10 @@ pub(super) struct Finding {
     pub(super) since: SimTime,
 }
 
+fn is_much_of(part: SimDuration, whole: SimDuration) -> bool {
+    part.0 >= whole.0 * 2 / 5
+}
+
 impl Waits {
     pub(super) fn start(&self) -> SimTime {
         self.all[0].0
@@ -84,7 +91,7 @@ impl Waits {
         let mut causes = Causes::default();
         let mut earlier_deadline = None;
         let min_blamed = MIN_RECORD_WAIT.min(SimDuration(end.since(self.start()).0 / 4));
-        let operator_wait = self.last_wait_for_operator(end);
+        let (operator_wait, length) = (self.last_wait_for_operator(end), end.since(self.start()));
 
         // A slow part is only noticeable once it has held records up for longer than a healthy one might.
         let is_slow = |obstacle: &Obstacle| matches!(obstacle.reason, Reason::Slow { .. });
@@ -98,6 +105,12 @@ impl Waits {
             let is_outlasted = deadline.is_some_and(|deadline| end.since(deadline) <= RECOVERY_TIME);
             if is_outlasted || Some(start) < operator_wait {
                 blamed.remove(&obstacle.aggravating);
+            }
+            if let Some(hung) = self.hung_request_behind((start, until.unwrap_or(end)), obstacle, length) {
+                blamed = hung.clone();
+            }
+            if length <= MAX_SLOWED_STALL {
+                blamed.add(&obstacle.slowing);
             }
             if obstacle.aggravating.is_empty() && obstacle.is_certain {
                 earlier_deadline = earlier_deadline.max(obstacle.until);
@@ -120,9 +133,26 @@ impl Waits {
         let is_lasting = |cause: &&RedundantCause| {
             let is_still_there = end.since(cause.last) <= SLOW_TICK;
             let until = cause.until.filter(|_| is_still_there).unwrap_or_default().max(cause.last);
-            until.since(cause.first).0 >= end.since(self.start()).0 * 2 / 5
+            is_much_of(until.since(cause.first), length)
         };
         self.redundant.iter().filter(is_lasting).map(|it| Causes::of(it.action.clone())).chain([causes]).collect()
+    }
+
+    /// Returns the causes of the request that the client waited for last, if it was already hanging during an earlier wait.
+    /// That wait didn't make the stall longer, so its own causes only count if they'd have made for much of it alone.
+    fn hung_request_behind(
+        &self,
+        (start, end): (SimTime, SimTime),
+        wait: &Obstacle,
+        length: SimDuration,
+    ) -> Option<&Causes> {
+        let (last_start, last) = self.all.iter().rfind(|(_, obstacle)| !obstacle.reason.is_brief())?;
+        let Reason::RequestTimeout { timeout, .. } = last.reason else { return None };
+        let was_hanging = start < *last_start && last.until? <= start + timeout + RECOVERY_TIME;
+
+        let is_short_anyway = matches!(wait.reason, Reason::BelowMinIsr { isr, min_isr, .. } if isr + 1 < min_isr);
+        let needs_both = wait.causes.overlaps(&last.causes) && !is_short_anyway;
+        (was_hanging && (needs_both || !is_much_of(end.since(start), length))).then_some(&last.causes)
     }
 
     /// Returns the start of the last wait that no timer ended. It would have ended at the same time, however long the
@@ -181,6 +211,7 @@ impl Waits {
             last.blocked_anyway_until = obstacle.blocked_anyway_until;
             last.causes.add(&obstacle.causes);
             last.aggravating.add(&obstacle.aggravating);
+            last.slowing.add(&obstacle.slowing);
         } else if since <= *start {
             *last = obstacle;
         } else {

@@ -114,7 +114,12 @@ impl Inquiry<'_> {
             if wait == ClientWait::Nothing {
                 return None;
             }
-            let own = self.owner_obstacle(readers, (host, consumer), &wait, tp).map(absorb);
+            let mut own = self.owner_obstacle(readers, (host, consumer), &wait, tp).map(absorb);
+            if wait == ClientWait::Application(Activity::Closing) {
+                // A share consumer waits for its last acknowledgments, like the members that stay.
+                let acknowledgment = share_state.clone().map(|it| Obstacle { is_certain: true, ..it });
+                own = acknowledgment.or(own.map(|it| self.closing_obstacle(it, tp)));
+            }
             let obstacle = self.with_partition(in_partition.clone(), own, host, tp)?;
             if !obstacle.is_certain {
                 return Some(obstacle);
@@ -124,7 +129,7 @@ impl Inquiry<'_> {
 
         // Any owner in a share group could read, so whatever keeps each one from it shares the blame.
         let stopped = self.stopped_share_owners(readers, tp);
-        let blocked = blocked.into_iter().reduce(|first, other| first.blaming(&other.causes));
+        let blocked = blocked.into_iter().reduce(Obstacle::or);
         let obstacle = blocked.map(|it| it.blaming(&stopped)).or_else(|| {
             let unowned = self.assignment_obstacle(readers, tp, progress);
             let is_blocked = in_partition.as_ref().is_some_and(|it| it.is_certain);
@@ -139,9 +144,18 @@ impl Inquiry<'_> {
         // Consumers that were caught up would be waiting for these instead.
         let caught_up = Progress { next_offset: i64::MAX, ..progress };
         let hidden = [self.high_watermark_obstacle(tp, caught_up), share_state].into_iter().flatten();
-        let hidden = Vec::from_iter(hidden.filter(|it| it.is_certain && it.reason != obstacle.reason));
+        let hidden = Vec::from_iter(hidden.filter(|it| it.reason != obstacle.reason));
         let transactions = if reads_committed { self.open_transactions(tp) } else { Causes::default() };
         Some(hidden.iter().fold(obstacle, Obstacle::hiding).also_blaming(&transactions))
+    }
+
+    /// A consumer's last fetch from a partition's failed leader would be hanging even if it weren't closing.
+    fn closing_obstacle(&self, mut obstacle: Obstacle, tp: &TopicPartition) -> Obstacle {
+        let failure = self.leader_obstacle(tp).map_or_else(|| self.origin(Origin::Leader(tp.clone())), |it| it.causes);
+        if obstacle.reason.is_clients_own() && obstacle.causes.overlaps(&failure) {
+            obstacle.causes.remove(&std::mem::take(&mut obstacle.aggravating));
+        }
+        obstacle
     }
 
     fn stopped_share_owners(&self, readers: &Readers<'_>, tp: &TopicPartition) -> Causes {

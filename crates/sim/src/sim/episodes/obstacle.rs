@@ -20,6 +20,8 @@ pub(super) struct Obstacle {
     pub(super) causes: Causes,
     /// The causes of other obstacles on the same path, which would block it without this one.
     pub(super) redundant: Causes,
+    /// The causes of slow parts on the same path, which would make for a short stall without this one.
+    pub(super) slowing: Causes,
     /// Those of its causes that can only make a stall longer, such as the loss of a controller.
     pub(super) aggravating: Causes,
     /// Even without the aggravating causes, another obstacle would block the path until this time.
@@ -401,7 +403,7 @@ impl Reason {
 impl Obstacle {
     /// Returns an obstacle that nothing can get past.
     pub(super) fn certain(reason: Reason, causes: Causes) -> Self {
-        let (redundant, aggravating) = Default::default();
+        let (redundant, slowing, aggravating) = Default::default();
         Self {
             reason,
             until: None,
@@ -409,6 +411,7 @@ impl Obstacle {
             message: None,
             causes,
             redundant,
+            slowing,
             aggravating,
             blocked_anyway_until: None,
             via: None,
@@ -454,8 +457,16 @@ impl Obstacle {
         Self { blocked_anyway_until: self.blocked_anyway_until.max(until), ..self }
     }
 
-    /// Records a certain obstacle that would block the same path without this one.
+    /// Records an obstacle that would block or slow the same path without this one.
     pub(super) fn hiding(mut self, other: &Self) -> Self {
+        self.slowing.add(&other.slowing);
+        if !other.is_certain {
+            if matches!(other.reason, Reason::Slow { .. }) {
+                self.slowing.add(&other.causes);
+            }
+            return self;
+        }
+
         if other.aggravating.is_empty() && !other.reason.is_brief() {
             self = self.blocked_anyway_until(other.until.or(Some(NEVER)));
         }
@@ -478,12 +489,14 @@ impl Obstacle {
     /// Of two obstacles that both have to end, returns the one that ends last.
     pub(super) fn and(self, other: Self) -> Self {
         let (last, first) = if other.rank() > self.rank() { (other, self) } else { (self, other) };
-        match (last.is_certain, first.is_certain) {
-            (true, true) => last.hiding(&first),
-            (true, false) => last,
-            // Delays add up.
-            (false, _) => last.blaming(&first.causes),
-        }
+
+        // Delays add up.
+        if last.is_certain { last.hiding(&first) } else { last.blaming(&first.causes) }
+    }
+
+    /// Combines two obstacles of which only one has to end. If one fault causes both, their other causes only prolong that.
+    pub(super) fn or(self, other: Self) -> Self {
+        if self.causes.overlaps(&other.causes) { self.prolonged_by(&other.causes) } else { self.blaming(&other.causes) }
     }
 
     /// Orders obstacles by how long they last. One without a timer lasts until an operator ends it.
