@@ -14,7 +14,8 @@ use wasm_bindgen::JsCast;
 /// How long a slice runs before the worker checks for messages again.
 pub(super) const SLICE_MS: f64 = 8.0;
 
-/// After each slice, the page renders and asks for new reports, which can take longer than a short slice of a skip.
+/// After each slice, the page renders and asks for new reports, which can take longer than a short slice. So a skip uses
+/// longer ones.
 const SKIP_SLICE_MS: f64 = 200.0;
 
 /// The maximum number of frames in a slice, because the page has to process them too.

@@ -148,7 +148,7 @@ fn an_idle_broker_can_be_given_a_partition_to_lead() {
 #[ignore = "CI tier"]
 fn a_racks_card_offers_its_faults_and_their_repairs() {
     let original = starter("three-racks");
-    let rack = scene(&original).brokers[&1].rack.clone().unwrap();
+    let [rack, other] = [1, 2].map(|id| scene(&original).brokers[&id].rack.clone().unwrap());
     let labels = |card: &Card| Vec::from_iter(card.actions.iter().map(|action| action.label.clone()));
     let healthy = rack_card(&rack, scene(&original));
     assert_eq!(labels(&healthy), ["Crash", "Cut power", "Isolate"]);
@@ -156,6 +156,7 @@ fn a_racks_card_offers_its_faults_and_their_repairs() {
     let mut branches = original;
     for (fault, repair) in healthy.actions.iter().zip(["Start", "Start", "Heal"]) {
         act(&mut branches, &fault.line, 1);
+        assert_eq!(labels(&rack_card(&other, scene(&branches))), labels(&healthy), "{fault:?}");
         let repair = rack_card(&rack, scene(&branches)).actions.into_iter().find(|it| it.label == repair).unwrap();
         act(&mut branches, &repair.line, 1);
         assert_eq!(rack_card(&rack, scene(&branches)), healthy, "{fault:?}");

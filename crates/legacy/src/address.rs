@@ -472,7 +472,7 @@ mod tests {
         for query in parameters.iter().cloned().chain(mixed) {
             let (route, released) = (Route::parse(&query), Address::parse(&query));
 
-            // The timeline was the default, so only a route has to name it.
+            // The timeline was the default, so a route names it but a released address doesn't.
             let mut unnamed = route.clone();
             if route.tab.keyword() == Tab::Timeline.word() {
                 assert_eq!(released.tab, Tab::Timeline, "{query}");

@@ -13,7 +13,7 @@ pub struct EventFilter {
     pub text: String,
     /// Whether to include routine changes, informational log lines, and messages without errors.
     pub shows_routine: bool,
-    /// Whether to list only the time of the open episode.
+    /// Whether to list only the events during the open episode.
     pub is_episode_only: bool,
 }
 
@@ -50,7 +50,7 @@ impl Event<'_> {
     }
 }
 
-/// Returns the matching events in a period, newest first. Each source has to be in the order of its times.
+/// Returns the matching events in a period, newest first. Each source has to be in chronological order.
 pub fn merge<'a>(
     sources: impl DoubleEndedIterator<Item = Event<'a>>,
     options: &EventFilter,

@@ -22,7 +22,7 @@ const STAGE_SHORTCUTS: [(&str, &str); 8] = [
     ("Enter", "On the stage: open the selection’s actions"),
     ("+ − 0", "Zoom in, zoom out, or fit"),
     ("B T P C G", "Add a broker, topic, producer, consumer, or group"),
-    ("Shift C", "Shut down the selected group’s newest member"),
+    ("Shift C", "Shut down the newest member of the selected group, or of the first one"),
     ("N", "Add something with custom settings"),
     ("Esc", "Close a menu or dialog, cancel a tool, leave a detour, or exit presenter mode"),
 ];

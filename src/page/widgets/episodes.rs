@@ -166,7 +166,7 @@ impl Cluster {
             // Which of several actions matters only shows later, so the panel follows the playhead.
             (self.episodes.chosen, self.episodes.tile, self.episodes.shows_list) = (None, None, false);
         } else {
-            // A repair has no episode, but the broker that it starts is idle as a part of the fault's.
+            // A repair has no episode, but the broker that it starts shows up as idle in the fault's episode.
             let Some(view) = &list.open else { return };
             let Some(idle) = view.outages.iter().find(|it| it.is_idle() && it.start >= at) else { return };
             self.episodes.show(view.entry.key);

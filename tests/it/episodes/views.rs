@@ -125,7 +125,7 @@ fn an_unfinished_episode_knows_how_far_to_skip() {
 fn a_slowed_consumer_that_leaves_its_group_is_one_episode_and_says_why() {
     let mut branches = starter("first");
     act(&mut branches, "restart group billing --command-property max.poll.interval.ms=10000", 8);
-    act(&mut branches, "tune group billing --work 5s", 60);
+    act(&mut branches, "tune group billing --work 1s", 150);
 
     let (end, view) = (branches.open().end(), latest(&branches));
     assert!(view.entry.causes.contains("processing time"), "{}", view.entry.causes);

@@ -103,7 +103,7 @@ impl Diagram {
     }
 }
 
-/// Returns a command without its options, or the last one in a pipeline.
+/// Returns a command without its options. For a pipeline, it returns the last command.
 fn short_command(line: &str) -> String {
     let command = line.rsplit(" | ").next().unwrap_or(line);
     command.split(" --").next().unwrap_or(command).chars().take(48).collect()

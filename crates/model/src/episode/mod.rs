@@ -135,7 +135,7 @@ pub fn facts(episode: &Episode) -> Vec<String> {
         .collect()
 }
 
-/// Keeps only the first of the sentences that differ just in the name that they start with.
+/// Merges sentences that differ only in their leading name: keeps the first, and lists the other names after it.
 fn without_repeats(sentences: &[String]) -> impl Iterator<Item = String> {
     fn split(sentence: &str) -> Option<(&str, &str)> {
         sentence.strip_prefix('`')?.split_once('`')

@@ -13,7 +13,8 @@ const MAX_LANES: usize = 6;
 pub struct GroupRun {
     /// One for each of the group's partitions, in order.
     pub lanes: Vec<Lane>,
-    pub duplicates: u64,
+    /// An episode only counts them for all groups together, so this is `None` if it affected several.
+    pub duplicates: Option<u64>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -39,6 +40,9 @@ impl GroupRun {
         partitions.order();
         partitions.dedup();
 
+        let is_only_group = |episode: &&Episode| {
+            episode.stalls.iter().all(|it| it.subject == subject || !matches!(it.subject, EpisodeSubject::Group(_)))
+        };
         let lane = |tp: &TopicPartition| Lane {
             partition: tp.clone(),
             owners: owners.map(|members| Some(members.iter().find(|(_, owned)| owned.contains(tp))?.0.clone())),
@@ -49,7 +53,7 @@ impl GroupRun {
         };
         Self {
             lanes: partitions.into_iter().map(lane).collect(),
-            duplicates: episode.map_or(0, |episode| episode.harm.duplicates),
+            duplicates: episode.filter(is_only_group).map(|episode| episode.harm.duplicates),
         }
     }
 
@@ -57,7 +61,7 @@ impl GroupRun {
         self.lanes.iter().filter(|lane| !lane.pauses.is_empty()).count()
     }
 
-    /// For example, `2 duplicates · *1* paused for *3.5 s*`.
+    /// For example, `*1* paused for *3.5 s* · 2 duplicates`.
     pub fn summary(&self) -> String {
         let longest = format_seconds(self.lanes.iter().map(|lane| lane.paused_time().0).max().unwrap_or(0), 1);
         let pauses = match self.paused() {
@@ -66,8 +70,8 @@ impl GroupRun {
             paused => format!("*{paused}* paused for up to *{longest}*"),
         };
         match self.duplicates {
-            0 => pauses,
-            duplicates => format!("{} · {pauses}", count(duplicates as i64, "duplicate")),
+            None | Some(0) => pauses,
+            Some(duplicates) => format!("{pauses} · {}", count(duplicates as i64, "duplicate")),
         }
     }
 }
@@ -91,6 +95,7 @@ impl ProtocolComparison<'_> {
         match (run.paused(), run.lanes.len()) {
             (0, _) => format!("{name} paused *no partitions*."),
             (1, 1) => format!("{name} paused *the only partition*."),
+            (2, 2) => format!("{name} paused *both partitions*."),
             (paused, all) if paused == all => format!("{name} paused *all {all} partitions*."),
             (paused, all) => format!("{name} paused *{paused} of {all} partitions*."),
         }

@@ -78,7 +78,7 @@ requests! {
         GetEpisodes { end: SimTime, playhead: SimTime, chosen: Option<EpisodeKey> } -> EpisodeList;
         /// Gets the old and the new leader's records, for the loss that this event reports.
         GetLostRecords { loss: EventId } -> Option<DivergedLogs>;
-        /// Compares one of the parent branch's episodes with what happened in the open branch, and for one group if it's given.
+        /// Compares one of the parent branch's episodes with what happened in the open branch. With a group, it also compares that group's pauses.
         CompareRerun { original: EpisodeKey, group: Option<String> } -> Option<RerunResult>;
         /// Gets what led to the state that a subject is in at `at`.
         ExplainState { subject: EpisodeSubject, at: SimTime } -> Vec<Cause>;

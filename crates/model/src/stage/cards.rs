@@ -374,7 +374,10 @@ fn partition_card(tp: &TopicPartition, scene: &Scene) -> Card {
 pub fn rack_card(rack: &str, scene: &Scene) -> Card {
     let (inside, outside): (Vec<_>, Vec<_>) =
         scene.brokers.iter().partition(|(_, it)| it.rack.as_deref() == Some(rack));
-    let link = inside.first().zip(outside.first()).map(|((_, a), (_, b))| scene.link(a.host, b.host));
+
+    // Another rack's fault affects some of these links, so the best one says whether this rack has any.
+    let links = inside.iter().flat_map(|(_, a)| outside.iter().map(|(_, b)| scene.link(a.host, b.host)));
+    let link = links.min_by_key(|link| (link.cut, link.latency));
     let (title, target) = (format!("Rack {rack}"), format!("rack {}", quoted(rack)));
     let action = |label, verb| command(label, format!("{verb} {target}"));
 

@@ -163,7 +163,7 @@ fn power_button(scene: &Scene, actor: &Selection, area: Rect, picture: &Picture)
     let is_broker = matches!(actor, Selection::Broker(_));
     let reserved = picture.power_buttons.iter().find(|(owner, _)| owner == actor).map(|(_, place)| *place);
 
-    // A low, wide card has its latest records at its right end.
+    // A short, wide card has its latest records at its right end.
     let has_free_corner = area.h >= if area.w > 230.0 { 84.0 } else { 42.0 };
     let inside = square(area.right() - 18.0, area.y + 18.0, LARGE);
     let edge = square(area.right() - 4.0, area.y + 2.0, SMALL);

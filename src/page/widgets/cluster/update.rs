@@ -20,6 +20,7 @@ use terrarium_model::link::{Instruction, Question};
 use terrarium_model::playback::{Goal, Player};
 use terrarium_model::route::{Dialog, Tab, View};
 use terrarium_model::stage::cards::settings_owner;
+use terrarium_model::stage::controls::remove_member_command;
 
 /// When the open panels and dialogs last asked the worker for their data.
 #[derive(Default)]
@@ -208,7 +209,8 @@ impl Cluster {
             // A click on the background clears the selection, unless the drawer is using it.
             SelectAction::Press { .. } if !self.has_drawer() => self.selection.deselect(),
             SelectAction::Button(line) => return self.sender.send_message(Action::RunCommand(line.clone())),
-            SelectAction::Tool(_) | SelectAction::Adjust(_) | SelectAction::RemoveMember => self.await_episode(),
+            SelectAction::Tool(_) | SelectAction::Adjust(_) => self.await_episode(),
+            SelectAction::RemoveMember => return self.remove_member(),
             SelectAction::Explain(..) => {
                 // The causes come first, and an open inspector may be scrolled past them.
                 if let Some(inspector) = dom::find(".insp") {
@@ -224,6 +226,14 @@ impl Cluster {
         }
         self.selection.update(action, &self.session, &self.canvas);
         self.request_card_data();
+    }
+
+    fn remove_member(&mut self) {
+        let selected = self.selected().filter(|it| self.selection.is_user_selection(it));
+        match self.session.with_player(|player| remove_member_command(player.scene(), selected.as_ref())).flatten() {
+            Some(command) => self.run_command(&command.line),
+            None => self.selection.hint = Some("There’s no running member to shut down.".into()),
+        }
     }
 
     /// Asks for the settings that the open card shows.

@@ -72,7 +72,7 @@ pub(super) fn unfinished(cluster: &Cluster, list: &EpisodeList, open: EpisodeKey
     let is_unfinished = |it: &&EpisodeEntry| it.key != open && it.end == list.time && it.tone != Tone::Plain;
     let entries = Vec::from_iter(list.entries.iter().rev().filter(is_unfinished).map(|it| entry(cluster, it)));
     (!entries.is_empty()).then(|| {
-        html! { <section class="notices"><h3>{ "Still going on" }</h3><ol class="entries">{ for entries }</ol></section> }
+        html! { <section class="notices"><h3>{ "Unfinished episodes" }</h3><ol class="entries">{ for entries }</ol></section> }
     })
 }
 
@@ -83,7 +83,7 @@ pub(super) fn side_effects(list: &EpisodeList) -> Html {
     let items = Vec::from_iter(
         list.notices.iter().filter(is_listed).take(MAX_NOTICES).map(|it| html! { <li>{ notice_text(it) }</li> }),
     );
-    html! { if !items.is_empty() { <section class="notices"><h3>{ "Also now" }</h3><ul>{ for items }</ul></section> } }
+    html! { if !items.is_empty() { <section class="notices"><h3>{ "Also happening" }</h3><ul>{ for items }</ul></section> } }
 }
 
 fn notice_text(notice: &Notice) -> Html {

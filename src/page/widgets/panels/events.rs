@@ -43,7 +43,9 @@ pub(super) fn events(cluster: &Cluster) -> Html {
 
     let now = SimTime(cluster.session.playhead().ceil() as u64);
     let period = episode.filter(|_| options.is_episode_only).map_or((SimTime::ZERO, now), |it| (it.0, it.1.min(now)));
-    let logs = cluster.session.logs(&LogFilter { only_warnings: !options.shows_routine, ..LogFilter::default() });
+    let log_filter =
+        LogFilter { process: String::new(), only_warnings: !options.shows_routine, text: options.text.clone() };
+    let logs = cluster.session.logs(&log_filter);
     let rows = |player: &Player| {
         let changes = player.lines().iter().map(|(_, line)| Event::Change(line));
         let sources = changes

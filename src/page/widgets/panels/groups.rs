@@ -141,7 +141,7 @@ fn catch_up_text(drain: Drain) -> String {
             )
         }
         Drain::Unknown => {
-            "To tell whether the group is catching up, play for a few seconds while its lag is known.".into()
+            "To tell whether the group is catching up, play for a few seconds. Every partition needs a leader and a committed offset.".into()
         }
     }
 }

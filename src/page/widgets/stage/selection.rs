@@ -13,7 +13,7 @@ use terrarium_model::events::EventFilter;
 use terrarium_model::link::Question;
 use terrarium_model::logs::LogFilter;
 use terrarium_model::scene::{BrokerView, Scene};
-use terrarium_model::stage::controls::{power_command, remove_member_command};
+use terrarium_model::stage::controls::power_command;
 use terrarium_model::stage::{NavDirection, Rect, Selection, Tool, tool_action};
 
 /// A selection action.
@@ -54,7 +54,7 @@ pub(crate) enum SelectAction {
     Menu(Option<(f64, f64)>),
     /// Open a rack's card, next to one of its brokers.
     Rack(Arc<str>),
-    /// Shut down the newest member of the selected group.
+    /// Shut down the newest member of the selected group, or else of the first one.
     RemoveMember,
     /// Replace the card with the menu of all actions.
     ShowAllActions,
@@ -157,15 +157,8 @@ impl SelectionState {
                 self.menu = broker.flatten().map(|id| Menu { subject: Selection::Broker(id), x: 0.0, y: 0.0 });
                 (self.rack, self.is_menu_focused) = (Some(name), false);
             }
-            SelectAction::RemoveMember => {
-                match session
-                    .with_player(|it| remove_member_command(it.scene(), self.user_selection.as_ref()))
-                    .flatten()
-                {
-                    Some(command) => session.run_command(&command.line),
-                    None => self.hint = Some("There’s no running member to shut down.".into()),
-                }
-            }
+            // The cluster runs this one like the minus button.
+            SelectAction::RemoveMember => {}
             SelectAction::ShowAllActions => (self.shows_all_actions, self.is_menu_focused) = (true, false),
             SelectAction::CloseMenu => self.menu = None,
             SelectAction::Button(line) | SelectAction::Adjust(line) => session.run_control(&line),

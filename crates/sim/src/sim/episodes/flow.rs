@@ -106,7 +106,7 @@ impl Waits {
             if is_outlasted || Some(start) < operator_wait {
                 blamed.remove(&obstacle.aggravating);
             }
-            if let Some(hung) = self.hung_request_behind((start, until.unwrap_or(end)), obstacle, length) {
+            if let Some(hung) = self.hung_request_during((start, until.unwrap_or(end)), obstacle, length) {
                 blamed = hung.clone();
             }
             if length <= MAX_SLOWED_STALL {
@@ -139,8 +139,8 @@ impl Waits {
     }
 
     /// Returns the causes of the request that the client waited for last, if it was already hanging during an earlier wait.
-    /// That wait didn't make the stall longer, so its own causes only count if they'd have made for much of it alone.
-    fn hung_request_behind(
+    /// That wait didn't make the stall longer, so its own causes only count if they alone would have caused much of it.
+    fn hung_request_during(
         &self,
         (start, end): (SimTime, SimTime),
         wait: &Obstacle,

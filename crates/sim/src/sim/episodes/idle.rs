@@ -8,7 +8,7 @@ use crate::base::{EventId, SimDuration, SimTime, Vector};
 use crate::sim::World;
 use std::sync::Arc;
 
-/// The time between checks when an idle time could start or end, and otherwise.
+/// The time between checks: short when an idle time could start or end, and long otherwise.
 const SHORT_GAP: SimDuration = SimDuration::from_millis(250);
 const LONG_GAP: SimDuration = SimDuration::from_secs(1);
 

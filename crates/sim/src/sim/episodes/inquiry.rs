@@ -8,7 +8,7 @@ use crate::cluster::{Controller, PartitionRegistration};
 use crate::sim::World;
 use std::cell::{OnceCell, RefCell};
 
-/// A CPU that is slowed down less only adds a fraction of a millisecond to each request.
+/// A smaller slowdown only adds a fraction of a millisecond to each request.
 const MIN_CPU_SLOWDOWN: u32 = 10;
 
 /// Follows waits through the world as it is now. It never changes the world.

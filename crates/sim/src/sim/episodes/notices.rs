@@ -311,7 +311,7 @@ impl Inquiry<'_> {
 
         let causes = self.origin(Origin::Membership(host));
         let has_left = consumer.membership().is_none() && !consumer.assigned().is_empty();
-        let text = "It missed its poll deadline and left the group. It will rejoin when it has finished its records.";
+        let text = "It missed its poll deadline and left the group. It will rejoin once it finishes its records.";
         (has_left && causes.overlaps(&self.origin(Origin::Workload(host))))
             .then(|| Explanation { causes, ..overworked(text) })
     }

@@ -20,7 +20,7 @@ pub(super) struct Obstacle {
     pub(super) causes: Causes,
     /// The causes of other obstacles on the same path, which would block it without this one.
     pub(super) redundant: Causes,
-    /// The causes of slow parts on the same path, which would make for a short stall without this one.
+    /// The causes of slow parts on the same path, which would cause a short stall without this one.
     pub(super) slowing: Causes,
     /// Those of its causes that can only make a stall longer, such as the loss of a controller.
     pub(super) aggravating: Causes,
@@ -494,7 +494,7 @@ impl Obstacle {
         if last.is_certain { last.hiding(&first) } else { last.blaming(&first.causes) }
     }
 
-    /// Combines two obstacles of which only one has to end. If one fault causes both, their other causes only prolong that.
+    /// Combines two obstacles when only one has to end. If they share a cause, the second one's other causes only prolong it.
     pub(super) fn or(self, other: Self) -> Self {
         if self.causes.overlaps(&other.causes) { self.prolonged_by(&other.causes) } else { self.blaming(&other.causes) }
     }
