@@ -27,7 +27,16 @@ async function type(page, command) {
 
 /** @type {Record<string, [Parameters<typeof withPage>[1], (page: Page) => Promise<unknown>]>} */
 const SHOTS = {
-  sandbox: [{ path: "?scenario=leader-crash", detail: "Standard" }, (page) => playSteps(page, 4)],
+  sandbox: [
+    { path: "?sandbox&seed=1", detail: "Simple", viewport: { width: 1440, height: 900 } },
+    async (page) => {
+      await opened(page);
+      await page.getByRole("button", { name: "Crash broker 2" }).click();
+      await page.locator(".drawer").waitFor();
+      await pausedAfter(page, 12);
+      await page.getByText("took over orders-0").first().waitFor();
+    },
+  ],
   lesson: [{ path: "?lesson=3.1", detail: "Simple" }, (page) => toExplanation(page)],
   terminal: [
     { path: "?sandbox&seed=1&tab=terminal", detail: "Simple" },

@@ -69,7 +69,8 @@ pub fn search_scenarios(text: &str) -> Vec<&'static Scenario> {
         return vec![scenario];
     }
     if text.trim().is_empty() {
-        return SCENARIOS.iter().collect();
+        let (starters, stories): (Vec<_>, Vec<_>) = SCENARIOS.iter().partition(|scenario| scenario.group.is_none());
+        return [starters, stories].concat();
     }
     let ranked = ranking::rank(&words(text), |hit| hit.kind == Kind::Scenario);
     ranked.into_iter().filter_map(|hit| Scenario::named(hit.id)).collect()

@@ -13,6 +13,7 @@ use crate::inspector::{BrowsedRecord, CauseKind, SegmentView};
 use crate::lesson::{Draft, DraftProblem, LessonFinding, ResolvedLesson, Slide, Step};
 use crate::metrics::Gauges;
 use crate::playback::{Frame, Player, ToolOutputUpdate};
+use crate::scenarios::{STORY_SEED, Scenario};
 use crate::scene::{
     AssignmentStatus, ConsumerView, PacketView, PartitionView, Process, ReplicaStatus, ReplicaView, Scene,
 };
@@ -20,6 +21,13 @@ use crate::stage::Selection;
 use crate::timeline::{TimelineDelta, TimelineLog};
 use terrarium_base::syntax::Error;
 use terrarium_base::{SimTime, TopicPartition};
+
+impl Scenario {
+    /// Returns the seed that its story needs, or `None` if any seed will do.
+    pub fn seed(&self) -> Option<u64> {
+        self.group.map(|_| STORY_SEED)
+    }
+}
 
 impl PairPlayer {
     #[deprecated(note = "renamed to `handle_response`")]

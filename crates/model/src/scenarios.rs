@@ -22,9 +22,9 @@ macro_rules! scenarios {
     };
 }
 
-/// All scenarios, in display order.
+/// All scenarios, in display order. The library exports the first 36, so new ones go at the end.
 pub const SCENARIOS: [Scenario; 50] = scenarios! {
-    None => "one-broker" "three-brokers" "empty" "first" "three-racks" "zookeeper";
+    None => "one-broker" "three-brokers" "empty" "first" "zookeeper";
     Some("When a broker fails") => "leader-crash" "controlled-shutdown" "leader-pause" "leader-cut-off" "follower-cut-off"
         "slow-followers" "unclean-election" "rack-loss" "cluster-failover";
     Some("Consumer groups") => "group-eager" "group-cooperative" "group-consumer-protocol" "static-member" "poll-too-slow"
@@ -38,6 +38,7 @@ pub const SCENARIOS: [Scenario; 50] = scenarios! {
     Some("More about rebalances") => "group-forms" "restart-waits" "slow-rebalance" "range-idle" "shared-group"
         "new-partition" "cooperative-migration";
     Some("Clients after a broker failure") => "bootstrap-down" "offsets-one-replica" "offset-jump";
+    None => "three-racks";
 };
 
 /// The cluster on the home page. The gallery doesn't offer it.
