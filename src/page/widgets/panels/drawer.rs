@@ -191,6 +191,8 @@ fn page_tabs(cluster: &Cluster, pages: &[Tab], shown: Tab) -> Html {
     let (next, previous) = (pages[(index + 1) % pages.len()], pages[(index + pages.len() - 1) % pages.len()]);
     let onkeydown = cluster.sender.batch_callback(move |event: KeyboardEvent| {
         let tab = match event.key().as_str() {
+            // With Shift, the arrows move through time.
+            _ if event.shift_key() => return None,
             "ArrowRight" => next,
             "ArrowLeft" => previous,
             _ => return None,
