@@ -240,6 +240,9 @@ test("a challenge is solved on the stage, with a value that no prepared move has
     await first.locator("input").fill("20ms");
     await page.keyboard.press("Enter");
     await page.getByRole("dialog").waitFor({ state: "detached" });
+
+    // The button ignores clicks while the move's own wait is playing, which starts a moment after the dialog closes.
+    await page.locator("button[aria-disabled]", { hasText: "Wait a minute" }).waitFor();
     await button(page, "Wait a minute").click();
     await page.locator(".verdict.right").waitFor();
   }, { path: "?lesson=1.0&step=task", detail: null, reducedMotion: "reduce" }));
