@@ -78,6 +78,7 @@ test("the add dialog validates input as you type, and adds the result", () =>
     // Each change is a command, so it can be undone.
     await page.keyboard.press("Control+z");
     await page.keyboard.press("Control+z");
+    await page.locator(".undo[title*='producer careful']:not([title*=restart])").waitFor();
     await until(page, (s) => s.scene.producers.some((p) => p.name === "careful"));
     await page.getByRole("button", { name: "Configure careful" }).click();
     await shows("linger.ms", "40");
