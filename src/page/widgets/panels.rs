@@ -15,6 +15,7 @@ pub(crate) mod schemas;
 pub(crate) mod timeline;
 pub(crate) mod znodes;
 
+use crate::base::SimTime;
 use crate::base::format::format_log_time;
 use crate::session::actions::PlaybackAction;
 use crate::widgets::cluster::{Action, Cluster, Sender};
@@ -41,6 +42,12 @@ fn weight_class(weight: Weight) -> &'static str {
     }
 }
 
+/// Renders an event's time, which moves the playhead there.
+fn time_button(cluster: &Cluster, at: SimTime) -> Html {
+    let onclick = cluster.sender.callback(move |_| PlaybackAction::Seek(at));
+    html! { <button class="link" {onclick} title="Go to this moment"><time>{ format_log_time(at.0) }</time></button> }
+}
+
 /// Renders the event log, newest first.
 pub(crate) fn event_log(cluster: &Cluster) -> Html {
     // Playback redraws the list all the time, so it gets a shorter one.
@@ -53,9 +60,7 @@ pub(crate) fn event_log(cluster: &Cluster) -> Html {
             .take(max_rows)
             .map(|(n, line)| {
                 let class = weight_class(line.weight);
-                let at = line.at;
-                let seek = cluster.sender.callback(move |_| PlaybackAction::Seek(at));
-                html! { <li key={*n} {class}><button class="link" onclick={seek} title="Go to this moment"><time>{ format_log_time(line.at.0) }</time></button>{ &line.text }</li> }
+                html! { <li key={*n} {class}>{ time_button(cluster, line.at) }{ &line.text }</li> }
             })
             .collect()
     };

@@ -65,6 +65,8 @@ pub(crate) enum Action {
     Zoom(Zoom),
     /// Add a broker, topic, client, or group.
     Add(Addition),
+    /// Shut down the newest member of the selected group, or else of the first one.
+    RemoveMember,
     RunCommand(String),
     /// Send a query to the worker.
     Query(Question),
@@ -103,8 +105,9 @@ impl Action {
         matches!(
             self,
             Self::Add(_)
+                | Self::RemoveMember
                 | Self::RunCommand(_)
-                | Self::Select(SelectAction::Tool(_) | SelectAction::Adjust(_) | SelectAction::RemoveMember)
+                | Self::Select(SelectAction::Tool(_) | SelectAction::Adjust(_))
                 | Self::Terminal(TerminalAction::Open)
                 | Self::Suggest(Suggestion::AddConsumer | Suggestion::CrashLeader)
         )

@@ -153,7 +153,7 @@ impl KeyState {
         let action = match scope {
             Scope::Lesson => self.lesson_action(&key, &tag),
             Scope::Cluster if self.has_letter_shortcuts && event.shift_key() && key.eq_ignore_ascii_case("c") => {
-                Some(SelectAction::RemoveMember.into())
+                Some(Action::RemoveMember)
             }
             Scope::Task if is_letter && !is_harmless && !self.is_presenting && !key.eq_ignore_ascii_case("f") => None,
             _ => {

@@ -158,6 +158,7 @@ impl Cluster {
             Action::Lesson(_) => {}
             Action::Zoom(zoom) => self.canvas.zoom = zoom.apply(self.canvas.zoom),
             Action::Add(addition) => self.add(addition),
+            Action::RemoveMember => self.remove_member(),
             Action::RunCommand(line) => self.run_command(&line),
             Action::Query(question) => self.session.send_query(question),
             Action::ExportSave(key) => self.session.export(key),
@@ -195,11 +196,7 @@ impl Cluster {
 
     fn handle_select_action(&mut self, action: SelectAction) {
         match &action {
-            SelectAction::Menu(_) | SelectAction::Click(_) | SelectAction::Tool(_) | SelectAction::RemoveMember
-                if !self.can_act() =>
-            {
-                return;
-            }
+            SelectAction::Menu(_) | SelectAction::Click(_) | SelectAction::Tool(_) if !self.can_act() => return,
             // The drawer has just made the stage narrower, so something else is under the pointer now.
             SelectAction::Press { .. } | SelectAction::Click(_) | SelectAction::Button(_)
                 if self.episodes.is_opening() =>
@@ -210,7 +207,6 @@ impl Cluster {
             SelectAction::Press { .. } if !self.has_drawer() => self.selection.deselect(),
             SelectAction::Button(line) => return self.sender.send_message(Action::RunCommand(line.clone())),
             SelectAction::Tool(_) | SelectAction::Adjust(_) => self.await_episode(),
-            SelectAction::RemoveMember => return self.remove_member(),
             SelectAction::Explain(..) => {
                 // The causes come first, and an open inspector may be scrolled past them.
                 if let Some(inspector) = dom::find(".insp") {

@@ -29,7 +29,7 @@ pub(crate) fn chip(cluster: &Cluster) -> Option<Html> {
 
 /// Renders the chip's contents as a bar, so that an audience can read them.
 pub(crate) fn bar(cluster: &Cluster) -> Option<Html> {
-    let (_, text, buttons) = open_branch(cluster).filter(|_| !cluster.presents_episode())?;
+    let (_, text, buttons) = open_branch(cluster)?;
     Some(html! { <div class="branch-bar" role="status">{ icon("branch", 16) }{ text }{ buttons }</div> })
 }
 

@@ -1,8 +1,6 @@
 //! The first page of the Events tab: changes, log lines, and messages in one list.
 
 use crate::base::SimTime;
-use crate::base::format::format_log_time;
-use crate::session::actions::PlaybackAction;
 use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::filter::FilterField;
 use crate::widgets::stage::selection::SelectAction;
@@ -92,7 +90,5 @@ fn row(cluster: &Cluster, event: Event<'_>, scene: &Scene) -> Html {
         }
     };
 
-    let at = event.at();
-    let seek = cluster.sender.callback(move |_| PlaybackAction::Seek(at));
-    html! { <li {class}><button class="link" onclick={seek} title="Go to this moment"><time>{ format_log_time(at.0) }</time></button>{ text }</li> }
+    html! { <li {class}>{ super::time_button(cluster, event.at()) }{ text }</li> }
 }

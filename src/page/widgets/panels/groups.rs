@@ -141,7 +141,7 @@ fn catch_up_text(drain: Drain) -> String {
             )
         }
         Drain::Unknown => {
-            "To tell whether the group is catching up, play for a few seconds. Every partition needs a leader and a committed offset.".into()
+            "To see if the group is catching up, play for a few seconds. Every partition needs a leader and a committed offset.".into()
         }
     }
 }

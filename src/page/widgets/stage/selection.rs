@@ -54,8 +54,6 @@ pub(crate) enum SelectAction {
     Menu(Option<(f64, f64)>),
     /// Open a rack's card, next to one of its brokers.
     Rack(Arc<str>),
-    /// Shut down the newest member of the selected group, or else of the first one.
-    RemoveMember,
     /// Replace the card with the menu of all actions.
     ShowAllActions,
     CloseMenu,
@@ -157,8 +155,6 @@ impl SelectionState {
                 self.menu = broker.flatten().map(|id| Menu { subject: Selection::Broker(id), x: 0.0, y: 0.0 });
                 (self.rack, self.is_menu_focused) = (Some(name), false);
             }
-            // The cluster runs this one like the minus button.
-            SelectAction::RemoveMember => {}
             SelectAction::ShowAllActions => (self.shows_all_actions, self.is_menu_focused) = (true, false),
             SelectAction::CloseMenu => self.menu = None,
             SelectAction::Button(line) | SelectAction::Adjust(line) => session.run_control(&line),
