@@ -511,7 +511,8 @@ test("a corrected link replaces the student's copy, and a long playlist is offer
         await student.goto(await linkOf(page));
         await student.getByRole("link", { name: "Start", exact: true }).click();
         await button(student, "Make a prediction").waitFor();
-        await student.evaluate(() => history.go(-2));
+        // Leaving the page during `evaluate` would make that call fail.
+        await student.evaluate(() => void setTimeout(() => history.go(-2)));
         await student.waitForURL(earlier);
         await heading(student, "Corrected");
         await goTo(student, "Learn");

@@ -652,3 +652,23 @@ fn one_line_for_a_whole_group_has_one_episode() {
     runner.finish();
     assert_eq!(why_text(&episodes(runner.world())).matches("tune group g").count(), 1);
 }
+
+#[test]
+fn a_consumer_past_the_end_of_the_log_says_why_it_jumped() {
+    let phrases =
+        ["2 acknowledged records were lost", "audit was at offset 4", "ended at 2", "auto.offset.reset moved it to 0"];
+    check(include_str!("../../../www/scenarios/offset-jump.terra"), &phrases);
+}
+
+#[test]
+fn a_broker_that_is_fenced_after_a_controller_returns_says_why() {
+    let script = "cluster --brokers 2 --controllers 1 --network datacenter
+kafka-topics.sh --create --topic t --replica-assignment 1,2
+producer p --topic t --rate 10/s --keys uniform:100
+run 10s
+power-loss controller 101
+run 22s
+start controller 101
+run 30s";
+    check(script, &["power-loss controller 101", "attempt to connect to controller 101"]);
+}

@@ -120,6 +120,49 @@ fn explanations_survive_replays() {
 
 #[test]
 #[ignore = "CI tier"]
+fn overlapping_faults_share_the_blame() {
+    let seeds = [
+        40248, // A fenced leader keeps serving until a failed disk makes the clients refresh their metadata.
+        40375, // ZooKeeper resumes before a crashed broker's session would have expired.
+        41093, // A follower stops fetching to shut down, and there's no controller to remove it.
+        41164, // A metadata request is stuck behind a write.
+        43647, // A leader has sent an ISR change to a frozen controller.
+        45241, // A controller resumes, and fences every broker.
+    ];
+    assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
+}
+
+/// Returns the commands that a seed's case blames for a client's stall in a partition, at a time in seconds.
+fn blamed(seed: u64, client: &str, partition: i32, seconds: u64) -> Vec<String> {
+    let mut runner = Script::parse(&swarm::script(seed)).unwrap().into_runner(seed);
+    runner.finish();
+
+    let at = SimTime(seconds * 1_000_000);
+    let mut stalls = episodes(runner.world()).episodes.into_iter().flat_map(|episode| episode.stalls);
+    let stall = stalls.find(|it| {
+        let is_current = it.start <= at && it.end.is_none_or(|end| at < end);
+        is_current && &*it.client == client && it.partitions.iter().any(|tp| tp.partition == partition)
+    });
+    stall.unwrap().causes.iter().map(|cause| cause.command.to_string()).collect()
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn a_fault_only_shares_the_blame_if_it_matters() {
+    // A slow disk would have caused a short stall anyway, but not a long one.
+    assert_eq!(blamed(30232, "g", 2, 35), ["slow disk broker 1 x5000", "cut broker 3 controller 101"]);
+    assert_eq!(blamed(30232, "g", 2, 60), ["cut broker 3 controller 101"]);
+
+    // The producer's request to the frozen broker was hanging all along.
+    assert_eq!(blamed(30360, "p", 0, 30), ["pause broker 2"]);
+    assert_eq!(blamed(30360, "g", 0, 30), ["close c1", "pause broker 2", "stop broker 3"]);
+
+    // No member of a share group could have read from the frozen leader, so the others' trouble makes no difference.
+    assert_eq!(blamed(30724, "g", 1, 30), ["pause broker 4"]);
+}
+
+#[test]
+#[ignore = "CI tier"]
 fn the_swarm_catches_wrong_explanations() {
     for (mutant, rule) in [
         (Mutant::BlameLatest, Rule::GoneWithoutBlamed),
@@ -151,6 +194,10 @@ mod full_tier {
     fn the_rules_hold_on_many_seeds() {
         let seeds = std::env::var("EXPLANATION_SEEDS").unwrap_or("101..141".into());
         let (first, end) = seeds.split_once("..").unwrap();
-        assert_eq!(super::check_seeds(first.parse().unwrap()..end.parse().unwrap()).broken(50), []);
+        let seeds = first.parse::<u64>().unwrap()..end.parse().unwrap();
+
+        // In a short run, one exception would decide the rate of a rare kind of fault.
+        let min_checks = if seeds.end - seeds.start >= 2_000 { 1 } else { 50 };
+        assert_eq!(super::check_seeds(seeds).broken(min_checks), []);
     }
 }

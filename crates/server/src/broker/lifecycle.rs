@@ -12,13 +12,14 @@ use crate::machine::logging::loggers::{BROKER_LIFECYCLE, HEARTBEAT_NETWORK, RAFT
 use crate::machine::logging::{WithLogger, log};
 use crate::machine::{Ctx, Input};
 use crate::network::ControllerChannel;
-use crate::network::controller_channel::{ActiveController, ChannelEvent};
+use crate::network::controller_channel::{ActiveController, ChannelEvent, controller_wait};
 use crate::wire::messages::broker_registration_request::{Feature, Listener};
 use crate::wire::messages::{
     BrokerHeartbeatRequest, BrokerHeartbeatResponse, BrokerRegistrationRequest, BrokerRegistrationResponse,
 };
 use crate::wire::{ApiKey, BrokerId, ErrorCode, RequestKind, ResponseKind};
 use std::sync::Arc;
+use terrarium_protocol::network::ConnectionWait;
 use uuid::Uuid;
 
 /// The heartbeat interval during startup.
@@ -86,6 +87,11 @@ pub(super) struct Lifecycle {
     heartbeat_interval: SimDuration,
     /// `false` in ZooKeeper mode, where the ZooKeeper session tracks liveness.
     sends_heartbeats: bool,
+}
+
+/// Returns the controller that a broker sends its heartbeats to, and the state of that connection.
+pub fn heartbeat_wait(broker: &super::Broker) -> Option<(i32, ConnectionWait)> {
+    controller_wait(&broker.lifecycle.channel)
 }
 
 impl Lifecycle {

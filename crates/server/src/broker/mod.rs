@@ -78,7 +78,7 @@ pub use config::{BrokerConfig, ConfigLayers, TopicConfig, check_broker_config};
 pub use fetch_session::with_session_partitions;
 pub use fetcher::{has_offset_mismatch, max_follower_lag};
 pub use isr::{IsrChanges, isr_change_wait, isr_changes};
-pub use lifecycle::BrokerProcess;
+pub use lifecycle::{BrokerProcess, heartbeat_wait};
 pub use listeners::Listener;
 pub use partition::{FollowerState, Leader, Partition, PartitionRole};
 pub use replication_quota::throttles_followers;

@@ -73,8 +73,8 @@ impl World {
         for (group, records) in by_group.iter() {
             let readers = roster.readers(group);
             blocked.extend(records.iter().filter_map(|(tp, offset, age)| {
-                let obstacle =
-                    inquiry.read_obstacle(&readers, tp, Progress { next_offset: *offset, has_traffic: true })?;
+                let next_offset = inquiry.committed_position(&readers, tp).map_or(*offset, |it| it.max(*offset));
+                let obstacle = inquiry.read_obstacle(&readers, tp, Progress { next_offset, has_traffic: true })?;
                 let is_flowing = |it: &Blocker| matches!(it, Blocker::Throughput | Blocker::BusyFollower);
                 Some((*age, self.classify(&obstacle).filter(|blocker| !is_flowing(blocker))?))
             }));

@@ -39,6 +39,14 @@ impl Inquiry<'_> {
             _ => self.leader_obstacle(tp),
         };
 
+        // If it doesn't know the leader yet, its metadata request can be stuck behind a write.
+        let held_lookup = |known: Option<BrokerWait>| {
+            let is_current = known.is_some_and(|it| self.registration(tp).is_some_and(|now| now.leader == it.broker));
+            let obstacle = self.held_request(host, producer, caller.lookup.filter(|_| !is_current)?, tp)?;
+            self.leader(tp)
+                .map(|_| Obstacle { is_certain: false, ..obstacle.blaming(&self.origin(Origin::Leader(tp.clone()))) })
+        };
+
         let own = match waiting.partition(&local) {
             _ if self.world.is_paused(host) => {
                 Some(Obstacle::certain(Reason::Frozen { client: host }, self.why_stopped(host)))
@@ -49,34 +57,23 @@ impl Inquiry<'_> {
                 Some(Obstacle::possible(Reason::NoTopic { topic: topic.clone() }, self.origin(Origin::Deletion(topic))))
             }
             ClientWait::Leader(wait) => {
-                // A broker answers in order, so one partition in a request holds up all the others.
-                let neighbors = || {
-                    let others = waiting.in_flight().filter(|other| **other != *local).map(qualify);
-                    others.filter(|other| self.registration(other).is_some_and(|it| it.leader == wait.broker))
-                };
-                let held = neighbors().filter(|_| producer.config().acks == -1).map(|other| {
-                    let obstacle = self.replication_obstacle(&other).filter(|it| !it.reason.is_brief())?;
-
-                    // Below the minimum ISR, a leader rejects new writes right away.
-                    let is_rejected =
-                        matches!(obstacle.reason, Reason::BelowMinIsr { .. }) && !self.is_held(wait, &other);
-                    (!is_rejected).then(|| obstacle.via(&other))
-                });
-
                 // The sender stops at a retry that has to wait for an earlier batch, still in flight to the old leader.
                 let is_idle = matches!(wait.connection, ConnectionWait::Nothing { .. });
-                let out_of_order = neighbors().filter(|_| is_idle).map(|other| {
-                    let local = self.world.split_partition(&other).1;
-                    let ClientWait::Leader(old) = waiting.partition(&local) else { return None };
-                    let hang = self.hang(caller, old).filter(|_| waiting.has_retry_queued(&local))?;
-                    Some(Obstacle { is_certain: false, ..hang.via(&other) })
-                });
+                let out_of_order =
+                    self.neighbors(host, producer, wait, tp).into_iter().filter(|_| is_idle).map(|other| {
+                        let local = self.world.split_partition(&other).1;
+                        let ClientWait::Leader(old) = waiting.partition(&local) else { return None };
+                        let hang = self.hang(caller, old).filter(|_| waiting.has_retry_queued(&local))?;
+                        Some(Obstacle { is_certain: false, ..hang.via(&other) })
+                    });
 
                 let is_retry = waiting.oldest_in(&local).is_some_and(|(_, is_retry)| is_retry);
                 let reason =
                     if is_retry { Reason::Retrying { client: host } } else { Reason::Sending { client: host } };
                 let sending = Obstacle::possible(reason, Causes::default());
-                last_of(held.chain(out_of_order).chain([self.leader_path(caller, Some(wait), tp), Some(sending)]))
+                let held = self.held_request(host, producer, wait, tp);
+                let path = [self.leader_path(caller, Some(wait), tp), held_lookup(Some(wait)), Some(sending)];
+                last_of([held].into_iter().chain(out_of_order).chain(path))
             }
             ClientWait::Buffer(full) => {
                 let full = qualify(&full);
@@ -86,7 +83,7 @@ impl Inquiry<'_> {
                 let setup = Obstacle::possible(Reason::TransactionSetup { client: host }, Causes::default());
                 last_of([waiting.transaction_source().and_then(|wait| self.hang(caller, wait)), Some(setup)])
             }
-            _ => self.leader_path(caller, None, tp),
+            _ => last_of([self.leader_path(caller, None, tp), held_lookup(None)]),
         };
 
         let error = self.origins.failed_sends.get(&host).filter(|error| error.treatment() == ErrorHandling::Fatal);
@@ -106,6 +103,41 @@ impl Inquiry<'_> {
             true => obstacle.also_blaming(&self.origins.quota(self.client_id(caller))),
             false => obstacle,
         })
+    }
+
+    /// Returns the other partitions for which a producer has batches in flight to a broker.
+    fn neighbors(
+        &self,
+        host: HostId,
+        producer: &Producer,
+        wait: BrokerWait,
+        tp: &TopicPartition,
+    ) -> Vec<TopicPartition> {
+        let prefix = self.world.prefix(self.world.cluster_of(host));
+        let others = WaitingWrites(producer).in_flight().map(|other| qualified_partition(prefix, other));
+        others
+            .filter(|other| other != tp && self.registration(other).is_some_and(|it| it.leader == wait.broker))
+            .collect()
+    }
+
+    /// A broker responds in order, so one partition in a request holds up everything else on that connection.
+    fn held_request(
+        &self,
+        host: HostId,
+        producer: &Producer,
+        wait: BrokerWait,
+        tp: &TopicPartition,
+    ) -> Option<Obstacle> {
+        if producer.config().acks != -1 {
+            return None;
+        }
+        last_of(self.neighbors(host, producer, wait, tp).iter().map(|other| {
+            let obstacle = self.replication_obstacle(other).filter(|it| !it.reason.is_brief())?;
+
+            // Below the minimum ISR, a leader rejects new writes right away.
+            let is_rejected = matches!(obstacle.reason, Reason::BelowMinIsr { .. }) && !self.is_held(wait, other);
+            (!is_rejected).then(|| obstacle.via(other))
+        }))
     }
 
     /// Returns whether a broker is holding a producer's request until a partition's high watermark advances.

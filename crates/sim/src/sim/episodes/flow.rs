@@ -93,6 +93,9 @@ impl Waits {
         let min_blamed = MIN_RECORD_WAIT.min(SimDuration(end.since(self.start()).0 / 4));
         let (operator_wait, length) = (self.last_wait_for_operator(end), end.since(self.start()));
 
+        let last_obstacle = self.spans().filter(|(.., obstacle)| !obstacle.reason.is_brief()).last();
+        let recovery_start = last_obstacle.and_then(|(_, until, _)| until).unwrap_or(end);
+
         // A slow part is only noticeable once it has held records up for longer than a healthy one might.
         let is_slow = |obstacle: &Obstacle| matches!(obstacle.reason, Reason::Slow { .. });
         for (start, until, obstacle) in self.spans() {
@@ -102,7 +105,7 @@ impl Waits {
             // But if it ends as soon as a coordinator is back, the earlier timer must have been canceled.
             let is_decisive = obstacle.via.is_some() && end.since(until.unwrap_or(end)) <= MAX_BRIEF_WAIT;
             let deadline = obstacle.blocked_anyway_until.max(earlier_deadline.filter(|_| !is_decisive));
-            let is_outlasted = deadline.is_some_and(|deadline| end.since(deadline) <= RECOVERY_TIME);
+            let is_outlasted = deadline.is_some_and(|deadline| recovery_start.since(deadline) <= RECOVERY_TIME);
             if is_outlasted || Some(start) < operator_wait {
                 blamed.remove(&obstacle.aggravating);
             }

@@ -67,22 +67,22 @@ pub(super) struct Progress {
 }
 
 impl Inquiry<'_> {
+    /// Returns the furthest position in a partition, if the readers use `read_committed`.
+    pub(super) fn committed_position(&self, readers: &Readers<'_>, tp: &TopicPartition) -> Option<i64> {
+        let working =
+            readers.consumers.iter().filter(|(host, it)| it.reads_committed() && self.world.is_working(*host));
+        working.filter_map(|(_, it)| it.position(&self.world.split_partition(tp).1)).max()
+    }
+
     /// Returns what keeps some readers from getting a partition's next record.
     pub(super) fn read_obstacle(
         &self,
         readers: &Readers<'_>,
         tp: &TopicPartition,
-        mut progress: Progress,
+        progress: Progress,
     ) -> Option<Obstacle> {
-        // A consumer moves past a transaction's marker without delivering anything.
         let local = self.world.split_partition(tp).1;
         let reads_committed = readers.consumers.iter().any(|(_, it)| it.reads_committed());
-        if reads_committed {
-            let working = readers.consumers.iter().filter(|(host, _)| self.world.is_working(*host));
-            progress.next_offset =
-                working.filter_map(|(_, it)| it.position(&local)).fold(progress.next_offset, i64::max);
-        }
-
         let share_state = self.share_state_obstacle(readers, tp);
         let in_partition = self.leader_obstacle(tp).or_else(|| {
             let transaction = reads_committed.then(|| self.transaction_obstacle(tp, progress.next_offset));

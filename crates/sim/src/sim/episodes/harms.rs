@@ -81,6 +81,17 @@ impl World {
             return Jump { causes: Some(stall.map_or(deletion, |waits| waits.causes(now))), detail: Some(detail) };
         }
 
+        if let Some((previous, log)) = previous.zip(log).filter(|(previous, log)| *previous > log.log_end_offset()) {
+            let detail = format!(
+                "{name} was at offset {previous} in `{tp}`, but the leader's log ended at {}. It couldn't find where the log \
+                 was truncated, so `auto.offset.reset` moved it to {offset}.",
+                log.log_end_offset()
+            );
+            let causes = inquiry.loss_causes(tp);
+            self.episodes.history.add_harm(StoredHarm::new(now, causes.clone(), Harm::default(), Some(detail)));
+            return Jump { causes: Some(causes), detail: None };
+        }
+
         // A new group that starts at the end of the log hasn't missed anything, but a running group has.
         let detail = format!("{name} had no valid offset for `{tp}`, so it used `auto.offset.reset`.");
         let added = inquiry.why_added(tp);

@@ -3,7 +3,7 @@
 
 use super::history::push_bounded;
 use super::notices;
-use crate::base::reports::{Notice, NoticeKind};
+use crate::base::reports::Notice;
 use crate::base::{EventId, SimDuration, SimTime, Vector};
 use crate::sim::World;
 use std::sync::Arc;
@@ -53,9 +53,7 @@ impl World {
             return;
         }
 
-        let found = notices::find(self).into_iter().filter(|(notice, _)| {
-            matches!(notice.kind, NoticeKind::Idle | NoticeKind::Unaware) && notice.deadline.is_some()
-        });
+        let found = notices::find_periodic(self);
         let idle = &mut self.episodes.idle;
         let mut earlier = std::mem::take(&mut idle.unfinished);
         for (notice, causes) in found {

@@ -48,9 +48,7 @@ pub(super) fn find(world: &World) -> Vec<(Notice, Causes)> {
     let inquiry = Inquiry::new(world, &world.episodes.origins);
     let mut notices = Vec::new();
     let mut add = |subject: EpisodeSubject, name: &str, explanation: Option<Explanation>| {
-        notices.extend(explanation.map(|Explanation { kind, text, deadline, setting, remedy, causes }| {
-            (Notice { kind, subject, name: name.into(), text, deadline, setting, remedy }, causes)
-        }));
+        notices.extend(explanation.map(|it| it.about(subject, name)));
     };
 
     for cluster in world.clusters() {
@@ -101,6 +99,24 @@ pub(super) fn find(world: &World) -> Vec<(Notice, Causes)> {
     notices
 }
 
+/// Like [`find`], but only for the processes that are waiting for a periodic timer. That's much cheaper.
+pub(super) fn find_periodic(world: &World) -> Vec<(Notice, Causes)> {
+    let (inquiry, duties) = (Inquiry::new(world, &world.episodes.origins), duties(world));
+    let working = world.hosts().filter(|(id, _)| world.is_working(*id));
+    let notices = working.filter_map(|(id, host)| {
+        let explanation = match &host.node {
+            Node::Server(server) => {
+                inquiry.idle_broker(id, server.broker()?, &duties).filter(|_| inquiry.silence(id).is_none())
+            }
+            Node::Consumer(consumer) => inquiry.unaware_consumer(id, consumer),
+            Node::Producer(producer) => inquiry.unaware_producer(id, producer),
+            _ => None,
+        };
+        Some(explanation.filter(|it| it.deadline.is_some())?.about(EpisodeSubject::Host(id), &host.name))
+    });
+    notices.collect()
+}
+
 fn is_internal(world: &World, tp: &TopicPartition) -> bool {
     world.split_name(&tp.topic).1.starts_with("__")
 }
@@ -126,6 +142,11 @@ fn plain(kind: NoticeKind, text: impl Into<String>) -> Explanation {
 }
 
 impl Explanation {
+    fn about(self, subject: EpisodeSubject, name: &str) -> (Notice, Causes) {
+        let Self { kind, text, deadline, setting, remedy, causes } = self;
+        (Notice { kind, subject, name: name.into(), text, deadline, setting, remedy }, causes)
+    }
+
     fn until(self, deadline: SimTime, (name, owner): (&str, SettingOwner), value: u64) -> Self {
         Self { deadline: Some(deadline), setting: Some(Setting::new(name, owner, value as i64)), ..self }
     }
@@ -249,32 +270,25 @@ impl Inquiry<'_> {
             return Some(Explanation { remedy, ..plain(NoticeKind::Uncoordinated, text) });
         }
 
-        let topics = self.topics_of(host, consumer);
-        let counts = || topics.iter().map(|topic| (topic, self.partition_count(topic)));
-        let mut last = counts()
-            .filter(|(_, count)| *count > 0)
-            .map(|(topic, count)| TopicPartition::new(topic.clone(), count as i32 - 1));
-        let is_unknown = |tp: &TopicPartition| !WaitingReads(consumer).knows(&self.world.split_partition(tp).1);
-        if let Some(tp) = last.find(is_unknown).filter(|_| consumer.delivered() > 0 || consumer.is_settled(self.now)) {
-            let refresh = (WaitingReads(consumer).next_metadata_refresh(), consumer.config().common.metadata_max_age);
-            return Some(self.unaware(&tp, refresh, SettingOwner::Consumer));
-        }
-
-        if !consumer.is_settled(self.now) {
+        if let Some(unaware) = self.unaware_consumer(host, consumer) {
+            return Some(unaware);
+        } else if !consumer.is_settled(self.now) {
             return None;
         } else if !consumer.assigned().is_empty() {
             return self.starved_consumer(host, consumer);
         }
         let group = group?;
         let info = self.world.group(&group).filter(|info| info.state == "Stable")?;
-        let total: usize = counts().map(|(_, count)| count).sum();
+        let topics = self.topics_of(host, consumer);
+        let counts = || topics.iter().map(|topic| self.partition_count(topic));
+        let total: usize = counts().sum();
 
         // Only the members that subscribe to the same topics compete with it.
         let client = Client::Group(group);
         let readers = roster.readers(&client);
         let competes = |(other, it): (HostId, &Consumer)| !self.topics_of(other, it).is_disjoint(&topics);
         let members = info.members.iter().filter(|member| readers.consumer_of(member).is_none_or(competes)).count();
-        let largest = counts().map(|(_, count)| count).max().unwrap_or(0);
+        let largest = counts().max().unwrap_or(0);
         let [total_text, members_text] = [count(total as i64, "partition"), count(members as i64, "member")];
 
         let idle = |text: String| plain(NoticeKind::Idle, text);
@@ -353,6 +367,18 @@ impl Inquiry<'_> {
 
         let error = producer.last_error().filter(|_| self.origins.failed_sends.contains_key(&host))?;
         Some(failing(format!("Its latest records failed: {}.", error.trim_end_matches('.'))))
+    }
+
+    fn unaware_consumer(&self, host: HostId, consumer: &Consumer) -> Option<Explanation> {
+        let mut last_partitions = self.topics_of(host, consumer).into_iter().filter_map(|topic| {
+            let index = self.partition_count(&topic).checked_sub(1)?;
+            Some(TopicPartition::new(topic, index as i32))
+        });
+        let unknown = last_partitions.find(|tp| !WaitingReads(consumer).knows(&self.world.split_partition(tp).1))?;
+
+        let has_started = consumer.delivered() > 0 || consumer.is_settled(self.now);
+        let refresh = (WaitingReads(consumer).next_metadata_refresh(), consumer.config().common.metadata_max_age);
+        has_started.then(|| self.unaware(&unknown, refresh, SettingOwner::Consumer))
     }
 
     fn unaware_producer(&self, host: HostId, producer: &Producer) -> Option<Explanation> {

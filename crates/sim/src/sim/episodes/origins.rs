@@ -333,7 +333,11 @@ impl World {
     /// A repair can come too late for a broker's session, so this saves the causes of its missed heartbeats first.
     fn remember_silence(&mut self) {
         let inquiry = Inquiry::new(self, &self.episodes.origins);
-        let silent = Vec::from_iter(self.brokers().filter_map(|(host, _)| Some((host, inquiry.silence(host)?))));
+
+        // A frozen controller finds every session expired when it resumes.
+        let unheard =
+            |host| inquiry.silence(host).or_else(|| Some(inquiry.controller(self.cluster_of(host)).err()?.causes));
+        let silent = Vec::from_iter(self.brokers().filter_map(|(host, _)| Some((host, unheard(host)?))));
         for (host, causes) in silent {
             self.episodes.origins.set(Origin::Silence(host), causes);
         }

@@ -73,7 +73,18 @@ impl Inquiry<'_> {
             self.world.is_working(*host) && leader.is_none_or(|leader| self.cut(leader, *host).is_none())
         };
         let usable = registration.replicas.iter().filter_map(|id| self.world.host_of_node(*id)).filter(is_usable);
-        obstacle.blocked_anyway_until((usable.count() < needed()).then_some(NEVER))
+        match usable.count() {
+            usable if usable < needed() => {
+                obstacle.blocked_anyway_until(Some(NEVER)).also_blaming(&self.raised_min_isr(tp, usable))
+            }
+            _ => obstacle,
+        }
+    }
+
+    /// Returns the command that raised a topic's minimum ISR, if this many replicas would have met the earlier one.
+    fn raised_min_isr(&self, tp: &TopicPartition, replicas: usize) -> Causes {
+        let was_enough = self.origins.earlier_min_isr.get(&tp.topic).is_some_and(|earlier| replicas >= *earlier);
+        if was_enough { self.origins.config(&tp.topic, MIN_ISR, MIN_ISR) } else { Causes::default() }
     }
 
     /// Returns the wait for a step that a broker can only take together with the controller.
@@ -118,9 +129,11 @@ impl Inquiry<'_> {
             return match (self.controller(self.world.cluster_of(broker)), self.silence(broker)) {
                 (Err(no_controller), _) => no_controller.blaming(&causes),
                 (Ok(_), Some(silence)) if !is_starting => {
-                    Obstacle::certain(Reason::CutFromController { broker }, causes).blaming(&silence)
+                    let news = self.why_clients_refresh(tp, &silence);
+                    Obstacle::certain(Reason::CutFromController { broker }, causes).blaming(&silence).blaming(&news)
                 }
                 (Ok(_), Some(_)) if let Some(session) = self.session_expiry(broker) => session.blaming(&causes),
+                (Ok(_), None) if let Some(hang) = self.hung_heartbeat(broker) => hang.blaming(&causes),
                 (Ok(_), _) => Obstacle::certain(step, causes),
             };
         }
@@ -137,6 +150,17 @@ impl Inquiry<'_> {
                 .blaming(&self.origins.config(&tp.topic, MIN_ISR, MIN_ISR)),
             None => Obstacle::certain(Reason::NoLeader { candidates, needs_all }, causes),
         }
+    }
+
+    /// A leader that can't hear of its own fencing keeps serving, until another partition makes the clients look it up.
+    fn why_clients_refresh(&self, tp: &TopicPartition, silence: &Causes) -> Causes {
+        let others = (0..self.partition_count(&tp.topic) as i32).map(|it| TopicPartition::new(tp.topic.clone(), it));
+        let trouble = |other: TopicPartition| {
+            let has_leader = self.leader(&other).is_some();
+            let causes = self.origin(Origin::Leader(other));
+            if has_leader { causes.since(silence) } else { causes }
+        };
+        others.map(trouble).collect()
     }
 
     fn next_unclean_election(&self, replica: HostId, tp: &TopicPartition) -> Option<(SimTime, SimDuration)> {
@@ -174,10 +198,7 @@ impl Inquiry<'_> {
         let replicas = self.registration(tp).map_or(&[][..], |registration| &registration.replicas);
         let missing = || replicas.iter().filter(|id| !isr.contains(id));
         let causes: Causes = missing().map(|id| self.why_out_of_sync(*id, Some(leader), tp)).collect();
-
-        // A higher minimum is only to blame if the ISR would have met the earlier one.
-        let was_enough = self.origins.earlier_min_isr.get(&tp.topic).is_some_and(|earlier| isr.len() >= *earlier);
-        let raised = if was_enough { self.origins.config(&tp.topic, MIN_ISR, MIN_ISR) } else { Causes::default() };
+        let raised = self.raised_min_isr(tp, isr.len());
         let reason = Reason::BelowMinIsr { isr: isr.len(), min_isr, replicas: replicas.len() };
 
         // If enough followers are fetching again, only the controller can hold them up.
@@ -187,7 +208,8 @@ impl Inquiry<'_> {
         };
         let returning: Vec<HostId> = hosts.filter(is_able).collect();
         let no_controller = self.controller(self.world.cluster_of(leader)).err();
-        match no_controller.or_else(|| self.fencing(leader)).filter(|_| isr.len() + returning.len() >= min_isr) {
+        let unanswered = no_controller.or_else(|| self.fencing(leader)).or_else(|| self.hung_isr_change(leader));
+        match unanswered.filter(|_| isr.len() + returning.len() >= min_isr) {
             Some(obstacle) => obstacle.blaming(&causes).blaming(&raised),
             None if causes.is_empty() => Obstacle::certain(reason, raised),
             None => Obstacle::certain(reason, causes).prolonged_by(&raised),
@@ -207,6 +229,7 @@ impl Inquiry<'_> {
                     Obstacle::possible(Reason::BusyFollower { leader, follower }, self.why_stopped(follower))
                         .blaming(&slow.map(|it| it.causes).unwrap_or_default())
                 }
+                _ if let Some(obstacle) = self.unfinished_shutdown(follower) => obstacle,
                 _ => Obstacle::possible(Reason::Replication { leader, follower }, Causes::default()),
             };
             return wait.is_behind.then_some(obstacle);
@@ -247,6 +270,13 @@ impl Inquiry<'_> {
             None if by_leader.reason.awaits_controller() => by_leader.blocked_anyway_until(wait.removal_at),
             None => by_leader,
         })
+    }
+
+    /// A broker that is shutting down may have stopped fetching, but only a controller can remove it from the ISRs.
+    fn unfinished_shutdown(&self, broker: HostId) -> Option<Obstacle> {
+        self.world.broker_on(broker).filter(|it| it.process() > BrokerProcess::Running)?;
+        let no_controller = self.controller(self.world.cluster_of(broker)).err()?;
+        Some(Obstacle { is_certain: false, ..no_controller.blaming(&self.why_stopped(broker)) })
     }
 
     /// Returns a leader's own timeout, if it has sent an ISR change to a controller that will never respond.

@@ -5,7 +5,8 @@ use super::inquiry::{Inquiry, any_of};
 use super::obstacle::{Obstacle, Reason};
 use super::origins::{Causes, Origin};
 use crate::base::{HostId, SimDuration, SimTime};
-use crate::broker::ConfigLayers;
+use crate::broker::{ConfigLayers, heartbeat_wait};
+use crate::client::waits::BrokerWait;
 use crate::controller::{ControllerWaits, QuorumController, is_shutting_down};
 use crate::sim::Cluster;
 
@@ -154,7 +155,15 @@ impl<'a> Inquiry<'a> {
         let cluster = self.world.cluster_of(broker);
         let peers = self.ensemble().into_iter().chain(self.controller(cluster).ok());
         let slow = || any_of(peers.map(|peer| Some(self.slowness(broker, peer)?.causes)));
-        self.silence(broker).or_else(slow).unwrap_or_else(|| self.origin(Origin::Silence(broker)))
+        let hung = || Some(self.hung_heartbeat(broker)?.causes);
+        self.silence(broker).or_else(slow).or_else(hung).unwrap_or_else(|| self.origin(Origin::Silence(broker)))
+    }
+
+    /// Returns a broker's own timeout, if its heartbeats are stuck on a connection that a failed controller left behind.
+    pub(super) fn hung_heartbeat(&self, host: HostId) -> Option<Obstacle> {
+        let broker = self.world.broker_on(host)?;
+        let (controller, connection) = heartbeat_wait(broker)?;
+        self.dead_connection(host, broker.config().request_timeout, BrokerWait { broker: controller, connection })
     }
 
     /// Returns what is wrong with any of a cluster's controllers or ZooKeeper servers.
@@ -188,6 +197,11 @@ impl<'a> Inquiry<'a> {
 
     /// Returns the earliest time at which a working controller would have fenced a broker that failed without warning.
     fn earliest_fencing(&self, broker: HostId, causes: &Causes) -> Option<SimTime> {
+        // A frozen ZooKeeper server keeps its sessions' deadlines.
+        if let Some((_, until, _)) = self.zookeeper_session(|id| self.world.zookeeper_client(id) == Some(broker)) {
+            return Some(until);
+        }
+
         let is_sudden = self.world.is_paused(broker) || self.world.host(broker).has_crashed;
         let failed_at = causes.iter().next().filter(|_| is_sudden)?.at;
 

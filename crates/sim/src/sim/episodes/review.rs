@@ -72,7 +72,9 @@ impl World {
     #[inline]
     pub(in crate::sim) fn review_step(&mut self, input: Option<ConnId>) {
         self.explain_decisions(input);
-        if self.now() >= self.episodes.schedule.next_at {
+
+        // A script may stop at the very step that loses a record.
+        if self.now() >= self.episodes.schedule.next_at || self.lost() > self.episodes.history.counted_lost {
             self.review();
         }
     }
@@ -235,6 +237,9 @@ impl Episodes {
                 if self.schedule.changed_at.is_none() && flow.is_flowing(now) {
                     continue;
                 }
+
+                // A consumer moves past a transaction's marker without delivering anything.
+                flow.next_offset = flow.next_offset.max(inquiry.committed_position(&readers, tp));
 
                 readers.rebalance_causes = flow.revoked_by.clone();
                 let has_traffic = roster.busy_topics.contains(&tp.topic);
