@@ -291,7 +291,6 @@ impl Session {
             Notification::Undoable(undoable) => self.on_undoable(undoable),
             Notification::Saved { status, .. } => self.on_saved(status),
             Notification::Notice(notice) => self.show_notice(notice),
-            Notification::TrialFinished(trial, protocol, result) => self.on_trial_result(trial, protocol, *result),
             Notification::Breakpoints(breakpoints) => self.breakpoints.set(breakpoints),
             Notification::ExplorerProgress(progress) => self.on_search_progress(progress),
             Notification::Saves { saves, failure } => self.on_saved_sessions(saves, failure),

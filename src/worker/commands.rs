@@ -53,7 +53,9 @@ impl Worker {
 
         if let Statement::Run(duration) = *typed.statement() {
             let to = self.run.borrow().as_ref().map(|run| run.position().at + duration);
-            responder.respond(&Ok(Some(String::new())));
+            let is_running = matches!(*self.task.borrow(), Some(Task::Advance(_) | Task::Skip(_)));
+            let note = if is_running { "This replaces the `run` that was in progress.\n" } else { "" };
+            responder.respond(&Ok(Some(note.into())));
             if let Some(to) = to {
                 self.start_task(Task::Advance(to));
             }

@@ -20,13 +20,12 @@ mod sharing;
 mod storage;
 mod tasks;
 
-use crate::session::{Observation, Rebalancing, Session, Trial};
+use crate::session::Session;
 use journal::Journal;
 use requests::Responder;
 use run::Run;
 use saver::Saver;
 use std::cell::{Cell, RefCell};
-use std::collections::VecDeque;
 use std::rc::Rc;
 use tasks::Task;
 use terrarium_base as base;
@@ -39,9 +38,6 @@ use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
 
-/// A membership change, and the rebalance protocols that it still has to be simulated with.
-type RunningTrial = (Trial, VecDeque<(Rebalancing, Observation)>);
-
 /// The worker's state.
 struct Worker {
     scope: DedicatedWorkerGlobalScope,
@@ -51,8 +47,6 @@ struct Worker {
     started_tasks: Cell<u64>,
     /// The history analysis in progress.
     analyzer: RefCell<Option<(HistoryAnalyzer, Responder<AnalyzeHistory>)>>,
-    /// The rebalance comparison in progress.
-    trial: RefCell<Option<RunningTrial>>,
     /// A copy of the session that a learner can explore before making a prediction.
     preview_session: RefCell<Option<Session>>,
     /// The lesson's incident, if it's part of the diagnosis quiz.
@@ -81,7 +75,6 @@ pub fn start() {
         task: RefCell::new(None),
         started_tasks: Cell::new(0),
         analyzer: RefCell::new(None),
-        trial: RefCell::new(None),
         preview_session: RefCell::new(None),
         incident_case: RefCell::new(None),
         saver: RefCell::new(None),
@@ -199,7 +192,6 @@ impl Worker {
             Instruction::WhatIf(what_if) => self.start_what_if(&what_if),
             Instruction::EditBranch(edit) => self.edit_branch(&edit),
             Instruction::Pair(request) => self.handle_pair_request(request),
-            Instruction::RunTrial(trial, group) => self.run_trial(trial, group.as_deref()),
             Instruction::Explore { setup, never, options } => self.explore(&setup, &never, options),
             Instruction::StopExploring => self.should_stop_exploring.set(true),
 

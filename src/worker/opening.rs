@@ -1,23 +1,29 @@
 //! Opens a session: the saved one, a new one, or a lesson's.
 
 use super::{Worker, folder};
+use crate::base::SimTime;
 use crate::explore::IncidentCase;
 use crate::lock;
 use crate::run::{LoadProgress, Run, RunLoader, format_result};
 use crate::saver::{Saver, SetAsideReason};
+use crate::script::Origin;
 use crate::script::{CommandResult, Output};
 use crate::session::describe;
 use crate::storage::Storage;
 use gloo::timers::future::TimeoutFuture;
 use std::rc::Rc;
 use terrarium_model::lesson::{Draft, ResolvedLesson, case_seed};
-use terrarium_model::link::{LessonDetails, Notice, Notification, SaveStatus};
+use terrarium_model::link::{CommandRejection, LessonDetails, Notice, Notification, SaveStatus};
 use terrarium_model::playback::Goal;
 use terrarium_model::save::{CURRENT, Mark, Memory, SessionStore, StoreError, StoredSession, when_started};
 use terrarium_teach::lesson::{Lesson, StartedLesson};
 
 /// The number of turns of a saved session to replay before checking for messages again.
 const REPLAY_TURNS: u64 = 4_000;
+
+fn terminal_line(output: &Output) -> (SimTime, String, Result<String, CommandRejection>) {
+    (output.time, output.text.to_string(), format_result(&output.said))
+}
 
 impl Worker {
     /// Opens the saved session if there's a readable one, and otherwise starts a new one. With `is_temporary`, it
@@ -36,7 +42,11 @@ impl Worker {
         match saved {
             Some((run, mark)) => {
                 self.journal.session.set(mark.session);
+                let typed = run.full_session().outputs().iter().filter(|it| matches!(it.origin, Origin::Typed(_)));
+                let typed = Vec::from_iter(typed.map(terminal_line));
                 self.show(run, false);
+                self.notify(Notification::ScriptOutput(typed));
+
                 // From now on, the page's requests belong to this session.
                 let status = saver.status();
                 self.notify(Notification::Saved { status, mark: (status == SaveStatus::Saved).then_some(mark) });
@@ -89,15 +99,16 @@ impl Worker {
     pub(super) fn send_script_output(&self) {
         let run = self.run.borrow();
         let Some(session) = run.as_ref().map(Run::full_session) else { return };
-        let outputs = || session.outputs().iter();
-        let line = |output: &Output| (output.time, output.text.to_string(), format_result(&output.said));
-        self.notify(Notification::ScriptOutput(outputs().map(line).collect()));
+        self.notify(Notification::ScriptOutput(session.outputs().iter().map(terminal_line).collect()));
         if session.stopped().is_some() {
             // This reports the line where it stopped.
             return self.send_frames(Vec::new(), false);
         }
-        let failed =
-            outputs().filter(|output| matches!(output.said, CommandResult::Failed(_))).map(|output| output.at.line);
+        let failed = session
+            .outputs()
+            .iter()
+            .filter(|output| matches!(output.said, CommandResult::Failed(_)))
+            .map(|output| output.at.line);
         self.notify(Notification::Notice(Notice::ScriptRan { seed: session.seed(), failed: failed.collect() }));
     }
 

@@ -3,7 +3,6 @@
 use super::Worker;
 use crate::base::SimTime;
 use crate::requests::Responder;
-use crate::session::{Observation, Rebalancing, Trial, TrialResult};
 use gloo::timers::callback::Timeout;
 use std::rc::Rc;
 use terrarium_model::link::requests::AnalyzeHistory;
@@ -157,39 +156,6 @@ impl Worker {
             }
         }
         Timeout::new(0, move || self.run_analysis_slice()).forget();
-    }
-
-    /// Starts simulating a membership change with each rebalance protocol, abandoning any trial in progress.
-    pub(super) fn run_trial(self: Rc<Self>, trial: Trial, group: Option<&str>) {
-        let observe_group = |protocol| {
-            Observation::of_group(self.run.borrow().as_ref()?.full_session().world(), group?, trial.change, protocol)
-        };
-        let remaining = Rebalancing::COMPARED.map(|protocol| {
-            (protocol, observe_group(protocol).unwrap_or_else(|| Observation::of_trial(&trial, protocol)))
-        });
-        if self.trial.replace(Some((trial, remaining.into()))).is_none() {
-            self.run_trial_slice();
-        }
-    }
-
-    fn run_trial_slice(self: Rc<Self>) {
-        let started_ms = self.clock_ms();
-        while self.clock_ms() - started_ms < SLICE_MS {
-            let mut running = self.trial.borrow_mut();
-            let Some((trial, remaining)) = running.as_mut() else { return };
-            let Some((protocol, observation)) = remaining.front_mut() else {
-                *running = None;
-                return;
-            };
-            // A copied consumer can exit early, as the original would, and then there is nothing to show.
-            let empty_result =
-                |_| Some(TrialResult { at: SimTime::ZERO, until: SimTime::ZERO, partitions: Vec::new() });
-            if let Some(result) = observation.advance().unwrap_or_else(empty_result) {
-                self.notify(Notification::TrialFinished(*trial, *protocol, Box::new(result)));
-                remaining.pop_front();
-            }
-        }
-        Timeout::new(0, move || self.run_trial_slice()).forget();
     }
 
     /// Returns the worker's real time in milliseconds.

@@ -45,7 +45,7 @@ const TABS = [
   ["Terminal"],
   ...["Groups", "Records", "Tables", "Selection"].map((name) => ["Inspect", name]),
 ];
-const DIALOGS = ["keys", "terms", "sessions", "laws", "judgement", "rebalancing:joins", "new", "cluster", "configs:topic:orders", "configs:brokers", "configs:producer:checkout", "configs:consumer:bill-1"];
+const DIALOGS = ["keys", "terms", "sessions", "laws", "judgement", "new", "cluster", "configs:topic:orders", "configs:brokers", "configs:producer:checkout", "configs:consumer:bill-1"];
 
 /** Opens each page of the drawer, and then the clock's menu. */
 async function drawerAndClock(page) {
@@ -105,7 +105,7 @@ for (const colorScheme of ["light", "dark"]) {
         await openTab(page, "What happened");
         await page.getByRole("listbox", { name: "Sequence of events" }).waitFor();
         await check(page, "a broker that is down, and its episode");
-        await openTab(page, "Charts", "Timeline");
+        await openTab(page, "Charts", "Charts");
         const { time } = await state(page);
         await page.keyboard.press("Shift+ArrowLeft");
         await until(page, `(s) => s.time < ${time}`);

@@ -16,7 +16,7 @@ test("a broker can be added with one click and removed permanently", () =>
     await page.keyboard.press("b");
     await advance(page, 5);
     await until(page, (s) => s.scene.brokers.length === 4);
-    await openTab(page, "Inspect", "Tables");
+    await openTab(page, "Inspect", "Cluster");
     await page.locator("tr", { hasText: "Broker 4" }).locator("td", { hasText: "in service" }).waitFor();
     await command(page, "stop broker 4");
     await advance(page, 8);
@@ -49,7 +49,7 @@ test("the add dialog validates input as you type, and adds the result", () =>
     await dialog.waitFor({ state: "detached" });
     await until(page, (s) => s.scene.producers.some((p) => p.name === "careful"));
     // The config dialog shows the chosen settings.
-    await openTab(page, "Inspect", "Tables");
+    await openTab(page, "Inspect", "Cluster");
     await page.locator(".panel").getByRole("button", { name: "careful" }).click();
     await page.getByRole("button", { name: "Configure careful" }).click();
     const configs = page.getByRole("dialog", { name: "Configs for careful" });
@@ -87,7 +87,7 @@ test("the add dialog validates input as you type, and adds the result", () =>
 
 async function configureCheckoutOnPhone(page) {
   await pausedAfter(page, 1);
-  await openTab(page, "Inspect", "Tables");
+  await openTab(page, "Inspect", "Cluster");
   await page.locator(".panel").getByRole("button", { name: "checkout" }).click();
   await page.getByRole("button", { name: "Configure checkout" }).click();
   await page.setViewportSize({ width: 390, height: 664 });
@@ -96,7 +96,7 @@ async function configureCheckoutOnPhone(page) {
 test("a config's description shows names as code, without backticks", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
-    await openTab(page, "Inspect", "Tables");
+    await openTab(page, "Inspect", "Cluster");
     await page.locator(".panel").getByRole("button", { name: "Broker 2" }).click();
     await page.getByRole("button", { name: "Configure broker 2" }).click();
     assert.equal(await page.locator(".configs small code").first().evaluate((it) => getComputedStyle(it).display), "inline");
@@ -129,7 +129,7 @@ test("typing in the lowest visible config keeps its field in view", () =>
 test("per-broker and cluster-wide configs can be set and reset", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
-    await openTab(page, "Inspect", "Tables");
+    await openTab(page, "Inspect", "Cluster");
     await page.locator(".panel").getByRole("button", { name: "Broker 2" }).click();
     await page.getByRole("button", { name: "Configure all brokers" }).click();
     const all = page.getByRole("dialog", { name: "Configs for all brokers" });
@@ -178,7 +178,7 @@ test("a topic can get another partition and be deleted", () =>
     const made = command(page, "kafka-topics.sh --create --topic quiet --partitions 1 --replication-factor 3");
     await advance(page, 3);
     await made;
-    await openTab(page, "Inspect", "Tables");
+    await openTab(page, "Inspect", "Cluster");
     await page.locator(".panel").getByRole("button", { name: "quiet-0" }).click();
     await page.getByRole("button", { name: "Add a partition to quiet" }).click();
     await advance(page, 3);

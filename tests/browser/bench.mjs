@@ -4,7 +4,7 @@
 //     cargo xtask serve --release --port 8123
 //     TERRARIUM_URL=http://127.0.0.1:8123/ CHROME_PATH=/usr/bin/chromium node tests/browser/bench.mjs [PART …]
 //
-// PART is first, slow, frames, seek, hundred, branches, or incident (default: all). TERRARIUM_DETAIL sets the level of detail.
+// PART is first, slow, episodes, frames, seek, hundred, branches, or incident (default: all). TERRARIUM_DETAIL sets the level of detail.
 // The benchmark prints percentiles and has no pass/fail thresholds, because timings on a shared machine are unreliable.
 // As a baseline, it also prints how long the main thread takes for a fixed amount of arithmetic.
 
@@ -333,6 +333,54 @@ const incident = () =>
     console.log(`  ${(600_000 / gaps.reduce((a, b) => a + b)).toFixed(1)} frames per second`);
   }, { ...wide, path: "?incident=7&seed=2" });
 
-const parts = { first, slow, frames: crowd, seek: ten, hundred, branches, incident };
+/** Clicks a button, and returns the milliseconds until a frame shows an element that matches `selector`. */
+const timeClick = (button, selector) =>
+  button.evaluate(async (element, awaited) => {
+    const start = performance.now();
+    element.click();
+    do await new Promise(requestAnimationFrame);
+    while (!document.querySelector(awaited));
+    return performance.now() - start;
+  }, selector);
+
+/** Measures the sandbox's main moves: a crash, a rerun, a skip, and frames with an episode open. */
+async function episodes() {
+  const times = { click: [], rerun: [], skip: [] };
+  const advance = (page, seconds) => page.evaluate((span) => window.terrarium.advance(span), seconds);
+  const crash = (page) => timeClick(page.locator(".stage-buttons [aria-label='Crash broker 2']"), ".stage-buttons [aria-label='Start broker 2']");
+
+  for (let round = 0; round < 5; round += 1) {
+    await withPage(async (page) => {
+      await opened(page);
+      await page.waitForTimeout(3_000);
+      times.click.push(await crash(page));
+      await advance(page, 60 - (await state(page)).time);
+      times.rerun.push(await timeClick(page.getByRole("button", { name: "Try 4 s" }), ".trade-off"));
+    }, { ...wide, path: "?sandbox&seed=1" });
+    await withPage(async (page) => {
+      await opened(page);
+      await page.waitForTimeout(3_000);
+      const start = performance.now();
+      await advance(page, 120);
+      times.skip.push(performance.now() - start);
+    }, { ...wide, path: "?sandbox&seed=1" });
+  }
+  print("from a click on a power button to its effect", times.click);
+  print("a rerun of a one-minute session", times.rerun);
+  print("skipping 120 s", times.skip);
+
+  for (const [what, path] of [["the stage", "?sandbox&seed=1"], ["the grid", "?scenario=six-brokers"]]) {
+    await withPage(async (page) => {
+      await measured(page);
+      await page.waitForTimeout(3_000);
+      await crash(page);
+      await page.locator(".drawer").waitFor();
+      if (!(await state(page)).playing) await page.getByRole("button", { name: "Play", exact: true }).click();
+      await frames(page, `a frame of ${what}, with the drawer open`, 12);
+    }, { ...wide, path });
+  }
+}
+
+const parts = { first, slow, episodes, frames: crowd, seek: ten, hundred, branches, incident };
 const chosen = process.argv.slice(2);
 for (const [name, part] of Object.entries(parts)) if (chosen.length === 0 || chosen.includes(name)) await part();

@@ -47,7 +47,7 @@ test("branches and their names survive a reload", () =>
     await page.reload();
     assert.deepEqual((await opened(page)).branches, branches);
     await press(page, /^Close$/);
-    await openTab(page, "Charts", "Timeline");
+    await openTab(page, "Charts", "Charts");
     await page.evaluate(() => window.terrarium.save());
     // Block messages to the worker, so only the journal knows which branch is open.
     await page.evaluate(() => void (Worker.prototype.postMessage = () => {}));

@@ -206,12 +206,40 @@ test("Compare protocols reruns a rebalance with each of them, and any rerun can 
     await button(drawer(page), "Compare protocols").click();
     await headline(page).filter({ hasText: "Eager paused all 3 partitions." }).waitFor();
     assert.deepEqual(await page.locator(".protocol h3").allTextContents(), ["Eager", "Cooperative", "KIP-848"]);
-    await until(page, (it) => it.branch === "Protocol: Cooperative");
+    await until(page, (it) => it.branch === "Protocol: KIP-848");
 
-    await button(drawer(page), "Show KIP-848 on the stage").click();
-    await page.locator(".protocol.open", { hasText: "KIP-848" }).waitFor();
-    await button(drawer(page), "Keep KIP-848").click();
-    await button(page, "Branch: Protocol: KIP-848").waitFor();
+    await button(drawer(page), "Show Cooperative on the stage").click();
+    await page.locator(".protocol.open", { hasText: "Cooperative" }).getByText("heartbeat.interval.ms").waitFor();
+    await button(drawer(page), "Keep Cooperative").click();
+    await button(page, "Branch: Protocol: Cooperative").waitFor();
+  }, still));
+
+test("a released link to the rebalance dialog offers a change, and compares it with static membership too", () =>
+  withPage(
+    async (page) => {
+      await opened(page);
+      await button(drawer(page), "A member restarts").click();
+      await button(drawer(page), "Add static membership").click({ timeout: 60_000 });
+      await page.locator(".protocol.open", { hasText: "Static membership" }).waitFor();
+      assert.equal(await page.locator(".protocol").count(), 4);
+    },
+    { ...still, path: "?sandbox&seed=1&dialog=rebalancing:restarts" },
+  ));
+
+test("Charts adds and removes a chart, and a reload keeps the terminal's commands", () =>
+  withPage(async (page) => {
+    await failOver(page);
+    await openTab(page, "Charts");
+    await button(page, "Remove the chart: Records acknowledged per second").click();
+    await page.getByRole("combobox", { name: "Add a chart" }).selectOption("Offline partitions");
+    await becomes(() => page.locator(".track figcaption span").allTextContents(), ["Offline partitions"]);
+
+    await command(page, "start broker 2");
+    await page.locator(".saved", { hasText: "Saved" }).waitFor();
+    await page.reload();
+    await opened(page);
+    await openTab(page, "Terminal");
+    await page.locator(".drawer").getByText("start broker 2", { exact: true }).waitFor();
   }, still));
 
 test("a card's tool takes effect while paused, and a new partition's wait can be skipped", () =>

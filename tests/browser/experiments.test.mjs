@@ -176,7 +176,7 @@ test("the Metrics tab charts time that was never on screen", () =>
   withPage(
     async (page) => {
       await begun(page, "kafka-topics.sh --create --topic t --partitions 4 --replication-factor 3\nrun 3s\nstop broker 1\nrun 5s\nstart broker 1\nrun 12s");
-      await openTab(page, "Charts", "Metrics");
+      await openTab(page, "Charts", "All metrics");
       const chart = page.locator(".plots figure", { hasText: "Under-replicated partitions" });
       await chart.getByText("stop broker 1").waitFor();
       const { width } = await chart.boundingBox();

@@ -17,7 +17,7 @@ async function withGroup(page) {
     window.terrarium.command("consumer m1 --topic orders --group group-1 --consumer-property auto.offset.reset=earliest --consumer-property auto.commit.interval.ms=1000"),
   );
   await advance(page, 14);
-  await openTab(page, "Inspect", "Groups");
+  await openTab(page, "Inspect", "Groups and offsets");
   await panel(page).getByRole("button", { name: "group-1" }).click();
   await panel(page).locator(".state", { hasText: "Stable" }).waitFor();
 }

@@ -25,7 +25,7 @@ test("the first session shows an active group", () =>
 test("a new member triggers a rebalance, which appears on the timeline", () =>
   withPage(async (page) => {
     const before = await pausedAfter(page, 2);
-    await openTab(page, "Charts", "Timeline");
+    await openTab(page, "Charts", "Charts");
     await page.evaluate(() => window.terrarium.command("consumer bill-3 --topic orders --group billing"));
     const states = new Set();
     for (let n = 0; n < 40; n += 1) {
@@ -87,7 +87,7 @@ test("a group's state is unknown while its coordinator is down, and its offsets 
 test("the timeline shows each member's assignments and the playback speed", () =>
   withPage(async (page) => {
     await opened(page);
-    await openTab(page, "Charts", "Timeline");
+    await openTab(page, "Charts", "Charts");
     assert.equal(await page.locator(".tempo i").count(), 0, "nothing has been watched yet");
     await page.evaluate(() => (window.terrarium.speed(16), window.terrarium.play()));
     await page.waitForFunction(() => document.querySelectorAll(".tempo i").length > 0);

@@ -49,7 +49,7 @@ test("records can be browsed, filtered, and sent", () =>
 test("metrics use Kafka's names and track the cluster", () =>
   withPage(async (page) => {
     await pausedAfter(page, 2);
-    await openTab(page, "Charts", "Metrics");
+    await openTab(page, "Charts", "All metrics");
     const row = page.locator(".metrics tr", { hasText: "kafka.controller:type=KafkaController,name=FencedBrokerCount" });
     await row.waitFor();
     assert.equal(await row.locator("td.r").textContent(), "0");

@@ -39,8 +39,8 @@ test("everything can be done from the keyboard", () =>
     await page.evaluate(() => window.terrarium.advance(1));
     assert.ok((await state(page)).steps > steps);
     await page.locator(".sections").getByRole("button", { name: "Charts" }).press("Enter");
-    await page.getByRole("tab", { name: "Timeline", selected: true }).press("ArrowRight");
-    await page.getByRole("tab", { name: "Metrics", selected: true }).and(page.locator(":focus")).waitFor();
+    await page.getByRole("button", { name: "All metrics" }).press("Enter");
+    await page.getByRole("group", { name: "All metrics" }).and(page.locator(":focus")).waitFor();
     await page.getByRole("button", { name: "Close the drawer" }).press("Enter");
     await page.locator(".drawer").waitFor({ state: "detached" });
     await becomes(() => page.evaluate(() => document.activeElement === document.body), false);
@@ -121,7 +121,7 @@ test("on a phone, a tap selects, there's no horizontal scrolling, and targets ar
       await page.locator(".quick").getByRole("button", { name: "Inspect" }).tap();
       await page.getByRole("heading", { name: "Broker 1" }).waitFor();
       assert.equal(await overflow(page), 0);
-      await openTab(page, "Inspect", "Groups");
+      await openTab(page, "Inspect", "Groups and offsets");
       await page.locator(".groups table").first().waitFor();
       assert.equal(await overflow(page), 0);
       await useClock(page, "Every event");

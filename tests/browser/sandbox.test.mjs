@@ -94,7 +94,7 @@ test("the partitions table shows the leader, or says that there is none", () =>
   withPage(async (page) => {
     await opened(page);
     const { scene } = await paused(page);
-    await openTab(page, "Inspect", "Tables");
+    await openTab(page, "Inspect", "Cluster");
     const row = page.getByRole("table", { name: "Partitions" }).getByRole("row", { name: /^orders-0/ });
     const leader = () => row.getByRole("cell").first().textContent();
     await becomes(leader, String(scene.partitions.find(({ name }) => name === "orders-0").leader));
@@ -109,7 +109,7 @@ test("tables and messages have filters, and their links open the inspector", () 
     await advance(page, 8);
     await command(page, "consumer late --topic orders --group billing");
     await advance(page, 0.6);
-    await openTab(page, "Inspect", "Tables");
+    await openTab(page, "Inspect", "Cluster");
     const rows = () => page.locator(".panel tbody th").allTextContents();
     await becomes(async () => (await rows())[0], "orders-0");
     await page.getByLabel("Filter tables").fill("billing");
@@ -138,7 +138,7 @@ test("tables and messages have filters, and their links open the inspector", () 
     assert.ok(await page.locator(".sections").evaluate((it) => it.scrollWidth <= it.clientWidth), "every tab fits");
 
     // After a reload, the page has played none of the history.
-    await openTab(page, "Inspect", "Groups");
+    await openTab(page, "Inspect", "Groups and offsets");
     await page.evaluate(() => window.terrarium.save());
     await page.reload();
     await opened(page);

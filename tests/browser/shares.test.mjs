@@ -19,7 +19,7 @@ test("the add dialog starts a share group, and the Groups tab shows its locks", 
       await page.evaluate(() => window.terrarium.advance(15));
       assert.deepEqual((await state(page)).scene.groups.find((group) => group.name === "share-1").members, ["packer"]);
       await page.locator("[role=option]", { hasText: "in share group share-1, holds 1 record" }).waitFor({ state: "attached" });
-      await openTab(page, "Inspect", "Groups");
+      await openTab(page, "Inspect", "Groups and offsets");
       await page.locator(".groups").getByRole("button", { name: "share-1" }).click();
       await page.locator(".groups td", { hasText: /^acquired by packer, \d+ s left$/ }).waitFor();
     },

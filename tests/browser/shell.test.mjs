@@ -58,7 +58,7 @@ test("one search finds terms, lessons, and scenarios, and leaves the sandbox as 
     await goTo(page, "Sandbox");
     const after = await opened(page);
     assert.deepEqual([after.seed, after.traceHash], [seed, traceHash]);
-    await becomes(() => page.getByRole("tab", { selected: true }).textContent(), "Tables");
+    await becomes(() => page.locator(".crumbs b").textContent(), "Cluster");
   }, { path: "?sandbox&tab=tables", reducedMotion: "reduce" }));
 
 /** The controls in `within` that a click would miss, even after scrolling to them. */

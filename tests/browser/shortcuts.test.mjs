@@ -16,8 +16,8 @@ test("typing goes to the prompt however the terminal was reached", () =>
       "its empty area": () => page.locator(".tscroll").click(),
       "one of its buttons": () => page.getByRole("button", { name: "Expand the drawer" }).click(),
       "a button elsewhere": () => page.getByRole("button", { name: "Dark theme" }).click(),
-      "its number": () => openTab(page, "Inspect", "Tables").then(() => page.keyboard.press("5")),
-      "Enter on its tab": () => openTab(page, "Inspect", "Tables").then(() => page.locator("#tab-terminal").press("Enter")),
+      "its number": () => openTab(page, "Inspect", "Cluster").then(() => page.keyboard.press("5")),
+      "Enter on its tab": () => openTab(page, "Inspect", "Cluster").then(() => page.locator("#tab-terminal").press("Enter")),
       "a reload": () => page.reload().then(() => opened(page)),
     };
     for (const [way, reach] of Object.entries(ways)) {

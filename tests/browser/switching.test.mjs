@@ -34,7 +34,7 @@ test("after 4× and then 1×, a scenario plays at the default pace, also after a
 test("after a seek, Metrics shows current values and leaves skipped time empty", () =>
   withPage(async (page) => {
     await begun(page, "cluster --brokers 3 --controllers 1\nkafka-topics.sh --create --topic t --replica-assignment 1:2:3\nrun 9s\ncrash broker 1\nrun 20s\n");
-    await openTab(page, "Charts", "Metrics");
+    await openTab(page, "Charts", "All metrics");
     const row = (name, of) => page.locator(".metrics tr", { hasText: name }).filter({ hasText: of });
     const now = (name, of) => row(name, of).locator("td.r").textContent();
     await page.evaluate(() => window.terrarium.seek(4).then(() => window.terrarium.advance(2)));

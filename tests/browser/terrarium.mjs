@@ -217,7 +217,13 @@ export async function openTab(page, section, subTab) {
     else await page.locator(".sections").getByRole("button", { name: section }).click();
   }
   await drawer.waitFor();
-  if (subTab) await drawer.getByRole("tab", { name: subTab, exact: true }).click();
+  if (!subTab) return;
+  if (section === "Events") return void (await drawer.getByRole("combobox", { name: "Source" }).selectOption(subTab));
+
+  // The other pages are reached from the first one. The selection's page opens by itself.
+  const isOpen = () => drawer.getByRole("group", { name: subTab, exact: true }).and(page.locator("#panel")).count();
+  if (!(await isOpen()) && !(await drawer.locator(".more-pages").count())) await drawer.locator(".crumbs button").click();
+  if (!(await isOpen())) await drawer.locator(".more-pages, .crumbs").getByRole("button", { name: subTab, exact: true }).click();
 }
 
 /** Opens the list of episodes, which also has the guarantees and Try another change. */

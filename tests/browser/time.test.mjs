@@ -89,7 +89,7 @@ test("a command can be undone and redone from the keyboard", () =>
 test("timeline marks seek to their events, keys move the playhead, and lanes show the leaders", () =>
   withPage(async (page) => {
     const { after } = await elected(page);
-    await openTab(page, "Charts", "Timeline");
+    await openTab(page, "Charts", "Charts");
     await page.getByRole("button", { name: "Previous notable event" }).click();
     await until(page, `(s) => s.time < ${after.time}`);
     const crash = page.locator(".knot.octagon").last();

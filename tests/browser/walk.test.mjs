@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import { becomes, isCiTier, keepCompiled, withPage } from "./harness.mjs";
-import { opened, paused, shown } from "./terrarium.mjs";
+import { opened, paused, select, shown } from "./terrarium.mjs";
 
 const SEED = Number(process.env.WALK_SEED ?? 1);
 const MOST_CLICKS = 250;
@@ -27,7 +27,7 @@ const css = (selector, hasText) => Object.assign((page) => page.locator(selector
 const button = (name) => css(`button[aria-label="${name}"], button:text-is("${name}"), button:has(> :is(span, b):text-is("${name}"))`);
 const view = (name) => css(`.views b:text-is("${name}")`);
 const tool = (name, within = "*") => css(`${within} ~ .rail .item:has(> b:text-is("${name}"))`);
-const tab = (name) => css(`[role=tab]:text-is("${name}")`);
+const tab = (name) => css(`.drawer [data-page="${name}"]`);
 const section = (name) => css(`.sections button[aria-expanded=false]:text-is("${name}")`);
 const onStage = (label) => css(`.stage-buttons button[aria-label^="${label}"]`);
 const inDrawer = (name) => css(".episode button", name);
@@ -84,12 +84,16 @@ const MOVES = [
   ["save image", button("Save image"), { via: "share" }],
   // The drawer.
   ...["What happened", "Inspect", "Events", "Charts", "Terminal"].map((name) => [name, section(name)]),
-  ...["Selection", "Tables", "Groups", "Records"].map((name) => [name, tab(name), { via: "Inspect" }]),
-  ...["All", "Event log", "Logs", "Messages"].map((name) => [name, tab(name), { via: "Events" }]),
-  ...["Timeline", "Metrics"].map((name) => [name, tab(name), { via: "Charts" }]),
-  ["ZooKeeper", tab("ZooKeeper"), { via: ["ZooKeeper scenario", "Inspect"] }],
-  ["Applications", tab("Applications"), { via: ["Streams scenario", "Inspect"] }],
-  ["Schemas", tab("Schemas"), { via: ["run script", "Inspect"] }],
+  ...["records", "groups"].map((name) => [name, tab(name), { via: "Inspect" }]),
+  ["tables", tab("tables"), { via: "Selection" }],
+  ["Selection", css(".drawer .grid th[scope=row] .link"), { via: "Inspect", any: true }],
+  ...["All events", "Event log", "Logs", "Messages"].map((name) => [name, css(".crumbs select"), { via: "Events", act: (_, menu) => menu.selectOption(name) }]),
+  ["metrics", tab("metrics"), { via: "Charts" }],
+  ["add a chart", css("[aria-label='Add a chart']:has(option + option)"), { via: "Charts", act: (_, menu) => menu.selectOption({ index: 1 }) }],
+  ["remove a chart", css(".track .tbtn"), { via: "add a chart" }],
+  ["ZooKeeper", tab("zookeeper"), { via: ["ZooKeeper scenario", "Inspect"] }],
+  ["Applications", tab("applications"), { via: ["Streams scenario", "Inspect"] }],
+  ["Schemas", tab("schemas"), { via: ["run script", "Inspect"] }],
   ["expand the drawer", button("Expand the drawer"), { via: "Inspect", act: andBack(button("Expand the drawer")) }],
   ["close the drawer", button("Close the drawer"), { via: "Inspect" }],
   // Episodes.
@@ -107,11 +111,12 @@ const MOVES = [
   ["history check", inDrawer("Check the history"), { via: "all episodes" }],
   ["explorer", inDrawer("Find what breaks it"), { via: "all episodes" }],
   ["breakpoints", CLOCK, { act: choose("Breakpoints") }],
-  ["rebalance comparison", css("button", "Compare how groups rebalance"), { via: ["Groups", "first scenario"] }],
+  ["protocols", css(".groups button", "Compare protocols"), { via: ["groups", "first scenario"] }],
+  ["protocols: a member joins", inDrawer("A member joins"), { via: "protocols", act: compareProtocols }],
   ["what-if", inDrawer("Try another change"), { via: "What happened" }],
   ["branches", css(".frame:has(.branch-chip) .tempo-button"), { via: "branch", act: choose("Branches") }],
   ["new", tool("Add"), { act: choose("New…") }],
-  ["configs", css(".insp .wide[aria-haspopup=dialog]"), { via: "Selection" }],
+  ["configs", css(".more-pages [aria-label=Configs]"), { via: "Inspect", act: choose("All brokers") }],
   ["import", button("Import a cluster"), { via: "new cluster" }],
   ["export", button("Export as code"), { via: "sessions" }],
   ["script", button("Open a script"), { via: "new cluster" }],
@@ -141,6 +146,10 @@ const MOVES = [
   ["close the card", button("Close the card"), { via: "card" }],
   ["menu", css(".quick [aria-haspopup=menu]"), { via: "card" }],
   ["menu entry", css(".menu .entry"), { via: "menu", any: true }],
+  ["rack card", css(".quick header .link", /^Rack /), { via: "broker's card" }],
+  ["broker's card", css(".frame canvas.has-actions:has(#at-broker-1)"), { via: "first scenario", act: openBrokersCard }],
+  ["legend", css(".legend-button"), { act: openAndClose }],
+  ["branch menu", css(".story > .branch-chip .name"), { via: "branch", act: openAndClose }],
   ["zoom in", button("Zoom in")],
   ["zoom out", button("Zoom out"), { via: "zoom in" }],
 ].map(([name, find, more]) => ({ name, find, via: "sandbox", ...more }));
@@ -151,6 +160,23 @@ function choose(name) {
     await menu.click();
     await button(name)(page.locator(".popup")).click();
   };
+}
+
+async function openBrokersCard(page, canvas) {
+  await select(page, "at-broker-1");
+  await canvas.press("Enter");
+}
+
+async function openAndClose(page, menu) {
+  await menu.click();
+  await page.locator(".popup").waitFor();
+  await page.keyboard.press("Escape");
+}
+
+async function compareProtocols(page, change) {
+  await change.click();
+  await page.locator(".protocol").first().waitFor({ timeout: 120_000 });
+  await page.locator(".trade-off .btn.line").click();
 }
 
 async function search(page, field) {

@@ -35,7 +35,6 @@
 
 use crate::base::SimTime;
 use crate::base::format::format_exact_seconds;
-use crate::base::reports::MemberChange;
 use crate::compare::Sides;
 use crate::forms::Owner;
 use crate::url::{STEPS, parse_time, percent_decode, percent_encode};
@@ -133,12 +132,12 @@ impl Section {
     /// Returns its pages, in display order.
     pub fn tabs(self) -> &'static [Tab] {
         match self {
-            Self::WhatHappened => &[Tab::Episodes],
+            Self::WhatHappened => &[Tab::Episodes, Tab::Protocols],
             Self::Inspect => &[
                 Tab::Inspector,
                 Tab::Tables,
-                Tab::Groups,
                 Tab::Records,
+                Tab::Groups,
                 Tab::ZooKeeper,
                 Tab::Applications,
                 Tab::Schemas,
@@ -156,7 +155,9 @@ pub enum Tab {
     #[default]
     Closed,
     Episodes,
-    /// Leadership over time.
+    /// The changes to a group that the rebalance protocols can be compared on.
+    Protocols,
+    /// Charts, and leadership over time.
     Timeline,
     /// The selection's details.
     Inspector,
@@ -193,6 +194,7 @@ impl Tab {
         match self {
             Self::Closed => "",
             Self::Episodes => "episodes",
+            Self::Protocols => "protocols",
             Self::Timeline => "timeline",
             Self::Inspector => "inspector",
             Self::Events => "events",
@@ -229,8 +231,6 @@ pub enum Dialog {
     Breakpoints,
     /// The search for faults that break the setup.
     Explorer,
-    /// Shows how groups rebalance after this membership change.
-    Rebalancing(MemberChange),
     Branches,
     /// The form for changing the past.
     WhatIf,
@@ -251,7 +251,7 @@ pub enum Dialog {
 }
 
 /// The URL keywords of the dialogs that have no argument.
-const DIALOGS: [(&str, Dialog); 20] = [
+const DIALOGS: [(&str, Dialog); 16] = [
     ("task", Dialog::Task),
     ("keys", Dialog::Keys),
     ("terms", Dialog::Terms),
@@ -261,10 +261,6 @@ const DIALOGS: [(&str, Dialog); 20] = [
     ("judgement", Dialog::HistoryCheck),
     ("breakpoints", Dialog::Breakpoints),
     ("explorer", Dialog::Explorer),
-    ("rebalancing:joins", Dialog::Rebalancing(MemberChange::Joins)),
-    ("rebalancing:leaves", Dialog::Rebalancing(MemberChange::Leaves)),
-    ("rebalancing:dies", Dialog::Rebalancing(MemberChange::Dies)),
-    ("rebalancing:restarts", Dialog::Rebalancing(MemberChange::Restarts)),
     ("branches", Dialog::Branches),
     ("what-if", Dialog::WhatIf),
     ("compare:modes", Dialog::Compare(Sides::Modes)),
@@ -298,7 +294,6 @@ impl Dialog {
             | Self::HistoryCheck
             | Self::Breakpoints
             | Self::Explorer
-            | Self::Rebalancing(_)
             | Self::Branches
             | Self::WhatIf
             | Self::Compare(Sides::Modes)
@@ -313,7 +308,7 @@ impl Dialog {
     fn from_keyword(word: &str) -> Option<Self> {
         let parts: Vec<&str> = word.splitn(3, ':').collect();
         Some(match parts[..] {
-            [kind @ "rebalancing", argument, _] | [kind, argument, ""] => {
+            [kind, argument, ""] => {
                 return Self::from_keyword(&format!("{kind}:{argument}"));
             }
             ["compare", "bet", option] => Self::Compare(Sides::Bet(option.parse().ok()?)),
@@ -397,6 +392,8 @@ impl Route {
             "tab" => self.tab = *Section::ALL.iter().flat_map(|it| it.tabs()).find(|tab| tab.keyword() == value)?,
             "step" if STEPS.contains(&value) => self.step = Some(value.to_owned()),
             "path" if ["core", "build", "run"].contains(&value) => self.path = Some(value.to_owned()),
+            // Released links name a dialog for this.
+            "dialog" if value.starts_with("rebalancing:") => self.tab = Tab::Protocols,
             "dialog" => self.dialog = Some(Dialog::from_keyword(value)?),
             "t" => self.moment = Some(parse_time(value)?),
             "present" => self.present = true,
@@ -486,6 +483,11 @@ mod tests {
         let route = Route { dialog: Some(Dialog::Import), ..View::Sandbox.into() };
         assert_eq!(route.query(), "?sandbox&dialog=import");
         assert_eq!(Route::parse("?sandbox&dialog=import"), route);
+    }
+
+    #[test]
+    fn a_released_link_to_the_rebalance_dialog_opens_its_page() {
+        assert_eq!(Route::parse("?dialog=rebalancing:dies").query(), "?sandbox&tab=protocols");
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Queries to the worker about the current moment, and their cached results.
 
 use super::{Event, Session};
-use crate::base::reports::{HistoryAnalysis, Rebalancing, RunMetrics, Trial, TrialResult};
+use crate::base::reports::{HistoryAnalysis, RunMetrics};
 use crate::base::{EventId, SimTime, TopicPartition};
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -9,7 +9,7 @@ use std::sync::Arc;
 use terrarium_model::forms::{ConfigCatalog, Owner, Settings, Verdict};
 use terrarium_model::inspector::{Dissection, Query, Rebalances, RecordView, Records, Why};
 use terrarium_model::link::requests::{AnalyzeHistory, Ask};
-use terrarium_model::link::{Answer, Instruction, Question};
+use terrarium_model::link::{Answer, Question};
 
 /// The worker's latest response to each kind of query.
 #[derive(Default)]
@@ -30,9 +30,6 @@ pub(super) struct QueryResults {
     /// A list with one item, because a chart takes a list.
     metrics: RefCell<Option<Rc<Vec<RunMetrics>>>>,
     analysis: RefCell<Option<Rc<HistoryAnalysis>>>,
-    /// The membership change being compared, and the results so far.
-    trial: Cell<Option<Trial>>,
-    trial_results: RefCell<Rc<Vec<(Rebalancing, TrialResult)>>>,
     causes_requested_for: Cell<Option<EventId>>,
 }
 
@@ -212,25 +209,5 @@ impl Session {
     pub(super) fn on_analysis(&self, analysis: HistoryAnalysis) {
         self.queries.analysis.replace(Some(Rc::new(analysis)));
         self.emit(&Event::Changed);
-    }
-
-    /// Runs a membership change under each rebalance protocol, in a copy of `group` if there is one.
-    pub(crate) fn run_trial(&self, trial: Trial, group: Option<String>) {
-        self.queries.trial.set(Some(trial));
-        self.queries.trial_results.take();
-        self.send(&Instruction::RunTrial(trial, group));
-    }
-
-    /// Returns the trial's results so far, one per protocol.
-    pub(crate) fn trial_results(&self) -> Rc<Vec<(Rebalancing, TrialResult)>> {
-        self.queries.trial_results.borrow().clone()
-    }
-
-    /// Stores a trial's result for one protocol. Ignores a late result from an earlier trial.
-    pub(super) fn on_trial_result(&self, trial: Trial, protocol: Rebalancing, result: TrialResult) {
-        if self.queries.trial.get() == Some(trial) {
-            Rc::make_mut(&mut self.queries.trial_results.borrow_mut()).push((protocol, result));
-            self.emit(&Event::Changed);
-        }
     }
 }

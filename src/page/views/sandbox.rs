@@ -151,6 +151,13 @@ impl Component for SandboxView {
     fn view(&self, ctx: &Context<Self>) -> Html {
         let (cluster, source) = (&self.cluster, &ctx.props().source);
         cluster.view(|| {
+            // A detour's way back is next to the caption, if the caption has room.
+            let detour = if let Source::Detour(detour) = source { Some(detour) } else { None };
+            let is_drawer_wide = cluster.panels.is_expanded || cluster.section() == Some(Section::Terminal);
+            let has_room = !cluster.route.present
+                && cluster.lab_example().is_none()
+                && cluster.canvas.width >= 1_100.0
+                && !is_drawer_wide;
             let content = match cluster.lab_example() {
                 _ if cluster.route.present => presentation::slide(
                     cluster,
@@ -158,11 +165,11 @@ impl Component for SandboxView {
                     || suggestions::teacher_buttons(cluster),
                 ),
                 Some(example) => lab::lab(cluster, example),
-                None => layout::sandbox(cluster),
+                None => layout::sandbox(cluster, &|| detour.filter(|_| has_room).map(|it| self.banner(it, true))),
             };
             html! {
                 <>
-                    if let Source::Detour(detour) = source { { self.banner(detour) } }
+                    if let Some(detour) = detour.filter(|_| !has_room) { { self.banner(detour, false) } }
                     if let Source::Task(module, file) = source { { task::banner(cluster, *module, file) } }
                     <>{ content }</>
                     if cluster.has_panels() { { cluster.part(Part::Rail, || self.rail(source)) } }
@@ -282,7 +289,7 @@ impl SandboxView {
         cues
     }
 
-    fn banner(&self, detour: &Detour) -> Html {
+    fn banner(&self, detour: &Detour, is_chip: bool) -> Html {
         let Cluster { session, shell, sender, route, .. } = &self.cluster;
         let (detour_session, disabled) = (session.clone(), session.phase() != Phase::Open);
         let keep = shell.callback(move |shell| {
@@ -298,13 +305,12 @@ impl SandboxView {
                 <button class="btn line" onclick={keep} {disabled}>{ "Keep as a session" }</button>
             </>
         };
-        banner(
-            "Detour",
-            &detour.description,
-            buttons,
-            &detour.back,
-            shell.callback(|shell| shell.send(ShellAction::Return)),
-        )
+        let back = shell.callback(|shell| shell.send(ShellAction::Return));
+        if is_chip {
+            detour.chip(buttons, back)
+        } else {
+            banner("Detour", &detour.description, buttons, &detour.back, back)
+        }
     }
 
     /// A phone's play bar has no room for the tabs, and its caption has none for Undo.

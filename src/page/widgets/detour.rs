@@ -3,7 +3,7 @@
 //! The view stays mounted underneath and the detour has its own session, so there's nothing to restore on the way back.
 
 use super::cluster::{Action, Cluster};
-use super::rail::Tool;
+use super::rail::{Dropdown, Tool};
 use super::shell::{Shell, ShellAction};
 use crate::base::SimTime;
 use crate::base::format::format_seconds;
@@ -99,6 +99,22 @@ impl Detour {
             }
         });
         shell.notify("This detour replaced your previous one.".into(), "Undo", restore);
+    }
+
+    /// Renders a compact banner, with its description and its `buttons` in a menu.
+    pub(crate) fn chip(&self, buttons: Html, onclick: Callback<MouseEvent>) -> Html {
+        let face = html! { <>{ icon("flask", 14) }<span>{ "Detour" }</span>{ icon("down", 12) }</> };
+        html! {
+            <section class="detour compact" aria-label="Detour">
+                <p class="vh" role="status">{ &self.description }</p>
+                <div class="branch-chip" title={self.description.clone()}>
+                    <Dropdown name="This detour" class="branch-menu" button_class="name" label="Detour" {face} focus=".branch-menu button">
+                        <p>{ &self.description }</p><footer>{ buttons }</footer>
+                    </Dropdown>
+                </div>
+                <button class="btn primary" {onclick} aria-keyshortcuts="Escape">{ icon("left", 16) }{ &self.back }</button>
+            </section>
+        }
     }
 
     pub(crate) fn origin(&self) -> Route {

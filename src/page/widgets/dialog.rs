@@ -5,7 +5,6 @@ pub(crate) mod configs;
 pub(crate) mod explorer;
 pub(crate) mod export;
 pub(crate) mod import;
-pub(crate) mod rebalancing;
 mod risk;
 pub(crate) mod scenarios;
 pub(crate) mod script;
@@ -87,7 +86,6 @@ pub(crate) fn request_data(dialog: &Dialog, cluster: &Cluster) {
         }
         Dialog::Share => session.request_share_link(),
         Dialog::HistoryCheck => session.request_analysis(),
-        Dialog::Rebalancing(change) => session.run_trial(rebalancing::trial(*change), rebalancing::user_group(cluster)),
         Dialog::Add => session.clear_verdict(),
         Dialog::Configs(owner) => {
             session.clear_verdict();
@@ -159,7 +157,6 @@ fn dialog(dialog: &Dialog, cluster: &Cluster) -> Html {
             html! { <Explorer session={cluster.session.clone()} setup={cluster.session.setup()} progress={cluster.session.search_progress()} {close} /> }
         }
         Dialog::HistoryCheck => guarantees::history_check_dialog(cluster),
-        Dialog::Rebalancing(change) => rebalancing::dialog(*change, cluster),
         Dialog::Add => {
             html! { <AddForm session={cluster.session.clone()} drafts={drafts(cluster)} {verdict} {query} {run} {close} /> }
         }

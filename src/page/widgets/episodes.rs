@@ -4,6 +4,7 @@ mod detail;
 mod diagram;
 mod list;
 mod protocols;
+mod rebalances;
 mod rerun;
 pub(crate) mod slide;
 mod waits;
@@ -13,7 +14,7 @@ use crate::base::{SimDuration, SimTime};
 use crate::widgets::cluster::Cluster;
 use std::rc::Rc;
 use std::sync::Arc;
-use terrarium_model::episode::{EpisodeKey, EpisodeList, Knob, KnobChoice, RerunResult};
+use terrarium_model::episode::{EpisodeKey, EpisodeList, Knob, KnobChoice, Outage, RerunResult};
 use terrarium_model::link::requests::CompareRerun;
 use terrarium_model::picture::Spotlight;
 use terrarium_model::playback::{Goal, Player};
@@ -46,6 +47,9 @@ pub(crate) enum EpisodeAction {
     Try(Box<(Knob, KnobChoice)>),
     /// Rerun it with each of a group's other protocols.
     CompareProtocols(Arc<str>),
+    /// Run this command, let the group react, and then compare its protocols.
+    CompareAfter(Arc<str>, String),
+    AddStaticMembership,
     /// Put the protocol with this branch on the stage.
     ShowProtocol(u32),
     RerunFinished(bool),
@@ -63,6 +67,8 @@ pub(crate) struct State {
     tile: Option<Option<(StallKind, String)>>,
     /// When the user acted, until that action has an episode.
     awaited: Option<SimTime>,
+    /// The group whose protocols to compare, once the history has reached this time.
+    awaited_comparison: Option<(Arc<str>, SimTime)>,
     opened_at_ms: f64,
     rerun: Option<Rerun>,
 }
@@ -72,6 +78,8 @@ struct Rerun {
     /// The parent's episode, and where the user was in that branch.
     original: EpisodeKey,
     playhead: SimTime,
+    /// The outage that was on screen, to show until the rerun has finished.
+    outage: Option<Outage>,
     knob: Knob,
     value: String,
     /// The rerun's branch, once it exists.
@@ -81,7 +89,7 @@ struct Rerun {
     protocols: Option<Protocols>,
 }
 
-/// A comparison of protocols, which reruns them one at a time, from the last to the first.
+/// A comparison of protocols, which reruns them one at a time.
 struct Protocols {
     group: Arc<str>,
     waiting: Vec<KnobChoice>,
@@ -102,6 +110,10 @@ impl Rerun {
 }
 
 impl State {
+    pub(crate) fn shows_list(&self) -> bool {
+        self.shows_list
+    }
+
     pub(crate) fn is_opening(&self) -> bool {
         js_sys::Date::now() - self.opened_at_ms < OPENING_MS
     }
@@ -160,6 +172,12 @@ impl Cluster {
         let open = self.session.branches().open;
         self.episodes.rerun.take_if(|rerun| rerun.branch.is_some() && !rerun.has_branch(open));
 
+        let is_ready = |(_, at): &(Arc<str>, SimTime)| self.episode_list().time >= *at && !self.session.is_playing();
+        if let Some((group, _)) = self.episodes.awaited_comparison.clone().filter(is_ready) {
+            (self.episodes.awaited_comparison, self.episodes.awaited) = (None, None);
+            return self.compare_protocols(group);
+        }
+
         let Some(at) = self.episodes.awaited.filter(|_| !self.sections().is_empty()) else { return };
         let list = self.episode_list();
         if list.entries.iter().any(|entry| entry.last_cause_at == at) {
@@ -185,7 +203,10 @@ impl Cluster {
 
     pub(super) fn handle_episode_action(&mut self, action: EpisodeAction) {
         match action {
-            EpisodeAction::ShowList => self.episodes.shows_list = true,
+            EpisodeAction::ShowList => {
+                self.episodes.shows_list = true;
+                self.open_tab(Tab::Episodes);
+            }
             EpisodeAction::Show(key) => self.episodes.show(key),
             EpisodeAction::Replay(key) => {
                 self.episodes.show(key);
@@ -197,7 +218,18 @@ impl Cluster {
             EpisodeAction::SkipTo(at) => {
                 self.session.advance((at.0 as f64 - self.session.playhead()).max(0.0) / 1e6 + RECOVERY_SECONDS);
             }
-            EpisodeAction::Try(choice) => self.start_rerun(choice.0, choice.1, None),
+            EpisodeAction::Try(choice) => {
+                // A protocol's own setting is tried in that protocol's branch.
+                self.episodes.rerun.take_if(|rerun| rerun.protocols.is_some());
+                self.start_rerun(choice.0, choice.1, None);
+            }
+            EpisodeAction::CompareAfter(group, line) => self.compare_after(group, line),
+            EpisodeAction::AddStaticMembership => {
+                let Some(rerun) = &mut self.episodes.rerun else { return };
+                if let (knob, Some(protocols)) = (rerun.knob.clone(), rerun.protocols.take()) {
+                    self.start_rerun(knob, Knob::static_membership(&protocols.group), Some(protocols));
+                }
+            }
             EpisodeAction::CompareProtocols(group) => self.compare_protocols(group),
             EpisodeAction::ShowProtocol(branch) => self.show_protocol(branch),
             EpisodeAction::RerunFinished(succeeded) => self.finish_rerun(succeeded),
@@ -229,18 +261,20 @@ impl Cluster {
         let Some(what_if) = choice.what_if else { return self.handle_episode_action(EpisodeAction::Keep(false)) };
 
         // Another value for the same episode starts from the original too.
-        let earlier = self.episodes.rerun.take().map(|rerun| (rerun.parent, rerun.original, rerun.playhead));
+        let earlier = self.episodes.rerun.take().map(|it| (it.parent, it.original, it.playhead, it.outage));
         let current = || {
-            let playhead = SimTime(self.session.with_player(Player::now)? as u64);
-            Some((self.session.branches().open, self.episode_list().open.as_ref()?.entry.key, playhead))
+            let (list, playhead) = (self.episode_list(), SimTime(self.session.with_player(Player::now)? as u64));
+            let view = list.open.as_ref()?;
+            Some((self.session.branches().open, view.entry.key, playhead, detail::chosen_outage(self, view).cloned()))
         };
-        let Some((parent, original, playhead)) = earlier.or_else(current) else { return };
+        let Some((parent, original, playhead, outage)) = earlier.or_else(current) else { return };
 
         self.session.start_rerun(parent, what_if);
         self.episodes.rerun = Some(Rerun {
             parent,
             original,
             playhead,
+            outage,
             knob,
             value: choice.label,
             branch: None,
@@ -249,11 +283,21 @@ impl Cluster {
         });
     }
 
+    fn compare_after(&mut self, group: Arc<str>, line: String) {
+        let ready_at = SimTime(self.session.playhead() as u64) + SETTLING_TIME;
+        self.session.set_playing(false);
+        self.session.run_control(&line);
+        self.session.advance(SETTLING_TIME.0 as f64 / 1e6);
+
+        self.episodes = State { awaited_comparison: Some((group, ready_at)), ..State::default() };
+        self.open_tab(Tab::Episodes);
+    }
+
     fn compare_protocols(&mut self, group: Arc<str>) {
         let Some(knob) = self.session.with_player(|player| Knob::protocol(&group, player.scene())).flatten() else {
             return;
         };
-        let mut waiting = Vec::from_iter(knob.choices.iter().filter(|choice| choice.what_if.is_some()).cloned());
+        let mut waiting = Vec::from_iter(knob.choices.iter().rev().filter(|choice| choice.what_if.is_some()).cloned());
         if let Some(choice) = waiting.pop() {
             self.start_rerun(knob, choice, Some(Protocols { group, waiting, finished: Vec::new() }));
         }
@@ -311,7 +355,9 @@ impl Cluster {
 pub(crate) fn panel(cluster: &Cluster, buttons: Html) -> Html {
     let list = cluster.episode_list();
     let open = list.open.as_ref().filter(|_| !cluster.episodes.shows_list);
+    let title = "Compare protocols".to_owned();
     let (causes, body) = match (&cluster.episodes.rerun, open) {
+        _ if cluster.route.tab == Tab::Protocols => (Some(&title), protocols::choices(cluster)),
         (Some(rerun), _) if !cluster.episodes.shows_list => {
             (open.map(|it| &it.entry.causes), rerun::rerun(cluster, rerun))
         }

@@ -8,11 +8,13 @@ pub(crate) mod drawer;
 mod events;
 pub(crate) mod groups;
 pub(crate) mod inspector;
+mod lag;
 pub(crate) mod logs;
 pub(crate) mod metrics;
 pub(crate) mod records;
 pub(crate) mod schemas;
 pub(crate) mod timeline;
+mod tracks;
 pub(crate) mod znodes;
 
 use crate::base::SimTime;
@@ -196,20 +198,21 @@ fn partitions(sender: &Sender, scene: &Scene, filter: &Filter) -> Option<Html> {
         let leader = view.leader.map_or("none".into(), |id| id.to_string());
         let replica = scene.foremost_replica(tp).cloned().unwrap_or_default();
         html! {
-            <tr key={tp.to_string()}>{ row_header(sender, tp.to_string(), Selection::Partition(tp.clone())) }<td class="r">{ leader }</td><td class="r">{ view.leader_epoch }</td>
-                <td class="r">{ format!("{:?}", view.replicas) }</td><td class="r">{ format!("{:?}", view.isr) }</td>
-                <td class="r">{ format!("{:?}", view.elr) }</td><td class="r">{ replica.start }</td>
-                <td class="r">{ replica.hw }</td><td class="r">{ scene.log_end_offset(tp) }</td></tr>
+            <tr key={tp.to_string()}>{ row_header(sender, tp.to_string(), Selection::Partition(tp.clone())) }<td class="r">{ leader }</td>
+                <td class="r">{ format!("{:?}", view.isr) }</td><td class="r">{ replica.hw }</td><td class="r">{ scene.log_end_offset(tp) }</td>
+                <td class="r">{ format!("{:?}", view.replicas) }</td><td class="r">{ format!("{:?}", view.elr) }</td>
+                <td class="r">{ view.leader_epoch }</td><td class="r">{ replica.start }</td></tr>
         }
     };
     let rows = filter.partitions(scene);
     (!rows.is_empty()).then(|| html! {
         <table class="grid">
             <caption>{ caption("Partitions", rows.len()) }</caption>
-            <thead><tr><th scope="col">{ link_terms("Partition") }</th><th scope="col" class="r">{ link_terms("Leader") }</th><th scope="col" class="r">{ term_link("leader epoch", "Epoch") }</th>
-                <th scope="col" class="r">{ link_terms("Replicas") }</th><th scope="col" class="r">{ link_terms("ISR") }</th><th scope="col" class="r">{ link_terms("ELR") }</th>
-                <th scope="col" class="r">{ term_link("log start offset", "Start") }</th><th scope="col" class="r">{ link_terms("HW") }</th>
-                <th scope="col" class="r">{ link_terms("LEO") }</th></tr></thead>
+            <thead><tr>
+                <th scope="col">{ link_terms("Partition") }</th>
+                { for ["Leader", "ISR", "HW", "LEO", "Replicas", "ELR"].map(|name| html! { <th scope="col" class="r">{ link_terms(name) }</th> }) }
+                <th scope="col" class="r">{ term_link("leader epoch", "Epoch") }</th><th scope="col" class="r">{ term_link("log start offset", "Start") }</th>
+            </tr></thead>
             <tbody>{ for rows.into_iter().take(MAX_TABLE_ROWS).map(row) }</tbody>
         </table>
     })

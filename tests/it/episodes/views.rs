@@ -222,7 +222,35 @@ fn a_join_can_be_rerun_with_every_other_protocol() {
 
     let comparison = ProtocolComparison(runs.iter().map(|(name, run)| (*name, run)).collect());
     assert_eq!(comparison.headline(), "Eager paused *all 3 partitions*.");
-    assert_eq!(comparison.detail(), "Cooperative paused 1 and KIP-848 paused 1.");
+    assert_eq!(comparison.detail(), "Cooperative paused 1. KIP-848 paused 1.");
+
+    let first_marker = |index: usize| comparison.markers(&runs[index].1)[0].1;
+    assert_eq!([0, 2].map(first_marker), [Some("JoinGroup"), Some("Heartbeat")]);
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn a_static_members_restart_only_pauses_its_own_partitions() {
+    let (mut branches, view) = after("first", "restart consumer bill-2", 12);
+    let [original, run] = rerun(&mut branches, &view, &Knob::static_membership(&"billing".into())).group.unwrap();
+    assert_eq!((original.paused(), run.lanes.iter().filter(|lane| lane.has_moved()).count()), (3, 0));
+    assert!(run.paused() < 3, "{run:?}");
+}
+
+#[test]
+fn a_harmless_fault_says_why_it_was() {
+    let active = starter("first").open().watch.session().world().active_controller().unwrap();
+    let (_, view) = after("first", &format!("crash controller {}", if active == 101 { 102 } else { 101 }), 3);
+    assert_eq!(view.facts, ["It was a standby, and 2 of 3 controllers are still a majority."]);
+}
+
+#[test]
+fn a_blocked_consumer_still_knows_its_latest_records() {
+    let (branches, _) = after("first", "busy bill-1 1m", 20);
+    let scene = branches.open().watch.stage_scene();
+    let latest = scene.clients[&scene.consumers["bill-1"].host].polled.last().unwrap();
+    assert!(latest.offset < scene.foremost_replica(&latest.partition).unwrap().tail[0].offset);
+    assert_eq!(latest.cell.as_ref().map(|cell| (cell.offset, cell.key.is_some())), Some((latest.offset, true)));
 }
 
 #[test]

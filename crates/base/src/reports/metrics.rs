@@ -121,7 +121,7 @@ impl Unmeasured {
 quantities! {
     /// A value over time.
     Series, 9:
-    Lag "lag" "Group lag" Records,
+    Lag "lag" "Unprocessed records" Records,
     EndToEnd "end-to-end-latency" "End-to-end latency, p99" Time,
     Produce "produce-latency" "Produce latency, p99" Time,
     Acknowledged "acknowledged" "Records acknowledged per second" Rate,

@@ -187,6 +187,12 @@ impl Knob {
         })
     }
 
+    /// Returns the rerun in which a group keeps its protocol, but has static members.
+    pub fn static_membership(group: &Arc<str>) -> KnobChoice {
+        let what_if = WhatIf::setting(SimTime::ZERO, Owner::Group(group.clone()), "group.instance.id", "MEMBER_NAME");
+        KnobChoice { label: "Static membership".into(), hint: "", what_if: Some(what_if) }
+    }
+
     pub fn takes_any_number(&self) -> bool {
         self.number.is_some()
     }

@@ -1,18 +1,27 @@
 //! Compares one rebalance under each protocol: which partitions paused, and for how long.
 
-use crate::base::format::{count, format_seconds, list};
-use crate::base::reports::{Episode, EpisodeSubject};
+use crate::base::format::{count, format_seconds};
+use crate::base::reports::{Episode, EpisodeSubject, Exchange, Stall};
 use crate::base::{SimDuration, SimTime, Sort, TopicPartition};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 const MAX_LANES: usize = 6;
 
+/// API keys.
+const JOIN_GROUP: i16 = 11;
+const CONSUMER_GROUP_HEARTBEAT: i16 = 68;
+
+/// Requests that are closer together share a marker.
+const SAME_ROUND: SimDuration = SimDuration::from_millis(300);
+
 /// How one episode went for one group.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct GroupRun {
     /// One for each of the group's partitions, in order.
     pub lanes: Vec<Lane>,
+    /// The requests that started a round or moved a partition, in order.
+    pub requests: Vec<(SimTime, String)>,
     /// An episode only counts them for all groups together, so this is `None` if it affected several.
     pub duplicates: Option<u64>,
 }
@@ -53,6 +62,7 @@ impl GroupRun {
         };
         Self {
             lanes: partitions.into_iter().map(lane).collect(),
+            requests: decisive_requests(stalls()),
             duplicates: episode.filter(is_only_group).map(|episode| episode.harm.duplicates),
         }
     }
@@ -74,6 +84,19 @@ impl GroupRun {
             Some(duplicates) => format!("{pauses} · {}", count(duplicates as i64, "duplicate")),
         }
     }
+}
+
+/// Returns the first JoinGroup of each round, or the heartbeats that revoked and assigned partitions.
+fn decisive_requests<'a>(stalls: impl Iterator<Item = &'a Stall>) -> Vec<(SimTime, String)> {
+    let mut requests =
+        Vec::from_iter(stalls.flat_map(|stall| &stall.milestones).filter_map(|milestone| match milestone.exchange? {
+            Exchange { api: JOIN_GROUP, request, .. } => Some((request.sent_at, "JoinGroup".to_owned())),
+            Exchange { api: CONSUMER_GROUP_HEARTBEAT, request, .. } => Some((request.sent_at, "Heartbeat".to_owned())),
+            _ => None,
+        }));
+    requests.order();
+    requests.dedup_by(|later, earlier| later.0.since(earlier.0) < SAME_ROUND);
+    requests
 }
 
 impl Lane {
@@ -103,11 +126,11 @@ impl ProtocolComparison<'_> {
 
     /// Says how many partitions the other protocols paused.
     pub fn detail(&self) -> String {
-        let phrase = |(name, run): &(&str, &GroupRun)| match run.paused() {
-            0 => format!("{name} paused none"),
-            paused => format!("{name} paused {paused}"),
+        let sentence = |(name, run): &(&str, &GroupRun)| match run.paused() {
+            0 => format!("{name} paused none."),
+            paused => format!("{name} paused {paused}."),
         };
-        format!("{}.", list(self.0[1..].iter().map(phrase), "and"))
+        Vec::from_iter(self.0[1..].iter().map(sentence)).join(" ")
     }
 
     /// Returns the partitions to draw for every protocol. If there are too many, the ones that moved are kept.
@@ -120,6 +143,21 @@ impl ProtocolComparison<'_> {
         partitions.truncate(MAX_LANES);
         partitions.order();
         partitions
+    }
+
+    /// Returns a run's markers as fractions of the axis. One that is too close to the previous label has none.
+    pub fn markers<'r>(&self, run: &'r GroupRun) -> Vec<(f64, Option<&'r str>)> {
+        const LABEL_WIDTH: f64 = 0.2;
+        let (start, end) = self.period();
+
+        let mut labeled_at = f64::MIN;
+        let marker = |(at, label): &'r (SimTime, String)| {
+            let x = at.since(start).0 as f64 / end.since(start).0 as f64;
+            let has_room = x - labeled_at >= LABEL_WIDTH;
+            labeled_at = if has_room { x } else { labeled_at };
+            (x, has_room.then_some(&**label))
+        };
+        run.requests.iter().filter(|(at, _)| (start..end).contains(at)).map(marker).collect()
     }
 
     /// Returns the time axis that they share. It leaves room for the owners' names on both sides of the pauses.

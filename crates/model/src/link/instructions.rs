@@ -2,7 +2,7 @@
 
 use super::{Entry, SetUp};
 use crate::base::SimTime;
-use crate::base::reports::{Options, Trial};
+use crate::base::reports::Options;
 use crate::compare::{BranchEdit, PairRequest, WhatIf};
 use crate::playback::Goal;
 use serde::{Deserialize, Serialize};
@@ -70,8 +70,6 @@ pub enum Instruction {
     EditBranch(BranchEdit),
     /// Controls the side-by-side view of two histories.
     Pair(PairRequest),
-    /// Simulates one group change under each rebalance protocol, with a copy of this group if possible.
-    RunTrial(Trial, Option<String>),
     /// Searches for faults that break a setup. The worker does nothing else.
     Explore {
         setup: SetUp,

@@ -2,7 +2,7 @@
 
 use super::{CommandRejection, LessonDetails, Notice, Opened, SaveStatus, SavedSessionEntry};
 use crate::base::SimTime;
-use crate::base::reports::{Progress, Rebalancing, Trial, TrialResult};
+use crate::base::reports::Progress;
 use crate::compare::{BranchList, PairResponse};
 use crate::lesson::{DraftProblem, DraftReport, OptionVariant, ResolvedLesson};
 use crate::playback::{Goal, Position, SeekResult, StageFrame, Undoable};
@@ -77,8 +77,6 @@ pub enum Notification {
         mark: Option<Mark>,
     },
     Notice(Notice),
-    /// How a group handled the change in the latest trial.
-    TrialFinished(Trial, Rebalancing, Box<TrialResult>),
     /// The current breakpoints.
     Breakpoints(Vec<String>),
     /// The explorer's progress.

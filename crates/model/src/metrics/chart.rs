@@ -57,7 +57,7 @@ impl Axes {
         let note = match quantity.unit {
             _ if self.is_logarithmic => " (log scale)",
             _ if self.is_clipped => " (bursts cut off)",
-            Unit::Records => " (records)",
+            Unit::Records if !quantity.label.ends_with("records") => " (records)",
             _ => "",
         };
         format!("{}{note}", quantity.label)

@@ -225,7 +225,10 @@ fn draw_recent_records(sketch: &mut Sketch, view: &View, client: &Client, area: 
         for (n, record) in records.iter().enumerate() {
             let is_done = (records.len() - n) as u64 > knowledge.backlog;
             let size = size * (0.5 + 0.5 * view.ease(Some(record.at), 0.25));
-            let cell = view.cell(&record.partition, record.offset);
+            let is_stored = view.scene.foremost_replica(&record.partition).is_some_and(|log| {
+                log.start <= record.offset && log.tail.len() == crate::scene::TAIL && record.offset < log.tail[0].offset
+            });
+            let cell = view.cell(&record.partition, record.offset).or(record.cell.as_ref().filter(|_| is_stored));
             let is_same = |other: &ConsumedRecord| {
                 (other.offset, &other.partition) == (record.offset, &record.partition) && other.at >= record.at
             };

@@ -562,7 +562,9 @@ impl<'a> Layout<'a> {
             bar.first_offset =
                 (end + 1.0 - bar.slots).max(0.0).min(super::shares::first_offset(view, bar.partition.tp, bar.slots));
             // A replica that has fallen out of this window shows its own last records, or it would look wiped.
-            if (bar.has_offsets || !view.is_broker_up(bar.broker))
+            let is_out_of_sync =
+                view.scene.partitions.get(bar.partition.tp).is_some_and(|it| !it.isr.contains(&bar.broker));
+            if (bar.has_offsets || !view.is_broker_up(bar.broker) || is_out_of_sync)
                 && *log_end <= bar.first_offset
                 && bar.first_offset > 0.0
             {

@@ -8,7 +8,7 @@ use super::shapes::{Align, Point, Shape};
 use super::sketch::{Rank, Sketch, Text, glyph};
 use super::view::{ClientGroup, View};
 use crate::base::TopicPartition;
-use crate::scene::{Change, ReplicaView};
+use crate::scene::{Change, GroupState, ReplicaView};
 use crate::stage::Rect;
 
 const GAP: f64 = 7.0;
@@ -134,8 +134,11 @@ pub(super) fn draw_offsets_and_lag(sketch: &mut Sketch, view: &View, bar: &LogBa
             sketch.add_to_legend(Mark::Committed);
         }
     }
-    if !view.is_single_partition && !view.has_numbers() && replica.leo - replica.hw > 3 && view.is_broker_up(bar.broker)
-    {
+
+    // A few records are always on their way to the followers, but not if one of those is down.
+    let is_held_back = view.scene.partitions.get(tp).is_some_and(|it| it.isr.iter().any(|id| !view.is_broker_up(*id)));
+    let has_unreadable = replica.leo - replica.hw > if is_held_back { 0 } else { 3 };
+    if !view.is_single_partition && !view.has_numbers() && has_unreadable && view.is_broker_up(bar.broker) {
         // Lag counts up to the high watermark, so the numbers wouldn't add up without it.
         let is_readable = view.cast.from_outside || view.leads(tp, bar.broker);
         // A group can commit any offset, so a commit past the high watermark implies a fall only after an election.
@@ -183,7 +186,12 @@ fn lag_text(view: &View, bar: &LogBar, replica: &ReplicaView, has_room: bool) ->
     let tp = bar.partition.tp;
     let label = |words: &str| Text::new(words, Rank::Status).term("lag").exempt_from_limit();
     let featured = featured_group(view, bar, replica);
-    if view.scene.partitions.get(tp).is_some_and(|partition| partition.leader.is_none()) {
+
+    // Only a coordinator knows its groups' committed offsets.
+    let mut groups = view.client_groups.iter().filter_map(|it| view.scene.groups.get(it.id.as_ref()?));
+    let has_no_coordinator =
+        has_commits(view) && featured.is_none() && groups.any(|it| it.state == GroupState::Unknown);
+    if has_no_coordinator || view.scene.partitions.get(tp).is_some_and(|partition| partition.leader.is_none()) {
         let has_consumer = featured.is_some() || consumer_positions(view, tp).next().is_some();
         return has_consumer.then(|| label(if has_room { "lag unknown" } else { "lag ?" }));
     }

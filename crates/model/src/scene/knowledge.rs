@@ -89,6 +89,8 @@ pub struct ConsumedRecord {
     pub restarts: u32,
     /// The group that processed it. A restart can move a consumer to another group.
     pub group: Option<Arc<str>>,
+    /// The record itself, for the latest polled ones. A log's tail moves on while a consumer is stuck.
+    pub cell: Option<super::Cell>,
 }
 
 /// What a replica knows that isn't in its log.

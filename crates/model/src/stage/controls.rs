@@ -223,3 +223,19 @@ fn scissors(scene: &Scene, selected: (&Selection, Rect), peer: (&Selection, Rect
     let x = if selected.1.right() <= area.x { area.x - 16.0 } else { area.right() + 14.0 };
     Some((Button::Scissors { command, is_cut }, square(x, area.bottom() - (area.h * 0.3).max(size / 2.0), size)))
 }
+
+/// Returns the changes to a group that start a rebalance, or nothing if it has no running members to copy.
+pub fn member_changes(scene: &Scene, group: &Arc<str>) -> Vec<Command> {
+    let running = group_hosts(scene, group).filter(|(_, host)| host.process == Process::Running);
+    let names = Vec::from_iter(running.map(|(_, host)| &host.name));
+    let (Some(name), (_, _, Some(more))) = (names.last(), size_commands(scene, group)) else { return Vec::new() };
+
+    let change = |label: &str, line: String| Command { label: label.into(), line };
+    let mut changes =
+        vec![change("A member joins", more.line), change("A member restarts", format!("restart consumer {name}"))];
+    if names.len() > 1 {
+        changes.push(change("A member leaves", format!("close {name}")));
+        changes.push(change("A member crashes", format!("crash consumer {name}")));
+    }
+    changes
+}

@@ -4,6 +4,9 @@
 use crate::client::{ConfigError, ConsumerChanges, ConsumerConfig, ProducerChanges};
 use crate::sim::Command;
 
+/// The `group.instance.id` that stands for each consumer's own name, since no two members can share one.
+const MEMBER_NAME: &str = "MEMBER_NAME";
+
 /// The name of a client or a group, and the settings to change.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Override {
@@ -31,6 +34,9 @@ impl Override {
                 // Unlike a restart, this keeps a planned crash.
                 let changes = ConsumerChanges { dies: changes.dies.or(config.application.dies), ..changes.clone() };
                 **config = config.with_changes(&changes)?;
+                if config.group_instance_id.as_deref() == Some(MEMBER_NAME) {
+                    config.group_instance_id = Some(name.as_str().into());
+                }
                 if let Some(new) = changes.reads(Some(reads), config)? {
                     *reads = new;
                 }

@@ -87,7 +87,7 @@ fn describe_successors(track: &Track, broker: i32, at: SimTime, now: SimTime) ->
         };
         let partitions = name_or_count(takeovers.iter().map(|it| it.0), "partition");
         let delay = format_duration(takeovers.iter().map(|it| it.2).max().unwrap_or(at).since(at));
-        sentences.push(format!("{new_leaders} took over {partitions}, {delay} after broker {broker} crashed."));
+        sentences.push(format!("{new_leaders} took over {partitions}, {delay} after broker {broker} went down."));
         sentences.extend((!reason.is_empty()).then(|| reason.clone()));
     }
     if !misled.is_empty() {

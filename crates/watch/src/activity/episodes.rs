@@ -30,6 +30,9 @@ const MAX_EXTENSION_SECONDS: u64 = 60;
 /// The same for idle times, which can last for minutes.
 const MAX_IDLE_EXTENSION_SECONDS: u64 = 15;
 
+/// Two heartbeats at the default interval.
+const MAX_HANDOVER: SimDuration = SimDuration::from_secs(10);
+
 /// The most idle times that an episode shows.
 const MAX_IDLE_TIMES: usize = 4;
 
@@ -121,7 +124,10 @@ fn group_run(track: &Track, group: &str, episode: Option<&Episode>, start: SimTi
         let earlier = track.chronicle.assignments_of(group).iter().rev().filter(|it| it.at <= at);
         earlier.filter_map(|it| it.assigned.as_deref()).next().unwrap_or_default()
     };
-    GroupRun::new(&group.into(), episode, [owners(start), owners(ends.max().unwrap_or(start))], now)
+
+    // A handover that was too quick to be a stall has no end.
+    let end = ends.max().unwrap_or(start + MAX_HANDOVER);
+    GroupRun::new(&group.into(), episode, [owners(start), owners(end)], now)
 }
 
 /// Runs a copy of a session until at least `end`, and then for as long as a client is stalled or idle.

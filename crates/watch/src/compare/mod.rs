@@ -68,7 +68,7 @@ impl Pair {
             tracks[0].end().max(tracks[1].end()).max(first.map_or(fork, |it| fork + settling_time(it.statement())));
         let mut sides = [0, 1].map(|n| Side {
             name: tracks[n].branch.name.clone(),
-            change: describe_extra_commands(&diverging[n], &diverging[1 - n]),
+            change: describe_extra_commands(&tracks[n], &diverging[n], &diverging[1 - n]),
             end,
             ..Side::default()
         });
@@ -301,11 +301,16 @@ fn commands_only_in<'a>(commands: &'a [IssuedCommand], other: &[IssuedCommand]) 
 }
 
 /// Summarizes the result of [`commands_only_in`] in a few words.
-fn describe_extra_commands(commands: &[IssuedCommand], other: &[IssuedCommand]) -> String {
+fn describe_extra_commands(track: &Track, commands: &[IssuedCommand], other: &[IssuedCommand]) -> String {
+    let actions = crate::activity::actions(track.watch.full_session());
+    let describe = |command: &IssuedCommand| {
+        let action = actions.iter().find(|action| (action.at, &action.line) == (command.at, &command.line));
+        action.map_or(&command.line, |action| &action.label).clone()
+    };
     match commands_only_in(commands, other)[..] {
         [] => String::new(),
-        [only] => only.line.clone(),
-        [first, ref rest @ ..] => format!("{} and {} more", first.line, rest.len()),
+        [only] => describe(only),
+        [first, ref rest @ ..] => format!("{} and {} more", describe(first), rest.len()),
     }
 }
 

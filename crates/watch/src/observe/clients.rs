@@ -64,7 +64,7 @@ impl History {
     }
 
     fn handled(&self, partition: &TopicPartition, offset: i64, at: SimTime) -> ConsumedRecord {
-        ConsumedRecord { partition: partition.clone(), offset, at, restarts: self.restarts, group: None }
+        ConsumedRecord { partition: partition.clone(), offset, at, restarts: self.restarts, group: None, cell: None }
     }
 }
 
@@ -241,6 +241,13 @@ fn push_run(
     history.drain(..history.len().saturating_sub(RECORD_HISTORY_LEN));
 }
 
+/// Reads a consumed record from the first in-sync replica that has it.
+fn read_cell(world: &World, record: &ConsumedRecord) -> Option<terrarium_model::scene::Cell> {
+    let partition = world.partition(&record.partition)?;
+    let mut logs = partition.isr.iter().filter_map(|id| world.replica(*id, &record.partition));
+    logs.find_map(|log| super::cells_between(world, log, record.offset..record.offset + 1).pop())
+}
+
 /// The counters of a client that can change without a trace event.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Counters {
@@ -324,7 +331,7 @@ impl Observer {
                 .polled
                 .iter()
                 .skip(history.polled.len().saturating_sub(MAX_RECENT_RECORDS))
-                .cloned()
+                .map(|record| ConsumedRecord { cell: read_cell(world, record), ..record.clone() })
                 .collect(),
             processed: processed.iter().take(processed.len().saturating_sub(pending)).cloned().collect(),
             group,

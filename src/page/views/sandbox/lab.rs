@@ -33,7 +33,7 @@ pub(super) fn lab(cluster: &Cluster, example: &str) -> Html {
                     { missing_notice() }
                 }
             </section>
-            { layout::stage_and_drawer(cluster) }
+            { layout::stage_and_drawer(cluster, &|| None) }
         </div>
     }
 }

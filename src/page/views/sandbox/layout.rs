@@ -15,19 +15,20 @@ use terrarium_model::route::{Dialog, View};
 use terrarium_model::scenarios::Scenario;
 use yew::prelude::*;
 
-pub(crate) fn sandbox(cluster: &Cluster) -> Html {
+/// `detour` renders the chip that goes next to the caption.
+pub(crate) fn sandbox(cluster: &Cluster, detour: &dyn Fn() -> Option<Html>) -> Html {
     let class = classes!(drawer::frame_classes(cluster), cluster.route.embed.then_some("embedded"));
-    html! { <div key="sandbox" {class} translate="no">{ stage_and_drawer(cluster) }</div> }
+    html! { <div key="sandbox" {class} translate="no">{ stage_and_drawer(cluster, detour) }</div> }
 }
 
 /// The caption, the stage, the play bar, and the drawer.
-pub(crate) fn stage_and_drawer(cluster: &Cluster) -> Html {
+pub(crate) fn stage_and_drawer(cluster: &Cluster, detour: &dyn Fn() -> Option<Html>) -> Html {
     let upper = || {
         html! {
             <>
                 { context_bar(cluster) }
                 { cluster.notices() }
-                { caption::caption(cluster, status(cluster)) }
+                { caption::caption(cluster, html! { <>{ detour() }{ status(cluster) }</> }) }
                 { stage::stage(cluster) }
                 if cluster.route.view == View::Sandbox && cluster.is_sandbox { { suggestions::greeting(cluster) } }
                 { stage::hint(cluster) }

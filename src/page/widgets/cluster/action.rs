@@ -44,6 +44,8 @@ pub(crate) enum Action {
     Episode(EpisodeAction),
     /// Make the step buttons move by single events (`true`), or by notable ones.
     StepEveryEvent(bool),
+    /// Add a chart to the Charts tab, or remove it.
+    ToggleChart(crate::base::reports::Series),
     Suggest(Suggestion),
     /// Save the stage as an image or a video.
     Export(ExportAction),

@@ -1,9 +1,10 @@
 //! The state of the drawer and the clock's menu. The drawer's page is part of the route.
 
+use crate::base::reports::Series;
 use crate::widgets::cluster::Cluster;
 use terrarium_model::route::{Section, Tab, View};
 
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug)]
 pub(crate) struct Panels {
     /// Whether the user has enlarged the drawer.
     pub(crate) is_expanded: bool,
@@ -11,6 +12,15 @@ pub(crate) struct Panels {
     pub(crate) was_closed: bool,
     /// Whether the step buttons move by single events instead of notable ones.
     pub(crate) steps_every_event: bool,
+    /// Whether the Charts tab shows each series.
+    pub(crate) charts: [bool; Series::ALL.len()],
+}
+
+impl Default for Panels {
+    fn default() -> Self {
+        let charts = Series::ALL.map(|series| matches!(series, Series::Acknowledged | Series::Lag));
+        Self { is_expanded: false, was_closed: false, steps_every_event: false, charts }
+    }
 }
 
 impl Cluster {

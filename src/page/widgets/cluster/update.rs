@@ -18,7 +18,7 @@ use terrarium_model::forms::{Addition, Draft};
 use terrarium_model::lesson::Step;
 use terrarium_model::link::{Instruction, Question};
 use terrarium_model::playback::{Goal, Player};
-use terrarium_model::route::{Dialog, Tab, View};
+use terrarium_model::route::{Dialog, Section, Tab, View};
 use terrarium_model::stage::cards::settings_owner;
 use terrarium_model::stage::controls::remove_member_command;
 
@@ -113,7 +113,11 @@ impl Cluster {
             Action::Play(on) => self.session.set_playing(on),
             Action::Select(action) => self.handle_select_action(action),
             Action::Terminal(action) => self.handle_terminal_action(action),
-            Action::Episode(action) => self.handle_episode_action(action),
+            Action::Episode(action) => {
+                self.handle_episode_action(action);
+                self.request_tab_data();
+            }
+            Action::ToggleChart(series) => self.panels.charts[series as usize] ^= true,
             Action::StepEveryEvent(is_on) => self.panels.steps_every_event = is_on,
             Action::Suggest(suggestion) => self.suggest(suggestion),
             Action::Export(action) => {
@@ -139,7 +143,7 @@ impl Cluster {
             }
             Action::Group(group) => {
                 self.selection.group = Some(group);
-                self.show_tab(Tab::Groups);
+                self.request_tab_data();
             }
             Action::ExpandPanel(tall) => {
                 self.panels.is_expanded = tall;
@@ -293,10 +297,12 @@ impl Cluster {
     }
 
     fn request_tab_data(&self) {
-        if self.route.tab == Tab::Metrics {
+        if self.section() == Some(Section::Charts) {
             self.session.send_query(Question::Metrics);
         }
-        if let Some(group) = groups::selected_group(self).filter(|_| self.route.tab == Tab::Groups) {
+        let lists_episodes =
+            self.route.tab == Tab::Episodes && (self.episodes.shows_list() || self.episode_list().open.is_none());
+        if let Some(group) = groups::selected_group(self).filter(|_| lists_episodes) {
             self.session.send_query(Question::Rebalances(group));
         }
     }

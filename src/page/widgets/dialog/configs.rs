@@ -65,7 +65,7 @@ pub(crate) fn configs(props: &Props) -> Html {
     };
     let catalogs = props.catalog.iter().filter(|catalog| catalog.owner == props.owner);
     let matches_filter =
-        |config: &&KnownConfig| config.name.contains(filter.trim()) || unapplied(props, &edited) == Some(&config.name);
+        |config: &&KnownConfig| config.name.contains(filter.trim()) || unapplied(&edited) == Some(&config.name);
     let mut configs: Vec<&KnownConfig> = catalogs.flat_map(|catalog| &catalog.configs).filter(matches_filter).collect();
     configs.order_by_key(|config| {
         (
@@ -85,9 +85,11 @@ pub(crate) fn configs(props: &Props) -> Html {
         </div>
     };
     let close = props.close.reform(|_: MouseEvent| ());
+    let is_invalid = props.verdict.as_ref().is_some_and(|verdict| verdict.wrong.is_some());
+    let advice = if is_invalid { "Fix the value of" } else { "Click Set to apply" };
     let buttons = html! {
         <>
-            if let Some(name) = unapplied(props, &edited) { <p class="q" role="status">{ format!("Click Set to apply {name}, or clear its field.") }</p> }
+            if let Some(name) = unapplied(&edited) { <p class="q" role="status">{ format!("{advice} {name}, or clear its field.") }</p> }
             <button class="btn line first" onclick={close}>{ "Close" }</button>
         </>
     };
@@ -123,11 +125,9 @@ fn run_and_refresh(props: &Props) -> Callback<String> {
 
 type Edited = UseStateHandle<Option<(String, String)>>;
 
-/// Returns the config whose new value is waiting for the Set button. Typing in another field would discard that value.
-fn unapplied<'a>(props: &Props, edited: &'a Edited) -> Option<&'a str> {
-    let (name, value) = edited.as_ref()?;
-    let is_invalid = props.verdict.as_ref().is_some_and(|verdict| verdict.wrong.is_some());
-    (!value.is_empty() && !is_invalid).then_some(name)
+/// Returns the config whose new value hasn't been set. Typing in another field would discard that value.
+fn unapplied(edited: &Edited) -> Option<&str> {
+    edited.as_ref().filter(|(_, value)| !value.is_empty()).map(|(name, _)| &**name)
 }
 
 fn row(props: &Props, current: &Settings, config: &KnownConfig, edited: &Edited, submitted: &Edited) -> Html {
@@ -164,7 +164,7 @@ fn row(props: &Props, current: &Settings, config: &KnownConfig, edited: &Edited,
             submitted.set(Some(pair.clone()).filter(|(_, value)| !value.is_empty()));
         })
     };
-    let disabled = unapplied(props, edited).is_some_and(|other| other != name);
+    let disabled = unapplied(edited).is_some_and(|other| other != name);
     let text_is_empty = text.is_empty();
     let inherited = current.under.get(name);
     let placeholder = inherited.map(|(v, _)| v.to_string()).or_else(|| config.default.clone()).unwrap_or_default();

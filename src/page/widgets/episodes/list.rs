@@ -50,6 +50,7 @@ pub(super) fn list(cluster: &Cluster, list: &EpisodeList) -> Html {
             if cluster.has_panels() {
                 { why(cluster) }
                 <div class="button-row">{ try_another(cluster) }</div>
+                { super::rebalances::rebalances(cluster) }
                 { guarantees::summary(cluster) }
             }
         </>

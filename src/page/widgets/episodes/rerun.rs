@@ -2,6 +2,7 @@
 
 use super::waits::{self, Values};
 use super::{EpisodeAction, Rerun, detail, diagram, protocols};
+use crate::base::SimDuration;
 use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::stage::caption::render_caption;
 use crate::widgets::text::plain_prose;
@@ -29,7 +30,10 @@ pub(super) fn summary(cluster: &Cluster, rerun: &Rerun) -> Html {
         None => html! {
             <>
                 <h2 class="rerun-tone" role="status">{ render_caption(&format!("Rerunning with *{}*…", rerun.value)) }</h2>
-                <progress aria-label="Rerun"></progress>
+                <div class="both">
+                    if let Some(outage) = &rerun.outage { { bar_row(cluster, "Original", Some(outage), outage.length) } }
+                    <span>{ "Rerun" }</span><progress aria-label="Rerun"></progress>
+                </div>
                 <div class="button-row"><button class="btn line" onclick={back}>{ "Cancel" }</button></div>
             </>
         },
@@ -68,10 +72,11 @@ fn length_text(outage: Option<&Outage>) -> String {
 
 fn bars(cluster: &Cluster, original: &Outage, rerun: Option<&Outage>) -> Html {
     let total = original.length.max(rerun.map(|it| it.length).unwrap_or_default());
-    let row = |name: &'static str, outage: Option<&Outage>| {
-        html! { <><span>{ name }</span><div>{ outage.map(|it| waits::bar(cluster, it, total, false)) }</div><b>{ length_text(outage) }</b></> }
-    };
-    html! { <div class="both">{ row("Original", Some(original)) }{ row("Rerun", rerun) }</div> }
+    html! { <div class="both">{ bar_row(cluster, "Original", Some(original), total) }{ bar_row(cluster, "Rerun", rerun, total) }</div> }
+}
+
+fn bar_row(cluster: &Cluster, name: &'static str, outage: Option<&Outage>, total: SimDuration) -> Html {
+    html! { <><span>{ name }</span><div>{ outage.map(|it| waits::bar(cluster, it, total, false)) }</div><b>{ length_text(outage) }</b></> }
 }
 
 pub(super) fn trade_off(cluster: &Cluster, rerun: &Rerun) -> Html {

@@ -1,24 +1,29 @@
 //! The drawer next to the stage, and its five tabs in the play bar.
 
 use super::records::Browser;
-use super::{applications, branches, groups, inspector, metrics, timeline};
+use super::{applications, groups, inspector, metrics, tracks};
 use crate::base::TopicPartition;
 use crate::browser::dom;
 use crate::browser::icons::icon;
 use crate::widgets::cluster::parts::Part;
 use crate::widgets::cluster::{Action, Cluster};
+use crate::widgets::rail::Dropdown;
 use crate::widgets::stage::playbar::playbar;
 use crate::widgets::stage::selection::SelectAction;
 use crate::widgets::terminal::{self, TerminalAction};
 use crate::widgets::{episodes, panels};
 use std::cell::Cell;
-use terrarium_model::forms::free_client;
-use terrarium_model::route::{Section, Tab};
-use web_sys::HtmlElement;
+use terrarium_model::forms::{Owner, free_client, group_hosts};
+use terrarium_model::route::{Dialog, Section, Tab};
+use terrarium_model::scene::is_system_topic;
+use web_sys::{HtmlElement, HtmlSelectElement};
 use yew::prelude::*;
 
 /// In a narrower window, the drawer is below the stage.
 const MIN_SIDE_BY_SIDE_WIDTH: f64 = 900.0;
+
+/// The other topics' configs are on their partitions' pages.
+const MAX_CONFIG_OWNERS: usize = 24;
 
 thread_local! {
     /// The element in the drawer that had the focus before the latest rendering.
@@ -27,20 +32,20 @@ thread_local! {
 
 fn label(tab: Tab) -> &'static str {
     match tab {
-        Tab::Closed | Tab::Episodes => "What happened",
-        Tab::Timeline => "Timeline",
+        Tab::Closed | Tab::Episodes | Tab::Protocols => "What happened",
+        Tab::Timeline => "Charts",
         Tab::Inspector => "Selection",
-        Tab::Events => "All",
+        Tab::Events => "All events",
         Tab::Log => "Event log",
         Tab::Logs => "Logs",
         Tab::Messages => "Messages",
         Tab::ZooKeeper => "ZooKeeper",
-        Tab::Groups => "Groups",
+        Tab::Groups => "Groups and offsets",
         Tab::Applications => "Applications",
         Tab::Records => "Records",
         Tab::Schemas => "Schemas",
-        Tab::Metrics => "Metrics",
-        Tab::Tables => "Tables",
+        Tab::Metrics => "All metrics",
+        Tab::Tables => "Cluster",
         Tab::Terminal => "Terminal",
     }
 }
@@ -141,11 +146,7 @@ fn paged(cluster: &Cluster, section: Section) -> Html {
     let pages = pages(cluster, section);
     let shown = if pages.contains(&cluster.route.tab) { cluster.route.tab } else { pages[0] };
     let content = match shown {
-        Tab::Timeline => {
-            let layout = timeline::compute_layout(cluster);
-            let layout = layout.as_ref();
-            html! { <>{ timeline::timeline_scrubber(cluster, layout) }{ branches::lines(cluster, layout) }{ timeline::lanes(layout) }</> }
-        }
+        Tab::Timeline => tracks::tracks(cluster),
         Tab::Events => super::events::events(cluster),
         Tab::Log => panels::event_log(cluster),
         Tab::Logs => super::logs::tab(cluster),
@@ -158,15 +159,91 @@ fn paged(cluster: &Cluster, section: Section) -> Html {
         Tab::Metrics => metrics::metrics(cluster),
         Tab::Tables => panels::tables(cluster),
         Tab::Inspector => inspector::inspector(cluster),
-        Tab::Closed | Tab::Episodes | Tab::Terminal => Html::default(),
+        Tab::Closed | Tab::Episodes | Tab::Protocols | Tab::Terminal => Html::default(),
     };
+
+    // A tab's first page lists its other pages. The Events tab's pages are just its sources, so they get a menu.
+    let home = if section == Section::Inspect { Tab::Tables } else { pages[0] };
+    let lists_pages = section != Section::Events && (shown == home || shown == Tab::Inspector);
+    let others = pages.iter().filter(|tab| lists_pages && ![home, Tab::Inspector].contains(tab));
+
     let class = classes!("panel", (shown == Tab::Inspector).then_some("insp"));
     html! {
         <>
-            <header>{ page_tabs(cluster, &pages, shown) }{ corner_buttons(cluster) }</header>
+            <header class="paged">
+                if section == Section::Events { { page_menu(cluster, &pages, shown) } } else { { breadcrumbs(cluster, home, shown) } }
+                if shown == Tab::Timeline { { tracks::chart_menu(cluster) } }
+                { corner_buttons(cluster) }
+            </header>
             <h2 class="vh">{ label(shown) }</h2>
-            <div {class} role="tabpanel" id="panel" aria-labelledby={page_id(shown)} tabindex="0">{ content }</div>
+            <div key={shown.keyword()} {class} id="panel" role="group" aria-label={label(shown)} tabindex="0">
+                { content }
+            </div>
+            if lists_pages {
+                <nav class="more-pages" aria-label="More pages">
+                    { for others.map(|tab| page_button(cluster, *tab, icon("right", 14))) }
+                    if section == Section::Inspect { { configs(cluster) } }
+                </nav>
+            }
         </>
+    }
+}
+
+fn page_button(cluster: &Cluster, tab: Tab, icon: Html) -> Html {
+    html! { <button data-page={tab.keyword()} onclick={cluster.sender.callback(move |_| Action::Tab(tab))}>{ label(tab) }{ icon }</button> }
+}
+
+fn breadcrumbs(cluster: &Cluster, home: Tab, shown: Tab) -> Html {
+    let selection = cluster.selected().and_then(|it| cluster.session.with_player(|player| it.name(player.scene())));
+    let current = selection.filter(|_| shown == Tab::Inspector).unwrap_or_else(|| label(shown).into());
+    html! {
+        <nav class="crumbs" aria-label="Page">
+            if shown != home { { page_button(cluster, home, Html::default()) }<span aria-hidden="true">{ "›" }</span> }
+            <b aria-current="page">{ current }</b>
+        </nav>
+    }
+}
+
+fn page_menu(cluster: &Cluster, pages: &[Tab], shown: Tab) -> Html {
+    // Browsers ignore `selected` on an option that the user has picked before, so the key forces a new element.
+    let option = |tab: &Tab| {
+        let selected = *tab == shown;
+        html! { <option key={format!("{} {selected}", tab.keyword())} {selected}>{ label(*tab) }</option> }
+    };
+    let choices = pages.to_vec();
+    let onchange = cluster.sender.batch_callback(move |event: Event| {
+        choices
+            .get(event.target_unchecked_into::<HtmlSelectElement>().selected_index() as usize)
+            .map(|tab| Action::Tab(*tab))
+    });
+    html! { <div class="crumbs"><select aria-label="Source" {onchange}>{ for pages.iter().map(option) }</select></div> }
+}
+
+/// Renders the buttons that open the configs of the brokers, each topic, and each group.
+fn configs(cluster: &Cluster) -> Html {
+    let owners = cluster.session.with_player(|player| {
+        let scene = player.scene();
+        let topics = scene.topics.keys().filter(|topic| !is_system_topic(topic));
+        let topics = topics.map(|topic| (format!("Topic {topic}"), Owner::Topic(topic.clone())));
+        let groups = scene.groups.keys().filter(|group| group_hosts(scene, group).next().is_some());
+        let groups = groups.map(|group| (format!("Group {group}"), Owner::Group(group.clone())));
+        Vec::from_iter(
+            [("All brokers".to_owned(), Owner::Brokers)]
+                .into_iter()
+                .chain(groups)
+                .chain(topics)
+                .take(MAX_CONFIG_OWNERS),
+        )
+    });
+    let button = |(label, owner): (String, Owner)| {
+        let onclick = cluster.sender.callback(move |_| Action::Open(Dialog::Configs(owner.clone())));
+        html! { <button class="btn line" {onclick} aria-haspopup="dialog">{ label }</button> }
+    };
+    html! {
+        <Dropdown name="Configs" class="config-owners" button_class="" label="Configs" face={html! { <>{ "Configs" }{ icon("down", 14) }</> }}
+            focus=".config-owners button">
+            <footer>{ for owners.into_iter().flatten().map(button) }</footer>
+        </Dropdown>
     }
 }
 
@@ -184,37 +261,4 @@ fn record_browser(cluster: &Cluster) -> Html {
     let send = cluster.sender.callback(Action::RunCommand);
     let inspect = cluster.sender.callback(|it| SelectAction::Record(Some(it)));
     html! { <Browser {partitions} selected={cluster.partition()} {producers} {new_producer_name} records={cluster.session.records()} {browse} {send} {inspect} /> }
-}
-
-fn page_tabs(cluster: &Cluster, pages: &[Tab], shown: Tab) -> Html {
-    let index = pages.iter().position(|tab| *tab == shown).unwrap_or(0);
-    let (next, previous) = (pages[(index + 1) % pages.len()], pages[(index + pages.len() - 1) % pages.len()]);
-    let onkeydown = cluster.sender.batch_callback(move |event: KeyboardEvent| {
-        let tab = match event.key().as_str() {
-            // With Shift, the arrows move through time.
-            _ if event.shift_key() => return None,
-            "ArrowRight" => next,
-            "ArrowLeft" => previous,
-            _ => return None,
-        };
-        event.prevent_default();
-        event.stop_propagation();
-        dom::focus(&format!("#{}", page_id(tab)));
-        Some(Action::Tab(tab))
-    });
-
-    let button = |tab: &Tab| {
-        let tab = *tab;
-        html! {
-            <button class="tab" role="tab" id={page_id(tab)} aria-controls="panel" aria-selected={(tab == shown).to_string()}
-                tabindex={if tab == shown { "0" } else { "-1" }} onclick={cluster.sender.callback(move |_| Action::Tab(tab))}>
-                { label(tab) }
-            </button>
-        }
-    };
-    html! { <div class="pages" role="tablist" aria-label="Pages" {onkeydown}>{ for pages.iter().map(button) }</div> }
-}
-
-fn page_id(tab: Tab) -> String {
-    format!("tab-{}", tab.keyword())
 }

@@ -1,20 +1,17 @@
-//! The Groups tab: members and their assignments, lag, and each rebalance request by request.
+//! A group's members, their assignments, and its offsets.
 
-use super::metrics::step_line_path;
-use crate::base::format::{format_log_time, format_seconds};
-use crate::base::reports::{MemberChange, MemberInfo};
-use crate::base::{Sort, TopicPartition};
-use crate::session::actions::PlaybackAction;
+use crate::base::TopicPartition;
+use crate::base::reports::MemberInfo;
 use crate::session::commands::TerminalEntry;
 use crate::widgets::cluster::{Action, Cluster, Sender};
 use crate::widgets::stage::selection::SelectAction;
 use crate::widgets::terms::{link_terms, term_link};
 use std::sync::Arc;
 use terrarium_model::forms::member_line;
-use terrarium_model::inspector::{Note, Round, share_records};
-use terrarium_model::metrics::{Drain, LagSample};
+use terrarium_model::inspector::share_records;
+use terrarium_model::metrics::Drain;
 use terrarium_model::playback::Player;
-use terrarium_model::route::Dialog;
+use terrarium_model::route::Tab;
 use terrarium_model::scene::{AssignmentStatus, GroupState, GroupView, Scene, is_lag_complete, lag_text};
 use terrarium_model::stage::Selection;
 use terrarium_model::terminal::CommandKind;
@@ -22,14 +19,7 @@ use terrarium_model::text::quoted;
 use web_sys::{HtmlInputElement, HtmlSelectElement};
 use yew::prelude::*;
 
-/// The maximum number of charts. The partitions with the most lag get them.
-const MAX_CHARTS: usize = 12;
-
 const MAX_LAG_ROWS: usize = 200;
-
-const WIDTH: f64 = 190.0;
-
-const HEIGHT: f64 = 88.0;
 
 /// Returns the group to show: the chosen one if it still exists, or the selection's group, or else the first.
 pub(crate) fn selected_group(cluster: &Cluster) -> Option<Arc<str>> {
@@ -67,7 +57,6 @@ pub(crate) fn groups(cluster: &Cluster) -> Html {
         Some(html! {
             <>
                 { header(cluster, scene, &group, view) }
-                { charts(cluster, player, &group, view) }
                 { members(&cluster.sender, scene, view) }
                 { lag_table(player, &group, view) }
                 { for share_records(view, player.now(), &|_, _| true).as_ref().map(super::inspector::table) }
@@ -79,17 +68,21 @@ pub(crate) fn groups(cluster: &Cluster) -> Html {
         <div class="groups">
             { shown }
             { actions(cluster, &group) }
-            { rebalances(cluster, &group) }
         </div>
     }
 }
 
-fn header(cluster: &Cluster, scene: &Scene, group: &Arc<str>, view: &GroupView) -> Html {
+/// Renders the buttons that choose a group.
+pub(crate) fn group_choice(cluster: &Cluster, scene: &Scene, group: &Arc<str>) -> Html {
     let choice = |name: &Arc<str>| {
         let (pressed, to) = ((name == group).to_string(), name.clone());
         let choose = cluster.sender.callback(move |_| Action::Group(to.clone()));
         html! { <button key={name.to_string()} aria-pressed={pressed} onclick={choose}>{ name.to_string() }</button> }
     };
+    html! { <div class="seg" role="group" aria-label="Group">{ for scene.groups.keys().map(choice) }</div> }
+}
+
+fn header(cluster: &Cluster, scene: &Scene, group: &Arc<str>, view: &GroupView) -> Html {
     let coordinator = view.coordinator.map_or("no coordinator".into(), |id| format!("coordinator broker {id}"));
     let generation = match view.state {
         GroupState::Unknown => "generation unknown".to_owned(),
@@ -109,7 +102,7 @@ fn header(cluster: &Cluster, scene: &Scene, group: &Arc<str>, view: &GroupView) 
     };
     html! {
         <div class="bar">
-            <div class="seg" role="group" aria-label="Group">{ for scene.groups.keys().map(choice) }</div>
+            { group_choice(cluster, scene, group) }
             <span class={classes!("state", state_class(view.state))}>{ view.state.name() }</span>
             <span>{ link_terms(&format!("{kind}{protocol}, {generation}, {coordinator}")) }</span>
             <span>{ term_link("lag", "Lag") }{ format!(" {}. {catch_up}", lag_text(scene, view)) }</span>
@@ -143,67 +136,6 @@ fn catch_up_text(drain: Drain) -> String {
         Drain::Unknown => {
             "To see if the group is catching up, play for a few seconds. Every partition needs a leader and a committed offset.".into()
         }
-    }
-}
-
-fn charts(cluster: &Cluster, player: &Player, group: &str, view: &GroupView) -> Html {
-    let scene = player.scene();
-    let mut lags: Vec<(TopicPartition, Option<i64>)> =
-        view.committed.iter().map(|(tp, at)| (tp.clone(), scene.lag_of(view, tp, *at))).collect();
-    lags.order_by_key(|(tp, lag)| (-lag.unwrap_or(0), tp.clone()));
-    lags.truncate(MAX_CHARTS);
-    lags.order();
-    if lags.is_empty() {
-        let activity = if view.is_share() { "fetched any records" } else { "committed any offsets" };
-        return html! { <p class="q">{ format!("The group hasn’t {activity} yet.") }</p> };
-    }
-    let history =
-        cluster.session.lag_history(group, lags.iter().map(|(tp, _)| tp.clone()).collect()).unwrap_or_default();
-    let figure = |(tp, lag): &(TopicPartition, Option<i64>)| {
-        let lag = lag.map_or("unknown".into(), |lag| lag.to_string());
-        let class = format!("part p{}", tp.partition.rem_euclid(8));
-        html! {
-            <figure key={tp.to_string()}>
-                <figcaption><span {class}>{ format!("P{}", tp.partition) }</span>{ format!(" {} lag {lag}", tp.topic) }</figcaption>
-                { chart(&history.merged(tp, player.gauges().lags().of(group, tp)), player.now(), player.end()) }
-            </figure>
-        }
-    };
-    html! {
-        <>
-            <div class="charts">{ for lags.iter().map(figure) }</div>
-            <p class="q"><span class="hwline"></span>{ " " }{ link_terms("high watermark") }{ " " }<span class="coline"></span>{ " " }{ if view.is_share() { term_link("share group", "finished") } else { term_link("committed offset", "committed") } }{ ". The band between them is the lag, in records. Time that you skip has fewer samples." }</p>
-        </>
-    }
-}
-
-/// Draws two step lines and the band between them, up to the current moment.
-fn chart(history: &[LagSample], now: f64, end: f64) -> Html {
-    let shown = || history.iter().filter(|sample| sample.at <= now);
-    let (Some(first), Some(last)) = (shown().next(), shown().next_back()) else {
-        return html! { <p class="q">{ "No data yet." }</p> };
-    };
-    let (low, high) = (shown().map(|s| s.committed.min(s.end)).min(), shown().map(|s| s.end).max());
-    let (low, high) = (low.unwrap_or(0), high.unwrap_or(0).max(low.unwrap_or(0) + 1));
-    let span = (end.max(last.at) - first.at).max(1.0);
-    let x = |at: f64| 34.0 + (at - first.at) / span * (WIDTH - 38.0);
-    let y = |value: i64| HEIGHT - 16.0 - (value - low) as f64 / (high - low) as f64 * (HEIGHT - 24.0);
-    let ends = step_line_path(shown().map(|s| (x(s.at), y(s.end))), x(now));
-    let committed = step_line_path(shown().map(|s| (x(s.at), y(s.committed))), x(now));
-    let return_path: String = shown().rev().map(|s| format!("V{:.1}H{:.1}", y(s.committed), x(s.at))).collect();
-    let band = format!("{ends}{return_path}Z");
-    let label = |value: i64, y: f64| html! { <text x="30" y={format!("{y:.1}")} text-anchor="end">{ value }</text> };
-    let time = |at: f64, x: f64, anchor: &'static str| {
-        html! { <text x={format!("{x:.1}")} y={HEIGHT.to_string()} text-anchor={anchor}>{ format_seconds(at as u64, 0) }</text> }
-    };
-    html! {
-        <svg class="lagchart" width={WIDTH.to_string()} height={HEIGHT.to_string()} aria-hidden="true">
-            <path class="band" d={band} />
-            <path class="hw" d={ends} />
-            <path class="committed" d={committed} />
-            { label(high, y(high) + 4.0) }{ label(low, y(low) + 4.0) }
-            { time(first.at, 34.0, "start") }{ time(end.max(last.at), WIDTH - 2.0, "end") }
-        </svg>
     }
 }
 
@@ -341,13 +273,13 @@ fn actions(cluster: &Cluster, group: &Arc<str>) -> Html {
     let describe = run_on_click(format!("{tool} --describe --group {}", quoted(group)));
     let delete = run_on_click(format!("{tool} --delete --group {}", quoted(group)));
     let run = cluster.sender.callback(Action::RunCommand);
-    let compare = cluster.sender.callback(|_: MouseEvent| Action::Open(Dialog::Rebalancing(MemberChange::Joins)));
+    let compare = cluster.sender.callback(|_: MouseEvent| Action::Tab(Tab::Protocols));
     html! {
         <>
             <div class="acts row start">
                 if let Some(member) = member { <button class="btn line" onclick={run_on_click(member)}>{ "Add a member" }</button> }
                 <button class="btn line" onclick={describe}>{ "Describe" }</button>
-                if !is_share { <button class="btn line" onclick={compare}>{ "Compare how groups rebalance" }</button> }
+                if !is_share { <button class="btn line" onclick={compare}>{ "Compare protocols" }</button> }
                 <button class="btn line fault" onclick={delete}>{ "Delete the group" }</button>
             </div>
             <Reset group={group.clone()} {tool} option_count={if is_share { 4 } else { RESET_OPTIONS.len() }} {run} />
@@ -414,57 +346,4 @@ fn last_output(cluster: &Cluster, group: &str) -> Html {
         Some(Err(rejection)) => rejection.message.clone(),
     };
     html! { <pre class="answer" role="status" tabindex="0">{ format!("› {}\n{text}", last.line) }</pre> }
-}
-
-fn rebalances(cluster: &Cluster, group: &str) -> Html {
-    let Some(report) = cluster.session.rebalances().filter(|report| &*report.group == group) else {
-        return Html::default();
-    };
-    if report.rounds.is_empty() {
-        return Html::default();
-    }
-    let last = report.rounds.len() - 1;
-    let render_round = |(n, round): (usize, &Round)| self::round(&cluster.sender, n, round, n == last);
-    html! {
-        <section class="rounds">
-            <h3>{ "Rebalances" }</h3>
-            { for report.rounds.iter().enumerate().rev().map(render_round) }
-        </section>
-    }
-}
-
-fn round(sender: &Sender, n: usize, round: &Round, is_open: bool) -> Html {
-    let noun = if round.is_of_consumers { "Epoch" } else { "Generation" };
-    let generation = round.generation.map_or("Rebalance".into(), |generation| format!("{noun} {generation}"));
-    let duration_text = match round.to {
-        Some(to) => {
-            format!(
-                "{} s to {} s, {}",
-                format_log_time(round.from.0),
-                format_log_time(to.0),
-                format_seconds(to.0 - round.from.0, 3)
-            )
-        }
-        None => format!("since {} s", format_log_time(round.from.0)),
-    };
-    let reason =
-        round.reason.as_deref().map(|reason| format!(": {}", reason.trim_end_matches('.'))).unwrap_or_default();
-    html! {
-        <details key={n} open={is_open}>
-            <summary><b>{ generation }</b>{ format!(", {duration_text}{reason}") }</summary>
-            <ol class="log">{ for round.notes.iter().map(|note| note_item(sender, note)) }</ol>
-        </details>
-    }
-}
-
-fn note_item(sender: &Sender, note: &Note) -> Html {
-    let (at, id) = (note.at, note.id);
-    let seek = sender.callback(move |_| PlaybackAction::Seek(at));
-    let inspect = sender.callback(move |_| SelectAction::GoToMessage(id, at));
-    html! {
-        <li key={id.0} class={(!note.is_message).then_some("notable")}>
-            <button class="link" onclick={seek} title="Go to this moment"><time>{ format_log_time(at.0) }</time></button>
-            if note.is_message { <button class="link" onclick={inspect} title="Go to this message and inspect it">{ &note.text }</button> } else { { &note.text } }
-        </li>
-    }
 }

@@ -106,8 +106,10 @@ fn config_buttons(cluster: &Cluster, selected: &Selection) -> Html {
         }
         Selection::Group(id) => {
             let id = id.clone();
-            let open = cluster.sender.callback(move |_| Action::Group(id.clone()));
-            html! { <button class="btn line wide" onclick={open}>{ icon("list", 16) }<span>{ "Show lag and rebalances" }</span></button> }
+            let open = cluster
+                .sender
+                .batch_callback(move |_| [Action::Group(id.clone()), Action::Tab(terrarium_model::route::Tab::Groups)]);
+            html! { <button class="btn line wide" onclick={open}>{ icon("list", 16) }<span>{ "Show members and offsets" }</span></button> }
         }
         Selection::Client(host) => {
             let found = cluster.session.with_player(|p| p.scene().hosts.get(host).cloned());

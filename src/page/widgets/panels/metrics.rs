@@ -13,6 +13,11 @@ use terrarium_model::metrics::{Axes, Metric};
 use terrarium_model::playback::{Goal, Player};
 use yew::prelude::*;
 
+const SERIES: [Series; 9] = {
+    use Series::{Acknowledged, EndToEnd, Errors, Lag, Offline, Processed, Produce, UnderReplicated, Unowned};
+    [Lag, Produce, UnderReplicated, Acknowledged, EndToEnd, Processed, Errors, Unowned, Offline]
+};
+
 const WIDTH: f64 = 132.0;
 
 const HEIGHT: f64 = 26.0;
@@ -41,24 +46,34 @@ pub(crate) fn metrics(cluster: &Cluster) -> Html {
     }
 }
 
+/// Returns the series that mean something in this run, in display order.
+pub(super) fn measured_series(cluster: &Cluster, run: &RunMetrics) -> Vec<Series> {
+    use Series::{EndToEnd, Lag, Processed, Unowned};
+    let has_consumers = [Lag, Processed, Unowned].into_iter().any(|series| has_data(run, series));
+    let applies = |series: &Series| has_consumers || !matches!(series, Lag | EndToEnd | Processed | Unowned);
+    SERIES.into_iter().filter(|series| applies(series) && is_measured(cluster, run, *series)).collect()
+}
+
+fn has_data(run: &RunMetrics, series: Series) -> bool {
+    run.samples.iter().any(|sample| sample[series as usize] > 0)
+}
+
+/// Real clients don't report their latency or their work, so a 0 would be wrong.
+fn is_measured(cluster: &Cluster, run: &RunMetrics, series: Series) -> bool {
+    !has_real_clients(cluster) || has_data(run, series) || matches!(series, Series::UnderReplicated | Series::Offline)
+}
+
+fn has_real_clients(cluster: &Cluster) -> bool {
+    cluster.session.with_player(|player| terrarium_model::scene::has_real_clients(player.scene())).unwrap_or(false)
+}
+
 fn whole_run(runs: &Rc<Vec<RunMetrics>>, cluster: &Cluster) -> Html {
-    use Series::{Acknowledged, EndToEnd, Errors, Lag, Offline, Processed, Produce, UnderReplicated, Unowned};
     let (run, session) = (&runs[0], cluster.session.clone());
     let column = |series| {
         let plot = Plot { axes: Axes::of(series, &[run]), runs: runs.clone(), line_run: 0, color: "key-0" };
         Column { header: Html::default(), plots: vec![plot] }
     };
-    let all_series = [Lag, Produce, UnderReplicated, Acknowledged, EndToEnd, Processed, Errors, Unowned, Offline];
-    let has_data = |series: Series| run.samples.iter().any(|sample| sample[series as usize] > 0);
-    let has_consumers = has_data(Lag) || has_data(Processed) || has_data(Unowned);
-    let shown =
-        all_series.into_iter().filter(|it| has_consumers || !matches!(it, Lag | EndToEnd | Processed | Unowned));
-    // Real clients don't report their latency or their work, so a 0 would be wrong.
-    let has_real_clients =
-        cluster.session.with_player(|player| terrarium_model::scene::has_real_clients(player.scene())).unwrap_or(false);
-    let is_measured =
-        |series: &Series| !has_real_clients || has_data(*series) || matches!(series, UnderReplicated | Offline);
-    let shown = shown.filter(is_measured);
+    let shown = measured_series(cluster, run).into_iter();
     let operators = cluster.session.operator_metrics();
     // With real clients, a total that isn't 0 still covers the simulated ones.
     let is_unknown =
@@ -67,7 +82,15 @@ fn whole_run(runs: &Rc<Vec<RunMetrics>>, cluster: &Cluster) -> Html {
         true => Unmeasured::LABEL.to_owned(),
         false => measure.quantity().unit.format(run.total(measure)),
     };
-    let totals = Measure::ALL.map(|measure| (measure.quantity().label, value(measure)));
+
+    // On the stage, lag is measured from the committed offset, but these count from the last processed record.
+    let label = |measure: Measure| match measure {
+        Measure::PeakLag => "Unprocessed records, peak",
+        Measure::LagP50 => "Unprocessed records, median",
+        Measure::LagP99 => "Unprocessed records, p99",
+        _ => measure.quantity().label,
+    };
+    let totals = Measure::ALL.map(|measure| (label(measure), value(measure)));
     let now = SimTime(session.with_player(Player::now).unwrap_or(0.0) as u64);
     let playback = Some((now, Callback::from(move |at| session.seek(Goal::Time(at)))));
     let total = |label: &str, value: String| html! { <span>{ label }{ " " }<b>{ value }</b></span> };
@@ -75,7 +98,7 @@ fn whole_run(runs: &Rc<Vec<RunMetrics>>, cluster: &Cluster) -> Html {
     let unknown_totals =
         Measure::ALL.into_iter().filter(|measure| is_unknown(*measure)).map(|measure| measure.quantity().name);
     let unknown_series =
-        all_series.into_iter().filter(|series| !is_measured(series)).map(|series| series.quantity().name);
+        SERIES.into_iter().filter(|series| !is_measured(cluster, run, *series)).map(|series| series.quantity().name);
     let unknown: Vec<&str> = unknown_totals.chain(unknown_series).collect();
     let csv = move |_| {
         let mut text = "metric,time_s,value\n".to_owned();
@@ -85,7 +108,7 @@ fn whole_run(runs: &Rc<Vec<RunMetrics>>, cluster: &Cluster) -> Html {
     };
     html! {
         <>
-            if has_real_clients { <p class="q">{ "Lag, latency, throughput, errors, and duplicates cover only simulated clients. Brokers can’t see when a real client waits, fails, or processes a record." }</p> }
+            if has_real_clients(cluster) { <p class="q">{ "Lag, latency, throughput, errors, and duplicates cover only simulated clients. Brokers can’t see when a real client waits, fails, or processes a record." }</p> }
             <Charts columns={shown.map(column).collect::<Vec<_>>()} width={cluster.canvas.drawer_width() - 20.0} height={96.0} {playback} />
             <p class="run-totals">
                 <button class="btn line" onclick={csv}>{ "CSV" }</button>

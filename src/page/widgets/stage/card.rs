@@ -6,7 +6,7 @@ use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::text::plain_prose;
 use terrarium_model::caption::notice_about;
 use terrarium_model::playback::PlayerExt;
-use terrarium_model::route::{Dialog, Tab};
+use terrarium_model::route::Tab;
 use terrarium_model::stage::cards::{self, Control, ControlStyle};
 use terrarium_model::stage::controls::Command;
 use terrarium_model::stage::{Rect, Selection};
@@ -53,7 +53,7 @@ pub(crate) fn card(cluster: &Cluster) -> Html {
             SelectAction::CloseMenu.into()
         })
     });
-    let compare = sender.callback(|_| Action::Open(Dialog::Rebalancing(crate::base::reports::MemberChange::Joins)));
+    let compare = sender.callback(|_| Action::Tab(Tab::Protocols));
 
     let area = cluster.canvas.screen.area_of(subject).unwrap_or(Rect::new(menu.x, menu.y, 0.0, 0.0));
     let style = place(cluster.canvas.to_window_area(area), (cluster.canvas.width, cluster.canvas.height));
@@ -80,8 +80,8 @@ pub(crate) fn card(cluster: &Cluster) -> Html {
             <>{ for card.controls.iter().map(control) }</>
             <footer>
                 { for card.actions.iter().map(action) }
-                if matches!(subject, Selection::Group(_)) && card.controls.len() > 2 {
-                    <button class="btn line" onclick={compare} aria-haspopup="dialog">{ "Compare protocols" }</button>
+                if matches!(subject, Selection::Group(_)) && card.controls.len() > 2 && cluster.has_panels() {
+                    <button class="btn line" onclick={compare}>{ "Compare protocols" }</button>
                 }
                 if !is_rack {
                     <button class="btn line" onclick={sender.callback(|_| SelectAction::ShowAllActions)} aria-haspopup="menu">

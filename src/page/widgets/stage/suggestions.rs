@@ -205,7 +205,7 @@ pub(crate) fn teacher_buttons(cluster: &Cluster) -> Html {
             <button class="btn line" onclick={click(&cluster.sender, Suggestion::CrashLeader)}>{ "Crash a leader" }</button>
             if cluster.route.detour {
                 <button class="btn line" onclick={cluster.sender.callback(|_| Action::Terminal(TerminalAction::Open))}>{ "Terminal" }</button>
-            } else {
+            } else if cluster.episode_list().entries.is_empty() {
                 <button class="btn line" onclick={click(&cluster.sender, Suggestion::LoseRecord)}>{ "Lose a record" }</button>
             }
             if let Some((question, label)) = question.flatten() {

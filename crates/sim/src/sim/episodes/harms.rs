@@ -14,6 +14,9 @@ use crate::sim::World;
 use crate::wire::{ErrorCode, ErrorHandling};
 use std::sync::Arc;
 
+const RESUMED_AT_COMMIT: &str =
+    "A partition's new owner starts at the committed offset, so it repeats anything processed after that.";
+
 /// A change of a group's position that may have skipped or repeated records.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Jump {
@@ -53,6 +56,7 @@ impl World {
         let reset = (from == PositionFrom::Policy).then(|| self.explain_reset((host, &client), tp, previous, offset));
 
         if let Some(state) = self.episodes.clients.get_mut(&client) {
+            state.has_resumed_at_commit = from == PositionFrom::Committed;
             state.jump = Some(reset.or(state.jump.take()).unwrap_or_default());
         }
     }
@@ -175,6 +179,18 @@ impl Origins {
 }
 
 impl Episodes {
+    /// Explains a consumer that has joined its group while its previous process is still a member.
+    pub(super) fn note_second_membership(&mut self, world: &World, host: HostId) {
+        let causes = self.origins.get(&Origin::Membership(host));
+        let name = marked_name(world, host);
+        let detail = format!("{name} came back as a new member, because it has no `group.instance.id`.");
+        if !causes.is_empty()
+            && world.consumer_on(host).is_some_and(|it| it.config().group_instance_id.is_none() && !it.is_share())
+        {
+            self.history.add_harm(StoredHarm::new(world.now(), causes, Harm::default(), Some(detail)));
+        }
+    }
+
     /// Blames new losses on whatever changed their partitions' leaders.
     pub(super) fn count_losses(&mut self, world: &World) {
         let lost = world.lost().saturating_sub(self.history.counted_lost);
@@ -256,6 +272,8 @@ impl Episodes {
                 let name = marked_name(world, zombie().filter(|_| harm.duplicates > 0)?);
                 Some(format!("{name} was removed from the group, but kept processing its old partitions."))
             });
+            let is_uncommitted = harm.duplicates > 0 && state.has_resumed_at_commit && !is_share;
+            let detail = detail.or_else(|| is_uncommitted.then(|| RESUMED_AT_COMMIT.into()));
             self.history.add_harm(StoredHarm::new(world.now(), causes, harm, detail));
         }
     }

@@ -12,6 +12,7 @@
 //! | `review` | Decides whom to ask, and when |
 //! | `flow` | Turns one client's obstacles in one partition into stalls |
 //! | `harms` | Finds the causes of lost, failed, skipped, and duplicated records |
+//! | `harmless` | Says why a fault didn't affect any client |
 //! | `history` | Keeps the finished stalls, in bounded memory |
 //! | `decisions` | Records what led to each election, fencing, and rebalance |
 //! | `milestones` | Finds the decisions and the messages that determined a stall's length |
@@ -25,6 +26,7 @@ mod client_waits;
 mod decisions;
 mod flow;
 mod group_waits;
+mod harmless;
 mod harms;
 mod history;
 mod idle;
@@ -129,6 +131,8 @@ struct ClientState {
     /// The group's harm that the history has accounted for, and the change of position that it hasn't.
     counted: Harm,
     jump: Option<harms::Jump>,
+    /// Whether its latest position came from its committed offset.
+    has_resumed_at_commit: bool,
     /// What last made a share group's records available again.
     redelivery: harms::Jump,
     /// When a review first found it.

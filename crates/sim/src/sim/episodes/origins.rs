@@ -24,6 +24,8 @@ pub(super) struct Action {
     pub(super) is_command: bool,
     /// The first process that it acted on.
     pub(super) host: Option<HostId>,
+    /// What to say if no client is affected.
+    pub(super) why_harmless: Option<Arc<str>>,
 }
 
 impl PartialEq for Action {
@@ -251,7 +253,8 @@ impl Origins {
 impl World {
     /// Remembers the command that is being applied, in case it has to be blamed.
     pub(in crate::sim) fn begin_action(&mut self, event: EventId, line: Arc<str>) {
-        self.episodes.action = Some(Arc::new(Action { event, at: self.now(), line, is_command: true, host: None }));
+        self.episodes.action =
+            Some(Arc::new(Action { event, at: self.now(), line, is_command: true, host: None, why_harmless: None }));
     }
 
     /// Blames the command that is being applied for a change.
@@ -287,6 +290,11 @@ impl World {
     pub(in crate::sim) fn blame_fault(&mut self, fault: &Fault) {
         match *fault {
             Fault::Crash(host) | Fault::PowerLoss(host) | Fault::Stop(host) | Fault::Pause(host) => {
+                let reason =
+                    Inquiry::new(self, &self.episodes.origins).why_harmless(host, matches!(fault, Fault::Stop(_)));
+                if let Some(action) = self.episodes.action.as_mut().filter(|action| action.host.is_none()) {
+                    Arc::make_mut(action).why_harmless = reason.map(Arc::from);
+                }
                 self.blame(Origin::Process(host));
             }
             Fault::Restart(host) if self.is_running(host) => self.blame(Origin::Process(host)),

@@ -232,6 +232,8 @@ impl Draft {
         if sentences.is_empty() {
             let qualifier = if is_partial { ", as far as the brokers can see" } else { "" };
             sentences.push(format!("No client has been affected{qualifier}."));
+            self.details
+                .extend(self.causes.iter().filter_map(|action| Some(action.why_harmless.as_deref()?.to_owned())));
         }
 
         let Self { start, causes, workloads, stalls, harm, details, .. } = self;

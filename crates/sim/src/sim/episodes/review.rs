@@ -317,6 +317,13 @@ impl Episodes {
             .map(|member| member.host.map(|it| self.origins.get(&Origin::Membership(it))).unwrap_or_default())
             .collect();
 
+        let joined = members.iter().filter(|it| find(&state.members, &it.id).is_none());
+        for host in
+            joined.filter_map(|it| it.host.filter(|_| members.iter().any(|old| old.id != it.id && old.host == it.host)))
+        {
+            self.note_second_membership(world, host);
+        }
+
         let working = || readers.consumers.iter().filter(|(host, _)| world.is_working(*host));
         // A cooperative group is stable between the rebalance that revokes partitions and the one that assigns them.
         let assigned = info.members.iter().map(|member| member.assigned.len()).sum();

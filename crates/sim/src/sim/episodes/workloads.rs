@@ -63,8 +63,9 @@ impl World {
         let line: Arc<str> = format!("{} {predicate}.", capitalized_name(self, host)).into();
         let known = self.episodes.origins.get(&origin).iter().find(|action| action.line == line).cloned();
 
-        let action =
-            known.unwrap_or_else(|| Arc::new(Action { event, at: self.now(), line, is_command: false, host: None }));
+        let action = known.unwrap_or_else(|| {
+            Arc::new(Action { event, at: self.now(), line, is_command: false, host: None, why_harmless: None })
+        });
         self.episodes.origins.set(origin, Causes::of(action.clone()));
         Causes::of(action)
     }
