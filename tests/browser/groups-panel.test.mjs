@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withPage } from "./harness.mjs";
-import { openTab, pausedAfter, shown, state } from "./terrarium.mjs";
+import { openEpisodeList, openTab, pausedAfter, shown, state } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
 const advance = (page, seconds) => page.evaluate((span) => window.terrarium.advance(span), seconds);
@@ -28,7 +28,6 @@ test("the panel shows members, assignments, lag, and each request of a rebalance
     await panel(page).getByText("generation 1, coordinator broker").waitFor();
     const member = panel(page).locator("tr", { hasText: "m1" }).first();
     assert.equal(await member.locator(".held").count(), 3);
-    await panel(page).locator(".lagchart").first().waitFor();
     const offsets = panel(page).locator("table", { hasText: "Offsets for group-1" }).locator("tbody tr");
     await offsets.first().waitFor();
     const cells = await offsets.first().locator("td.r").allTextContents();
@@ -38,8 +37,12 @@ test("the panel shows members, assignments, lag, and each request of a rebalance
     await panel(page).getByRole("button", { name: "Add a member" }).click();
     await advance(page, 14);
     await panel(page).getByText("generation 2, coordinator broker").waitFor();
-    const round = panel(page).locator(".rounds details").first();
-    await round.locator("summary", { hasText: "Generation 2" }).waitFor();
+    await openTab(page, "Charts");
+    await page.locator(".lagchart").first().waitFor();
+    await openEpisodeList(page);
+    await page.getByText("Rebalances, request by request").click();
+    const round = page.locator(".rounds details").first();
+    await round.locator("summary", { hasText: "Generation 2" }).click();
     for (const what of [/sends JoinGroup to .*\.$/, /REBALANCE_IN_PROGRESS/, /responds to .*SyncGroup\.$/]) {
       await round.locator("li button", { hasText: what }).first().waitFor();
     }

@@ -76,7 +76,7 @@ fn a_crash_says_who_took_over_and_when() {
     let reason = "The controller first waited for `broker.session.timeout.ms`.";
     assert_eq!(
         takeover_text(35).unwrap(),
-        format!("Broker 3 took over `orders-0`, {delay} after broker 2 crashed. {reason}")
+        format!("Broker 3 took over `orders-0`, {delay} after broker 2 went down. {reason}")
     );
 }
 
@@ -228,7 +228,7 @@ fn leaving_a_crash_out_gives_the_history_without_it() {
     assert_eq!(branches.undoable().redo, None);
     assert_loads_unchanged(&branches, &branches.to_save());
     let comparison = compare(&branches).1.comparison;
-    assert_eq!(comparison.sides.map(|side| side.change), ["crash broker 2", "without crash broker 2"]);
+    assert_eq!(comparison.sides.map(|side| side.change), ["You crashed broker 2", "without crash broker 2"]);
     let sentence = comparison.sentence;
     assert!(sentence.contains(" with broker 2’s crash and ") && sentence.ends_with(" without it."), "{sentence}");
     assert!(what_if(&mut branches, &change).unwrap().starts_with("cannot leave out `crash broker 2`"));

@@ -470,7 +470,10 @@ mod tests {
             parts.join("&")
         });
         for query in parameters.iter().cloned().chain(mixed) {
-            let (route, released) = (Route::parse(&query), Address::parse(&query));
+            // The rebalance dialog has become a tab. A released address doesn't have that tab, so the terminal stands in.
+            let parts =
+                query.split('&').map(|it| if it.starts_with("dialog=rebalancing:") { "tab=terminal" } else { it });
+            let (route, released) = (Route::parse(&query), Address::parse(&Vec::from_iter(parts).join("&")));
 
             // The timeline was the default, so a route names it but a released address doesn't.
             let mut unnamed = route.clone();
@@ -478,7 +481,8 @@ mod tests {
                 assert_eq!(released.tab, Tab::Timeline, "{query}");
                 unnamed.tab = Default::default();
             }
-            assert_eq!((unnamed.query(), &route.rest), (released.query(), &released.rest), "{query}");
+            let unnamed = unnamed.query().replace("tab=protocols", "tab=terminal");
+            assert_eq!((unnamed, &route.rest), (released.query(), &released.rest), "{query}");
             assert_eq!(Route::parse(&route.query()), route, "{query}");
         }
     }

@@ -1,7 +1,7 @@
 //! The Events tab's list, which merges the event log, the processes' logs, and the messages.
 
 use crate::base::logs::{Level, LogLine};
-use crate::base::{SimTime, Sort};
+use crate::base::{SimTime, Sort, SortedSet};
 use crate::filter::Filter;
 use crate::scene::{Arrival, PacketView, Scene};
 use crate::timeline::{Line, Weight};
@@ -66,7 +66,16 @@ pub fn merge<'a>(
 
     let mut events = Vec::from_iter(sources.rev().filter(is_listed).enumerate());
     events.order_by_key(|(index, event)| (Reverse(event.at()), *index));
-    events.into_iter().map(|(_, event)| event).collect()
+
+    // A client that keeps retrying would push everything else out of the list. Only the numbers in its lines change.
+    let mut seen = SortedSet::new();
+    let is_new = |event: &Event<'a>| match event {
+        Event::Log(line) if !options.shows_routine => {
+            seen.insert((&line.process, line.message.replace(char::is_numeric, "")))
+        }
+        _ => true,
+    };
+    events.into_iter().map(|(_, event)| event).filter(is_new).collect()
 }
 
 #[cfg(test)]
@@ -87,7 +96,13 @@ mod tests {
             change(2, Weight::Routine, "tick"),
             change(5, Weight::Notable, "elected"),
         ];
-        let logs = [log(3, Level::Warn, "disconnected"), log(4, Level::Info, "fencing"), log(9, Level::Error, "later")];
+        let logs = [
+            log(0, Level::Warn, "early"),
+            log(2, Level::Warn, "try 1"),
+            log(3, Level::Warn, "try 2"),
+            log(4, Level::Info, "fencing"),
+            log(9, Level::Error, "later"),
+        ];
 
         let times = |options: EventFilter| {
             let sources = changes.iter().map(Event::Change).chain(logs.iter().map(Event::Log));
@@ -95,7 +110,10 @@ mod tests {
             Vec::from_iter(events.iter().map(|event| event.at().0))
         };
         assert_eq!(times(EventFilter::default()), [5, 3, 1]);
-        assert_eq!(times(EventFilter { shows_routine: true, ..EventFilter::default() }), [5, 4, 3, 2, 1]);
-        assert_eq!(times(EventFilter { text: "Broker 1".into(), shows_routine: true, is_episode_only: false }), [4, 3]);
+        assert_eq!(times(EventFilter { shows_routine: true, ..EventFilter::default() }), [5, 4, 3, 2, 2, 1]);
+        assert_eq!(
+            times(EventFilter { text: "Broker 1".into(), shows_routine: true, is_episode_only: false }),
+            [4, 3, 2]
+        );
     }
 }

@@ -409,6 +409,7 @@ impl SandboxView {
             );
         }
         let heading = layout::session_name(cluster);
-        html! { <Rail shell={cluster.shell.clone()} detail={cluster.preferences.detail} {heading} {tools} {footer} /> }
+        let legend = Some(crate::widgets::stage::legend::legend(cluster));
+        html! { <Rail shell={cluster.shell.clone()} detail={cluster.preferences.detail} {heading} {tools} {footer} {legend} /> }
     }
 }

@@ -122,6 +122,9 @@ pub(crate) struct Props {
     /// The tools that show the view to other people.
     #[prop_or_default]
     pub(crate) footer: Vec<Tool>,
+    /// A phone's stage has no room for the legend's button, so the sheet has the legend.
+    #[prop_or_default]
+    pub(crate) legend: Option<Html>,
 }
 
 #[function_component(Rail)]
@@ -171,6 +174,7 @@ pub(crate) fn rail(props: &Props) -> Html {
                 { tools }
                 { props.detail.map(|detail| entry(&Tool::detail(&props.shell, detail))) }
                 if !props.footer.is_empty() { <footer>{ for props.footer.iter().map(entry) }</footer> }
+                if let Some(legend) = props.legend.clone().filter(|_| *is_sheet_open) { <details><summary>{ "Legend" }</summary>{ legend }</details> }
             </aside>
         </>
     }

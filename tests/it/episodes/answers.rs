@@ -48,7 +48,7 @@ fn a_restarted_consumer_waits_for_its_old_session() {
         &commands,
         &["processed again", "crash consumer c1", "c1's session to expire. session.timeout.ms", "!restart"],
     );
-    check_traffic(&commands, &["c1 came back as a new member", "new owner starts at the committed offset"]);
+    check_traffic(&commands, &["new owner starts at the committed offset", "c1 came back as a new member"]);
 }
 
 #[test]

@@ -128,6 +128,9 @@ fn overlapping_faults_share_the_blame() {
         41164, // A metadata request is stuck behind a write.
         43647, // A leader has sent an ISR change to a frozen controller.
         45241, // A controller resumes, and fences every broker.
+        50044, // A rack is cut off during another partition's reassignment.
+        50929, // A frozen broker keeps a new member from joining.
+        51035, // A restart makes no difference, because a request was hanging anyway.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }

@@ -250,7 +250,7 @@ fn a_blocked_consumer_still_knows_its_latest_records() {
     let scene = branches.open().watch.stage_scene();
     let latest = scene.clients[&scene.consumers["bill-1"].host].polled.last().unwrap();
     assert!(latest.offset < scene.foremost_replica(&latest.partition).unwrap().tail[0].offset);
-    assert_eq!(latest.cell.as_ref().map(|cell| (cell.offset, cell.key.is_some())), Some((latest.offset, true)));
+    assert!(scene.keys.contains(latest.key.as_ref().unwrap()));
 }
 
 #[test]

@@ -57,7 +57,7 @@ const LAYERS: [(&str, AllowedImports); 28] = [
 
 /// The modules of the crates that read a simulation. Each may import only those before it.
 const MODULE_ORDERS: [(&str, &str); 2] = [
-    ("crates/watch/src", "text messages narrate queries why observe tour history branches compare activity detour"),
+    ("crates/watch/src", "text messages narrate queries why observe tour history branches activity compare detour"),
     ("crates/teach/src", "lesson incident grading export"),
 ];
 

@@ -108,7 +108,7 @@ impl Outage {
             client: name.into(),
             subject,
             headline,
-            partitions: "idle".into(),
+            partitions: if is_broker { "leads nothing" } else { "new partition" }.into(),
             sample: Vec::new(),
             start,
             end,
@@ -211,14 +211,17 @@ fn outage(episode: &Episode, mut run: &[Stall], now: SimTime, names: &dyn Names)
         None => format!("{client} still can’t {verb} after *{seconds}*."),
     };
 
+    // While it lasts, it's only about the partitions that haven't recovered.
+    let affected = Vec::from_iter(run.iter().filter(|stall| last.end.is_some() || stall.end.is_none()).cloned());
+
     let segments = segments(consecutive_waits(run, now), now);
     Outage {
         kind: last.kind,
         client: last.client.clone(),
         subject: last.subject.clone(),
         headline,
-        partitions: partitions_text(run),
-        sample: partitions(run).into_iter().take(SAMPLE_SIZE).cloned().collect(),
+        partitions: partitions_text(&affected),
+        sample: partitions(&affected).into_iter().take(SAMPLE_SIZE).cloned().collect(),
         start,
         end: last.end,
         length,
@@ -272,6 +275,12 @@ fn segments(waits: Vec<StallWait>, now: SimTime) -> Vec<Segment> {
         let index = (0..merged.len() - 1).min_by_key(cost).expect("there are several segments");
         let second = merged.remove(index + 1);
         merged[index] = join(merged[index].clone(), second, now);
+    }
+
+    // Merging can leave two neighbors that say the same thing.
+    while let Some(index) = merged.windows(2).position(|pair| pair[0].0.text == pair[1].0.text) {
+        let (second, count) = merged.remove(index + 1);
+        merged[index] = (StallWait { start: merged[index].0.start, ..second }, merged[index].1 + count);
     }
 
     let last = merged.len() - 1;

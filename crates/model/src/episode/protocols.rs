@@ -86,11 +86,11 @@ impl GroupRun {
     }
 }
 
-/// Returns the first JoinGroup of each round, or the heartbeats that revoked and assigned partitions.
+/// Returns when each round's JoinGroup requests were answered, or the heartbeats that revoked and assigned partitions.
 fn decisive_requests<'a>(stalls: impl Iterator<Item = &'a Stall>) -> Vec<(SimTime, String)> {
     let mut requests =
         Vec::from_iter(stalls.flat_map(|stall| &stall.milestones).filter_map(|milestone| match milestone.exchange? {
-            Exchange { api: JOIN_GROUP, request, .. } => Some((request.sent_at, "JoinGroup".to_owned())),
+            Exchange { api: JOIN_GROUP, response, .. } => Some((response?.sent_at, "JoinGroup".to_owned())),
             Exchange { api: CONSUMER_GROUP_HEARTBEAT, request, .. } => Some((request.sent_at, "Heartbeat".to_owned())),
             _ => None,
         }));
@@ -130,7 +130,15 @@ impl ProtocolComparison<'_> {
             0 => format!("{name} paused none."),
             paused => format!("{name} paused {paused}."),
         };
-        Vec::from_iter(self.0[1..].iter().map(sentence)).join(" ")
+
+        // A member that owned more partitions leaves more behind, whatever the protocol.
+        let orphans = |run: &GroupRun| {
+            let has_left = |owner: &Option<Arc<str>>| run.lanes.iter().all(|lane| lane.owners[1] != *owner);
+            run.lanes.iter().filter(|lane| has_left(&lane.owners[0])).count()
+        };
+        let is_uneven = self.0.iter().any(|(_, run)| orphans(run) != orphans(self.0[0].1));
+        let note = is_uneven.then(|| "The member that left didn’t own as many partitions in every run.".to_owned());
+        Vec::from_iter(self.0[1..].iter().map(sentence).chain(note)).join(" ")
     }
 
     /// Returns the partitions to draw for every protocol. If there are too many, the ones that moved are kept.

@@ -225,16 +225,15 @@ fn draw_recent_records(sketch: &mut Sketch, view: &View, client: &Client, area: 
         for (n, record) in records.iter().enumerate() {
             let is_done = (records.len() - n) as u64 > knowledge.backlog;
             let size = size * (0.5 + 0.5 * view.ease(Some(record.at), 0.25));
-            let is_stored = view.scene.foremost_replica(&record.partition).is_some_and(|log| {
-                log.start <= record.offset && log.tail.len() == crate::scene::TAIL && record.offset < log.tail[0].offset
-            });
-            let cell = view.cell(&record.partition, record.offset).or(record.cell.as_ref().filter(|_| is_stored));
+            let cell = view.cell(&record.partition, record.offset);
             let is_same = |other: &ConsumedRecord| {
                 (other.offset, &other.partition) == (record.offset, &record.partition) && other.at >= record.at
             };
             // A poll can be dropped in a rebalance, and that isn't a failure.
             if is_done && knowledge.can_fail && !knowledge.processed.iter().any(is_same) {
                 marks::draw_failed_tile(sketch, cell.map(|cell| view.token(cell.key.as_ref())), at(n), size);
+            } else if cell.is_none() && record.key.is_some() {
+                marks::draw_tile(sketch, view.token(record.key.as_ref()), at(n), size, is_done);
             } else {
                 marks::draw_handled_tile(sketch, view, cell, at(n), size, is_done);
             }

@@ -194,6 +194,7 @@ fn consumer_status(view: &View, client: &Client, consumer: &ConsumerView) -> (St
                 "ink-2",
             );
         }
+        _ if knowledge.is_some_and(|it| it.is_busy) => ("Not polling", "warn"),
         _ if let Some(queued @ 1..) = knowledge.map(|it| it.queued) => return (format!("{queued} queued"), "accent"),
         _ if let Some(slow) = knowledge.filter(|it| it.backlog > 0 && it.work.0 > 1_000_000) => {
             return (format!("{} per record", format_duration(slow.work)), "warn");

@@ -64,6 +64,8 @@ pub struct ClientKnowledge {
     pub work: SimDuration,
     /// Whether the application is set up to fail on some records.
     pub can_fail: bool,
+    /// Whether other work is keeping its consumer from polling.
+    pub is_busy: bool,
     pub transactional_id: Option<String>,
     /// Only released methods fill this in, for the host `u32::MAX`.
     pub details: Option<Box<super::StageDetails>>,
@@ -89,8 +91,8 @@ pub struct ConsumedRecord {
     pub restarts: u32,
     /// The group that processed it. A restart can move a consumer to another group.
     pub group: Option<Arc<str>>,
-    /// The record itself, for the latest polled ones. A log's tail moves on while a consumer is stuck.
-    pub cell: Option<super::Cell>,
+    /// Its key, for the latest polled ones. A log's tail moves on while a consumer is stuck.
+    pub key: Option<Arc<str>>,
 }
 
 /// What a replica knows that isn't in its log.

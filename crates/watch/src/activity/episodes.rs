@@ -106,7 +106,8 @@ pub fn compare(branches: &Branches, original: EpisodeKey, group: Option<&str>) -
             .then(|| format!("`{}` hit {before} in the original, but {after} in the rerun.", cause.command))
     };
     let runs = |group: &str| {
-        let run = |side: usize, track, episode| group_run(track, group, episode, original.start, reports[side].time);
+        let run =
+            |side: usize, track, episode| group_run((track, sessions[side].world()), group, episode, original.start);
         [run(0, parent, Some(original)), run(1, rerun, counterpart)]
     };
     Some(RerunResult {
@@ -117,8 +118,9 @@ pub fn compare(branches: &Branches, original: EpisodeKey, group: Option<&str>) -
     })
 }
 
-/// Returns how an episode that starts at `start` went for a group.
-fn group_run(track: &Track, group: &str, episode: Option<&Episode>, start: SimTime, now: SimTime) -> GroupRun {
+/// Returns how an episode that starts at `start` went for a group. The world may have run past the end of its track.
+fn group_run((track, world): (&Track, &World), group: &str, episode: Option<&Episode>, start: SimTime) -> GroupRun {
+    let now = world.now();
     let ends = episode.iter().flat_map(|it| &it.stalls).map(|stall| stall.end.unwrap_or(now));
     let owners = |at: SimTime| -> Owners<'_> {
         let earlier = track.chronicle.assignments_of(group).iter().rev().filter(|it| it.at <= at);
@@ -127,7 +129,9 @@ fn group_run(track: &Track, group: &str, episode: Option<&Episode>, start: SimTi
 
     // A handover that was too quick to be a stall has no end.
     let end = ends.max().unwrap_or(start + MAX_HANDOVER);
-    GroupRun::new(&group.into(), episode, [owners(start), owners(end)], now)
+    let members = world.group(group).into_iter().flat_map(|info| info.members);
+    let latest = Vec::from_iter(members.map(|member| (member.client, member.assigned)));
+    GroupRun::new(&group.into(), episode, [owners(start), if end > track.end() { &latest } else { owners(end) }], now)
 }
 
 /// Runs a copy of a session until at least `end`, and then for as long as a client is stalled or idle.

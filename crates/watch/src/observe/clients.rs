@@ -2,8 +2,10 @@
 
 use super::Observer;
 use super::produced_batches::MAX_KEYS;
-use super::recent_fetches::RecentFetches;
+use super::recent_fetches::{PolledBatches, RecentFetches};
 use crate::base::{HostId, OrdMap, SimTime, SortedSet, TopicPartition};
+use crate::client::WaitingReads;
+use crate::client::waits::Activity;
 use crate::client::{CachedLeaders, Consumer, Producer, Reads, last_failure};
 use crate::machine::{ConnectFact, Fact, RegistryFact, SharePartitionEvent, ShareRecordEvent, qualified};
 use crate::sim::{TraceEvent, TraceKind, World, client_of};
@@ -15,7 +17,7 @@ use terrarium_model::scene::{
 };
 
 /// How many records the scene has of a producer's outbox, and of a consumer's last poll.
-const MAX_RECENT_RECORDS: usize = 3;
+pub(super) const MAX_RECENT_RECORDS: usize = 3;
 
 /// How many advertised addresses the scene has for each client.
 const MAX_ADDRESSES: usize = 8;
@@ -42,6 +44,7 @@ struct History {
     may_be_application: bool,
     used_partitions: Vec<(TopicPartition, bool)>,
     polled: VecDeque<ConsumedRecord>,
+    polled_batches: PolledBatches,
     processed: VecDeque<ConsumedRecord>,
     added: Option<(SimTime, Vec<TopicPartition>)>,
     revoked: Vec<TopicPartition>,
@@ -64,7 +67,7 @@ impl History {
     }
 
     fn handled(&self, partition: &TopicPartition, offset: i64, at: SimTime) -> ConsumedRecord {
-        ConsumedRecord { partition: partition.clone(), offset, at, restarts: self.restarts, group: None, cell: None }
+        ConsumedRecord { partition: partition.clone(), offset, at, restarts: self.restarts, group: None, key: None }
     }
 }
 
@@ -142,6 +145,7 @@ impl ClientHistories {
             TraceKind::Fact(Fact::Polled { partition, first_offset, last_offset, records, .. }) => {
                 let history = self.history_mut(host);
                 let last = history.handled(partition, *last_offset, event.at);
+                history.polled_batches.add(&history.fetched, partition);
                 push_run(&mut history.polled, &history.fetched, *first_offset, *records, last);
                 history.error = None;
                 if history.is_first_use(partition, false) {
@@ -241,13 +245,6 @@ fn push_run(
     history.drain(..history.len().saturating_sub(RECORD_HISTORY_LEN));
 }
 
-/// Reads a consumed record from the first in-sync replica that has it.
-fn read_cell(world: &World, record: &ConsumedRecord) -> Option<terrarium_model::scene::Cell> {
-    let partition = world.partition(&record.partition)?;
-    let mut logs = partition.isr.iter().filter_map(|id| world.replica(*id, &record.partition));
-    logs.find_map(|log| super::cells_between(world, log, record.offset..record.offset + 1).pop())
-}
-
 /// The counters of a client that can change without a trace event.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Counters {
@@ -258,15 +255,18 @@ pub(super) struct Counters {
     /// The records that its producer has pending, acknowledged, and failed.
     records: [u64; 3],
     backlog: u64,
+    is_busy: bool,
 }
 
 impl Counters {
-    fn of(producer: Option<&Producer>, consumer: Option<&Consumer>, restarts: u32) -> Self {
+    fn of(producer: Option<&Producer>, consumer: Option<&Consumer>, restarts: u32, now: SimTime) -> Self {
         Self {
             restarts,
             updates: caches(producer, consumer).map(|cache| cache.map_or(0, CachedLeaders::updates)),
             records: producer.map_or([0; 3], |it| [it.pending(), it.acked(), it.failed()]),
             backlog: consumer.map_or(0, |it| it.backlog() as u64),
+            is_busy: consumer
+                .is_some_and(|it| matches!(WaitingReads(it).activity(now), Some(Activity::OtherWork { .. }))),
         }
     }
 }
@@ -285,7 +285,7 @@ impl Observer {
     pub(super) fn update_client_knowledge(&mut self, world: &World, mut hosts: SortedSet<HostId>, delta: &mut Delta) {
         for (host, known) in &self.counters {
             let (producer, consumer) = running_clients(world, *host);
-            if Counters::of(producer, consumer, known.restarts) != *known {
+            if Counters::of(producer, consumer, known.restarts, world.now()) != *known {
                 hosts.insert(*host);
             }
         }
@@ -305,7 +305,7 @@ impl Observer {
         let Some(history) = self.digest.clients.0.get(&host) else { return };
         let prefix = world.prefix(world.cluster_of(host));
         let (producer, consumer) = running_clients(world, host);
-        let counters = Counters::of(producer, consumer, history.restarts);
+        let counters = Counters::of(producer, consumer, history.restarts, world.now());
         let before = match world.is_running(host) {
             true => self.counters.insert(host, counters),
             false => self.counters.remove(&host),
@@ -331,12 +331,13 @@ impl Observer {
                 .polled
                 .iter()
                 .skip(history.polled.len().saturating_sub(MAX_RECENT_RECORDS))
-                .map(|record| ConsumedRecord { cell: read_cell(world, record), ..record.clone() })
+                .map(|record| ConsumedRecord { key: history.polled_batches.key(record), ..record.clone() })
                 .collect(),
             processed: processed.iter().take(processed.len().saturating_sub(pending)).cloned().collect(),
             group,
             uses_assign: consumer.is_some_and(|it| matches!(it.reads(), Reads::Partitions(_))),
             backlog: counters.backlog,
+            is_busy: counters.is_busy,
             queued: consumer.map_or(0, |it| it.queued() as u64),
             has_paused_all: consumer.is_some_and(crate::client::has_paused_all),
             added: history.added.clone(),

@@ -1,9 +1,15 @@
 //! Finds the offsets in a poll that has gaps, such as transaction markers or compacted records. The trace has only its ends.
+//! It has no keys either, so those come from here too.
 
+use super::clients::MAX_RECENT_RECORDS;
+use crate::base::TopicPartition;
 use crate::wire::messages::{FetchResponse, fetch_response::PartitionData};
 use crate::wire::records;
+use bytes::Bytes;
 use std::collections::VecDeque;
 use std::ops::RangeInclusive;
+use std::sync::Arc;
+use terrarium_model::scene::{ConsumedRecord, key_label};
 
 const MAX_RESPONSES: usize = 8;
 
@@ -22,6 +28,31 @@ impl RecentFetches {
     pub(super) fn offsets(&self, partition: i32, range: &RangeInclusive<i64>, count: u32) -> Option<Vec<i64>> {
         let responses = self.0.iter().rev().filter(|data| data.partition_index == partition);
         responses.filter_map(|data| visible_offsets(data, range)).find(|offsets| offsets.len() == count as usize)
+    }
+}
+
+/// The responses that a consumer's latest polls came from. They're only decoded if the stage needs a key.
+#[derive(Clone, Debug, Default)]
+pub(super) struct PolledBatches(VecDeque<(TopicPartition, Vec<Bytes>)>);
+
+impl PolledBatches {
+    pub(super) fn add(&mut self, fetched: &RecentFetches, tp: &TopicPartition) {
+        let responses = fetched.0.iter().filter(|data| data.partition_index == tp.partition);
+        self.0.push_back((tp.clone(), responses.filter_map(|data| data.records.clone()).collect()));
+        self.0.drain(..self.0.len().saturating_sub(MAX_RECENT_RECORDS));
+    }
+
+    /// The responses aren't sorted by topic, so this returns `None` unless they agree.
+    pub(super) fn key(&self, record: &ConsumedRecord) -> Option<Arc<str>> {
+        let (_, responses) = self.0.iter().rfind(|(tp, _)| *tp == record.partition)?;
+        let batches = responses.iter().filter_map(|bytes| records::split(bytes.clone()).ok()).flatten();
+        let mut keys = batches
+            .filter(|(it, _)| (it.base_offset..it.next_offset()).contains(&record.offset))
+            .filter_map(|(_, batch)| {
+                Some(records::decode(&batch).ok()?.into_iter().find(|(offset, _)| *offset == record.offset)?.1.key)
+            });
+        let key = keys.next()?;
+        keys.all(|other| other == key).then_some(key).flatten().map(|key| key_label(&key))
     }
 }
 

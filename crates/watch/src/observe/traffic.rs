@@ -136,7 +136,7 @@ impl ClientInstance {
         self.records_by_second.pop_front_if(|(oldest, _)| *oldest + RATE_WINDOW_SECONDS < second);
         let offsets = (end - count.min(MAX_RECENT_RECORDS as i64)).max(0)..end;
         self.recent.extend(offsets.map(|offset| ConsumedRecord {
-            cell: None,
+            key: None,
             partition: tp.clone(),
             offset,
             at,

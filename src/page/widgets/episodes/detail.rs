@@ -176,7 +176,7 @@ fn diverged_logs(logs: &DivergedLogs) -> Html {
     let [old, new] = logs.brokers;
     html! {
         <table class="diverged">
-            <caption>{ format!("{}: {} of the lost records had been acknowledged.", logs.partition, logs.acknowledged) }</caption>
+            <caption>{ format!("{} lost {}.", logs.partition, count(logs.acknowledged as i64, "acknowledged record")) }</caption>
             <thead><tr>
                 <th scope="col">{ "Offset" }</th>
                 <th scope="col"><b>{ format!("Broker {old}") }</b>{ " old leader" }</th>

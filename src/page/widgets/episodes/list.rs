@@ -4,7 +4,7 @@ use super::EpisodeAction;
 use super::waits::time_left;
 use crate::base::SimTime;
 use crate::base::format::format_seconds;
-use crate::base::reports::{Notice, NoticeKind};
+use crate::base::reports::{EpisodeSubject, Notice, NoticeKind};
 use crate::browser::icons::icon;
 use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::stage::caption::{self, tone_class};
@@ -79,8 +79,10 @@ pub(super) fn unfinished(cluster: &Cluster, list: &EpisodeList, open: EpisodeKey
 
 /// Renders what an unfinished stall's own waits don't say, such as that a consumer can't commit.
 pub(super) fn side_effects(list: &EpisodeList) -> Html {
-    let is_listed =
-        |it: &&Notice| matches!(it.kind, NoticeKind::Uncoordinated | NoticeKind::Overworked | NoticeKind::Exited);
+    let is_listed = |it: &&Notice| {
+        matches!(it.kind, NoticeKind::Uncoordinated | NoticeKind::Overworked | NoticeKind::Exited)
+            || matches!(it.subject, EpisodeSubject::Group(_))
+    };
     let items = Vec::from_iter(
         list.notices.iter().filter(is_listed).take(MAX_NOTICES).map(|it| html! { <li>{ notice_text(it) }</li> }),
     );
@@ -90,7 +92,8 @@ pub(super) fn side_effects(list: &EpisodeList) -> Html {
 fn notice_text(notice: &Notice) -> Html {
     let setting = notice.setting.as_ref().map(|it| format!(" `{}` is {}.", it.name, it.value_text()));
     let remedy = notice.remedy.as_ref().map(|remedy| format!(" {remedy}"));
-    let text = [Some(notice.text.clone()), setting, remedy].into_iter().flatten().collect::<String>();
+    let symptom = (notice.kind == NoticeKind::Uncoordinated).then(|| "It can’t commit offsets. ".to_owned());
+    let text = [symptom, Some(notice.text.clone()), setting, remedy].into_iter().flatten().collect::<String>();
 
     // A partition's name keeps its case.
     let name = if notice.name.contains(' ') { capitalize(&notice.name) } else { notice.name.clone() };

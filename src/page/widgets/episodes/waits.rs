@@ -53,13 +53,12 @@ pub(super) fn time_left(deadline: SimTime, now: SimTime) -> String {
 pub(super) fn waits(cluster: &Cluster, view: &EpisodeView, outage: &Outage) -> Html {
     let item = |(index, segment): (usize, &Segment)| {
         let is_repeat = outage.segments[..index].iter().any(|earlier| earlier.wait.setting == segment.wait.setting);
+        let title =
+            (segment.merged > 0).then(|| format!("This includes {}.", count(segment.merged as i64, "shorter wait")));
         html! {
             <li>
-                <span class={classes!("length", segment.kind.css_class())}>{ segment.length_text() }</span>
-                <p>
-                    { plain_prose(&segment.wait.text) }
-                    if segment.merged > 0 { <small>{ format!(" This includes {}.", count(segment.merged as i64, "shorter wait")) }</small> }
-                </p>
+                <span class={classes!("length", segment.kind.css_class())} {title}>{ segment.length_text() }</span>
+                <p>{ plain_prose(&segment.wait.text) }</p>
                 if !is_repeat { { setting(cluster, view, outage, segment) } }
             </li>
         }

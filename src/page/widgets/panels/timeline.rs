@@ -159,7 +159,7 @@ fn member(lane: &MemberLane) -> Html {
     };
     html! {
         <div class="lane" key={format!("{}/{}", lane.group, lane.name)}>
-            <span class="lab" title={format!("group {}", lane.group)}><span class="of">{ "[ ]" }</span><span>{ &*lane.name }</span></span>
+            <span class="lab" title={format!("group {}", lane.group)}>{ icon("consumer", 14) }<span>{ &*lane.name }</span></span>
             <div class="spans">{ for lane.spans.iter().map(span) }</div>
         </div>
     }

@@ -93,8 +93,7 @@ impl Waits {
         let min_blamed = MIN_RECORD_WAIT.min(SimDuration(end.since(self.start()).0 / 4));
         let (operator_wait, length) = (self.last_wait_for_operator(end), end.since(self.start()));
 
-        let last_obstacle = self.spans().filter(|(.., obstacle)| !obstacle.reason.is_brief()).last();
-        let recovery_start = last_obstacle.and_then(|(_, until, _)| until).unwrap_or(end);
+        let recovery_start = self.last_long_wait(end).map_or(end, |(_, until, _)| until);
 
         // A slow part is only noticeable once it has held records up for longer than a healthy one might.
         let is_slow = |obstacle: &Obstacle| matches!(obstacle.reason, Reason::Slow { .. });
@@ -122,7 +121,11 @@ impl Waits {
             // A short wait hardly changes a stall, unless it's what started it.
             let min_blamed = if is_slow(obstacle) { MIN_RECORD_WAIT } else { min_blamed };
             let is_trigger = start == self.start() && obstacle.is_certain && !is_slow(obstacle);
-            if is_trigger || until.unwrap_or(end).since(start) >= min_blamed {
+
+            // Neither does a moment's wait in the middle of one that only an operator ended.
+            let wait = until.unwrap_or(end).since(start);
+            let is_absorbed = Some(start) < operator_wait && wait <= MAX_BRIEF_WAIT;
+            if is_trigger || wait >= min_blamed && !is_absorbed {
                 causes.add(&blamed);
             }
         }
@@ -141,6 +144,12 @@ impl Waits {
         self.redundant.iter().filter(is_lasting).map(|it| Causes::of(it.action.clone())).chain([causes]).collect()
     }
 
+    /// Returns the last wait that's more than a step of the recovery, with its start and its end.
+    fn last_long_wait(&self, end: SimTime) -> Option<(SimTime, SimTime, &Obstacle)> {
+        let spans = self.spans().map(|(start, next, obstacle)| (start, next.unwrap_or(end), obstacle));
+        spans.filter(|(start, end, obstacle)| !obstacle.reason.is_brief() && end.since(*start) > RECOVERY_TIME).last()
+    }
+
     /// Returns the causes of the request that the client waited for last, if it was already hanging during an earlier wait.
     /// That wait didn't make the stall longer, so its own causes only count if they alone would have caused much of it.
     fn hung_request_during(
@@ -149,9 +158,9 @@ impl Waits {
         wait: &Obstacle,
         length: SimDuration,
     ) -> Option<&Causes> {
-        let (last_start, last) = self.all.iter().rfind(|(_, obstacle)| !obstacle.reason.is_brief())?;
+        let (last_start, _, last) = self.last_long_wait(self.start() + length)?;
         let Reason::RequestTimeout { timeout, .. } = last.reason else { return None };
-        let was_hanging = start < *last_start && last.until? <= start + timeout + RECOVERY_TIME;
+        let was_hanging = start < last_start && last.until? <= start + timeout + RECOVERY_TIME;
 
         let is_short_anyway = matches!(wait.reason, Reason::BelowMinIsr { isr, min_isr, .. } if isr + 1 < min_isr);
         let needs_both = wait.causes.overlaps(&last.causes) && !is_short_anyway;

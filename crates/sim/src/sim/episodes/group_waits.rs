@@ -1,11 +1,11 @@
 //! Follows a group's wait for a partition: to the member that has it, or through the coordinator to the members that it
 //! waits for.
 
-use super::Member;
 use super::client_waits::Caller;
 use super::inquiry::{Inquiry, any_of};
 use super::obstacle::{GroupKind, OFFSETS, Obstacle, Reason, last_of};
 use super::origins::{Causes, Origin};
+use super::{MAX_BRIEF_WAIT, Member};
 use crate::base::{HostId, SimDuration, TopicPartition, uuid_text};
 use crate::broker::ShareStateWait;
 use crate::client::waits::{Activity, BrokerWait, ClientWait};
@@ -546,6 +546,15 @@ impl Inquiry<'_> {
         let own = activity.filter(|it| !matches!(it.reason, Reason::Listener { .. }) && !it.causes.is_empty());
         let path = || self.coordinator_path(host, consumer, false).filter(|it| !it.causes.is_empty());
         self.outage(host).or_else(|| Some(last_of([own, path()])?.causes))
+    }
+
+    /// If something has kept a new consumer from joining for long, it shares the blame for the rebalance that follows.
+    pub(super) fn delayed_join(&self, host: HostId, consumer: &Consumer) -> Option<Causes> {
+        let started = self.origin(Origin::Membership(host));
+        started.iter().next().filter(|it| self.world.is_working(host) && self.now.since(it.at) > MAX_BRIEF_WAIT)?;
+
+        let path = self.coordinator_path(host, consumer, false).filter(|it| it.is_certain && !it.reason.is_brief())?;
+        Some(Causes::from_iter([started, path.causes]))
     }
 
     /// Returns the wait for a member that isn't a simulated consumer, if it has a partition and its heartbeats have stopped.

@@ -129,7 +129,7 @@ impl Inquiry<'_> {
             return match (self.controller(self.world.cluster_of(broker)), self.silence(broker)) {
                 (Err(no_controller), _) => no_controller.blaming(&causes),
                 (Ok(_), Some(silence)) if !is_starting => {
-                    let news = self.why_clients_refresh(tp, &silence);
+                    let news = self.why_clients_refresh(broker, tp, &silence);
                     Obstacle::certain(Reason::CutFromController { broker }, causes).blaming(&silence).blaming(&news)
                 }
                 (Ok(_), Some(_)) if let Some(session) = self.session_expiry(broker) => session.blaming(&causes),
@@ -153,7 +153,11 @@ impl Inquiry<'_> {
     }
 
     /// A leader that can't hear of its own fencing keeps serving, until another partition makes the clients look it up.
-    fn why_clients_refresh(&self, tp: &TopicPartition, silence: &Causes) -> Causes {
+    fn why_clients_refresh(&self, broker: HostId, tp: &TopicPartition, silence: &Causes) -> Causes {
+        if self.world.producers().any(|(client, _)| self.cut(client, broker).is_some()) {
+            return Causes::default();
+        }
+
         let others = (0..self.partition_count(&tp.topic) as i32).map(|it| TopicPartition::new(tp.topic.clone(), it));
         let trouble = |other: TopicPartition| {
             let has_leader = self.leader(&other).is_some();

@@ -10,6 +10,9 @@ use crate::base::reports::{Episode, EpisodeCause, EpisodeReport, EpisodeSubject,
 use crate::base::{EventId, HostId, SimTime, Sort, SortedMap};
 use crate::sim::World;
 
+const OPEN_CONNECTION: &str =
+    "A crash closes a connection right away. This one stayed open, so only a timeout could end the request.";
+
 /// A partition that stalls this many times in one outage keeps stalling.
 const MIN_REPEATS: usize = 3;
 
@@ -78,7 +81,13 @@ fn stall_draft(world: &World, stored: &StoredStall, end: Option<SimTime>) -> (Si
     let obstacles = stored.waits.all.iter().filter(|_| stored.causes.is_empty());
     let workloads = obstacles.filter_map(|(_, obstacle)| describe_workload(world, &obstacle.reason)).collect();
     let causes = stored.causes.clone();
-    (stored.end, Draft { start: stall.start, causes, workloads, stalls: vec![stall], ..Draft::default() })
+
+    let has_hung = stored.waits.spans().any(|(start, next, obstacle)| {
+        matches!(obstacle.reason, Reason::RequestTimeout { .. })
+            && next.unwrap_or(stored.end).since(start) > MAX_BRIEF_WAIT
+    });
+    let details = Vec::from_iter(has_hung.then(|| OPEN_CONNECTION.to_owned()));
+    (stored.end, Draft { start: stall.start, causes, workloads, details, stalls: vec![stall], ..Draft::default() })
 }
 
 pub(super) fn open_stalls(world: &World) -> Vec<StoredStall> {

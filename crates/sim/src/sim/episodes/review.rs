@@ -290,6 +290,8 @@ impl Episodes {
             members.filter_map(|(host, consumer)| Some((*host, inquiry.membership_trouble(*host, consumer)?)));
         let others = state.members.iter().filter(|_| state.is_opaque).filter_map(|member| member.host);
         let troubles = troubles.chain(others.filter_map(|host| Some((host, inquiry.outage(host)?))));
+        let joining = readers.consumers.iter().filter(|(_, consumer)| consumer.membership().is_none());
+        let troubles = troubles.chain(joining.filter_map(|(host, it)| Some((*host, inquiry.delayed_join(*host, it)?))));
         let mut troubled = SortedSet::new();
         for (host, causes) in troubles.collect::<Vec<_>>() {
             troubled.insert(host);

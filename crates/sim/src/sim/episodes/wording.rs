@@ -297,7 +297,9 @@ impl Sentences<'_> {
                 "Connection timeout",
                 format!("{} {waited} for its attempt to connect to {} to time out.", node(client), peer(broker)),
             ),
-            Reason::Reconnecting { client } => ("Recovering", format!("{} {was} reconnecting.", name(client))),
+            Reason::Reconnecting { client } => {
+                ("Recovering", format!("{} {was} connecting to the broker.", name(client)))
+            }
             Reason::FindingLeader { client } => {
                 ("Recovering", format!("{} {was} refreshing its metadata to find the leader.", name(client)))
             }
@@ -473,8 +475,10 @@ fn setting(world: &World, reason: &Reason) -> Option<Setting> {
             timer("metadata.max.age.ms", owner(client), age, &[10_000])
         }
         Reason::FetchMinBytes { wait, .. } => timer("fetch.max.wait.ms", Consumer, wait, &[500]),
-        Reason::Processing { max_poll_records, .. } => {
-            number("max.poll.records", Consumer, *max_poll_records as i64, &[10, 1])
+        Reason::Processing { max_poll_records, per_record, .. } => {
+            // Ten slow records would still keep it from polling for a long time.
+            let sizes: &[i64] = if per_record.as_millis() <= 200 { &[10, 1] } else { &[1] };
+            number("max.poll.records", Consumer, *max_poll_records as i64, sizes)
         }
         Reason::TooFewBrokers { topic, factor } => number(topic.replication_setting, Cluster, *factor as i64, &[1]),
         Reason::InitialDelay { delay } => timer("group.initial.rebalance.delay.ms", Cluster, delay, &[0]),
