@@ -9,6 +9,7 @@ use crate::saver::{Saver, SetAsideReason};
 use crate::script::Origin;
 use crate::script::{CommandResult, Output};
 use crate::session::describe;
+use crate::session::{Session, TypedCommand};
 use crate::storage::Storage;
 use gloo::timers::future::TimeoutFuture;
 use std::rc::Rc;
@@ -21,8 +22,17 @@ use terrarium_teach::lesson::{Lesson, StartedLesson};
 /// The number of turns of a saved session to replay before checking for messages again.
 const REPLAY_TURNS: u64 = 4_000;
 
-fn terminal_line(output: &Output) -> (SimTime, String, Result<String, CommandRejection>) {
-    (output.time, output.text.to_string(), format_result(&output.said))
+/// After a reload, the terminal lists this many commands.
+const MAX_RESTORED_COMMANDS: usize = 100;
+
+/// Returns the commands that the user typed or clicked, as the terminal showed them.
+fn typed_lines(session: &Session) -> Vec<(SimTime, String, Result<String, CommandRejection>)> {
+    let line = |(nth, typed): (usize, &TypedCommand)| {
+        let output = session.outputs().iter().find(|output| output.origin == Origin::Typed(nth as u32));
+        (typed.at, typed.line.clone(), output.map_or(Ok(String::new()), |output| format_result(&output.said)))
+    };
+    let latest = session.log().iter().enumerate().skip(session.log().len().saturating_sub(MAX_RESTORED_COMMANDS));
+    latest.filter(|(_, typed)| typed.refused.is_none()).map(line).collect()
 }
 
 impl Worker {
@@ -42,8 +52,7 @@ impl Worker {
         match saved {
             Some((run, mark)) => {
                 self.journal.session.set(mark.session);
-                let typed = run.full_session().outputs().iter().filter(|it| matches!(it.origin, Origin::Typed(_)));
-                let typed = Vec::from_iter(typed.map(terminal_line));
+                let typed = typed_lines(run.full_session());
                 self.show(run, false);
                 self.notify(Notification::ScriptOutput(typed));
 
@@ -99,7 +108,9 @@ impl Worker {
     pub(super) fn send_script_output(&self) {
         let run = self.run.borrow();
         let Some(session) = run.as_ref().map(Run::full_session) else { return };
-        self.notify(Notification::ScriptOutput(session.outputs().iter().map(terminal_line).collect()));
+        let outputs = || session.outputs().iter();
+        let line = |output: &Output| (output.time, output.text.to_string(), format_result(&output.said));
+        self.notify(Notification::ScriptOutput(outputs().map(line).collect()));
         if session.stopped().is_some() {
             // This reports the line where it stopped.
             return self.send_frames(Vec::new(), false);

@@ -40,10 +40,10 @@ test("a pasted log and an error's page, on a phone", () =>
 
 const TABS = [
   ["What happened"],
-  ...["Timeline", "Metrics"].map((name) => ["Charts", name]),
-  ...["All", "Event log", "Logs", "Messages"].map((name) => ["Events", name]),
+  ...["Charts", "All metrics"].map((name) => ["Charts", name]),
+  ...["All events", "Event log", "Logs", "Messages"].map((name) => ["Events", name]),
   ["Terminal"],
-  ...["Groups", "Records", "Tables", "Selection"].map((name) => ["Inspect", name]),
+  ...["Groups and offsets", "Records", "Cluster", "Selection"].map((name) => ["Inspect", name]),
 ];
 const DIALOGS = ["keys", "terms", "sessions", "laws", "judgement", "new", "cluster", "configs:topic:orders", "configs:brokers", "configs:producer:checkout", "configs:consumer:bill-1"];
 

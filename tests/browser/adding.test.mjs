@@ -63,6 +63,8 @@ test("the add dialog validates input as you type, and adds the result", () =>
     // A new value is validated as you type. Changing a setting, or what the producer sends, restarts the producer.
     await field("delivery.timeout.ms").fill("1");
     await configs.getByRole("alert").getByText("delivery.timeout.ms should be equal to or larger than").waitFor();
+    assert.ok(await field("linger.ms").isDisabled(), "typing here would discard the invalid value");
+    await field("delivery.timeout.ms").fill("");
     await field("linger.ms").fill("70");
     await configs.getByText("Click Set to apply linger.ms").waitFor();
     assert.ok(await field("--rate").isDisabled(), "typing here would discard the other value");

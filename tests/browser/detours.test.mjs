@@ -55,6 +55,7 @@ test("the button, Escape, and Back all return from a lesson's detour, which surv
     await inDetour(page);
     await page.reload();
     assert.equal((await inDetour(page)).scene.brokers.length, 4);
+    await button(page, "Detour").click();
     await button(page, "Keep as a session").click();
     await page.getByText(/Saved “Detour from .?What happens to writes when a broker crashes.*” with your sessions/).waitFor();
     await page.keyboard.press("Escape");

@@ -235,11 +235,11 @@ test("Charts adds and removes a chart, and a reload keeps the terminal's command
     await becomes(() => page.locator(".track figcaption span").allTextContents(), ["Offline partitions"]);
 
     await command(page, "start broker 2");
-    await page.locator(".saved", { hasText: "Saved" }).waitFor();
+    await page.evaluate(() => window.terrarium.save());
     await page.reload();
     await opened(page);
     await openTab(page, "Terminal");
-    await page.locator(".drawer").getByText("start broker 2", { exact: true }).waitFor();
+    await page.locator(".term li", { hasText: "start broker 2" }).waitFor();
   }, still));
 
 test("a card's tool takes effect while paused, and a new partition's wait can be skipped", () =>

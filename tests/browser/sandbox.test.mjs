@@ -138,7 +138,7 @@ test("tables and messages have filters, and their links open the inspector", () 
     assert.ok(await page.locator(".sections").evaluate((it) => it.scrollWidth <= it.clientWidth), "every tab fits");
 
     // After a reload, the page has played none of the history.
-    await openTab(page, "Inspect", "Groups and offsets");
+    await openTab(page, "Charts");
     await page.evaluate(() => window.terrarium.save());
     await page.reload();
     await opened(page);

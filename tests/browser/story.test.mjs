@@ -24,7 +24,7 @@ async function causes(page, lines, thing) {
     await page.evaluate((text) => window.terrarium.command(text), line);
     await page.evaluate((span) => window.terrarium.advance(span), seconds);
   }
-  await openTab(page, "Inspect", thing ? "Tables" : "Selection");
+  await openTab(page, "Inspect", thing ? "Cluster" : "Selection");
   if (thing) await page.getByRole("button", { name: thing, exact: true }).first().click();
   const list = page.locator(".insp .causes");
   await list.locator(".outcome").waitFor();

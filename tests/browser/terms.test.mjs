@@ -18,7 +18,7 @@ test("every term that the page marks has a card", () =>
   withPage(async (page) => {
     await pausedAfter(page, 2);
     const marked = new Set();
-    const inspect = ["Selection", "Groups", "Records", "Tables"].map((name) => ["Inspect", name]);
+    const inspect = ["Selection", "Groups and offsets", "Records", "Cluster"].map((name) => ["Inspect", name]);
     for (const tab of [["What happened"], ["Events", "Event log"], ["Events", "Messages"], ["Charts", "All metrics"], ...inspect]) {
       await openTab(page, ...tab);
       for (const term of await page.$$eval("[data-term]", (all) => all.map((it) => it.dataset.term))) marked.add(term);

@@ -220,7 +220,7 @@ export async function openTab(page, section, subTab) {
   if (!subTab) return;
   if (section === "Events") return void (await drawer.getByRole("combobox", { name: "Source" }).selectOption(subTab));
 
-  // The other pages are reached from the first one. The selection's page opens by itself.
+  // The other pages are reached from the first one.
   const isOpen = () => drawer.getByRole("group", { name: subTab, exact: true }).and(page.locator("#panel")).count();
   if (!(await isOpen()) && !(await drawer.locator(".more-pages").count())) await drawer.locator(".crumbs button").click();
   if (!(await isOpen())) await drawer.locator(".more-pages, .crumbs").getByRole("button", { name: subTab, exact: true }).click();

@@ -146,8 +146,7 @@ const MOVES = [
   ["close the card", button("Close the card"), { via: "card" }],
   ["menu", css(".quick [aria-haspopup=menu]"), { via: "card" }],
   ["menu entry", css(".menu .entry"), { via: "menu", any: true }],
-  ["rack card", css(".quick header .link", /^Rack /), { via: "broker's card" }],
-  ["broker's card", css(".frame canvas.has-actions:has(#at-broker-1)"), { via: "first scenario", act: openBrokersCard }],
+  ["rack card", css(".frame canvas.has-actions:has(#at-broker-1)"), { via: "first scenario", act: openRackCard }],
   ["legend", css(".legend-button"), { act: openAndClose }],
   ["branch menu", css(".story > .branch-chip .name"), { via: "branch", act: openAndClose }],
   ["zoom in", button("Zoom in")],
@@ -162,9 +161,17 @@ function choose(name) {
   };
 }
 
-async function openBrokersCard(page, canvas) {
+/** Opens a broker's card, and its rack's if it has one. A fresh load has no selection, so this ends with a reload. */
+async function openRackCard(page, canvas) {
   await select(page, "at-broker-1");
   await canvas.press("Enter");
+  await page.locator(".quick").waitFor();
+  for (const rack of await page.locator(".quick header .link", { hasText: /^Rack / }).all()) {
+    await rack.click();
+    await page.locator(".quick h2", { hasText: /^Rack / }).waitFor();
+  }
+  await page.evaluate(() => window.terrarium.save());
+  await page.reload();
 }
 
 async function openAndClose(page, menu) {
@@ -280,7 +287,7 @@ const stage = (page) =>
     if (document.querySelector(".glass")) {
       const [picture] = all(".glass canvas").map(fingerprint);
       const listed = all(".glass [role=option]").map((option) => option.textContent);
-      const panel = all("#panel[aria-labelledby=tab-tables], #panel[aria-labelledby=tab-records]").map((it) => it.textContent);
+      const panel = all("#panel[aria-label=Cluster], #panel[aria-label=Records]").map((it) => it.textContent);
       return picture === "empty" ? null : { picture, listed, panel };
     }
     // An incident's clock keeps running, but its names depend on the stored seed.
@@ -334,7 +341,7 @@ async function loadFresh(fresh, page) {
   await fresh.goto(page.url());
   await drawn(fresh);
   // The stage is drawn before the engine has answered with the Records tab's log, a suggestion's answer, or an episode.
-  for (const late of [css("#panel[aria-labelledby=tab-records]", "Segments"), css(".try-answers"), css(".episode-span")]) {
+  for (const late of [css("#panel[aria-label=Records]", "Segments"), css(".try-answers"), css(".episode-span")]) {
     if ((await late(page).count()) > 0) await late(fresh).first().waitFor({ state: "attached" });
   }
   return zoomTo(fresh, await zoomLevel(page));

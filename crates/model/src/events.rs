@@ -4,7 +4,7 @@ use crate::base::logs::{Level, LogLine};
 use crate::base::{SimTime, Sort, SortedSet};
 use crate::filter::Filter;
 use crate::scene::{Arrival, PacketView, Scene};
-use crate::timeline::{Line, Weight};
+use crate::timeline::{Line, Mark, Weight};
 use std::cmp::Reverse;
 
 /// Which events to list.
@@ -20,6 +20,8 @@ pub struct EventFilter {
 #[derive(Clone, Copy, Debug)]
 pub enum Event<'a> {
     Change(&'a Line),
+    /// A notable change that the event log no longer has.
+    Mark(&'a Mark),
     Log(&'a LogLine),
     Message(&'a PacketView),
 }
@@ -28,6 +30,7 @@ impl Event<'_> {
     pub fn at(self) -> SimTime {
         match self {
             Self::Change(line) => line.at,
+            Self::Mark(mark) => mark.at,
             Self::Log(line) => line.at,
             Self::Message(packet) => packet.sent,
         }
@@ -36,6 +39,7 @@ impl Event<'_> {
     fn is_routine(self) -> bool {
         match self {
             Self::Change(line) => line.weight == Weight::Routine,
+            Self::Mark(_) => false,
             Self::Log(line) => line.level == Level::Info,
             Self::Message(packet) => !packet.is_rejection() && matches!(Arrival::of(packet), Arrival::At(_)),
         }
@@ -44,6 +48,7 @@ impl Event<'_> {
     fn matches(self, filter: &Filter, scene: &Scene) -> bool {
         match self {
             Self::Change(line) => filter.matches(&line.text),
+            Self::Mark(mark) => filter.matches(&mark.text),
             Self::Log(line) => filter.matches(&line.message) || filter.matches(&line.process),
             Self::Message(packet) => filter.matches_message(packet, scene),
         }

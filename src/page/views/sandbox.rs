@@ -154,7 +154,10 @@ impl Component for SandboxView {
             // A detour's way back is next to the caption, if the caption has room.
             let detour = if let Source::Detour(detour) = source { Some(detour) } else { None };
             let is_drawer_wide = cluster.panels.is_expanded || cluster.section() == Some(Section::Terminal);
-            let has_room = !cluster.route.present
+            // A draft's detour needs its other buttons in view.
+            let is_draft = matches!(cluster.route.view, View::Make(_));
+            let has_room = !is_draft
+                && !cluster.route.present
                 && cluster.lab_example().is_none()
                 && cluster.canvas.width >= 1_100.0
                 && !is_drawer_wide;

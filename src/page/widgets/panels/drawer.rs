@@ -165,7 +165,7 @@ fn paged(cluster: &Cluster, section: Section) -> Html {
     // A tab's first page lists its other pages. The Events tab's pages are just its sources, so they get a menu.
     let home = if section == Section::Inspect { Tab::Tables } else { pages[0] };
     let lists_pages = section != Section::Events && (shown == home || shown == Tab::Inspector);
-    let others = pages.iter().filter(|tab| lists_pages && ![home, Tab::Inspector].contains(tab));
+    let others = pages.iter().filter(|tab| ![home, shown].contains(tab));
 
     let class = classes!("panel", (shown == Tab::Inspector).then_some("insp"));
     html! {

@@ -46,7 +46,10 @@ pub(super) fn events(cluster: &Cluster) -> Html {
     let logs = cluster.session.logs(&log_filter);
     let rows = |player: &Player| {
         let changes = player.lines().iter().map(|(_, line)| Event::Change(line));
-        let sources = changes
+        let logged_since = player.lines().iter().next().map_or(now, |(_, line)| line.at);
+        let earlier = player.timeline().marks().iter().filter(|mark| mark.at < logged_since).map(Event::Mark);
+        let sources = earlier
+            .chain(changes)
             .chain(logs.rows.iter().map(|row| Event::Log(&row.line)))
             .chain(player.messages().iter().map(Event::Message));
         let events = merge(sources, options, period, player.scene());
@@ -70,6 +73,7 @@ pub(super) fn events(cluster: &Cluster) -> Html {
 fn row(cluster: &Cluster, event: Event<'_>, scene: &Scene) -> Html {
     let (class, text) = match event {
         Event::Change(line) => (super::weight_class(line.weight), html! { { line.text.clone() } }),
+        Event::Mark(mark) => ("notable", html! { { mark.text.clone() } }),
         Event::Log(line) => {
             ("", html! { <code>{ format!("{} [{}] {}", line.level, line.process, line.message) }</code> })
         }

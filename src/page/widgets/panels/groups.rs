@@ -140,7 +140,9 @@ fn catch_up_text(drain: Drain) -> String {
 }
 
 fn members(sender: &Sender, scene: &Scene, view: &GroupView) -> Html {
-    if view.members.is_empty() {
+    if view.state == GroupState::Unknown {
+        return html! { <p class="q">{ "Only the coordinator knows the members and the offsets, and it isn’t available." }</p> };
+    } else if view.members.is_empty() {
         return html! { <p class="q">{ "The group has no members." }</p> };
     }
     let row = |member: &MemberInfo| {
