@@ -369,7 +369,7 @@ async function episodes() {
   print("a rerun of a one-minute session", times.rerun);
   print("skipping 120 s", times.skip);
 
-  for (const [what, path] of [["the stage", "?sandbox&seed=1"], ["the grid", "?scenario=six-brokers"]]) {
+  for (const [what, path] of [["the stage", "?sandbox&seed=1"], ["the grid", "?scenario=big-cluster"]]) {
     await withPage(async (page) => {
       await measured(page);
       await page.waitForTimeout(3_000);

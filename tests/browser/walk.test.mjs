@@ -86,7 +86,7 @@ const MOVES = [
   ...["What happened", "Inspect", "Events", "Charts", "Terminal"].map((name) => [name, section(name)]),
   ...["records", "groups"].map((name) => [name, tab(name), { via: "Inspect" }]),
   ["tables", tab("tables"), { via: "Selection" }],
-  ["Selection", css(".drawer .grid th[scope=row] .link"), { via: "Inspect", any: true }],
+  ["Selection", tab("inspector"), { via: "Inspect" }],
   ...["All events", "Event log", "Logs", "Messages"].map((name) => [name, css(".crumbs select"), { via: "Events", act: (_, menu) => menu.selectOption(name) }]),
   ["metrics", tab("metrics"), { via: "Charts" }],
   ["add a chart", css("[aria-label='Add a chart']:has(option + option)"), { via: "Charts", act: (_, menu) => menu.selectOption({ index: 1 }) }],

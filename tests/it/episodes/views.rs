@@ -225,7 +225,7 @@ fn a_join_can_be_rerun_with_every_other_protocol() {
     assert_eq!(comparison.detail(), "Cooperative paused 1. KIP-848 paused 1.");
 
     let first_marker = |index: usize| comparison.markers(&runs[index].1)[0].1;
-    assert_eq!([0, 2].map(first_marker), [Some("JoinGroup"), Some("Heartbeat")]);
+    assert_eq!([0, 2].map(first_marker), [Some("SyncGroup"), Some("Heartbeat")]);
 }
 
 #[test]

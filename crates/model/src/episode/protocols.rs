@@ -1,16 +1,15 @@
 //! Compares one rebalance under each protocol: which partitions paused, and for how long.
 
 use crate::base::format::{count, format_seconds};
-use crate::base::reports::{Episode, EpisodeSubject, Exchange, Stall};
+use crate::base::reports::{Episode, EpisodeSubject, Stall};
 use crate::base::{SimDuration, SimTime, Sort, TopicPartition};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 const MAX_LANES: usize = 6;
 
-/// API keys.
-const JOIN_GROUP: i16 = 11;
-const CONSUMER_GROUP_HEARTBEAT: i16 = 68;
+/// The key and the label of each request that gets a marker.
+const GROUP_APIS: [(i16, &str); 3] = [(11, "JoinGroup"), (14, "SyncGroup"), (68, "Heartbeat")];
 
 /// Requests that are closer together share a marker.
 const SAME_ROUND: SimDuration = SimDuration::from_millis(300);
@@ -86,14 +85,12 @@ impl GroupRun {
     }
 }
 
-/// Returns when each round's JoinGroup requests were answered, or the heartbeats that revoked and assigned partitions.
+/// Returns when the members joined, and when they were told about their partitions.
 fn decisive_requests<'a>(stalls: impl Iterator<Item = &'a Stall>) -> Vec<(SimTime, String)> {
-    let mut requests =
-        Vec::from_iter(stalls.flat_map(|stall| &stall.milestones).filter_map(|milestone| match milestone.exchange? {
-            Exchange { api: JOIN_GROUP, response, .. } => Some((response?.sent_at, "JoinGroup".to_owned())),
-            Exchange { api: CONSUMER_GROUP_HEARTBEAT, request, .. } => Some((request.sent_at, "Heartbeat".to_owned())),
-            _ => None,
-        }));
+    let mut requests = Vec::from_iter(stalls.flat_map(|stall| &stall.milestones).filter_map(|milestone| {
+        let (_, name) = GROUP_APIS.iter().find(|(key, _)| milestone.exchange.is_some_and(|it| it.api == *key))?;
+        Some((milestone.at, name.to_string()))
+    }));
     requests.order();
     requests.dedup_by(|later, earlier| later.0.since(earlier.0) < SAME_ROUND);
     requests

@@ -443,6 +443,13 @@ impl Obstacle {
         Self { aggravating: self.causes.clone(), redundant: Causes::default(), ..self }
     }
 
+    /// Marks all of its other causes as only mattering together with these.
+    pub(super) fn only_with(mut self, causes: &Causes) -> Self {
+        self.aggravating = self.causes.clone();
+        self.aggravating.remove(causes);
+        self
+    }
+
     /// Adds causes that only matter together with its own, such as a failover that has started its timer over.
     pub(super) fn prolonged_by(mut self, causes: &Causes) -> Self {
         let mut others = causes.clone();

@@ -152,7 +152,7 @@ impl Inquiry<'_> {
         }
     }
 
-    /// A leader that can't hear of its own fencing keeps serving, until another partition makes the clients look it up.
+    /// A leader that can't hear that it's fenced keeps serving, until another partition makes the clients look it up.
     fn why_clients_refresh(&self, broker: HostId, tp: &TopicPartition, silence: &Causes) -> Causes {
         if self.world.producers().any(|(client, _)| self.cut(client, broker).is_some()) {
             return Causes::default();
@@ -245,7 +245,7 @@ impl Inquiry<'_> {
         // The leader's own timer needs the controller, so it can't help a leader that's about to be fenced.
         let removal = self.through_controller(leader, Reason::IsrChange { leader }, causes.clone());
         if self.missing_metadata(leader).is_some() {
-            return Some(removal);
+            return Some(removal.only_with(&causes));
         }
         let is_controller_ready = |at: &SimTime| match removal.reason {
             Reason::IsrChange { .. } | Reason::Slow { .. } => true,
