@@ -297,6 +297,9 @@ const stage = (page) =>
     if (document.querySelector(".experiments")) return document.querySelector("#results[aria-busy=false]") ? { experiments: true } : null;
     if (document.querySelector(".errors:not(:has(h1))")) return null;
     if (document.querySelector(".course, .handout, .join")) return { heading: document.querySelector("h1")?.textContent };
+    // A rerun can set a config that only one mode has. The comparison then says so, and has no pictures.
+    const rejection = document.querySelector(".compare")?.textContent.match(/can’t run in the other mode: cannot set \S+/)?.[0];
+    if (rejection) return { rejection };
     const canvases = all(".its-cluster canvas").map(fingerprint).filter((it) => it !== "empty");
     return canvases.length === 2 ? { canvases } : null;
   });
