@@ -10,7 +10,7 @@ import { becomes, isCiTier, keepCompiled, withPage } from "./harness.mjs";
 import { opened, paused, select, shown } from "./terrarium.mjs";
 
 const SEED = Number(process.env.WALK_SEED ?? 1);
-const MOST_CLICKS = 250;
+const MOST_CLICKS = 300;
 const CLICK_TIMEOUT_MS = 180_000;
 const MOST_ZOOM_STEPS = 5;
 // With reduced motion, nothing plays until it's asked to, so every picture is a function of the state.

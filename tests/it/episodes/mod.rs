@@ -156,9 +156,9 @@ fn a_fault_only_shares_the_blame_if_it_matters() {
     assert_eq!(blamed(30232, "g", 2, 35), ["slow disk broker 1 x5000", "cut broker 3 controller 101"]);
     assert_eq!(blamed(30232, "g", 2, 60), ["cut broker 3 controller 101"]);
 
-    // The producer's request to the frozen broker was hanging all along.
+    // Both clients' requests to the frozen broker were hanging all along, so stopping broker 3 made no difference.
     assert_eq!(blamed(30360, "p", 0, 30), ["pause broker 2"]);
-    assert_eq!(blamed(30360, "g", 0, 30), ["close c1", "pause broker 2", "stop broker 3"]);
+    assert_eq!(blamed(30360, "g", 0, 30), ["close c1", "pause broker 2"]);
 
     // No member of a share group could have read from the frozen leader, so the others' trouble makes no difference.
     assert_eq!(blamed(30724, "g", 1, 30), ["pause broker 4"]);
