@@ -254,6 +254,9 @@ impl Session {
             Notification::Ready => self.on_ready(),
             Notification::Lesson(lesson) => self.on_lesson(*lesson),
             Notification::ScriptOutput(lines) => self.show_script_output(lines),
+            // If only the worker has restarted, the terminal still has them.
+            Notification::EarlierCommands(_) if !self.terminal_entries().is_empty() => {}
+            Notification::EarlierCommands(lines) => self.show_script_output(lines),
             Notification::DraftReport(report) => self.on_draft_report(*report),
             Notification::LessonCheckProgress { done, total, is_finished, problems } => {
                 self.on_lesson_check_progress(LessonCheckProgress { done, total, is_finished, problems })

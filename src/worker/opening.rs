@@ -54,7 +54,7 @@ impl Worker {
                 self.journal.session.set(mark.session);
                 let typed = typed_lines(run.full_session());
                 self.show(run, false);
-                self.notify(Notification::ScriptOutput(typed));
+                self.notify(Notification::EarlierCommands(typed));
 
                 // From now on, the page's requests belong to this session.
                 let status = saver.status();

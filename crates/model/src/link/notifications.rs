@@ -77,6 +77,8 @@ pub enum Notification {
         mark: Option<Mark>,
     },
     Notice(Notice),
+    /// The commands in a session that was resumed, with their times and results.
+    EarlierCommands(Vec<(SimTime, String, Result<String, CommandRejection>)>),
     /// The current breakpoints.
     Breakpoints(Vec<String>),
     /// The explorer's progress.
