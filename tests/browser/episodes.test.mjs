@@ -233,6 +233,8 @@ test("Charts adds and removes a chart, and a reload keeps the terminal's command
     await button(page, "Remove the chart: Records acknowledged per second").click();
     await page.getByRole("combobox", { name: "Add a chart" }).selectOption("Offline partitions");
     await becomes(() => page.locator(".track figcaption span").allTextContents(), ["Offline partitions"]);
+    await page.getByRole("combobox", { name: "Period" }).selectOption("This episode");
+    await page.locator(".scrub input:not([min='0'])").waitFor();
 
     await command(page, "start broker 2");
     await page.evaluate(() => window.terrarium.save());
@@ -284,6 +286,8 @@ test("Events lists changes and log lines together, and the stage has a legend", 
     await failOver(page);
     await openTab(page, "Events");
     await page.locator(".log li", { hasText: "WARN [checkout]" }).first().waitFor();
+    await button(page, "Logs").click();
+    await page.locator(".log code").first().waitFor({ state: "detached" });
     await page.getByRole("searchbox", { name: "Filter events" }).fill("Produce v");
     await page.getByText("No events contain").waitFor();
     await button(page, "Show routine").click();

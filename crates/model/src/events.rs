@@ -15,6 +15,9 @@ pub struct EventFilter {
     pub shows_routine: bool,
     /// Whether to list only the events during the open episode.
     pub is_episode_only: bool,
+    pub hides_changes: bool,
+    pub hides_logs: bool,
+    pub hides_requests: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -33,6 +36,14 @@ impl Event<'_> {
             Self::Mark(mark) => mark.at,
             Self::Log(line) => line.at,
             Self::Message(packet) => packet.sent,
+        }
+    }
+
+    fn is_hidden(self, options: &EventFilter) -> bool {
+        match self {
+            Self::Change(_) | Self::Mark(_) => options.hides_changes,
+            Self::Log(_) => options.hides_logs,
+            Self::Message(_) => options.hides_requests,
         }
     }
 
@@ -65,6 +76,7 @@ pub fn merge<'a>(
     let filter = Filter::new(&options.text);
     let is_listed = |event: &Event<'_>| {
         (start..=end).contains(&event.at())
+            && !event.is_hidden(options)
             && (options.shows_routine || !event.is_routine())
             && event.matches(&filter, scene)
     };
@@ -115,9 +127,11 @@ mod tests {
             Vec::from_iter(events.iter().map(|event| event.at().0))
         };
         assert_eq!(times(EventFilter::default()), [5, 3, 1]);
+        assert_eq!(times(EventFilter { hides_logs: true, ..EventFilter::default() }), [5, 1]);
+        assert_eq!(times(EventFilter { hides_changes: true, ..EventFilter::default() }), [3]);
         assert_eq!(times(EventFilter { shows_routine: true, ..EventFilter::default() }), [5, 4, 3, 2, 2, 1]);
         assert_eq!(
-            times(EventFilter { text: "Broker 1".into(), shows_routine: true, is_episode_only: false }),
+            times(EventFilter { text: "Broker 1".into(), shows_routine: true, ..EventFilter::default() }),
             [4, 3, 2]
         );
     }

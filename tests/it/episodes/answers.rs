@@ -91,6 +91,16 @@ fn nobody_waits_for_a_heartbeat_after_a_graceful_shutdown() {
 }
 
 #[test]
+#[ignore = "CI tier"]
+fn a_heartbeat_to_a_powerless_controller_names_the_session_timeout() {
+    let script = "cluster --brokers 1 --controllers 3 --network datacenter --set broker.session.timeout.ms=30000
+        kafka-topics.sh --create --topic t --partitions 1
+        producer p --topic t --rate 10/s
+        run 2s\npause broker 1\nrun 35s\npower-loss controller()\nresume broker 1\nrun 40s";
+    check(script, &["a heartbeat to the old controller to time out. broker.session.timeout.ms"]);
+}
+
+#[test]
 fn a_rack_fault_is_named() {
     for verb in ["pause", "cut"] {
         check_traffic(&format!("run 5s\n{verb} rack a\nrun 5s"), &[&format!("{verb} rack a"), "p, writing to"]);

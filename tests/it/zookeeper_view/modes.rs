@@ -86,6 +86,14 @@ fn the_lesson_has_a_new_leader_on_both_sides() {
 }
 
 #[test]
+#[ignore = "CI tier"]
+fn a_zookeeper_config_only_applies_to_its_own_side() {
+    let script = CLUSTER.replace("cluster ", "cluster --set zookeeper.session.timeout.ms=6000 ");
+    let [zookeeper, kraft] = seconds(&compare_modes(&script, &[]).expect("it can be compared").0);
+    assert!(zookeeper < kraft, "{zookeeper} {kraft}");
+}
+
+#[test]
 fn a_session_with_two_clusters_cannot_be_compared() {
     let result =
         compare_modes("cluster --brokers 1 --controllers 1\ncluster --name B --brokers 1 --controllers 1\n", &[]);

@@ -17,14 +17,19 @@ pub struct Track {
 }
 
 impl Track {
-    /// `end_us` is the time at the right edge.
-    pub fn new(run: &RunMetrics, series: Series, end_us: f64) -> Self {
-        let width = run.samples.len().div_ceil(MAX_STEPS).max(1);
-        let steps =
-            run.samples.chunks(width).map(|chunk| chunk.iter().map(|it| it[series as usize]).max().unwrap_or(0));
+    /// The period has the times at the left and right edges, in microseconds.
+    pub fn new(run: &RunMetrics, series: Series, (start_us, end_us): (f64, f64)) -> Self {
+        let step_us = run.step.0.max(1) as f64;
+        let last = ((end_us / step_us).ceil() as usize).min(run.samples.len());
+        let first = ((start_us / step_us) as usize).min(last);
+        let samples = &run.samples[first..last];
+
+        let width = samples.len().div_ceil(MAX_STEPS).max(1);
+        let steps = samples.chunks(width).map(|chunk| chunk.iter().map(|it| it[series as usize]).max().unwrap_or(0));
         let peak = steps.clone().max().unwrap_or(0);
         let x = |step: usize| {
-            ((step * width).min(run.samples.len()) as f64 * run.step.0 as f64 / end_us).min(1.0) * TRACK_SIZE
+            let us = (first + step * width).min(last) as f64 * step_us;
+            ((us - start_us) / (end_us - start_us)).clamp(0.0, 1.0) * TRACK_SIZE
         };
 
         let (mut path, mut is_drawing) = (String::new(), false);
@@ -51,7 +56,8 @@ mod tests {
     fn a_track_shares_the_timelines_axis_and_skips_unmeasured_latencies() {
         let samples = [4, 0, 2].map(|value| [value; Series::ALL.len()]).into();
         let run = RunMetrics { step: SimDuration::from_secs(1), samples, ..RunMetrics::default() };
-        assert_eq!(Track::new(&run, Series::Lag, 4e6).path, "M0 0H250V1000H500V500H750");
-        assert_eq!(Track::new(&run, Series::Produce, 4e6).path, "M0 0H250M500 500H750");
+        assert_eq!(Track::new(&run, Series::Lag, (0.0, 4e6)).path, "M0 0H250V1000H500V500H750");
+        assert_eq!(Track::new(&run, Series::Produce, (0.0, 4e6)).path, "M0 0H250M500 500H750");
+        assert_eq!(Track::new(&run, Series::Lag, (1e6, 3e6)).path, "M0 1000H500V0H1000");
     }
 }

@@ -98,9 +98,17 @@ fn draw_assignment(sketch: &mut Sketch, view: &View, card: &Card) {
         } else if view.is_stale(&card.client, tp) {
             marks::draw_stale_chip(sketch, tp.partition, at);
         } else {
-            marks::draw_chip(sketch, tp.partition, at);
+            let letter = topic_letter(&tp.topic, ports.iter().map(|(other, _)| &*other.topic));
+            marks::draw_lettered_chip(sketch, letter.unwrap_or('P'), tp.partition, at);
         }
     }
+}
+
+/// Returns the first letter that tells a topic from the others, or else its initial. A lone topic needs none.
+fn topic_letter<'a>(topic: &str, all: impl Iterator<Item = &'a str>) -> Option<char> {
+    let shared = |other: &str| topic.bytes().zip(other.bytes()).take_while(|(a, b)| a == b).count();
+    let prefix = all.filter(|other| *other != topic).map(shared).max()?;
+    topic.get(prefix..)?.chars().chain(topic.chars()).find(char::is_ascii_alphabetic)
 }
 
 /// Draws a producer, a consumer, or another client as a card.
@@ -411,4 +419,16 @@ fn draw_subjects(sketch: &mut Sketch, view: &View, area: Rect) {
         sketch.add_name(&subject.name);
         sketch.add_readable(&["versions"], &subject.name);
     });
+}
+
+#[cfg(test)]
+mod tests {
+    use super::topic_letter;
+
+    #[test]
+    fn a_chip_tells_a_consumers_topics_apart() {
+        let topics = ["clicks", "orders", "orders-retry"];
+        assert_eq!(topics.map(|topic| topic_letter(topic, topics.into_iter())), [Some('c'), Some('o'), Some('r')]);
+        assert_eq!(topic_letter("orders", ["orders"; 2].into_iter()), None);
+    }
 }

@@ -281,9 +281,13 @@ pub(super) fn chip_area((x, y): Point, partition: i32) -> Rect {
 }
 
 pub(super) fn draw_chip(sketch: &mut Sketch, partition: i32, at: Point) {
+    draw_lettered_chip(sketch, 'P', partition, at);
+}
+
+pub(super) fn draw_lettered_chip(sketch: &mut Sketch, letter: char, partition: i32, at: Point) {
     sketch.add_to_legend(Mark::Assigned);
     sketch.paint(rounded(chip_area(at, partition), 6.0), partition_color(partition), "shelf", 1.5);
-    sketch.write(Text::new(format!("P{partition}"), Rank::Essential).bold("part-ink"), at);
+    sketch.write(Text::new(format!("{letter}{partition}"), Rank::Essential).bold("part-ink"), at);
 }
 
 /// A chip that counts the partitions whose chips don't fit.

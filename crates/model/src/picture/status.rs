@@ -88,7 +88,13 @@ pub(super) fn status(view: &View, client: &Client) -> (String, Color) {
 }
 
 fn producer_status(view: &View, client: &Client, producer: &ProducerView) -> (String, Color) {
-    let waited = producer.oldest.as_ref().map(|(tp, wait)| (tp, (view.now - wait.since.0 as f64) / 1e6));
+    // Old records expire or get through on other partitions, so the oldest one can be younger than the stall.
+    let stalls = view.situation.stalls.iter().filter(|it| it.subject == EpisodeSubject::Host(HostId(producer.host)));
+    let stalled_at = stalls.map(|stall| stall.start).min();
+    let waited = producer.oldest.as_ref().map(|(tp, wait)| {
+        let since = stalled_at.unwrap_or(wait.since);
+        (tp, (view.now - since.0 as f64) / 1e6)
+    });
     let is_stranded = |tp| view.believed_leader(client, tp).is_none_or(|leader| !view.is_broker_up(leader));
     let is_sending = view.in_flight.iter().any(|it| it.from == producer.host && &*it.api == "Produce");
     // A program doesn't report its batches.

@@ -18,7 +18,8 @@ const MIN_DURATION_US: f64 = 10e6;
 /// A timeline's layout. Positions are fractions of its width, from 0 to 1.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Timeline {
-    /// The end time in microseconds.
+    /// The times at its left and right edges, in microseconds.
+    pub start: f64,
     pub end: f64,
     pub marks: Vec<MarkGroup>,
     /// One lane per partition.
@@ -99,12 +100,47 @@ pub fn timeline(timeline_log: &TimelineLog, scene: &Scene, end: f64, width: f64)
     }
     let lane = |tp: &TopicPartition| Lane { tp: tp.clone(), spans: leader_spans(timeline_log, tp, end) };
     Timeline {
+        start: 0.0,
         end,
         marks: group_marks(timeline_log.marks(), end, width),
         lanes: shown.into_iter().map(lane).collect(),
         members: member_lanes(timeline_log, end),
         more,
         ticks: ticks(end, width),
+    }
+}
+
+/// Like [`timeline`], for only the period from `start` to `end`.
+pub fn zoomed_timeline(timeline_log: &TimelineLog, scene: &Scene, (start, end): (f64, f64), width: f64) -> Timeline {
+    // Lay out everything up to the end on a wider track, and then cut off its left part.
+    let end = end.max(start + MIN_DURATION_US);
+    let mut view = Timeline { start, ..timeline(timeline_log, scene, end, width * end / (end - start)) };
+    let shift = |x: &mut f64| {
+        *x = (*x * end - start) / (end - start);
+        (0.0..=1.0).contains(x)
+    };
+    let clip = |from: &mut f64, to: &mut f64| {
+        shift(from);
+        shift(to);
+        (*from, *to) = (from.max(0.0), to.min(1.0));
+        *from < *to
+    };
+
+    view.marks.retain_mut(|group| shift(&mut group.x));
+    view.ticks.retain_mut(|(x, _)| shift(x));
+    for lane in &mut view.lanes {
+        lane.spans.retain_mut(|span| clip(&mut span.from, &mut span.to));
+    }
+    for lane in &mut view.members {
+        lane.spans.retain_mut(|span| clip(&mut span.from, &mut span.to));
+    }
+    view
+}
+
+impl Timeline {
+    /// Returns the position of a time, or of the nearest edge if that time isn't shown.
+    pub fn position(&self, us: f64) -> f64 {
+        ((us - self.start) / (self.end - self.start)).clamp(0.0, 1.0)
     }
 }
 
@@ -261,6 +297,11 @@ mod tests {
         let timeline = timeline(&timeline_log, &scene, 20e6, 1_000.0);
         let spans: Vec<_> = timeline.lanes[0].spans.iter().map(|s| (s.from, s.to, s.leader, s.down)).collect();
         assert_eq!(spans, [(0.1, 0.3, Some(1), false), (0.3, 0.75, Some(1), true), (0.75, 1.0, Some(2), false)]);
+
+        let zoomed = zoomed_timeline(&timeline_log, &scene, (10e6, 20e6), 1_000.0);
+        let spans: Vec<_> = zoomed.lanes[0].spans.iter().map(|s| (s.from, s.to, s.leader)).collect();
+        assert_eq!(spans, [(0.0, 0.5, Some(1)), (0.5, 1.0, Some(2))]);
+        assert_eq!((zoomed.position(15e6), &*zoomed.ticks[0].1), (0.5, "10 s"));
     }
 
     #[test]

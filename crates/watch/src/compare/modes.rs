@@ -6,6 +6,7 @@
 
 use crate::base::{SimDuration, SimTime};
 use crate::branches::Track;
+use crate::cluster::config_defs::zookeeper_config;
 use crate::history::{HistoryCollector, Watch, WatchExt};
 use crate::script::{Line, SetupTarget, Statement, TypedLine};
 use crate::session::{Session, SessionExt};
@@ -184,7 +185,12 @@ fn translate_cluster_line(flags: &str, spec: &ClusterSpec) -> String {
     let (mut out, mut words) = ("cluster".to_owned(), flags.split(' '));
     while let Some(word) = words.next() {
         let (name, value) = word.split_once('=').map_or((word, None), |(name, value)| (name, Some(value)));
-        if !matches!(name, "--controllers" | "--zookeeper" | "--quorum" | "--first-controller-id") {
+
+        // KRaft has no use for ZooKeeper's configs.
+        let config = value.or_else(|| words.clone().find(|word| !word.is_empty())).and_then(|it| it.split_once('='));
+        let is_for_zookeeper = config.is_some_and(|(key, _)| zookeeper_config(key.trim_matches(['"', '\''])).is_some());
+        let is_for_one_mode = matches!(name, "--controllers" | "--zookeeper" | "--quorum" | "--first-controller-id");
+        if !(is_for_one_mode || name == "--set" && is_for_zookeeper) {
             out += &format!(" {word}");
         } else if value.is_none() {
             words.find(|word| !word.is_empty());

@@ -3,6 +3,7 @@
 //! Connections with the same `client.id` belong to one [`Client`]. Libraries have default IDs, so one client can play
 //! several [`ClientInstance`]s: producers, a consumer without a group, and any number of group members.
 
+use super::clients::MAX_RECENT_RECORDS;
 use crate::base::{ConnId, EventId, HostId, OrdMap, SimDuration, SimTime, SortedMap, TopicPartition};
 use crate::machine::Fact;
 use crate::sim::{Packet, TraceEvent, TraceKind};
@@ -31,9 +32,6 @@ type RecordCounts = Vec<(TopicPartition, i64)>;
 
 /// Beyond this many clients, a new one replaces the one that has been disconnected the longest.
 const MAX_CLIENTS: usize = 256;
-
-/// How many of its last records a part keeps.
-const MAX_RECENT_RECORDS: usize = 3;
 
 /// Cheap to clone, and bounded by the open connections and [`MAX_CLIENTS`].
 #[derive(Clone, Debug, Default)]

@@ -46,6 +46,8 @@ pub(crate) enum Action {
     StepEveryEvent(bool),
     /// Add a chart to the Charts tab, or remove it.
     ToggleChart(crate::base::reports::Series),
+    /// Show only the open episode in the Charts tab, or the whole run.
+    ZoomCharts(bool),
     Suggest(Suggestion),
     /// Save the stage as an image or a video.
     Export(ExportAction),

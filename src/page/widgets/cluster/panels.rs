@@ -14,12 +14,13 @@ pub(crate) struct Panels {
     pub(crate) steps_every_event: bool,
     /// Whether the Charts tab shows each series.
     pub(crate) charts: [bool; Series::ALL.len()],
+    pub(crate) charts_only_episode: bool,
 }
 
 impl Default for Panels {
     fn default() -> Self {
         let charts = Series::ALL.map(|series| matches!(series, Series::Acknowledged | Series::Lag));
-        Self { is_expanded: false, was_closed: false, steps_every_event: false, charts }
+        Self { is_expanded: false, was_closed: false, steps_every_event: false, charts, charts_only_episode: false }
     }
 }
 

@@ -118,6 +118,7 @@ impl Cluster {
                 self.request_tab_data();
             }
             Action::ToggleChart(series) => self.panels.charts[series as usize] ^= true,
+            Action::ZoomCharts(is_on) => self.panels.charts_only_episode = is_on,
             Action::StepEveryEvent(is_on) => self.panels.steps_every_event = is_on,
             Action::Suggest(suggestion) => self.suggest(suggestion),
             Action::Export(action) => {

@@ -79,9 +79,9 @@ pub(crate) fn lines(cluster: &Cluster, layout: Option<&TimelineLayout>) -> Html 
     let Some((timeline, ..)) = layout.filter(|_| list.all.len() > 1) else { return Html::default() };
     let line = |(n, BranchView { branch, end }): (usize, &BranchView)| {
         let (id, fork) = (branch.id, branch.fork.as_ref());
-        let from = fork.map_or(0.0, |fork| fork.at.0 as f64 / timeline.end);
+        let from = fork.map_or(0.0, |fork| timeline.position(fork.at.0 as f64));
         let parent = fork.and_then(|fork| list.all.iter().position(|it| it.branch.id == fork.parent));
-        let style = format!("{}; --up: {}", span_style(from, end.0 as f64 / timeline.end), n - parent.unwrap_or(n));
+        let style = format!("{}; --up: {}", span_style(from, timeline.position(end.0 as f64)), n - parent.unwrap_or(n));
         let title = format!("Branch {}, {}", branch.name, origin(branch, &list));
         html! {
             <button key={id} class={classes!("branch-line", fork.map(|_| "forked"))} aria-pressed={(id == list.open).to_string()}

@@ -166,12 +166,17 @@ fn paged(cluster: &Cluster, section: Section) -> Html {
     let home = if section == Section::Inspect { Tab::Tables } else { pages[0] };
     let lists_pages = section != Section::Events && (shown == home || shown == Tab::Inspector);
     let others = pages.iter().filter(|tab| ![home, shown].contains(tab));
+    let menu = match section {
+        Section::Events => Some(page_menu(cluster, &pages, shown)),
+        _ if shown == Tab::Timeline => tracks::period_menu(cluster),
+        _ => None,
+    };
 
     let class = classes!("panel", (shown == Tab::Inspector).then_some("insp"));
     html! {
         <>
             <header class="paged">
-                if section == Section::Events { { page_menu(cluster, &pages, shown) } } else { { breadcrumbs(cluster, home, shown) } }
+                { menu.unwrap_or_else(|| breadcrumbs(cluster, home, shown)) }
                 if shown == Tab::Timeline { { tracks::chart_menu(cluster) } }
                 { corner_buttons(cluster) }
             </header>

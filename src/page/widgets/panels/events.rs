@@ -32,9 +32,16 @@ pub(super) fn events(cluster: &Cluster) -> Html {
         text: &options.text,
         on_change: change(|options, text| options.text = text),
     };
-    let toggles = html! {
-        <div class="seg">
-            if episode.is_some() { { toggle("This episode", options.is_episode_only, |it, _| it.is_episode_only ^= true) } }
+    let period_toggle = html! {
+        if episode.is_some() {
+            <div class="seg">{ toggle("This episode", options.is_episode_only, |it, _| it.is_episode_only ^= true) }</div>
+        }
+    };
+    let source_toggles = html! {
+        <div class="sources" role="group" aria-label="Sources">
+            { toggle("Changes", !options.hides_changes, |it, _| it.hides_changes ^= true) }
+            { toggle("Logs", !options.hides_logs, |it, _| it.hides_logs ^= true) }
+            { toggle("Requests", !options.hides_requests, |it, _| it.hides_requests ^= true) }
             { toggle("Show routine", options.shows_routine, |it, _| it.shows_routine ^= true) }
         </div>
     };
@@ -59,7 +66,8 @@ pub(super) fn events(cluster: &Cluster) -> Html {
     let rows = cluster.session.with_player(rows).unwrap_or_default();
     html! {
         <>
-            { field.view(toggles) }
+            { field.view(period_toggle) }
+            { source_toggles }
             if rows.is_empty() && !options.text.trim().is_empty() {
                 { field.no_match("events", "Only the latest ones are searched. Rewind to find earlier ones.") }
             } else {

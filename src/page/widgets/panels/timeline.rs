@@ -7,13 +7,18 @@ use crate::session::actions::PlaybackAction;
 use crate::widgets::cluster::{Action, Cluster, Sender};
 use terrarium_model::playback::{Piece, Player};
 use terrarium_model::scene::Health;
-use terrarium_model::timeline::{Lane, MarkGroup, MarkKind, MemberLane, MemberSpan, Span, Timeline, timeline};
+use terrarium_model::timeline::{
+    Lane, MarkGroup, MarkKind, MemberLane, MemberSpan, Span, Timeline, timeline, zoomed_timeline,
+};
 use wasm_bindgen::JsCast;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 /// The width of the labels to the left of the tracks, in CSS pixels.
 const LABEL_WIDTH: f64 = 104.0;
+
+/// An episode's charts start this much earlier, to show what it changed.
+const LEAD_IN_US: f64 = 2e6;
 
 /// The timeline, with the positions of the playhead and the end of the history as fractions of its width.
 pub(crate) type TimelineLayout = (Timeline, f64, f64);
@@ -22,9 +27,16 @@ pub(crate) type TimelineLayout = (Timeline, f64, f64);
 pub(crate) fn compute_layout(cluster: &Cluster) -> Option<TimelineLayout> {
     let width = (cluster.canvas.drawer_width() - LABEL_WIDTH).max(200.0);
     let longest = cluster.session.branches().all.iter().map(|branch| branch.end.0).max().unwrap_or(0) as f64;
+    let episode = cluster.open_episode_period().filter(|_| cluster.panels.charts_only_episode);
     let make = |player: &Player| {
-        let view = timeline(player.timeline(), player.scene(), player.end().max(longest), width);
-        let (now, history_end) = (player.now() / view.end, player.end() / view.end);
+        let view = match episode {
+            Some((start, end)) => {
+                let period = ((start.0 as f64 - LEAD_IN_US).max(0.0), player.end().min(end.0 as f64));
+                zoomed_timeline(player.timeline(), player.scene(), period, width)
+            }
+            None => timeline(player.timeline(), player.scene(), player.end().max(longest), width),
+        };
+        let (now, history_end) = (view.position(player.now()), view.position(player.end()));
         (view, now, history_end)
     };
     cluster.session.with_player(make)
@@ -35,6 +47,7 @@ pub(crate) fn timeline_scrubber(cluster: &Cluster, layout: Option<&TimelineLayou
     let Some((view, now, history_end)) = layout else { return Html::default() };
     let (now, history_end) = (*now, *history_end);
     let ribbon = cluster.session.with_player(|p| p.ribbon().pieces(view.end, MAX_RIBBON_PIECES)).unwrap_or_default();
+    let ribbon = ribbon.iter().map(|it| piece(it, view));
     let scrub = cluster.sender.batch_callback(|event: InputEvent| {
         let input = event.target()?.dyn_into::<HtmlInputElement>().ok()?;
         Some(Action::from(PlaybackAction::Seek(SimTime((input.value_as_number().max(0.0) * 1e3) as u64))))
@@ -45,17 +58,18 @@ pub(crate) fn timeline_scrubber(cluster: &Cluster, layout: Option<&TimelineLayou
             event.stop_propagation();
         }
     });
+    let playhead = cluster.session.playhead();
     let ms = |us: f64| format!("{:.0}", us / 1e3);
-    let text = format!("{:.3} seconds", now * view.end / 1e6);
+    let text = format!("{:.3} seconds", playhead / 1e6);
     html! {
         <div class="scrub" role="group" aria-label="Timeline">
-            <span class="lab" aria-hidden="true">{ "Session" }</span>
+            <span class="lab" aria-hidden="true">{ "Time" }</span>
             <div class="tracks">
                 <div class="baseline" aria-hidden="true"><i class="done" style={span_style(0.0, now)}></i><i class="rest" style={span_style(now, history_end)}></i></div>
-                <input type="range" min="0" max={ms(view.end)} step="1" value={ms(now * view.end)} oninput={scrub} onkeydown={onkeydown}
+                <input type="range" min={ms(view.start)} max={ms(view.end)} step="1" value={ms(playhead)} oninput={scrub} onkeydown={onkeydown}
                     aria-label="Moment" aria-valuetext={text} />
                 { for view.marks.iter().map(|group| timeline_marker(&cluster.sender, group, now)) }
-                <div class="tempo" aria-hidden="true" title="Playback speed">{ for ribbon.iter().map(piece) }</div>
+                <div class="tempo" aria-hidden="true" title="Playback speed">{ for ribbon }</div>
                 <div class="ruler" aria-hidden="true">{ for view.ticks.iter().map(|(x, label)| html! { <span style={position_style(*x)}>{ label }</span> }) }</div>
             </div>
         </div>
@@ -65,8 +79,9 @@ pub(crate) fn timeline_scrubber(cluster: &Cluster, layout: Option<&TimelineLayou
 const MAX_RIBBON_PIECES: usize = 160;
 
 /// Renders a piece of the speed ribbon. Faster playback makes it thicker.
-fn piece(piece: &Piece) -> Html {
-    html! { <i style={format!("{}; height: {:.0}px", span_style(piece.from, piece.to), 1.0 + piece.thickness * 8.0)}></i> }
+fn piece(piece: &Piece, view: &Timeline) -> Html {
+    let span = span_style(view.position(piece.from * view.end), view.position(piece.to * view.end));
+    html! { <i style={format!("{span}; height: {:.0}px", 1.0 + piece.thickness * 8.0)}></i> }
 }
 
 /// Draws a timeline marker, which stands for one event or for several that are close together.

@@ -10,6 +10,7 @@ use crate::widgets::stage::caption::tone_class;
 use terrarium_model::episode::EpisodeEntry;
 use terrarium_model::metrics::{TRACK_SIZE, Track};
 use terrarium_model::scene::Tone;
+use terrarium_model::timeline::Timeline;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
@@ -19,7 +20,7 @@ pub(super) fn tracks(cluster: &Cluster) -> Html {
     let charts = runs.as_ref().zip(layout).map(|(runs, (view, ..))| {
         let shown =
             metrics::measured_series(cluster, &runs[0]).into_iter().filter(|it| cluster.panels.charts[*it as usize]);
-        shown.map(|series| track(cluster, &runs[0], series, view.end)).collect::<Html>()
+        shown.map(|series| track(cluster, &runs[0], series, view)).collect::<Html>()
     });
     html! {
         <>
@@ -30,6 +31,23 @@ pub(super) fn tracks(cluster: &Cluster) -> Html {
             { lag::lag(cluster) }
         </>
     }
+}
+
+/// Renders the menu that zooms in on the open episode, if there is one.
+pub(super) fn period_menu(cluster: &Cluster) -> Option<Html> {
+    cluster.open_episode_period()?;
+    let is_zoomed = cluster.panels.charts_only_episode;
+    let onchange = cluster.sender.callback(|event: Event| {
+        Action::ZoomCharts(event.target_unchecked_into::<HtmlSelectElement>().selected_index() == 1)
+    });
+    Some(html! {
+        <div class="crumbs">
+            <select aria-label="Period" {onchange}>
+                <option selected={!is_zoomed}>{ "Whole run" }</option>
+                <option selected={is_zoomed}>{ "This episode" }</option>
+            </select>
+        </div>
+    })
 }
 
 /// Renders the menu of the charts that aren't shown.
@@ -51,14 +69,14 @@ pub(super) fn chart_menu(cluster: &Cluster) -> Option<Html> {
     )
 }
 
-fn track(cluster: &Cluster, run: &RunMetrics, series: Series, end_us: f64) -> Html {
-    let (Track { path, peak }, quantity) = (Track::new(run, series, end_us), series.quantity());
+fn track(cluster: &Cluster, run: &RunMetrics, series: Series, view: &Timeline) -> Html {
+    let (Track { path, peak }, quantity) = (Track::new(run, series, (view.start, view.end)), series.quantity());
     let now = cluster.session.playhead();
     let value = run.value_at(series, SimTime(now as u64)).map_or("–".into(), |value| quantity.unit.format(value));
 
     let episodes = cluster.episode_list();
     let shade = |entry: &EpisodeEntry| {
-        let style = span_style(entry.key.start.0 as f64 / end_us, (entry.end.0 as f64 / end_us).min(1.0));
+        let style = span_style(view.position(entry.key.start.0 as f64), view.position(entry.end.0 as f64));
         html! { <i class={tone_class(entry.tone)} {style}></i> }
     };
     let remove = cluster.sender.callback(move |_| Action::ToggleChart(series));
@@ -72,7 +90,7 @@ fn track(cluster: &Cluster, run: &RunMetrics, series: Series, end_us: f64) -> Ht
             <div aria-hidden="true">
                 { for episodes.entries.iter().filter(|entry| entry.tone != Tone::Plain).map(shade) }
                 <svg viewBox={format!("0 0 {TRACK_SIZE} {TRACK_SIZE}")} preserveAspectRatio="none"><path d={path} /></svg>
-                <u style={position_style(now / end_us)}></u>
+                <u style={position_style(view.position(now))}></u>
             </div>
         </figure>
     }

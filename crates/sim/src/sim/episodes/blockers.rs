@@ -102,6 +102,7 @@ impl World {
             | Reason::ZooKeeperElection
             | Reason::ElectionCommit
             | Reason::OldSession { .. }
+            | Reason::HeartbeatTimeout { .. }
             | Reason::BrokerStartup { .. }
             | Reason::BrokerShutdown { .. }
             | Reason::LeaderMetadata { .. }

@@ -42,7 +42,8 @@ impl Inquiry<'_> {
         // If it doesn't know the leader yet, its metadata request can be stuck behind a write.
         let held_lookup = |known: Option<BrokerWait>| {
             let is_current = known.is_some_and(|it| self.registration(tp).is_some_and(|now| now.leader == it.broker));
-            let obstacle = self.held_request(host, producer, caller.lookup.filter(|_| !is_current)?, tp)?;
+            let lookup = caller.lookup.filter(|_| !is_current)?;
+            let obstacle = self.held_request(producer, lookup, &self.neighbors(host, producer, lookup, tp))?;
             self.leader(tp)
                 .map(|_| Obstacle { is_certain: false, ..obstacle.blaming(&self.origin(Origin::Leader(tp.clone()))) })
         };
@@ -57,21 +58,23 @@ impl Inquiry<'_> {
                 Some(Obstacle::possible(Reason::NoTopic { topic: topic.clone() }, self.origin(Origin::Deletion(topic))))
             }
             ClientWait::Leader(wait) => {
+                let neighbors = self.neighbors(host, producer, wait, tp);
+
                 // The sender stops at a retry that has to wait for an earlier batch, still in flight to the old leader.
                 let is_idle = matches!(wait.connection, ConnectionWait::Nothing { .. });
-                let out_of_order =
-                    self.neighbors(host, producer, wait, tp).into_iter().filter(|_| is_idle).map(|other| {
-                        let local = self.world.split_partition(&other).1;
-                        let ClientWait::Leader(old) = waiting.partition(&local) else { return None };
-                        let hang = self.hang(caller, old).filter(|_| waiting.has_retry_queued(&local))?;
-                        Some(Obstacle { is_certain: false, ..hang.via(&other) })
-                    });
+                let out_of_order = neighbors.iter().filter(|_| is_idle).map(|other| {
+                    let local = self.world.split_partition(other).1;
+                    let ClientWait::Leader(old) = waiting.partition(&local) else { return None };
+                    let misled = || self.old_leader_obstacle(caller, old, self.world.host_of_node(old.broker)?, other);
+                    let hang = self.hang(caller, old).or_else(misled).filter(|_| waiting.has_retry_queued(&local))?;
+                    Some(Obstacle { is_certain: false, ..hang.via(other) })
+                });
 
                 let is_retry = waiting.oldest_in(&local).is_some_and(|(_, is_retry)| is_retry);
                 let reason =
                     if is_retry { Reason::Retrying { client: host } } else { Reason::Sending { client: host } };
                 let sending = Obstacle::possible(reason, Causes::default());
-                let held = self.held_request(host, producer, wait, tp);
+                let held = self.held_request(producer, wait, &neighbors);
                 let path = [self.leader_path(caller, Some(wait), tp), held_lookup(Some(wait)), Some(sending)];
                 last_of([held].into_iter().chain(out_of_order).chain(path))
             }
@@ -121,17 +124,11 @@ impl Inquiry<'_> {
     }
 
     /// A broker responds in order, so one partition in a request holds up everything else on that connection.
-    fn held_request(
-        &self,
-        host: HostId,
-        producer: &Producer,
-        wait: BrokerWait,
-        tp: &TopicPartition,
-    ) -> Option<Obstacle> {
+    fn held_request(&self, producer: &Producer, wait: BrokerWait, neighbors: &[TopicPartition]) -> Option<Obstacle> {
         if producer.config().acks != -1 {
             return None;
         }
-        last_of(self.neighbors(host, producer, wait, tp).iter().map(|other| {
+        last_of(neighbors.iter().map(|other| {
             let obstacle = self.replication_obstacle(other).filter(|it| !it.reason.is_brief())?;
 
             // Below the minimum ISR, a leader rejects new writes right away.
@@ -235,7 +232,7 @@ impl Inquiry<'_> {
                 let caller = Caller { host: client, config: &consumer.config().common, lookup: None };
                 let fetch = || last_of(WaitingReads(consumer).connections().map(|wait| self.hang(caller, wait)));
                 let told = self.why_stopped(client);
-                let held_up = commit.map(|it| it.blaming(&told)).or_else(|| Some(fetch()?.prolonged_by(&told)));
+                let held_up = commit.or_else(fetch).map(|it| it.only_aggravating().blaming(&told));
                 held_up.unwrap_or_else(|| Obstacle::certain(Reason::Closing { client }, told))
             }
             Activity::Paused => Obstacle::possible(Reason::PausedPartition { client }, told()),

@@ -120,10 +120,11 @@ impl Waits {
 
             // A short wait hardly changes a stall, unless it's what started it.
             let min_blamed = if is_slow(obstacle) { MIN_RECORD_WAIT } else { min_blamed };
+            let wait = until.unwrap_or(end).since(start);
             let is_trigger = start == self.start() && obstacle.is_certain && !is_slow(obstacle);
+            let is_trigger = is_trigger && (wait > RECOVERY_TIME || !self.is_overtaken(obstacle));
 
             // Neither does a moment's wait in the middle of one that only an operator ended.
-            let wait = until.unwrap_or(end).since(start);
             let is_absorbed = Some(start) < operator_wait && wait <= MAX_BRIEF_WAIT;
             if is_trigger || wait >= min_blamed && !is_absorbed {
                 causes.add(&blamed);
@@ -142,6 +143,15 @@ impl Waits {
             is_much_of(until.since(cause.first), length)
         };
         self.redundant.iter().filter(is_lasting).map(|it| Causes::of(it.action.clone())).chain([causes]).collect()
+    }
+
+    /// Returns whether the second wait would have started a stall without the causes of the `first`.
+    fn is_overtaken(&self, first: &Obstacle) -> bool {
+        self.all.get(1).is_some_and(|(_, next)| {
+            let mut sufficient = next.causes.clone();
+            sufficient.remove(&next.aggravating);
+            next.is_certain && !sufficient.is_empty() && !sufficient.overlaps(&first.causes)
+        })
     }
 
     /// Returns the last wait that's more than a step of the recovery, with its start and its end.

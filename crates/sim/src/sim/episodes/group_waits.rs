@@ -118,7 +118,7 @@ impl Inquiry<'_> {
             if wait == ClientWait::Application(Activity::Closing) {
                 // A share consumer waits for its last acknowledgments, like the members that stay.
                 let acknowledgment = share_state.clone().map(|it| Obstacle { is_certain: true, ..it });
-                own = acknowledgment.or(own.map(|it| self.closing_obstacle(it, tp)));
+                own = acknowledgment.or(own.map(|it| self.closing_obstacle(it, host, tp)));
             }
             let obstacle = self.with_partition(in_partition.clone(), own, host, tp)?;
             if !obstacle.is_certain {
@@ -150,10 +150,11 @@ impl Inquiry<'_> {
     }
 
     /// A consumer's last fetch from a partition's failed leader would be hanging even if it weren't closing.
-    fn closing_obstacle(&self, mut obstacle: Obstacle, tp: &TopicPartition) -> Obstacle {
+    fn closing_obstacle(&self, mut obstacle: Obstacle, host: HostId, tp: &TopicPartition) -> Obstacle {
         let failure = self.leader_obstacle(tp).map_or_else(|| self.origin(Origin::Leader(tp.clone())), |it| it.causes);
         if obstacle.reason.is_clients_own() && obstacle.causes.overlaps(&failure) {
-            obstacle.causes.remove(&std::mem::take(&mut obstacle.aggravating));
+            obstacle.causes.remove(&self.why_stopped(host));
+            obstacle.aggravating = Causes::default();
         }
         obstacle
     }

@@ -230,7 +230,7 @@ impl Inquiry<'_> {
 
 fn timer_start(obstacle: &Obstacle) -> Option<Milestone> {
     let text = match obstacle.reason {
-        Reason::RequestTimeout { .. } => "Sends a request that gets no response",
+        Reason::RequestTimeout { .. } | Reason::HeartbeatTimeout { .. } => "Sends a request that gets no response",
         Reason::LaggingFollower { .. } => "Last fetch",
         _ => "Last contact",
     };

@@ -71,6 +71,10 @@ pub(super) enum Reason {
     },
 
     // A broker.
+    HeartbeatTimeout {
+        broker: HostId,
+        session_timeout: SimDuration,
+    },
     OldSession {
         broker: HostId,
         timeout: SimDuration,
@@ -474,7 +478,9 @@ impl Obstacle {
             return self;
         }
 
-        if other.aggravating.is_empty() && !other.reason.is_brief() {
+        // With nothing else in its way, a consumer closes in a moment.
+        let is_lasting = !other.reason.is_brief() && !matches!(other.reason, Reason::Closing { .. });
+        if other.aggravating.is_empty() && is_lasting {
             self = self.blocked_anyway_until(other.until.or(Some(NEVER)));
         }
 
@@ -497,8 +503,12 @@ impl Obstacle {
     pub(super) fn and(self, other: Self) -> Self {
         let (last, first) = if other.rank() > self.rank() { (other, self) } else { (self, other) };
 
-        // Delays add up.
-        if last.is_certain { last.hiding(&first) } else { last.blaming(&first.causes) }
+        // Delays add up, but a few round trips add nothing to a long one.
+        match (last.is_certain, first.reason.is_brief() && !last.reason.is_brief()) {
+            (true, _) => last.hiding(&first),
+            (false, true) => last,
+            (false, false) => last.blaming(&first.causes),
+        }
     }
 
     /// Combines two obstacles when only one has to end. If they share a cause, the second one's other causes only prolong it.

@@ -245,7 +245,8 @@ impl Inquiry<'_> {
         // The leader's own timer needs the controller, so it can't help a leader that's about to be fenced.
         let removal = self.through_controller(leader, Reason::IsrChange { leader }, causes.clone());
         if self.missing_metadata(leader).is_some() {
-            return Some(removal.only_with(&causes));
+            let fenced_at = self.fencing(follower).and_then(|it| it.until);
+            return Some(removal.only_with(&causes).blocked_anyway_until(fenced_at));
         }
         let is_controller_ready = |at: &SimTime| match removal.reason {
             Reason::IsrChange { .. } | Reason::Slow { .. } => true,

@@ -163,7 +163,16 @@ impl<'a> Inquiry<'a> {
     pub(super) fn hung_heartbeat(&self, host: HostId) -> Option<Obstacle> {
         let broker = self.world.broker_on(host)?;
         let (controller, connection) = heartbeat_wait(broker)?;
-        self.dead_connection(host, broker.config().request_timeout, BrokerWait { broker: controller, connection })
+        let (request_timeout, session_timeout) = (broker.config().request_timeout, broker.config().session_timeout);
+        let hang = self.dead_connection(host, request_timeout, BrokerWait { broker: controller, connection })?;
+
+        // A heartbeat times out after half of the session timeout, if that's sooner.
+        Some(match hang.reason {
+            Reason::RequestTimeout { .. } if session_timeout.0 / 2 < request_timeout.0 => {
+                Obstacle { reason: Reason::HeartbeatTimeout { broker: host, session_timeout }, ..hang }
+            }
+            _ => hang,
+        })
     }
 
     /// Returns what is wrong with any of a cluster's controllers or ZooKeeper servers.

@@ -293,6 +293,10 @@ impl Sentences<'_> {
                 "Request timeout",
                 format!("{} {waited} for its request to {} to time out.", node(client), peer(broker)),
             ),
+            Reason::HeartbeatTimeout { broker, .. } => (
+                "Heartbeat timeout",
+                format!("{} {waited} for a heartbeat to the old controller to time out.", node(broker)),
+            ),
             Reason::ConnectTimeout { client, broker } => (
                 "Connection timeout",
                 format!("{} {waited} for its attempt to connect to {} to time out.", node(client), peer(broker)),
@@ -443,7 +447,9 @@ fn setting(world: &World, reason: &Reason) -> Option<Setting> {
     };
 
     match reason {
-        Reason::BrokerSession { timeout, .. } | Reason::OldSession { timeout, .. } => {
+        Reason::BrokerSession { timeout, .. }
+        | Reason::OldSession { timeout, .. }
+        | Reason::HeartbeatTimeout { session_timeout: timeout, .. } => {
             timer("broker.session.timeout.ms", Cluster, timeout, &[9_000, 4_000])
         }
         Reason::ZooKeeperSession { timeout, .. } | Reason::ControllerSession { timeout, .. } => {
