@@ -101,6 +101,31 @@ fn a_heartbeat_to_a_powerless_controller_names_the_session_timeout() {
 }
 
 #[test]
+#[ignore = "CI tier"]
+fn a_shutdown_that_waited_for_a_controller_blames_both() {
+    let script = "cluster --brokers 2 --controllers 1 --network datacenter
+        kafka-topics.sh --create --topic t --replica-assignment 2
+        producer p --topic t --rate 10/s
+        run 2s\ncrash controller 101\nrestart broker 2\nrun 30s\nstart controller 101\nrun 30s";
+    check(script, &["crash controller 101", "restart broker 2", "p, writing to", "!No client"]);
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn a_controller_waits_for_a_frozen_zookeeper_server() {
+    // The seed decides which server the controller is connected to. Pausing the leader starts an election instead.
+    let text = |(seed, server)| {
+        let script = format!("cluster --brokers 3 --zookeeper 3 --network datacenter{TRAFFIC}\nrun 5s");
+        let mut runner =
+            Script::parse(&format!("{script}\npause zookeeper {server}\nrun 1s")).unwrap().into_runner(seed);
+        runner.finish();
+        why_text(&episodes(runner.world()))
+    };
+    let mut texts = (1..=4).flat_map(|seed| [(seed, 1), (seed, 2)]).map(text);
+    assert!(texts.any(|text| text.contains("the controller, is waiting for its ZooKeeper connection to time out")));
+}
+
+#[test]
 fn a_rack_fault_is_named() {
     for verb in ["pause", "cut"] {
         check_traffic(&format!("run 5s\n{verb} rack a\nrun 5s"), &[&format!("{verb} rack a"), "p, writing to"]);

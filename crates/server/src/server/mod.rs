@@ -19,6 +19,7 @@ use crate::storage::Disk;
 use crate::zk_mode::{KafkaController, KafkaServer, ServerExit};
 use kraft::KraftProcess;
 use std::sync::Arc;
+use terrarium_protocol::network::ConnectionWait;
 use uuid::Uuid;
 
 /// A node's static configuration.
@@ -76,6 +77,11 @@ pub enum End {
     Crash,
     /// The machine loses power. Unflushed writes are lost.
     PowerLoss,
+}
+
+/// Returns the state of a broker's connection to ZooKeeper.
+pub fn zookeeper_wait(server: &Server) -> Option<ConnectionWait> {
+    server.zookeeper_mode_server()?.zookeeper_wait()
 }
 
 impl Server {

@@ -39,6 +39,7 @@ use crate::wire::zookeeper::{CreateMode, Op};
 use crate::wire::{Message, ResponseKind};
 use std::collections::VecDeque;
 use std::sync::Arc;
+use terrarium_protocol::network::ConnectionWait;
 use zk_client::{Continuation, Event, KafkaZkClient};
 
 /// How a broker's process exited.
@@ -116,6 +117,10 @@ impl KafkaServer {
     /// Returns the controller if this broker believes that it's the active one.
     pub fn controller(&self) -> Option<&KafkaController> {
         self.controller.as_ref()
+    }
+
+    pub(crate) fn zookeeper_wait(&self) -> Option<ConnectionWait> {
+        self.zk_client.connection_wait()
     }
 
     /// Returns the ZooKeeper session ID, if there is a session.

@@ -10,6 +10,7 @@ use crate::machine::{Ctx, Input};
 use crate::wire::zookeeper::{ANY_VERSION, CreateMode, Op, Reply, Stat, WatchEvent, ZkError, ZkOpFailure, ZkOpResult};
 use crate::zookeeper::{ClientEvent, ZooKeeperClient};
 use std::collections::VecDeque;
+use terrarium_protocol::network::ConnectionWait;
 
 /// Where to resume when a batch completes.
 #[derive(Clone, Debug)]
@@ -72,6 +73,10 @@ impl KafkaZkClient {
             events: VecDeque::new(),
             is_closing: false,
         }
+    }
+
+    pub(super) fn connection_wait(&self) -> Option<ConnectionWait> {
+        self.client.connection_wait()
     }
 
     pub(super) fn session_id(&self) -> Option<i64> {

@@ -11,6 +11,7 @@ use crate::wire::Message;
 use crate::wire::zookeeper::{Call, Op, Reply, WatchEvent, WatchKind, Watches, ZkError, ZkMessage};
 use std::collections::VecDeque;
 use std::sync::Arc;
+use terrarium_protocol::network::ConnectionWait;
 
 /// The maximum random delay before reconnecting. The client waits this much longer after it has tried every server.
 const RECONNECT_BACKOFF: SimDuration = SimDuration::from_secs(1);
@@ -121,6 +122,17 @@ impl ZooKeeperClient {
     /// Returns `true` during a connection attempt.
     pub fn is_connecting(&self) -> bool {
         matches!(self.state, State::Connecting { .. })
+    }
+
+    /// Returns the connection that it expects to hear from, and when it will try another server.
+    pub(crate) fn connection_wait(&self) -> Option<ConnectionWait> {
+        match self.state {
+            State::Connecting { conn, until } => Some(ConnectionWait::Handshake { conn, until }),
+            State::Connected { conn, last_received_at, .. } => {
+                Some(ConnectionWait::Response { conn, until: last_received_at + self.ping_interval() * 2 })
+            }
+            State::BackingOff { .. } | State::Closed => None,
+        }
     }
 
     pub fn next_deadline(&self) -> Option<SimTime> {

@@ -100,6 +100,7 @@ impl World {
             | Reason::ControllerSession { .. }
             | Reason::ControllerElection { .. }
             | Reason::ZooKeeperElection
+            | Reason::ZooKeeperConnection { .. }
             | Reason::ElectionCommit
             | Reason::OldSession { .. }
             | Reason::HeartbeatTimeout { .. }

@@ -54,6 +54,11 @@ pub(super) enum Reason {
         timeout: Option<SimDuration>,
     },
     ZooKeeperElection,
+    /// The controller's ZooKeeper server has stopped responding.
+    ZooKeeperConnection {
+        broker: HostId,
+        timeout: SimDuration,
+    },
     NoQuorum,
     NoEnsemble,
     ElectionCommit,
@@ -367,6 +372,7 @@ impl Reason {
             Self::ControllerSession { .. }
                 | Self::ControllerElection { .. }
                 | Self::ZooKeeperElection
+                | Self::ZooKeeperConnection { .. }
                 | Self::NoQuorum
                 | Self::NoEnsemble
         )

@@ -3,9 +3,9 @@
 //! A command is recorded where it takes effect. A repair, such as `start` or `heal`, is never recorded: whatever it takes
 //! to recover is still the fault's doing.
 
-use super::Client;
 use super::inquiry::Inquiry;
 use super::obstacle::{Quota, Reason};
+use super::{Client, MAX_BRIEF_WAIT};
 use crate::base::reports::ElectionTrigger;
 use crate::base::{ConnId, Countdown, EventId, HostId, OrdMap, SimTime, TopicPartition};
 use crate::cluster::ResourceType;
@@ -226,6 +226,16 @@ impl Origins {
         self.out_of_sync.get(&(leader, follower)).is_some_and(|count| *count > 0)
     }
 
+    /// If something has held up a broker's shutdown for long, it shares the blame for whatever follows.
+    pub(super) fn blame_held_up_shutdowns(&mut self, world: &World) {
+        for (host, _) in world.brokers() {
+            let Some(holdup) = Inquiry::new(world, self).unfinished_shutdown(host) else { continue };
+            if holdup.causes.iter().all(|action| world.now().since(action.at) > MAX_BRIEF_WAIT) {
+                self.set(Origin::Process(host), holdup.causes);
+            }
+        }
+    }
+
     /// Replaces or removes a partition's roles, and returns the old ones.
     fn set_roles(&mut self, tp: &TopicPartition, roles: Option<Arc<Roles>>) -> Option<Arc<Roles>> {
         let pairs = |roles: &Roles| Vec::from_iter(roles.out_of_sync().filter_map(|id| Some((roles.leader?, id))));
@@ -288,6 +298,11 @@ impl World {
 
     /// Records a fault that is about to be injected.
     pub(in crate::sim) fn blame_fault(&mut self, fault: &Fault) {
+        // A repair can let a shutdown finish before the next review.
+        let mut origins = std::mem::take(&mut self.episodes.origins);
+        origins.blame_held_up_shutdowns(self);
+        self.episodes.origins = origins;
+
         match *fault {
             Fault::Crash(host) | Fault::PowerLoss(host) | Fault::Stop(host) | Fault::Pause(host) => {
                 let reason =

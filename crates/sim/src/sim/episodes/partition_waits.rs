@@ -278,7 +278,7 @@ impl Inquiry<'_> {
     }
 
     /// A broker that is shutting down may have stopped fetching, but only a controller can remove it from the ISRs.
-    fn unfinished_shutdown(&self, broker: HostId) -> Option<Obstacle> {
+    pub(super) fn unfinished_shutdown(&self, broker: HostId) -> Option<Obstacle> {
         self.world.broker_on(broker).filter(|it| it.process() > BrokerProcess::Running)?;
         let no_controller = self.controller(self.world.cluster_of(broker)).err()?;
         Some(Obstacle { is_certain: false, ..no_controller.blaming(&self.why_stopped(broker)) })

@@ -8,6 +8,7 @@ use crate::base::{HostId, SimDuration, SimTime};
 use crate::broker::{ConfigLayers, heartbeat_wait};
 use crate::client::waits::BrokerWait;
 use crate::controller::{ControllerWaits, QuorumController, is_shutting_down};
+use crate::server::zookeeper_wait;
 use crate::sim::Cluster;
 
 impl<'a> Inquiry<'a> {
@@ -101,7 +102,7 @@ impl<'a> Inquiry<'a> {
         let brokers = self.world.servers_of(cluster);
         let controllers = brokers.filter_map(|(host, server)| Some((server.zookeeper_controller()?.epoch(), host)));
         if let Some((_, host)) = controllers.max().filter(|(_, host)| self.silence(*host).is_none()) {
-            return Ok(host);
+            return self.hung_zookeeper_connection(host).map_or(Ok(host), Err);
         }
 
         // No other broker can take over until the old controller's znode is gone.
@@ -114,6 +115,16 @@ impl<'a> Inquiry<'a> {
             }
             _ => Obstacle::certain(Reason::ControllerElection { timeout: None }, causes),
         })
+    }
+
+    /// Returns a broker's own timeout, if it's connected to a ZooKeeper server that will never respond.
+    fn hung_zookeeper_connection(&self, broker: HostId) -> Option<Obstacle> {
+        let server = self.world.server_on(broker)?;
+        let wait = BrokerWait { broker: -1, connection: zookeeper_wait(server)? };
+        let hang = self.dead_connection(broker, SimDuration::ZERO, wait)?;
+
+        let timeout = ConfigLayers::file(server.file()).millis("zookeeper.session.timeout.ms");
+        Some(Obstacle { reason: Reason::ZooKeeperConnection { broker, timeout }, message: None, ..hang })
     }
 
     /// Returns the oldest matching session's client, deadline, and timeout.

@@ -11,7 +11,7 @@ use crate::base::{EventId, HostId, SimTime, Sort, SortedMap};
 use crate::sim::World;
 
 const OPEN_CONNECTION: &str =
-    "A crash closes a connection right away. This one stayed open, so only a timeout could end the request.";
+    "The connection stayed open, unlike after a crash, so only a timeout could end the request.";
 
 /// A partition that stalls this many times in one outage keeps stalling.
 const MIN_REPEATS: usize = 3;

@@ -100,6 +100,7 @@ impl World {
         if is_due || now < alert_until || changed_at.is_some() {
             let roster = Roster::of(world);
             episodes.follow_controllers(world);
+            episodes.origins.blame_held_up_shutdowns(world);
             episodes.find_clients(world, &roster);
             let deadline = episodes.follow_waits(world, &roster);
             stalls_due_at = deadline.map_or(now + SLOW_TICK, |deadline| deadline.min(now + SLOW_TICK));

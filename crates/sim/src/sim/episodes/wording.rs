@@ -118,6 +118,10 @@ impl Sentences<'_> {
             Reason::ZooKeeperElection => {
                 ("Electing a ZooKeeper leader", format!("The ZooKeeper ensemble {waited} for a new leader."))
             }
+            Reason::ZooKeeperConnection { broker, .. } => (
+                "Reconnecting to ZooKeeper",
+                format!("{}, the controller, {waited} for its ZooKeeper connection to time out.", node(broker)),
+            ),
             Reason::NoQuorum => (
                 "No quorum",
                 format!(
@@ -452,7 +456,9 @@ fn setting(world: &World, reason: &Reason) -> Option<Setting> {
         | Reason::HeartbeatTimeout { session_timeout: timeout, .. } => {
             timer("broker.session.timeout.ms", Cluster, timeout, &[9_000, 4_000])
         }
-        Reason::ZooKeeperSession { timeout, .. } | Reason::ControllerSession { timeout, .. } => {
+        Reason::ZooKeeperSession { timeout, .. }
+        | Reason::ControllerSession { timeout, .. }
+        | Reason::ZooKeeperConnection { timeout, .. } => {
             timer("zookeeper.session.timeout.ms", Cluster, timeout, &[6_000])
         }
         Reason::ControllerElection { timeout: Some(timeout) } => {
