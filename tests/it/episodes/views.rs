@@ -157,7 +157,7 @@ fn an_earlier_outage_is_still_mentioned_when_another_fault_joins_its_episode() {
 
     let (outage, length) = (&latest(&branches).outages[0], first.outages[0].length_text());
     assert_eq!(outage.end, None);
-    assert_eq!(outage.notes, [format!("It also couldn’t write for {length}, starting at 11.4 s.")]);
+    assert_eq!(outage.notes, [format!("`checkout` also couldn’t write for {length}, starting at 11.4 s.")]);
 }
 
 #[test]

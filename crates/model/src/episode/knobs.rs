@@ -193,6 +193,14 @@ impl Knob {
         KnobChoice { label: "Static membership".into(), hint: "", what_if: Some(what_if) }
     }
 
+    /// Says that a rerun leaves the other clients alone, if the setting belongs to one client.
+    pub fn scope(&self) -> Option<String> {
+        let (Owner::Producer(name) | Owner::Consumer(name) | Owner::Group(name)) = &self.number.as_ref()?.1 else {
+            return None;
+        };
+        Some(format!("The rerun changes this only for `{name}`."))
+    }
+
     pub fn takes_any_number(&self) -> bool {
         self.number.is_some()
     }

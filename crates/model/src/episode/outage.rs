@@ -128,6 +128,11 @@ impl Outage {
         self.sample.is_empty()
     }
 
+    /// Returns whether it's still going on, with no timer to end it.
+    pub fn is_stuck(&self) -> bool {
+        self.end.is_none() && self.segments.last().is_some_and(|segment| segment.kind == SegmentKind::Stuck)
+    }
+
     pub fn length_text(&self) -> String {
         format_seconds(self.length.0, 1)
     }
@@ -158,7 +163,7 @@ pub fn outages(episode: &Episode, now: SimTime, names: &dyn Names) -> Vec<Outage
         let others = runs[1..].iter().filter(|run| run_length(run, now) >= MIN_MENTIONED).take(MAX_MENTIONED);
         outage.notes.extend(others.map(|run| {
             let (length, start) = (format_seconds(run_length(run, now).0, 1), format_seconds(run[0].start.0, 1));
-            format!("It also couldn’t {} for {length}, starting at {start}.", run[0].kind.verb())
+            format!("{} also couldn’t {} for {length}, starting at {start}.", run[0].client_text(), run[0].kind.verb())
         }));
         outage
     };
@@ -194,7 +199,7 @@ fn outage(episode: &Episode, mut run: &[Stall], now: SimTime, names: &dyn Names)
     let mut notes = Vec::new();
     let repeats = run.iter().filter(|stall| stall.partitions.contains(&run[0].partitions[0])).count();
     if repeats >= MIN_REPEATS {
-        notes.push("It kept stalling, and this was its longest stall.".into());
+        notes.push(format!("{} kept stalling, and this was its longest stall.", run[0].client_text()));
         run = std::slice::from_ref(run.iter().max_by_key(|stall| stall.length(now)).expect("a run has a stall"));
     }
 
@@ -204,15 +209,24 @@ fn outage(episode: &Episode, mut run: &[Stall], now: SimTime, names: &dyn Names)
     }
 
     let length = last.end.unwrap_or(now).since(start);
-    let (client, verb, seconds) = (last.client_text(), last.kind.verb(), format_seconds(length.0, 1));
+
+    // While it lasts, it's only about the partitions that haven't recovered.
+    let affected = Vec::from_iter(run.iter().filter(|stall| last.end.is_some() || stall.end.is_none()).cloned());
+
+    // A group's other members keep reading, and without other clients, there's no tile to name the partitions.
+    let is_alone = episode.stalls.iter().all(|stall| (stall.kind, &stall.client) == (last.kind, &last.client));
+    let verb = match last.kind {
+        StallKind::Reads => format!("read {}", partitions_text(&affected)),
+        StallKind::Writes if is_alone => format!("write to {}", partitions_text(&affected)),
+        StallKind::Writes => "write".into(),
+    };
+
+    let (client, seconds) = (last.client_text(), format_seconds(length.0, 1));
     let headline = match last.end {
         Some(_) => format!("{client} couldn’t {verb} for *{seconds}*."),
         None if length.0 == 0 => format!("{client} *can’t {verb}*."),
         None => format!("{client} still can’t {verb} after *{seconds}*."),
     };
-
-    // While it lasts, it's only about the partitions that haven't recovered.
-    let affected = Vec::from_iter(run.iter().filter(|stall| last.end.is_some() || stall.end.is_none()).cloned());
 
     let segments = segments(consecutive_waits(run, now), now);
     Outage {

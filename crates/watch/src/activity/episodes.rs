@@ -288,7 +288,10 @@ impl<'a> Reader<'a> {
 
     fn entry(&self, episode: &Episode) -> EpisodeEntry {
         let now = self.report.time;
-        let idle = self.idle_outages(episode).into_iter().next().filter(|_| episode.stalls.is_empty());
+        let first_idle = self.idle_outages(episode).into_iter().next();
+        let starts_idle =
+            first_idle.as_ref().is_some_and(|it| episode.stalls.iter().all(|stall| it.start < stall.start));
+        let idle = first_idle.filter(|_| episode.stalls.is_empty());
         let ends = episode.stalls.iter().map(|stall| stall.end).chain(idle.iter().map(|idle| idle.end));
         let end = ends.map(|end| end.unwrap_or(now)).max().unwrap_or(episode.start);
         let waits = || episode.stalls.iter().filter_map(|stall| stall.waits.last());
@@ -298,6 +301,7 @@ impl<'a> Reader<'a> {
             _ if episode.harm.lost > 0 => ("Records lost", Tone::Bad),
             Some(stall) if is_stuck && stall.kind == StallKind::Writes => ("Writes blocked", Tone::Bad),
             Some(_) if is_stuck => ("Reads blocked", Tone::Bad),
+            Some(_) if starts_idle => ("Idle", Tone::Warn),
             Some(_) => (self.name(episode, end), Tone::Warn),
             None if idle.is_some() => ("Idle", Tone::Plain),
             None => ("No stall", Tone::Plain),
@@ -324,6 +328,9 @@ impl<'a> Reader<'a> {
 
         match host.and_then(|host| client_of(self.world.host_name(host))).map(|(kind, _)| kind.to_string()) {
             Some(kind) if kind == "consumer" && first.is_some_and(|cause| self.is_fault(cause)) => "Consumer fault",
+            Some(kind) if kind == "consumer" && first.is_some_and(|it| it.command.starts_with("tune ")) => {
+                "Slow consumer"
+            }
             Some(kind) if kind == "consumer" && has_rebalance() => "Rebalance",
             None if host.is_some() && has_election() => "Failover",
             None if host.is_none() && has_rebalance() => "Rebalance",

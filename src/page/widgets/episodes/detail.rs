@@ -54,9 +54,9 @@ pub(super) fn headline(view: &EpisodeView, outage: Option<&Outage>) -> String {
     }
 }
 
-/// Returns the outage to show. Lost records come first.
+/// Returns the outage to show. Lost records come first, and then a client that's stuck.
 pub(super) fn chosen_outage<'a>(cluster: &Cluster, view: &'a EpisodeView) -> Option<&'a Outage> {
-    let first = view.outages.first();
+    let first = view.outages.iter().find(|it| it.is_stuck()).or(view.outages.first());
     match &cluster.episodes.tile {
         Some(Some((kind, client))) => view.outages.iter().find(|it| (it.kind, &it.client) == (*kind, client)).or(first),
         _ => first.filter(|_| view.harm.lost == 0),

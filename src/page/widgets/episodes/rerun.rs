@@ -88,6 +88,7 @@ pub(super) fn trade_off(cluster: &Cluster, rerun: &Rerun) -> Html {
             if rerun.protocols.is_none() {
                 <div class="knob"><Values knob={knob.clone()} choose={waits::try_callback(cluster, knob)} value={rerun.value.clone()} /></div>
             }
+            if let Some(scope) = knob.scope() { <p>{ plain_prose(&scope) }</p> }
             <p><b>{ "Trade-off: " }</b>{ plain_prose(&terrarium_model::text::curl_apostrophes(knob.trade_off)) }</p>
             <div class="button-row">
                 <button class="btn keep" onclick={sender.callback(|_| EpisodeAction::Keep(true))}>{ format!("Keep {}", rerun.value) }</button>

@@ -34,7 +34,7 @@ pub(super) fn events(cluster: &Cluster) -> Html {
     };
     let period_toggle = html! {
         if episode.is_some() {
-            <div class="seg">{ toggle("This episode", options.is_episode_only, |it, _| it.is_episode_only ^= true) }</div>
+            <div class="sources">{ toggle("This episode", options.is_episode_only, |it, _| it.is_episode_only ^= true) }</div>
         }
     };
     let source_toggles = html! {

@@ -163,7 +163,9 @@ fn member(lane: &MemberLane) -> Html {
     let span = |span: &MemberSpan| {
         let names: Vec<String> = span.partitions.iter().map(ToString::to_string).collect();
         let state = if span.rebalances { ", while its group is rebalancing" } else { "" };
-        let stripe = |tp: &TopicPartition| html! { <i class={format!("p{}", tp.partition.rem_euclid(8))}></i> };
+        let stripe = |tp: &TopicPartition| {
+            html! { <i style={format!("background: var(--part-{})", tp.partition.rem_euclid(8))}></i> }
+        };
         let chip = |tp: &TopicPartition| html! { <span class={format!("part p{}", tp.partition.rem_euclid(8))}>{ format!("P{}", tp.partition) }</span> };
         html! {
             <span class={classes!("spell", span.rebalances.then_some("deals"))} style={span_style(span.from, span.to)} title={format!("{}{state}", names.join(", "))}>
@@ -200,7 +202,7 @@ fn span(span: &Span) -> Html {
     };
     let is_below_min_isr = span.health == Health::BelowMinIsr && !span.down;
     html! {
-        <span class={classes!("span", class)} style={span_style(span.from, span.to)} title={format!("{text}{state}")}>
+        <span class={classes!("span", class)} style={span_style(span.from, span.to)} title={format!("{text}{state} (leader epoch {})", span.epoch)}>
             <span class="tag">{ text }</span>if is_below_min_isr { <span class="tag why">{ "below min ISR" }</span> }
         </span>
     }

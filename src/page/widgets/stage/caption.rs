@@ -154,10 +154,10 @@ pub(crate) fn render_caption(text: &str) -> Html {
     pieces(text).map(piece).collect()
 }
 
-/// Renders a countdown ring. It fills between the last heartbeat and the timeout, and shows the elapsed seconds inside.
+/// Renders a countdown ring. It fills between the last heartbeat and the timeout, and shows the seconds left inside.
 fn countdown_ring(wait: &Wait, now: f64, size: f64) -> Html {
-    let Some(fraction) = wait.fraction(now) else { return Html::default() };
-    let seconds = ((now - wait.since.0 as f64) / 1e6).max(0.0);
+    let Some((fraction, until)) = wait.fraction(now).zip(wait.until) else { return Html::default() };
+    let seconds = ((until.0 as f64 - now) / 1e6).max(0.0);
     let length = 17.0 * TAU;
     let dash_array = format!("{:.1} {length:.1}", fraction * length);
     html! {
