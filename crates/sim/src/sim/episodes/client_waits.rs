@@ -155,10 +155,7 @@ impl Inquiry<'_> {
         let is_blocked = in_partition.as_ref().is_some_and(|it| it.is_certain);
         let obstacle = match (in_partition, own) {
             (Some(blocked), Some(own)) if is_blocked && own.reason.is_clients_own() => {
-                // If the ISR is one short, its other losses only matter together with the broker that the client waits for.
-                let is_one_short =
-                    matches!(blocked.reason, Reason::BelowMinIsr { isr, min_isr, .. } if isr + 1 == min_isr);
-                match is_one_short && blocked.causes.overlaps(&own.causes) {
+                match blocked.needs(&own.causes) {
                     true => blocked.hiding(&own).only_with(&own.causes),
                     false => blocked.hiding(&own),
                 }

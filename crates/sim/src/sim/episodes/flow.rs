@@ -1,6 +1,6 @@
 //! The records of one client in one partition, and the stall that they're in.
 
-use super::obstacle::{Obstacle, Reason};
+use super::obstacle::{NEVER, Obstacle, Reason};
 use super::origins::{Action, Causes};
 use super::review::SLOW_TICK;
 use super::{MAX_BRIEF_WAIT, MIN_RECORD_WAIT};
@@ -90,6 +90,7 @@ impl Waits {
     pub(super) fn causes(&self, end: SimTime) -> Causes {
         let mut causes = Causes::default();
         let mut earlier_deadline = None;
+        let first = &self.all[0].1;
         let min_blamed = MIN_RECORD_WAIT.min(SimDuration(end.since(self.start()).0 / 4));
         let (operator_wait, length) = (self.last_wait_for_operator(end), end.since(self.start()));
 
@@ -108,6 +109,9 @@ impl Waits {
             if is_outlasted || Some(start) < operator_wait {
                 blamed.remove(&obstacle.aggravating);
             }
+            if is_outlasted && start > self.start() && obstacle.needs(&first.causes) {
+                blamed = first.causes.clone();
+            }
             if let Some(hung) = self.hung_request_during((start, until.unwrap_or(end)), obstacle, length) {
                 blamed = hung.clone();
             }
@@ -115,7 +119,8 @@ impl Waits {
                 blamed.add(&obstacle.slowing);
             }
             if obstacle.aggravating.is_empty() && obstacle.is_certain {
-                earlier_deadline = earlier_deadline.max(obstacle.until);
+                let hidden_timer = obstacle.blocked_anyway_until.filter(|until| *until < NEVER);
+                earlier_deadline = earlier_deadline.max(obstacle.until).max(hidden_timer);
             }
 
             // A short wait hardly changes a stall, unless it's what started it.
@@ -131,8 +136,7 @@ impl Waits {
             }
         }
 
-        let (first, is_short) = (&self.all[0].1, end.since(self.start()) < MIN_RECORD_WAIT);
-        if causes.is_empty() && !(is_short && is_slow(first)) {
+        if causes.is_empty() && !(length < MIN_RECORD_WAIT && is_slow(first)) {
             causes = first.causes.clone();
         }
 

@@ -449,7 +449,8 @@ impl Inquiry<'_> {
         };
 
         // A static member's new process takes the old one's place. Any other has to wait for the old session to expire.
-        let is_replaced = waiting.member_id() != &*member.id;
+        let is_leaving = consumer.is_closing() && self.world.is_working(host) && waiting.member_id().is_empty();
+        let is_replaced = waiting.member_id() != &*member.id && !is_leaving;
         if is_replaced && self.world.is_working(host) && member.instance.is_some() {
             return Some(self.joining_obstacle(host, consumer));
         }
@@ -496,7 +497,12 @@ impl Inquiry<'_> {
         let activity = WaitingReads(consumer).activity(self.now).map(|it| self.activity_obstacle(host, consumer, it));
         let obstacle = last_of([activity, self.coordinator_path(host, consumer, false)]);
         let rejoining = || Obstacle::possible(Reason::Rejoining, Causes::default());
-        obstacle.unwrap_or_else(rejoining).blaming(&self.origin(Origin::Membership(host)))
+        let obstacle = obstacle.unwrap_or_else(rejoining);
+
+        // A coordinator's outage is also among the member's troubles, but it still needs something else to stall anyone.
+        let mut troubles = self.origin(Origin::Membership(host));
+        troubles.remove(&obstacle.aggravating);
+        obstacle.blaming(&troubles)
     }
 
     fn offsets_partition(&self, group: &str) -> Option<TopicPartition> {

@@ -453,6 +453,16 @@ impl Obstacle {
         Self { aggravating: self.causes.clone(), redundant: Causes::default(), ..self }
     }
 
+    /// Returns whether it takes several missing replicas, one of which is missing because of these causes.
+    pub(super) fn needs(&self, causes: &Causes) -> bool {
+        let needs_each_replica = match self.reason {
+            Reason::BelowMinIsr { isr, min_isr, .. } => isr + 1 == min_isr,
+            Reason::NoLeader { .. } | Reason::NoEligibleReplica => true,
+            _ => false,
+        };
+        needs_each_replica && self.causes.overlaps(causes)
+    }
+
     /// Marks all of its other causes as only mattering together with these.
     pub(super) fn only_with(mut self, causes: &Causes) -> Self {
         self.aggravating = self.causes.clone();
@@ -491,7 +501,7 @@ impl Obstacle {
         }
 
         // Whatever can't stall anyone on its own isn't a redundant cause.
-        let mut redundant = other.causes.clone();
+        let mut redundant = if other.needs(&self.causes) { Causes::default() } else { other.causes.clone() };
         redundant.remove(&other.aggravating);
         self.also_blaming(&redundant).also_blaming(&other.redundant)
     }

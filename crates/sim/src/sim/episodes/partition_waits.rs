@@ -224,7 +224,8 @@ impl Inquiry<'_> {
         let follower = self.world.host_of_node(wait.follower)?;
         let Some(causes) = self.follower_trouble(follower, leader, tp) else {
             // A follower that is catching up is what uses up a limited bandwidth.
-            let is_busy = self.origins.is_catching_up(self.registration(tp)?.leader, wait.follower);
+            let is_running = self.world.broker_on(follower).is_some_and(|it| it.process() == BrokerProcess::Running);
+            let is_busy = is_running && self.origins.is_catching_up(self.registration(tp)?.leader, wait.follower);
             let obstacle = match self.slowness(leader, follower) {
                 Some(slow) if !is_busy || !matches!(slow.reason, Reason::Slow { part: SlowPart::Bandwidth, .. }) => {
                     slow
