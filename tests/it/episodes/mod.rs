@@ -131,6 +131,9 @@ fn overlapping_faults_share_the_blame() {
         50044, // A rack is cut off during another partition's reassignment.
         50929, // A frozen broker keeps a new member from joining.
         51035, // A restart makes no difference, because a request was hanging anyway.
+        70332, // A leader is briefly cut off from the controller, which is about to fence its follower anyway.
+        70635, // A consumer restarts while its partition is blocked.
+        90147, // A share group's state is only unavailable because of the fault that blocks the partition.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }

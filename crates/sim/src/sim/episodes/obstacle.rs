@@ -494,14 +494,18 @@ impl Obstacle {
             return self;
         }
 
+        // Whatever can't stall anyone on its own isn't a redundant cause.
+        if other.needs(&self.causes) {
+            return self.also_blaming(&other.redundant);
+        }
+
         // With nothing else in its way, a consumer closes in a moment.
         let is_lasting = !other.reason.is_brief() && !matches!(other.reason, Reason::Closing { .. });
         if other.aggravating.is_empty() && is_lasting {
             self = self.blocked_anyway_until(other.until.or(Some(NEVER)));
         }
 
-        // Whatever can't stall anyone on its own isn't a redundant cause.
-        let mut redundant = if other.needs(&self.causes) { Causes::default() } else { other.causes.clone() };
+        let mut redundant = other.causes.clone();
         redundant.remove(&other.aggravating);
         self.also_blaming(&redundant).also_blaming(&other.redundant)
     }
