@@ -338,8 +338,10 @@ const timeClick = (button, selector) =>
   button.evaluate(async (element, awaited) => {
     const start = performance.now();
     element.click();
-    do await new Promise(requestAnimationFrame);
-    while (!document.querySelector(awaited));
+    do {
+      await new Promise(requestAnimationFrame);
+      if (performance.now() - start > 10_000) throw new Error(`${awaited} never appeared`);
+    } while (!document.querySelector(awaited));
     return performance.now() - start;
   }, selector);
 
@@ -355,6 +357,7 @@ async function episodes() {
       await page.waitForTimeout(3_000);
       times.click.push(await crash(page));
       await advance(page, 60 - (await state(page)).time);
+      await page.getByRole("heading", { name: /couldn’t write for/ }).waitFor();
       times.rerun.push(await timeClick(page.getByRole("button", { name: "Try 4 s" }), ".trade-off"));
     }, { ...wide, path: "?sandbox&seed=1" });
     await withPage(async (page) => {
