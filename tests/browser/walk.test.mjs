@@ -87,7 +87,7 @@ const MOVES = [
   ...["records", "groups"].map((name) => [name, tab(name), { via: "Inspect" }]),
   ["tables", tab("tables"), { via: "Selection" }],
   ["Selection", tab("inspector"), { via: "Inspect" }],
-  ...["All events", "Event log", "Logs", "Messages"].map((name) => [name, css(".crumbs select"), { via: "Events", act: (_, menu) => menu.selectOption(name) }]),
+  ...["All events", "Event log", "Logs", "Messages"].map((name) => [name, css(".crumbs select[aria-label=Source]"), { via: "Events", act: (_, menu) => menu.selectOption(name) }]),
   ["metrics", tab("metrics"), { via: "Charts" }],
   ["add a chart", css("[aria-label='Add a chart']:has(option + option)"), { via: "Charts", act: (_, menu) => menu.selectOption({ index: 1 }) }],
   ["remove a chart", css(".track .tbtn"), { via: "add a chart" }],
@@ -439,7 +439,8 @@ async function identity(page) {
     const { seed, traceHash, time, branches } = window.terrarium.state() ?? {};
     const layout = document.querySelector(".frame")?.className;
     const level = Object.entries(localStorage).filter(([key]) => key.startsWith("terrarium-detail")).sort();
-    return [seed, traceHash, time, branches, layout, level, document.documentElement.dataset.theme];
+    const episode = document.querySelector(".episode.presented h2")?.textContent;
+    return [seed, traceHash, time, branches, layout, episode, level, document.documentElement.dataset.theme];
   });
   return JSON.stringify([address.search, rest, await zoomLevel(page), await page.locator(".lesson :is([role=timer], [aria-current])").allTextContents()]);
 }

@@ -11,6 +11,7 @@ mod waits;
 
 use crate::base::reports::StallKind;
 use crate::base::{SimDuration, SimTime};
+use crate::browser::tab_storage;
 use crate::widgets::cluster::Cluster;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -71,7 +72,12 @@ pub(crate) struct State {
     awaited_comparison: Option<(Arc<str>, SimTime)>,
     opened_at_ms: f64,
     rerun: Option<Rerun>,
+    /// The choice that a reload returns to. It's `None` until a session has opened.
+    stored: Option<Choice>,
 }
+
+/// An episode, and one of its clients.
+type Choice = (Option<EpisodeKey>, Option<(StallKind, String)>);
 
 struct Rerun {
     parent: u32,
@@ -161,6 +167,30 @@ impl Cluster {
         Some(Spotlight { subject: outage.subject.clone(), partitions: outage.sample.clone() })
     }
 
+    /// Starts over for a session that has just opened. After a reload, it returns to the episode that was on screen.
+    pub(super) fn reset_episodes(&mut self) {
+        let is_reload = self.episodes.stored.is_none();
+        let stored: Choice = tab_storage::get(self.episode_storage_key()).unwrap_or_default();
+        let (chosen, tile) = if is_reload { stored.clone() } else { Choice::default() };
+        self.episodes = State { chosen, tile: tile.map(Some), stored: Some(stored), ..State::default() };
+    }
+
+    fn store_episode_choice(&mut self) {
+        let choice = (self.episodes.chosen, self.episodes.tile.clone().flatten());
+        if self.episodes.stored.as_ref().is_some_and(|stored| *stored != choice) {
+            tab_storage::set(self.episode_storage_key(), &choice);
+            self.episodes.stored = Some(choice);
+        }
+    }
+
+    fn episode_storage_key(&self) -> &'static str {
+        match () {
+            () if self.route.detour => "terrarium-detour-episode",
+            () if self.session.is_for_lessons() => "terrarium-lesson-episode",
+            () => "terrarium-episode",
+        }
+    }
+
     /// Notes that the user is about to act, so that the action's episode opens.
     pub(crate) fn await_episode(&mut self) {
         self.episodes.awaited = Some(SimTime(self.session.playhead() as u64));
@@ -169,6 +199,8 @@ impl Cluster {
 
     /// Opens the episode of the user's latest action, and ends a comparison whose branch isn't open anymore.
     pub(super) fn follow_episodes(&mut self) {
+        self.store_episode_choice();
+
         let open = self.session.branches().open;
         self.episodes.rerun.take_if(|rerun| rerun.branch.is_some() && !rerun.has_branch(open));
 
@@ -242,6 +274,7 @@ impl Cluster {
                 }
             }
         }
+        self.store_episode_choice();
     }
 
     fn step_through_diagram(&mut self, is_forward: bool) {
@@ -289,7 +322,8 @@ impl Cluster {
         self.session.run_control(&line);
         self.session.advance(SETTLING_TIME.0 as f64 / 1e6);
 
-        self.episodes = State { awaited_comparison: Some((group, ready_at)), ..State::default() };
+        let stored = self.episodes.stored.take();
+        self.episodes = State { awaited_comparison: Some((group, ready_at)), stored, ..State::default() };
         self.open_tab(Tab::Episodes);
     }
 

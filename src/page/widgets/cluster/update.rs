@@ -11,7 +11,7 @@ use crate::widgets::stage::announcer::Announcer;
 use crate::widgets::stage::export::ExportAction;
 use crate::widgets::stage::selection::{SelectAction, SelectionState};
 use crate::widgets::terminal::TerminalAction;
-use crate::widgets::{dialog, episodes, notices, stage};
+use crate::widgets::{dialog, notices, stage};
 use terrarium_model::compare::Sides;
 use terrarium_model::experiment::ClusterNumbers;
 use terrarium_model::forms::{Addition, Draft};
@@ -73,7 +73,7 @@ impl Cluster {
             Action::Opened => {
                 self.canvas.reset();
                 self.selection = SelectionState::default();
-                self.episodes = episodes::State::default();
+                self.reset_episodes();
                 self.announcer = Announcer::default();
                 self.queries = Queries::default();
                 if self.session.with_player(|player| terrarium_model::scene::is_recording(player.scene())) == Some(true)
