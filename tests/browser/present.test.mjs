@@ -138,7 +138,7 @@ test("an episode is presented on request, in large text, and a clicker steps thr
     assert.equal(await episode.count(), 0);
 
     await page.getByRole("button", { name: "Why?" }).click();
-    await episode.getByRole("heading", { name: /^checkout couldn’t write for/ }).waitFor();
+    await episode.getByRole("heading", { name: /^checkout couldn’t write to P.+ for/ }).waitFor();
     const row = () => page.locator(".sequence [aria-selected=true]").textContent();
     for (const [key, direction] of [["PageUp", -1], ["ArrowLeft", -1], ["PageDown", 1]]) {
       const { time } = await state(page);

@@ -112,7 +112,7 @@ const MOVES = [
   ["explorer", inDrawer("Find what breaks it"), { via: "all episodes" }],
   ["breakpoints", CLOCK, { act: choose("Breakpoints") }],
   ["protocols", css(".groups button", "Compare protocols"), { via: ["groups", "first scenario"] }],
-  ["protocols: a member joins", inDrawer("A member joins"), { via: "protocols", act: compareProtocols }],
+  ["protocols: a member joins", inDrawer("A member joins"), { via: ["protocols", "first scenario"], act: compareProtocols }],
   ["what-if", inDrawer("Try another change"), { via: "What happened" }],
   ["branches", css(".frame:has(.branch-chip) .tempo-button"), { via: "branch", act: choose("Branches") }],
   ["new", tool("Add"), { act: choose("New…") }],
@@ -213,7 +213,11 @@ function andBack(back) {
   return async (page, target) => {
     const before = await drawn(page);
     await target.click();
-    assert.notDeepEqual(await drawn(page), before, "the drawer resizes the stage");
+    const after = await drawn(page);
+
+    // A picture that can't get any smaller scrolls instead.
+    const [canvas, stageArea] = await Promise.all([".glass canvas", ".frame .center"].map((it) => page.locator(it).first().boundingBox()));
+    if (canvas.height <= stageArea.height) assert.notDeepEqual(after, before, "the drawer resizes the stage");
     await back(page).click();
   };
 }
