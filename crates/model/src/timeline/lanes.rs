@@ -18,8 +18,7 @@ const MIN_DURATION_US: f64 = 10e6;
 /// A timeline's layout. Positions are fractions of its width, from 0 to 1.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Timeline {
-    /// The times at its left and right edges, in microseconds.
-    pub start: f64,
+    /// The end time in microseconds.
     pub end: f64,
     pub marks: Vec<MarkGroup>,
     /// One lane per partition.
@@ -100,7 +99,6 @@ pub fn timeline(timeline_log: &TimelineLog, scene: &Scene, end: f64, width: f64)
     }
     let lane = |tp: &TopicPartition| Lane { tp: tp.clone(), spans: leader_spans(timeline_log, tp, end) };
     Timeline {
-        start: 0.0,
         end,
         marks: group_marks(timeline_log.marks(), end, width),
         lanes: shown.into_iter().map(lane).collect(),
@@ -110,11 +108,23 @@ pub fn timeline(timeline_log: &TimelineLog, scene: &Scene, end: f64, width: f64)
     }
 }
 
+/// A timeline whose left edge can be later than the start of the session.
+pub struct ZoomedTimeline {
+    /// The time at its left edge, in microseconds.
+    pub start: f64,
+    pub timeline: Timeline,
+}
+
 /// Like [`timeline`], for only the period from `start` to `end`.
-pub fn zoomed_timeline(timeline_log: &TimelineLog, scene: &Scene, (start, end): (f64, f64), width: f64) -> Timeline {
+pub fn zoomed_timeline(
+    timeline_log: &TimelineLog,
+    scene: &Scene,
+    (start, end): (f64, f64),
+    width: f64,
+) -> ZoomedTimeline {
     // Lay out everything up to the end on a wider track, and then cut off its left part.
     let end = end.max(start + MIN_DURATION_US);
-    let mut view = Timeline { start, ..timeline(timeline_log, scene, end, width * end / (end - start)) };
+    let mut view = timeline(timeline_log, scene, end, width * end / (end - start));
     let shift = |x: &mut f64| {
         *x = (*x * end - start) / (end - start);
         (0.0..=1.0).contains(x)
@@ -134,13 +144,13 @@ pub fn zoomed_timeline(timeline_log: &TimelineLog, scene: &Scene, (start, end): 
     for lane in &mut view.members {
         lane.spans.retain_mut(|span| clip(&mut span.from, &mut span.to));
     }
-    view
+    ZoomedTimeline { start, timeline: view }
 }
 
-impl Timeline {
+impl ZoomedTimeline {
     /// Returns the position of a time, or of the nearest edge if that time isn't shown.
     pub fn position(&self, us: f64) -> f64 {
-        ((us - self.start) / (self.end - self.start)).clamp(0.0, 1.0)
+        ((us - self.start) / (self.timeline.end - self.start)).clamp(0.0, 1.0)
     }
 }
 
@@ -299,9 +309,9 @@ mod tests {
         assert_eq!(spans, [(0.1, 0.3, Some(1), false), (0.3, 0.75, Some(1), true), (0.75, 1.0, Some(2), false)]);
 
         let zoomed = zoomed_timeline(&timeline_log, &scene, (10e6, 20e6), 1_000.0);
-        let spans: Vec<_> = zoomed.lanes[0].spans.iter().map(|s| (s.from, s.to, s.leader)).collect();
+        let spans: Vec<_> = zoomed.timeline.lanes[0].spans.iter().map(|s| (s.from, s.to, s.leader)).collect();
         assert_eq!(spans, [(0.0, 0.5, Some(1)), (0.5, 1.0, Some(2))]);
-        assert_eq!((zoomed.position(15e6), &*zoomed.ticks[0].1), (0.5, "10 s"));
+        assert_eq!((zoomed.position(15e6), &*zoomed.timeline.ticks[0].1), (0.5, "10 s"));
     }
 
     #[test]

@@ -9,7 +9,7 @@ mod writes;
 
 pub use detail::{MarkDetail, SchemaEvent, ShareEvent};
 pub use event_log::{Line, Weight};
-pub use lanes::{Lane, MarkGroup, MemberLane, MemberSpan, Span, Timeline, timeline, zoomed_timeline};
+pub use lanes::{Lane, MarkGroup, MemberLane, MemberSpan, Span, Timeline, ZoomedTimeline, timeline, zoomed_timeline};
 pub(crate) use lanes::{group_marks, ticks};
 pub use preview::{beginning, picture};
 pub use timeline_log::{Assignment, Leadership, Mark, MarkKind, Outage, ProcessChange, TimelineDelta, TimelineLog};

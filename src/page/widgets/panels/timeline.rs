@@ -8,7 +8,7 @@ use crate::widgets::cluster::{Action, Cluster, Sender};
 use terrarium_model::playback::{Piece, Player};
 use terrarium_model::scene::Health;
 use terrarium_model::timeline::{
-    Lane, MarkGroup, MarkKind, MemberLane, MemberSpan, Span, Timeline, timeline, zoomed_timeline,
+    Lane, MarkGroup, MarkKind, MemberLane, MemberSpan, Span, ZoomedTimeline, timeline, zoomed_timeline,
 };
 use wasm_bindgen::JsCast;
 use web_sys::HtmlInputElement;
@@ -21,7 +21,7 @@ const LABEL_WIDTH: f64 = 104.0;
 const LEAD_IN_US: f64 = 2e6;
 
 /// The timeline, with the positions of the playhead and the end of the history as fractions of its width.
-pub(crate) type TimelineLayout = (Timeline, f64, f64);
+pub(crate) type TimelineLayout = (ZoomedTimeline, f64, f64);
 
 /// Lays out the timeline for the page's width.
 pub(crate) fn compute_layout(cluster: &Cluster) -> Option<TimelineLayout> {
@@ -34,7 +34,10 @@ pub(crate) fn compute_layout(cluster: &Cluster) -> Option<TimelineLayout> {
                 let period = ((start.0 as f64 - LEAD_IN_US).max(0.0), player.end().min(end.0 as f64));
                 zoomed_timeline(player.timeline(), player.scene(), period, width)
             }
-            None => timeline(player.timeline(), player.scene(), player.end().max(longest), width),
+            None => {
+                let timeline = timeline(player.timeline(), player.scene(), player.end().max(longest), width);
+                ZoomedTimeline { start: 0.0, timeline }
+            }
         };
         let (now, history_end) = (view.position(player.now()), view.position(player.end()));
         (view, now, history_end)
@@ -46,7 +49,8 @@ pub(crate) fn compute_layout(cluster: &Cluster) -> Option<TimelineLayout> {
 pub(crate) fn timeline_scrubber(cluster: &Cluster, layout: Option<&TimelineLayout>) -> Html {
     let Some((view, now, history_end)) = layout else { return Html::default() };
     let (now, history_end) = (*now, *history_end);
-    let ribbon = cluster.session.with_player(|p| p.ribbon().pieces(view.end, MAX_RIBBON_PIECES)).unwrap_or_default();
+    let ribbon =
+        cluster.session.with_player(|p| p.ribbon().pieces(view.timeline.end, MAX_RIBBON_PIECES)).unwrap_or_default();
     let ribbon = ribbon.iter().map(|it| piece(it, view));
     let scrub = cluster.sender.batch_callback(|event: InputEvent| {
         let input = event.target()?.dyn_into::<HtmlInputElement>().ok()?;
@@ -66,11 +70,11 @@ pub(crate) fn timeline_scrubber(cluster: &Cluster, layout: Option<&TimelineLayou
             <span class="lab" aria-hidden="true">{ "Time" }</span>
             <div class="tracks">
                 <div class="baseline" aria-hidden="true"><i class="done" style={span_style(0.0, now)}></i><i class="rest" style={span_style(now, history_end)}></i></div>
-                <input type="range" min={ms(view.start)} max={ms(view.end)} step="1" value={ms(playhead)} oninput={scrub} onkeydown={onkeydown}
+                <input type="range" min={ms(view.start)} max={ms(view.timeline.end)} step="1" value={ms(playhead)} oninput={scrub} onkeydown={onkeydown}
                     aria-label="Moment" aria-valuetext={text} />
-                { for view.marks.iter().map(|group| timeline_marker(&cluster.sender, group, now)) }
+                { for view.timeline.marks.iter().map(|group| timeline_marker(&cluster.sender, group, now)) }
                 <div class="tempo" aria-hidden="true" title="Playback speed">{ for ribbon }</div>
-                <div class="ruler" aria-hidden="true">{ for view.ticks.iter().map(|(x, label)| html! { <span style={position_style(*x)}>{ label }</span> }) }</div>
+                <div class="ruler" aria-hidden="true">{ for view.timeline.ticks.iter().map(|(x, label)| html! { <span style={position_style(*x)}>{ label }</span> }) }</div>
             </div>
         </div>
     }
@@ -79,8 +83,8 @@ pub(crate) fn timeline_scrubber(cluster: &Cluster, layout: Option<&TimelineLayou
 const MAX_RIBBON_PIECES: usize = 160;
 
 /// Renders a piece of the speed ribbon. Faster playback makes it thicker.
-fn piece(piece: &Piece, view: &Timeline) -> Html {
-    let span = span_style(view.position(piece.from * view.end), view.position(piece.to * view.end));
+fn piece(piece: &Piece, view: &ZoomedTimeline) -> Html {
+    let span = span_style(view.position(piece.from * view.timeline.end), view.position(piece.to * view.timeline.end));
     html! { <i style={format!("{span}; height: {:.0}px", 1.0 + piece.thickness * 8.0)}></i> }
 }
 
@@ -135,15 +139,15 @@ pub(crate) fn icon_and_shape(kind: MarkKind) -> (&'static str, &'static str) {
 pub(crate) fn lanes(layout: Option<&TimelineLayout>) -> Html {
     let Some((view, now, history_end)) = layout else { return Html::default() };
     let (now, history_end) = (*now, *history_end);
-    if view.lanes.is_empty() {
+    if view.timeline.lanes.is_empty() {
         return html! { <p class="empty">{ "Each partition gets a lane here that shows its leader over time." }</p> };
     }
     html! {
         <div class="lanes">
-            { for view.lanes.iter().map(lane) }
-            { for view.members.iter().map(member) }
+            { for view.timeline.lanes.iter().map(lane) }
+            { for view.timeline.members.iter().map(member) }
             <div class="over" aria-hidden="true"><i class="veil" style={span_style(now, history_end)}></i><i class="head" style={position_style(now)}></i></div>
-            if view.more > 0 { <p class="q">{ format!("Showing the partitions that changed most, with {} more hidden.", view.more) }</p> }
+            if view.timeline.more > 0 { <p class="q">{ format!("Showing the partitions that changed most, with {} more hidden.", view.timeline.more) }</p> }
         </div>
     }
 }

@@ -10,7 +10,7 @@ use crate::widgets::stage::caption::tone_class;
 use terrarium_model::episode::EpisodeEntry;
 use terrarium_model::metrics::{TRACK_SIZE, Track};
 use terrarium_model::scene::Tone;
-use terrarium_model::timeline::Timeline;
+use terrarium_model::timeline::ZoomedTimeline;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
@@ -69,8 +69,9 @@ pub(super) fn chart_menu(cluster: &Cluster) -> Option<Html> {
     )
 }
 
-fn track(cluster: &Cluster, run: &RunMetrics, series: Series, view: &Timeline) -> Html {
-    let (Track { path, peak }, quantity) = (Track::new(run, series, (view.start, view.end)), series.quantity());
+fn track(cluster: &Cluster, run: &RunMetrics, series: Series, view: &ZoomedTimeline) -> Html {
+    let (Track { path, peak }, quantity) =
+        (Track::new(run, series, (view.start, view.timeline.end)), series.quantity());
     let now = cluster.session.playhead();
     let value = run.value_at(series, SimTime(now as u64)).map_or("–".into(), |value| quantity.unit.format(value));
 
