@@ -76,7 +76,8 @@ fullTier("a follower with a cut link shows the missing fetch and the relevant se
     const found = await causes(page, [["cut broker 2 broker 3", 20]]);
     assert.equal(found[0], "You cut the link between broker 2 and broker 3.");
     assert.match(found[1], /^Broker 2 waited for broker 3, which was still in the ISR \([\d.]+ s\)\. replica\.lag\.time\.max\.ms=10000$/);
-    assert.match(found[2], /^Broker 3 left the ISR of orders-0\./);
+    assert.match(found[2], /^Broker 2 waited for the controller to shrink the ISR \(0\.\d s\)\.$/);
+    assert.match(found[3], /^checkout got the acknowledgment for offset \d+, after a stall of [\d.]+ s\. acks=all$/);
   }, wide));
 
 test("a lost record shows the cut links, the acknowledgment, the crash, and the new leader", () =>

@@ -82,8 +82,8 @@ const MOVES = [
   ["presenter: crash a leader", css("main.hall .btn", "Crash a leader"), { via: "presentation" }],
   ["presenter: episode", css("main.hall .btn", "Why?"), { via: "presenter: crash a leader" }],
   ["save image", button("Save image"), { via: "share" }],
-  // The drawer.
-  ...["What happened", "Inspect", "Events", "Charts", "Terminal"].map((name) => [name, section(name)]),
+  // The drawer. An open tab may be on any of its pages, so the way to its first page is to close it.
+  ...["What happened", "Inspect", "Events", "Charts", "Terminal"].map((name) => [name, section(name), { via: ["sandbox", "close the drawer"] }]),
   ...["records", "groups"].map((name) => [name, tab(name), { via: "Inspect" }]),
   ["tables", tab("tables"), { via: "Selection" }],
   ["Selection", tab("inspector"), { via: "Inspect" }],
@@ -464,7 +464,7 @@ test(`a random walk by clicking always shows what a fresh load shows (seed ${SEE
       const missing = new Set(MOVES.map(({ name }) => name));
       const [path, known, left] = [[], new Map(), new Set()];
       while (missing.size > 0) {
-        assert.ok(path.length < MOST_CLICKS, `never reached: ${[...missing].join(", ")}`);
+        assert.ok(path.length < MOST_CLICKS, `never reached: ${[...missing].join(", ")}\nafter: ${path.join(" > ")}`);
         const { move, targets, count } = pick(await available(page), missing, draw);
         const target = targets.nth(move.any ? draw(count) : 0);
         path.push(move.name);

@@ -41,7 +41,8 @@ pub(super) struct Reports {
     lost_records: RefCell<Option<Rc<DivergedLogs>>>,
     /// The branch, the loss, and the end of the history while that can still add records to show.
     lost_records_version: Cell<Option<(u32, EventId, u64)>>,
-    state_causes: RefCell<Rc<Vec<Cause>>>,
+    state_causes: RefCell<Option<Rc<Vec<Cause>>>>,
+    state_causes_version: Cell<Option<(Version, EpisodeSubject)>>,
     operators: RefCell<Rc<OperatorMetrics>>,
     operators_version: Cell<Option<Version>>,
     logs: RefCell<Rc<LogPage>>,
@@ -60,6 +61,7 @@ impl Reports {
         self.lost_records.take();
         self.lost_records_version.take();
         self.state_causes.take();
+        self.state_causes_version.take();
         self.operators.take();
         self.operators_version.take();
         self.logs.take();
@@ -115,17 +117,21 @@ impl Session {
         self.reports.lost_records.borrow().clone()
     }
 
-    /// Asks what led to a subject's state at the playhead.
-    pub(crate) fn explain_state(&self, subject: EpisodeSubject) {
-        self.reports.state_causes.take();
-        self.request(ExplainState { subject, at: SimTime(self.playhead() as u64) }, |session, causes| {
-            session.reports.state_causes.replace(Rc::new(causes));
-            session.emit(&Event::Changed);
-        });
-    }
+    /// Returns what led to a subject's state at the playhead, once that has arrived.
+    pub(crate) fn state_causes(&self, subject: &EpisodeSubject) -> Option<Rc<Vec<Cause>>> {
+        let version = self.report_version(ACTIVITY_INTERVAL_MS).map(|version| (version, subject.clone()));
+        let old = self.reports.state_causes_version.replace(version.clone());
+        if old.as_ref().is_none_or(|(_, earlier)| earlier != subject) {
+            self.reports.state_causes.take();
+        }
 
-    /// Returns the answer to the latest such question, once it has arrived.
-    pub(crate) fn state_causes(&self) -> Rc<Vec<Cause>> {
+        if old != version && version.is_some() {
+            let question = ExplainState { subject: subject.clone(), at: SimTime(self.playhead() as u64) };
+            self.request(question, |session, causes| {
+                session.reports.state_causes.replace(Some(Rc::new(causes)));
+                session.emit(&Event::Changed);
+            });
+        }
         self.reports.state_causes.borrow().clone()
     }
 

@@ -24,13 +24,20 @@ pub(crate) fn inspector(cluster: &Cluster) -> Html {
     let Some(selected) = cluster.selected() else {
         return html! { <p class="empty">{ "Select something on the stage to inspect it." }</p> };
     };
+    let grounds = match &cluster.selection.why {
+        Some(WhyTarget::State(subject)) => cluster.session.state_causes(subject),
+        _ => None,
+    };
+
+    // Once the trouble is over, the event that ended it tells the whole story.
+    let has_recovered = grounds.as_ref().is_some_and(|causes| causes.is_empty());
     let read = |player: &Player| {
         let scene = player.scene();
         let packets = player.flights().iter().chain(player.messages());
         let last_event = match &cluster.selection.why {
             Some(WhyTarget::Event(id)) => player.timeline().marks().iter().rfind(|mark| mark.id == *id).cloned(),
-            Some(WhyTarget::State(_)) => None,
-            None => player.timeline().last_about(&selected.name(scene), player.now()).cloned(),
+            Some(WhyTarget::State(_)) if !has_recovered => None,
+            _ => player.timeline().last_about(&selected.name(scene), player.now()).cloned(),
         };
         let sheet = sheet(&selected, scene, player.now(), packets);
         (sheet, available_actions(&selected, scene), records(&cluster.sender, scene, &selected), last_event)
@@ -52,7 +59,7 @@ pub(crate) fn inspector(cluster: &Cluster) -> Html {
         <>
             { title(&sheet) }
             if cluster.selection.why.is_some() {
-                { state_causes(cluster) }{ causes }{ change }
+                { grounds.map(|grounds| state_causes(cluster, &grounds)) }{ causes }{ change }
                 <section class="sec"><h3>{ "Current state" }</h3>{ state(&sheet) }</section>
             } else {
                 if let Some(notice) = notice.flatten() {
@@ -161,10 +168,9 @@ fn causes_section(cluster: &Cluster, id: EventId) -> Html {
 }
 
 /// Renders what led to the state that the user asked about.
-fn state_causes(cluster: &Cluster) -> Html {
-    let causes = cluster.session.state_causes();
+fn state_causes(cluster: &Cluster, causes: &[Cause]) -> Html {
     html! {
-        if matches!(cluster.selection.why, Some(WhyTarget::State(_))) && !causes.is_empty() {
+        if !causes.is_empty() {
             <section class="sec why">
                 <h3>{ "What led to it" }</h3>
                 <ol class="causes">{ for causes.iter().map(|it| cause(&cluster.sender, it)) }</ol>

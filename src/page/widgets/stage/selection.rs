@@ -104,9 +104,6 @@ impl SelectionState {
             SelectAction::Select(selection) | SelectAction::Inspect(selection) => self.select(selection, session),
             SelectAction::Explain(selection, target) => {
                 self.select(selection, session);
-                if let WhyTarget::State(subject) = &target {
-                    session.explain_state(subject.clone());
-                }
                 self.why = Some(target);
             }
             SelectAction::FilterTables(text) => self.tables_filter = text,
