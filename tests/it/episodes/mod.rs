@@ -122,18 +122,21 @@ fn explanations_survive_replays() {
 #[ignore = "CI tier"]
 fn overlapping_faults_share_the_blame() {
     let seeds = [
-        40248, // A fenced leader keeps serving until a failed disk makes the clients refresh their metadata.
-        40375, // ZooKeeper resumes before a crashed broker's session would have expired.
-        41093, // A follower stops fetching to shut down, and there's no controller to remove it.
-        41164, // A metadata request is stuck behind a write.
-        43647, // A leader has sent an ISR change to a frozen controller.
-        45241, // A controller resumes, and fences every broker.
-        50044, // A rack is cut off during another partition's reassignment.
-        50929, // A frozen broker keeps a new member from joining.
-        51035, // A restart makes no difference, because a request was hanging anyway.
-        70332, // A leader is briefly cut off from the controller, which is about to fence its follower anyway.
-        70635, // A consumer restarts while its partition is blocked.
-        90147, // A share group's state is only unavailable because of the fault that blocks the partition.
+        40248,  // A fenced leader keeps serving until a failed disk makes the clients refresh their metadata.
+        40375,  // ZooKeeper resumes before a crashed broker's session would have expired.
+        41093,  // A follower stops fetching to shut down, and there's no controller to remove it.
+        41164,  // A metadata request is stuck behind a write.
+        43647,  // A leader has sent an ISR change to a frozen controller.
+        45241,  // A controller resumes, and fences every broker.
+        50044,  // A rack is cut off during another partition's reassignment.
+        50929,  // A frozen broker keeps a new member from joining.
+        51035,  // A restart makes no difference, because a request was hanging anyway.
+        70332,  // A leader is briefly cut off from the controller, which is about to fence its follower anyway.
+        70635,  // A consumer restarts while its partition is blocked.
+        90147,  // A share group's state is only unavailable because of the fault that blocks the partition.
+        111570, // A static member can't return, because a slow disk keeps the coordinator from storing its ID.
+        111842, // A new member misses the response to its join, and is fenced until its session expires.
+        112503, // A restarted member's partition waits for the heartbeat of a member that has just joined.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }

@@ -126,7 +126,7 @@ impl World {
             Reason::Slow { .. } | Reason::Throttled { .. } => Blocker::Throughput,
 
             Reason::NoConsumers => Blocker::NoConsumers,
-            Reason::MemberSession { .. } => Blocker::AbsentMember,
+            Reason::MemberSession { .. } | Reason::FencedJoin { .. } => Blocker::AbsentMember,
             Reason::Unassigned => Blocker::Unassigned,
             Reason::MetadataAge { .. } if !obstacle.is_certain => Blocker::Unassigned,
             Reason::MetadataAge { .. } => Blocker::Unknown,

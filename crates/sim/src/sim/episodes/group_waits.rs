@@ -460,9 +460,20 @@ impl Inquiry<'_> {
             return Some(session(causes));
         }
 
-        if let Some(path) = self.coordinator_path(host, consumer, false).filter(|it| it.is_certain) {
+        let path = self.coordinator_path(host, consumer, false);
+        let is_path_clear = path.as_ref().is_none_or(|it| it.reason.is_brief());
+        if let Some(path) = path.filter(|it| it.is_certain) {
             let expires_first = path.until.zip(member.session).is_some_and(|(until, it)| it.until < until);
             return Some(if expires_first { session(path.causes) } else { path });
+        }
+
+        // A rejected heartbeat doesn't restart the session, so a member that can't get past its join looks silent.
+        let is_joining = protocol == GroupKind::Consumer && consumer.membership().is_none_or(|(_, epoch)| epoch == 0);
+        let silence = member.session.filter(|it| self.now.since(it.since) > MAX_ROUND_TRIP);
+        if let Some(session) = silence.filter(|_| is_joining && is_path_clear && !consumer.is_closing()) {
+            let reason = Reason::FencedJoin { member: host, timeout: session.span() };
+            let obstacle = Obstacle::certain(reason, self.origin(Origin::Membership(host)));
+            return Some(obstacle.blaming(&readers.rebalance_causes).until(session.until));
         }
 
         // A member that will be done before its next heartbeat isn't holding anything up. A share consumer never is.
@@ -485,8 +496,11 @@ impl Inquiry<'_> {
                 let is_sent =
                     waiting.coordinator().is_some_and(|it| matches!(it.connection, ConnectionWait::Response { .. }))
                         && due.since(self.now) + MAX_ROUND_TRIP > interval;
-                let heartbeat =
-                    (due > self.now && !is_sent).then(|| Obstacle::certain(reason, Causes::default()).until(due));
+
+                // A partition can wait for a member that only joined during this rebalance.
+                let newcomer = self.origin(Origin::Membership(host));
+                let heartbeat = (due > self.now && !is_sent)
+                    .then(|| Obstacle::certain(reason, Causes::default()).prolonged_by(&newcomer).until(due));
                 heartbeat.or_else(|| self.coordinator_path(host, consumer, false))
             }
         }
@@ -495,7 +509,10 @@ impl Inquiry<'_> {
     /// Returns what keeps a consumer that isn't a member from joining.
     fn joining_obstacle(&self, host: HostId, consumer: &Consumer) -> Obstacle {
         let activity = WaitingReads(consumer).activity(self.now).map(|it| self.activity_obstacle(host, consumer, it));
-        let obstacle = last_of([activity, self.coordinator_path(host, consumer, false)]);
+
+        // The coordinator stores a static member's new ID before it responds.
+        let is_static = consumer.config().group_instance_id.is_some();
+        let obstacle = last_of([activity, self.coordinator_path(host, consumer, is_static)]);
         let rejoining = || Obstacle::possible(Reason::Rejoining, Causes::default());
         let obstacle = obstacle.unwrap_or_else(rejoining);
 
@@ -560,7 +577,7 @@ impl Inquiry<'_> {
         let started = self.origin(Origin::Membership(host));
         started.iter().next().filter(|it| self.world.is_working(host) && self.now.since(it.at) > MAX_BRIEF_WAIT)?;
 
-        let path = self.coordinator_path(host, consumer, false).filter(|it| it.is_certain && !it.reason.is_brief())?;
+        let path = self.coordinator_path(host, consumer, true).filter(|it| it.is_certain && !it.reason.is_brief())?;
         Some(Causes::from_iter([started, path.causes]))
     }
 

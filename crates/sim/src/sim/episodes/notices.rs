@@ -223,7 +223,7 @@ impl Inquiry<'_> {
         if let Some(tp) = example.filter(|tp| self.origins.partitions.get(*tp).is_some_and(|it| it.is_moving)) {
             let text = format!("It can't lead `{tp}` until that partition's reassignment is done.");
             let remedy = Some("If the reassignment is throttled, raise the throttle.".into());
-            let causes = self.origin(Origin::Operator(tp.clone()));
+            let causes = self.origin(Origin::Reassignment(tp.clone()));
             return Some(Explanation { causes, remedy, ..plain(NoticeKind::Idle, text) });
         }
 

@@ -274,6 +274,11 @@ pub(super) enum Reason {
         /// Whether a new coordinator has started the timer over.
         is_restarted: bool,
     },
+    /// The member missed the response to its join, and the coordinator now rejects its epoch of 0 (KAFKA-19233).
+    FencedJoin {
+        member: HostId,
+        timeout: SimDuration,
+    },
     BusyMember {
         member: HostId,
         timeout: SimDuration,
@@ -360,7 +365,9 @@ impl Reason {
             | Self::ZooKeeperSession { broker, .. }
             | Self::ControllerSession { broker, .. }
             | Self::OldSession { broker, .. } => Some(broker),
-            Self::BusyMember { member, .. } | Self::NextHeartbeat { member, .. } => Some(member),
+            Self::FencedJoin { member, .. } | Self::BusyMember { member, .. } | Self::NextHeartbeat { member, .. } => {
+                Some(member)
+            }
             Self::MemberSession { host, .. } => host,
             _ => None,
         }
@@ -521,6 +528,15 @@ impl Obstacle {
 
     /// Of two obstacles that both have to end, returns the one that ends last.
     pub(super) fn and(self, other: Self) -> Self {
+        // Two followers can lead to the same wait. If fewer faults are enough for one of them, the rest change nothing.
+        if self.reason == other.reason && self.rank() == other.rank() {
+            if self.causes.is_part_of(&other.causes) {
+                return self;
+            } else if other.causes.is_part_of(&self.causes) {
+                return other;
+            }
+        }
+
         let (last, first) = if other.rank() > self.rank() { (other, self) } else { (self, other) };
 
         // Delays add up, but a few round trips add nothing to a long one.

@@ -69,6 +69,11 @@ impl Causes {
         self.0.iter().any(|action| other.0.contains(action))
     }
 
+    /// Returns whether these are some of the other's causes, but not all of them.
+    pub(super) fn is_part_of(&self, other: &Self) -> bool {
+        (1..other.0.len()).contains(&self.0.len()) && self.0.iter().all(|action| other.0.contains(action))
+    }
+
     pub(super) fn remove(&mut self, other: &Self) {
         self.0.retain(|action| !other.0.contains(action));
     }
@@ -131,8 +136,9 @@ pub(in crate::sim) enum Origin {
     Isr(TopicPartition, i32),
     /// The followers couldn't fetch from the partition's previous leader.
     Unreplicated(TopicPartition),
-    /// An operator asked for an election or a reassignment.
-    Operator(TopicPartition),
+    /// An operator asked for an election.
+    Election(TopicPartition),
+    Reassignment(TopicPartition),
     /// The topic was created or deleted.
     Topic(Arc<str>),
     PartitionCount(Arc<str>),
@@ -299,9 +305,11 @@ impl World {
     /// Records a fault that is about to be injected.
     pub(in crate::sim) fn blame_fault(&mut self, fault: &Fault) {
         // A repair can let a shutdown finish before the next review.
-        let mut origins = std::mem::take(&mut self.episodes.origins);
-        origins.blame_held_up_shutdowns(self);
-        self.episodes.origins = origins;
+        if matches!(fault, Fault::Start(_) | Fault::Restart(_) | Fault::StartAll | Fault::Resume(_) | Fault::Heal(_)) {
+            let mut origins = std::mem::take(&mut self.episodes.origins);
+            origins.blame_held_up_shutdowns(self);
+            self.episodes.origins = origins;
+        }
 
         match *fault {
             Fault::Crash(host) | Fault::PowerLoss(host) | Fault::Stop(host) | Fault::Pause(host) => {
@@ -444,7 +452,7 @@ impl World {
             return;
         };
         let topic = |name: &str| qualified(self.prefix(self.cluster_of(tool)), name);
-        let leader = |name: &str, index: i32| Origin::Operator(TopicPartition::new(topic(name), index));
+        let partition = |name: &str, index: i32| TopicPartition::new(topic(name), index);
         let acl = |name: Option<&str>, pattern_type: i8| {
             Origin::Acl(name.filter(|name| *name != "*" && pattern_type == LITERAL_PATTERN).map(topic))
         };
@@ -489,14 +497,15 @@ impl World {
                 changes.collect()
             }
             RequestKind::AlterPartitionReassignments(body) => {
-                let topics = body.topics.iter();
-                topics.flat_map(|it| it.partitions.iter().map(|part| leader(&it.name, part.partition_index))).collect()
+                let partitions = body.topics.iter().flat_map(|it| it.partitions.iter().map(move |part| (it, part)));
+                partitions.map(|(it, part)| Origin::Reassignment(partition(&it.name, part.partition_index))).collect()
             }
             RequestKind::ElectLeaders(body) => match &body.topic_partitions {
                 Some(topics) => {
-                    topics.iter().flat_map(|it| it.partitions.iter().map(|index| leader(&it.topic, *index))).collect()
+                    let named = topics.iter().flat_map(|it| it.partitions.iter().map(|n| partition(&it.topic, *n)));
+                    named.map(Origin::Election).collect()
                 }
-                None => self.all_partitions().into_iter().map(Origin::Operator).collect(),
+                None => self.all_partitions().into_iter().map(Origin::Election).collect(),
             },
             _ => Vec::new(),
         };
@@ -550,7 +559,10 @@ impl World {
         if old_leader != leader && (is_requested || old.is_moving || roles.is_moving) {
             // An election that ends an outage shares the blame with whatever started it.
             let outage = old_leader.is_none().then(|| Origin::Leader(tp.clone()));
-            let origins = outage.into_iter().chain([Origin::Operator(tp.clone())]);
+            let election = is_requested.then(|| Origin::Election(tp.clone()));
+
+            // A reassignment also decides which replica a later election prefers.
+            let origins = [outage, election, Some(Origin::Reassignment(tp.clone()))].into_iter().flatten();
             changes.insert(0, (Origin::Leader(tp.clone()), origins.map(|origin| inquiry.origin(origin)).collect()));
         }
         for id in old_isr.iter().filter(|id| !isr.contains(id)) {

@@ -120,7 +120,7 @@ fn partition_grounds(inquiry: &Inquiry<'_>, tp: &TopicPartition) -> Grounds {
     let mut events = Vec::from_iter(roles.out_of_sync().filter_map(|id| state(State::OutOfSync(tp.clone(), id))));
     events.extend(state(State::Leader(tp.clone())).filter(|_| roles.leader.is_none()));
     if roles.is_moving {
-        events.extend(inquiry.origin(super::Origin::Operator(tp.clone())).events());
+        events.extend(inquiry.origin(super::Origin::Reassignment(tp.clone())).events());
     }
 
     let blocked = inquiry.commit_obstacle(tp).filter(|obstacle| obstacle.is_certain);

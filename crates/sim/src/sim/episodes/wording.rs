@@ -388,6 +388,14 @@ impl Sentences<'_> {
             Reason::MemberSession { member, .. } => {
                 ("Detecting the failure", format!("The coordinator {waited} for `{member}`'s session to expire."))
             }
+            Reason::FencedJoin { member, .. } => (
+                "Fenced member",
+                format!(
+                    "{} missed the response to its join, and {couldnt} join again until its session {}.",
+                    name(member),
+                    tense("expired", "expires")
+                ),
+            ),
             Reason::BusyMember { member, .. } => (
                 "Waiting for a busy member",
                 format!("The rebalance {waited} for {}, which {was} too busy to poll.", name(member)),
@@ -505,6 +513,7 @@ fn setting(world: &World, reason: &Reason) -> Option<Setting> {
             GroupKind::Consumer => group_timer("consumer", "session.timeout.ms", timeout, 10_000),
             GroupKind::Share => group_timer("share", "session.timeout.ms", timeout, 10_000),
         },
+        Reason::FencedJoin { timeout, .. } => group_timer("consumer", "session.timeout.ms", timeout, 10_000),
         Reason::NextHeartbeat { interval, protocol, .. } => match protocol {
             GroupKind::Classic => timer("heartbeat.interval.ms", Consumer, interval, &[500]),
             GroupKind::Consumer => group_timer("consumer", "heartbeat.interval.ms", interval, 500),

@@ -257,8 +257,10 @@ impl Recorder<'_> {
         if let Some(command) = self.decisions.states.remove(&State::Forced(tp.clone())) {
             return Basis::of([command]);
         }
-        if world.is_requested_election(event) || old.is_moving != new.is_moving || old.replicas != new.replicas {
-            basis.events.extend(self.commands(Origin::Operator(tp.clone())));
+        if world.is_requested_election(event) {
+            basis.events.extend(self.commands(Origin::Election(tp.clone())));
+        } else if old.is_moving != new.is_moving || old.replicas != new.replicas {
+            basis.events.extend(self.commands(Origin::Reassignment(tp.clone())));
         }
 
         // Whoever lost a role, and whoever came back to take one.
