@@ -129,6 +129,7 @@ fn a_slowed_consumer_that_leaves_its_group_is_one_episode_and_says_why() {
 
     let (end, view) = (branches.open().end(), latest(&branches));
     assert!(view.entry.causes.contains("processing time"), "{}", view.entry.causes);
+    assert_eq!(view.entry.name, "Slow consumer");
     assert_eq!(view.facts.iter().filter(|fact| fact.contains("so it left the group")).count(), 1, "{:?}", view.facts);
     assert!(view.facts[0].contains("The same goes for `bill-"), "{:?}", view.facts);
 

@@ -215,9 +215,10 @@ fn outage(episode: &Episode, mut run: &[Stall], now: SimTime, names: &dyn Names)
 
     // A group's other members keep reading, and without other clients, there's no tile to name the partitions.
     let is_alone = episode.stalls.iter().all(|stall| (stall.kind, &stall.client) == (last.kind, &last.client));
+    let partition_names = partitions_text(&affected);
     let verb = match last.kind {
-        StallKind::Reads => format!("read {}", partitions_text(&affected)),
-        StallKind::Writes if is_alone => format!("write to {}", partitions_text(&affected)),
+        StallKind::Reads => format!("read {partition_names}"),
+        StallKind::Writes if is_alone => format!("write to {partition_names}"),
         StallKind::Writes => "write".into(),
     };
 
@@ -234,7 +235,7 @@ fn outage(episode: &Episode, mut run: &[Stall], now: SimTime, names: &dyn Names)
         client: last.client.clone(),
         subject: last.subject.clone(),
         headline,
-        partitions: partitions_text(&affected),
+        partitions: partition_names,
         sample: partitions(&affected).into_iter().take(SAMPLE_SIZE).cloned().collect(),
         start,
         end: last.end,

@@ -219,6 +219,11 @@ pub fn diverged_logs(track: &Track, event: EventId) -> Option<DivergedLogs> {
     })
 }
 
+/// An idle time that came first is the main story, as when a new partition leads to a rebalance minutes later.
+fn comes_first(idle: &Outage, episode: &Episode) -> bool {
+    episode.stalls.iter().all(|stall| idle.start < stall.start)
+}
+
 /// Reads a report together with its branch's history.
 struct Reader<'a> {
     track: &'a Track,
@@ -289,8 +294,7 @@ impl<'a> Reader<'a> {
     fn entry(&self, episode: &Episode) -> EpisodeEntry {
         let now = self.report.time;
         let first_idle = self.idle_outages(episode).into_iter().next();
-        let starts_idle =
-            first_idle.as_ref().is_some_and(|it| episode.stalls.iter().all(|stall| it.start < stall.start));
+        let starts_idle = first_idle.as_ref().is_some_and(|idle| comes_first(idle, episode));
         let idle = first_idle.filter(|_| episode.stalls.is_empty());
         let ends = episode.stalls.iter().map(|stall| stall.end).chain(idle.iter().map(|idle| idle.end));
         let end = ends.map(|end| end.unwrap_or(now)).max().unwrap_or(episode.start);
@@ -325,12 +329,15 @@ impl<'a> Reader<'a> {
         let marks = || self.track.chronicle.marks().iter().filter(|mark| (episode.start..=end).contains(&mark.at));
         let has_election = || marks().any(|mark| matches!(mark.kind, MarkKind::Election | MarkKind::UncleanElection));
         let has_rebalance = || marks().any(|mark| matches!(mark.kind, MarkKind::Rebalance | MarkKind::Assigned));
+        let awaits_processing = || {
+            let waits = episode.main_stall(end).into_iter().flat_map(|stall| &stall.waits);
+            let setting = waits.max_by_key(|wait| wait.length(end)).and_then(|wait| wait.setting.as_ref());
+            setting.is_some_and(|it| it.name.starts_with("max.poll."))
+        };
 
         match host.and_then(|host| client_of(self.world.host_name(host))).map(|(kind, _)| kind.to_string()) {
             Some(kind) if kind == "consumer" && first.is_some_and(|cause| self.is_fault(cause)) => "Consumer fault",
-            Some(kind) if kind == "consumer" && first.is_some_and(|it| it.command.starts_with("tune ")) => {
-                "Slow consumer"
-            }
+            Some(kind) if kind == "consumer" && awaits_processing() => "Slow consumer",
             Some(kind) if kind == "consumer" && has_rebalance() => "Rebalance",
             None if host.is_some() && has_election() => "Failover",
             None if host.is_none() && has_rebalance() => "Rebalance",
@@ -364,11 +371,9 @@ impl<'a> Reader<'a> {
             wait.text = curl_apostrophes(&wait.text);
         }
 
-        // An idle time that came first is the main story, as when a new partition leads to a rebalance minutes later.
         let mut idle = self.idle_outages(episode);
         idle.retain(|idle| !outages.iter().any(|outage| outage.is_same_client(idle)));
-        let is_first = idle.first().is_some_and(|idle| outages.iter().all(|outage| idle.start < outage.start));
-        let index = if is_first { 0 } else { outages.len() };
+        let index = if idle.first().is_some_and(|idle| comes_first(idle, episode)) { 0 } else { outages.len() };
         outages.splice(index..index, idle);
 
         EpisodeView {
