@@ -49,6 +49,8 @@ struct Worker {
     analyzer: RefCell<Option<(HistoryAnalyzer, Responder<AnalyzeHistory>)>>,
     /// A copy of the session that a learner can explore before making a prediction.
     preview_session: RefCell<Option<Session>>,
+    /// The session at the end of the lesson's run, where its challenge starts.
+    challenge_start: RefCell<Option<Session>>,
     /// The lesson's incident, if it's part of the diagnosis quiz.
     incident_case: RefCell<Option<explore::IncidentCase>>,
     saver: RefCell<Option<Rc<Saver>>>,
@@ -76,6 +78,7 @@ pub fn start() {
         started_tasks: Cell::new(0),
         analyzer: RefCell::new(None),
         preview_session: RefCell::new(None),
+        challenge_start: RefCell::new(None),
         incident_case: RefCell::new(None),
         saver: RefCell::new(None),
         journal: Journal::default(),

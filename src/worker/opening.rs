@@ -144,6 +144,7 @@ impl Worker {
             Ok(StartedLesson { told: resolved, watched, at_bet: at_prediction }) => {
                 let mut run = Run::from_watch(watched);
                 self.preview_session.replace(Some(at_prediction));
+                self.challenge_start.replace(Some(run.full_session().clone()));
                 // Suggesting a quiz's commands would give its cause away.
                 let commands = lesson.act_commands().filter(|_| par.is_none()).map(str::to_owned).collect();
                 self.notify(Notification::LessonDetails(LessonDetails { commands, par }));

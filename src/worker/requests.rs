@@ -1,6 +1,7 @@
 //! Passes each request from the page to its handler, and sends the response.
 
 use super::{Worker, post};
+use crate::base::SimDuration;
 use crate::base::syntax::plain_text;
 use crate::explore::{check_durability, experiment};
 use crate::run::Run;
@@ -8,10 +9,12 @@ use crate::script::{Error, Script};
 use std::marker::PhantomData;
 use std::rc::Rc;
 use terrarium_errors::{annotate, explain};
+use terrarium_model::forms::Owner;
+use terrarium_model::lesson::SettingValues;
 use terrarium_model::link::{Answer, AnyRequest, Question, Request, WorkerMessage, encode};
 use terrarium_teach::export::export;
 use terrarium_teach::incident::OnCall;
-use terrarium_teach::lesson::{lesson_of, lesson_of_file};
+use terrarium_teach::lesson::{lesson_of, lesson_of_file, time_to_solve};
 use terrarium_watch::activity::{activity, episodes};
 use terrarium_watch::history::{explain_state, lag_history, log_page};
 use terrarium_watch::queries;
@@ -83,6 +86,8 @@ impl Worker {
             AnyRequest::GetOperatorMetrics(it) => {
                 self.report(id, &it, |run| crate::sim::operator_metrics(run.full_session().world()))
             }
+            AnyRequest::GetSettingValues(it) => try_respond(id, &it, self.setting_values(&it.settings)),
+            AnyRequest::GetTimeToSolve(it) => respond(id, &it, self.time_to_solve(it.goals_done)),
             AnyRequest::GetSetup(it) => self.report(id, &it, |run| crate::explorer::setup_of(run.full_session())),
             AnyRequest::AnalyzeHistory(it) => self.start_analysis(Responder::new(id, &it)),
             AnyRequest::GradeTask(it) => spawn_local(self.grade(Responder::new(id, &it), it.file, it.seed)),
@@ -163,6 +168,19 @@ impl Worker {
 
     fn with_incident<R: Request>(&self, id: u32, request: &R, act: impl FnOnce(&mut OnCall) -> R::Response) {
         try_respond(id, request, self.incident.borrow_mut().as_mut().map(act));
+    }
+
+    fn setting_values(&self, settings: &[(Owner, String)]) -> Option<Vec<SettingValues>> {
+        let (start, run) = (self.challenge_start.borrow(), self.run.borrow());
+        let worlds = [start.as_ref()?.world(), run.as_ref()?.watch().session().world()];
+        let values = |(owner, name): &(Owner, String)| worlds.map(|it| queries::effective_setting(it, owner, name));
+        Some(settings.iter().map(values).collect())
+    }
+
+    fn time_to_solve(&self, goals_done: usize) -> Option<SimDuration> {
+        self.finish_seeking();
+        let (lesson, run) = (self.comparison.lesson.borrow(), self.run.borrow());
+        time_to_solve(&lesson.as_ref()?.0, run.as_ref()?.watch().session(), goals_done)
     }
 
     fn answer(&self, question: &Question) -> Option<Answer> {

@@ -150,12 +150,15 @@ for (const colorScheme of ["light", "dark"]) {
         await press(/Send Alice's order/);
         await check(page, "the run");
         await skipRun(page);
+        await check(page, "the verdict on the prediction");
+        await press("Next question");
         await page.getByRole("radio").nth(1).click();
         await check(page, "the check");
         await press("See why");
         await check(page, "the explanation");
         await press("Start the challenge");
         await press("Show a hint");
+        await page.locator(".helps").getByRole("button", { name: "More" }).click();
         await press("kafka-topics.sh --describe");
         await page.locator(".typed .out").waitFor();
         await check(page, "the challenge");

@@ -64,8 +64,6 @@ test("a wrong prediction leads to the cluster where it would be right", () =>
     await page.getByRole("radio", { name: /Less than 1 second/ }).click();
     await press(page, "Crash broker 1");
     await skipRun(page);
-    await page.getByRole("radio").first().click();
-    await press(page, "See why");
     await press(page, "See when you’d be right");
     await page.getByRole("heading", { name: "In this cluster, your prediction would be right." }).waitFor();
     await page.getByRole("region", { name: "your prediction" }).getByText("stop broker 1").waitFor();

@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { INSECURE_HOST, becomes, fullTier, withPage } from "./harness.mjs";
-import { SOLVES_1_1, goTo, makeMoves, paste, shown, skipRun, useTool } from "./terrarium.mjs";
+import { goTo, makeMoves, paste, shown, SOLVES_1_1, toCheck, useTool } from "./terrarium.mjs";
 
 const laptop = { viewport: { width: 1280, height: 720 }, reducedMotion: "reduce", detail: null };
 const phone = { viewport: { width: 390, height: 664 }, reducedMotion: "reduce", hasTouch: true };
@@ -46,7 +46,7 @@ async function take(page, option, confidence, check) {
   await page.getByRole("radio", { name: option }).click();
   if (confidence) await button(page, confidence).click();
   await page.locator(".lesson-foot .primary").click();
-  await skipRun(page);
+  await toCheck(page);
   await page.getByRole("radio", { name: check }).click();
   if (page.url().includes("homework=")) {
     assert.equal(await page.locator(".verdict, .mistaken").count(), 0, "homework has no feedback before it's submitted");

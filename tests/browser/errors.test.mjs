@@ -106,6 +106,7 @@ test("a lesson shows its log lines as they appear, and links to their pages", ()
     for (let left = await page.locator(".tour-steps .unseen").count(); left > 0; left -= 1) await page.locator(".next-step").click();
     await timeout.first().waitFor();
     await page.locator(".next-step").click();
+    await button(page, "Next question").click();
     await page.getByRole("radio").first().click();
     await button(page, "See why").click();
     await page.locator(".real a[href='?error=poll-timeout']").first().waitFor({ state: "attached" });

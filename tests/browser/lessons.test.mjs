@@ -4,11 +4,12 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { LESSON_IDS, becomes, fullTier, withPage } from "./harness.mjs";
-import { goTo, makeMoves, select, showMoves, skipRun, SOLVES_1_1, toExplanation } from "./terrarium.mjs";
+import { goTo, makeMoves, movePlayed, select, showAllActions, showHints, skipRun, SOLVES_1_1, toExplanation } from "./terrarium.mjs";
 
 const button = (page, name) => page.getByRole("button", { name }).filter({ visible: true });
 const heading = (page, name) => page.getByRole("heading", { name });
 const inState = (page, state) => page.locator(`.lesson[data-state=${state}]`).waitFor();
+const showMore = (page) => page.locator(".helps").getByRole("button", { name: "More" }).click();
 const isTooWide = (page) => page.evaluate(() => document.documentElement.scrollWidth > innerWidth);
 
 for (const [device, viewport] of [["a laptop", { width: 1280, height: 720 }], ["a phone", { width: 390, height: 664 }]]) {
@@ -16,15 +17,27 @@ for (const [device, viewport] of [["a laptop", { width: 1280, height: 720 }], ["
     withPage(
       async (page) => {
         await page.getByRole("link", { name: /What if no consumer is running/ }).first().click();
-        await toExplanation(page, /will drop it/);
+        await button(page, "Make a prediction").click();
+        await page.getByRole("radio", { name: /will drop it/ }).click();
+        await page.locator(".lesson-foot .primary").click();
+        await skipRun(page);
         assert.equal(await page.title(), "What if no consumer is running? · Kafka Terrarium");
         assert.match(await page.locator(".verdict.wrong").innerText(), /^Not quite[^]*will drop it[^]*read it late[^]*A live broadcast/);
+
+        // The feedback on a wrong Check answer is about that question, and the explanation gives the right one.
+        await button(page, "Next question").click();
+        await page.getByRole("radio", { name: /When billing started/ }).click();
+        assert.match(await page.locator(".verdict.wrong").innerText(), /^Take another look\s+You answered “When billing started\.”\s+\w.{20}/);
+        await button(page, "See why").click();
+        await heading(page, "Why it happened").waitFor();
+        assert.match(await page.locator(".verdict").innerText(), /The answer is “Before billing started/);
+
         await heading(page, "In real Kafka").click();
         assert.match(await page.getByRole("region", { name: "In real Kafka" }).innerText(), /auto\.offset\.reset[^]*kafka-console-consumer\.sh/);
         await page.locator(".lesson-foot .primary", { hasText: "Start the challenge" }).click();
         await makeMoves(page, "Send Bob's order");
         await page.getByText(/order went straight through/).filter({ visible: true }).first().waitFor();
-        if (device === "a phone") await button(page, "Goals").click();
+        if (device === "a phone") await button(page, "Controls").click();
         assert.equal(await page.locator(".offer[aria-current]").innerText(), "Send Bob's order");
         await button(page, "Start over").click();
         await makeMoves(page, ...SOLVES_1_1);
@@ -45,7 +58,8 @@ test("a reload and the Back button return to the same step, with the same names"
     async (page) => {
       await toExplanation(page, /read it late/);
       const isStillThere = async () => {
-        await page.locator(".verdict.right", { hasText: "billing will read it late" }).waitFor();
+        await heading(page, "Why it happened").waitFor();
+        await page.locator(".lesson-stage [role=option]", { hasText: "billing" }).first().waitFor({ state: "attached" });
         assert.equal(new URL(page.url()).search, "?lesson=1.1&step=why");
       };
       await page.reload();
@@ -56,6 +70,7 @@ test("a reload and the Back button return to the same step, with the same names"
       await isStillThere();
       await page.locator(".steps").getByRole("button", { name: "Predict" }).click();
       assert.equal(await page.getByRole("radio", { checked: true, disabled: true }).count(), 1, "the prediction is final");
+      await page.locator(".verdict.right", { hasText: "billing will read it late" }).waitFor();
       await page.locator(".steps").getByRole("button", { name: "Explain" }).click();
       await isStillThere();
       // Opening a finished lesson from the course is a retake, which uses different names.
@@ -112,6 +127,7 @@ test("the keyboard is enough for a lesson", () =>
       await press(/Send Alice's order/);
       await inState(page, "run");
       for (let n = 0; n < 20 && (await page.locator(".lesson[data-state=run]").count()) > 0; n += 1) await page.keyboard.press("ArrowRight");
+      await press("Next question");
       await press(/Before billing started/, "radio");
       await page.getByText("That’s right").waitFor();
       await press("See why");
@@ -163,6 +179,8 @@ test("with reduced motion, a run is a few still pictures", () =>
       }
       assert.deepEqual(seen, seen.toSorted((a, b) => a - b), "each is later than the one before");
       await inState(page, "look");
+      await page.keyboard.press("Space");
+      await page.getByRole("radio").first().waitFor();
       await page.keyboard.press("b");
       await page.keyboard.press("Space");
       await heading(page, "Why it happened").waitFor();
@@ -196,15 +214,16 @@ fullTier("a challenge says that it's replaying earlier moves, and takes no comma
     await page.waitForFunction(() => {
       const says = (selector) => document.querySelector(selector)?.textContent === "Replaying your earlier moves…";
       const isAnnounced = says(".lesson-stage .headline") && says("[role=status] > .lesson-hint");
-      return isAnnounced && document.querySelector("#line:disabled") !== null;
+      return isAnnounced && document.querySelector(".offer:not([aria-disabled])") === null;
     });
-    await page.locator("#line:enabled").waitFor();
+    await page.locator(".offers[aria-busy=false]").waitFor();
     await becomes(() => page.locator(".goals .done").count(), 2);
     assert.equal(await page.locator("[role=status] > .lesson-hint").count(), 0);
   }, { path: "?lesson=1.1&step=task", detail: null, reducedMotion: "reduce" }));
 
 test("a tool that's typed as a challenge's first move runs without the Play button", () =>
   withPage(async (page) => {
+    await showMore(page);
     await page.locator("#line:enabled").fill("kafka-consumer-groups.sh --group parcels --topic orders --reset-offsets --to-earliest --execute");
     await page.keyboard.press("Enter");
     await page.locator(".tscroll").getByText("Assignments can only be reset if the group 'parcels' is inactive").waitFor();
@@ -221,13 +240,43 @@ test("a failed attempt doesn't check off the goals that it stopped checking", ()
 async function actOn(page, client, action) {
   await select(page, await page.locator("canvas [role=option]", { hasText: new RegExp(`^\\w* ?${client}\\b`) }).getAttribute("id"));
   await page.keyboard.press("Enter");
-  await page.getByRole("menuitem", { name: action }).press("Enter");
+  await (await showAllActions(page)).getByRole("menuitem", { name: action }).press("Enter");
 }
+
+test("the first challenge takes one slider, runs to its verdict, and can be undone", () =>
+  withPage(async (page) => {
+    await makeMoves(page, "Close checkout");
+    await page.locator(".verdict.wrong").waitFor();
+    await button(page, "Undo").click();
+    await page.locator(".offers[aria-busy=false]").waitFor();
+    assert.equal(await page.locator(".verdict, #line").count(), 0);
+
+    await page.getByRole("slider", { name: "Processing time" }).fill("0");
+    await page.locator(".verdict.right", { hasText: "Solved!" }).waitFor({ timeout: 90_000 });
+  }, { path: "?lesson=1.0&step=task", detail: null, reducedMotion: "reduce" }));
+
+test("dragging a consumer's position makes it seek", () =>
+  withPage(async (page) => {
+    const handle = page.getByRole("slider", { name: /^Position of billing/ });
+    const box = await handle.boundingBox();
+    await page.mouse.move(box.x + box.width - 4, box.y + box.height / 2);
+    await page.mouse.down();
+    await page.mouse.move(box.x, box.y + box.height / 2, { steps: 4 });
+    await page.locator(".positions").getByText("Seek to 0").waitFor();
+    await page.mouse.up();
+    await movePlayed(page);
+    await page.locator(".goals .done").first().waitFor();
+  }, { path: "?lesson=1.2&step=task", detail: null, reducedMotion: "reduce" }));
+
+test("a lesson about a wait ends with its bar, and Try reruns it with another value", () =>
+  withPage(async (page) => {
+    await toExplanation(page);
+    await page.getByRole("button", { name: /^Try / }).first().click();
+    await page.locator(".comparison").waitFor({ timeout: 60_000 });
+  }, { path: "?lesson=6.1", detail: null, reducedMotion: "reduce" }));
 
 test("a challenge is solved on the stage, with a value that no prepared move has", () =>
   withPage(async (page) => {
-    await page.getByText("Click anything in the picture").waitFor();
-    assert.equal(await page.locator(".offer").count(), 0);
     await actOn(page, "email", "Close it");
     await page.locator(".goals .done").waitFor();
     await actOn(page, "email", "Configs…");
@@ -241,17 +290,14 @@ test("a challenge is solved on the stage, with a value that no prepared move has
     await page.keyboard.press("Enter");
     await page.getByRole("dialog").waitFor({ state: "detached" });
 
-    // The button ignores clicks while the move's own wait is playing, which starts a moment after the dialog closes.
-    await page.locator("button[aria-disabled]", { hasText: "Wait a minute" }).waitFor();
-    await button(page, "Wait a minute").click();
-    await page.locator(".verdict.right").waitFor();
+    await page.locator(".verdict.right").waitFor({ timeout: 90_000 });
   }, { path: "?lesson=1.0&step=task", detail: null, reducedMotion: "reduce" }));
 
 fullTier("a verdict waits until a consumer has committed the backlog that it read", () =>
   withPage(async (page) => {
-    const restart = "Restart billing with auto.offset.reset=earliest";
     // The last move ends after `billing` has read the orders, but before its next commit.
-    await makeMoves(page, restart, "Deploy shipping in a new group", "Stop billing", "Reset the offset of bills to 0", restart);
+    const restart = ["auto.offset.reset", "earliest"];
+    await makeMoves(page, "Deploy shipping in a new group", "Stop billing", "Reset the offset of bills to 0", restart);
     await page.locator(".verdict.right", { hasText: "Solved!" }).waitFor();
     assert.match(await page.locator("canvas [role=option]", { hasText: /^group bills\b/i }).textContent(), /\blag 0\b/);
   }, { path: "?lesson=1.5&step=task", detail: null, reducedMotion: "reduce" }));
@@ -269,6 +315,7 @@ test("a learner sends a record and adds a consumer on the stage", () =>
 
 fullTier("a prepared move with a long JSON config leaves the terminal folded, and a typed question opens it", () =>
   withPage(async (page) => {
+    await showMore(page);
     await makeMoves(page, "Start a connector for the outbox");
     const output = page.getByRole("region", { name: "Terminal" }).locator("[role=log]");
     await output.getByText(/^\$ curl/).waitFor({ state: "attached" });
@@ -319,7 +366,7 @@ test("every lesson works on small phones, and its solution solves its challenge 
           await hasRoom(".lesson-body");
           await button(page, "Start the challenge").click();
           await button(page, "Show a hint").waitFor();
-          await showMoves(page, (hint) => hint.click());
+          await showHints(page, (hint) => hint.click());
           await button(page, "Show solution").click();
           await hasRoom(".glass");
           await button(page, "Continue").waitFor({ timeout: 90_000 });

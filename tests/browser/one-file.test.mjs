@@ -8,7 +8,7 @@ import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { fullTier, withPage } from "./harness.mjs";
 import { built } from "./host.mjs";
-import { goTo, opened, skipRun, state } from "./terrarium.mjs";
+import { goTo, opened, state, toCheck } from "./terrarium.mjs";
 
 /** Opens a copy of the file with `query`. Passes `check` the page and any other URLs that it requested. */
 async function fromAStick(query, check) {
@@ -59,7 +59,7 @@ test("a lesson runs, and its progress survives a reload", () =>
     await page.getByRole("button", { name: /Make a prediction/ }).click();
     await page.getByRole("radio").nth(1).click();
     await page.locator(".lesson-foot .primary").click();
-    await skipRun(page);
+    await toCheck(page);
     await page.getByRole("radio").nth(1).click();
     await page.getByRole("button", { name: "See why" }).click();
     await goTo(page, "Learn");

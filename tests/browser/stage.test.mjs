@@ -6,7 +6,7 @@ import { readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { test } from "node:test";
 import { becomes, fullTier, withPage } from "./harness.mjs";
-import { goTo, opened, paused, pointOf, showAllActions, showMoves, shown, state, until, useTool } from "./terrarium.mjs";
+import { goTo, opened, paused, pointOf, showAllActions, showHints, shown, state, until, useTool } from "./terrarium.mjs";
 
 const axe = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
 const RAIL = 64;
@@ -236,6 +236,8 @@ for (const [name, viewport, tier] of SMALL) {
         assert.equal(await playLabel(page), "Play");
         await button(page, "Next step").tap();
       }
+      await check("the verdict on the prediction", false);
+      await next.tap();
       await check("the question after the run", false);
       await page.getByRole("radio").first().tap();
       await next.tap();
@@ -245,7 +247,7 @@ for (const [name, viewport, tier] of SMALL) {
       await button(page, "Text").tap();
       await button(page, "Start the challenge").tap();
       await check("the task", false);
-      await showMoves(page, (hint) => hint.tap());
+      await showHints(page, (hint) => hint.tap());
       await button(page, "Show solution").tap();
       await check("the task's stage", true);
       await button(page, "Continue").waitFor({ timeout: 60_000 });

@@ -150,6 +150,13 @@ export async function skipRun(lesson) {
   await lesson.locator(".lesson:not([data-state=run])").waitFor();
 }
 
+/** Clicks through a lesson's run and the verdict on the prediction, up to the Check question. */
+export async function toCheck(lesson) {
+  await skipRun(lesson);
+  await lesson.getByRole("button", { name: "Next question" }).press("Enter");
+  await lesson.getByRole("radio").first().waitFor();
+}
+
 /** Takes the open lesson as far as its explanation. `option` matches the prediction. */
 export async function toExplanation(lesson, option = /./) {
   const next = lesson.locator(".lesson-foot .primary:enabled");
@@ -157,27 +164,34 @@ export async function toExplanation(lesson, option = /./) {
   await lesson.locator("[data-state=set-up] .lesson-foot .primary").press("Enter");
   await lesson.getByRole("radio", { name: option }).first().press("Space");
   await next.press("Enter");
-  await skipRun(lesson);
+  await toCheck(lesson);
   await lesson.getByRole("radio").first().press("Space");
   await next.press("Enter");
   await lesson.getByRole("heading", { name: "Why it happened" }).waitFor();
 }
 
-/** Makes moves in a challenge, and waits until each one has played. */
-export async function makeMoves(lesson, ...labels) {
-  for (const name of labels) {
+/** Makes moves in a challenge, and waits until each one has played. A move is a button's name, or a control's and its value's. */
+export async function makeMoves(lesson, ...moves) {
+  for (const move of moves) {
     const back = lesson.locator(".stage-turn .lesson-stage .flip");
     if ((await back.count()) > 0) await back.press("Enter");
-    await showMoves(lesson);
-    await lesson.getByRole("group", { name: "Moves" }).getByRole("button", { name, exact: true, disabled: false }).press("Enter");
-    await lesson.locator(".offer[aria-disabled]").first().waitFor({ state: "attached" });
-    await lesson.locator(".offer[aria-disabled]").first().waitFor({ state: "detached", timeout: 90_000 });
+
+    const [name, control] = [move].flat().reverse();
+    const all = lesson.locator(".offers[aria-busy=false]");
+    await (control ? all.getByRole("group", { name: control, exact: true }) : all).getByRole("button", { name, exact: true }).press("Enter");
+    await movePlayed(lesson);
   }
 }
 
-/** Asks for every hint. The last one has the prepared moves. */
-export async function showMoves(lesson, press = (hint) => hint.press("Enter")) {
-  await lesson.locator(".helps, .offers").first().waitFor();
+/** Waits until the move that was just made has played. */
+export async function movePlayed(lesson) {
+  await lesson.locator(".offers[aria-busy=true]").waitFor({ state: "attached" });
+  await lesson.locator(".offers[aria-busy=true]").waitFor({ state: "detached", timeout: 90_000 });
+}
+
+/** Asks for every hint, after which the solution is offered. */
+export async function showHints(lesson, press) {
+  await lesson.locator(".helps").waitFor();
   const hint = lesson.getByRole("button", { name: "Show a hint" });
   const hints = lesson.locator(".lesson-hint", { hasText: /^Hint \d/ });
   while ((await hint.count()) > 0) {

@@ -61,8 +61,6 @@ test("a learner opens the first lesson, makes a prediction, and sees the result"
     await page.waitForSelector(".lesson[data-state=run]");
     // Clicks through the run's steps.
     await page.waitForFunction(() => (document.querySelector(".next-step")?.click(), document.querySelector(".lesson[data-state=look]")), { polling: 200 });
-    await find(page, "[role=radio]").click();
-    await find(page, "button", "See why").click();
     const verdict = await find(page, ".verdict").map((element) => element.textContent).wait();
     assert.match(verdict, /read it late/);
   }));

@@ -445,6 +445,6 @@ send p key=hotel value=tea
 send p key=bob value=jam
 run 2s
 expect partition-of(orders, tea) = 3 and record(orders-3, 0) = tea and partition-of(orders, jam) = 2
-expect partition-of(orders, te) = none",
+expect partition-of(orders, te) = none and key-of(orders, te) = none",
     );
 }

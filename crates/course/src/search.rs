@@ -115,7 +115,7 @@ fn best_hits(query: &[String], candidates: Vec<(Hit, Vec<&str>)>) -> Vec<Hit> {
 }
 
 /// Drops an ending, so that "rebalancing" finds "rebalance", and "stopped" finds "stops".
-fn stem(word: &str) -> &str {
+pub fn stem(word: &str) -> &str {
     let endings = ["ing", "ies", "ied", "es", "ed", "s", "e", "y"];
     let Some(stem) = endings.into_iter().filter_map(|ending| word.strip_suffix(ending)).find(|stem| stem.len() > 2)
     else {

@@ -23,7 +23,7 @@ macro_rules! scenarios {
 }
 
 /// All scenarios, in display order. The library exports the first 36, so new ones go at the end.
-pub const SCENARIOS: [Scenario; 50] = scenarios! {
+pub const SCENARIOS: [Scenario; 51] = scenarios! {
     None => "one-broker" "three-brokers" "empty" "first" "zookeeper";
     Some("When a broker fails") => "leader-crash" "controlled-shutdown" "leader-pause" "leader-cut-off" "follower-cut-off"
         "slow-followers" "unclean-election" "rack-loss" "cluster-failover";
@@ -39,6 +39,7 @@ pub const SCENARIOS: [Scenario; 50] = scenarios! {
         "new-partition" "cooperative-migration";
     Some("Clients after a broker failure") => "bootstrap-down" "offsets-one-replica" "offset-jump";
     None => "three-racks";
+    Some("Keys and partitions") => "two-hashes";
 };
 
 /// The cluster on the home page. The gallery doesn't offer it.

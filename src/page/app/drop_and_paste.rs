@@ -7,6 +7,7 @@ use crate::base::syntax::tutorial::is_whole_tutorial;
 use crate::browser::clipboard;
 use crate::browser::dom;
 use crate::browser::files::drag_data;
+use crate::views::teach::importing;
 use crate::widgets::cluster::{Action, OpenRequest};
 use crate::widgets::dialog::{import, script};
 use crate::widgets::shell::Shell;
@@ -36,11 +37,13 @@ fn on_drag_over(event: &Event, _: &Shell) {
 
 /// Opens a dropped file by its type, such as a lesson, a config, a script, or a save.
 fn on_drop(event: &Event, shell: &Shell) {
-    let file = drag_data(event, "files").and_then(|files| files.dyn_into::<FileList>().ok()?.get(0));
-    let Some(file) = file else { return };
+    let Some(files) = drag_data(event, "files").and_then(|files| files.dyn_into::<FileList>().ok()) else { return };
+    let Some(file) = files.get(0) else { return };
     let name = file.name().to_ascii_lowercase();
     if name.ends_with(".incident") {
         shell.open_incident(file.into());
+    } else if importing::is_class_file(&name) {
+        importing::open_files(files, shell);
     } else if is_error_view_open() {
         shell.read_log(file.into(), |shell, _, log| shell.explain_log(log));
     } else if name.ends_with(".lesson") {
@@ -72,8 +75,8 @@ fn is_error_view_open() -> bool {
 }
 
 fn reject(name: &str, shell: &Shell) {
-    let expected = "a script (.terra), a session (.save), a lesson (.lesson), an incident (.incident), a log (.log), \
-        a config (.yml or .properties), or the output of kafka-topics.sh --describe (.txt)";
+    let expected = "a script (.terra), a session (.save), a lesson (.lesson), an incident (.incident), a class (.class.json), \
+        a log (.log), a config (.yml or .properties), or the output of kafka-topics.sh --describe (.txt)";
     shell.show_error(format!("Cannot open {name}: expected {expected}."));
 }
 

@@ -3,7 +3,6 @@
 pub(super) mod engine;
 mod journal;
 mod page_cache;
-pub(crate) mod persistent_storage;
 pub(crate) mod release;
 
 use crate::base::SortedMap;
@@ -144,7 +143,7 @@ impl Host {
 
     pub(super) fn send_request(&self, request: AnyRequest, handler: ResponseHandler) {
         if self.journal.is_some() && matches!(request, AnyRequest::RunCommand(_)) {
-            persistent_storage::request_once();
+            crate::browser::persistent_storage::request_once();
         }
 
         let id = self.last_request_id.get() + 1;

@@ -2,18 +2,21 @@
 
 use super::maker_reports::MakerReports;
 use super::{Event, Phase, Session, SessionOptions};
-use crate::base::{SimDuration, SimTime};
+use crate::base::{SimDuration, SimTime, Sort};
 use crate::browser::files::fetch_course_file;
 use crate::store::custom_lessons;
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::rc::Rc;
 use terrarium_course::Outline;
-use terrarium_model::lesson::{ResolvedLesson, substitute_choices, text_for_seed};
-use terrarium_model::link::requests::{Ask, RunPreviewCommand};
+use terrarium_model::lesson::{
+    Controls, ResolvedLesson, Step, always_offered, controlled_settings, substitute_choices, text_for_seed,
+};
+use terrarium_model::link::requests::{Ask, GetTimeToSolve, RunPreviewCommand};
 use terrarium_model::link::{Instruction, LessonDetails, Question};
 use terrarium_model::playback::{Goal, Player};
 use terrarium_model::presentation::Subject;
+use terrarium_model::stage::controls::Command;
 
 /// A session's lesson state.
 #[derive(Default)]
@@ -45,6 +48,7 @@ pub(super) struct LessonState {
     samples: RefCell<VecDeque<Sample>>,
     /// When the last `run until` that was asked about would finish.
     pub(super) until: Cell<Option<SimTime>>,
+    time_to_solve: Cell<Option<Option<SimDuration>>>,
 }
 
 /// A moment, and whether each predicate was true then.
@@ -215,9 +219,45 @@ impl Session {
         self.phase() == Phase::Open && self.lesson_state.as_ref().is_some_and(|state| !state.is_opening.get())
     }
 
-    /// The lesson's file.
-    pub(crate) fn lesson_file(&self) -> Option<String> {
+    /// The lesson's file as it's written.
+    pub(crate) fn lesson_source(&self) -> Option<String> {
         self.lesson_state.as_ref()?.text.borrow().clone()
+    }
+
+    /// The lesson's file, with this run's names.
+    pub(crate) fn lesson_file(&self) -> Option<String> {
+        let state = self.lesson_state.as_ref()?;
+        Some(text_for_seed(state.text.borrow().as_ref()?, state.seed.get()))
+    }
+
+    /// Returns the controls of one of the lesson's challenges. Its tests come last.
+    pub(crate) fn challenge_controls(&self, index: usize) -> Option<Controls> {
+        let lesson = self.lesson()?;
+        let task = lesson.tasks.get(index)?;
+        if index > 0 || lesson.format == 1 {
+            let button = |(label, line): &(String, String)| Command { label: label.clone(), line: line.clone() };
+            return Some(Controls { cards: Vec::new(), buttons: task.offers.iter().map(button).collect() });
+        }
+
+        let (mut order, tests) = (lesson.order(Step::Task), always_offered(&self.lesson_source().unwrap_or_default()));
+        order.order_by_key(|index| tests.get(*index) == Some(&true));
+        Some(Controls::new(task, &order, &self.setting_values(controlled_settings(task))))
+    }
+
+    /// Asks how long it would take for waiting alone to solve the challenge.
+    pub(crate) fn request_time_to_solve(&self, goals_done: usize) {
+        self.take_time_to_solve();
+        self.request(GetTimeToSolve { goals_done }, |session, span| {
+            if let Some(state) = &session.lesson_state {
+                state.time_to_solve.set(Some(span));
+            }
+            session.emit(&Event::Changed);
+        });
+    }
+
+    /// Takes the answer to [`Self::request_time_to_solve`], if it has arrived.
+    pub(crate) fn take_time_to_solve(&self) -> Option<Option<SimDuration>> {
+        self.lesson_state.as_ref()?.time_to_solve.take()
     }
 
     pub(super) fn on_lesson(&self, lesson: ResolvedLesson) {
@@ -287,10 +327,10 @@ impl Session {
         self.set_stop(Some(until));
     }
 
-    /// Finishes the fast-forward to `until` within a second, instead of slowing down for what happens on the way.
-    pub(crate) fn rush_fast_forward(&self, until: SimTime) {
+    /// Finishes the fast-forward to `until` within `ms`, instead of slowing down for what happens on the way.
+    pub(crate) fn rush_fast_forward(&self, until: SimTime, ms: f64) {
         if let Some(player) = self.player.borrow_mut().as_mut() {
-            player.rush(until, 1_000.0);
+            player.rush(until, ms);
         }
     }
 

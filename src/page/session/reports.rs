@@ -8,9 +8,11 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use terrarium_model::activity::Activity;
 use terrarium_model::episode::{DivergedLogs, EpisodeKey, EpisodeList};
+use terrarium_model::forms::Owner;
 use terrarium_model::inspector::Cause;
+use terrarium_model::lesson::SettingValues;
 use terrarium_model::link::requests::{
-    ExplainState, GetActivity, GetEpisodes, GetLag, GetLogs, GetLostRecords, GetOperatorMetrics,
+    ExplainState, GetActivity, GetEpisodes, GetLag, GetLogs, GetLostRecords, GetOperatorMetrics, GetSettingValues,
 };
 use terrarium_model::logs::{LogFilter, LogPage};
 use terrarium_model::metrics::LagHistory;
@@ -43,6 +45,8 @@ pub(super) struct Reports {
     lost_records_version: Cell<Option<(u32, EventId, u64)>>,
     state_causes: RefCell<Option<Rc<Vec<Cause>>>>,
     state_causes_version: Cell<Option<(Version, EpisodeSubject)>>,
+    settings: RefCell<Rc<Vec<SettingValues>>>,
+    settings_version: Cell<Option<Version>>,
     operators: RefCell<Rc<OperatorMetrics>>,
     operators_version: Cell<Option<Version>>,
     logs: RefCell<Rc<LogPage>>,
@@ -62,6 +66,8 @@ impl Reports {
         self.lost_records_version.take();
         self.state_causes.take();
         self.state_causes_version.take();
+        self.settings.take();
+        self.settings_version.take();
         self.operators.take();
         self.operators_version.take();
         self.logs.take();
@@ -84,10 +90,9 @@ impl Session {
         self.reports.activity.borrow().clone()
     }
 
-    /// Returns the episodes, with the details of the chosen one or else of the one at the playhead. A lesson has none.
+    /// Returns the episodes, with the details of the chosen one or else of the one at the playhead.
     pub(crate) fn episodes(&self, chosen: Option<EpisodeKey>) -> Rc<EpisodeList> {
-        let version = self.report_version(ACTIVITY_INTERVAL_MS).filter(|_| !self.is_for_lessons());
-        let version = version.map(|version| (version, chosen));
+        let version = self.report_version(ACTIVITY_INTERVAL_MS).map(|version| (version, chosen));
         if self.reports.episodes_version.replace(version) != version && version.is_some() {
             let end = SimTime(self.with_player(Player::end).unwrap_or(0.0) as u64);
             self.request(GetEpisodes { end, playhead: SimTime(self.playhead() as u64), chosen }, |session, list| {
@@ -135,6 +140,20 @@ impl Session {
         self.reports.state_causes.borrow().clone()
     }
 
+    /// Returns the values of the settings that a challenge controls. It's empty until they have arrived.
+    pub(super) fn setting_values(&self, settings: Vec<(Owner, String)>) -> Rc<Vec<SettingValues>> {
+        let version = self.report_version(ACTIVITY_INTERVAL_MS).filter(|_| !settings.is_empty());
+        if self.reports.settings_version.replace(version) != version && version.is_some() {
+            self.request(GetSettingValues { settings }, |session, values| {
+                if **session.reports.settings.borrow() != values {
+                    session.reports.settings.replace(Rc::new(values));
+                    session.emit(&Event::Changed);
+                }
+            });
+        }
+        self.reports.settings.borrow().clone()
+    }
+
     /// Returns a group's lag over time, once it has arrived.
     pub(crate) fn lag_history(&self, group: &str, partitions: Vec<TopicPartition>) -> Option<Rc<LagHistory>> {
         let version = Some((self.report_version(LAG_INTERVAL_MS)?, group.to_owned()));
@@ -175,6 +194,7 @@ impl Session {
     pub(super) fn expire_activity(&self) {
         self.reports.activity_version.take();
         self.reports.episodes_version.take();
+        self.reports.settings_version.take();
     }
 
     pub(super) fn on_activity(&self, activity: Activity) {

@@ -1,6 +1,6 @@
 //! The teacher's classes. They're stored only in this browser.
 
-use crate::browser::local_storage;
+use crate::browser::{local_storage, persistent_storage};
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use terrarium_course::ClassPlan;
@@ -27,6 +27,9 @@ fn latest() -> Vec<Rc<ClassPlan>> {
 fn modify(change: &mut dyn FnMut(&mut Vec<Rc<ClassPlan>>)) {
     let mut classes = latest();
     change(&mut classes);
+    if classes.iter().any(|class| !class.is_untouched()) {
+        persistent_storage::request_once();
+    }
     IS_UNSTORED.set(!local_storage::set(CLASSES_KEY, &classes));
     ALL.set(classes);
 }

@@ -5,8 +5,8 @@
 
 use super::{incidents, playlist};
 use crate::base::TraceHasher;
-use crate::browser::local_storage;
 use crate::browser::url;
+use crate::browser::{local_storage, persistent_storage};
 use std::cell::RefCell;
 use terrarium_course::{
     CUSTOM_PREFIX, LOCAL_PREFIX, custom_lesson_id, decode_lessons_link, incident_id, incident_title, lesson,
@@ -36,6 +36,7 @@ fn modify(change: impl FnOnce(&mut Vec<(String, String)>)) -> bool {
     reload();
     let mut lessons = ALL.with_borrow(Clone::clone);
     change(&mut lessons);
+    persistent_storage::request_once();
     let is_stored = local_storage::set(LESSONS_KEY, &lessons);
     ALL.replace(lessons);
     is_stored

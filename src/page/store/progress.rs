@@ -1,6 +1,6 @@
 //! The learner's progress through the course, and their assessments.
 
-use crate::browser::local_storage;
+use crate::browser::{local_storage, persistent_storage};
 use std::cell::RefCell;
 use terrarium_course::{AnsweredQuestion, Exam, ExamKind, Path, Progress};
 use terrarium_model::lesson::Step;
@@ -54,6 +54,11 @@ pub(crate) fn load(homework: Option<u32>) -> Progress {
 pub(crate) fn update(homework: Option<u32>, change: &dyn Fn(&mut Progress)) -> Progress {
     let mut progress = load(homework);
     change(&mut progress);
+
+    // Only opening a lesson isn't worth a browser's prompt.
+    if !progress.results().is_empty() {
+        persistent_storage::request_once();
+    }
     UNSTORED_PROGRESS.with_borrow_mut(|unstored| {
         unstored.retain(|it| it.0 != homework);
         if !local_storage::set(&storage_key(homework, PROGRESS_KEY), &progress) {

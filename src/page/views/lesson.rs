@@ -4,6 +4,7 @@ mod assessment;
 mod bookmark;
 mod challenge;
 mod explain;
+mod feedback;
 mod hands;
 mod learner;
 mod moves;
@@ -17,15 +18,18 @@ use crate::session::{Phase, Session};
 use crate::store::{custom_lessons, playlist};
 use crate::widgets::cluster::parts::Part;
 use crate::widgets::cluster::{Action, Cluster, LessonKey, LessonStatus};
+use crate::widgets::episodes::EpisodeAction;
 use crate::widgets::links::WATCH_PARAMETER;
 use crate::widgets::presentation::channel::PresentedContent;
 use crate::widgets::presentation::{self, Presented};
 use crate::widgets::rail::{Rail, Tool};
 use crate::widgets::shell::ViewProps;
+use crate::widgets::stage::selection::SelectAction;
+use crate::widgets::terminal::TerminalAction;
 use learner::{Learner, LearnerAction, is_run_finished};
 use preview::Preview;
 use terrarium_course::ItemKind;
-use terrarium_model::lesson::{Step, stage_action_commands};
+use terrarium_model::lesson::{Step, stage_action_commands, waiting_client};
 use terrarium_model::route::{Dialog, Route, View};
 use yew::prelude::*;
 
@@ -94,20 +98,25 @@ impl Component for LessonView {
             {
                 self.handle_action(LearnerAction::TurnSlide(false));
             }
-            Msg::Cluster(Action::RunCommand(line)) if let Some(commands) = self.stage_move(&line) => {
+            Msg::Cluster(Action::Playback(action @ (PlaybackAction::Undo | PlaybackAction::Redo)))
+                if self.learner.step == Step::Task =>
+            {
+                let is_undo = matches!(action, PlaybackAction::Undo);
+                self.handle_action(if is_undo { LearnerAction::Undo } else { LearnerAction::Redo });
+            }
+            Msg::Cluster(Action::Episode(EpisodeAction::Try(choice))) => {
+                let file = self.cluster.session.lesson_file().unwrap_or_default();
+                self.cluster.try_in_detour(waiting_client(&file).unwrap_or_default(), choice);
+            }
+            Msg::Cluster(Action::RunCommand(line) | Action::Select(SelectAction::Adjust(line)))
+                if let Some(commands) = self.stage_move(&line) =>
+            {
                 self.cluster.selection.dismiss();
                 self.cluster.route.dialog = None;
                 self.handle_action(LearnerAction::RunCommand(commands));
             }
             Msg::Cluster(action) => {
-                let (session, moves) = (&self.cluster.session, &mut self.learner.moves);
-                match action {
-                    Action::Playback(PlaybackAction::Undo) if let Some(command) = session.undoable().undo => {
-                        moves.undo(&command)
-                    }
-                    Action::Playback(PlaybackAction::Redo) if session.undoable().redo.is_some() => moves.redo(),
-                    _ => {}
-                }
+                self.learner.shows_more |= matches!(action, Action::Terminal(TerminalAction::Open));
                 let is_refresh = matches!(action, Action::Refresh);
                 has_changed = self.cluster.update(action);
                 // Under a detour, a challenge's moves wait.

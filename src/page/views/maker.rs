@@ -6,6 +6,7 @@ mod form;
 mod guided;
 
 use crate::session::Session;
+use crate::store::custom_lessons;
 use crate::widgets::cluster::parts::Part;
 use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::rail::{Rail, Tool};
@@ -54,6 +55,11 @@ impl Component for MakerView {
             Msg::Make(action) => {
                 let (is_replaced, changes) =
                     (matches!(action, MakerAction::ReplaceCommands(_)), self.maker.undo_stack.len());
+                if matches!(action, MakerAction::Export) && !custom_lessons::has_passed(&self.maker.draft.text()) {
+                    let warning = "Exported. This lesson hasn’t passed its check, so it may not work for students.";
+                    let check = ctx.link().callback(|()| Msg::Make(MakerAction::Check));
+                    self.cluster.shell.notify(warning.into(), "Check it", check);
+                }
                 let link = ctx.link().clone();
                 self.maker
                     .update(action, &self.cluster.session, move || link.send_message(Msg::Make(MakerAction::Run)));

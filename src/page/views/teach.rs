@@ -4,7 +4,7 @@ mod catalog;
 mod controls;
 mod exporting;
 mod guide;
-mod importing;
+pub(crate) mod importing;
 mod managing;
 mod order;
 mod results;
@@ -123,6 +123,7 @@ impl Component for Teach {
             shell.visit(View::Teach);
         }
         importing::import_from_url(&view.send);
+        importing::import_dropped_files(&view.send);
         view
     }
 

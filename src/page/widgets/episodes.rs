@@ -12,7 +12,8 @@ mod waits;
 use crate::base::reports::StallKind;
 use crate::base::{SimDuration, SimTime};
 use crate::browser::tab_storage;
-use crate::widgets::cluster::Cluster;
+use crate::widgets::cluster::{Action, Cluster};
+use crate::widgets::stage::caption::render_caption;
 use std::rc::Rc;
 use std::sync::Arc;
 use terrarium_model::episode::{EpisodeKey, EpisodeList, Knob, KnobChoice, Outage, RerunResult};
@@ -70,6 +71,8 @@ pub(crate) struct State {
     awaited: Option<SimTime>,
     /// The group whose protocols to compare, once the history has reached this time.
     awaited_comparison: Option<(Arc<str>, SimTime)>,
+    /// The rerun that a lesson asked for, until the episode has arrived.
+    awaited_rerun: Option<Box<(Knob, KnobChoice)>>,
     opened_at_ms: f64,
     rerun: Option<Rerun>,
     /// The choice that a reload returns to. It's `None` until a session has opened.
@@ -132,9 +135,36 @@ impl State {
     }
 }
 
+/// Renders the wait that a lesson explains: its headline, its bar, and the settings to try.
+pub(crate) fn lesson_wait(cluster: &Cluster, client: &str) -> Option<Html> {
+    let list = cluster.session.episodes(None);
+    let view = list.open.as_ref()?;
+    let outage = view.outages.iter().find(|outage| outage.client == client)?;
+    Some(html! {
+        <section class="episode" aria-label="Where the time went">
+            <h2>{ "Where the time went" }</h2>
+            <p>{ render_caption(&outage.headline) }</p>
+            { waits::bar(cluster, outage, outage.length, true) }
+            { waits::waits(cluster, view, outage) }
+        </section>
+    })
+}
+
 impl Cluster {
+    /// Opens a detour at the end of a lesson's run, and reruns a client's wait there.
+    pub(crate) fn try_in_detour(&mut self, client: &str, choice: Box<(Knob, KnobChoice)>) {
+        let list = self.session.episodes(None);
+        let outage = list.open.iter().flat_map(|view| &view.outages).find(|outage| outage.client == client);
+        let tile = EpisodeAction::Choose(outage.map(|outage| (outage.kind, outage.client.clone())));
+        if let Some(lesson) = self.session.lesson() {
+            self.session.pause_at(lesson.moments.end);
+        }
+        self.start_detour(vec![Action::Tab(Tab::Episodes), tile.into(), EpisodeAction::Try(choice).into()]);
+    }
+
+    /// A lesson shows none, because they would give away its run.
     pub(crate) fn episode_list(&self) -> Rc<EpisodeList> {
-        self.session.episodes(self.episodes.chosen)
+        if self.session.is_for_lessons() { Rc::default() } else { self.session.episodes(self.episodes.chosen) }
     }
 
     /// Returns the start and the end of the episode that's on screen.
@@ -204,6 +234,11 @@ impl Cluster {
         let open = self.session.branches().open;
         self.episodes.rerun.take_if(|rerun| rerun.branch.is_some() && !rerun.has_branch(open));
 
+        if self.episodes.awaited_rerun.is_some() && self.episode_list().open.is_some() {
+            let choice = self.episodes.awaited_rerun.take().expect("it was just checked");
+            return self.handle_episode_action(EpisodeAction::Try(choice));
+        }
+
         let is_ready = |(_, at): &(Arc<str>, SimTime)| self.episode_list().time >= *at && !self.session.is_playing();
         if let Some((group, _)) = self.episodes.awaited_comparison.clone().filter(is_ready) {
             (self.episodes.awaited_comparison, self.episodes.awaited) = (None, None);
@@ -249,6 +284,9 @@ impl Cluster {
             EpisodeAction::Step(is_forward) => self.step_through_diagram(is_forward),
             EpisodeAction::SkipTo(at) => {
                 self.session.advance((at.0 as f64 - self.session.playhead()).max(0.0) / 1e6 + RECOVERY_SECONDS);
+            }
+            EpisodeAction::Try(choice) if self.episodes.rerun.is_none() && self.episode_list().open.is_none() => {
+                self.episodes.awaited_rerun = Some(choice);
             }
             EpisodeAction::Try(choice) => {
                 // A protocol's own setting is tried in that protocol's branch.

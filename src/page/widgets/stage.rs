@@ -16,6 +16,7 @@ pub(crate) mod lesson;
 mod long_press;
 pub(crate) mod menu;
 pub(crate) mod playbar;
+mod positions;
 pub(crate) mod screen;
 pub(crate) mod selection;
 pub(crate) mod suggestions;
@@ -79,6 +80,7 @@ pub(crate) fn stage(cluster: &Cluster) -> Html {
                     onpointerup={release.clone()} onpointercancel={release} {ontouchend}
                     onpointermove={hover.clone()} onpointerout={hover}>{ options }</canvas>
                 if has_actions && !cluster.session.is_for_lessons() { { buttons::buttons(cluster) } }
+                if cluster.has_position_handles() { { positions::handles(cluster) } }
             </div>
             if cluster.has_panels() || cluster.canvas.zoom > 0 { { zoom::buttons(cluster) } }
         </section>
@@ -128,7 +130,18 @@ impl Cluster {
 
     /// Whether the open menu is shown as a card. **More** has the rest of the actions.
     pub(crate) fn shows_card(&self) -> bool {
-        !self.session.is_for_lessons() && !self.selection.shows_all_actions
+        (!self.session.is_for_lessons() || self.is_in_challenge()) && !self.selection.shows_all_actions
+    }
+
+    /// Whether a learner is in a challenge that has controls.
+    pub(crate) fn is_in_challenge(&self) -> bool {
+        let has_controls = || self.session.lesson().is_some_and(|lesson| lesson.format > 1);
+        self.lesson.step == Step::Task && !self.route.present && has_controls()
+    }
+
+    /// The handles would lag behind a moving picture.
+    fn has_position_handles(&self) -> bool {
+        self.is_in_challenge() && self.can_act() && !self.session.is_playing()
     }
 
     /// How the stage should be drawn now.
@@ -160,6 +173,7 @@ impl Cluster {
             selected: self.selected().filter(|selected| shows_default || self.selection.is_user_selection(selected)),
             episode: self.episode_period(),
             spotlight: self.spotlight(),
+            has_position_handles: self.has_position_handles(),
             reduced_motion: self.preferences.reduced_motion,
         }
     }

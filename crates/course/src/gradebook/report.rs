@@ -76,6 +76,8 @@ fn answer_text(text: Option<&String>, position: usize) -> String {
 pub struct Tally {
     pub taken: usize,
     pub correct: usize,
+    /// Only homework has Check answers.
+    pub right_checks: usize,
     pub solved: usize,
     pub certain_but_wrong: usize,
     /// The most common wrong prediction, and how many students made it.
@@ -121,9 +123,10 @@ impl Gradebook {
 impl Report {
     pub fn tally(&self, lesson: &LessonKey) -> Tally {
         let (mut tally, mut mistakes) = (Tally::default(), [0; 26]);
-        for Answer { result, confidence, .. } in self.students.iter().filter_map(|it| it.answer(&lesson.id)) {
+        for Answer { result, confidence, check } in self.students.iter().filter_map(|it| it.answer(&lesson.id)) {
             tally.taken += 1;
             tally.correct += usize::from(result.held);
+            tally.right_checks += usize::from(check.is_some_and(|(_, is_right)| is_right));
             tally.solved += usize::from(result.solved);
             tally.certain_but_wrong += usize::from(!result.held && *confidence == Some(Confidence::Certain));
             if let Some(option) = result.answer.filter(|option| !result.held && *option < mistakes.len()) {
@@ -134,6 +137,35 @@ impl Report {
             }
         }
         tally
+    }
+
+    /// Returns the sentence that a teacher should read first. A wrong prediction is how a lesson starts, so in homework,
+    /// the Checks and the challenges show what the class has learned.
+    pub fn finding(&self) -> String {
+        let score = |lesson: &LessonKey, tally: &Tally| match (self.is_homework, lesson.has_challenge) {
+            (true, true) => (tally.right_checks + tally.solved, 2 * tally.taken),
+            (true, false) => (tally.right_checks, tally.taken),
+            (false, _) => (tally.correct, tally.taken),
+        };
+        let tallies = self.lessons.iter().map(|lesson| (lesson, self.tally(lesson)));
+        let scored = tallies.map(|(lesson, tally)| (score(lesson, &tally), lesson, tally));
+        let missed = scored.filter(|((points, possible), ..)| points < possible);
+        let hardest =
+            missed.min_by(|((a, a_possible), ..), ((b, b_possible), ..)| (a * b_possible).cmp(&(b * a_possible)));
+
+        let Some(((points, possible), lesson, Tally { taken, correct, right_checks, solved, .. })) = hardest else {
+            return match self.is_homework {
+                true => "Every Check answer was right, and every challenge was solved.".into(),
+                false => "Every prediction was right.".into(),
+            };
+        };
+        let result = match (self.is_homework, lesson.has_challenge) {
+            (true, true) => format!("{right_checks} of {taken} passed its Check, and {solved} solved its challenge"),
+            (true, false) => format!("{right_checks} of {taken} passed its Check"),
+            (false, _) => format!("{correct} of {taken} predicted it correctly"),
+        };
+        let verdict = if points * 2 > possible { "was the hardest" } else { "needs another look" };
+        format!("“{}” {verdict}: {result}.", lesson.title)
     }
 
     /// Returns a student's points for homework, and the most that are possible.
@@ -195,6 +227,9 @@ impl Report {
             let challenge = answer.filter(|it| lesson.has_challenge || it.result.solved);
             add("challenge solved", challenge.map(|it| yes_no(it.result.solved)));
         }
+
+        // This makes the file a backup too, because importing it finds the codes.
+        add("Result code", &student.submission.write());
         [headings, cells]
     }
 }

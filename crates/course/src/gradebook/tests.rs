@@ -26,9 +26,11 @@ fn homework_has_a_point_for_each_part_and_the_text_of_each_answer() {
     let lessons = vec![LessonKey::new("5.1", lesson_source("5.1")), LessonKey::new("own-000001", Some(CUSTOM_LESSON))];
     let csv = book.report(true, lessons.clone()).csv(';').replace('"', "");
     let rows: Vec<&str> = csv.lines().collect();
-    assert!(rows[0].starts_with("\u{feff}Name;Points;Out of;") && rows[0].ends_with(";Busy? (challenge solved)"));
-    assert_eq!(rows[1], "Ada;3;5;2;1;1;It will be lost without an error;yes;;Two;no;yes;'1-3;no;;'=Yes;yes;");
-    assert_eq!(rows[2..], ["Bo;0;5;1;0;0;It will be stored in the topic;no;;;;no;;;;;;"]);
+    assert!(rows[0].starts_with("\u{feff}Name;Points;Out of;") && rows[0].ends_with(" (challenge solved);Result code"));
+    let (rows, codes): (Vec<&str>, Vec<&str>) = rows[1..].iter().map(|row| row.rsplit_once(';').unwrap()).unzip();
+    assert_eq!(rows[0], "Ada;3;5;2;1;1;It will be lost without an error;yes;;Two;no;yes;'1-3;no;;'=Yes;yes;");
+    assert_eq!(rows[1..], ["Bo;0;5;1;0;0;It will be stored in the topic;no;;;;no;;;;;;"]);
+    assert_eq!(Submission::read(codes[0]).as_ref(), Ok(&book.students[0].submission));
     let in_class = book.report(false, lessons);
     let top_mistake = ("It will fail with an exception".into(), 1);
     assert_eq!(in_class.tally(&in_class.lessons[0]), Tally { taken: 1, top_mistake, ..Tally::default() });
@@ -62,6 +64,28 @@ fn a_released_file_keeps_its_meaning() {
         Vec::from_iter(book.students.iter().flat_map(|it| &it.submission.answers).map(|it| it.result.clone()));
     assert_eq!(results, Results::read(text.as_bytes()).unwrap().lessons);
     assert_eq!(LessonKey::new("7.4", None).option_text(2), "Earlier version: They fail");
+}
+
+#[test]
+fn a_class_from_f9808fe9_keeps_its_grades() {
+    const CLASS: &str = include_str!("../../../../tests/released/f9808fe9/cs-451-failover-rebalancing.class.json");
+    const CSV: &str = include_str!("../../../../tests/released/f9808fe9/cs-451-failover-rebalancing-homework.csv");
+    const CODE: &str = include_str!("../../../../tests/released/f9808fe9/result-code.txt");
+
+    let crate::ClassFile { class, lessons, .. } = serde_json::from_str(CLASS).unwrap();
+    let book = Gradebook::from_results(&class.results);
+    assert_eq!(book.students, [Submission::read(CODE.trim()).unwrap().into()]);
+
+    let key = |id: &String| LessonKey::new(id, lesson_source(id).or(Some(&lessons[0])));
+    let report = book.report(true, class.assignment.unwrap().lessons.iter().map(key).collect());
+    assert_eq!(report.points(&report.students[0]), (5, 8));
+    let csv = report.csv(',');
+    assert_eq!(Vec::from_iter(csv.lines().map(|row| row.rsplit_once(',').unwrap().0)), Vec::from_iter(CSV.lines()));
+
+    // The student mispredicted 6.1, but then learned it.
+    let finding = "“What happens when a consumer joins the group?” needs another look: 0 of 1 passed its Check, and 0 \
+        solved its challenge.";
+    assert_eq!(report.finding(), finding);
 }
 
 #[test]

@@ -37,6 +37,7 @@ const EXTRA_WORDS: &[(&str, &str)] = &[
     ("rack-loss", "producer stuck old new leader request timeout"),
     ("range-idle", "assignor round-robin uneven unbalanced unused topics enough"),
     ("restart-waits", "killed slow rejoin session timeout 30 45 seconds minute"),
+    ("two-hashes", "partitioner librdkafka python java same key different partition hash"),
     ("shared-group", "same another different unrelated topic consumer interrupts rebalance"),
     ("slow-followers", "how many acks=all waits min.insync.replicas fail tolerate"),
     ("slow-rebalance", "takes long minutes stuck hangs alive"),

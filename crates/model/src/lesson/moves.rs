@@ -11,13 +11,13 @@ const WAIT_AFTER_ACTION: &str = "run 5s";
 /// A little more than the default `auto.commit.interval.ms`.
 const NEXT_COMMIT_WAIT: SimDuration = SimDuration::from_secs(6);
 
-/// Returns whether each `offer` line of a lesson file has `--always`. The others are hints.
-pub fn always_offered(file: &str) -> Vec<bool> {
-    file.lines().filter_map(|line| line.strip_prefix("offer ")).map(|rest| rest.starts_with("--always ")).collect()
-}
-
 /// Returns the commands for an action on the stage. If a prepared move does only that, it knows how long to wait.
 pub fn stage_action_commands(task: &ResolvedTask, line: &str) -> String {
+    // A control's command is a whole move.
+    if line.lines().last().is_some_and(|last| CommandKind::of(last).is_wait()) {
+        return line.into();
+    }
+
     let wait_commands = |(_, commands): &(String, String)| {
         let (first, rest) = commands.split_once('\n')?;
         let is_same = first == line || [first, line].iter().all(|it| CommandKind::of(it) == CommandKind::CloneConsumer);

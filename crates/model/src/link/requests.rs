@@ -5,11 +5,13 @@ use crate::activity::Activity;
 use crate::base::reports::{
     Diagnosis, EpisodeSubject, Experiment, HistoryAnalysis, OperatorMetrics, Outage, RunResult,
 };
-use crate::base::{EventId, SimTime, TopicPartition};
+use crate::base::{EventId, SimDuration, SimTime, TopicPartition};
 use crate::episode::{DivergedLogs, EpisodeKey, EpisodeList, RerunResult};
 use crate::experiment::{ClusterNumbers, FormCheck};
+use crate::forms::Owner;
 use crate::incident::{Attempt, Briefing, Console, Postmortem};
 use crate::inspector::Cause;
+use crate::lesson::SettingValues;
 use crate::logs::{Explanation, LogFilter, LogPage};
 use crate::metrics::LagHistory;
 use crate::open_task::Grade;
@@ -86,6 +88,10 @@ requests! {
         /// Gets the log lines around a moment.
         GetLogs { at: SimTime, filter: LogFilter } -> LogPage;
         GetOperatorMetrics -> OperatorMetrics;
+        /// Gets the values that a challenge's controls show.
+        GetSettingValues { settings: Vec<(Owner, String)> } -> Vec<SettingValues>;
+        /// Gets how long it would take for waiting alone to solve a challenge, if that's soon.
+        GetTimeToSolve { goals_done: usize } -> Option<SimDuration>;
         /// Gets the session as a setup for the explorer.
         GetSetup -> SetUp;
         /// Runs Jepsen-style checks on the history so far.

@@ -294,6 +294,7 @@ fn draw_replica_problem(sketch: &mut Sketch, view: &View, bar: &LogBar, replica:
         replica.behind.filter(|it| view.now > it.since.0 as f64 + 1e6).map(|it| view.seconds_to(it.until).ceil());
     let expires = expires.filter(|left| *left < 25.0 || view.has_numbers());
     let behind = view.scene.log_end_offset(tp) - replica.leo;
+    let is_eligible = view.scene.partitions.get(tp).is_some_and(|it| it.elr.contains(&bar.broker));
     let (label, color) = match view.scene.replica_status(tp, bar.broker) {
         _ if replica.on_failed_disk && bar.partition.health == Health::Offline => {
             ("Disk failed, no leader".into(), "bad")
@@ -312,6 +313,9 @@ fn draw_replica_problem(sketch: &mut Sketch, view: &View, bar: &LogBar, replica:
         _ if let Some(from) = replica.diverges.filter(|_| view.is_single_partition) => {
             let is_reused = view.scene.leader_replica(tp).is_some_and(|(_, leader)| leader.leo > from);
             (if is_reused { "Diverged" } else { "Not on the leader" }.into(), "bad")
+        }
+        ReplicaStatus::OutOfSync { .. } | ReplicaStatus::Paused { in_isr: false } if is_eligible => {
+            ("Out of ISR, but eligible to lead".into(), "warn")
         }
         ReplicaStatus::OutOfSync { .. } | ReplicaStatus::Paused { in_isr: false } => {
             (if behind > 0 { format!("Out of ISR, {behind} behind") } else { "Out of ISR".into() }, "warn")

@@ -221,7 +221,7 @@ fn draw_records(
                 draw_record(sketch, view, cell, at, size, fill_offset > offset as f64 + 0.5);
                 sketch.add_readable(&["record"], &format_args!("{tp}, {offset}"));
                 if let Some(value) = &cell.text {
-                    sketch.add_readable(&["partition-of"], &format_args!("{}, {value}", tp.topic));
+                    sketch.add_readable(&["partition-of", "key-of"], &format_args!("{}, {value}", tp.topic));
                 }
                 sketch.picture.records.push(((tp.clone(), bar.broker, offset), square(at, size)));
                 if replica.diverges.is_some_and(|from| offset >= from)

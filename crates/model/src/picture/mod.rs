@@ -118,6 +118,8 @@ pub struct Setup {
     pub episode: Option<(SimTime, SimTime)>,
     /// Reduces the picture to one outage's actors.
     pub spotlight: Option<Spotlight>,
+    /// Whether the page puts a handle on each consumer's position.
+    pub has_position_handles: bool,
     /// Reduced motion: nothing eases, and messages sit halfway along a highlighted wire.
     pub has_reduced_motion: bool,
     /// Whether time is passing too fast to follow single messages, so that busy wires become streams.
@@ -198,6 +200,22 @@ pub struct Picture {
     /// The area next to each rack's brokers, which opens its card.
     pub racks: Vec<(Arc<str>, Rect)>,
     pub size_buttons: Vec<(Arc<str>, Rect)>,
+    /// The consumers' positions, if the setup lets the user drag them.
+    pub position_handles: Vec<PositionHandle>,
+}
+
+/// A consumer's position, and where it can be dragged.
+#[derive(Clone, Debug, PartialEq)]
+pub struct PositionHandle {
+    pub consumer: Arc<str>,
+    pub partition: TopicPartition,
+    pub offset: i64,
+    /// The first and the last offset that's in view.
+    pub offsets: (i64, i64),
+    /// The line from the first of those to the last.
+    pub track: Rect,
+    /// Whether there's room for the consumer's name, which the picture then leaves out.
+    pub has_name: bool,
 }
 
 impl Picture {

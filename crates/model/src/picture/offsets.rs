@@ -1,12 +1,13 @@
 //! A partition's numbers: its end offset, consumers' positions, committed offsets, and lag.
 
+use super::PositionHandle;
 use super::annotations::{consumer_positions, is_main, is_unread};
 use super::layout::LogBar;
 use super::legend::Mark;
 use super::marks::{self, FLAG, POINTER};
 use super::shapes::{Align, Point, Shape};
 use super::sketch::{Rank, Sketch, Text, glyph};
-use super::view::{ClientGroup, View};
+use super::view::{Client, ClientGroup, View};
 use crate::base::TopicPartition;
 use crate::scene::{Change, GroupState, ReplicaView};
 use crate::stage::Rect;
@@ -225,8 +226,12 @@ fn draw_positions(sketch: &mut Sketch, view: &View, bar: &LogBar) {
         sketch.paint(Shape::Glyph { path: POINTER, at, scale, rotation }, "ink", "shelf", 1.0);
         sketch.add_to_legend(Mark::Position);
         let sharing = || consumer_positions(view, tp).filter(|(_, other)| *other == offset).map(|(client, _)| client);
+
         // Consumers at the same offset share one label, so that it stays under their marker.
-        if has_line && sharing().next().is_some_and(|first| first.host == client.host) {
+        if view.setup.has_position_handles {
+            let row = sharing().position(|other| other.host == client.host).unwrap_or(0);
+            sketch.picture.position_handles.extend(position_handle(view, bar, (client, offset), row, has_line));
+        } else if has_line && sharing().next().is_some_and(|first| first.host == client.host) {
             let names = Vec::from_iter(sharing().map(|client| &*client.name)).join(", ");
             let (label, y) = (Text::new(names, Rank::Extra), body.bottom() + 12.0);
             let mut places = vec![((x, y), Align::Center), ((x + 6.0, y), Align::Right), ((x - 6.0, y), Align::Left)];
@@ -237,6 +242,30 @@ fn draw_positions(sketch: &mut Sketch, view: &View, bar: &LogBar) {
         }
         sketch.add_readable(&["position"], &client.name);
     }
+}
+
+/// Returns the handle for a position. The handles of consumers at the same offset are in separate rows.
+fn position_handle(
+    view: &View,
+    bar: &LogBar,
+    (client, offset): (&Client, i64),
+    row: usize,
+    has_name: bool,
+) -> Option<PositionHandle> {
+    let replica = view.scene.replicas.get(&(bar.partition.tp.clone(), bar.broker))?;
+    let first = (bar.first_offset.ceil() as i64).max(replica.start);
+    let last = ((bar.first_offset + bar.slots) as i64).min(replica.hw);
+
+    let (left, right) = (bar.clamped_x(first as f64), bar.clamped_x(last as f64));
+    let y = bar.body.bottom() + if has_name { 15.0 } else { 0.0 } + row as f64 * 22.0;
+    (first < last).then(|| PositionHandle {
+        consumer: client.name.clone(),
+        partition: bar.partition.tp.clone(),
+        offset,
+        offsets: (first, last),
+        track: Rect::new(left, y, right - left, 0.0),
+        has_name,
+    })
 }
 
 /// Draws a flag at each group's committed offset.

@@ -35,9 +35,13 @@ pub fn replica_words(scene: &Scene, tp: &TopicPartition, broker: i32) -> Option<
         };
         return Some((format!("{offsets}: {when}"), Tone::Bad));
     }
+    let is_eligible = scene.partitions.get(tp).is_some_and(|it| it.elr.contains(&broker));
     Some(match status {
         ReplicaStatus::Leads => return None,
         ReplicaStatus::Deposed => ("deposed but doesn't know yet".into(), Tone::Warn),
+        ReplicaStatus::OutOfSync { .. } | ReplicaStatus::Paused { in_isr: false } if is_eligible => {
+            ("out of ISR, but eligible to lead".into(), Tone::Warn)
+        }
         ReplicaStatus::InSync { behind: 0 } => ("in ISR".into(), Tone::Quiet),
         ReplicaStatus::InSync { behind } => (format!("in ISR, {behind} behind"), Tone::Quiet),
         ReplicaStatus::OutOfSync { behind: 0 } => ("out of ISR, caught up".into(), Tone::Warn),

@@ -47,6 +47,8 @@ pub enum ControlStyle {
     Slider,
     Segments,
     List,
+    /// Each choice is an action, so none is current.
+    Buttons,
 }
 
 /// How a consumer group rebalances.

@@ -11,6 +11,7 @@ use super::shares::ShareQuery;
 use crate::base::reports::{NEVER, Unit};
 use crate::base::{HostId, SimDuration, SimTime, Sort, TopicPartition, format, natural_order};
 use crate::sim::REGISTRY;
+use crate::sim::episodes::episodes;
 use crate::sim::{GroupInfo, Permission, World, monitoring, real_client_host};
 use crate::storage::Log;
 use crate::wire::records;
@@ -263,14 +264,28 @@ impl<'a> Evaluator<'a> {
                 .map_or_else(|reason| self.report_unknown(at, &format!("refetched({group})"), reason), count),
             ExtendedQuery::PendingFaults => count(world.pending_faults().map(|fault| u64::from(fault.times)).sum()),
             ExtendedQuery::Brokers(metric) => count(metric.of_cluster(world)),
-            ExtendedQuery::PartitionOf(topic, value) => {
+            ExtendedQuery::PartitionOf(topic, value) | ExtendedQuery::KeyOf(topic, value) => {
                 let mut partitions = world.all_partitions();
                 partitions.retain(|tp| *tp.topic == **topic);
                 if partitions.is_empty() {
                     return self.report_missing(at, no_such_topic(world, topic));
                 }
-                let found = partitions.iter().find(|tp| has_value(world, tp, value));
-                found.map_or(Value::None, |tp| number(tp.partition))
+                match (query, partitions.iter().find_map(|tp| Some((tp, key_of_value(world, tp, value)?)))) {
+                    (ExtendedQuery::PartitionOf(..), Some((tp, _))) => number(tp.partition),
+                    (_, Some((_, Some(key)))) => Value::Name(String::from_utf8_lossy(&key).into()),
+                    _ => Value::None,
+                }
+            }
+            ExtendedQuery::Unrouted(name) => {
+                self.producer(name, at, |_| count(world.unrouted_sends.get(name).copied().unwrap_or(0)))
+            }
+            ExtendedQuery::LongestStall(name) => {
+                if world.producer(name).is_none() && world.consumer(name).is_none() && world.group(name).is_none() {
+                    return self.report_missing(at, format!("there is no producer or group named {name}"));
+                }
+                let stalls = episodes(world).episodes.into_iter().flat_map(|episode| episode.stalls);
+                let lengths = stalls.filter(|stall| stall.client == *name).map(|stall| stall.length(world.now()));
+                Value::Duration(lengths.max().unwrap_or_default())
             }
             ExtendedQuery::DuplicateWrites(name) => {
                 let topic = world.trace_name(name);
@@ -666,11 +681,12 @@ fn record(world: &World, log: &Log, offset: i64) -> Option<String> {
 }
 
 /// Returns whether a partition's leader has a record with this value.
-fn has_value(world: &World, tp: &TopicPartition, value: &str) -> bool {
+/// Finds a partition's first record with this value, and returns its key.
+fn key_of_value(world: &World, tp: &TopicPartition, value: &str) -> Option<Option<bytes::Bytes>> {
     let log = world.partition(tp).and_then(|info| world.replica(info.leader?, tp));
     let batches = log.into_iter().flat_map(|log| log.batches_from(log.log_start_offset()));
     let mut decoded = batches.filter_map(|batch| records::decode(&batch.bytes).ok()).flatten();
-    decoded.any(|(_, record)| record.value.as_deref() == Some(value.as_bytes()))
+    decoded.find(|(_, record)| record.value.as_deref() == Some(value.as_bytes())).map(|(_, record)| record.key)
 }
 
 fn broker_ids(world: &World) -> Vec<String> {

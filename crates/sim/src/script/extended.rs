@@ -18,6 +18,12 @@ pub enum ExtendedQuery {
     DuplicateWrites(String),
     /// `partition-of(topic, value)`.
     PartitionOf(String, String),
+    /// `key-of(topic, value)`.
+    KeyOf(String, String),
+    /// `unrouted(producer)`.
+    Unrouted(String),
+    /// `longest-stall(client)`.
+    LongestStall(String),
     /// `under-min-isr()`, `isr-shrinks()`, `isr-expansions()`, or `follower-lag()`.
     Brokers(crate::sim::BrokerMetric),
 }
@@ -26,7 +32,10 @@ impl ExtendedQuery {
     pub(super) fn kind(&self) -> Kind {
         match self {
             Self::Streams(query) => query.kind(),
+            Self::KeyOf(..) => Kind::Name,
+            Self::LongestStall(_) => Kind::Duration,
             Self::Refetched(_)
+            | Self::Unrouted(_)
             | Self::DuplicateWrites(_)
             | Self::PartitionOf(..)
             | Self::Brokers(_)

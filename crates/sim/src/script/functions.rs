@@ -128,6 +128,15 @@ const EXTENDED_FUNCTIONS: &[(&str, Function)] = &[
             "the number of the first partition that has a record with this value, or none",
         ),
     ),
+    ("record", function("key-of", "topic, value", "the key of the first record that has this value, or none")),
+    (
+        "failed",
+        function("unrouted", "producer", "the number of records that `send` gave neither a key nor a partition"),
+    ),
+    (
+        "slowest-ack",
+        function("longest-stall", "client", "the longest time that a producer couldn't write or a group couldn't read"),
+    ),
     (
         "lost",
         function(

@@ -68,7 +68,12 @@ impl World {
                     timestamp_ms: *timestamp_ms,
                     record: Record { timestamp_ms: 0, key, value, headers },
                 };
-                self.with_producer(line, producer, |producer, ctx| producer.send(record, ctx))
+                let is_unrouted = record.partition.is_none() && record.record.key.is_none();
+                let applied = self.with_producer(line, producer, |producer, ctx| producer.send(record, ctx))?;
+                if is_unrouted {
+                    *self.unrouted_sends.entry(producer.clone()).or_default() += 1;
+                }
+                Ok(applied)
             }
             Command::Flush { producer } => self.with_producer(line, producer, |producer, ctx| {
                 producer.flush(ctx);

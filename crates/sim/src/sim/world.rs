@@ -24,8 +24,8 @@ use super::spec::ClusterSpec;
 use super::trace::{TraceEvent, TraceKind};
 use super::usage::{Counters, Usage};
 use crate::base::{
-    ConnId, Endpoint, EventId, HostId, OrdSet, SimDuration, SimTime, SortedMap, SortedSet, TopicPartition, TraceHasher,
-    Vector,
+    ConnId, Endpoint, EventId, HostId, OrdMap, OrdSet, SimDuration, SimTime, SortedMap, SortedSet, TopicPartition,
+    TraceHasher, Vector,
 };
 use crate::broker::{Broker, BrokerProcess};
 use crate::check::{Allowance, Guarantees};
@@ -82,6 +82,8 @@ pub struct World {
     pub(super) requests: Requests,
     pub(super) latest_exchanges: LatestExchanges,
     pub(super) request_faults: RequestFaults,
+    /// For each producer, how many `send` commands have left the partition to chance.
+    pub(crate) unrouted_sends: OrdMap<String, u64>,
     /// One per cluster.
     reported_metadata: [ReportedMetadata; 2],
     /// The hosts on the second cluster's side of the link.
@@ -144,6 +146,7 @@ impl World {
             requests: Requests::default(),
             latest_exchanges: LatestExchanges::default(),
             request_faults: RequestFaults::default(),
+            unrouted_sends: OrdMap::default(),
             reported_metadata: [reported.clone(), reported],
             second_cluster_hosts: OrdSet::default(),
             mutant: None,

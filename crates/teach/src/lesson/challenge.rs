@@ -1,6 +1,6 @@
 //! Plays out a challenge's solution and its wrong moves, and checks that each one ends the way the lesson says.
 
-use super::parts::Task;
+use super::parts::{Lesson, Task};
 use crate::base::SimDuration;
 use crate::script::{CommandResult, Error, Reply, TypedLine};
 use crate::session::{Session, limits};
@@ -9,6 +9,9 @@ use terrarium_model::terminal::CommandKind;
 
 /// How long a tool may take to respond.
 const TOOL_TIMEOUT: SimDuration = SimDuration::from_secs(120);
+
+/// How far ahead to look for a verdict.
+const MAX_LOOKAHEAD_SECONDS: u64 = 60;
 
 /// A challenge in progress.
 struct Trial<'a> {
@@ -85,7 +88,29 @@ impl Task {
     }
 }
 
+/// Returns how long it takes for waiting alone to solve a lesson's challenge, if that's soon.
+pub fn time_to_solve(lesson: &Lesson, session: &Session, goals_done: usize) -> Option<SimDuration> {
+    let task = lesson.tasks.first()?;
+    let resolved = task.resolve(session.world()).ok()?;
+    let mut attempt = Attempt::default();
+    attempt.done = vec![(0, session.world().now()); goals_done];
+    Trial { task, resolved: &resolved, session: session.clone(), attempt, first_mistake: None }.wait_for_verdict()
+}
+
 impl Trial<'_> {
+    /// Lets time pass until the challenge is solved, and returns how long that took.
+    fn wait_for_verdict(&mut self) -> Option<SimDuration> {
+        let start = self.session.world().now();
+        for span in (0..=MAX_LOOKAHEAD_SECONDS).map(SimDuration::from_secs) {
+            limits::skip_to(&mut self.session, start + span);
+            self.observe();
+            if self.attempt.solved || self.attempt.broken.is_some() {
+                return self.attempt.solved.then_some(span);
+            }
+        }
+        None
+    }
+
     fn run(&mut self, line: &str) -> Result<(), String> {
         let mut end = self.session.clone();
         run_successfully(&mut end, line)?;
@@ -156,46 +181,4 @@ pub(crate) fn run_successfully(session: &mut Session, line: &str) -> Result<(), 
 }
 
 #[cfg(test)]
-#[expect(clippy::disallowed_methods, reason = "the other solutions are files")]
-mod tests {
-    use super::super::parts::Lesson;
-    use super::*;
-    use terrarium_course::{Path, lesson_source};
-    use terrarium_model::lesson::{always_offered, stage_action_commands};
-
-    #[test]
-    #[ignore = "CI tier"]
-    fn a_core_challenge_takes_two_decisions_and_accepts_another_solution() {
-        for id in Path::Core.lessons().iter().map(|lesson| &lesson.id) {
-            let lesson = Lesson::parse(lesson_source(id).unwrap()).unwrap();
-            let (start, resolved) = (lesson.run_to_end(1).unwrap().session, lesson.resolve(1).unwrap());
-            let (task, resolved) = (&lesson.tasks[0], &resolved.tasks[0]);
-            let solves =
-                |text: &str| task.play(resolved, &start, &split_commands(text)).is_ok_and(|it| it.attempt.solved);
-
-            let (mut tests, mut moves) = (String::new(), Vec::new());
-            for ((_, commands), is_always) in task.offers.iter().zip(always_offered(lesson_source(id).unwrap())) {
-                if is_always { tests += &format!("{commands}\n") } else { moves.push(commands) }
-            }
-            assert!(moves.len() > 1 && !solves(&format!("{tests}run 1m")), "{id}");
-            for only in moves {
-                assert!(!solves(&format!("{only}\n{tests}run 1m")), "{id} needs only `{only}`");
-            }
-
-            let file = format!("{}/../../tests/solutions/{id}.terra", env!("CARGO_MANIFEST_DIR"));
-            let other = std::fs::read_to_string(file).unwrap();
-            let other =
-                Vec::from_iter(other.lines().filter(|line| !line.is_empty() && !line.starts_with('#'))).join("\n");
-            assert!(split_commands(&other) != task.solution && solves(&other), "{id}");
-        }
-    }
-
-    #[test]
-    fn an_action_on_the_stage_waits_as_long_as_the_same_prepared_move() {
-        let mut task = Lesson::parse(lesson_source("1.1").unwrap()).unwrap().resolve(1).unwrap().tasks.remove(0);
-        task.offers =
-            ["start broker 1\nrun 20s", "crash broker 1\nrun 9s\nheal"].map(|it| (String::new(), it.into())).into();
-        assert_eq!(stage_action_commands(&task, "start broker 1"), "start broker 1\nrun 20s");
-        assert_eq!(stage_action_commands(&task, "crash broker 1"), "crash broker 1\nrun 5s");
-    }
-}
+mod tests;

@@ -85,7 +85,7 @@ fn missing_evidence(stop: &Stop, stops: &[Stop], screen: Screen, picture: &Pictu
             && actual.is_some()
             && actual != evaluate_call(call, &other.world);
         let is_drawn = match &*function {
-            "record" | "partition-of" => picture.readable.iter().any(|it| it == call),
+            "record" | "partition-of" | "key-of" => picture.readable.iter().any(|it| it == call),
             _ => picture.readable.iter().any(|it| it == call || *it == format!("{function}({argument})")),
         };
         if decides && !is_drawn {

@@ -34,7 +34,7 @@ mod tests;
 mod variants;
 
 pub(crate) use challenge::run_successfully;
-pub use challenge::run_to_completion;
+pub use challenge::{run_to_completion, time_to_solve};
 pub use check::{LessonCheck, check};
 pub use draft_runs::DraftRuns;
 pub use evidence::{check_stops, wrong_values};

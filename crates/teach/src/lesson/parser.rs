@@ -38,6 +38,7 @@ enum Part {
     Act,
     Steps,
     Look,
+    Answer,
     Why,
     Real,
     Task,
@@ -109,6 +110,11 @@ impl<'a> LessonParser<'a> {
         if let Some(text) = line.strip_prefix('>') {
             if let Some(real) = self.real.last_mut().filter(|_| self.part == Part::Real) {
                 real.text.push(text.trim().to_owned());
+                return Ok(());
+            }
+
+            // The page reads an answer's reason from the file.
+            if self.part == Part::Answer {
                 return Ok(());
             }
             let blanks = text.chars().take_while(|c| c.is_whitespace()).count() as u32;
@@ -196,7 +202,7 @@ impl<'a> LessonParser<'a> {
             Part::Keep => &mut self.current_task(at)?.goals.last_mut().expect("the current part added one").broken,
             Part::Mistake => &mut self.current_task(at)?.slips.last_mut().expect("the current part added one").text,
             _ => {
-                let owners = "`lesson`, `option`, `act`, `why`, `real`, `task`, `keep`, or `slip`";
+                let owners = "`lesson`, `option`, `act`, `answer`, `why`, `real`, `task`, `keep`, or `slip`";
                 let message = format!("cannot attach this `>` text to anything: move it below a {owners} line");
                 return Err(Error::new(at, message));
             }
@@ -327,7 +333,9 @@ impl<'a> LessonParser<'a> {
     }
 
     fn parse_answer(&mut self, mut args: LessonLine) -> Result<(), Error> {
-        self.require_part(&args, Part::Look, "cannot put `answer` here: move it below `look`")?;
+        if !matches!(self.part, Part::Look | Part::Answer) {
+            return Err(Error::new(args.at, "cannot put `answer` here: move it below `look`"));
+        }
         let verdict = args.word("`right` or `wrong`")?;
         if !matches!(verdict.as_str(), "right" | "wrong") {
             return Err(Error::new(args.at, format!("expected `right` or `wrong` after `answer`, found `{verdict}`")));
@@ -335,6 +343,7 @@ impl<'a> LessonParser<'a> {
         let text = args.text("an answer")?;
         args.finish()?;
         self.answers.push((text_at(&text.0, text.1)?, verdict == "right"));
+        self.part = Part::Answer;
         Ok(())
     }
 
@@ -384,8 +393,11 @@ impl<'a> LessonParser<'a> {
     }
 
     fn parse_why(&mut self, mut args: LessonLine) -> Result<(), Error> {
-        self.require_part(&args, Part::Look, "cannot put `why` here: expected one `why`, after `look`")?;
+        if !matches!(self.part, Part::Look | Part::Answer) {
+            return Err(Error::new(args.at, "cannot put `why` here: expected one `why`, after `look`"));
+        }
         let text = args.text("the result")?;
+        args.optional_flag("--wait");
         let figure = args.optional_flag("--figure").map(|(text, at)| text_at(&text, at)).transpose()?;
         // In format 2, the steps are the causes.
         let chain = if self.heading.as_ref().is_some_and(|heading| heading.format > 1) {

@@ -53,7 +53,7 @@ impl Lesson {
             self.choices.iter().zip(&resolved.choices).filter(|(_, resolved_choice)| resolved_choice.holds)
         {
             // The clock isn't part of the picture, but it's always next to it. The others always get a readout.
-            let always_shown = ["time", "slowest-ack", "unprocessed", "skipped", "duplicates"];
+            let always_shown = ["time", "slowest-ack", "longest-stall", "unprocessed", "skipped", "duplicates"];
             let calls = calls_in(&choice.holds.text).into_iter().filter(|(name, _)| !always_shown.contains(&&**name));
             let mut hidden: Vec<String> = Vec::new();
             for call in calls.map(|(name, argument)| format!("{name}({argument})")) {

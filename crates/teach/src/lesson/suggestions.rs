@@ -1,9 +1,11 @@
 //! Builds the lesson maker's menus from a run: statements about its final state, each with a predicate.
 
 use crate::base::format::count;
+use crate::base::reports::Stall;
 use crate::base::{Sort, TopicPartition};
 use crate::script::Position;
 use crate::sim::World;
+use crate::sim::episodes::episodes;
 use terrarium_model::lesson::{DraftSuggestions, Fact};
 use terrarium_sim::check::skipped_at_start;
 use terrarium_watch::text::predicate_at;
@@ -14,6 +16,17 @@ const MAX_PARTITIONS: usize = 6;
 
 /// The largest group whose members each get a statement about their membership.
 const MAX_MEMBERS: usize = 4;
+
+/// Ranges of seconds around Kafka's usual timeouts. They don't overlap, so exactly one is true.
+const STALL_LENGTHS: [(&str, Option<u32>, Option<u32>); 7] = [
+    ("less than 1 second", None, Some(1)),
+    ("about 3 seconds (1 to 6)", Some(1), Some(6)),
+    ("about 10 seconds (6 to 15)", Some(6), Some(15)),
+    ("about 20 seconds (15 to 25)", Some(15), Some(25)),
+    ("about 30 seconds (25 to 40)", Some(25), Some(40)),
+    ("about 45 seconds (40 to 60)", Some(40), Some(60)),
+    ("a minute or more", Some(60), None),
+];
 
 /// Returns the first few partitions of user-created topics.
 fn partitions(world: &World) -> Vec<TopicPartition> {
@@ -38,6 +51,7 @@ pub(super) fn suggestions(causes: &Causes, before: &World, worlds: &[&World]) ->
     }
     add_loss_facts(&mut out, world, &partitions);
     add_group_facts(&mut out, before, world);
+    add_stall_facts(&mut out, before, world);
     let start = Position { line: 1, column: 1 };
     out.facts.retain_mut(|fact| {
         let Ok(predicate) = predicate_at(&fact.predicate, start) else { return false };
@@ -236,6 +250,24 @@ fn add_group_facts(out: &mut DraftSuggestions, before: &World, world: &World) {
         add_fact(out, format!("`{id}` processed a record twice"), format!("duplicates({id}) > {duplicates}"));
         add_fact(out, format!("`{id}` processed no record twice"), format!("duplicates({id}) = {duplicates}"));
         add_fact(out, format!("`{id}` skipped a record"), format!("unprocessed({id}) > {skipped}"));
+    }
+}
+
+/// Adds statements about how long each client stalled, so that a lesson can ask "How long?".
+fn add_stall_facts(out: &mut DraftSuggestions, before: &World, world: &World) {
+    let stalls = episodes(world).episodes.into_iter().flat_map(|episode| episode.stalls);
+    let mut stalls = Vec::from_iter(stalls.filter(|stall| stall.end.is_none_or(|end| end > before.now())));
+    stalls.order_by_key(|stall| stall.client.clone());
+    stalls.dedup_by(|a, b| a.client == b.client);
+
+    for Stall { client, kind, .. } in stalls {
+        let (subject, call) = (format!("`{client}` couldn't {}", kind.verb()), format!("longest-stall({client})"));
+        for (words, from, until) in STALL_LENGTHS {
+            let bounds =
+                from.map(|it| format!("{call} >= {it}s")).into_iter().chain(until.map(|it| format!("{call} < {it}s")));
+            add_fact(out, format!("{subject} for {words}"), Vec::from_iter(bounds).join(" and "));
+        }
+        out.figures.push((format!("how long {subject}"), format!("{{{call}}}")));
     }
 }
 

@@ -6,9 +6,11 @@ use crate::script::CommandResult;
 use crate::tests::course::{FORMAT_1, format_2, lesson_source, lessons, released_lesson, released_text};
 use terrarium_course::{ExamKind, ItemKind};
 use terrarium_legacy::hall::Hall;
-use terrarium_model::lesson::{Step, substitute_choices};
+use terrarium_model::lesson::{Step, check_reasons, substitute_choices, waiting_client};
 use terrarium_model::playback::Goal;
 use terrarium_model::timeline::TimelineLog;
+use terrarium_watch::activity::episodes;
+use terrarium_watch::branches::Branches;
 
 // These are split in halves so that two cores can share them.
 #[test]
@@ -85,6 +87,37 @@ fn the_hot_key_challenge_accepts_any_keys_that_keep_each_department_together() {
         verdict(["bar", "cafe", "lobby", "kitchen", "cafe", "lobby", "kitchen", "bar"]).contains("orders together")
     );
     assert!(verdict(["bar", "bar", "bar", "kitchen", "bar", "bar", "bar", "kitchen"]).contains("at most four"));
+}
+
+#[test]
+fn every_check_answer_has_its_own_one_sentence_reason() {
+    for lesson in lessons() {
+        let id = &lesson.heading.id;
+        let reasons = check_reasons(lesson_source(id).unwrap());
+        assert_eq!(reasons.len(), lesson.answers.len(), "{id}");
+        for (index, reason) in reasons.iter().enumerate() {
+            let is_sentence = reason.trim_end_matches('”').ends_with('.') && !reason.contains(". ");
+            assert!(is_sentence && reason.len() <= 160 && !reasons[..index].contains(reason), "{id}: {reason}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn a_lesson_about_a_wait_has_a_bar_and_a_setting_to_try() {
+    let mut count = 0;
+    for lesson in lessons() {
+        let Some(client) = waiting_client(lesson_source(&lesson.heading.id).unwrap()) else { continue };
+        let StartedLesson { told, watched, .. } = lesson.start(1).unwrap();
+        let branches = Branches::new(watched);
+        let view = episodes::list(&branches, told.moments.end, told.moments.end, None).open;
+
+        let outage = view.iter().flat_map(|view| &view.outages).find(|outage| outage.client == client);
+        let mut settings = outage.iter().flat_map(|it| &it.segments).filter_map(|it| it.wait.setting.as_ref());
+        assert!(settings.any(|setting| setting.suggestion.is_some()), "{}: {view:?}", lesson.heading.id);
+        count += 1;
+    }
+    assert!(count >= 5, "{count}");
 }
 
 #[test]

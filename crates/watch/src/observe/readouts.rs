@@ -133,6 +133,8 @@ impl Observer {
                 (format!("{argument}: slowest ack so far: {value}"), Tone::Quiet)
             }
             "slowest-ack" => (format!("{argument}: slowest ack took {value}"), Tone::Plain),
+            "longest-stall" => (format!("{argument}: longest stall: {value}"), Tone::Plain),
+            "unrouted" => (format!("{argument}: {value} sent to any partition"), Tone::Warn),
             "requests" => {
                 let producer = argument.strip_prefix("Produce, ")?;
                 (format!("{producer}: {}", count(value.parse().unwrap_or(0), "Produce request")), Tone::Plain)

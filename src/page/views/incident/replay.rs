@@ -130,7 +130,7 @@ impl Component for Replay {
                 if !self.is_at_end() { { review("link", "Skip to the review") } }
             </>
         };
-        cluster.view(|| layout("replaying", props.navigation.clone(), body, buttons, stage(cluster, None)))
+        cluster.view(|| layout("replaying", props.navigation.clone(), body, buttons, stage(cluster, None, None)))
     }
 
     fn rendered(&mut self, ctx: &Context<Self>, _: bool) {

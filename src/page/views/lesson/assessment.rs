@@ -17,7 +17,7 @@ impl Learner {
         match ItemKind::from_id(&lesson.id) {
             Some(ItemKind::Design) => {
                 // The variant's columns are stored with the learner's choices.
-                let file = session.lesson_file().unwrap_or_default();
+                let file = session.lesson_source().unwrap_or_default();
                 let pick = |(n, variable): (usize, &Variable<'_>)| match variable.label {
                     Some(_) => self.picks.get(n).copied().unwrap_or(0),
                     None => lesson.seed as usize - 1,
@@ -34,7 +34,7 @@ impl Learner {
             {
                 self.moves.is_submitted = true;
                 self.moves.queue(["run 1m".into()]);
-                self.moves.advance(lesson, session);
+                self.moves.advance(lesson, session, false);
             }
             _ => self.record(
                 lesson,
@@ -81,6 +81,6 @@ pub(super) fn design_form(view: &LessonView, ctx: &Context<LessonView>) -> Html 
             </label>
         })
     };
-    let file = view.cluster.session.lesson_file().unwrap_or_default();
+    let file = view.cluster.session.lesson_source().unwrap_or_default();
     html! { <div class="design">{ for variables(&file).into_iter().enumerate().filter_map(field) }</div> }
 }

@@ -1,16 +1,18 @@
 //! A lesson's challenge, and the terminal that goes with it.
 
-use super::explain::verdict;
+use super::feedback::verdict;
 use super::learner::REPLAY_NOTICE;
 use super::panel::action_callback;
-use super::{LearnerAction, LessonView};
+use super::{LearnerAction, LessonView, Msg};
 use crate::browser::icons::icon;
+use crate::widgets::stage::card::Field;
 use crate::widgets::terminal;
 use crate::widgets::text::{plain_prose, prose};
-use terrarium_model::lesson::{
-    Attempt, Goal, ResolvedLesson, ResolvedTask, Step, always_offered, case_seed, split_commands,
-};
+use terrarium_model::forms::Owner;
+use terrarium_model::lesson::{Attempt, Controls, Goal, ResolvedLesson, ResolvedTask, Step, case_seed, split_commands};
 use terrarium_model::scene::GroupView;
+use terrarium_model::stage::cards::Card;
+use terrarium_model::stage::controls::Command;
 use terrarium_model::terminal::CommandKind;
 use yew::prelude::*;
 
@@ -30,28 +32,8 @@ pub(super) fn challenge(
     let attempt = learner.moves.attempts.get(index).filter(|_| learner.exam.is_none()).unwrap_or(&fresh);
     let is_busy = learner.moves.is_busy() || !view.cluster.session.is_lesson_open();
     let is_finished = (attempt.solved || attempt.broken.is_some()) && !is_busy;
-    let move_button = |(label, commands): &(String, String)| {
-        let shown: Vec<&str> = commands.lines().filter(|line| !CommandKind::of(line).is_wait()).collect();
-        // A button that became `disabled` would lose the focus.
-        let onclick = (!is_busy).then(|| action_callback(ctx, LearnerAction::RunCommand(commands.clone())));
-        let is_latest = learner.moves.is_latest(commands).then_some("true");
-        html! {
-            <button class="offer" {onclick} aria-disabled={is_busy.then_some("true")} aria-current={is_latest} title={shown.join("\n")}>
-                <b>{ plain_prose(label) }</b>if lesson.format == 1 { <code translate="no">{ commands }</code> }
-            </button>
-        }
-    };
-    let order = if index == 0 { lesson.order(Step::Task) } else { (0..task.offers.len()).collect() };
-    let hidden = hint_moves(view, lesson);
-    let has_hint_moves = hidden.contains(&true);
-    let hints = task.hints.len() + usize::from(has_hint_moves);
-    let moves = |is_hint: bool| {
-        let indexes = order.iter().filter(|n| (hidden.get(**n) == Some(&true)) == is_hint);
-        let buttons: Vec<Html> = indexes.map(|n| move_button(&task.offers[*n])).collect();
-        html! { if !is_finished && !buttons.is_empty() { <div class="offers" role="group" aria-label="Moves">{ buttons }</div> } }
-    };
-    let hint = |n: usize| {
-        let text = task.hints.get(n).map_or("Some of these moves help, and some don’t.", String::as_str);
+    let hints = task.hints.len();
+    let hint = |(n, text): (usize, &String)| {
         html! { <p class="lesson-hint"><b>{ format!("Hint {} of {hints}", n + 1) }</b>{ prose(text, lesson) }</p> }
     };
     let wait = |label: &'static str, line: &str| {
@@ -73,40 +55,96 @@ pub(super) fn challenge(
             <h1 class="small" tabindex="-1">{ plain_prose(&task.goal) }</h1>
             <div role="status">{ outcome }</div>
             if learner.exam.is_none() { { goals(task.goals.iter().enumerate().map(|(n, goal)| (goal, goal_state(attempt, n, goal)))) } }
-            if (has_hint_moves || case_seed(&lesson.id).is_some()) && !is_finished { { directions(view, ctx) } }
-            { moves(false) }
-            if !attempt.solved { { for (0..learner.hints.min(if is_finished { task.hints.len() } else { hints })).map(hint) } }
-            if learner.hints >= hints { { moves(true) } }
-            if !attempt.solved && learner.exam.is_none() {
+            if !is_finished {
+                { view.cluster.session.challenge_controls(index).map(|it| controls(view, ctx, lesson, &it)) }
+                if shows_more(view, lesson) { { directions(view, ctx) } }
+            }
+            if !attempt.solved { { for task.hints.iter().enumerate().take(learner.hints).map(hint) } }
+            if !attempt.solved {
                 <div class="helps">
-                    if learner.hints < if is_finished { task.hints.len() } else { hints } { <button class="btn line" onclick={action_callback(ctx, LearnerAction::Hint)}>{ "Show a hint" }</button> }
-                    else if learner.homework.is_none() { <button class="btn line" onclick={action_callback(ctx, LearnerAction::ShowSolution)}>{ "Show solution" }</button> }
-                    if !is_finished { { wait("Wait 10 s", "run 10s") }{ wait("Wait a minute", "run 1m") } }
+                    if learner.exam.is_none() {
+                        if learner.hints < hints { <button class="btn line" onclick={action_callback(ctx, LearnerAction::Hint)}>{ "Show a hint" }</button> }
+                        else if learner.homework.is_none() { <button class="btn line" onclick={action_callback(ctx, LearnerAction::ShowSolution)}>{ "Show solution" }</button> }
+                        if !is_finished { { wait("Wait 10 s", "run 10s") } }
+                        if !is_finished && shows_more(view, lesson) { { wait("Wait a minute", "run 1m") } }
+                    }
+                    if !is_finished && !needs_terminal(lesson) {
+                        <button class="btn line" onclick={action_callback(ctx, LearnerAction::ToggleMore)} aria-expanded={learner.shows_more.to_string()}>
+                            { "More" }{ icon("down", 14) }
+                        </button>
+                    }
                 </div>
             }
         </>
     }
 }
 
-/// Returns whether each move is a hint. An assessment has no hints, and a custom lesson opts in by using `--always`.
-fn hint_moves(view: &LessonView, lesson: &ResolvedLesson) -> Vec<bool> {
-    let always = always_offered(&view.cluster.session.lesson_file().unwrap_or_default());
-    let has_hints = terrarium_course::lesson(&lesson.id).map_or(always.contains(&true), |it| it.module().is_some());
-    always.into_iter().map(|is_always| has_hints && lesson.format > 1 && !is_always).collect()
+/// Renders a card for each client or topic that has a control, and then a button for each of the other moves.
+fn controls(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson, controls: &Controls) -> Html {
+    let adjust = ctx.link().callback(|commands| Msg::Learn(LearnerAction::RunCommand(commands)));
+    let card = |(owner, card): &(Owner, Card)| {
+        let fields = card
+            .controls
+            .iter()
+            .map(|it| html! { <Field key={it.label.clone()} control={it.clone()} adjust={adjust.clone()} /> });
+        html! {
+            <section class="control-card" aria-label={format!("Controls for {}", card.title)}>
+                <h2 translate="no">if matches!(owner, Owner::Topic(_)) { { "Topic " } }{ &card.title }</h2>{ for fields }
+            </section>
+        }
+    };
+
+    let is_busy = view.learner.moves.is_busy() || !view.cluster.session.is_lesson_open();
+    let button = |Command { label, line: commands }: &Command| {
+        let shown: Vec<&str> = commands.lines().filter(|line| !CommandKind::of(line).is_wait()).collect();
+        let is_latest = view.learner.moves.is_latest(commands).then_some("true");
+
+        // A button that became `disabled` would lose the focus.
+        let onclick = (!is_busy).then(|| action_callback(ctx, LearnerAction::RunCommand(commands.clone())));
+        html! {
+            <button class="offer" {onclick} aria-disabled={is_busy.then_some("true")} aria-current={is_latest} title={shown.join("\n")}>
+                <b>{ plain_prose(label) }</b>if lesson.format == 1 { <code translate="no">{ commands }</code> }
+            </button>
+        }
+    };
+    html! {
+        if controls.count() > 0 {
+            <div class="offers" role="group" aria-label="Moves" aria-busy={is_busy.to_string()}>
+                { for controls.cards.iter().map(card) }{ for controls.buttons.iter().map(button) }
+            </div>
+        }
+    }
 }
 
-/// Says how to act on the stage.
+/// A diagnosis depends on Kafka's tools, and a challenge in format 1 doesn't have to offer any moves.
+fn needs_terminal(lesson: &ResolvedLesson) -> bool {
+    lesson.asks_why || lesson.format == 1
+}
+
+fn shows_more(view: &LessonView, lesson: &ResolvedLesson) -> bool {
+    view.learner.shows_more || needs_terminal(lesson)
+}
+
+/// Says how to do something that the controls don't offer.
 fn directions(view: &LessonView, ctx: &Context<LessonView>) -> Html {
     html! {
         if super::panel::is_single_pane(view) {
             <button class="btn line wide" onclick={action_callback(ctx, LearnerAction::TogglePane)}>{ icon("eye", 16) }{ "Change something in the cluster" }</button>
         } else {
             <p class="directions">
-                <b>{ "Click anything in the picture" }</b>{ " to change it, or use the terminal." }
+                { "For anything else, " }<b>{ "click a client, a broker, or a partition" }</b>{ ", or use the terminal." }
                 <span class="vh">{ " On the stage, select with the arrow keys, and press Enter for the actions." }</span>
             </p>
         }
     }
+}
+
+/// The goals for a stage that's alone on the screen. A verdict takes their place.
+pub(super) fn stage_goals(view: &LessonView, lesson: &ResolvedLesson) -> Option<Html> {
+    let learner = &view.learner;
+    let is_open = learner.step == Step::Task && learner.exam.is_none() && learner.outcome(lesson).is_none();
+    let (task, attempt) = lesson.tasks.iter().zip(&learner.moves.attempts).next().filter(|_| is_open)?;
+    Some(goals(task.goals.iter().enumerate().map(|(n, goal)| (goal, goal_state(attempt, n, goal)))))
 }
 
 /// A goal's CSS class, and its state in words for screen readers.
@@ -135,9 +173,9 @@ pub(super) fn goals<'a>(states: impl Iterator<Item = (&'a Goal, (&'static str, &
     html! { if !items.is_empty() { <ul class="goals" aria-label="Goals">{ items }</ul> } }
 }
 
-/// Whether the current step has a terminal: the challenge does, and so does a diagnosis.
+/// Whether the current step has a terminal. A diagnosis does, and so does a challenge, under **More** or for some output.
 pub(super) fn has_console(view: &LessonView, lesson: &ResolvedLesson) -> bool {
-    view.learner.step == Step::Task
+    view.learner.step == Step::Task && (shows_more(view, lesson) || has_output(view))
         || view.learner.step == Step::Bet && lesson.asks_why && view.learner.reached == Step::Bet
 }
 
@@ -164,6 +202,20 @@ pub(super) fn console(view: &LessonView, ctx: &Context<LessonView>) -> Html {
         };
         html! { <button class="btn line mono" onclick={action_callback(ctx, LearnerAction::RunCommand(line.clone()))} title={line.clone()}>{ label }</button> }
     };
+    let is_diagnosis = view.learner.step == Step::Bet;
+    html! {
+        <section class={classes!("typed", (has_output(view) || is_diagnosis).then_some("open"), is_diagnosis.then_some("tall"))} aria-label="Terminal" translate="no">
+            <header>
+                <b>{ "Terminal" }</b>{ for commands.into_iter().map(chip) }
+                if is_diagnosis { <span>{ "Investigate before you answer. Any changes are undone afterward." }</span> }
+            </header>
+            { terminal::within(&view.cluster) }
+        </section>
+    }
+}
+
+/// Whether the last command printed something that the stage doesn't show.
+fn has_output(view: &LessonView) -> bool {
     let is_prepared = |line: &String| {
         let is_offered = |(_, commands): &(String, String)| split_commands(commands).contains(line);
         view.cluster
@@ -173,7 +225,7 @@ pub(super) fn console(view: &LessonView, ctx: &Context<LessonView>) -> Html {
             .flat_map(|lesson| &lesson.tasks)
             .any(|task| task.solution.contains(line) || task.offers.iter().any(is_offered))
     };
-    let has_output = view.cluster.session.terminal_entries().last().is_some_and(|entry| {
+    view.cluster.session.terminal_entries().last().is_some_and(|entry| {
         let is_question = matches!(entry.kind, CommandKind::Tool(_) | CommandKind::Inspect);
         // A move that sends a whole JSON config would fill the terminal, and its effect is on the stage.
         if entry.line.contains(" -d ") && is_prepared(&entry.line) && !matches!(entry.result, Some(Err(_))) {
@@ -182,15 +234,5 @@ pub(super) fn console(view: &LessonView, ctx: &Context<LessonView>) -> Html {
         is_question
             || entry.is_started
             || entry.result.as_ref().is_some_and(|it| it.as_ref().map_or(true, |text| text.contains('\n')))
-    });
-    let is_diagnosis = view.learner.step == Step::Bet;
-    html! {
-        <section class={classes!("typed", (has_output || is_diagnosis).then_some("open"), is_diagnosis.then_some("tall"))} aria-label="Terminal" translate="no">
-            <header>
-                <b>{ "Terminal" }</b>{ for commands.into_iter().map(chip) }
-                if is_diagnosis { <span>{ "Investigate before you answer. Any changes are undone afterward." }</span> }
-            </header>
-            { terminal::within(&view.cluster) }
-        </section>
-    }
+    })
 }

@@ -1,13 +1,15 @@
-//! The Explain step: the verdict, the explanation, its causes, and "In real Kafka".
+//! The Explain step: the explanation, its causes, and "In real Kafka".
 
+use super::learner::has_check;
 use super::panel::action_callback;
 use super::panel::tool_outputs;
-use super::{LearnerAction, challenge};
+use super::{LearnerAction, challenge, feedback};
 use super::{LessonView, Msg};
 use crate::base::format::format_seconds;
 use crate::browser::icons::icon;
 use crate::browser::{clipboard, local_storage};
 use crate::widgets::cluster::Action;
+use crate::widgets::episodes::lesson_wait;
 use crate::widgets::links::{error_link, use_error_fragments};
 use crate::widgets::terms::link_terms;
 use crate::widgets::text::plain_prose;
@@ -17,7 +19,7 @@ use terrarium_course::{ItemKind, with_older_flags};
 use terrarium_errors::Matcher;
 use terrarium_model::compare::Sides;
 use terrarium_model::inspector::Cause;
-use terrarium_model::lesson::{Goal, Real, RealKind, ResolvedLesson, case_seed};
+use terrarium_model::lesson::{Goal, Real, RealKind, ResolvedLesson, case_seed, waiting_client};
 use terrarium_model::route::{Dialog, View};
 use terrarium_model::tour::TourStep;
 use yew::prelude::*;
@@ -28,26 +30,20 @@ const LANGUAGE_KEY: &str = "terrarium-language";
 /// Whether the learner's Kafka is older than 4.2.
 const OLDER_FLAGS_KEY: &str = "terrarium-older-flags";
 
-/// A box that says clearly whether something went right.
-pub(super) fn verdict(is_good: bool, title: &'static str, details: Html) -> Html {
-    html! {
-        <div class={classes!("verdict", if is_good { "right" } else { "wrong" })}>
-            <strong><i>{ icon(if is_good { "check" } else { "x" }, 18) }</i>{ title }</strong>{ details }
-        </div>
-    }
-}
-
-/// Renders the Explain step: the verdict on the prediction, the explanation, and the causes.
+/// Renders the Explain step: the answer to the last question, the explanation, and the causes.
 pub(super) fn render_explain_step(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
     let lab = terrarium_course::lesson(&lesson.id).and_then(|lesson| lesson.lab.clone());
     let modes = ctx.link().callback(|_| Msg::Cluster(Action::Open(Dialog::Compare(Sides::Modes))));
+    let file = view.cluster.session.lesson_file().unwrap_or_default();
+    let wait = waiting_client(&file).and_then(|client| lesson_wait(&view.cluster, client));
     html! {
         <>
             { super::panel::par(view) }
-            { prediction_verdict(view, ctx, lesson) }
+            { if has_check(lesson) { feedback::missed_check(view, lesson) } else { feedback::prediction(view, ctx, lesson) } }
             <h1 class="small result" tabindex="-1">{ plain_prose(&lesson.result()) }</h1>
             { requirements(lesson) }
             { for lesson.explanation.iter().map(|text| html! { <p class="text less">{ prose(text, lesson) }</p> }) }
+            { wait }
             // In a troubleshooting case, the tools show the cause.
             if case_seed(&lesson.id).is_none() { <h2>{ "Why it happened" }</h2>{ causes(view, ctx, lesson) } }
             { tool_outputs(lesson, f64::MAX) }
@@ -57,25 +53,6 @@ pub(super) fn render_explain_step(view: &LessonView, ctx: &Context<LessonView>, 
             }
         </>
     }
-}
-
-/// Shows whether the learner's prediction was right or wrong, with its feedback.
-fn prediction_verdict(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
-    let Some((n, choice)) = view.learner.prediction.and_then(|n| Some((n, lesson.choices.get(n)?))) else {
-        return Html::default();
-    };
-    let compare = ctx.link().callback(move |_| Msg::Cluster(Action::Open(Dialog::Compare(Sides::Bet(n)))));
-    let details = html! {
-        <>
-            <p>{ if lesson.asks_why { "You answered “" } else { "You predicted “" } }<b>{ plain_prose(choice.answer.trim_end_matches('.')) }</b>{ ".”" }</p>
-            if let Some(right) = lesson.correct_choice().filter(|_| !choice.holds) {
-                <p>{ "The answer is “" }<b>{ plain_prose(lesson.choices[right].answer.trim_end_matches('.')) }</b>{ ".”" }</p>
-            }
-            <p>{ for choice.reply.iter().chain(choice.elsewhere.iter().filter(|_| !choice.holds)).map(|text| html! { <>{ prose(text, lesson) }{ " " }</> }) }</p>
-            if choice.holds_elsewhere && !choice.holds { <button class="link" onclick={compare}>{ "See when you’d be right" }</button> }
-        </>
-    };
-    verdict(choice.holds, if choice.holds { "You called it" } else { "Not quite" }, details)
 }
 
 /// Which requirements a design met.

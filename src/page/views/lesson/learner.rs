@@ -58,6 +58,11 @@ pub(crate) enum LearnerAction {
     /// Show another hint.
     Hint,
     ShowSolution,
+    /// Take back the challenge's last move.
+    Undo,
+    Redo,
+    /// Show or hide the terminal, and the other ways to make a move.
+    ToggleMore,
     /// Hide or show the goals and the moves on a presented challenge.
     ToggleMoves,
     RunCommand(String),
@@ -76,7 +81,10 @@ pub(crate) struct Learner {
     pub(crate) decided_prediction: Option<(usize, bool)>,
     /// The answer to the check question, by its position in the file.
     pub(crate) check_answer: Option<usize>,
+    /// Whether the learner has moved on from the verdict on their prediction.
+    has_seen_verdict: bool,
     pub(crate) hints: usize,
+    pub(super) shows_more: bool,
     /// Whether the task has been solved since the lesson was opened.
     pub(crate) is_solved: bool,
     pub(crate) progress: Progress,
@@ -108,8 +116,8 @@ pub(crate) struct Learner {
     flipped: Option<Step>,
     /// Whether the presenter has put the goals and the moves away, to see the whole picture.
     pub(crate) hides_moves: bool,
-    /// The step whose heading has had the focus, and whether the stage was showing.
-    focused: Option<(Step, bool)>,
+    /// The step whose heading has had the focus, and whether the stage or the verdict was showing.
+    focused: Option<(Step, bool, bool)>,
     /// Whether the page has just loaded, so that the focus stays at its top.
     is_landing: bool,
     /// The step to go to once the lesson is open.
@@ -154,6 +162,7 @@ impl Learner {
                 hints: self.hints,
                 ..
             } = bookmark;
+            self.has_seen_verdict = bookmark.seen.is_some() || bookmark.reached > Step::Look;
             self.pending_step = Some(requested.unwrap_or(bookmark.step));
             self.bookmark_to_restore =
                 Some(bookmark.clone()).filter(|bookmark| self.pending_step == Some(bookmark.step));
@@ -279,6 +288,11 @@ impl Learner {
         lesson.asks_why && (self.reached.min(self.step) < Step::Run || self.exam.is_some())
     }
 
+    /// Whether the prediction is being graded. That comes between the run and the Check question.
+    pub(super) fn shows_verdict(&self) -> bool {
+        self.step == Step::Look && self.prediction.is_some() && !self.has_seen_verdict
+    }
+
     /// Whether it's the stage's turn, in a window that shows either the text or the stage.
     pub(crate) fn shows_stage(&self) -> bool {
         (self.step == Step::Run) != (self.flipped == Some(self.step))
@@ -302,12 +316,12 @@ impl Learner {
     /// Moves the focus to the heading of a new step, so that keyboard and screen reader users continue there.
     pub(crate) fn focus_heading(&mut self, is_single_pane: bool) {
         let on_stage = is_single_pane && self.shows_stage();
-        if self.focused == Some((self.step, on_stage)) {
+        if self.focused == Some((self.step, on_stage, self.shows_verdict())) {
             return;
         }
         let selector = if on_stage { ".lesson-stage h1" } else { ".lesson-body h1[tabindex]" };
         let Some(heading) = dom::find(selector) else { return };
-        self.focused = Some((self.step, on_stage));
+        self.focused = Some((self.step, on_stage, self.shows_verdict()));
         if !std::mem::take(&mut self.is_landing) {
             // A removed element doesn't need focus.
             let _ = heading.focus();
@@ -367,7 +381,7 @@ impl Learner {
             LearnerAction::Choose(n) => match (self.step, lesson.order(self.step).get(n).copied()) {
                 // A prediction can't be changed once the run has started.
                 (Step::Bet, chosen @ Some(_)) if self.reached == Step::Bet => self.prediction = chosen,
-                (Step::Look, chosen @ Some(_)) => self.check_answer = chosen,
+                (Step::Look, chosen @ Some(_)) if !self.shows_verdict() => self.check_answer = chosen,
                 _ => {}
             },
             LearnerAction::Pick(field, value) => {
@@ -399,11 +413,19 @@ impl Learner {
             }
             LearnerAction::StartChallenge => self.visit(Step::Task, &lesson, session),
             LearnerAction::Hint => self.hints += 1,
+            LearnerAction::ToggleMore => self.shows_more = !self.shows_more,
+            LearnerAction::Undo | LearnerAction::Redo => {
+                let has_changed = if action == LearnerAction::Undo { self.moves.undo() } else { self.moves.redo() };
+                if has_changed {
+                    self.pending_step = Some(Step::Task);
+                    session.reopen_lesson();
+                }
+            }
             LearnerAction::ShowSolution => {
                 self.visit(Step::Task, &lesson, session);
                 self.moves.queue(lesson.tasks.iter().flat_map(|task| task.solution.clone()));
                 self.show_stage(true);
-                self.moves.advance(&lesson, session);
+                self.moves.advance(&lesson, session, self.exam.is_none());
             }
             LearnerAction::RunCommand(text) if self.step == Step::Task => {
                 // Kafka's tools print their results in the terminal. Everything else happens on the stage.
@@ -412,7 +434,7 @@ impl Learner {
                 self.moves.latest = text;
                 self.moves.latest_at = Some(crate::base::SimTime(session.playhead() as u64));
                 self.moves.unpause(session);
-                self.moves.advance(&lesson, session);
+                self.moves.advance(&lesson, session, self.exam.is_none());
             }
             LearnerAction::RunCommand(line) => session.run_command(&line),
         }
@@ -473,6 +495,7 @@ impl Learner {
             Step::Bet | Step::Task if self.exam.is_some() => return self.submit(lesson, session),
             Step::Run => self.flipped = None,
             Step::Bet if self.prediction.is_none() && self.reached == Step::Bet => return,
+            Step::Look if self.shows_verdict() => return self.has_seen_verdict = true,
             Step::Look if self.check_answer.is_none() => return,
             Step::Look if let Some(answer) = self.check_answer.filter(|_| self.has_ungraded_check(&lesson.id)) => {
                 let is_right = lesson.check.answers[answer].1;
@@ -660,7 +683,7 @@ impl Learner {
         match self.step {
             Step::Run if session.ran_through() => self.step = step_after_run(&lesson),
             Step::Task => {
-                self.moves.advance(&lesson, session);
+                self.moves.advance(&lesson, session, self.exam.is_none());
                 if self.moves.is_submitted && !self.moves.is_busy() {
                     self.submit(&lesson, session);
                     self.moves.is_submitted = false;
@@ -677,7 +700,11 @@ impl Learner {
     }
 }
 
-/// The step that follows the run. An assessment's questions have no check.
+/// An assessment's questions and the diagnosis quiz have no Check question.
+pub(super) fn has_check(lesson: &ResolvedLesson) -> bool {
+    ItemKind::from_id(&lesson.id).is_none() && case_seed(&lesson.id).is_none()
+}
+
 fn step_after_run(lesson: &ResolvedLesson) -> Step {
     if ItemKind::from_id(&lesson.id).is_some() { Step::Why } else { Step::Look }
 }

@@ -4,7 +4,7 @@
 //! a wait, they're checked at fixed moments, even if playback skips those. That makes a sequence of moves end the same way
 //! as in `lesson check`, however fast the learner clicks and however slow the device is.
 
-use crate::base::SimTime;
+use crate::base::{SimDuration, SimTime};
 use crate::session::Session;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
@@ -13,6 +13,16 @@ use terrarium_model::terminal::CommandKind;
 
 /// For this many milliseconds, a wait slows down to show what happens in it. Then it rushes to its end.
 const RUSH_AFTER_MS: f64 = 3_500.0;
+
+/// How long the rest of a wait takes then, and how long a repeated wait takes in all.
+const RUSH_MS: f64 = 1_000.0;
+const REPEAT_MS: f64 = 150.0;
+
+/// In the queue, this comes before each move's commands.
+const MOVE_START: &str = "# move";
+
+/// The lookahead checks the goals at other moments than a wait does, so its wait is this much longer.
+const VERDICT_MARGIN: SimDuration = SimDuration::from_secs(2);
 
 /// What the current command is waiting for.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -23,6 +33,8 @@ enum Waiting {
     Result,
     /// The worker's report of when a `run until` will finish.
     End,
+    /// The worker's report of whether waiting would solve the challenge.
+    Lookahead,
     /// A moment.
     Time(SimTime),
 }
@@ -33,6 +45,19 @@ pub(super) struct LogEntry {
     at: SimTime,
     /// `None` where a wait starts or ends.
     command: Option<String>,
+    /// Whether **Undo** returns to this entry.
+    #[serde(default)]
+    starts_move: bool,
+}
+
+impl LogEntry {
+    fn moment(at: SimTime) -> Self {
+        Self { at, command: None, starts_move: false }
+    }
+
+    fn move_start(at: SimTime) -> Self {
+        Self { starts_move: true, ..Self::moment(at) }
+    }
 }
 
 /// An attempt at a challenge, and the commands that have yet to run.
@@ -61,12 +86,17 @@ pub(super) struct Moves {
     pub(super) is_submitted: bool,
     /// Whether the picture has had time to catch up with a solution.
     has_settled: bool,
-    /// When the current wait starts to rush, by the wall clock.
-    rush_at: Option<f64>,
+    /// When the current wait starts to rush, by the wall clock, and how long it takes from there.
+    rush: Option<(f64, f64)>,
+    /// The length of the log when the worker last looked for a verdict.
+    looked_ahead: usize,
 }
 
 impl Moves {
+    /// Queues the commands of one move.
     pub(super) fn queue(&mut self, lines: impl IntoIterator<Item = String>) {
+        self.undone.clear();
+        self.lines.push_back(MOVE_START.into());
         self.lines.extend(lines);
     }
 
@@ -82,7 +112,7 @@ impl Moves {
 
     /// Returns an attempt that repeats a log up to `end` without slowing down, and then runs the `queued` commands.
     pub(super) fn resume(log: Vec<LogEntry>, queued: Vec<String>, end: Option<SimTime>, resumes_playing: bool) -> Self {
-        let end = end.filter(|_| !log.is_empty() && queued.is_empty()).map(|at| LogEntry { at, command: None });
+        let end = end.filter(|_| !log.is_empty() && queued.is_empty()).map(LogEntry::moment);
         Self {
             to_repeat: log.into_iter().chain(end).collect(),
             lines: queued.into(),
@@ -101,23 +131,47 @@ impl Moves {
         self.lines.iter().cloned().collect()
     }
 
-    /// Logs the commands that the session has run since the last call.
+    /// Logs the commands that the learner has typed since the last call. Each one is a move.
     pub(super) fn record(&mut self, session: &Session) {
+        self.log_commands(session, true);
+    }
+
+    fn log_commands(&mut self, session: &Session, are_typed: bool) {
         for (at, command) in session.take_challenge_commands() {
             // A command in the past replaces what came after it.
             self.log.retain(|entry| entry.at <= at);
-            self.log.push(LogEntry { at, command: Some(command) });
+            if are_typed {
+                self.undone.clear();
+                self.log.push(LogEntry::move_start(at));
+            }
+            self.log.push(LogEntry { command: Some(command), ..LogEntry::moment(at) });
         }
     }
 
-    /// Removes a command from the log, with everything after it.
-    pub(super) fn undo(&mut self, command: &str) {
-        let index = self.log.iter().rposition(|entry| entry.command.as_deref().map(str::trim) == Some(command));
-        self.undone.push(self.log.split_off(index.unwrap_or(self.log.len())));
+    pub(super) fn can_undo(&self) -> bool {
+        self.log.iter().chain(&self.to_repeat).any(|entry| entry.starts_move)
     }
 
-    pub(super) fn redo(&mut self) {
-        self.log.extend(self.undone.pop().into_iter().flatten());
+    /// Becomes an attempt that repeats all but the last move. Returns whether the lesson has to be opened again.
+    pub(super) fn undo(&mut self) -> bool {
+        let mut log = self.log();
+        let Some(start) = log.iter().rposition(|entry| entry.starts_move) else { return false };
+
+        // Only a move that has finished can be redone.
+        let removed = log.split_off(start);
+        let end = removed[0].at;
+        let mut undone = std::mem::take(&mut self.undone);
+        undone.extend(self.lines.is_empty().then_some(removed));
+        *self = Self { undone, ..Self::resume(log, Vec::new(), Some(end), false) };
+        true
+    }
+
+    /// The opposite of [`Self::undo`].
+    pub(super) fn redo(&mut self) -> bool {
+        let Some(restored) = self.undone.pop() else { return false };
+        let undone = std::mem::take(&mut self.undone);
+        *self = Self { undone, ..Self::resume([self.log(), restored].concat(), Vec::new(), None, false) };
+        true
     }
 
     /// Whether the learner has made a move.
@@ -149,20 +203,35 @@ impl Moves {
         self.attempts.iter().any(|attempt| attempt.broken.is_some())
     }
 
-    /// Checks the goals, and runs the next command if the last one is done.
-    pub(super) fn advance(&mut self, lesson: &ResolvedLesson, session: &Session) {
+    /// Checks the goals, and runs the next command if the last one is done. With `runs_to_verdict`, time keeps passing
+    /// after a move if that's all it takes to solve the challenge.
+    pub(super) fn advance(&mut self, lesson: &ResolvedLesson, session: &Session, runs_to_verdict: bool) {
         if session.is_lesson_open() && !session.is_seeking() {
+            self.record(session);
             let is_checked = self.check_goals(lesson, session);
             if self.is_done(session) && (is_checked || session.is_playing()) {
                 self.run_next(lesson, session);
-                self.record(session);
+                self.log_commands(session, false);
+                if runs_to_verdict && lesson.format > 1 {
+                    self.look_ahead(session);
+                }
             }
             if self.is_solved() && !std::mem::replace(&mut self.has_settled, true) {
                 let now = SimTime(session.playhead() as u64);
                 if let Some(until) = session.with_player(|player| verdict_time(player.scene(), now)).flatten() {
-                    self.wait(until, RUSH_AFTER_MS, session);
+                    self.wait(until, false, session);
                 }
             }
+        }
+    }
+
+    /// Asks whether waiting would solve the challenge, once after each move that has no verdict.
+    fn look_ahead(&mut self, session: &Session) {
+        let is_open = !self.is_busy() && !self.is_solved() && !self.is_broken() && !session.is_playing();
+        if let Some(attempt) = self.attempts.first().filter(|_| is_open && self.looked_ahead != self.log.len()) {
+            self.looked_ahead = self.log.len();
+            session.request_time_to_solve(attempt.done.len());
+            self.waiting = Waiting::Lookahead;
         }
     }
 
@@ -214,13 +283,21 @@ impl Moves {
             Waiting::End => {
                 if let Some(until) = session.take_until_time() {
                     self.lines.pop_front();
-                    self.wait(until, RUSH_AFTER_MS, session);
+                    self.wait(until, false, session);
                 }
                 false
             }
+            Waiting::Lookahead => match session.take_time_to_solve() {
+                // A move that the learner has made in the meantime goes first.
+                Some(Some(span)) if self.lines.is_empty() => {
+                    self.wait(SimTime(session.playhead() as u64) + span + VERDICT_MARGIN, false, session);
+                    false
+                }
+                answer => answer.is_some(),
+            },
             Waiting::Time(until) => {
-                if self.rush_at.take_if(|at| js_sys::Date::now() >= *at).is_some() {
-                    session.rush_fast_forward(until);
+                if let Some((_, ms)) = self.rush.take_if(|(at, _)| js_sys::Date::now() >= *at) {
+                    session.rush_fast_forward(until, ms);
                 }
                 session.playhead() >= until.0 as f64
             }
@@ -232,6 +309,9 @@ impl Moves {
         if self.repeat_next(session) {
             return;
         }
+        while self.lines.pop_front_if(|line| line == MOVE_START).is_some() {
+            self.log.push(LogEntry::move_start(SimTime(session.playhead() as u64)));
+        }
         let Some(line) = self.lines.pop_front() else {
             // A move that doesn't end with a wait leaves the cluster running, unless it only ran a tool.
             let is_tool =
@@ -242,7 +322,7 @@ impl Moves {
             return;
         };
         match CommandKind::of(&line) {
-            CommandKind::Run(span) => self.wait(SimTime(session.playhead() as u64) + span, RUSH_AFTER_MS, session),
+            CommandKind::Run(span) => self.wait(SimTime(session.playhead() as u64) + span, false, session),
             CommandKind::Until(_) => {
                 session.set_playing(false);
                 session.request_until_time(&line);
@@ -262,9 +342,12 @@ impl Moves {
     fn repeat_next(&mut self, session: &Session) -> bool {
         while let Some(entry) = self.to_repeat.pop_front() {
             if session.playhead() < entry.at.0 as f64 {
-                self.wait(entry.at, 0.0, session);
+                self.wait(entry.at, true, session);
                 self.to_repeat.push_front(entry);
                 return true;
+            }
+            if entry.starts_move {
+                self.log.push(entry.clone());
             }
             if let Some(command) = entry.command {
                 session.run_command(&command);
@@ -281,11 +364,11 @@ impl Moves {
         false
     }
 
-    fn wait(&mut self, until: SimTime, rush_after_ms: f64, session: &Session) {
+    fn wait(&mut self, until: SimTime, is_repeat: bool, session: &Session) {
         let now = SimTime(session.playhead() as u64);
-        self.log.extend([now, until].map(|at| LogEntry { at, command: None }));
+        self.log.extend([now, until].map(LogEntry::moment));
         self.waiting = Waiting::Time(until);
-        self.rush_at = Some(js_sys::Date::now() + rush_after_ms);
+        self.rush = Some(if is_repeat { (0.0, REPEAT_MS) } else { (js_sys::Date::now() + RUSH_AFTER_MS, RUSH_MS) });
         self.due = sample_times(now, until).collect();
         session.fast_forward_to(until);
     }

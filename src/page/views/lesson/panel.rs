@@ -1,8 +1,8 @@
 //! A lesson's page: the layout, and the panel with its text, its questions, and its buttons.
 
-use super::explain::{RealKafka, render_explain_step, verdict};
+use super::explain::{RealKafka, render_explain_step};
 use super::watch;
-use super::{Learner, LearnerAction, assessment, bookmark, challenge, is_run_finished, preview};
+use super::{Learner, LearnerAction, assessment, bookmark, challenge, feedback, is_run_finished, preview};
 use super::{LessonView, Msg};
 use crate::base::format::count;
 use crate::browser::icons::icon;
@@ -64,7 +64,7 @@ pub(crate) fn render_lesson_page(view: &LessonView, ctx: &Context<LessonView>, i
             <>
                 <main class="lesson-panel">
                     { breadcrumb(view) }{ step_bar(view, ctx, Some(lesson)) }
-                    <div class="lesson-body" key={state}>{ render_lesson_step(view, ctx, lesson) }if is_inside { { real(lesson) }{ console(lesson) } }</div>
+                    <div class="lesson-body" key={format!("{state} {}", view.learner.shows_verdict())}>{ render_lesson_step(view, ctx, lesson) }if is_inside { { real(lesson) }{ console(lesson) } }</div>
                     { footer(view, ctx, lesson) }
                 </main>
                 <>if !is_inside { { real(lesson) }{ console(lesson) } }</>
@@ -76,7 +76,7 @@ pub(crate) fn render_lesson_page(view: &LessonView, ctx: &Context<LessonView>, i
             if let Some(lesson) = &lesson {
                 // The panel contains the terminal.
                 { view.cluster.part(Part::Terminal, || panel(lesson)) }
-                { stage(&view.cluster, on_stage.then(|| back_to_text_button(view, ctx))) }
+                { stage(&view.cluster, on_stage.then(|| back_to_text_button(view, ctx)), challenge::stage_goals(view, lesson).filter(|_| on_stage)) }
             } else {
                 <main class="lesson-panel">
                     { breadcrumb(view) }{ step_bar(view, ctx, None) }
@@ -93,7 +93,7 @@ fn back_to_text_button(view: &LessonView, ctx: &Context<LessonView>) -> Html {
     let (icon_name, label) = match view.learner.step {
         Step::Run => ("list", "Steps"),
         Step::Task if view.learner.moves.is_solved() && view.learner.exam.is_none() => ("check", "Continue"),
-        Step::Task => ("book", "Goals"),
+        Step::Task => ("gear", "Controls"),
         _ => ("book", "Text"),
     };
     html! { <button class="flip" onclick={action_callback(ctx, LearnerAction::TogglePane)}>{ icon(icon_name, 18) }{ label }</button> }
@@ -216,6 +216,7 @@ fn render_lesson_step(view: &LessonView, ctx: &Context<LessonView>, lesson: &Res
                 if ItemKind::from_id(&lesson.id).is_some() { { setup("text less") } }
                 if ItemKind::from_id(&lesson.id) == Some(ItemKind::Design) { { assessment::design_form(view, ctx) } }
                 else { { choices(ctx, lesson, learner) } }
+                if learner.reached > Step::Run { <div role="status">{ feedback::prediction(view, ctx, lesson) }</div> }
                 if learner.reached == Step::Bet && learner.exam.is_none() && case_seed(&lesson.id).is_none() { { confidence_picker(ctx, learner.confidence) } }
                 if ItemKind::from_id(&lesson.id).is_none() && case_seed(&lesson.id).is_none() && !view.cluster.route.embed {
                     <h2>{ "The setup" }</h2>{ setup("recap") }
@@ -223,11 +224,19 @@ fn render_lesson_step(view: &LessonView, ctx: &Context<LessonView>, lesson: &Res
             </>
         },
         Step::Run => render_run_step(view, ctx, lesson),
+        Step::Look if learner.shows_verdict() => html! {
+            <>
+                <h1 class="small" tabindex="-1">{ plain_prose(&lesson.question) }</h1>
+                <div role="status">{ feedback::prediction(view, ctx, lesson) }</div>
+                { tool_outputs(lesson, f64::MAX) }
+                { legend(&view.cluster) }
+            </>
+        },
         Step::Look => html! {
             <>
                 <h1 class="small" tabindex="-1">{ plain_prose(&lesson.look) }</h1>
                 { choices(ctx, lesson, learner) }
-                <div role="status">{ check_feedback(ctx, lesson, learner) }</div>
+                <div role="status">{ feedback::check(view, ctx, lesson) }</div>
                 { tool_outputs(lesson, f64::MAX) }
                 { legend(&view.cluster) }
             </>
@@ -277,27 +286,6 @@ pub(super) fn choice(
             <kbd translate="no">{ letter(position) }</kbd>
             <span><b>{ plain_prose(answer) }</b>if let Some(reason) = reason { <small>{ plain_prose(reason) }</small> }</span>
         </button>
-    }
-}
-
-/// Says whether the answer to the check is right, and where to look if it isn't.
-fn check_feedback(ctx: &Context<LessonView>, lesson: &ResolvedLesson, learner: &Learner) -> Html {
-    let (replay, label) = match lesson.check.step {
-        Some(step) => (LearnerAction::ReplayStep(step), format!("Replay step {}", step + 1)),
-        None => (LearnerAction::ReplayRun, "Replay the run".to_owned()),
-    };
-    match learner
-        .check_answer
-        .and_then(|n| lesson.check.answers.get(n))
-        .filter(|_| !learner.has_ungraded_check(&lesson.id))
-    {
-        None => Html::default(),
-        Some((_, true)) => verdict(true, "That’s right", Html::default()),
-        Some((_, false)) => verdict(
-            false,
-            "Take another look",
-            html! { <button class="link" onclick={action_callback(ctx, replay)}>{ label }</button> },
-        ),
     }
 }
 
@@ -391,13 +379,16 @@ fn footer(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson)
         }
         Step::Run if is_run_finished(lesson, &view.cluster.session) => next(html! { "Continue" }, false),
         Step::Run => next(html! { <>{ "Next step" }<kbd translate="no" aria-hidden="true">{ "→" }</kbd></> }, false),
+        Step::Look if learner.shows_verdict() => next(with_arrow("Next question"), false),
         Step::Look => html! {
             <>
                 { next(with_arrow(if learner.has_ungraded_check(&lesson.id) { "Submit answer" } else { "See why" }), learner.check_answer.is_none()) }
                 <button class="btn big line" onclick={action_callback(ctx, LearnerAction::ReplayRun)}>{ icon("restart", 16) }{ "Replay" }</button>
             </>
         },
-        Step::Task if kind.is_some() => next(with_arrow("Submit my fix"), learner.moves.is_busy()),
+        Step::Task if kind.is_some() => {
+            html! { <>{ next(with_arrow("Submit my fix"), learner.moves.is_busy()) }{ undo_button(view, ctx, "line") }</> }
+        }
         Step::Why if learner.has_challenge(lesson) && ItemKind::from_id(&lesson.id).is_none() => {
             html! { <>{ button(LearnerAction::StartChallenge, with_arrow("Start the challenge"), false) }{ next_link(view, ctx, &lesson.id, false) }</> }
         }
@@ -406,7 +397,8 @@ fn footer(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson)
             html! { <>{ next_link(view, ctx, &lesson.id, true) }{ restart_button("line") }</> }
         }
         Step::Task => {
-            html! { <>{ restart_button(if learner.moves.is_broken() && !learner.moves.is_busy() { "primary" } else { "line" }) }{ next_link(view, ctx, &lesson.id, false) }</> }
+            let class = if learner.moves.is_broken() && !learner.moves.is_busy() { "primary" } else { "line" };
+            html! { <>{ undo_button(view, ctx, class) }{ restart_button("line") }{ next_link(view, ctx, &lesson.id, false) }</> }
         }
     };
     html! {
@@ -415,6 +407,15 @@ fn footer(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson)
             if is_single_pane(view) && !has_inline_picture(view) { <button class="flip" onclick={action_callback(ctx, LearnerAction::TogglePane)}>{ icon("eye", 18) }{ "Cluster" }</button> }
             { tools_button(&view.cluster.shell) }
         </div>
+    }
+}
+
+fn undo_button(view: &LessonView, ctx: &Context<LessonView>, class: &'static str) -> Html {
+    // A button that became `disabled` would lose the focus.
+    let is_off = (!view.learner.moves.can_undo()).then_some("true");
+    html! {
+        <button class={classes!("btn", "big", class)} onclick={action_callback(ctx, LearnerAction::Undo)} aria-disabled={is_off}
+            title="Undo your last move">{ icon("undo", 16) }{ "Undo" }</button>
     }
 }
 

@@ -42,6 +42,7 @@ impl Live {
                 has_reduced_motion: *still,
                 is_blurred: true,
                 is_moving: true,
+                has_position_handles: false,
             };
             draw(
                 Moment {

@@ -250,10 +250,7 @@ impl Maker {
                 }
             }
             MakerAction::Export => {
-                let warning = "This lesson hasn’t passed its check, so it may not work for students. Export it anyway?";
-                if custom_lessons::has_passed(&before) || gloo::dialogs::confirm(warning) {
-                    download::save_bytes(&file_name(&self.draft.get(Field::Title)), before.as_bytes());
-                }
+                download::save_bytes(&file_name(&self.draft.get(Field::Title)), before.as_bytes());
             }
         }
         tab_storage::set(&expected_key(&self.name), self.expected);

@@ -33,7 +33,7 @@ pub(crate) fn maker(view: &MakerView, ctx: &Context<MakerView>) -> Html {
                 { footer(view, ctx) }
             </main>
             if lesson.is_some() {
-                { stage(&view.cluster, None) }
+                { stage(&view.cluster, None, None) }
             } else if is_blocked {
                 <section class="lesson-stage" aria-label="Stage">
                     <div class="notice" role="status"><p>{ "The cluster can’t start until you fix the problem below the form." }</p></div>

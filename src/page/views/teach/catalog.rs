@@ -3,15 +3,18 @@
 use super::controls::{BUTTON, card, checkbox, group, note, paragraph, tab_link};
 use super::managing::{ClassAction, READY_MADE};
 use super::{Field, Msg, Teach};
+use crate::base::Sort;
 use crate::browser::files;
 use crate::browser::icons::icon;
 use crate::store::{custom_lessons, incidents};
-use terrarium_course::{INCIDENTS, lessons, modules};
+use terrarium_course::search::stem;
+use terrarium_course::{INCIDENTS, Path, lessons, modules};
 use terrarium_model::route::{INCIDENT_PREFIX, Route, View};
 use terrarium_model::scenarios::{SCENARIOS, Scenario};
 use yew::prelude::*;
 
 const CUSTOM_SECTION: &str = "Your lessons";
+const CORE_SECTION: &str = "Core lessons";
 
 struct Entry {
     section: String,
@@ -105,7 +108,7 @@ impl Teach {
         // Only the prose counts, because many scripts change a setting that they aren't about.
         text.extend(source.lines().filter(|line| line.starts_with('>') || line.starts_with("#:")));
         text.make_ascii_lowercase();
-        self.search.to_ascii_lowercase().split_whitespace().all(|word| text.contains(word))
+        self.search.to_ascii_lowercase().split_whitespace().all(|word| text.contains(stem(word)))
     }
 
     pub(super) fn catalog(&self) -> Html {
@@ -115,6 +118,13 @@ impl Teach {
         }
         let mut found = entries();
         found.retain(|entry| self.search.is_empty() || self.matches(entry));
+
+        // Many lessons mention a word, so the ones that a first class needs come first.
+        if !self.search.is_empty() {
+            let is_core = |entry: &&mut Entry| Path::Core.lessons().iter().any(|lesson| lesson.id == entry.item);
+            found.iter_mut().filter(is_core).for_each(|entry| entry.section = CORE_SECTION.into());
+            found.order_by_key(|entry| entry.section != CORE_SECTION);
+        }
         let mut sections: Vec<Html> =
             found.chunk_by(|a, b| a.section == b.section).map(|section| self.section(section)).collect();
         if found.is_empty() {

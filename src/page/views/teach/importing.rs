@@ -1,13 +1,20 @@
 //! Takes in what a teacher pastes, drops, or opens: result codes, results files, links, and exported classes.
 
+use super::catalog::heading;
 use super::managing::ClassAction;
 use super::{Msg, Teach};
+use crate::base::syntax::plain_text;
 use crate::browser::{clipboard, dom, files, url};
-use crate::store::classes;
+use crate::store::{classes, custom_lessons};
+use crate::widgets::shell::Shell;
 use gloo::events::{EventListener, EventListenerOptions, EventListenerPhase};
 use gloo::utils::window;
+use std::cell::Cell;
 use terrarium_course::gradebook::{Change, Student};
-use terrarium_course::{CodeError, Submission, find_codes};
+use terrarium_course::{
+    CodeError, Outline, Submission, custom_incident_id, find_codes, incident_title, stable_lesson_id,
+};
+use terrarium_model::route::{INCIDENT_PREFIX, View};
 use terrarium_model::text::count;
 use wasm_bindgen::JsCast;
 use web_sys::FileList;
@@ -18,6 +25,28 @@ const MAX_BYTES: usize = 5_000_000;
 
 /// The most problems that are listed.
 const MAX_LISTED_PROBLEMS: usize = 10;
+
+thread_local! {
+    /// The files that were dropped on another view, until this one has opened.
+    static DROPPED: Cell<Option<FileList>> = const { Cell::new(None) };
+}
+
+/// Returns whether a file looks like one that the Teach page has exported.
+pub(crate) fn is_class_file(name: &str) -> bool {
+    [".class.json", ".csv", ".html", "-scorm.zip"].iter().any(|ending| name.ends_with(ending))
+}
+
+/// Opens the Teach page, and imports these files there.
+pub(crate) fn open_files(files: FileList, shell: &Shell) {
+    DROPPED.set(Some(files));
+    shell.visit(View::Teach);
+}
+
+pub(super) fn import_dropped_files(send: &Callback<Msg>) {
+    if let Some(files) = DROPPED.take() {
+        read_files(Some(files), send);
+    }
+}
 
 /// These listeners run before the app's own, which would treat a text or a file as a script.
 pub(super) fn listeners(send: &Callback<Msg>) -> [EventListener; 4] {
@@ -72,6 +101,12 @@ pub(super) fn read_files(list: Option<FileList>, send: &Callback<Msg>) {
     });
 }
 
+/// Returns where an exported link file leads.
+fn linked_address(name: &str, text: &str) -> Option<String> {
+    let (_, rest) = text.split_once("<a href=\"").filter(|_| name.ends_with(".html"))?;
+    Some(rest.split('"').next()?.replace("&amp;", "&"))
+}
+
 /// Takes the code in a student's link.
 pub(super) fn import_from_url(send: &Callback<Msg>) {
     if let Some(code) = window().location().hash().unwrap_or_default().strip_prefix("#results=") {
@@ -98,6 +133,11 @@ impl Teach {
                 Some(text) if text.contains("\"kafka-terrarium-class\"") || name.ends_with(".class.json") => {
                     self.import(&name, &text)
                 }
+                Some(text) if name.ends_with(".lesson") || name.ends_with(".incident") => self.import_item(&name, &text),
+                Some(text) if linked_address(&name, &text).and_then(|it| self.open_class_link(&it)).is_some() => {}
+                Some(_) if name.ends_with(".zip") => summary.problems.push(format!(
+                    "“{name}” is a package for a learning management system. Import the class’s .class.json file instead."
+                )),
                 Some(text) if name.is_empty() && self.open_class_link(&text).is_some() => {}
                 Some(text) => results.push((name, text)),
                 None if name.is_empty() => summary.problems.push("That text is too large. The limit is 5 MB.".into()),
@@ -129,6 +169,26 @@ impl Teach {
         self.focus = Some(".t-remarks".into());
     }
 
+    /// Adds a lesson or an incident to the open class.
+    fn import_item(&mut self, name: &str, text: &str) {
+        let text = plain_text(text);
+        if Outline::read(&text).is_none() && incident_title(&text).is_none() {
+            return self.shell.show_error(format!("Cannot import {name}: expected a `lesson` or an `incident` line."));
+        }
+
+        let shared_name = match incident_title(&text) {
+            Some(_) => format!("{INCIDENT_PREFIX}{}", custom_incident_id(&text)),
+            None => stable_lesson_id(&text),
+        };
+        let item = custom_lessons::receive_all(vec![text], custom_lessons::Origin::File)(&shared_name);
+        self.pick(&item);
+        let undo = self.send.reform({
+            let item = item.clone();
+            move |()| Msg::Pick(item.clone())
+        });
+        self.shell.notify(format!("Added “{}” to the playlist.", heading(&item).0), "Remove it", undo);
+    }
+
     fn collect(&mut self, file: &str, text: &str, summary: &mut ImportSummary) {
         let ImportSummary { results, changes, problems } = summary;
         let mut add = |student: Student, name: &str, text: &str| {
@@ -137,7 +197,9 @@ impl Teach {
             results.extend((change != Change::Duplicate).then(|| (name.into(), text.into())));
         };
         let codes = find_codes(text);
-        if codes.is_empty() && !file.is_empty() {
+        if codes.is_empty() && file.ends_with(".csv") {
+            problems.push(format!("“{file}” has no result codes. Import the class’s .class.json file instead."));
+        } else if codes.is_empty() && !file.is_empty() {
             match Student::from_file(text) {
                 Ok(student) => add(student, file, text),
                 Err(problem) => problems.push(format!("“{file}” {problem}")),

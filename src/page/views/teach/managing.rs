@@ -3,6 +3,7 @@
 use super::controls::{BUTTON, group, warning};
 use super::exporting::File;
 use super::{Msg, Teach};
+use crate::browser::persistent_storage;
 use crate::store::{classes, custom_lessons, playlist};
 use crate::widgets::dialog::add_form::input_value;
 use std::rc::Rc;
@@ -61,12 +62,16 @@ impl Teach {
             self.file_button("Import"),
             button("Delete", ClassAction::Delete),
         ];
-        parts.push(match classes::is_unstored() {
-            true => warning(
+        parts.push(match () {
+            () if classes::is_unstored() => warning(
                 "This browser can’t store your classes. Export them before you close the page.",
                 Html::default(),
             ),
-            false => super::controls::note("Saved in this browser"),
+            () if persistent_storage::is_granted() == Some(false) && !self.class.is_untouched() => warning(
+                "This browser may delete your classes and lessons to free up space. Keep a copy of this class.",
+                self.button(BUTTON, "Export a backup", Msg::Download(File::Class)),
+            ),
+            () => super::controls::note("Saved in this browser"),
         });
         group("t-card t-classes", &parts)
     }

@@ -159,36 +159,34 @@ fn table(label: &'static str, headings: &[&str], rows: Vec<Vec<Html>>) -> Html {
 
 /// Renders the one sentence that a teacher should read first, and then a row for each lesson.
 fn lesson_table(report: &Report) -> Html {
-    let (mut rows, mut hardest) = (Vec::new(), ("", 1, 1));
-    for lesson in &report.lessons {
-        let Tally { taken, correct: right, solved, certain_but_wrong, top_mistake: (mistake, mistaken) } =
-            report.tally(lesson);
-        if taken == 0 {
-            rows.push(vec![lesson.title.clone().into(), "No results yet".into()]);
-            continue;
-        }
-        if right * hardest.2 < hardest.1 * taken {
-            hardest = (&lesson.title, right, taken);
-        }
+    let bar = |right: usize, taken: usize, [good, bad]: [&str; 2]| {
         let part = |count: usize, class: &'static str, label: &str| {
             html! { if count > 0 { <span {class} style={format!("flex: {count}")}>{ format!("{count} {label}") }</span> } }
         };
-        let solved =
-            if solved == 0 && !lesson.has_challenge { "No challenge".into() } else { format!("{solved} of {taken}") };
-        let mistake = if mistaken > 0 { format!("{mistake} ({mistaken})") } else { mistake };
-        let mut row = Vec::from([lesson.title.clone(), mistake, certain_but_wrong.to_string(), solved].map(Html::from));
-        row.insert(1, group("t-bar", &[part(right, "t-right", "right"), part(taken - right, "t-top", "wrong")]));
-        rows.push(row);
-    }
-    let finding = match hardest {
-        ("", ..) => "Every prediction was right.".into(),
-        (title, right, taken) if right * 2 > taken => {
-            format!("“{title}” was the hardest, but {right} of {taken} still predicted it correctly.")
-        }
-        (title, right, taken) => format!("“{title}” needs another look: {right} of {taken} predicted it correctly."),
+        group("t-bar", &[part(right, "t-right", good), part(taken - right, "t-top", bad)])
     };
-    let headings = ["Lesson", "Predictions", "Top mistake", "Certain but wrong", "Challenge solved"];
-    group("t-lessons", &[paragraph("t-finding", &finding), table("Results by lesson", &headings, rows)])
+    let row = |lesson: &LessonKey| {
+        let Tally { taken, correct, right_checks, solved, certain_but_wrong, top_mistake: (mistake, mistaken) } =
+            report.tally(lesson);
+        if taken == 0 {
+            return vec![lesson.title.clone().into(), "No results yet".into()];
+        }
+
+        let mistake = if mistaken > 0 { format!("{mistake} ({mistaken})") } else { mistake };
+        let mut row = vec![lesson.title.clone().into(), bar(correct, taken, ["right", "wrong"])];
+        row.extend([mistake.into(), certain_but_wrong.to_string().into()]);
+        row.extend(report.is_homework.then(|| bar(right_checks, taken, ["right", "missed"])));
+        row.push(match solved == 0 && !lesson.has_challenge {
+            true => "No challenge".into(),
+            false => bar(solved, taken, ["solved", "unsolved"]),
+        });
+        row
+    };
+
+    let mut headings = vec!["Lesson", "Predictions", "Top mistake", "Certain but wrong"];
+    headings.extend(report.is_homework.then_some("Check").into_iter().chain(["Challenge"]));
+    let table = table("Results by lesson", &headings, report.lessons.iter().map(row).collect());
+    group("t-lessons", &[paragraph("t-finding", &report.finding()), table])
 }
 
 fn student_table(report: &Report) -> Html {

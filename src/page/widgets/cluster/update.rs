@@ -57,7 +57,7 @@ impl Cluster {
     fn needs_detour(&self, action: &Action) -> bool {
         let is_slide = self.session.is_for_lessons() && self.lesson.step != Step::Task;
         let is_scenario = !self.session.is_for_lessons() && self.offers_detour();
-        let is_question = matches!(action, Action::Open(Dialog::WhatIf));
+        let is_question = matches!(action, Action::Open(Dialog::WhatIf) | Action::Tab(Tab::Episodes));
         self.route.present
             && ((is_slide || is_scenario) && action.is_intervention() || self.session.is_for_lessons() && is_question)
     }

@@ -1,7 +1,7 @@
 //! The Sessions dialog: saves, opens, renames, removes, imports, and exports sessions.
 
 use crate::base::format::{count, format_seconds};
-use crate::session::host::persistent_storage;
+use crate::browser::persistent_storage;
 use crate::widgets::cluster::{Action, Cluster, OpenRequest, Sender};
 use crate::widgets::dialog;
 use terrarium_model::link::{Instruction, Notice, SaveStatus, SavedSessionEntry};

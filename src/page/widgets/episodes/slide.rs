@@ -28,8 +28,18 @@ fn zoom(cluster: &Cluster) -> f64 {
 pub(crate) fn toggle(cluster: &Cluster) -> Html {
     let is_open = cluster.route.tab == Tab::Episodes;
     let onclick = cluster.sender.callback(move |_| Action::Tab(if is_open { Tab::Closed } else { Tab::Episodes }));
+
+    // A lesson answers in a detour, which ends at the playhead.
+    let has_episode = match cluster.session.is_for_lessons() {
+        true if !cluster.offers_detour() => false,
+        true => {
+            let (list, now) = (cluster.session.episodes(None), cluster.session.playhead());
+            list.entries.iter().any(|entry| (entry.key.start.0 as f64) < now)
+        }
+        false => cluster.episode_list().open.is_some(),
+    };
     html! {
-        if !cluster.sections().is_empty() && cluster.episode_list().open.is_some() {
+        if has_episode {
             <button class="btn line" {onclick} onmousedown={keep_focus()} aria-pressed={is_open.to_string()}
                 title="Show what happened, and where the time went">{ "Why?" }</button>
         }

@@ -86,8 +86,7 @@ fn choose_caption(cluster: &Cluster) -> Narration {
         };
         if let Some(headline) = headline {
             let latest = cluster.lesson.latest_move.as_ref().filter(|_| cluster.lesson.step == Step::Task);
-            let prompt = || (cluster.lesson.step == Step::Task).then(|| "*Click anything* to change it.".to_owned());
-            let detail = latest.cloned().or_else(prompt).unwrap_or_default();
+            let detail = latest.cloned().unwrap_or_default();
             return Narration { headline, detail, class: "tone-plain", is_live: false };
         }
     }

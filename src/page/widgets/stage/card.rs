@@ -22,8 +22,12 @@ pub(crate) fn card(cluster: &Cluster) -> Html {
     let Some(menu) = &cluster.selection.menu else { return Html::default() };
     let (subject, settings) = (&menu.subject, cluster.session.settings());
     let is_rack = cluster.selection.rack.is_some();
+    let challenge = cluster.session.challenge_controls(0);
     let Some((card, notice, rack)) = cluster.session.with_player(|player| {
         let scene = player.scene();
+        if let Some(controls) = &challenge {
+            return (controls.card_of(subject, scene), None, None);
+        }
         if let Some(rack) = &cluster.selection.rack {
             return (cards::rack_card(rack, scene), None, None);
         }
@@ -44,7 +48,7 @@ pub(crate) fn card(cluster: &Cluster) -> Html {
     let action = |Command { label, line }: &Command| {
         let (class, command) = (classes!("btn", "line", line.starts_with("crash").then_some("bad")), line.clone());
         let onclick = sender.callback(move |_| Action::RunCommand(command.clone()));
-        html! { <button {class} {onclick} title={line.clone()}>{ label }</button> }
+        html! { <button {class} {onclick} title={line.clone()}>{ plain_prose(label) }</button> }
     };
     let onkeydown = sender.batch_callback(|event: KeyboardEvent| {
         // The page's shortcuts ignore the keys in a field.
@@ -111,9 +115,9 @@ fn place(actor: Rect, (width, height): (f64, f64)) -> String {
 }
 
 #[derive(Properties)]
-struct FieldProps {
-    control: Control,
-    adjust: Callback<String>,
+pub(crate) struct FieldProps {
+    pub(crate) control: Control,
+    pub(crate) adjust: Callback<String>,
 }
 
 /// Playback re-renders the card all the time, which must not move a slider that's being dragged.
@@ -124,7 +128,7 @@ impl PartialEq for FieldProps {
 }
 
 #[function_component(Field)]
-fn field(FieldProps { control, adjust }: &FieldProps) -> Html {
+pub(crate) fn field(FieldProps { control, adjust }: &FieldProps) -> Html {
     // The stop that a slider has been dragged to, and the value that it had before.
     let dragged = use_state_eq(|| None::<(usize, String)>);
     let stop = dragged.as_ref().filter(|(_, before)| *before == control.value).map(|(stop, _)| *stop);
@@ -149,11 +153,13 @@ fn field(FieldProps { control, adjust }: &FieldProps) -> Html {
                 </div>
             }
         }
-        ControlStyle::Segments => {
+        ControlStyle::Segments | ControlStyle::Buttons => {
+            let has_state = control.style == ControlStyle::Segments;
             let button = |(index, choice): (usize, &Command)| {
                 let is_current = control.current == Some(index);
                 let onclick = (!is_current).then(|| choose.reform(move |_: MouseEvent| index));
-                html! { <button {onclick} aria-pressed={is_current.to_string()} title={choice.line.clone()}>{ &choice.label }</button> }
+                let pressed = has_state.then(|| is_current.to_string());
+                html! { <button {onclick} aria-pressed={pressed} title={choice.line.clone()}>{ &choice.label }</button> }
             };
             html! {
                 <div class="field">

@@ -6,8 +6,9 @@ use crate::widgets::cluster::Cluster;
 use crate::widgets::cluster::parts::Part;
 use yew::prelude::*;
 
-/// The stage. With `back_button`, the button that leads back to the text, it's alone on the screen.
-pub(crate) fn stage(cluster: &Cluster, back_button: Option<Html>) -> Html {
+/// The stage. With `back_button`, the button that leads back to the text, it's alone on the screen, and
+/// `goals` go below the picture.
+pub(crate) fn stage(cluster: &Cluster, back_button: Option<Html>, goals: Option<Html>) -> Html {
     let is_alone = back_button.is_some();
     let upper = || {
         let caption = caption::current(cluster);
@@ -27,6 +28,7 @@ pub(crate) fn stage(cluster: &Cluster, back_button: Option<Html>) -> Html {
     html! {
         <section class="lesson-stage" role={is_alone.then_some("main")} aria-label="Lesson stage">
             { cluster.part(Part::Stage, upper) }
+            { goals }
             { cluster.part(Part::Bottom, || playbar(cluster, Html::default())) }
         </section>
     }

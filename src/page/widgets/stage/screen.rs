@@ -47,6 +47,7 @@ pub(crate) struct StageOptions {
     /// The start and the end of the episode that's on screen.
     pub(crate) episode: Option<(SimTime, SimTime)>,
     pub(crate) spotlight: Option<Spotlight>,
+    pub(crate) has_position_handles: bool,
     pub(crate) reduced_motion: bool,
 }
 
@@ -73,6 +74,7 @@ impl StageOptions {
             selected: self.selected.clone(),
             episode: self.episode,
             spotlight: self.spotlight.clone(),
+            has_position_handles: self.has_position_handles,
             has_reduced_motion: self.reduced_motion,
             is_blurred: player.playing() && player.hop_ms() < FLICKER_MS,
             is_moving,
@@ -183,7 +185,8 @@ impl Screen {
         }
         let has_new_marks = self.marks.update(&picture.legend, is_moving);
         let old = self.picture();
-        let has_moved = !fixed_actors(&picture).eq(fixed_actors(old));
+        let has_moved =
+            !fixed_actors(&picture).eq(fixed_actors(old)) || picture.position_handles != old.position_handles;
         self.layout_version +=
             u64::from(has_new_marks || has_moved || picture.rows != old.rows || picture.aliases != old.aliases);
         let pixels = ((size.0 * ratio).round() as u32, (size.1 * ratio).round() as u32);

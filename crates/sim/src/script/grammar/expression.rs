@@ -381,10 +381,13 @@ fn query(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<Query, Err
         "pending-faults" => Query::Streams(ExtendedQuery::PendingFaults),
         "refetched" => Query::Streams(ExtendedQuery::Refetched(group(cursor)?)),
         "duplicate-writes" => Query::Streams(ExtendedQuery::DuplicateWrites(argument(cursor, "a topic name")?.0)),
-        "partition-of" => {
+        "unrouted" => Query::Streams(ExtendedQuery::Unrouted(argument(cursor, "a producer name")?.0)),
+        "longest-stall" => Query::Streams(ExtendedQuery::LongestStall(argument(cursor, "a producer or a group")?.0)),
+        function @ ("partition-of" | "key-of") => {
             let topic = argument(cursor, "a topic name")?.0;
             cursor.expect_symbol(",", "and a value after the topic")?;
-            Query::Streams(ExtendedQuery::PartitionOf(topic, argument(cursor, "a record's value")?.0))
+            let query = if function == "key-of" { ExtendedQuery::KeyOf } else { ExtendedQuery::PartitionOf };
+            Query::Streams(query(topic, argument(cursor, "a record's value")?.0))
         }
         other => Query::Streams(ExtendedQuery::Streams(streams_query(cursor, other, at)?)),
     })

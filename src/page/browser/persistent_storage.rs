@@ -3,7 +3,7 @@
 //! Without it, a browser may clear the page's storage when the disk fills up. The page asks only once, when there's
 //! something worth keeping.
 
-use crate::browser::local_storage;
+use super::local_storage;
 use js_sys::{Function, Promise, Reflect};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
@@ -15,7 +15,7 @@ pub(crate) fn is_granted() -> Option<bool> {
     local_storage::get(KEY)
 }
 
-pub(super) fn request_once() {
+pub(crate) fn request_once() {
     if is_granted().is_some() {
         return;
     }
@@ -25,6 +25,9 @@ pub(super) fn request_once() {
         spawn_local(async move {
             if let Ok(granted) = JsFuture::from(promise).await {
                 local_storage::set(KEY, granted.is_truthy());
+
+                // The browser only tells the other tabs about a change to the storage.
+                let _ = web_sys::Event::new("storage").map(|event| gloo::utils::window().dispatch_event(&event));
             }
         });
     }
