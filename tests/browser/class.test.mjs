@@ -254,6 +254,7 @@ test("a teacher prepares two classes, writes a lesson, presents it, and grades t
         ["'=1+1", "2", "5", "2", "1", "0"],
         ["Nothing, it stays in the group", "no", "", "It gets kicked out of the group", "yes", ""],
         ["billing will read it late", "yes", "Certain", "When billing started", "no", "no"],
+        [codes[1]],
       ].flat());
       await paste(page, inClass);
       await button(page, "Each student’s results and confidence").click();

@@ -58,8 +58,11 @@ test("an incident survives a reload, is fixed from a menu, and ends with a revie
     await page.locator(".telling", { hasText: "falling behind" }).waitFor();
     await button(page, "Next step").click();
     await page.locator(".telling", { hasText: "leaves the group" }).waitFor();
+    await button(page, "Your run").click();
+    await page.locator(".telling", { hasText: "Action 1 helped end the cause" }).waitFor();
     await button(page, "Skip to the review").click();
-    await title(page, /^You cleared the alert in [\d:]+ ?\. The best fix/);
+    await title(page, /^You cleared the alert in [\d:]+ ?\. Diagnosis took/);
+    assert.match(await page.locator(".events").innerText(), /The trigger: Each invoice[^]*rollback group \w+\s+The fix/);
     await isAccessible(page);
     await page.reload();
     await page.getByRole("row", { name: /^Doing nothing Still firing/ }).waitFor();
@@ -75,7 +78,7 @@ test("a file's error has its line, and its link opens on a phone", async () => {
   let link;
   await withPage(async (page) => {
     await drop(page, "outage.incident", EXAMPLE.replace("--above 100", "--above lots"));
-    await page.getByRole("alert").getByText(/^Line 16: invalid threshold/).waitFor();
+    await page.getByRole("alert").getByText(/^Line 17: invalid threshold/).waitFor();
     await drop(page, "outage.incident", EXAMPLE.replaceAll("\n", "\r\n"));
     await title(page, "Orders are piling up");
     await useTool(page, "Share");

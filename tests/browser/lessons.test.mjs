@@ -257,7 +257,7 @@ test("the first challenge takes one slider, runs to its verdict, and can be undo
 
 test("dragging a consumer's position makes it seek", () =>
   withPage(async (page) => {
-    const handle = page.getByRole("slider", { name: /^Position of billing/ });
+    const handle = page.getByRole("slider", { name: /^Position of shipping/ });
     const box = await handle.boundingBox();
     await page.mouse.move(box.x + box.width - 4, box.y + box.height / 2);
     await page.mouse.down();
@@ -272,7 +272,7 @@ test("a lesson about a wait ends with its bar, and Try reruns it with another va
   withPage(async (page) => {
     await toExplanation(page);
     await page.getByRole("button", { name: /^Try / }).first().click();
-    await page.locator(".comparison").waitFor({ timeout: 60_000 });
+    await heading(page, /checkout waited [\d.]+ s instead of/).waitFor({ timeout: 60_000 });
   }, { path: "?lesson=6.1", detail: null, reducedMotion: "reduce" }));
 
 test("a challenge is solved on the stage, with a value that no prepared move has", () =>

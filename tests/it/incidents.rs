@@ -4,7 +4,9 @@ use crate::cli::terrarium;
 use kafka_terrarium::session::Session;
 use terrarium_base::Rng;
 use terrarium_course::{INCIDENTS, incident_file};
-use terrarium_model::incident::{AlertState, Attempt, DIFFICULTIES, Postmortem, as_list, placeholder};
+use terrarium_model::incident::{
+    ActionLabel, AlertState, Attempt, DIFFICULTIES, MarkerKind, Postmortem, as_list, placeholder,
+};
 use terrarium_sim::script::Line;
 use terrarium_teach::incident::{Incident, OnCall, check, check_replay};
 
@@ -67,6 +69,25 @@ mod full_tier {
     fn every_incident_passes_on_twenty_seeds() {
         super::assert_check_passes("--all", ["--seeds", "20"]);
     }
+
+    #[test]
+    #[ignore = "full tier"]
+    fn the_postmortem_recognizes_every_listed_fix_and_mistake() {
+        use super::*;
+        let mut problems = Vec::new();
+        for (id, ..) in INCIDENTS {
+            let file = terrarium_model::lesson::substitute_for_seed(incident_file(id).unwrap(), 1);
+            for (before, after) in file.split("\nEND").filter_map(|block| block.split_once(" <<END\n")) {
+                let is_fix = before.lines().last().unwrap().starts_with("fix ");
+                let expected = if is_fix { ActionLabel::Fix } else { ActionLabel::WrongFix };
+                let found = labels(&postmortem_after(incident_file(id).unwrap(), after));
+                if found.is_empty() || found.iter().any(|label| *label != expected) {
+                    problems.push(format!("{id}: {after}: {found:?}"));
+                }
+            }
+        }
+        assert_eq!(problems, [""; 0]);
+    }
 }
 
 #[test]
@@ -75,10 +96,11 @@ fn the_built_in_incidents_are_listed_and_give_nothing_away() {
     assert!(
         list.lines().count() >= 16 && DIFFICULTIES.iter().all(|it| list.matches(&format!("\"{it}\"")).count() >= 4)
     );
-    for (id, _, title) in INCIDENTS {
+    for (id, difficulty, title) in INCIDENTS {
         let file = incident_file(id).unwrap();
         assert!(Incident::parse(file, 1).unwrap().has_standard_cause(), "{id}");
         assert_eq!((file.matches("\nhint ").count(), list.matches(title).count()), (3, 1), "{id}");
+        assert!(file.contains("\ntrigger ") && (*difficulty != "hard" || file.matches("\nclue ").count() >= 2), "{id}");
         assert!(file.matches("\nvary ").count() >= 3 && !title.contains('%'), "{id}");
     }
 }
@@ -90,6 +112,7 @@ fn the_check_rejects_each_false_claim_at_its_line() {
     for (old, new, line, message) in [
         ("--above 100", "--above 900", "alert", "the alert doesn't fire"),
         ("run 90s", "at 300s restart group billing\nrun 90s", "alert", "clears without a fix"),
+        ("trigger ", "pause consumer bill orders-1\ntrigger ", "trigger", "the alert fires without"),
         ("\\d{3}", "\\d{9}", "clue", "isn't visible"),
         ("\"kafka-consumer-groups.sh --describe --group billing\"", "\"status\"", "clue", "only a simulator"),
         ("restart group billing", "restart broker 2", "fix", "doesn't clear the alert"),
@@ -222,7 +245,7 @@ fn the_review_measures_a_fix_against_the_best_one_and_against_waiting() {
         (false, &same.table[2][1..], "Still firing")
     );
     let slower = postmortem_after(example(), "stop broker 1\nrun 1m\nrestart group billing");
-    let notes = [2, 3].map(|n| &slower.timeline[n].note);
+    let notes = [3, 4].map(|n| &slower.timeline[n].note);
     assert!(!notes[0].contains("recovered") && notes[1].contains("recovered"), "{notes:?}");
     assert_eq!(slower.damage, ["To follow up: broker 1 is down and 3 partitions are under-replicated."]);
 }
@@ -241,7 +264,7 @@ fn a_fix_that_does_damage_is_reported_as_that() {
     ] {
         let postmortem = postmortem_after(&file, &format!("{commands}\nrun 20s\nrestart group billing"));
         assert!(postmortem.is_costly && postmortem.headline.contains(phrase), "{}", postmortem.headline);
-        assert!(postmortem.timeline[2].note.contains(phrase), "{:?}", postmortem.timeline);
+        assert!(postmortem.timeline[3].note.contains(phrase), "{:?}", postmortem.timeline);
     }
 }
 
@@ -361,7 +384,7 @@ fn skipping_the_backlog_costs_its_records_even_before_a_consumer_returns() {
             "{}",
             postmortem.headline
         );
-        assert!(postmortem.timeline[3].note.contains(&skipped), "{:?}", postmortem.timeline);
+        assert!(postmortem.timeline[4].note.contains(&skipped), "{:?}", postmortem.timeline);
     }
 }
 
@@ -523,4 +546,74 @@ fn a_new_reset_policy_is_shown_and_has_a_cost() {
     incident.advance(120);
     let headline = incident.postmortem().unwrap().headline;
     assert!(headline.contains("let `tracking` skip deleted records without an error"), "{headline}");
+}
+
+/// Plays commands, each at its second after the alert, and then waits for the alert to clear.
+fn postmortem_of(id: &str, seed: u64, commands: &[(u32, &str)]) -> Postmortem {
+    let commands = commands.iter().map(|(at, line)| (*at, line.to_string())).collect();
+    let attempt = Attempt { seed, commands, elapsed: 400, gave_up: false };
+    OnCall::open(incident_file(id).unwrap(), &attempt).unwrap().postmortem().unwrap()
+}
+
+fn labels(postmortem: &Postmortem) -> Vec<ActionLabel> {
+    postmortem.timeline.iter().filter_map(|marker| marker.label).collect()
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn only_the_action_that_ended_the_cause_gets_credit() {
+    let commands = [
+        (3, "restart group inventory --command-property max.poll.interval.ms=600000"),
+        (63, "scale group inventory 4"),
+        (123, "restart group inventory --command-property session.timeout.ms=30000"),
+        (163, "scale group inventory 2"),
+    ];
+    let postmortem = postmortem_of("9", 4539, &commands);
+    use ActionLabel::*;
+    assert_eq!(labels(&postmortem), [WrongFix, NoEffect, Fix, NoEffect]);
+    assert!(postmortem.headline.contains("Diagnosis took *2:03*"), "{}", postmortem.headline);
+
+    let credited = Vec::from_iter(postmortem.timeline.iter().filter(|it| it.note.contains("fewer")).map(|it| it.label));
+    assert_eq!(credited, [Some(Fix)], "{:#?}", postmortem.timeline);
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn a_setting_that_comes_too_late_is_prevention() {
+    let commands = [
+        (6, "scale group mailing 0"),
+        (12, "kafka-consumer-groups.sh --group mailing --reset-offsets --topic orders:2,3 --to-earliest --execute"),
+        (13, "scale group mailing 2"),
+        (28, "restart group mailing --command-property auto.offset.reset=earliest"),
+    ];
+    let postmortem = postmortem_of("14", 4404, &commands);
+    use ActionLabel::*;
+    assert_eq!(labels(&postmortem), [Fix, Fix, Fix, Prevention]);
+
+    let trigger = postmortem.timeline.iter().find(|it| it.kind == MarkerKind::Trigger).unwrap();
+    assert_eq!((trigger.at, trigger.title.as_str()), (109, "`orders` grows to 4 partitions"));
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn a_wrong_fix_that_works_first_does_not_hide_the_right_one() {
+    let commands =
+        [(5, "restart producer checkout --command-property acks=1"), (20, "start broker 2"), (20, "start broker 1")];
+    use ActionLabel::*;
+    assert_eq!(labels(&postmortem_of("2", 1, &commands)), [WrongFix, Fix, Fix]);
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn the_replay_of_a_run_has_its_commands_and_a_step_for_each() {
+    let mut incident = open(example());
+    run(&mut incident, "restart broker 1\nrun 30s\nscale group billing 2\nrestart group billing\nrun 2m");
+    let script = incident.postmortem().unwrap().own_replay.unwrap();
+
+    let watch = terrarium_watch::history::Watch::start(Session::start(&script, 1).unwrap()).0;
+    assert_eq!((watch.session().stopped(), watch.tour_problems()), (None, &[][..]));
+    let titles = Vec::from_iter(watch.tour().unwrap().steps.iter().map(|step| step.title.clone()));
+    assert_eq!(titles, ["restart broker 1", "scale group billing 2", "restart group billing", "The alert cleared"]);
+    assert!(script.contains("cast shop billing orders"));
+    assert_eq!(open(example()).postmortem().unwrap().own_replay, None);
 }

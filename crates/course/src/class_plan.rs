@@ -31,6 +31,8 @@ pub struct ClassPlan {
     pub results: Vec<(String, String)>,
     /// What homework is graded on. It's kept apart from `items`, so that editing the class doesn't change any points.
     pub assignment: Option<Assignment>,
+    /// Whether its homework link has version 2. An older class keeps the questions that it has already assigned.
+    pub varies_numbers: bool,
 }
 
 /// A playlist as it was assigned.
@@ -73,7 +75,7 @@ impl ClassFile {
 impl ClassPlan {
     /// Creates an empty class, whose ID is the low 30 bits of `random`.
     pub fn new(random: u32) -> Self {
-        Self { id: random & ((1 << 30) - 1), off: vec!["answers".into()], ..Self::default() }
+        Self { id: random & ((1 << 30) - 1), off: vec!["answers".into()], varies_numbers: true, ..Self::default() }
     }
 
     /// Returns the title to display.
@@ -173,7 +175,8 @@ impl ClassPlan {
             ),
         );
         if is_homework {
-            route.rest.insert(0, format!("homework={}", self.id));
+            let version = self.varies_numbers.then(|| "v=2".to_owned());
+            route.rest.splice(0..0, [format!("homework={}", self.id)].into_iter().chain(version));
         }
         if !self.title.trim().is_empty() {
             route.rest.push(format!("title={}", percent_encode(&self.name()).replace("%20", "+")));
@@ -235,7 +238,7 @@ mod tests {
         class.toggle("codes");
         assert_eq!(class.slide(&slide), Some(("Break", "Back at 10")));
         assert_eq!(class.route(false).query(), "?course&playlist=1:6.1&skip=codes&title=Week+1");
-        assert_eq!(class.route(true).query(), "?course&homework=1073741823&playlist=1:6.1&title=Week+1");
+        assert_eq!(class.route(true).query(), "?course&homework=1073741823&v=2&playlist=1:6.1&title=Week+1");
     }
 
     #[test]

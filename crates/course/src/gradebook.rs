@@ -27,7 +27,10 @@ impl Student {
         let Results { learner, name, saved, lessons } =
             Results::read(text.as_bytes()).map_err(ResultsFileError::explanation)?;
         let answers = lessons.into_iter().map(|result| Answer::from((result, None))).collect();
-        Ok(Self { submission: Submission { learner: learner & LEARNER_MASK, name, homework: None, answers }, saved })
+        Ok(Self {
+            submission: Submission { learner: learner & LEARNER_MASK, name, answers, ..Submission::default() },
+            saved,
+        })
     }
 
     pub fn name(&self) -> String {

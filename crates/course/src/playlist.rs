@@ -7,9 +7,10 @@
 //! The number before the colon is the item count, which reveals a truncated link. It's optional, so that people can
 //! type a link. The fragment has the text of the teacher's own lessons.
 
-use crate::result_code::ALPHABET;
+use crate::result_code::{ALPHABET, LEARNER_MASK};
 use crate::{INCIDENTS, incident_id, lesson};
 use terrarium_base::Rng;
+use terrarium_model::lesson::HOMEWORK_SEEDS;
 use terrarium_model::lesson::{SEEDS, lesson_of_link, link_of_lesson};
 use terrarium_model::route::{Route, View};
 use terrarium_model::scenarios::Scenario;
@@ -96,9 +97,12 @@ fn parse_items(list: &str) -> Result<Vec<String>, String> {
     Ok(items)
 }
 
-/// Returns the seed of a student's variant of a lesson in a class's homework.
-pub fn homework_seed(class: u32, learner: u64, lesson: &str) -> u64 {
-    1 + Rng::stream(learner << 32 | u64::from(class), lesson).below(SEEDS)
+/// Returns the seed of a student's variant of a lesson in a class's homework. Older links don't vary any numbers.
+pub fn homework_seed(class: u32, varies_numbers: bool, learner: u64, lesson: &str) -> u64 {
+    // The teacher's page finds the variant from a result code, which has only part of the student's ID.
+    let (first, learner) =
+        if varies_numbers { (*HOMEWORK_SEEDS.start(), learner & LEARNER_MASK) } else { (1, learner) };
+    first + Rng::stream(learner << 32 | u64::from(class), lesson).below(SEEDS)
 }
 
 /// Returns the lesson ID for the low 30 bits of a number.
@@ -281,8 +285,10 @@ mod tests {
 
     #[test]
     fn homework_uses_every_seed_that_was_checked_and_no_other() {
-        let seeds = terrarium_base::SortedSet::from_iter((0..300).map(|learner| homework_seed(7, learner, "6.1")));
-        assert!(seeds.iter().copied().eq(1..=SEEDS));
+        for (varies_numbers, expected) in [(false, 1..=SEEDS), (true, HOMEWORK_SEEDS)] {
+            let seeds = (0..300).map(|learner| homework_seed(7, varies_numbers, learner, "6.1"));
+            assert!(terrarium_base::SortedSet::from_iter(seeds).iter().copied().eq(expected));
+        }
     }
 
     #[test]

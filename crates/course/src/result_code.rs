@@ -14,7 +14,7 @@
 //! valid when the playlist changes.
 //!
 //! Homework has version 2. It adds the class's 30-bit ID after the student's, and four bits after each lesson: the answer
-//! to the Check question (3), and whether it was right.
+//! to the Check question (3), and whether it was right. Version 3 has the same bits, for homework that varies numbers.
 
 use crate::playlist::{custom_lesson_id, custom_lesson_number};
 use crate::results::LessonResult;
@@ -67,6 +67,8 @@ pub struct Submission {
     pub name: String,
     /// The ID of the class whose homework this is.
     pub homework: Option<u32>,
+    /// Whether that homework varies the numbers in its questions.
+    pub varies_numbers: bool,
     pub answers: Vec<Answer>,
 }
 
@@ -89,8 +91,8 @@ fn take_bits(bits: &mut &[u8], count: usize) -> Option<u32> {
     Some(taken.iter().fold(0, |value, bit| value << 1 | u32::from(*bit)))
 }
 
-fn checksum(bits: &[u8], is_homework: bool) -> u32 {
-    (crc32c::crc32c(bits) ^ u32::from(is_homework)) & 0xf_ffff
+fn checksum(bits: &[u8], version: u8) -> u32 {
+    (crc32c::crc32c(bits) ^ u32::from(version - 1)) & 0xf_ffff
 }
 
 /// Returns a lesson's module and number, and how many bits the number has.
@@ -104,7 +106,7 @@ impl ResultCode {
     /// Returns the code.
     pub fn write(&self) -> String {
         let answers = self.lessons.iter().cloned().map(Answer::from).collect();
-        Submission { learner: self.learner, name: self.name.clone(), homework: None, answers }.write()
+        Submission { learner: self.learner, name: self.name.clone(), answers, ..Submission::default() }.write()
     }
 
     /// Parses a version 1 code.
@@ -112,7 +114,7 @@ impl ResultCode {
     /// # Errors
     /// Fails if the code is damaged or from a newer version.
     pub fn read(code: &str) -> Result<Self, CodeError> {
-        if code.as_bytes().get(2) == Some(&b'2') {
+        if matches!(code.as_bytes().get(2), Some(b'2' | b'3')) {
             return Err(CodeError::Newer);
         }
         let Submission { learner, name, answers, .. } = Submission::read(code)?;
@@ -149,9 +151,10 @@ impl Submission {
             push_bits(&mut bits, byte.into(), 8);
         }
         bits.resize(bits.len().next_multiple_of(5), 0);
-        let sum = checksum(&bits, self.homework.is_some());
+        let version = self.homework.map_or(1, |_| if self.varies_numbers { 3 } else { 2 });
+        let sum = checksum(&bits, version);
         push_bits(&mut bits, sum, 20);
-        let (mut code, mut rest) = (if self.homework.is_some() { "KT2" } else { "KT1" }.to_owned(), &bits[..]);
+        let (mut code, mut rest) = (format!("KT{version}"), &bits[..]);
         while let Some(symbol) = take_bits(&mut rest, 5) {
             if code.len() % 5 == 3 {
                 code.push('-');
@@ -168,15 +171,16 @@ impl Submission {
     /// Fails if the code is damaged or from a newer version.
     pub fn read(code: &str) -> Result<Self, CodeError> {
         match code.as_bytes() {
-            [_, _, version @ (b'1' | b'2'), symbols @ ..] if code.len() <= MAX_CODE_LEN => {
-                Self::decode_symbols(symbols, *version == b'2').ok_or(CodeError::Damaged)
+            [_, _, version @ b'1'..=b'3', symbols @ ..] if code.len() <= MAX_CODE_LEN => {
+                Self::decode_symbols(symbols, version - b'0').ok_or(CodeError::Damaged)
             }
-            [_, _, b'3'..=b'9', ..] => Err(CodeError::Newer),
+            [_, _, b'4'..=b'9', ..] => Err(CodeError::Newer),
             _ => Err(CodeError::Damaged),
         }
     }
 
-    fn decode_symbols(symbols: &[u8], is_homework: bool) -> Option<Self> {
+    fn decode_symbols(symbols: &[u8], version: u8) -> Option<Self> {
+        let is_homework = version > 1;
         let mut all_bits = Vec::new();
         for symbol in symbols {
             let symbol = match symbol.to_ascii_uppercase() {
@@ -188,11 +192,11 @@ impl Submission {
             push_bits(&mut all_bits, ALPHABET.iter().position(|it| *it == symbol)? as u32, 5);
         }
         let (mut bits, mut sum) = all_bits.split_at(all_bits.len().checked_sub(20)?);
-        if take_bits(&mut sum, 20)? != checksum(bits, is_homework) {
+        if take_bits(&mut sum, 20)? != checksum(bits, version) {
             return None;
         }
         let mut next = |count| take_bits(&mut bits, count);
-        let mut code = Self { learner: next(30)?.into(), ..Self::default() };
+        let mut code = Self { learner: next(30)?.into(), varies_numbers: version == 3, ..Self::default() };
         if is_homework {
             code.homework = Some(next(30)?);
         }
@@ -293,7 +297,7 @@ mod tests {
             assert_eq!(ResultCode::read(&text).as_ref(), Ok(&code));
             let mut code = Submission::read(&text).unwrap();
             if below(2) == 0 {
-                code.homework = Some(below(1 << 30) as u32);
+                (code.homework, code.varies_numbers) = (Some(below(1 << 30) as u32), below(2) == 0);
                 for answer in &mut code.answers {
                     answer.check = Some((below(8), below(2) == 0)).filter(|it| it.0 < 7);
                 }

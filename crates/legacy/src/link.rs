@@ -9,7 +9,7 @@ use terrarium_base::{EventId, SimDuration, SimTime};
 use terrarium_model::activity::Activity;
 use terrarium_model::compare::{BranchEdit, BranchList, PairRequest, WhatIf};
 use terrarium_model::experiment::{ClusterNumbers, FormCheck};
-use terrarium_model::incident::{Briefing, Console, Postmortem};
+use terrarium_model::incident::{AlertState, Attempt, Briefing, Chart};
 use terrarium_model::inspector::{Dissection, Query, Records};
 use terrarium_model::lesson::{DraftProblem, DraftReport, OptionVariant, ResolvedLesson};
 use terrarium_model::link::{
@@ -459,6 +459,53 @@ pub enum IncidentResponse {
     /// The line with its last word extended, and the words that could complete it.
     Completed(String, Vec<String>),
     Postmortem(Postmortem),
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Console {
+    pub attempt: Attempt,
+    pub state: AlertState,
+    pub status: String,
+    pub has_failing_writes: bool,
+    pub impact: Vec<(String, String, bool)>,
+    pub charts: Vec<Chart>,
+    pub markers: Vec<Marker>,
+    pub terminal: Option<Vec<(String, String)>>,
+    pub is_tool_running: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Marker {
+    pub at: u32,
+    pub kind: MarkerKind,
+    pub title: String,
+    pub note: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum MarkerKind {
+    Deploy,
+    Change,
+    Page,
+    Action(u32),
+    Cleared,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Postmortem {
+    pub cause: String,
+    pub explanation: String,
+    pub replay: String,
+    pub headline: String,
+    pub damage: Vec<String>,
+    pub is_costly: bool,
+    pub chart: Chart,
+    pub table: Vec<Vec<String>>,
+    pub timeline: Vec<Marker>,
+    pub advice: Vec<(String, String, String)>,
+    pub lessons: Vec<String>,
+    pub errors: Vec<String>,
+    pub source: Option<String>,
 }
 
 #[cfg(test)]

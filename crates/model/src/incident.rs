@@ -144,6 +144,28 @@ pub struct Marker {
     pub title: String,
     /// A release note or, in the postmortem, what an action did.
     pub note: String,
+    /// Only an action in the postmortem has one.
+    pub label: Option<ActionLabel>,
+}
+
+/// What an action did about the incident's cause.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ActionLabel {
+    Fix,
+    WrongFix,
+    Prevention,
+    NoEffect,
+}
+
+impl ActionLabel {
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Fix => "The fix",
+            Self::WrongFix => "A wrong fix",
+            Self::Prevention => "Prevention",
+            Self::NoEffect => "No effect on the cause",
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -151,6 +173,8 @@ pub enum MarkerKind {
     Deploy,
     /// Any other change that the team knows about.
     Change,
+    /// What really started the incident. Only the postmortem shows it.
+    Trigger,
     Page,
     /// The player's nth change.
     Action(u32),
@@ -163,6 +187,8 @@ pub struct Postmortem {
     pub explanation: String,
     /// The script of the incident and its best fix, with the steps of the replay.
     pub replay: String,
+    /// The same for the player's own run, if they changed anything.
+    pub own_replay: Option<String>,
     /// Its emphasized parts are between asterisks.
     pub headline: String,
     /// What the player's run lost, gave up, or left broken.

@@ -3,7 +3,7 @@
 use crate::cli::Console;
 use crate::cli::keyboard::{self, InputEvent};
 use std::sync::mpsc::{Receiver, channel};
-use terrarium_model::incident::{AREAS, Attempt, Briefing, Marker, Postmortem};
+use terrarium_model::incident::{AREAS, Attempt, Briefing, Marker, MarkerKind, Postmortem};
 use terrarium_sim::script::{Continuation, Error};
 use terrarium_teach::incident::OnCall;
 
@@ -107,7 +107,14 @@ fn sparkline(path: &str) -> String {
 
 fn format_timeline(markers: &[Marker], briefing: &Briefing) -> String {
     let entry = |marker: &Marker| {
-        format!("{} {}\n         {}", briefing.clock(marker.at), marker.title, marker.note.replace('*', ""))
+        let label = marker.label.map_or(String::new(), |label| format!("{}. ", label.name()));
+        let kind = if marker.kind == MarkerKind::Trigger { "The trigger: " } else { "" };
+        format!(
+            "{} {kind}{}\n         {label}{}",
+            briefing.clock(marker.at),
+            marker.title,
+            marker.note.replace('*', "")
+        )
     };
     markers.iter().map(|it| format!("{}\n", entry(it).trim_end())).collect()
 }

@@ -38,6 +38,11 @@ pub(crate) fn homework(route: &Route) -> Option<u32> {
     route.extra_param("homework")?.parse().ok().filter(|id| *id < 1 << 30)
 }
 
+/// Returns whether a homework link has the version that varies the numbers in its questions.
+pub(crate) fn varies_numbers(route: &Route) -> bool {
+    route.extra_param("v").is_some_and(|version| version == "2")
+}
+
 /// Returns `false` for a student in a playlist, because the slides and the speaker notes have the answers.
 pub(crate) fn can_present(route: &Route) -> bool {
     let is_teacher = || classes::for_route(route).is_some() || tab_storage::get(HAS_PRESENTED_KEY) == Some(true);

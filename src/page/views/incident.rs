@@ -20,6 +20,7 @@ use crate::widgets::shell::{ShellAction, ViewProps};
 use gloo::events::EventListener;
 use gloo::timers::callback::Interval;
 use logs::{Logs, LogsAction};
+use replay::ReplayKind;
 use std::rc::Rc;
 use terminal::{Terminal, TerminalAction};
 use terrarium_model::incident::{AlertState, Attempt, Briefing, Console, Postmortem};
@@ -52,7 +53,7 @@ pub(crate) enum Msg {
     Choose(String),
     Answer(String),
     Step(u32),
-    WatchFix,
+    Watch(ReplayKind),
 }
 
 /// What a phone or a projector shows. A projector has room for only one chart.
@@ -104,7 +105,7 @@ pub(crate) struct IncidentView {
     is_voting: bool,
     area: usize,
     choice: String,
-    is_watching_fix: bool,
+    replay: ReplayKind,
     /// The selector of the element to focus after rendering.
     next_focus: Option<&'static str>,
     dialog_focus: Focus,
@@ -215,9 +216,9 @@ impl Component for IncidentView {
                 self.go_to_step(ctx, REPLAY_STEP);
             }
             Msg::Step(step) => self.go_to_step(ctx, step),
-            Msg::WatchFix => {
+            Msg::Watch(kind) => {
                 self.go_to_step(ctx, REPLAY_STEP);
-                self.is_watching_fix = true;
+                self.replay = kind;
             }
         }
         true
@@ -347,7 +348,7 @@ impl IncidentView {
 
     fn go_to_step(&mut self, ctx: &Ctx, step: u32) {
         self.progress.step = step;
-        self.is_watching_fix = false;
+        self.replay = ReplayKind::Incident;
         self.next_focus = Some(".incident h1");
         self.save(ctx);
     }

@@ -285,7 +285,7 @@ fn the_history_has_the_send_order_above_the_processing_order() {
         .unwrap()
         .replace("value=pie partition=0\n", "value=pie partition=0\npause consumer billing orders-0\n")
         .replace("value=no-pie partition=1\n", "value=no-pie partition=1\nrun 2s\nresume consumer billing orders-0\n");
-    let picture = stops_of(&delayed).iter().find(|stop| stop.name.contains("slip 1")).unwrap().draw(Screen::Laptop);
+    let picture = stops_of(&delayed).iter().find(|stop| stop.name.contains("slip 2")).unwrap().draw(Screen::Laptop);
     assert!(picture.legend.contains(&Mark::OutOfOrder));
     let x_positions =
         |text: &str| Vec::from_iter(picture.labels.iter().filter(|it| it.text == text).map(|it| it.area.x));

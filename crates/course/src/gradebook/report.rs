@@ -2,8 +2,8 @@
 
 use super::{Gradebook, Student};
 use crate::csv::{self, as_text};
-use crate::{Answer, Outline, lesson, retired};
-use terrarium_model::lesson::Confidence;
+use crate::{Answer, Outline, Submission, homework_seed, lesson, retired};
+use terrarium_model::lesson::{Confidence, has_homework_lines, substitute_for_seed};
 
 /// The most lessons in a report. Handmade codes can name thousands.
 const MAX_LESSONS: usize = 150;
@@ -18,6 +18,8 @@ pub struct LessonKey {
     /// The answers to the Check question, in the file's order.
     checks: Vec<String>,
     pub has_challenge: bool,
+    /// The lesson's file, if its numbers vary in homework.
+    varied_source: Option<String>,
 }
 
 impl LessonKey {
@@ -44,7 +46,20 @@ impl LessonKey {
             options,
             checks,
             has_challenge: source.is_none_or(|text| text.contains("\ntask ")),
+            varied_source: source.filter(|text| has_homework_lines(text)).map(Into::into),
         }
+    }
+
+    /// Returns the key with the answers as a student saw them.
+    fn as_seen_in(&self, submission: &Submission) -> Self {
+        let mut key = self.clone();
+        if let Some((class, source)) = submission.homework.zip(self.varied_source.as_ref()) {
+            let seed = homework_seed(class, submission.varies_numbers, submission.learner, &self.id);
+            let text = substitute_for_seed(source, seed);
+            key.options.splice(0..0, Outline::read(&text).map(|it| it.answers).unwrap_or_default());
+            key.checks = Self::new(&self.id, Some(&text)).checks;
+        }
+        key
     }
 
     /// Returns the text of a prediction.
@@ -211,7 +226,7 @@ impl Report {
         add("Right predictions", &count(|it| it.result.held));
         add("Challenges solved", &count(|it| it.result.solved));
         for lesson in &self.lessons {
-            let answer = student.answer(&lesson.id);
+            let (answer, lesson) = (student.answer(&lesson.id), lesson.as_seen_in(&student.submission));
             let mut add = |part: &str, cell: Option<&str>| {
                 add(&format!("{} ({part})", lesson.title), &as_text(cell.unwrap_or_default()))
             };

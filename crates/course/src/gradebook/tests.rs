@@ -10,7 +10,7 @@ fn answer(id: &str, option: usize, is_correct: bool, check: Option<(usize, bool)
 }
 
 fn student(learner: u64, name: &str, homework: Option<u32>, answers: Vec<Answer>) -> Student {
-    Submission { learner, name: name.into(), homework, answers }.into()
+    Submission { learner, name: name.into(), homework, varies_numbers: false, answers }.into()
 }
 
 const CUSTOM_LESSON: &str = "lesson own-000001 \"Busy?\" --minutes 5\noption \"1-3\"\noption \"=Yes\"";
@@ -95,4 +95,22 @@ fn homework_from_one_browser_has_one_row() {
         book.add(student(1, name, Some(7), Vec::new()));
     }
     assert_eq!(Vec::from_iter(book.students.iter().map(Student::name)), ["Sam Lee / Kim"]);
+}
+
+#[test]
+fn the_csv_has_the_numbers_that_a_student_was_asked_about() {
+    let result = crate::LessonResult { id: "6.1".into(), answer: Some(1), held: true, solved: false };
+    let answers = vec![Answer { result, confidence: None, check: Some((0, true)) }];
+    let csv = |varies_numbers| {
+        let submission =
+            Submission { learner: 5, name: "Ada".into(), homework: Some(7), varies_numbers, answers: answers.clone() };
+        let mut gradebook = Gradebook::default();
+        gradebook.students.push(Submission::read(&submission.write()).unwrap().into());
+        gradebook.report(true, vec![LessonKey::new("6.1", crate::lesson_source("6.1"))]).csv(',')
+    };
+    assert!(csv(false).contains("About 9 seconds") && csv(false).contains("3 seconds"), "{}", csv(false));
+
+    let variants = [["About 15 seconds", "11 seconds"], ["About 20 seconds", "12 seconds"]];
+    let expected = variants[(crate::homework_seed(7, true, 5, "6.1") as usize - 1) % 2];
+    assert!(expected.iter().all(|it| csv(true).contains(it)), "{}", csv(true));
 }

@@ -29,6 +29,9 @@ pub use resolved::{
 };
 pub use speaker_notes::Slide;
 pub use syntax::{FORMAT_2_KEYWORDS, LESSON_KEYWORDS, TOUR_KEYWORDS, block_end, read_token, split_commands};
-pub use variables::{Variable, substitute_choices, substitute_for_seed, variables};
+pub use variables::{
+    HOMEWORK_SEEDS, Variable, has_homework_lines, invalid_homework_line, substitute_choices, substitute_for_seed,
+    variables,
+};
 
 pub use troubleshooting::{case_name, case_seed};

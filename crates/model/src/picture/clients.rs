@@ -391,6 +391,10 @@ pub(super) fn draw_database(sketch: &mut Sketch, view: &View, layout: &Layout, a
             sketch.add_readable(&["rows"], &table);
         }
         (row, None) => {
+            if view.details.is_some_and(|it| it.stranded.iter().any(|stranded| stranded == row)) {
+                marks::draw_stranded(sketch, Rect::new(x - 2.0, y - 7.5, list.w - 2.0, 15.0));
+            }
+
             // A row that starts with a record's key gets that key's shape.
             if let Some((key, _)) = row.split_once(", ") {
                 marks::draw_tile(sketch, view.token(Some(&key.into())), (x + 8.0, y), 14.0, true);

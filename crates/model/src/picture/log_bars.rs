@@ -218,7 +218,15 @@ fn draw_records(
                 if view.cast.duplicates && !view.cast.from_outside && replica.tail.iter().any(is_original) {
                     marks::draw_duplicate(sketch, square(at, size + 6.0));
                 }
-                draw_record(sketch, view, cell, at, size, fill_offset > offset as f64 + 0.5);
+                let skip = skipping_group(view, bar, offset);
+                sketch.faded(if skip.is_some() { 0.3 } else { 1.0 }, |sketch| {
+                    draw_record(sketch, view, cell, at, size, fill_offset > offset as f64 + 0.5);
+                });
+                if let Some(group) = skip {
+                    let (before, now) =
+                        (view.baseline(&format!("unprocessed({group})")), skipped_up_to(view, group, offset));
+                    marks::draw_skipped(sketch, at, size, now <= before);
+                }
                 sketch.add_readable(&["record"], &format_args!("{tp}, {offset}"));
                 if let Some(value) = &cell.text {
                     sketch.add_readable(&["partition-of", "key-of"], &format_args!("{}, {value}", tp.topic));
@@ -251,6 +259,18 @@ fn draw_records(
     if view.cast.sequences && view.is_single_partition && view.client_groups.is_empty() && annotations::is_main(bar) {
         draw_sequences(sketch, view, bar);
     }
+}
+
+/// Returns a group on the stage that has skipped a record.
+fn skipping_group<'a>(view: &View<'a>, bar: &LogBar, offset: i64) -> Option<&'a str> {
+    let skipped = view.details.filter(|_| annotations::is_main(bar) && !view.cast.from_outside)?.skipped.iter();
+    let is_shown = |group: &str| view.client_groups.iter().any(|it| it.id.as_deref() == Some(group));
+    skipped.filter(|(_, tp, at)| (tp, *at) == (bar.partition.tp, offset)).map(|it| &*it.0).find(|group| is_shown(group))
+}
+
+/// Counts the records that a group has skipped up to an offset. In a challenge, the first few aren't the learner's.
+fn skipped_up_to(view: &View, group: &str, offset: i64) -> u64 {
+    view.details.into_iter().flat_map(|it| &it.skipped).filter(|it| &*it.0 == group && it.2 <= offset).count() as u64
 }
 
 fn has_same_content(a: &Cell, b: &Cell) -> bool {
@@ -296,13 +316,10 @@ enum LabelForm {
     Offset,
 }
 
-/// A record's offset and its name.
+/// A record's offset and its name. Without the colon, "2 eggs" would read as a quantity.
 pub(super) fn record_label(offset: i64, name: Option<&str>) -> String {
     match name {
-        Some(name) if name.starts_with(|first: char| first.is_ascii_digit() || first == '-') => {
-            format!("{offset}: {name}")
-        }
-        Some(name) => format!("{offset} {name}"),
+        Some(name) => format!("{offset}: {name}"),
         None => offset.to_string(),
     }
 }

@@ -130,6 +130,22 @@ pub(super) fn draw_failed_tile(sketch: &mut Sketch, token: Option<Token>, at: Po
     sketch.stroke(glyph(CROSS, at, size * 0.5), "bad", 2.0);
 }
 
+/// A record that a broker didn't store, whether or not its producer knows.
+pub(super) fn draw_rejected_tile(sketch: &mut Sketch, token: Token, at: Point, size: f64) {
+    sketch.add_to_legend(Mark::Rejected);
+    sketch.fill(rounded(square(at, size), size * 0.24), "bad-soft");
+    sketch.fill(glyph(key_path(token), at, size * 0.24), key_color(token));
+    sketch.stroke(Shape::Circle(at, size * 0.45), "bad", 2.2);
+    sketch.stroke(glyph(SLASH, at, size * 0.31), "bad", 2.2);
+}
+
+/// The frame around a database row that has no record.
+pub(super) fn draw_stranded(sketch: &mut Sketch, area: Rect) {
+    sketch.add_to_legend(Mark::Stranded);
+    sketch.fill(rounded(area, 4.0), "bad-soft");
+    sketch.dash(rounded(area, 4.0), "bad", 1.6, [3.0, 3.0]);
+}
+
 /// The unused offset of a record that retention or compaction removed.
 pub(super) fn draw_removed(sketch: &mut Sketch, at: Point, size: f64) {
     sketch.add_to_legend(Mark::Removed);

@@ -257,7 +257,7 @@ fn position_handle(
     let last = ((bar.first_offset + bar.slots) as i64).min(replica.hw);
 
     let (left, right) = (bar.clamped_x(first as f64), bar.clamped_x(last as f64));
-    let y = bar.body.bottom() + if has_name { 15.0 } else { 0.0 } + row as f64 * 22.0;
+    let y = bar.body.bottom() + if has_name { 15.0 } else { -5.0 } + row as f64 * 22.0;
     (first < last).then(|| PositionHandle {
         consumer: client.name.clone(),
         partition: bar.partition.tp.clone(),

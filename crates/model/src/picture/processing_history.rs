@@ -269,7 +269,11 @@ fn draw_in_order(sketch: &mut Sketch, view: &View, rows: &[Row], left: f64, mut 
         sketch.label(Text::new(subtitle, Rank::Status), (left, y + 7.0), Align::Left);
     }
     for (n, cell) in sent.iter().enumerate().skip(hidden) {
-        marks::draw_handled_tile(sketch, view, Some(cell), at(n, 0), size, true);
+        if view.details.is_some_and(|it| it.rejected.contains(&cell.offset)) {
+            marks::draw_rejected_tile(sketch, view.token(cell.key.as_ref()), at(n, 0), size);
+        } else {
+            marks::draw_handled_tile(sketch, view, Some(cell), at(n, 0), size, true);
+        }
         label(sketch, Some(cell), at(n, 0));
     }
     for (n, (row, record)) in records.iter().enumerate().filter(|(n, _)| column(*n) >= hidden) {

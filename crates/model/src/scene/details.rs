@@ -10,12 +10,18 @@ pub struct StageDetails {
     pub readouts: Vec<Readout>,
     /// The last records that were passed to `send`, in order. Their offsets count the sends.
     pub sent: Vec<Cell>,
+    /// The offsets in `sent` of the records that a broker rejected.
+    pub rejected: Vec<i64>,
+    /// The newest records that a group has skipped, each with the group.
+    pub skipped: Vec<(Arc<str>, TopicPartition, i64)>,
     /// The records that retention or compaction has removed from short logs.
     pub removed: Vec<(TopicPartition, Cell)>,
     /// For the newest records of idempotent producers: the offset, the producer ID, and the sequence number.
     pub sequences: Vec<(TopicPartition, i64, (i64, i32))>,
     /// The last rows of each table: its name, and the row's text values.
     pub rows: Vec<(Arc<str>, String)>,
+    /// The texts of the rows that have no record in Kafka.
+    pub stranded: Vec<String>,
 }
 
 /// A count, a setting, or an error, for the strip below the cluster.

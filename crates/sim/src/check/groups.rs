@@ -12,6 +12,7 @@ use crate::machine::{Assigned, Fact, LogStartMove, PositionFrom, SegmentDeletion
 use crate::storage::Log;
 use std::collections::VecDeque;
 use std::fmt;
+use std::ops::Range;
 use std::sync::Arc;
 
 /// How many generations to remember.
@@ -492,6 +493,18 @@ impl Groups {
             progress.start.map_or(0, |start| progress.count_unprocessed((start, end - 1)))
         };
         self.groups.get(group).map_or(0, |group| group.partitions.iter().map(count).sum())
+    }
+
+    /// Returns those of a partition's offsets that a group has skipped, and hasn't processed since.
+    pub(super) fn skipped_among(&self, group: &str, tp: &TopicPartition, offsets: Range<i64>) -> Vec<i64> {
+        let Some(progress) = self.groups.get(group).and_then(|group| group.partitions.get(tp)) else {
+            return Vec::new();
+        };
+        let is_skipped = |offset: &i64| {
+            let is_in_span = progress.skipped.iter().any(|it| (it.span.0..=it.span.1).contains(offset));
+            is_in_span && progress.count_unprocessed((*offset, *offset)) > 0
+        };
+        offsets.filter(is_skipped).collect()
     }
 
     /// Returns how many records a group has skipped without committing past them yet.

@@ -170,6 +170,16 @@ pub fn skipped_uncommitted(guarantees: &Guarantees, group: &str) -> u64 {
     guarantees.groups.skipped_uncommitted(group)
 }
 
+/// Returns those of a partition's offsets that a group has skipped, and hasn't processed since.
+pub fn skipped_among(
+    guarantees: &Guarantees,
+    group: &str,
+    tp: &TopicPartition,
+    offsets: std::ops::Range<i64>,
+) -> Vec<i64> {
+    guarantees.groups.skipped_among(group, tp, offsets)
+}
+
 impl Guarantees {
     pub(crate) fn missing_records(&self, group: &str) -> u64 {
         self.groups.missing(group)

@@ -3,7 +3,8 @@
 use super::OnCall;
 use super::damage::{Cost, damage};
 use super::file::{Remedy, error_at};
-use super::postmortem::{FIX_TIME_SECS, failing_writes, replay_script, run_best_fix, serious_damage};
+use super::postmortem::{FIX_TIME_SECS, failing_writes, run_best_fix, serious_damage};
+use super::replay::replay_script;
 use super::run::Run;
 use crate::lesson::{Stop, check_stops};
 use crate::script::Error;
@@ -30,6 +31,7 @@ pub fn check(file: &str, seed: u64) -> Result<(), Error> {
     if !(0..page.now).any(|second| page.is_healthy(second)) {
         return Err(error_at(incident.alert.line, "the alert's metric is never healthy before the page"));
     }
+    check_trigger(&page)?;
     check_clues(&player)?;
     player.advance(SLOW_PLAYER_DELAY_SECS.into());
     let mut waiting = player.run.clone();
@@ -46,6 +48,16 @@ pub fn check(file: &str, seed: u64) -> Result<(), Error> {
     check_clues(&player)?;
     check_fix(&player.run)?;
     incident.mistakes.iter().try_for_each(|mistake| check_mistake(mistake, &page, &unfixed, &best))
+}
+
+fn check_trigger(page: &Run) -> Result<(), Error> {
+    let Some(line) = page.incident.trigger_line() else { return Ok(()) };
+    let untriggered = page.with_incident(page.incident.up_to(line).into(), page.now)?;
+    if untriggered.is_healthy(page.now) {
+        Ok(())
+    } else {
+        Err(error_at(line, "the alert fires without the commands below `trigger`: move it above the one that matters"))
+    }
 }
 
 fn check_clues(player: &OnCall) -> Result<(), Error> {

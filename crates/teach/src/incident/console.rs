@@ -23,11 +23,17 @@ const MAX_CLIENTS: usize = 60;
 /// A change that the player made.
 #[derive(Clone)]
 pub(super) struct Action {
-    pub(super) command: String,
+    pub(super) typed: TypedLine,
     /// The history just before it.
     pub(super) before: Run,
     /// The index of its entry in the terminal.
     entry: usize,
+}
+
+impl Action {
+    pub(super) fn command(&self) -> &str {
+        self.typed.source.lines().next().unwrap_or_default()
+    }
 }
 
 #[derive(Clone)]
@@ -152,7 +158,7 @@ impl OnCall {
                     note.unwrap_or_default() + &tools::config_changes(before.world(), self.run.world())
                 ),
             );
-            self.actions.push(Action { command: text.lines().next().unwrap_or_default().into(), before, entry });
+            self.actions.push(Action { typed, before, entry });
         }
         match reply {
             Reply::Said(result) => self.finish(entry, &result),
@@ -204,13 +210,14 @@ impl OnCall {
 
     pub(super) fn markers(&self) -> Vec<Marker> {
         let run = &self.run;
-        let new_marker = |at, kind, title: &str| Marker { at, kind, title: title.into(), note: String::new() };
+        let new_marker =
+            |at, kind, title: &str| Marker { at, kind, title: title.into(), note: String::new(), label: None };
         let scripted =
             run.incident.markers.iter().map(|(line, it)| Marker { at: run.time_of_line(*line), ..it.clone() });
         let mut markers: Vec<Marker> = scripted.collect();
         markers.push(new_marker(run.paged_at, MarkerKind::Page, "You were paged"));
         markers.extend(
-            self.actions.iter().zip(1..).map(|(it, n)| new_marker(it.before.now, MarkerKind::Action(n), &it.command)),
+            self.actions.iter().zip(1..).map(|(it, n)| new_marker(it.before.now, MarkerKind::Action(n), it.command())),
         );
         markers.extend(run.cleared_at.map(|at| new_marker(at, MarkerKind::Cleared, "The alert cleared")));
         markers
@@ -248,7 +255,7 @@ impl OnCall {
             has_failing_writes: self.run.failing_producers().next().is_some(),
             impact: impact.collect(),
             charts: charts.collect(),
-            markers: self.markers(),
+            markers: self.markers().into_iter().filter(|it| it.kind != MarkerKind::Trigger).collect(),
             is_tool_running: self.is_waiting(),
             terminal: std::mem::take(&mut self.has_new_output).then(|| self.terminal.clone()),
         }

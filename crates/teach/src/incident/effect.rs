@@ -12,7 +12,7 @@ use terrarium_model::text::{capitalize, count};
 pub(super) const MIN_COMPARISON_SECS: u32 = 15;
 
 /// How long a slow fix gets to show its effect. A per-minute metric needs more than a minute.
-const LOOKAHEAD_SECS: u32 = 90;
+pub(super) const LOOKAHEAD_SECS: u32 = 90;
 
 /// Random traffic can move a recovery by this many seconds.
 const ROUTINE_SHIFT_SECS: u64 = 5;
@@ -21,27 +21,35 @@ const ROUTINE_SHIFT_SECS: u64 = 5;
 pub(super) struct Effect<'a> {
     start: u32,
     with: &'a Run,
-    without: &'a Run,
+    without: Run,
     /// How `with` and `without` continue if the player does nothing more.
     pub(super) futures: [Run; 2],
 }
 
 impl<'a> Effect<'a> {
-    pub(super) fn new(start: u32, with: &'a Run, without: &'a Run) -> Self {
+    pub(super) fn new(start: u32, with: &'a Run, without: Run) -> Self {
         let future = look_ahead(with, with.now + LOOKAHEAD_SECS);
         // A change gets no credit for a recovery that was about to happen anyway.
         let limit = recovered_at(&future).map_or(with.now, |at| at + LOOKAHEAD_SECS);
-        Self { start, with, without, futures: [future, look_ahead(without, limit)] }
+        Self { start, with, futures: [future, look_ahead(&without, limit)], without }
     }
 
-    pub(super) fn describe(&self) -> Vec<String> {
+    /// A change that didn't end the cause only gets better totals by luck, so it gets no credit for them.
+    pub(super) fn describe(&self, ends_cause: bool) -> Vec<String> {
         if self.with.now - self.start < MIN_COMPARISON_SECS {
             return vec!["There was too little time to measure the effect on the alert.".into()];
         }
         let mut alert = vec![self.recovery()];
         alert.extend(self.exits());
         alert.push(self.readings());
-        let impact = self.with.incident.impact.iter().filter_map(|index| self.impact(*index)).collect();
+
+        // A fix keeps paying off after the player's next action.
+        let with = if ends_cause && self.futures[0].cleared_at.is_some() { &self.futures[0] } else { self.with };
+        let mut without = self.without.clone();
+        without.advance_to(with.now);
+        let impact = |index: &usize| self.impact(*index, with, &without, ends_cause);
+        let impact = with.incident.impact.iter().filter_map(impact).collect();
+
         // If the alert would have cleared anyway, what the change did for customers matters most.
         if self.futures[1].cleared_at.is_some() { [impact, alert] } else { [alert, impact] }.concat()
     }
@@ -66,7 +74,7 @@ impl<'a> Effect<'a> {
             (None, Some(_)) => format!("{firing} *It would have cleared* without the change."),
             (None, None) => {
                 let healthy = |run: &Run| (start + 1..=end).filter(|second| run.is_healthy(*second)).count() as u64;
-                let (actual, baseline) = (healthy(self.with), healthy(self.without));
+                let (actual, baseline) = (healthy(self.with), healthy(&self.without));
                 if actual > baseline && differs(actual, baseline) {
                     let outcome = if self.with.is_healthy(end) { "wouldn't have lasted" } else { "didn't last" };
                     format!("The metric was healthy for {}, but *that {outcome}*.", seconds(actual))
@@ -113,8 +121,7 @@ impl<'a> Effect<'a> {
         text
     }
 
-    fn impact(&self, index: usize) -> Option<String> {
-        let (with, without) = (self.with, self.without);
+    fn impact(&self, index: usize, with: &Run, without: &Run, gets_credit: bool) -> Option<String> {
         let (metric, other) = (&with.metrics[index], &without.metrics[index]);
         let (mut actual, baseline) = (metric.value(with.now)?, other.value(with.now)?);
         let initial = metric.value(self.start).unwrap_or(0);
@@ -127,15 +134,17 @@ impl<'a> Effect<'a> {
         // A change that only hides failures gets no credit if a different run happens to have fewer.
         let hides_failures =
             with.unstored.total() > without.unstored.total() && with.failing_producers().next().is_some();
-        (is_significant(actual, baseline, initial) && (actual > baseline || !hides_failures)).then(|| {
-            let word = if actual > baseline { "more" } else { "fewer" };
-            format!("{}: *{} {word}*.", capitalize(&metric.label), metric.unit.format(actual.abs_diff(baseline)))
-        })
+        (is_significant(actual, baseline, initial) && (actual > baseline || gets_credit && !hides_failures)).then(
+            || {
+                let word = if actual > baseline { "more" } else { "fewer" };
+                format!("{}: *{} {word}*.", capitalize(&metric.label), metric.unit.format(actual.abs_diff(baseline)))
+            },
+        )
     }
 }
 
 /// Continues a history until its alert clears, or its metric is unhealthy at or after `limit`.
-fn look_ahead(run: &Run, limit: u32) -> Run {
+pub(super) fn look_ahead(run: &Run, limit: u32) -> Run {
     let mut future = run.clone();
     while future.cleared_at.is_none() && (future.now < limit || future.is_healthy(future.now)) {
         future.tick();
@@ -144,7 +153,7 @@ fn look_ahead(run: &Run, limit: u32) -> Run {
 }
 
 /// Returns the first second of the recovery that cleared the alert.
-fn recovered_at(run: &Run) -> Option<u32> {
+pub(super) fn recovered_at(run: &Run) -> Option<u32> {
     Some(run.cleared_at? - run.incident.alert.hold_secs)
 }
 

@@ -14,13 +14,14 @@ use terrarium_model::lesson::{TOUR_KEYWORDS, split_commands, substitute_for_seed
 use terrarium_watch::text::predicate_at;
 use terrarium_watch::tour::{Plan, SCRIPT_PREFIX};
 
-const KEYWORDS: [&str; 14] = [
+const KEYWORDS: [&str; 15] = [
     "incident",
     "alert",
     "chart",
     "impact",
     "deploy",
     "change",
+    "trigger",
     "every",
     "destroyed",
     "hint",
@@ -32,7 +33,7 @@ const KEYWORDS: [&str; 14] = [
 ];
 
 /// The fewest and the most lines of each kind.
-const LINE_COUNT_LIMITS: [(&str, usize, usize); 11] = [
+const LINE_COUNT_LIMITS: [(&str, usize, usize); 12] = [
     ("incident", 1, 1),
     ("alert", 1, 1),
     ("chart", 1, 5),
@@ -44,6 +45,7 @@ const LINE_COUNT_LIMITS: [(&str, usize, usize); 11] = [
     ("mistake", 1, 5),
     ("step", 1, 5),
     ("every", 0, 10),
+    ("trigger", 0, 1),
 ];
 
 const MAX_VALUE_LEN: usize = 200;
@@ -140,6 +142,18 @@ impl Incident {
             parser.parse_line(line, number, &mut lines)?;
         }
         parser.finish()
+    }
+
+    pub(super) fn trigger_line(&self) -> Option<u32> {
+        self.markers.iter().find(|(_, marker)| marker.kind == MarkerKind::Trigger).map(|(line, _)| *line)
+    }
+
+    /// Returns the incident without the commands and recurring faults that follow a line.
+    pub(super) fn up_to(&self, line: u32) -> Self {
+        let mut incident = self.clone();
+        incident.script = self.script.split_inclusive('\n').take(line as usize).collect();
+        incident.recurring.retain(|fault| fault.line < line);
+        incident
     }
 
     /// Whether the cause is in the list that every incident offers.
@@ -239,11 +253,14 @@ impl<'a> IncidentParser<'a> {
                 incident.impact.push(incident.metrics.len());
                 incident.metrics.push(Metric::parse(&label, &text, at)?);
             }
-            "deploy" | "change" => {
-                let kind = if keyword == "deploy" { MarkerKind::Deploy } else { MarkerKind::Change };
-                incident
-                    .markers
-                    .push((line, Marker { at: 0, kind, title: words.text("a title")?.0, note: String::new() }));
+            "deploy" | "change" | "trigger" => {
+                let kind = match keyword {
+                    "deploy" => MarkerKind::Deploy,
+                    "change" => MarkerKind::Change,
+                    _ => MarkerKind::Trigger,
+                };
+                let title = words.text("a title")?.0;
+                incident.markers.push((line, Marker { at: 0, kind, title, note: String::new(), label: None }));
             }
             "every" => incident.recurring.push(parse_recurring(words)?),
             "destroyed" => incident.destroyed.push((words.text("a node")?.0, words.text("a reason")?.0)),

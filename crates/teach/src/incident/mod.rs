@@ -10,11 +10,14 @@ mod console;
 mod damage;
 mod effect;
 mod file;
+mod labels;
 mod menus;
 mod metric;
 mod orchestrator;
 mod postmortem;
+mod replay;
 mod run;
+mod timeline;
 mod tools;
 mod unstored;
 

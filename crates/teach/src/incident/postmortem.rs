@@ -1,16 +1,17 @@
-//! Compares a player's run with the best fix, with doing nothing, and with runs that leave out one action.
+//! Compares a player's run with the best fix, and with doing nothing.
 
 use super::OnCall;
 use super::chart::chart;
 use super::damage::{Cost, Damage, damage, duplicates, list_names, remaining_problems};
-use super::effect::{Effect, MIN_COMPARISON_SECS, is_significant};
+use super::effect::is_significant;
+use super::replay::replay_script;
 use super::run::Run;
+use super::timeline::Timeline;
 use crate::base::format::{format_stopwatch, plural, serial_list};
 use crate::base::reports::Unit;
-use crate::script::{Error, Statement};
-use crate::session::SessionExt;
+use crate::script::Error;
 use crate::sim::deployments;
-use terrarium_model::incident::{Marker, MarkerKind, Postmortem, format_reading};
+use terrarium_model::incident::{Postmortem, format_reading};
 use terrarium_model::text::capitalize;
 
 /// The seconds within which the best fix has to clear the alert.
@@ -28,21 +29,6 @@ pub(super) fn run_best_fix(run: &Run) -> Result<Run, Error> {
     fixed.apply(&run.incident.fix)?;
     fixed.advance_until_cleared(run.now + FIX_TIME_SECS);
     Ok(fixed)
-}
-
-/// Returns a script that repeats a history, with every command that isn't in the incident's script scheduled by `at`.
-pub(super) fn replay_script(run: &Run) -> String {
-    let is_setup = |kind: &Statement| matches!(kind, Statement::SetUp { .. });
-    let first =
-        run.session.parsed_script().lines.iter().find(|line| !is_setup(&line.kind)).map_or(1, |line| line.at.line);
-    let mut script = format!("> # {}\n", run.incident.title);
-    for (line, number) in run.incident.script.lines().zip(1..) {
-        for typed in run.session.log().iter().filter(|it| number == first && it.refused.is_none()) {
-            script += &format!("at {}s {}\n", typed.at.0 / 1_000_000, typed.line);
-        }
-        script.extend([line, "\n"]);
-    }
-    script + &format!("run {}s\n", run.now - run.paged_at + 1)
 }
 
 /// Returns the damage that matters even if the alert clears. Any restart can cause a few duplicates.
@@ -93,7 +79,7 @@ fn overlap_note(runs: &[&Run], end: u32) -> Option<String> {
     runs.iter().any(has_both).then_some(note)
 }
 
-fn describe_damage(damages: &[Damage]) -> String {
+pub(super) fn describe_damage(damages: &[Damage]) -> String {
     serial_list(damages.iter().map(|(_, phrase)| phrase), "and")
 }
 
@@ -118,8 +104,8 @@ impl OnCall {
         let (mut caused, unavoidable) =
             (damage(self.at_page.world(), run.world()), serious_damage(&self.at_page, &best));
         let new_duplicates = |run: &Run| duplicates(run.world()).saturating_sub(duplicates(self.at_page.world()));
-        let is_routine = new_duplicates(run) <= 2 * new_duplicates(&equally_late) + ROUTINE_DUPLICATES;
-        caused.retain(|(cost, _)| *cost != Cost::Duplicates || !is_routine);
+        let is_routine = |run: &Run| new_duplicates(run) <= 2 * new_duplicates(&equally_late) + ROUTINE_DUPLICATES;
+        caused.retain(|(cost, _)| *cost != Cost::Duplicates || !is_routine(run));
         let mut avoidable = damage(equally_late.world(), run.world());
         let (mut always_avoidable, crashing) = (failing_writes(run), run.crashing_consumers());
         if run.cleared_at.is_some() && !crashing.is_empty() && best.crashing_consumers().is_empty() {
@@ -134,18 +120,26 @@ impl OnCall {
         }
         notes.extend(remaining_problems(run.world(), &crashing));
         notes.extend(overlap_note(&[&player, &best, &unfixed], end));
-        let runs = [("You", &player), ("Best fix", &best), ("Doing nothing", &unfixed)];
+
+        let has_side_effects = |run: &Run| {
+            let leaves_crash_loop = || !run.crashing_consumers().is_empty() && best.crashing_consumers().is_empty();
+            !is_routine(run) || !failing_writes(run).is_empty() || leaves_crash_loop()
+        };
+        let Timeline { markers, labels, cure_start } = self.timeline(&caused, &has_side_effects);
+
+        let runs = [("You", &player), ("Best fix, right away", &best), ("Doing nothing", &unfixed)];
         let lines = runs.map(|(label, run)| (label, run.alert_metric()));
         Ok(Postmortem {
             cause: incident.cause.clone(),
             explanation: incident.explanation.clone(),
             replay,
-            headline: headline(run, &best, &caused),
+            own_replay: self.own_replay(&labels),
+            headline: headline(run, &best, &caused, cure_start),
             damage: notes,
             is_costly: caused.iter().any(|(cost, _)| avoidable.iter().any(|it| it.0 == *cost)),
             chart: chart(&incident.charts[0].0, &lines, end, Some(incident.alert.threshold)),
             table: self.table(&runs, end),
-            timeline: self.timeline(&caused),
+            timeline: markers,
             advice: advice(run),
             lessons: incident.lessons.clone(),
             errors: incident.errors.clone(),
@@ -165,49 +159,10 @@ impl OnCall {
         };
         std::iter::once(headings).chain(runs.iter().map(row)).collect()
     }
-
-    /// Describes each action. `lasting` is the damage at the end of the run.
-    fn timeline(&self, lasting: &[Damage]) -> Vec<Marker> {
-        let (mut timeline, mut first, mut reported) = (self.markers(), 0, Vec::new());
-        for marker in &mut timeline {
-            let MarkerKind::Action(number) = marker.kind else { continue };
-            let (index, next) = (number as usize - 1, self.actions.get(number as usize));
-            let with_action = next.map_or(&self.run, |next| &next.before);
-            let is_last = next.is_none() || with_action.now - marker.at >= MIN_COMPARISON_SECS;
-            let before = &self.actions[if is_last { first } else { index }].before;
-            let mut without_action = before.clone();
-            without_action.advance_to(with_action.now);
-            let mut harm = serious_damage(&without_action, with_action);
-            let effect = is_last.then(|| Effect::new(before.now, with_action, &without_action));
-            if let Some(effect) = &effect {
-                // The action that cleared the alert this way isn't always the last one.
-                let [failing, failing_anyway] = effect.futures.each_ref().map(failing_writes);
-                harm.extend(failing.into_iter().filter(|it| !failing_anyway.contains(it)));
-            }
-            // Stopping an application for a while is part of many fixes, and shows in the customer impact.
-            harm.retain(|it| (it.0 != Cost::Stopped || lasting.contains(it)) && !reported.contains(it));
-            let mut sentences = Vec::new();
-            if is_last && index > first {
-                sentences.push(format!(
-                    "Actions {} {} {number} are measured together.",
-                    first + 1,
-                    if index == first + 1 { "and" } else { "to" }
-                ));
-            }
-            sentences.extend((!harm.is_empty()).then(|| format!("*Cost:* you {}.", describe_damage(&harm))));
-            reported.extend(harm);
-            if let Some(effect) = effect {
-                sentences.extend(effect.describe());
-                first = index + 1;
-                reported.clear();
-            }
-            marker.note = sentences.join(" ");
-        }
-        timeline
-    }
 }
 
-fn headline(run: &Run, best: &Run, caused: &[Damage]) -> String {
+/// `cure_start` is when the player began what cleared the alert.
+fn headline(run: &Run, best: &Run, caused: &[Damage], cure_start: Option<u32>) -> String {
     let time = |run: &Run| run.cleared_at.map(|at| format_stopwatch(at - run.paged_at));
     let player_result = match (time(run), caused) {
         (Some(time), []) => format!("You cleared the alert in *{time}*."),
@@ -215,8 +170,13 @@ fn headline(run: &Run, best: &Run, caused: &[Damage]) -> String {
         (None, []) => "The alert *hadn't cleared* when you stopped.".into(),
         (None, _) => format!("The alert *hadn't cleared* when you stopped, and you {}.", describe_damage(caused)),
     };
+
+    let phases = cure_start.zip(run.cleared_at).map_or(String::new(), |(start, end)| {
+        let [diagnosis, recovery] = [start - run.paged_at, end - start].map(format_stopwatch);
+        format!(" Diagnosis took *{diagnosis}*, and recovery took *{recovery}*.")
+    });
     match time(best) {
-        Some(time) => format!("{player_result} The best fix takes *{time}*."),
+        Some(time) => format!("{player_result}{phases} With the best fix, recovery takes {time}."),
         None => format!("{player_result} The best fix doesn't clear it, which is a mistake in this incident's file."),
     }
 }

@@ -51,12 +51,11 @@ pub(super) fn sim_time(second: u32) -> SimTime {
 }
 
 impl Run {
-    /// Runs the incident's script, up to the page.
-    pub(super) fn start(incident: Incident) -> Result<Self, Error> {
+    fn new(incident: Arc<Incident>) -> Result<Self, Error> {
         let mut run = Self {
             session: Session::start(&incident.script, incident.seed)?,
             metrics: incident.metrics.clone(),
-            incident: Arc::new(incident),
+            incident,
             now: 0,
             line_by_second: vec![0],
             paged_at: u32::MAX,
@@ -66,6 +65,12 @@ impl Run {
             unstored: Unstored::default(),
         };
         run.sample();
+        Ok(run)
+    }
+
+    /// Runs the incident's script, up to the page.
+    pub(super) fn start(incident: Incident) -> Result<Self, Error> {
+        let mut run = Self::new(Arc::new(incident))?;
         while !run.session.lines_are_over() {
             run.tick();
             let latest = run.session.next_line().checked_sub(1).and_then(|n| run.session.parsed_script().lines.get(n));
@@ -80,13 +85,36 @@ impl Run {
         run.check_setup().map(|()| run)
     }
 
+    /// Returns this history as it was at a second before the page.
+    pub(super) fn rewound(&self, second: u32) -> Self {
+        self.with_incident(self.incident.clone(), second).expect("the script has run before")
+    }
+
+    /// Runs an edited incident up to a second, with this history's times for the page and the recurring faults.
+    pub(super) fn with_incident(&self, incident: Arc<Incident>, second: u32) -> Result<Self, Error> {
+        let line_by_second = self.line_by_second.clone();
+        let mut run = Self { line_by_second, paged_at: self.paged_at, ..Self::new(incident)? };
+        run.advance_to(second);
+        Ok(run)
+    }
+
+    pub(super) fn trigger_at(&self) -> Option<u32> {
+        self.incident.trigger_line().map(|line| self.time_of_line(line))
+    }
+
+    /// Returns the first problem with one of the script's own commands.
+    pub(super) fn script_error(&self) -> Option<Error> {
+        let mut outputs = self.session.outputs().iter().filter(|it| it.origin == Origin::Script);
+        self.session.stopped().cloned().or_else(|| {
+            outputs.find_map(|output| match &output.said {
+                CommandResult::Failed(reason) => Some(Error::new(output.at, reason.clone())),
+                _ => None,
+            })
+        })
+    }
+
     fn check_setup(&self) -> Result<(), Error> {
-        self.session.stopped().cloned().map_or(Ok(()), Err)?;
-        for output in self.session.outputs().iter().filter(|it| it.origin == Origin::Script) {
-            if let CommandResult::Failed(reason) = &output.said {
-                return Err(Error::new(output.at, reason.clone()));
-            }
-        }
+        self.script_error().map_or(Ok(()), Err)?;
         if let Some(metric) = self.metrics.iter().find(|it| (0..=self.now).all(|second| it.value(second).is_none())) {
             return Err(Error::new(metric.at, "this metric has no data before the alert: check its names"));
         }

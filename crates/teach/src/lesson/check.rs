@@ -17,7 +17,7 @@ use super::stops::Stop;
 use crate::base::nearest;
 use crate::script::{Error, Position};
 use crate::session::Session;
-use terrarium_model::lesson::{Draft, LessonFinding};
+use terrarium_model::lesson::{Draft, HOMEWORK_SEEDS, LessonFinding, has_homework_lines, invalid_homework_line};
 use terrarium_model::terms::check_name;
 use terrarium_watch::text::{Text, shortest_form};
 use terrarium_watch::tour::Recording;
@@ -88,9 +88,16 @@ impl LessonCheck {
     pub fn without_pictures(text: &str, seeds: u64) -> Self {
         let draft = Draft::read(text);
         let missing = draft.missing().into_iter().map(|(field, message)| Error::new(draft.place_of(field), message));
-        let named = (1..=FEW_SEEDS).filter_map(|seed| Lesson::named(text, seed).ok());
+        let homework = invalid_homework_line(text).map(|line| {
+            let message =
+                "invalid `homework` line: expected some quoted text from the line above, and its replacements";
+            Error::new(Position { line, column: 1 }, message)
+        });
+        let seeds_to_read = (1..=FEW_SEEDS).chain(HOMEWORK_SEEDS.filter(|_| has_homework_lines(text)));
+        let named = seeds_to_read.filter_map(|seed| Lesson::named(text, seed).ok());
         let text_errors = named.map(|lesson| lesson.check_text()).find(|errors| !errors.is_empty()).unwrap_or_default();
-        let found = missing.chain(text_errors).map(|error| LessonFinding { error, seed: None }).collect();
+        let found =
+            missing.chain(homework).chain(text_errors).map(|error| LessonFinding { error, seed: None }).collect();
         Self {
             text: text.to_owned(),
             seeds: seeds.max(1),
@@ -106,7 +113,14 @@ impl LessonCheck {
     /// Checks the next seed. Returns `true` if there are more to check.
     pub fn check_next_seed(&mut self) -> bool {
         self.done += 1;
-        let seed = self.done;
+        let homework_seed = HOMEWORK_SEEDS.filter(|_| has_homework_lines(&self.text)).nth(self.done as usize - 1);
+
+        // Stop at the first failing seed, because the others would repeat its errors.
+        std::iter::once(self.done).chain(homework_seed).all(|seed| self.check_seed(seed)) && self.done < self.seeds
+    }
+
+    /// Returns whether the lesson passes on a seed.
+    fn check_seed(&mut self, seed: u64) -> bool {
         // Use this seed's names, as the page does.
         let named = Lesson::named(&self.text, seed);
         let errors = named.as_ref().map_or_else(|error| vec![error.clone()], |named| named.check_run(seed, self));
@@ -118,10 +132,9 @@ impl LessonCheck {
             let with_seed = |error: Error| Error { message: format!("{} (seed {seed})", error.message), ..error };
             self.warnings.extend((self.stop_check)(&named, seed).into_iter().map(with_seed));
         }
-        // Stop at the first failing seed, because the others would repeat its errors.
-        let is_over = !errors.is_empty() || seed >= self.seeds;
+        let passes = errors.is_empty();
         self.found.extend(errors.into_iter().map(|error| LessonFinding { error, seed: Some(seed) }));
-        !is_over
+        passes
     }
 }
 

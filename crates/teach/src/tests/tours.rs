@@ -132,11 +132,11 @@ const CLAIMS: [(&str, &Claims); 6] = [
     (
         "6.1",
         &[
+            ("hw(orders-0) = 3 and leo(orders-0, 2) = 3 and leo(orders-0, 3) = 3 and state(broker 1) = running", None),
             ("state(broker 1) = crashed and leader(orders-0) = 1", None),
             ("acked(checkout) = 3 and leader(orders-0) = 1", Some(Signal::Leaders)),
             ("leader(orders-0) = 1 and acked(checkout) = 3", None),
             ("leader(orders-0) = 2 and isr(orders-0) = {2,3}", None),
-            ("leo(orders-0) = 3", Some(Signal::Leaders)),
             ("leo(orders-0, 2) = 4 and acked(checkout) = 3", None),
             ("acked(checkout) = 4 and failed(checkout) = 0", None),
         ],

@@ -19,14 +19,22 @@ const MEGABYTE: usize = 1_000_000;
 const OFFSETS_TOPIC: &str = "__consumer_offsets";
 
 impl Observer {
+    /// Says where a producer runs, and which address the brokers gave it.
+    fn describe_location(&self, host: HostId, producer: &Producer) -> Option<String> {
+        let place = if producer.config().common.is_in_docker? { "in a container" } else { "on the host" };
+        let address = self.scene.clients.get(&host.0).and_then(|it| it.addresses.first());
+        Some(address.map_or(place.into(), |address| format!("{place}, told to use {address}")))
+    }
+
     pub(super) fn cause_readouts(&self, world: &World, wanted: &WantedDetails) -> Vec<Readout> {
         let mut readouts = Vec::new();
-        for (_, producer) in world.producers() {
+        for (host, producer) in world.producers() {
             let causes = [
                 wanted.has("hashes").then(|| match self.digest.details.named_partitions.get(producer.name()) {
                     Some(Some(partition)) => Some(format!("chose P{partition} itself, without a hash")),
                     _ => describe_key_hash(producer),
                 }),
+                wanted.has("containers").then(|| self.describe_location(host, producer)),
                 wanted.has("sequences").then(|| describe_producer_id(producer)),
                 wanted.has("sent").then(|| describe_retries(producer)),
                 (self.scene.registry.is_some() && !wanted.has("compatibility"))

@@ -10,7 +10,8 @@ use crate::text::{Text, text_at};
 use crate::wire::{ErrorCode, records};
 use std::sync::Arc;
 use terrarium_clients::connect::last_rows;
-use terrarium_model::scene::{Cell, RECORD_HISTORY_LEN, StageDetails, TAIL, is_system_topic};
+use terrarium_model::scene::{Cell, RECORD_HISTORY_LEN, StageDetails, TAIL, TransactionPart, is_system_topic};
+use terrarium_sim::check::skipped_among;
 
 /// How many rows of a table are kept.
 const MAX_ROWS: usize = 4;
@@ -59,6 +60,8 @@ pub(crate) struct DetailHistory {
     /// `None` unless this is a lesson or a scenario with a cast.
     pub(crate) wanted: Option<Arc<WantedDetails>>,
     sent: Vec<Cell>,
+    /// The offset in `sent` of the newest record at each rejection.
+    rejected: Vec<i64>,
     /// The partition that each producer's last `send` named, which bypasses the partitioner.
     pub(super) named_partitions: SortedMap<String, Option<i32>>,
     /// The partitions that were revoked since the newest consumer started.
@@ -158,6 +161,9 @@ impl DetailHistory {
             // Every leader change causes these, and they end on their own.
             Fact::Refused { error: ErrorCode::FENCED_LEADER_EPOCH | ErrorCode::UNKNOWN_LEADER_EPOCH, .. } => return,
             Fact::Refused { partition, error } if self.wanted.as_ref().is_some_and(|it| it.has("rejections")) => {
+                self.rejected
+                    .extend(self.sent.last().map(|cell| cell.offset).filter(|it| self.rejected.last() != Some(it)));
+                self.rejected.drain(..self.rejected.len().saturating_sub(RECORD_HISTORY_LEN));
                 (Operation::Request, format!("rejected a request for {partition}: {error}"))
             }
             Fact::CommitFailed { .. } => (Operation::Commit, "the last offset commit failed".into()),
@@ -194,6 +200,11 @@ impl DetailHistory {
     }
 }
 
+/// Returns the text of the database row that has a record's key and value.
+fn row_text(cell: &Cell) -> String {
+    [&cell.key, &cell.text].map(|it| it.as_deref().unwrap_or_default()).join(", ")
+}
+
 impl Observer {
     /// Updates the details, and returns them if they changed. Call this last, because it reads the scene.
     pub(super) fn update_details(&mut self, world: &World, has_new_settings: bool) -> Option<Box<StageDetails>> {
@@ -210,7 +221,24 @@ impl Observer {
         if wanted.has("database") {
             details.rows = last_rows(&world.systems(), MAX_ROWS);
         }
+        if wanted.has("stranded") {
+            let is_published = |row: &str| self.stored_cells().any(|cell| row_text(cell) == row);
+            details.stranded =
+                details.rows.iter().map(|(_, row)| row.clone()).filter(|row| !is_published(row)).collect();
+        }
+
+        // A retry can get a rejected record into the log after all.
+        let is_stored =
+            |sent: &Cell| self.stored_cells().any(|cell| (&cell.key, &cell.text) == (&sent.key, &sent.text));
+        let rejected = details.sent.iter().filter(|cell| self.digest.details.rejected.contains(&cell.offset));
+        details.rejected = rejected.filter(|cell| !is_stored(cell)).map(|cell| cell.offset).collect();
+
         for tp in self.scene.partitions.keys().filter(|tp| !is_system_topic(&tp.topic)) {
+            let end = self.scene.log_end_offset(tp);
+            for group in self.scene.groups.keys() {
+                let offsets = skipped_among(world.guarantee_state(), group, tp, end - TAIL as i64..end);
+                details.skipped.extend(offsets.into_iter().map(|offset| (group.clone(), tp.clone(), offset)));
+            }
             if wanted.has("segments") {
                 details.removed.extend(self.removed_cells(world, tp).into_iter().map(|cell| (tp.clone(), cell)));
             }
@@ -224,6 +252,12 @@ impl Observer {
         }
         self.details = Some(Box::new(details));
         self.details.clone()
+    }
+
+    /// Returns the newest records of every partition, except for aborted ones.
+    fn stored_cells(&self) -> impl Iterator<Item = &Cell> {
+        let logs = self.scene.partitions.keys().filter_map(|tp| self.scene.foremost_replica(tp));
+        logs.flat_map(|log| &log.tail).filter(|cell| cell.transaction != Some(TransactionPart::Aborted))
     }
 
     fn removed_cells(&self, world: &World, tp: &TopicPartition) -> Vec<Cell> {

@@ -12,7 +12,7 @@ use terrarium_model::tour::{Actor, Cast};
 /// The most records of a partition that the stage makes room for.
 const MAX_RECORDS: i64 = 14;
 
-const KEYWORDS: [&str; 31] = [
+const KEYWORDS: [&str; 33] = [
     "controller",
     "voters",
     "followers",
@@ -25,6 +25,8 @@ const KEYWORDS: [&str; 31] = [
     "isr",
     "exits",
     "database",
+    "stranded",
+    "containers",
     "keys",
     "fields",
     "sent",

@@ -14,6 +14,7 @@ pub(super) fn badge(marker: &Marker) -> Html {
     let (class, text) = match marker.kind {
         MarkerKind::Deploy => ("marker deploy", "D".into()),
         MarkerKind::Change => ("marker deploy", "C".into()),
+        MarkerKind::Trigger => ("marker trigger", "T".into()),
         MarkerKind::Page => ("marker paged", "!".into()),
         MarkerKind::Action(n) => ("marker", n.to_string()),
         MarkerKind::Cleared => ("marker cleared", "✓".into()),

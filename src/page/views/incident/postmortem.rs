@@ -1,7 +1,7 @@
 //! The postmortem: naming the cause, the replay, and the review.
 
 use super::chart::{badge, chart};
-use super::replay::Replay;
+use super::replay::{Replay, ReplayKind};
 use super::{
     CAUSE_STEP, Ctx, IncidentView, Msg, Pane, REPLAY_STEP, button, console, logs, presenting, send, toggle, tools,
 };
@@ -11,7 +11,7 @@ use crate::widgets::rail::tools_button;
 use crate::widgets::text::{lesson_link, plain_prose};
 use std::rc::Rc;
 use terrarium_course::INCIDENTS;
-use terrarium_model::incident::{AREAS, Console, Marker, MarkerKind, Postmortem};
+use terrarium_model::incident::{AREAS, ActionLabel, Console, Marker, MarkerKind, Postmortem};
 use terrarium_model::route::{Route, View};
 use terrarium_model::text::capitalize;
 use yew::prelude::*;
@@ -118,18 +118,29 @@ fn replay(view: &IncidentView, ctx: &Ctx, postmortem: &Rc<Postmortem>) -> Html {
     let mut page = ctx.props().clone();
     page.route.dialog.take_if(|dialog| tools::is_incident_dialog(dialog));
     html! {
-        <Replay {page} postmortem={postmortem.clone()} seed={view.progress.attempt.seed} start_of_day={view.briefing.start_of_day}
-            starts_at={view.is_watching_fix.then_some(view.briefing.paged_at)} navigation={navigation(view, ctx)}
-            verdict={verdict(view, postmortem)} go_to={ctx.link().callback(Msg::Step)} />
+        <>
+            // Each kind has its own session.
+            <Replay key={view.replay as u8} kind={view.replay} {page} postmortem={postmortem.clone()} seed={view.progress.attempt.seed}
+                start_of_day={view.briefing.start_of_day} paged_at={view.briefing.paged_at} navigation={navigation(view, ctx)}
+                verdict={verdict(view, postmortem)} go_to={ctx.link().callback(Msg::Step)} watch={ctx.link().callback(Msg::Watch)} />
+        </>
     }
 }
 
 fn review(view: &IncidentView, ctx: &Ctx, postmortem: &Postmortem) -> [Html; 3] {
     let (shell, route) = (&ctx.props().shell, &ctx.props().route);
     let event = |marker: &Marker| {
-        let title =
-            if let MarkerKind::Action(_) = marker.kind { format!("`{}`", marker.title) } else { marker.title.clone() };
-        html! { <li>{ badge(marker) }<time>{ view.briefing.clock(marker.at) }</time><b>{ plain_prose(&title) }</b><p>{ plain_prose(&marker.note) }</p></li> }
+        let title = match marker.kind {
+            MarkerKind::Action(_) => format!("`{}`", marker.title),
+            MarkerKind::Trigger => format!("The trigger: {}", marker.title),
+            _ => marker.title.clone(),
+        };
+        html! {
+            <li>
+                { badge(marker) }<time>{ view.briefing.clock(marker.at) }</time><b>{ plain_prose(&title) }</b>
+                { marker.label.map(action_label) }<p>{ plain_prose(&marker.note) }</p>
+            </li>
+        }
     };
     let body = html! {
         <>
@@ -148,8 +159,21 @@ fn review(view: &IncidentView, ctx: &Ctx, postmortem: &Postmortem) -> [Html; 3] 
             None => shell.link(View::OnCall.into(), class, "All incidents".into()),
         }
     });
-    let buttons = html! { <>{ next }{ button(ctx, "link", "Watch the best fix", Msg::WatchFix) }</> };
+    let watch = match postmortem.own_replay {
+        Some(_) => button(ctx, "link", "Watch your run", Msg::Watch(ReplayKind::OwnRun)),
+        None => button(ctx, "link", "Watch the best fix", Msg::Watch(ReplayKind::BestFix)),
+    };
+    let buttons = html! { <>{ next }{ watch }</> };
     [body, buttons, comparison(view, ctx, postmortem)]
+}
+
+fn action_label(label: ActionLabel) -> Html {
+    let class = match label {
+        ActionLabel::Fix | ActionLabel::Prevention => Some("good"),
+        ActionLabel::WrongFix => Some("bad"),
+        ActionLabel::NoEffect => None,
+    };
+    html! { <strong class={classes!("action-label", class)}>{ label.name() }</strong> }
 }
 
 fn comparison(view: &IncidentView, ctx: &Ctx, postmortem: &Postmortem) -> Html {

@@ -1,7 +1,7 @@
-//! The replay: the incident and its best fix on the stage, step by step.
+//! The replay on the stage, step by step: first the incident and its best fix, and then the player's own run.
 
 use super::postmortem::layout;
-use super::{CAUSE_STEP, REVIEW_STEP};
+use super::{CAUSE_STEP, REPLAY_STEP, REVIEW_STEP};
 use crate::base::SimTime;
 use crate::base::format::format_time_of_day;
 use crate::browser::{dom, tab_storage};
@@ -21,18 +21,39 @@ use yew::prelude::*;
 /// The key for the replay's session, which always starts over.
 const SESSION_KEY: &str = "terrarium-incident-replay";
 
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(crate) enum ReplayKind {
+    #[default]
+    Incident,
+    /// The same run, played from the alert.
+    BestFix,
+    OwnRun,
+}
+
 #[derive(PartialEq, Properties)]
 pub(super) struct Props {
+    pub(super) kind: ReplayKind,
     pub(super) page: ViewProps,
     pub(super) postmortem: Rc<Postmortem>,
     pub(super) seed: u64,
     pub(super) start_of_day: u32,
-    /// The second to play from. Without one, the replay opens at its first step.
-    pub(super) starts_at: Option<u32>,
+    pub(super) paged_at: u32,
     pub(super) navigation: Html,
     pub(super) verdict: Html,
     /// Opens another step of the postmortem.
     pub(super) go_to: Callback<u32>,
+    pub(super) watch: Callback<ReplayKind>,
+}
+
+impl Props {
+    /// The second to play from. Without one, the replay opens at its first step.
+    fn starts_at(&self) -> Option<u32> {
+        (self.kind == ReplayKind::BestFix).then_some(self.paged_at)
+    }
+
+    fn leads_to_own_run(&self) -> bool {
+        self.kind == ReplayKind::Incident && self.postmortem.own_replay.is_some()
+    }
 }
 
 pub(super) struct Replay {
@@ -49,7 +70,9 @@ impl Component for Replay {
     fn create(ctx: &Context<Self>) -> Self {
         let props = ctx.props();
         tab_storage::remove(SESSION_KEY);
-        let session = Session::in_tab(SESSION_KEY.into(), None, props.postmortem.replay.clone(), Some(props.seed));
+        let own = props.postmortem.own_replay.as_ref().filter(|_| props.kind == ReplayKind::OwnRun);
+        let script = own.unwrap_or(&props.postmortem.replay).clone();
+        let session = Session::in_tab(SESSION_KEY.into(), None, script, Some(props.seed));
         session.stop_at_last_step();
         let mut cluster = Cluster::new(session, &props.page, ctx.link().callback(|action: Action| action));
         cluster.start_of_day = Some(props.start_of_day);
@@ -66,9 +89,12 @@ impl Component for Replay {
         let (session, props) = (self.cluster.session.clone(), ctx.props());
         let has_opened = matches!(action, Action::Opened);
         match action {
+            Action::Playback(PlaybackAction::Slide(true)) if self.is_at_end() && props.leads_to_own_run() => {
+                props.watch.emit(ReplayKind::OwnRun);
+            }
             Action::Playback(PlaybackAction::Slide(true)) if self.is_at_end() => props.go_to.emit(REVIEW_STEP),
             Action::Playback(PlaybackAction::Slide(false)) if session.current_step().is_none_or(|step| step == 0) => {
-                props.go_to.emit(CAUSE_STEP);
+                props.go_to.emit(if props.kind == ReplayKind::OwnRun { REPLAY_STEP } else { CAUSE_STEP });
             }
             // On a phone, the stage is below the verdict.
             Action::Playback(PlaybackAction::Slide(_) | PlaybackAction::Seek(_))
@@ -80,7 +106,7 @@ impl Component for Replay {
         }
         let mut has_changed = self.cluster.update(action);
         if has_opened && let Some(tour) = session.tour() {
-            let start = props.starts_at.map_or(tour.steps[0].key, |second| SimTime(u64::from(second) * 1_000_000));
+            let start = props.starts_at().map_or(tour.steps[0].key, |second| SimTime(u64::from(second) * 1_000_000));
             PlaybackAction::Seek(start).perform(&session, true);
         }
         self.is_rewinding |= has_opened;
@@ -88,7 +114,7 @@ impl Component for Replay {
             self.has_rewound = true;
             has_changed = true;
             self.cluster.parts.invalidate_all();
-            if props.starts_at.is_some() {
+            if props.starts_at().is_some() {
                 PlaybackAction::Slide(true).perform(&session, props.page.preferences.reduced_motion);
             }
         }
@@ -113,21 +139,32 @@ impl Component for Replay {
             }
         };
         let steps = cluster.session.tour().map_or(Vec::new(), |tour| tour.steps);
+        let is_own = props.kind == ReplayKind::OwnRun;
+        let tab = |label: &str, kind: ReplayKind, is_open: bool| {
+            html! { <button aria-pressed={is_open.to_string()} onclick={props.watch.reform(move |_| kind)}>{ label }</button> }
+        };
+        let next = match self.is_at_end() {
+            true if props.leads_to_own_run() => "Watch your run",
+            true => "See the review",
+            false => "Next step",
+        };
         let body = html! {
             <>
                 <h1 class="vh" tabindex="-1">{ "Replay" }</h1>{ props.verdict.clone() }{ cluster.notices() }
+                if props.postmortem.own_replay.is_some() {
+                    <div class="seg">{ tab("Cause and best fix", ReplayKind::Incident, !is_own) }{ tab("Your run", ReplayKind::OwnRun, is_own) }</div>
+                }
                 if !self.has_rewound { <p class="rewinding" role="status">{ "Loading the replay…" }</p> }
                 <ol class="tour-steps">{ for steps.iter().enumerate().map(step) }</ol>
                 <p>{ plain_prose(&props.postmortem.explanation) }</p>
-                <small>{ "After the alert, the replay shows the best fix instead of your commands." }</small>
             </>
         };
         let buttons = html! {
             <>
                 <button class="btn big primary" onclick={cluster.sender.callback(|_| PlaybackAction::Slide(true))}>
-                    { if self.is_at_end() { "See the review" } else { "Next step" } }
+                    { next }
                 </button>
-                if !self.is_at_end() { { review("link", "Skip to the review") } }
+                if !self.is_at_end() || props.leads_to_own_run() { { review("link", "Skip to the review") } }
             </>
         };
         cluster.view(|| layout("replaying", props.navigation.clone(), body, buttons, stage(cluster, None, None)))

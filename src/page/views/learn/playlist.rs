@@ -5,7 +5,7 @@ use crate::browser::clipboard;
 use crate::browser::icons::icon;
 use crate::browser::url;
 use crate::store::playlist::{
-    MISSING_LESSON_MESSAGE, describe_size, homework, is_lesson, read, route_of, shared_name, skips,
+    MISSING_LESSON_MESSAGE, describe_size, homework, is_lesson, read, route_of, shared_name, skips, varies_numbers,
 };
 use crate::store::{classes, custom_lessons, incidents, progress};
 use crate::widgets::text::plain_prose;
@@ -147,7 +147,13 @@ fn items(view: &LearnView, ctx: &Context<LearnView>, list: &Playlist) -> Html {
             .map(|at| (route_of(route, list.items.get(at)), if answers.is_empty() { "Start" } else { "Continue" })),
     };
     let has_code = !answers.is_empty() && !skips(route, "codes");
-    let code = Submission { learner: view.student.id, name: view.student.name.clone(), homework, answers };
+    let code = Submission {
+        learner: view.student.id,
+        name: view.student.name.clone(),
+        homework,
+        varies_numbers: varies_numbers(route),
+        answers,
+    };
     html! {
         <>
             <header class={is_complete.then_some("complete")}>if is_complete { { icon("check", 22) } }<h1>{ heading }</h1><p>{ detail }</p></header>

@@ -143,7 +143,10 @@ impl Learner {
         self.homework = playlist::homework(route);
         self.skips_challenge = playlist::skips(route, "challenges");
         self.progress = progress::load(self.homework);
-        let seed = self.homework.map(|class| homework_seed(class, progress::student().0, id)).or(seed);
+        let seed = self
+            .homework
+            .map(|class| homework_seed(class, playlist::varies_numbers(route), progress::student().0, id))
+            .or(seed);
         let seed = if ItemKind::from_id(id).is_some() {
             self.start_question(id, ExamKind::from_keyword(route.path.as_deref().unwrap_or_default()), requested)
         } else if route.extra_param(WATCH_PARAMETER).is_some() && self.homework.is_none() {

@@ -251,7 +251,7 @@ impl ImportSummary {
             summary += &format!(" Skipped {}.", count(duplicates, "duplicate"));
         }
         if self.changes == [0; 3] && self.problems.is_empty() {
-            summary = "There’s no result code in that text. A code starts with KT1- or KT2-.".into();
+            summary = "There’s no result code in that text. A code starts with KT and a digit, such as KT1-.".into();
         }
         let hidden = self.problems.len().saturating_sub(MAX_LISTED_PROBLEMS);
         self.problems.truncate(MAX_LISTED_PROBLEMS);

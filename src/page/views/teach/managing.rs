@@ -89,7 +89,7 @@ impl Teach {
                 self.focus = Some("#t-order > input".into());
             }
             ClassAction::Duplicate => {
-                let copy = ClassPlan { assignment: None, ..self.class.clone() };
+                let copy = ClassPlan { assignment: None, varies_numbers: true, ..self.class.clone() };
                 // A short link would keep leading to the original.
                 self.add(ClassPlan { results: Vec::new(), hands: Vec::new(), short_link: String::new(), ..copy });
                 self.focus = Some("#t-order > input".into());
@@ -224,7 +224,9 @@ impl Teach {
                     },
                     playlist::homework(&route),
                 );
-                class.id = homework.unwrap_or(class.id);
+                if let Some(id) = homework {
+                    (class.id, class.varies_numbers) = (id, playlist::varies_numbers(&route));
+                }
                 class.off.extend(route.extra_param("skip").unwrap_or_default().split_terminator(',').map(Into::into));
                 let is_same = |other: &&Rc<ClassPlan>| {
                     homework.map_or_else(|| other.route(false) == class.route(false), |id| id == other.id)

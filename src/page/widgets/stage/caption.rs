@@ -72,8 +72,12 @@ fn choose_caption(cluster: &Cluster) -> Narration {
                 // A wait explains why nothing is happening, and a loss matters more than anything that is.
                 let is_broker_event = live.weight > CaptionWeight::Calm && matches!(subject, Subject::Partition(_));
                 let is_live = is_broker_event || matches!(live.weight, CaptionWeight::Wait | CaptionWeight::Loss);
+
+                // A challenge starts from the run's result.
+                let is_fresh = cluster.lesson.moved_at.is_none() && !cluster.lesson.is_graded;
                 event
                     .flatten()
+                    .or_else(|| is_fresh.then(|| lesson.result()))
                     .or_else(|| cluster.session.with_player(|it| subject_summary(subject, it.scene())))
                     .filter(|_| !is_live)
             }
