@@ -75,5 +75,5 @@ test("a wrong prediction leads to the cluster where it would be right", () =>
       assert.ok(isWhole, `the timeline's label is cut off at ${viewport.width} px`);
     }
     await page.keyboard.press("Escape");
-    await page.getByRole("heading", { name: "Why it happened" }).waitFor();
+    await page.getByRole("button", { name: "Next question" }).waitFor();
   }, { ...wide, path: "?lesson=6.1&step=bet" }));

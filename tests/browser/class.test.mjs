@@ -236,7 +236,7 @@ test("a teacher prepares two classes, writes a lesson, presents it, and grades t
       await page.goto(new URL(`?teach#results=${codes[2]}`, page.url()).href);
       await page.getByText("Added 1 student").waitFor();
       await Promise.all([page.waitForResponse(/1\.1\.lesson/), page.reload()]);
-      await page.getByText("“What if a consumer is <b>busy</b>?” needs another look: 1 of 3 predicted it correctly.").waitFor();
+      await page.getByText("“What if no consumer is running?” needs another look: 0 of 3 passed its Check, and 1 solved its challenge.").waitFor();
       assert.match((await rowsOf(page, "Results by lesson")).join(), /Nothing, it stays in the group \(2\) 1 No challenge,.* 1 of 3$/);
       assert.deepEqual(await page.locator(".t-points").allInnerTexts(), ["2 of 5", "2 of 5", "4 of 5"]);
       await page.getByLabel("Include each lesson’s challenge").uncheck();

@@ -30,7 +30,7 @@ test("the home page shows a frame until the engine has loaded, and then plays a 
       await page.getByRole("radio").first().click();
       await button(page, "See why").click();
       await page.getByRole("heading", { name: "Why it happened" }).waitFor();
-      assert.equal(await page.locator(".verdict").count(), 0, "there was no prediction to judge");
+      assert.equal(await page.locator(".verdict", { hasText: "You predicted" }).count(), 0, "there was no prediction to judge");
     },
     { front: true },
   ));
@@ -49,7 +49,7 @@ test("progress from the first release still counts, and a merged lesson's link o
       const [download] = await Promise.all([page.waitForEvent("download"), button(page, "Save as CSV").click()]);
       const [heads, row] = readFileSync(await download.path(), "utf8").replaceAll('"', "").split("\r\n");
       assert.equal(heads.match(/\(prediction\)/g).length, 3);
-      assert.match(row, /,billing will read it late,yes,,yes,It goes back, too,no,,no,Earlier version: They fail,no,,no$/);
+      assert.match(row, /,billing will read it late,yes,,yes,It goes back, too,no,,no,Earlier version: They fail,no,,no,KT1-[\w-]+$/);
       await goTo(page, "Learn");
       await link(page, "Summary").first().click();
       await page.locator(".results li", { hasText: /^What if no consumer.*Correct · Challenge solved$/ }).waitFor();
@@ -85,7 +85,8 @@ test("the final assessment holds its feedback until the end, survives a reload, 
         await answer(page, `final-${id}`, 0);
         if (n < 9) continue;
         await makeMoves(page, await page.locator(".offer").first().innerText());
-        assert.equal(await page.locator(".verdict, .goals, .helps").count(), 0);
+        assert.equal(await page.locator(".verdict, .goals").count(), 0);
+        assert.deepEqual(await page.locator(".helps button").allInnerTexts(), ["More"]);
         await button(page, "Submit my fix").click();
       }
       await question(11);

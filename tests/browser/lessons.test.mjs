@@ -277,8 +277,6 @@ test("a lesson about a wait ends with its bar, and Try reruns it with another va
 
 test("a challenge is solved on the stage, with a value that no prepared move has", () =>
   withPage(async (page) => {
-    await actOn(page, "email", "Close it");
-    await page.locator(".goals .done").waitFor();
     await actOn(page, "email", "Configs…");
     const first = page.locator(".configs li").first();
     await becomes(() => first.locator("code").innerText(), "--work");

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { LESSON_IDS, becomes, fullTier, withPage } from "./harness.mjs";
-import { hardToRead, makeMoves, shown, skipRun, toExplanation, useClock, useTool } from "./terrarium.mjs";
+import { hardToRead, makeMoves, shown, skipRun, toExplanation, toVerdict, useClock, useTool } from "./terrarium.mjs";
 
 /** The size of the smallest text, in the picture's units. */
 const TEXT = 13;
@@ -100,7 +100,7 @@ test("a presented comparison is readable, and a lesson's two runs take turns", (
       await becomes(() => page.locator(".presented .future h2:visible").count(), sides);
       for (const canvas of await page.locator(".its-cluster canvas").all()) await becomes(() => textSize(canvas), 22);
     };
-    await toExplanation(page, /read all five/);
+    await toVerdict(page, /read all five/);
     await page.getByRole("button", { name: "See when you’d be right" }).click();
     await page.locator(".futures").waitFor();
     await page.keyboard.press("f");
@@ -122,7 +122,7 @@ test("a presented comparison is readable, and a lesson's two runs take turns", (
 
 test("a phone can show both clusters of a comparison together", () =>
   withPage(async (page) => {
-    await toExplanation(page, /read all five/);
+    await toVerdict(page, /read all five/);
     await page.getByRole("button", { name: "See when you’d be right" }).click();
     await page.getByRole("button", { name: "Show side by side" }).click();
     await shown(page);

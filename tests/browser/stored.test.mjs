@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { fullTier, withPage } from "./harness.mjs";
+import { becomes, fullTier, withPage } from "./harness.mjs";
 import { opened, openTab, paused, pausedAfter, state, workerWith } from "./terrarium.mjs";
 
 const command = (page, line) => page.evaluate((line) => window.terrarium.command(line), line);
@@ -257,3 +257,24 @@ test("a save from the first version opens, warns once that its history differs, 
     },
     { path: "www/icon.svg", allow: [/favicon/] },
   ));
+
+test("a class, its homework, and an incident from the previous release open with the same results", () =>
+  withPage(async (page) => {
+    const released = (name) => readFile(new URL(`../released/f9808fe9/${name}`, import.meta.url), "utf8");
+    const openWith = async (name, path) => {
+      const entries = Object.entries(JSON.parse(await released(`localStorage-${name}.json`)));
+      await page.evaluate((all) => (localStorage.clear(), all.forEach(([key, value]) => localStorage.setItem(key, value))), entries);
+      await page.goto(new URL(path, page.url()).href);
+    };
+    const link = new URL((await released("homework-link.txt")).trim());
+
+    await openWith("student", link.search + link.hash);
+    await becomes(() => page.locator(".hand-in code").innerText(), (await released("result-code.txt")).trim());
+
+    await openWith("teacher", "?teach");
+    await becomes(() => page.locator(".t-points").allInnerTexts(), ["5 of 8"]);
+    assert.equal(new URL(await page.getByLabel("Homework link").inputValue()).search, link.search);
+
+    await openWith("after-on-call", "?incident=9");
+    await page.locator(".postmortem").waitFor({ timeout: 90_000 });
+  }, { path: "?course", detail: null }));

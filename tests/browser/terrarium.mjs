@@ -157,16 +157,21 @@ export async function toCheck(lesson) {
   await lesson.getByRole("radio").first().waitFor();
 }
 
-/** Takes the open lesson as far as its explanation. `option` matches the prediction. */
-export async function toExplanation(lesson, option = /./) {
-  const next = lesson.locator(".lesson-foot .primary:enabled");
+/** Takes the open lesson as far as the verdict on the prediction that `option` matches. */
+export async function toVerdict(lesson, option = /./) {
   // These use keys, because an embedded lesson changes height at each step, and a click could miss.
   await lesson.locator("[data-state=set-up] .lesson-foot .primary").press("Enter");
   await lesson.getByRole("radio", { name: option }).first().press("Space");
-  await next.press("Enter");
-  await toCheck(lesson);
+  await lesson.locator(".lesson-foot .primary:enabled").press("Enter");
+  await skipRun(lesson);
+}
+
+/** Takes the open lesson as far as its explanation. `option` matches the prediction. */
+export async function toExplanation(lesson, option = /./) {
+  await toVerdict(lesson, option);
+  await lesson.getByRole("button", { name: "Next question" }).press("Enter");
   await lesson.getByRole("radio").first().press("Space");
-  await next.press("Enter");
+  await lesson.locator(".lesson-foot .primary:enabled").press("Enter");
   await lesson.getByRole("heading", { name: "Why it happened" }).waitFor();
 }
 

@@ -131,7 +131,7 @@ const EXTENDED_FUNCTIONS: &[(&str, Function)] = &[
     ("record", function("key-of", "topic, value", "the key of the first record that has this value, or none")),
     (
         "failed",
-        function("unrouted", "producer", "the number of records that `send` gave neither a key nor a partition"),
+        function("unrouted", "producer", "the number of records from `send` with neither a key nor a partition"),
     ),
     (
         "slowest-ack",

@@ -50,9 +50,9 @@ impl OnCall {
         }
         for n in shown {
             let (tone, verdict) = match labels[n] {
-                ActionLabel::Fix => ("plain", "helped **end the cause**"),
+                ActionLabel::Fix => ("plain", "helped **fix the cause**"),
                 ActionLabel::WrongFix => ("bad", "was **a wrong fix**"),
-                ActionLabel::Prevention => ("plain", "would have **prevented the incident**, but didn't end it"),
+                ActionLabel::Prevention => ("plain", "would have **prevented the incident**, but didn't fix it"),
                 ActionLabel::NoEffect => ("warn", "had **no effect on the cause**"),
             };
             add_step(

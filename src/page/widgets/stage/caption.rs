@@ -74,7 +74,7 @@ fn choose_caption(cluster: &Cluster) -> Narration {
                 let is_live = is_broker_event || matches!(live.weight, CaptionWeight::Wait | CaptionWeight::Loss);
 
                 // A challenge starts from the run's result.
-                let is_fresh = cluster.lesson.moved_at.is_none() && !cluster.lesson.is_graded;
+                let is_fresh = cluster.session.playhead() <= lesson.moments.end.0 as f64 && !cluster.lesson.is_graded;
                 event
                     .flatten()
                     .or_else(|| is_fresh.then(|| lesson.result()))

@@ -28,7 +28,7 @@ pub(crate) fn stage(cluster: &Cluster, back_button: Option<Html>, goals: Option<
     html! {
         <section class="lesson-stage" role={is_alone.then_some("main")} aria-label="Lesson stage">
             { cluster.part(Part::Stage, upper) }
-            { goals }
+            { goals.unwrap_or_default() }
             { cluster.part(Part::Bottom, || playbar(cluster, Html::default())) }
         </section>
     }
