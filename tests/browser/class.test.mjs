@@ -237,7 +237,7 @@ test("a teacher prepares two classes, writes a lesson, presents it, and grades t
       await page.getByText("Added 1 student").waitFor();
       await Promise.all([page.waitForResponse(/1\.1\.lesson/), page.reload()]);
       await page.getByText("“What if no consumer is running?” needs another look: 0 of 3 passed its Check, and 1 solved its challenge.").waitFor();
-      assert.match((await rowsOf(page, "Results by lesson")).join(), /Nothing, it stays in the group \(2\) 1 No challenge,.* 1 of 3$/);
+      assert.match((await rowsOf(page, "Results by lesson")).join(), /Nothing, it stays in the group \(2\) 1 3 right No challenge,.* 3 missed 1 solved 2 unsolved$/);
       assert.deepEqual(await page.locator(".t-points").allInnerTexts(), ["2 of 5", "2 of 5", "4 of 5"]);
       await page.getByLabel("Include each lesson’s challenge").uncheck();
       await page.locator("[value='1.0']").check();

@@ -85,8 +85,7 @@ test("the final assessment holds its feedback until the end, survives a reload, 
         await answer(page, `final-${id}`, 0);
         if (n < 9) continue;
         await makeMoves(page, await page.locator(".offer").first().innerText());
-        assert.equal(await page.locator(".verdict, .goals").count(), 0);
-        assert.deepEqual(await page.locator(".helps button").allInnerTexts(), ["More"]);
+        assert.equal(await page.locator(".verdict, .goals, .helps button").count(), 0);
         await button(page, "Submit my fix").click();
       }
       await question(11);

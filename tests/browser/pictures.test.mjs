@@ -141,7 +141,7 @@ test("a challenge is narrated, and the legend follows its picture", () =>
     const duplicate = page.getByRole("list", { name: "Legend" }).getByText("Duplicate");
     await page.getByRole("list", { name: "Legend" }).getByText("Committed offset").waitFor();
     await duplicate.waitFor({ state: "detached" });
-    await makeMoves(page, ["auto.commit.interval.ms", "100 ms"]);
+    await makeMoves(page, "Auto-commit every 100 ms");
     await page.getByRole("group", { name: "Moves" }).getByRole("button", { name: /test/i }).click();
     await page.locator(".telling", { hasText: /processed offset \d/ }).waitFor();
     await page.locator(".verdict.wrong", { hasText: "Three duplicates" }).waitFor({ timeout: 90_000 });

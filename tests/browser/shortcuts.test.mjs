@@ -69,6 +69,7 @@ test("letters don't change a cluster that is hidden or behind a dialog", () =>
 test("in a lesson's task, typing goes to the prompt", () =>
   withPage(
     async (page) => {
+      await page.locator(".helps").getByRole("button", { name: "More" }).click();
       await page.locator(".lesson[data-state=task] #line").waitFor();
       await page.locator(".lesson-body h1").click();
       await page.keyboard.type(LINE);
