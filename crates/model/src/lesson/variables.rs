@@ -63,7 +63,7 @@ fn substitute_homework(text: &str, variant: Option<usize>) -> (String, Option<u3
         };
         lines.push("\n".into());
 
-        let texts = Vec::from_iter(rest.split('"').skip(1).step_by(2));
+        let texts = Vec::from_iter(rest.trim_end().split('"').skip(1).step_by(2));
         match texts.split_first().filter(|(old, new)| lines[target].contains(**old) && !new.is_empty()) {
             Some((old, new)) => {
                 let new = variant.map_or(*old, |variant| new[variant % new.len()]);

@@ -5,6 +5,7 @@
 //! committed without being processed, are counted here along with their causes, but they aren't violations. A recreated
 //! topic is a new topic, in which the group has no progress.
 
+use super::Guarantees;
 use super::evidence::Evidence;
 use super::violations::{Guarantee, Violations};
 use crate::base::{HostId, OrdMap, OrdSet, Sort, TopicPartition, format, member_name};
@@ -285,6 +286,18 @@ impl fmt::Display for ReprocessedSpan {
     }
 }
 
+/// Returns those of a partition's offsets that a group has skipped, and hasn't processed since.
+pub fn skipped_among(guarantees: &Guarantees, group: &str, tp: &TopicPartition, offsets: Range<i64>) -> Vec<i64> {
+    let group = guarantees.groups.groups.get(group);
+    let Some(progress) = group.and_then(|group| group.partitions.get(tp)) else { return Vec::new() };
+
+    let is_skipped = |offset: &i64| {
+        let is_in_span = progress.skipped.iter().any(|it| (it.span.0..=it.span.1).contains(offset));
+        is_in_span && progress.count_unprocessed((*offset, *offset)) > 0
+    };
+    offsets.filter(is_skipped).collect()
+}
+
 /// Returns whether a console consumer generated the group, which is then abandoned when the tool exits.
 fn is_temporary(group: &str) -> bool {
     group.contains("console-consumer-")
@@ -493,18 +506,6 @@ impl Groups {
             progress.start.map_or(0, |start| progress.count_unprocessed((start, end - 1)))
         };
         self.groups.get(group).map_or(0, |group| group.partitions.iter().map(count).sum())
-    }
-
-    /// Returns those of a partition's offsets that a group has skipped, and hasn't processed since.
-    pub(super) fn skipped_among(&self, group: &str, tp: &TopicPartition, offsets: Range<i64>) -> Vec<i64> {
-        let Some(progress) = self.groups.get(group).and_then(|group| group.partitions.get(tp)) else {
-            return Vec::new();
-        };
-        let is_skipped = |offset: &i64| {
-            let is_in_span = progress.skipped.iter().any(|it| (it.span.0..=it.span.1).contains(offset));
-            is_in_span && progress.count_unprocessed((*offset, *offset)) > 0
-        };
-        offsets.filter(is_skipped).collect()
     }
 
     /// Returns how many records a group has skipped without committing past them yet.

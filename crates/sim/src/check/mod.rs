@@ -68,6 +68,7 @@ use crate::machine::reasons::Rebalance;
 pub use compaction::newest_committed;
 pub use connectors::CONNECT_GUARANTEE;
 pub use evidence::Evidence;
+pub use groups::skipped_among;
 pub use loss::{Allowance, Loss};
 pub use mirrors::Failover;
 pub(crate) use offset_set::OffsetSet;
@@ -168,16 +169,6 @@ pub fn skipped_at_start(guarantees: &Guarantees, group: &str) -> u64 {
 /// Returns how many records a group has skipped that [`Guarantees::skipped`] will count only after the next commit.
 pub fn skipped_uncommitted(guarantees: &Guarantees, group: &str) -> u64 {
     guarantees.groups.skipped_uncommitted(group)
-}
-
-/// Returns those of a partition's offsets that a group has skipped, and hasn't processed since.
-pub fn skipped_among(
-    guarantees: &Guarantees,
-    group: &str,
-    tp: &TopicPartition,
-    offsets: std::ops::Range<i64>,
-) -> Vec<i64> {
-    guarantees.groups.skipped_among(group, tp, offsets)
 }
 
 impl Guarantees {

@@ -43,6 +43,6 @@ fn no_lesson_already_uses_an_alternate_name() {
         let script = lesson.script.split(|c: char| !c.is_alphanumeric() && !matches!(c, '.' | '_'));
         let taken: Vec<&str> = script.filter(|word| alternates.contains(word)).collect();
         assert!(taken.is_empty(), "lesson {}: {taken:?}", lesson.heading.id);
-        assert_eq!(text_for_seed(text, 1), text);
+        assert_eq!(text_for_seed(text, 1), terrarium_model::lesson::substitute_for_seed(text, 1));
     }
 }

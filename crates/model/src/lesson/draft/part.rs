@@ -22,8 +22,16 @@ pub(super) fn keyword_of(line: &str) -> &str {
     line.split_whitespace().next().unwrap_or_default()
 }
 
-fn is_prose_or_cast(line: &str) -> bool {
-    line.starts_with('>') || keyword_of(line) == "cast"
+/// Returns a test for prose and `cast` lines, which has to see every line in order. A `homework` line belongs with the
+/// line above it.
+fn prose_or_cast_test() -> impl FnMut(&str) -> bool {
+    let mut is_prose_or_cast = false;
+    move |line| {
+        if keyword_of(line) != "homework" {
+            is_prose_or_cast = line.starts_with('>') || keyword_of(line) == "cast";
+        }
+        is_prose_or_cast
+    }
 }
 
 /// Returns `true` if the flag's value extends to the end of the line.
@@ -55,6 +63,9 @@ impl Part {
     }
 
     pub(super) fn set_prose(&mut self, text: &str) {
+        if self.prose_lines().eq(text.lines()) {
+            return;
+        }
         let at = self.body.iter().position(|line| line.starts_with('>')).unwrap_or(0);
         self.body.retain(|line| !line.starts_with('>'));
         let texts = text.lines().filter(|line| !line.trim().is_empty()).map(|line| format!("> {}", line.trim()));
@@ -70,7 +81,8 @@ impl Part {
     pub(super) fn set_cast(&mut self, words: &str) {
         self.body.retain(|line| keyword_of(line) != "cast");
         if !words.trim().is_empty() {
-            let at = self.body.iter().take_while(|line| line.starts_with('>')).count();
+            let at =
+                self.body.iter().take_while(|line| line.starts_with('>') || keyword_of(line) == "homework").count();
             self.body.insert(at, format!("cast {}", words.trim()));
         }
     }
@@ -81,7 +93,8 @@ impl Part {
     }
 
     pub(super) fn commands(&self) -> impl Iterator<Item = &str> {
-        let is_command = |line: &&str| {
+        let mut is_prose_or_cast = prose_or_cast_test();
+        let is_command = move |line: &&str| {
             !is_prose_or_cast(line) && !line.trim().is_empty() && self.block_delimiter() != Some(line.trim())
         };
         self.body.iter().map(String::as_str).filter(is_command)
@@ -93,6 +106,7 @@ impl Part {
         }
         let end = self.block_delimiter().map(str::to_owned);
         let trailing_blank_lines = self.body.iter().rev().take_while(|line| line.trim().is_empty()).count();
+        let mut is_prose_or_cast = prose_or_cast_test();
         self.body.retain(|line| is_prose_or_cast(line));
         self.body.extend(lines);
         self.body.extend(end);
