@@ -294,8 +294,8 @@ test("a challenge is solved on the stage, with a value that no prepared move has
 fullTier("a verdict waits until a consumer has committed the backlog that it read", () =>
   withPage(async (page) => {
     // The last move ends after `billing` has read the orders, but before its next commit.
-    const restart = ["auto.offset.reset", "earliest"];
-    await makeMoves(page, "Deploy shipping in a new group", "Stop billing", "Reset the offset of bills to 0", restart);
+    const restart = (policy) => ["auto.offset.reset", policy];
+    await makeMoves(page, restart("earliest"), "Deploy shipping in a new group", "Stop billing", "Reset the offset of bills to 0", restart("latest"));
     await page.locator(".verdict.right", { hasText: "Solved!" }).waitFor();
     assert.match(await page.locator("canvas [role=option]", { hasText: /^group bills\b/i }).textContent(), /\blag 0\b/);
   }, { path: "?lesson=1.5&step=task", detail: null, reducedMotion: "reduce" }));
