@@ -7,6 +7,7 @@ use super::effect::{LOOKAHEAD_SECS, look_ahead, recovered_at};
 use super::file::Remedy;
 use super::postmortem::serious_damage;
 use super::run::Run;
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use terrarium_model::incident::ActionLabel;
 use terrarium_model::terminal::CommandKind;
@@ -46,21 +47,24 @@ impl Judge<'_> {
 
         // A wrong fix can clear the alert first, which mustn't hide a right one.
         let harmless = Vec::from_iter(all.iter().copied().filter(|n| !is_wrong(*n)));
-        let cure = self.find_cure(&harmless).or_else(|| self.find_cure(&all).filter(|_| harmless.len() < all.len()));
+        let mut cure = self.find_cure(&harmless);
+        if cure.is_none() && harmless.len() < all.len() {
+            cure = self.find_cure(&all);
+        }
         let is_clean = |cure: &&Cure| !cure.actions.iter().any(|n| is_wrong(*n)) && !(self.has_side_effects)(&cure.run);
         let fix_start = cure.as_ref().filter(is_clean).and_then(|cure| cure.actions.first().copied());
 
-        let before_trigger =
-            self.at_page.trigger_at().map(|at| self.at_page.rewound(at.saturating_sub(PREVENTION_LEAD_SECS)));
+        // Rewinding reruns the script, so it waits for an action that has no other label.
+        let before_trigger = LazyCell::new(|| {
+            self.at_page.trigger_at().map(|at| self.at_page.rewound(at.saturating_sub(PREVENTION_LEAD_SECS)))
+        });
         let label = |n: usize| match cure.as_ref().is_some_and(|cure| cure.actions.contains(&n)) {
             true if fix_start.is_some() => ActionLabel::Fix,
             true => ActionLabel::WrongFix,
             false if self.is_harmful[n] => ActionLabel::WrongFix,
 
             // The best fix can do more than the alert needs, such as starting a second broker.
-            false if fix_start.is_some() && self.is_in_best_fix(n) && self.is_next_to_cure(n, cure.as_ref()) => {
-                ActionLabel::Fix
-            }
+            false if fix_start.is_some_and(|start| self.completes_fix(n, start)) => ActionLabel::Fix,
             false if self.is_listed_mistake(n) => ActionLabel::WrongFix,
             false if before_trigger.as_ref().is_some_and(|run| self.prevents(run, n)) => ActionLabel::Prevention,
             false => ActionLabel::NoEffect,
@@ -122,10 +126,9 @@ impl Judge<'_> {
         signatures(&self.run.incident.fix).any(|it| it == signature(&self.actions[n].typed.source))
     }
 
-    /// Returns whether only the best fix's commands come between an action and the cure.
-    fn is_next_to_cure(&self, n: usize, cure: Option<&Cure>) -> bool {
-        let first = cure.and_then(|cure| cure.actions.first());
-        first.is_some_and(|first| (n..*first).all(|between| self.is_in_best_fix(between)))
+    /// Returns whether an action is part of the best fix, and so is everything from it up to the cure's `start`.
+    fn completes_fix(&self, n: usize, start: usize) -> bool {
+        self.is_in_best_fix(n) && (n..start).all(|between| self.is_in_best_fix(between))
     }
 
     /// Returns whether an action is part of a wrong fix from the file, all of whose commands the player ran.
