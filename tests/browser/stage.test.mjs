@@ -277,8 +277,11 @@ test("a teacher adds a consumer, crashes a leader, and asks what if acks=1", () 
 
 test("when acks=1 happens to lose nothing, the comparison says so and offers a run that loses records", () =>
   withPage(async (page) => {
+    // The scenario is playing, and this button is only offered until the leader crashes.
     await button(page, "Try it here").waitFor();
-    assert.ok(await button(page, "Lose a record").isVisible());
+    await page.evaluate(() => window.terrarium.pause());
+    await page.evaluate(() => window.terrarium.seek(window.terrarium.state().start));
+    await button(page, "Lose a record").waitFor();
     await button(page, "What if acks=1?").click();
     await page.getByText("acks=1 can lose orders if the leader fails before its followers fetch them.").waitFor();
     assert.equal(await page.locator(".ending.better").count(), 0);

@@ -137,6 +137,14 @@ fn overlapping_faults_share_the_blame() {
         111570, // A static member can't return, because a slow disk keeps the coordinator from storing its ID.
         111842, // A new member misses the response to its join, and is fenced until its session expires.
         112503, // A restarted member's partition waits for the heartbeat of a member that has just joined.
+        130350, // A request is on a slow link when its partition moves.
+        130361, // The controller is back before a leader's timer for its follower expires.
+        130709, // So is a leader's link to the controller.
+        131185, // A follower that can't reach its leader briefly can't reach the controller either.
+        131295, // A link is healed while a slow message is on it.
+        131519, // A frozen broker resumes about when the missing controller would have fenced it.
+        131558, // A fenced leader resumes, and there's no controller to tell it so.
+        131715, // A leader hasn't heard of its new epoch, but a new consumer has.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }

@@ -441,6 +441,10 @@ impl World {
     fn heal_link(&mut self, from: HostId, to: HostId, cause: EventId) {
         let Some(link) = self.links.remove(&(from, to)) else { return };
         self.record_repair(from, cause);
+        if let Some(latency) = link.limits.latency {
+            self.remember_slow_link(from, to, latency);
+        }
+
         let latency = self.network_between(from, Some(to)).latency;
         self.release_arrivals(link.waiting, self.now() + latency, cause);
     }

@@ -77,7 +77,7 @@ impl Tally {
     pub(super) fn summary(&self) -> String {
         let mut text = format!("{} skipped replays, {} rejected cases\n", self.skipped_replays, self.rejected_cases);
         for ((rule, kind), (passed, total)) in &self.counts {
-            if *kind == "all" || passed * 100 < total * 90 {
+            if *kind == "all" || passed * 100 < total * 95 {
                 writeln!(text, "{rule:?}, {kind}: {:.1}% of {total}", *passed as f64 * 100.0 / *total as f64).unwrap();
             }
         }
@@ -311,9 +311,10 @@ impl Checker<'_> {
             let Some(setting) = wait.setting.as_ref().filter(|it| it.suggestion.is_some()) else { continue };
             let Some(replay) = self.replay(self.all, Some(setting)) else { continue };
 
-            // The same wait is the one with the same text that starts closest to it.
+            // Two waits are the same if they have the same text, and each is the one that starts closest to the other.
             let waits = matching(&replay.report, stall, end).flat_map(|it| &it.waits);
-            let same = waits.filter(|it| it.text == wait.text).min_by_key(|it| it.start.0.abs_diff(wait.start.0));
+            let same = closest(waits, wait);
+            let same = same.filter(|same| closest(stall.waits.iter(), same).is_some_and(|it| it.start == wait.start));
             let length = same.map_or(SimDuration::ZERO, |it| it.length(end));
             let exception = || format!("{}: {length}: {}", setting.name, describe(stall));
             self.check(Rule::SettingShortens, self.blamed(stall), length + MARGIN < wait.length(end), exception);
@@ -328,6 +329,10 @@ fn matching<'a>(report: &'a EpisodeReport, stall: &'a Stall, end: SimTime) -> im
             && other.start < stall.end.unwrap_or(end)
             && stall.start < other.end.unwrap_or(end)
     })
+}
+
+fn closest<'a>(waits: impl Iterator<Item = &'a StallWait>, to: &StallWait) -> Option<&'a StallWait> {
+    waits.filter(|it| it.text == to.text).min_by_key(|it| it.start.0.abs_diff(to.start.0))
 }
 
 fn describe(stall: &Stall) -> String {

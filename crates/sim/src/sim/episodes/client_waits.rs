@@ -271,7 +271,8 @@ impl Inquiry<'_> {
             return Some(obstacle);
         }
         if let Some(wait) = wait.filter(|_| believed == Some(leader)) {
-            return self.hang(caller, wait).or_else(|| self.broker_path(caller, wait, leader));
+            let path = || last_of([self.broker_path(caller, wait, leader), self.outdated_leader(client, leader, tp)]);
+            return self.hang(caller, wait).or_else(path);
         }
 
         // The client doesn't know about the election yet.
@@ -279,10 +280,16 @@ impl Inquiry<'_> {
             return Some(hang);
         }
 
-        // An injected fault holds up its request no matter who leads by now.
+        // An injected fault or a slow link holds up its request no matter who leads by now.
         if let Some(injected) = wait.and_then(|wait| self.injected_fault(client, wait)) {
             return Some(injected);
         }
+        let is_sent = wait.is_some_and(|wait| matches!(wait.connection, ConnectionWait::Response { .. }));
+        let old = believed.filter(|old| is_sent && self.why_uninformed(*old).is_none());
+        if let Some(slow) = old.and_then(|old| self.slowness(client, old)) {
+            return Some(slow);
+        }
+
         let moved = self.origin(Origin::Leader(tp.clone()));
         let lookup = || self.hang(caller, caller.lookup?);
         let misled = || self.old_leader_obstacle(caller, wait?, believed?, tp);
@@ -298,12 +305,25 @@ impl Inquiry<'_> {
         Some(obstacle.unwrap_or(finding).blaming(&moved))
     }
 
+    /// A leader that hasn't heard of its new epoch rejects the fetches of a consumer that has (`UNKNOWN_LEADER_EPOCH`).
+    fn outdated_leader(&self, client: HostId, leader: HostId, tp: &TopicPartition) -> Option<Obstacle> {
+        self.world.consumer_on(client)?;
+        let replica = self.world.broker_on(leader)?.partition(&self.world.split_partition(tp).1)?;
+        let registration = self.registration(tp).filter(|it| replica.metadata.leader_epoch < it.leader_epoch)?;
+
+        // In ZooKeeper mode, the epoch also changes when the controller removes a follower.
+        let removals = registration.replicas.iter().filter(|id| !registration.isr.contains(id));
+        let removals: Causes = removals.map(|id| self.origin(Origin::Isr(tp.clone(), *id))).collect();
+        let obstacle = Obstacle::possible(Reason::CutFromController { broker: leader }, self.missing_metadata(leader)?);
+        Some(obstacle.blaming(&removals))
+    }
+
     /// Returns the obstacle if a client keeps getting its metadata from a broker that hasn't heard of an election.
     fn stale_metadata(&self, client: HostId, tp: &TopicPartition) -> Option<Obstacle> {
         let from_producer = self.world.producer_on(client).map(|producer| WaitingWrites(producer).informant());
         let informant = from_producer.or_else(|| Some(WaitingReads(self.world.consumer_on(client)?).informant()))??;
         let broker = self.world.host_of_node(informant).filter(|host| self.world.is_working(*host))?;
-        let causes = self.missing_metadata(broker)?;
+        let causes = self.why_uninformed(broker)?;
 
         let local = self.world.split_partition(tp).1;
         let topic = self.world.broker_on(broker)?.metadata_image().topics().by_name(&local.topic)?;
@@ -331,7 +351,7 @@ impl Inquiry<'_> {
         tp: &TopicPartition,
     ) -> Option<Obstacle> {
         self.world.broker_on(old)?.partition(&self.world.split_partition(tp).1)?.leader()?;
-        let causes = self.missing_metadata(old)?;
+        let causes = self.why_uninformed(old)?;
         let client = caller.host;
 
         // It holds a write until the request times out. But it answers a fetch, so nothing makes a consumer look elsewhere.

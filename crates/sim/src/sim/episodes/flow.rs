@@ -105,7 +105,8 @@ impl Waits {
             // But if it ends as soon as a coordinator is back, the earlier timer must have been canceled.
             let is_decisive = obstacle.via.is_some() && end.since(until.unwrap_or(end)) <= MAX_BRIEF_WAIT;
             let deadline = obstacle.blocked_anyway_until.max(earlier_deadline.filter(|_| !is_decisive));
-            let is_outlasted = deadline.is_some_and(|deadline| recovery_start.since(deadline) <= RECOVERY_TIME);
+            let is_outlasted = deadline.is_some_and(|deadline| recovery_start.since(deadline) <= RECOVERY_TIME)
+                || self.ends_before_hidden_timer(start, obstacle);
             if is_outlasted || Some(start) < operator_wait {
                 blamed.remove(&obstacle.aggravating);
             }
@@ -147,6 +148,12 @@ impl Waits {
             is_much_of(until.since(cause.first), length)
         };
         self.redundant.iter().filter(is_lasting).map(|it| Causes::of(it.action.clone())).chain([causes]).collect()
+    }
+
+    /// Returns whether a later wait is for the timer that was running behind this one, which therefore took no time.
+    fn ends_before_hidden_timer(&self, start: SimTime, obstacle: &Obstacle) -> bool {
+        let mut later = self.all.iter().filter(|(since, it)| *since > start && it.aggravating.is_empty());
+        obstacle.blocked_anyway_until.is_some_and(|at| later.any(|(_, it)| it.expired_at.or(it.until) == Some(at)))
     }
 
     /// Returns whether the second wait would have started a stall without the causes of the `first`.

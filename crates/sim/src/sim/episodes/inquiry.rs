@@ -82,7 +82,9 @@ impl<'a> Inquiry<'a> {
     pub(super) fn slowness(&self, a: HostId, b: HostId) -> Option<Obstacle> {
         let slow = |part, host, origin| Obstacle::possible(Reason::Slow { part, host }, self.origin(origin));
         let is_limited = self.world.links.get(&(a, b)).is_some_and(|link| link.limits != Default::default());
-        let link = is_limited.then(|| slow(SlowPart::Link(b), a, Origin::SlowLink(a.min(b), a.max(b))));
+        let is_draining = self.origins.slow_until.get(&(a, b)).is_some_and(|until| self.now < *until);
+        let link =
+            (is_limited || is_draining).then(|| slow(SlowPart::Link(b), a, Origin::SlowLink(a.min(b), a.max(b))));
 
         let hosts = [a, b].into_iter().flat_map(|id| {
             let host = self.world.host(id);

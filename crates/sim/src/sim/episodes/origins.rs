@@ -7,7 +7,7 @@ use super::inquiry::Inquiry;
 use super::obstacle::{Quota, Reason};
 use super::{Client, MAX_BRIEF_WAIT};
 use crate::base::reports::ElectionTrigger;
-use crate::base::{ConnId, Countdown, EventId, HostId, OrdMap, SimTime, TopicPartition};
+use crate::base::{ConnId, Countdown, EventId, HostId, OrdMap, SimDuration, SimTime, TopicPartition};
 use crate::cluster::ResourceType;
 use crate::machine::qualified;
 use crate::sim::{Fault, World, election_reason};
@@ -172,6 +172,8 @@ pub(super) struct Origins {
     causes: OrdMap<Origin, Causes>,
     /// When a request fault last hit each client.
     pub(super) request_faults: OrdMap<HostId, SimTime>,
+    /// For each link that was slow until it was healed, when its last slow message arrives.
+    pub(super) slow_until: OrdMap<(HostId, HostId), SimTime>,
     /// The producers whose latest records failed, with their errors.
     pub(super) failed_sends: OrdMap<HostId, ErrorCode>,
     /// The quota that last throttled each client ID.
@@ -354,6 +356,12 @@ impl World {
 
         let now = self.now();
         self.episodes.request_review(now);
+    }
+
+    /// Healing a link doesn't speed up the messages that are already on it.
+    pub(in crate::sim) fn remember_slow_link(&mut self, from: HostId, to: HostId, latency: SimDuration) {
+        let until = self.now() + latency;
+        self.episodes.origins.slow_until.insert((from, to), until);
     }
 
     pub(super) fn has_failed_disk(&self, host: HostId) -> bool {

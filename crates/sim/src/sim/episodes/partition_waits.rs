@@ -247,7 +247,7 @@ impl Inquiry<'_> {
         let removal = self.through_controller(leader, Reason::IsrChange { leader }, causes.clone());
         if self.missing_metadata(leader).is_some() {
             let fenced_at = self.fencing(follower).and_then(|it| it.until);
-            return Some(removal.only_with(&causes).blocked_anyway_until(fenced_at));
+            return Some(removal.only_with(&causes).blocked_anyway_until(fenced_at.or(wait.removal_at)));
         }
         let is_controller_ready = |at: &SimTime| match removal.reason {
             Reason::IsrChange { .. } | Reason::Slow { .. } => true,
@@ -272,7 +272,9 @@ impl Inquiry<'_> {
             (_, removed_at) => removed_at.is_none() || fencing.reason.is_brief(),
         };
         Some(match self.fencing(follower).filter(is_sooner) {
-            Some(fencing) => fencing.blaming(&causes),
+            Some(fencing) if fencing.causes.overlaps(&causes) => fencing.blaming(&causes),
+            // Whatever else keeps its heartbeats from the controller only makes the wait shorter.
+            Some(fencing) => Obstacle { causes, aggravating: Causes::default(), ..fencing },
             None if by_leader.reason.awaits_controller() => by_leader.blocked_anyway_until(wait.removal_at),
             None => by_leader,
         })

@@ -161,6 +161,11 @@ impl<'a> Inquiry<'a> {
         self.silence(broker).or_else(|| self.cut(broker, self.controller(self.world.cluster_of(broker)).ok()?))
     }
 
+    /// Returns the causes if a broker that has missed one of the controller's decisions can't catch up.
+    pub(super) fn why_uninformed(&self, broker: HostId) -> Option<Causes> {
+        self.missing_metadata(broker).or_else(|| Some(self.controller(self.world.cluster_of(broker)).err()?.causes))
+    }
+
     /// Returns why a broker's session has just expired. Its heartbeats may only have been slow, or may have resumed.
     pub(super) fn missed_heartbeats(&self, broker: HostId) -> Causes {
         let cluster = self.world.cluster_of(broker);
@@ -202,21 +207,22 @@ impl<'a> Inquiry<'a> {
         let failover = self.origin(Origin::Controller(cluster as usize)).since(&causes);
         let session = session.map(|it| match failover.is_empty() || self.world.spec_of(cluster).has_zookeeper() {
             true => it,
-            false => it.prolonged_by(&failover).blocked_anyway_until(self.earliest_fencing(broker, &causes)),
+            false => it.prolonged_by(&failover).blocked_anyway_until(self.latest_fencing(broker, &causes)),
         });
 
         Some(match (self.controller(cluster), session) {
             // ZooKeeper expires a session whether or not there's a controller.
             (_, Some(session)) => session,
             (Err(no_controller), None) => {
-                no_controller.blaming(&causes).blocked_anyway_until(self.earliest_fencing(broker, &causes))
+                no_controller.blaming(&causes).blocked_anyway_until(self.latest_fencing(broker, &causes))
             }
             (Ok(_), None) => Obstacle::certain(Reason::ElectionCommit, causes),
         })
     }
 
-    /// Returns the earliest time at which a working controller would have fenced a broker that failed without warning.
-    fn earliest_fencing(&self, broker: HostId, causes: &Causes) -> Option<SimTime> {
+    /// Returns the time by which a working controller would have fenced a broker that failed without warning. A missing
+    /// controller is only to blame for a stall that lasts longer.
+    fn latest_fencing(&self, broker: HostId, causes: &Causes) -> Option<SimTime> {
         // A frozen ZooKeeper server keeps its sessions' deadlines.
         if let Some((_, until, _)) = self.zookeeper_session(|id| self.world.zookeeper_client(id) == Some(broker)) {
             return Some(until);
@@ -225,15 +231,9 @@ impl<'a> Inquiry<'a> {
         let is_sudden = self.world.is_paused(broker) || self.world.host(broker).has_crashed;
         let failed_at = causes.iter().next().filter(|_| is_sudden)?.at;
 
-        // The session's timer started at the last heartbeat. ZooKeeper clients send three per timeout.
-        let config = ConfigLayers::file(self.world.server_on(broker)?.file());
-        Some(match self.world.spec_of(self.world.cluster_of(broker)).has_zookeeper() {
-            true => failed_at + SimDuration(config.millis("zookeeper.session.timeout.ms").0 * 2 / 3),
-            false => {
-                let interval = config.millis("broker.heartbeat.interval.ms");
-                failed_at + SimDuration(config.millis("broker.session.timeout.ms").0.saturating_sub(interval.0))
-            }
-        })
+        let has_zookeeper = self.world.spec_of(self.world.cluster_of(broker)).has_zookeeper();
+        let setting = if has_zookeeper { "zookeeper.session.timeout.ms" } else { "broker.session.timeout.ms" };
+        Some(failed_at + ConfigLayers::file(self.world.server_on(broker)?.file()).millis(setting))
     }
 
     /// Returns the wait for the session that a broker is registered with to expire.
