@@ -263,6 +263,8 @@ test("a teacher adds a consumer, crashes a leader, and asks what if acks=1", () 
   withPage(async (page) => {
     await opened(page);
     await paused(page);
+    // It's only offered until there's an episode.
+    assert.ok(await button(page, "Lose a record").isVisible());
     await button(page, "Add a consumer").click();
     await until(page, (it) => it.scene.groups[0].members.length === 3);
     await button(page, "Crash a leader").click();
@@ -277,11 +279,7 @@ test("a teacher adds a consumer, crashes a leader, and asks what if acks=1", () 
 
 test("when acks=1 happens to lose nothing, the comparison says so and offers a run that loses records", () =>
   withPage(async (page) => {
-    // The scenario is playing, and this button is only offered until the leader crashes.
     await button(page, "Try it here").waitFor();
-    await page.evaluate(() => window.terrarium.pause());
-    await page.evaluate(() => window.terrarium.seek(window.terrarium.state().start));
-    await button(page, "Lose a record").waitFor();
     await button(page, "What if acks=1?").click();
     await page.getByText("acks=1 can lose orders if the leader fails before its followers fetch them.").waitFor();
     assert.equal(await page.locator(".ending.better").count(), 0);
