@@ -556,6 +556,53 @@ fullTier("a typo keeps a count of hands, and the next presentation starts withou
     { ...laptop, path: "?teach" },
   ));
 
+test("if the browser may delete a class, the Teach page offers a backup, which Import accepts", () =>
+  withPage(
+    async (page) => {
+      await page.locator("[value='1.1']").waitFor();
+      await page.evaluate(() => Object.assign(navigator.storage, { persist: async () => false, persisted: async () => false }));
+      await page.locator("[value='1.1']").check();
+      await page.getByText("This browser may delete your classes").waitFor();
+      const buffer = await downloaded(page, "Export a backup");
+
+      await page.evaluate(() => localStorage.clear());
+      await page.reload();
+      const file = page.locator(".t-classes input[type=file]");
+      await file.setInputFiles({ name: "backup.class.json", mimeType: "application/json", buffer });
+      await becomes(() => titles(page), ["What if no consumer is running?"]);
+
+      const lesson = await readFile(new URL("../../www/lessons/6.1.lesson", import.meta.url), "utf8");
+      const own = lesson.replace(/^lesson 6\.1 "[^"]+"/, 'lesson 90.1 "My failover"');
+      await file.setInputFiles({ name: "mine.lesson", mimeType: "text/plain", buffer: Buffer.from(own) });
+      await becomes(() => titles(page), ["What if no consumer is running?", "My failover"]);
+    },
+    { ...laptop, path: "?teach" },
+  ));
+
+test("new homework changes a core lesson's timeout, and released homework doesn't", () =>
+  withPage(
+    async (page) => {
+      await page.getByText(/In this cluster, a broker.s session expires after (15|20) seconds/).waitFor();
+      await page.goto(page.url().replace("&v=2", "").replace("homework=7", "homework=8"));
+      await page.getByText(/By default, a broker.s session expires after 9 seconds/).waitFor();
+    },
+    { ...laptop, path: "?lesson=6.1&playlist=6.1&homework=7&v=2" },
+  ));
+
+test("one click on a lesson's slide says why the wait took so long", () =>
+  withPage(
+    async (page) => {
+      await page.locator(".slide.set-up").waitFor();
+      await pressUntil(page, "PageDown", page.locator(".slide.why"));
+      await page.keyboard.press("PageUp");
+      await pressUntil(page, "PageUp", button(page, "Why?"));
+      await button(page, "Why?").click();
+      await heading(page, /couldn.t write.* for [\d.]+ s/);
+      await page.getByText("broker.session.timeout.ms").first().waitFor();
+    },
+    { ...laptop, path: "?lesson=6.1&present" },
+  ));
+
 test("a presented challenge's buttons fit on one line, and its terminal is in large type", () =>
   withPage(
     async (page) => {

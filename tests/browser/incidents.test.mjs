@@ -60,6 +60,9 @@ test("an incident survives a reload, is fixed from a menu, and ends with a revie
     await page.locator(".telling", { hasText: "leaves the group" }).waitFor();
     await button(page, "Your run").click();
     await page.locator(".telling", { hasText: "Action 1 helped fix the cause" }).waitFor();
+    await button(page, "Share").click();
+    await becomes(async () => /#session=/.test(await page.getByLabel("Link", { exact: true }).inputValue()), true);
+    await button(page, "Close").click();
     await button(page, "Skip to the review").click();
     await title(page, /^You cleared the alert in [\d:]+ ?\. Diagnosis took/);
     assert.match(await page.locator(".events").innerText(), /The trigger: Each invoice[^]*rollback group \w+\s+The fix/);

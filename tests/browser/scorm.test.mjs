@@ -94,11 +94,19 @@ test("a playlist's package has its items, and reports the teacher's own lesson",
         await page.getByLabel("Class title").fill("A & <B>\u0007");
         const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name: "Download the package" }).click()]);
         const files = unzipped(readFileSync(await download.path()));
-        assert.deepEqual(Object.keys(files), ["imsmanifest.xml", "lesson.html", "kafka-terrarium.html"]);
+        assert.deepEqual(Object.keys(files), ["playlist.html", "imsmanifest.xml", "lesson.html", "kafka-terrarium.html"]);
         const titles = await page.evaluate((xml) => {
           return [...new DOMParser().parseFromString(xml, "text/xml").querySelectorAll("title")].map((title) => title.textContent);
         }, files["imsmanifest.xml"]);
         assert.deepEqual(titles, ["A & <B>", "The leader dies", "What if no consumer is running?"]);
+
+        // A browser that has lost the class gets it back from the package.
+        await page.evaluate(() => localStorage.clear());
+        await page.reload();
+        const buffer = readFileSync(await download.path());
+        await page.locator(".t-classes input[type=file]").setInputFiles({ name: download.suggestedFilename(), mimeType: "application/zip", buffer });
+        await page.locator(".t-item b", { hasText: "What if no consumer is running?" }).waitFor();
+        assert.deepEqual(await page.locator(".t-item b").allInnerTexts(), titles.slice(1));
 
         await page.route("**/scorm/lesson.html*", (route) => route.fulfill({ contentType: "text/html", body: files["lesson.html"] }));
         await page.route("**/platform", (route) => route.fulfill({ contentType: "text/html", body: platform("my-1") }));

@@ -36,6 +36,17 @@ test("a failed test can be watched, and leaves the learner's cluster alone", () 
     assert.equal(await page.evaluate(() => window.terrarium.state().traceHash), before);
   }, { ...still, path: "?task=6" }));
 
+test("a failed test's replay starts at the failure, and shows each of a program's groups with its name", () =>
+  withPage(async (page) => {
+    await deployCode(page, readFileSync(new URL("../solutions/task-3/wrong-no-disconnect.js", import.meta.url), "utf8"));
+    assert.match(await runTests(page), /of 3 failed/);
+    await button(page, "Watch this run").first().click();
+    await until(page, (it) => it.end > it.time && it.scene.groups.length === 2);
+    const { time, scene } = await page.evaluate(() => window.terrarium.state());
+    assert.ok(time >= 8, `it starts at ${time} s`);
+    for (const group of scene.groups) assert.ok(!JSON.stringify(group.members).includes('"kafkajs"'), JSON.stringify(group));
+  }, { ...still, path: "?task=3" }));
+
 test("the tests use the code in the editor, even if it hasn't been run", () =>
   withPage(async (page) => {
     await button(page, "Go to the code").click();

@@ -445,6 +445,12 @@ send p key=hotel value=tea
 send p key=bob value=jam
 run 2s
 expect partition-of(orders, tea) = 3 and record(orders-3, 0) = tea and partition-of(orders, jam) = 2
-expect partition-of(orders, te) = none and key-of(orders, te) = none",
+expect partition-of(orders, te) = none and key-of(orders, te) = none
+send p value=milk
+run 1s
+expect keyed(orders) = 2
+expect config(p, acks) = -1 and config(p, linger.ms) = 5 and config(orders, min.insync.replicas) = 1
+kafka-configs.sh --alter --topic orders --add-config flush.messages=3
+expect config(orders, flush.messages) = 3",
     );
 }

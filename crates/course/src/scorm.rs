@@ -3,14 +3,18 @@
 //! `xtask` includes this file to package the whole course, so it must use only `std` and `flate2`.
 
 use flate2::Compression;
+use flate2::read::DeflateDecoder;
 use flate2::write::DeflateEncoder;
 use std::fmt::Write as _;
-use std::io::Write as _;
+use std::io::{Read as _, Write as _};
 
 pub const MANIFEST: &str = "imsmanifest.xml";
 
 /// The file that the LMS opens, with the lesson in its query string.
 pub const LESSON: &str = "lesson.html";
+
+/// A page that links to the playlist. It's a package's first file, so that importing only has to read the start.
+pub const PLAYLIST: &str = "playlist.html";
 
 /// Escapes text for XML or HTML, and drops the characters that XML doesn't allow.
 pub fn escaped(text: &str) -> String {
@@ -93,11 +97,41 @@ pub fn zip(files: &[(&str, &[u8])]) -> Option<Vec<u8>> {
     Some(out)
 }
 
+/// Returns the [`PLAYLIST`] page from the start of a package that [`zip`] made, if it has one within `max_len` bytes.
+pub fn playlist_page(zip: &[u8], max_len: u64) -> Option<String> {
+    /// The length of a file's header, up to its name.
+    const HEADER_LEN: usize = 30;
+
+    let compressed =
+        zip.get(HEADER_LEN..).filter(|_| zip.starts_with(b"PK\x03\x04"))?.strip_prefix(PLAYLIST.as_bytes())?;
+    let mut page = String::new();
+    DeflateDecoder::new(compressed).take(max_len).read_to_string(&mut page).ok()?;
+
+    let checksum = crc32(page.as_bytes()).to_le_bytes();
+    (zip[14..18] == checksum).then_some(page)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use flate2::read::DeflateDecoder;
-    use std::io::Read as _;
+
+    #[test]
+    fn only_an_intact_playlist_page_is_read() {
+        let page = "<a href=\"?playlist=1.1\">Open</a>";
+        let package = zip(&[(PLAYLIST, page.as_bytes()), (MANIFEST, b"<manifest/>")]).unwrap();
+        assert_eq!(playlist_page(&package, 1_000).as_deref(), Some(page));
+        assert_eq!(playlist_page(&package, 10), None);
+        assert_eq!(playlist_page(&zip(&[(MANIFEST, page.as_bytes())]).unwrap(), 1_000), None);
+
+        for index in 0..package.len() {
+            for bit in 0..8 {
+                let mut damaged = package.clone();
+                damaged[index] ^= 1 << bit;
+                assert!(playlist_page(&damaged, 1_000).is_none_or(|read| read == page));
+            }
+            assert!(playlist_page(&package[..index], 1_000).is_none_or(|read| read == page));
+        }
+    }
 
     #[test]
     fn the_manifest_lists_each_lesson() {

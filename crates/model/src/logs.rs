@@ -1,8 +1,8 @@
 //! What the page shows of logs: the simulated processes' lines, and the explanation of a pasted log.
 
-use crate::base::SimTime;
-use crate::base::logs::LogLine;
+use crate::base::logs::{Level, LogLine};
 use crate::base::reports::Unit;
+use crate::base::{SimTime, SortedMap};
 use serde::{Deserialize, Serialize};
 
 /// Which of the simulated processes' lines to show.
@@ -25,6 +25,37 @@ pub struct LogPage {
     pub processes: Vec<String>,
     /// When there were warnings or errors, thinned out for the scrubber.
     pub warnings: Vec<SimTime>,
+}
+
+impl LogPage {
+    /// Returns the index of each row to show, with the number of rows that it stands for. The first of some warnings that
+    /// only differ in a request's ID or its remaining retries stands for the rest, until its process logs something routine.
+    pub fn folded(&self) -> Vec<(usize, usize)> {
+        let mut shown: Vec<(usize, usize)> = Vec::new();
+        let mut open: SortedMap<(&str, String), usize> = SortedMap::new();
+        for (index, LogRow { line, .. }) in self.rows.iter().enumerate() {
+            if line.level < Level::Warn {
+                open.retain(|(process, _), _| *process != line.process);
+                shown.push((index, 1));
+                continue;
+            }
+
+            let position = *open.entry((&line.process, without_counters(&line.message))).or_insert(shown.len());
+            match shown.get_mut(position) {
+                Some((_, count)) => *count += 1,
+                None => shown.push((index, 1)),
+            }
+        }
+        shown
+    }
+}
+
+/// Leaves out the numbers that change with every attempt: `correlation id 12` and `(2147483646 attempts left)`.
+fn without_counters(message: &str) -> String {
+    let words = Vec::from_iter(message.split(' '));
+    let is_counter =
+        |index: usize| words[..index].ends_with(&["correlation", "id"]) || words.get(index + 1) == Some(&"attempts");
+    (0..words.len()).filter(|index| !is_counter(*index)).map(|index| words[index]).collect()
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -127,4 +158,28 @@ pub struct QuotedLine {
     /// Indexes into [`Explanation::findings`].
     pub findings: Vec<usize>,
     pub is_unrecognized_error: bool,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_repeats_of_a_warning_are_folded() {
+        let row = |(process, level, message): (&str, Level, &str)| {
+            let line = LogLine { at: SimTime::ZERO, process: process.into(), level, message: message.into() };
+            LogRow { line, id: None, explanation: String::new() }
+        };
+        let rows = [
+            ("shop", Level::Warn, "correlation id 7 on orders-0, retrying (9 attempts left)"),
+            ("shop", Level::Warn, "correlation id 8 on orders-1, retrying (9 attempts left)"),
+            ("broker 1", Level::Info, "Shrinking ISR"),
+            ("shop", Level::Warn, "correlation id 9 on orders-0, retrying (8 attempts left)"),
+            ("till", Level::Warn, "correlation id 9 on orders-0, retrying (8 attempts left)"),
+            ("shop", Level::Info, "Node 1 disconnected."),
+            ("shop", Level::Warn, "correlation id 10 on orders-0, retrying (7 attempts left)"),
+        ];
+        let page = LogPage { rows: rows.map(row).into(), ..LogPage::default() };
+        assert_eq!(page.folded(), [(0, 2), (1, 1), (2, 1), (4, 1), (5, 1), (6, 1)]);
+    }
 }

@@ -238,7 +238,8 @@ impl Component for IncidentView {
         let ViewProps { route, shell, .. } = ctx.props();
         self.logs.after_render();
         self.terminal.after_render();
-        self.dialog_focus.update(route.dialog.clone().filter(tools::is_incident_dialog), &NodeRef::default());
+        let dialog = route.dialog.clone().filter(|dialog| tools::is_incident_dialog(self, dialog));
+        self.dialog_focus.update(dialog, &NodeRef::default());
         if let Some(selector) = self.next_focus.take().filter(|_| route.dialog.is_none()) {
             dom::focus(selector);
         }

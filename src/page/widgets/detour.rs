@@ -194,7 +194,9 @@ impl Cluster {
         let (shell, origin, place, back) =
             (self.shell.clone(), self.route.clone(), self.place_name(), self.back_label());
         let title = format!("Detour from {}", place.replace(['“', '”'], ""));
-        let cast = self.session.with_player(|player| widen_cast(self.stage_options().cast(player)));
+        let cast = self
+            .session
+            .with_player(|player| widen_cast(self.stage_options().cast(player), player.scene().brokers.len()));
         self.session.fork(title.clone(), move |copy| {
             let description = format!("A copy of {place} at {}. Try anything.", format_seconds(copy.at.0, 2));
             let detour = Detour::new(&origin, title, description, back, Start::Fork(copy.link));
@@ -204,11 +206,14 @@ impl Cluster {
 }
 
 /// Returns a cast with everything that the sandbox shows, plus whatever else `cast` shows.
-fn widen_cast(cast: Cast) -> Cast {
+fn widen_cast(cast: Cast, brokers: usize) -> Cast {
+    // With one broker, there's no leader to elect, and the controller would only crowd out the lesson's picture.
+    let controller = cast.controller || brokers > 1;
+
     let Cast { mut partitions, voters, commits, history, segments, racks, database, keys, .. } = cast;
     // Naming a partition hides the rest of its topic, so it only helps for a topic that's normally hidden.
     partitions.retain(|partition| is_internal_topic(&partition.topic));
-    Cast { partitions, voters, commits, history, segments, racks, database, keys, ..Cast::everyone() }
+    Cast { partitions, controller, voters, commits, history, segments, racks, database, keys, ..Cast::everyone() }
 }
 
 /// Renders the banner that says where the user is, with the way back.

@@ -145,6 +145,12 @@ fn overlapping_faults_share_the_blame() {
         131519, // A frozen broker resumes about when the missing controller would have fenced it.
         131558, // A fenced leader resumes, and there's no controller to tell it so.
         131715, // A leader hasn't heard of its new epoch, but a new consumer has.
+        140040, // A consumer's close only takes long because of the fault that blocks the partition.
+        140200, // A follower stops while its leader can't hear from the controller.
+        140393, // A dropped request doesn't hold up the producer's other brokers.
+        140403, // A consumer restarts a moment before its partition's only replica stops.
+        140443, // A follower stops fetching to shut down, but its leader doesn't know that it has left the ISR.
+        140468, // A consumer exits because its coordinator lost the group in a power loss.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }

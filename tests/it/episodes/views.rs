@@ -256,6 +256,25 @@ fn a_blocked_consumer_still_knows_its_latest_records() {
 
 #[test]
 #[ignore = "CI tier"]
+fn a_headline_and_a_comparison_only_count_the_long_wait() {
+    let (mut branches, view) = after("first", "crash consumer bill-2", 60);
+    let outage = &view.outages[0];
+    assert_eq!(outage.sample.len(), 1, "{}", outage.headline);
+    assert!(
+        outage.notes.iter().any(|note| note.starts_with("Its other partitions paused for at most 0.")),
+        "{outage:?}"
+    );
+
+    // Both runs start with the group's first join, which the comparison leaves out.
+    let (knob, _) =
+        suggestions(&branches, &view).into_iter().find(|(knob, _)| knob.name == "session.timeout.ms").unwrap();
+    assert_eq!(what_if(&mut branches, knob.choices[knob.suggestion.unwrap()].what_if.as_ref().unwrap()), None);
+    let sentence = crate::branches::compare(&branches).1.comparison.sentence.clone();
+    assert!(sentence.contains(&format!("stalled for {}", outage.length_text())), "{sentence}: {}", outage.headline);
+}
+
+#[test]
+#[ignore = "CI tier"]
 fn an_idle_time_has_a_bar_a_rerun_and_a_lasting_length() {
     let grow = "kafka-topics.sh --alter --topic orders --partitions 4";
     let cases = [

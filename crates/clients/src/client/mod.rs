@@ -11,6 +11,7 @@ mod avro;
 pub(crate) mod config;
 mod consumer;
 mod copier;
+mod effective_configs;
 mod exceptions;
 mod find_coordinator;
 pub(crate) mod http;
@@ -33,6 +34,7 @@ pub use consumer::{
     WaitingReads, compile_pattern, consumer_memory, has_paused_all, last_exception, set_work, timestamp_types,
 };
 pub use copier::{Copier, CopierChanges, CopierConfig};
+pub use effective_configs::{consumer_configs, producer_configs};
 pub use http::{HttpCall, HttpError};
 pub use metadata::CachedLeaders;
 pub use producer::{

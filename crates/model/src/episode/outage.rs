@@ -90,6 +90,7 @@ impl Outage {
         let length = end.unwrap_or(now).since(start);
         let (is_broker, seconds) = (notice.kind == NoticeKind::Idle, format_seconds(length.0, 1));
         let headline = match (is_broker, end) {
+            (true, None) if tenths(length) == 0 => format!("{} is in sync, but *leads nothing*.", capitalize(name)),
             (true, None) => format!("{} is in sync, but has led nothing for *{seconds}*.", capitalize(name)),
             (true, Some(_)) => format!("{} led nothing for *{seconds}*.", capitalize(name)),
             (false, None) => format!("`{name}` still hasn’t found the new partition after *{seconds}*."),
@@ -211,7 +212,16 @@ fn outage(episode: &Episode, mut run: &[Stall], now: SimTime, names: &dyn Names)
     let length = last.end.unwrap_or(now).since(start);
 
     // While it lasts, it's only about the partitions that haven't recovered.
-    let affected = Vec::from_iter(run.iter().filter(|stall| last.end.is_some() || stall.end.is_none()).cloned());
+    let mut affected = Vec::from_iter(run.iter().filter(|stall| last.end.is_some() || stall.end.is_none()).cloned());
+
+    // The headline's length isn't true of partitions that only paused, as in the rebalance at the end of a long wait.
+    let longest = affected.iter().map(|stall| stall.length(now)).max().unwrap_or_default();
+    let paused = Vec::from_iter(affected.extract_if(.., |stall| stall.length(now) * 4 < longest));
+    let is_named = |stall: &Stall| stall.partitions.iter().all(|tp| partitions(&affected).contains(&tp));
+    if let Some(pause) = paused.iter().filter(|stall| !is_named(stall)).map(|stall| stall.length(now)).max() {
+        let pause = format_seconds(pause.0.next_multiple_of(100_000), 1);
+        notes.push(format!("Its other partitions paused for at most {pause}."));
+    }
 
     // A group's other members keep reading, and without other clients, there's no tile to name the partitions.
     let is_alone = episode.stalls.iter().all(|stall| (stall.kind, &stall.client) == (last.kind, &last.client));

@@ -126,7 +126,7 @@ pub(super) fn draw_group_panel(sketch: &mut Sketch, view: &View, id: &Arc<str>, 
         true => Text::new(format!("{state} · {}", group.generation_text()), Rank::Status).with_fallback(state),
         false => Text::new(state, Rank::Status),
     };
-    let is_only = view.client_groups.iter().filter(|client_group| client_group.id.is_some()).count() == 1;
+    let is_only = view.group_ids().len() == 1;
     let title =
         if is_only { "Group coordinator".to_owned() } else { format!("Coordinator: {}", view.scene.own_name(id)) };
     let mut end = slots.first().map_or(row.right(), |slot| slot.at.0 - slot.radius) - 6.0;
@@ -204,7 +204,7 @@ pub(super) fn draw_transaction_panel(sketch: &mut Sketch, view: &View, id: &Arc<
         "PrepareAbort" | "PrepareEpochFence" => ("aborting", true),
         "CompleteCommit" => ("last one committed", false),
         "CompleteAbort" => ("last one aborted", false),
-        _ => ("no writes yet", false),
+        _ => ("no transaction yet", false),
     };
     let left = transaction.timeout.map(|it| format!(", {} s left", view.seconds_to(it.until).ceil()));
     let status = format!("ID {id}: {state}{}", left.unwrap_or_default());

@@ -162,11 +162,14 @@ pub(super) fn draw_offsets_and_lag(sketch: &mut Sketch, view: &View, bar: &LogBa
         sketch.label(text, (body.x + bar.label_width - 4.0, body.y - 4.0), Align::Left);
     }
     if is_unread(view, tp) && view.is_broker_up(bar.broker) {
-        // At the fetch point, it would seem to pause the followers' wires.
+        // At the fetch point, it would seem to pause the wires of the followers or of another group.
         let is_replicated = view.is_single_partition && view.cast.followers && bar.partition.replicas.len() > 1;
         marks::draw_unread_badge(
             sketch,
-            (body.right() + if is_replicated { -16.0 } else { 1.0 }, bar.fetch_point().1),
+            (
+                body.right() + if is_replicated || view.client_groups.len() > 1 { -16.0 } else { 1.0 },
+                bar.fetch_point().1,
+            ),
             if view.is_small() { 7.0 } else { 9.0 },
         );
     }

@@ -223,11 +223,7 @@ fn items<'a>(view: &View<'a>, broker: i32, fold: Fold) -> Vec<Item<'a>> {
     }
     items.append(&mut bars);
     if !view.cast.from_outside {
-        let ids = view
-            .client_groups
-            .iter()
-            .filter_map(|client_group| client_group.id.as_ref())
-            .filter(|_| view.cast.coordinator);
+        let ids = view.group_ids().into_iter().filter(|_| view.cast.coordinator);
         let coordinated = ids.filter(|id| view.scene.groups.get(*id).is_some_and(|it| it.coordinator == Some(broker)));
         items.extend(coordinated.take(MAX_COORDINATOR_PANELS).cloned().map(Item::Coordinator));
         let coordinated = view.scene.transactions.iter().filter(|(_, it)| it.coordinator == broker);

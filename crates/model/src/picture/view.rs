@@ -189,6 +189,17 @@ impl<'a> View<'a> {
         self.producer(client).is_some_and(|it| it.failed > 0) && !self.has_recovered(client)
     }
 
+    /// The groups of the clients on the stage. A program has one card, but it can be in several groups.
+    pub(super) fn group_ids(&self) -> Vec<&Arc<str>> {
+        let framed = Vec::from_iter(self.client_groups.iter().filter_map(|client_group| client_group.id.as_ref()));
+        let programs = Vec::from_iter(self.scene.hosts.values().filter(|host| host.program.is_some()));
+        let is_program = |name: &Arc<str>| programs.iter().any(|host| host.name == *name);
+
+        let others = self.scene.groups.iter().filter(|(id, _)| !programs.is_empty() && !framed.contains(id));
+        let others = others.filter(|(_, group)| group.members.iter().any(|member| is_program(&member.client)));
+        framed.iter().copied().chain(others.map(|(id, _)| id)).collect()
+    }
+
     pub(super) fn group_of(&self, client: &Client) -> Option<&'a GroupView> {
         self.scene.groups.get(self.knowledge(client)?.group.as_ref()?)
     }

@@ -30,6 +30,13 @@ impl<T> NetworkClient<T> {
     }
 }
 
+/// Returns the node and the address that a connection is for, if it hasn't been established yet.
+pub fn connection_attempt<T>(client: &NetworkClient<T>, conn: ConnId) -> Option<(NodeId, &Endpoint)> {
+    let id = client.conns.get(&conn)?;
+    let node = client.nodes.get(id).filter(|node| matches!(node.state, ConnectionState::Connecting { .. }))?;
+    Some((*id, &node.attempt.as_ref()?.0))
+}
+
 fn log_disconnect(
     logger: &'static Logger,
     id: NodeId,

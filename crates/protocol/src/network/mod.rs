@@ -22,6 +22,7 @@ mod waits;
 
 pub use controller_channel::ControllerChannel;
 pub use fetch_session::{FetchSession, NextFetch};
+pub use logging::connection_attempt;
 pub use login::{Login, LoginFailure};
 pub use socket_server::{Enveloped, HungUp, Pending, SocketServer, is_forwarded, unauthorized_message};
 pub use waits::{ConnectionWait, node_with_request};

@@ -5,7 +5,7 @@ use super::ast::Node;
 use super::coverage;
 use super::error::Position;
 use super::expression::{Comparison, Expression, ExpressionKind, Query, Value};
-use super::extended::ExtendedQuery;
+use super::extended::{ExtendedQuery, config_value, leader_records};
 use super::real_clients;
 use super::shares::ShareQuery;
 use crate::base::reports::{NEVER, Unit};
@@ -264,17 +264,20 @@ impl<'a> Evaluator<'a> {
                 .map_or_else(|reason| self.report_unknown(at, &format!("refetched({group})"), reason), count),
             ExtendedQuery::PendingFaults => count(world.pending_faults().map(|fault| u64::from(fault.times)).sum()),
             ExtendedQuery::Brokers(metric) => count(metric.of_cluster(world)),
-            ExtendedQuery::PartitionOf(topic, value) | ExtendedQuery::KeyOf(topic, value) => {
-                let mut partitions = world.all_partitions();
-                partitions.retain(|tp| *tp.topic == **topic);
-                if partitions.is_empty() {
-                    return self.report_missing(at, no_such_topic(world, topic));
-                }
-                match (query, partitions.iter().find_map(|tp| Some((tp, key_of_value(world, tp, value)?)))) {
-                    (ExtendedQuery::PartitionOf(..), Some((tp, _))) => number(tp.partition),
-                    (_, Some((_, Some(key)))) => Value::Name(String::from_utf8_lossy(&key).into()),
-                    _ => Value::None,
-                }
+            ExtendedQuery::PartitionOf(topic, value) => self.records(topic, at, |records| {
+                let found = records.iter().find(|(_, record)| record.value.as_deref() == Some(value.as_bytes()));
+                found.map_or(Value::None, |(partition, _)| number(*partition))
+            }),
+            ExtendedQuery::KeyOf(topic, value) => self.records(topic, at, |records| {
+                let found = records.iter().find(|(_, record)| record.value.as_deref() == Some(value.as_bytes()));
+                let key = found.and_then(|(_, record)| record.key.as_ref());
+                key.map_or(Value::None, |key| Value::Name(String::from_utf8_lossy(key).into()))
+            }),
+            ExtendedQuery::Keyed(topic) => self.records(topic, at, |records| {
+                count(records.iter().filter(|(_, record)| record.key.is_some()).count() as u64)
+            }),
+            ExtendedQuery::Config(owner, name) => {
+                config_value(world, owner, name).map_or_else(|missing| self.report_missing(at, missing), Value::Number)
             }
             ExtendedQuery::Unrouted(name) => {
                 self.producer(name, at, |_| count(world.unrouted_sends.get(name).copied().unwrap_or(0)))
@@ -297,6 +300,19 @@ impl<'a> Evaluator<'a> {
                     .map_or_else(|reason| self.report_unknown(at, &format!("duplicate-writes({name})"), &reason), count)
             }
         }
+    }
+
+    /// Evaluates a function of a topic's records, each with its partition's number.
+    fn records(&mut self, topic: &str, at: Position, value: impl FnOnce(&[(i32, records::Record)]) -> Value) -> Value {
+        let world = self.world;
+        let mut partitions = world.all_partitions();
+        partitions.retain(|tp| *tp.topic == *topic);
+        if partitions.is_empty() {
+            return self.report_missing(at, no_such_topic(world, topic));
+        }
+
+        let records = partitions.iter().flat_map(|tp| leader_records(world, tp).map(|it| (tp.partition, it)));
+        value(&Vec::from_iter(records))
     }
 
     fn query(&mut self, query: &Query, at: Position) -> Value {
@@ -678,15 +694,6 @@ fn record(world: &World, log: &Log, offset: i64) -> Option<String> {
             .decoded(&value)
             .map_or_else(|| String::from_utf8_lossy(&value).into_owned(), |(_, json)| json.to_string()),
     )
-}
-
-/// Returns whether a partition's leader has a record with this value.
-/// Finds a partition's first record with this value, and returns its key.
-fn key_of_value(world: &World, tp: &TopicPartition, value: &str) -> Option<Option<bytes::Bytes>> {
-    let log = world.partition(tp).and_then(|info| world.replica(info.leader?, tp));
-    let batches = log.into_iter().flat_map(|log| log.batches_from(log.log_start_offset()));
-    let mut decoded = batches.filter_map(|batch| records::decode(&batch.bytes).ok()).flatten();
-    decoded.find(|(_, record)| record.value.as_deref() == Some(value.as_bytes())).map(|(_, record)| record.key)
 }
 
 fn broker_ids(world: &World) -> Vec<String> {

@@ -129,6 +129,11 @@ const EXTENDED_FUNCTIONS: &[(&str, Function)] = &[
         ),
     ),
     ("record", function("key-of", "topic, value", "the key of the first record that has this value, or none")),
+    ("record", function("keyed", "topic", "the number of the topic's records that have a key")),
+    (
+        "topics",
+        function("config", "client or topic, name", "the value of a numeric config, where acks=all counts as -1"),
+    ),
     (
         "failed",
         function("unrouted", "producer", "the number of records from `send` with neither a key nor a partition"),

@@ -12,6 +12,7 @@ use counts::PrintedLines;
 use std::collections::VecDeque;
 use terrarium_model::lesson::{split_commands, substitute_for_seed};
 use terrarium_model::open_task::{Grade, OpenTask, parse_requirement};
+use terrarium_model::terminal::CommandKind;
 use terrarium_watch::text::text_at;
 
 /// The most milliseconds that a seed delays a test, which moves its faults relative to heartbeats and fetches.
@@ -20,6 +21,7 @@ const JITTER_MS: u64 = 2_000;
 /// A test in progress.
 pub struct Grading {
     session: Session,
+    /// Where the replay of a failure opens: at the last thing that the test did before it.
     start: SimTime,
     lines: VecDeque<String>,
     /// The name and the source of the learner's program.
@@ -91,6 +93,10 @@ impl Grading {
     }
 
     fn run(&mut self, line: &str) -> Result<(), String> {
+        if self.grade.failures.is_empty() && !CommandKind::of(line).is_wait() {
+            self.start = self.session.world().now();
+        }
+
         let deployment = self.program.as_ref().zip(line.strip_prefix("deploy"));
         let command =
             deployment.map(|((name, source), flags)| format!("program {name}{flags} <<SOURCE\n{source}SOURCE"));

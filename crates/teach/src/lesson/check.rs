@@ -17,7 +17,9 @@ use super::stops::Stop;
 use crate::base::nearest;
 use crate::script::{Error, Position};
 use crate::session::Session;
-use terrarium_model::lesson::{Draft, HOMEWORK_SEEDS, LessonFinding, has_homework_lines, invalid_homework_line};
+use terrarium_model::lesson::{
+    Draft, HOMEWORK_SEEDS, LessonFinding, has_homework_lines, invalid_homework_line, text_for_seed, waiting_client,
+};
 use terrarium_model::terms::check_name;
 use terrarium_watch::text::{Text, shortest_form};
 use terrarium_watch::tour::Recording;
@@ -219,6 +221,7 @@ impl Lesson {
             return vec![failure];
         }
         let mut problems: Vec<Error> = self.check_one_option_true(&run.session).into_iter().collect();
+        problems.extend(self.check_waiting_client(&text_for_seed(&check.text, seed), &run.session));
         let resolved = match self.resolve_from_run(&run, seed) {
             Ok(resolved) => resolved,
             Err(error) => {
@@ -260,6 +263,14 @@ impl Lesson {
                 .flat_map(|(task, resolved_task)| task.check(resolved_task, &run.session, self.heading.format)),
         );
         problems
+    }
+
+    /// Checks that `--wait` in the lesson's `file` names a producer or a group.
+    fn check_waiting_client(&self, file: &str, session: &Session) -> Option<Error> {
+        let (name, world) = (waiting_client(file)?, session.world());
+        let is_known = world.producer(name).is_some() || world.consumer(name).is_some() || world.group(name).is_some();
+        let message = format!("unknown `--wait` client `{name}`: expected one of the run's producers or groups");
+        (!is_known).then(|| Error::new(self.outcome.at, message))
     }
 
     /// Checks that exactly one option is true.

@@ -72,6 +72,13 @@ fn problems(id: &str, seeds: u64) -> Vec<String> {
 }
 
 #[test]
+fn a_wait_must_name_a_client_of_the_run() {
+    let text = lesson_source("6.1").unwrap().replace("--wait checkout", "--wait chekout");
+    let messages = Vec::from_iter(check(&text, 1).err().unwrap().into_iter().map(|found| found.error.message));
+    assert_eq!(messages, ["unknown `--wait` client `chekout`: expected one of the run's producers or groups"]);
+}
+
+#[test]
 fn the_hot_key_challenge_accepts_any_keys_that_keep_each_department_together() {
     let verdict = |keys: [&str; 8]| {
         let (lesson, _) = lesson_source("2.5").unwrap().split_once("solution <<END").unwrap();

@@ -3,9 +3,9 @@
 //! An `AdminTool` is rerun from the start whenever a response arrives (see [`crate::client::admin`]).
 
 use super::AdminTool;
-use super::out::Out;
+use super::out::{NETWORK_LOGGER, Out};
 use crate::base::{Endpoint, SimTime};
-use crate::client::admin::{AdminClient, AdminConfig, Stop, Throwable};
+use crate::client::admin::{AdminClient, AdminConfig, Stop, Throwable, refusal_warning};
 use crate::machine::{Ctx, Input};
 use std::sync::Arc;
 
@@ -16,6 +16,8 @@ pub(super) struct AdminToolProcess {
     client: AdminClient,
     /// An exception thrown while creating the admin client.
     startup_error: Option<Throwable>,
+    /// Whether the command named its servers. Otherwise, any broker will do, and one that's down isn't news.
+    has_servers: bool,
 }
 
 impl AdminToolProcess {
@@ -29,11 +31,16 @@ impl AdminToolProcess {
                 Err(cause) => thrown = Some(program.client_creation_error(cause)),
             }
         }
-        Self { program, client: AdminClient::new(config), startup_error: thrown }
+        Self { program, client: AdminClient::new(config), startup_error: thrown, has_servers: servers.is_some() }
     }
 
     /// Handles an input. Returns the exit status once the program has finished.
     pub(super) fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>, out: &mut Out) -> Option<i32> {
+        if let Some(warning) = refusal_warning(&self.client, &input).filter(|_| self.has_servers) {
+            let text = format_args!("[AdminClient clientId=adminclient-1] {warning}");
+            out.log(ctx.wall_clock_ms(), "WARN", text, NETWORK_LOGGER);
+        }
+
         self.client.handle(input, ctx);
         while self.client.has_completed_step() {
             if let Some(exit) = self.run_pass(ctx, out) {
@@ -57,7 +64,8 @@ impl AdminToolProcess {
             Ok(exit) | Err(Stop::Exit(exit)) => exit,
             Err(Stop::Failed(thrown)) => self.program.report_failure(&thrown, now_ms, &mut printed),
         };
-        *out = printed;
+        out.print(printed.stdout);
+        out.error(printed.stderr);
         Some(exit)
     }
 

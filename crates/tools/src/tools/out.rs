@@ -4,6 +4,9 @@ use super::java::{log_time, padded};
 use super::zookeeper_shell::EXITING;
 use std::fmt::{Display, Write};
 
+/// It warns about failed connections, which a tool retries.
+pub(super) const NETWORK_LOGGER: &str = "org.apache.kafka.clients.NetworkClient";
+
 /// A tool's output and exit status.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ToolOutput {
@@ -26,7 +29,8 @@ impl ToolOutput {
         let mut errors = self.stderr.lines().rev();
         let shell_reason = errors.next().filter(|last| last.contains(EXITING)).and_then(|_| errors.next());
         let printed = shell_reason.or_else(|| self.stdout.lines().rfind(is_text));
-        printed.or_else(|| self.stderr.lines().find(is_text)).unwrap_or("no output")
+        let error = || self.stderr.lines().filter(is_text).min_by_key(|line| line.contains(NETWORK_LOGGER));
+        printed.or_else(error).unwrap_or("no output")
     }
 }
 

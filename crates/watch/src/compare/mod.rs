@@ -136,7 +136,7 @@ impl PairExt for Pair {
             }
         }
         if self.side_names.is_some() {
-            let start = || self.tracks.each_ref().map(|track| Survey::new(track, comparison.fork));
+            let start = || Survey::of_sides(&self.tracks, comparison.fork);
             let surveys = self.surveys.get_or_insert_with(start);
             if !surveys.iter_mut().all(Survey::advance) {
                 return None;

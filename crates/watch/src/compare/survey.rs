@@ -3,11 +3,10 @@
 use super::causes;
 use super::measures::lost_records;
 use super::reruns::Rerun;
-use crate::base::reports::{HistoryAnalysis, Measure, RunMetrics, StallKind};
+use crate::base::reports::{EpisodeReport, HistoryAnalysis, Measure, RunMetrics, StallKind};
 use crate::base::{SimDuration, SimTime, Sort, SortedMap, SortedSet, TopicPartition};
 use crate::branches::Track;
 use crate::history::{HistoryAnalyzer, WatchExt};
-use crate::sim::World;
 use crate::sim::episodes::episodes_in_past_tense;
 use std::sync::Arc;
 use terrarium_model::scene::{Scene, is_system_topic};
@@ -70,15 +69,27 @@ pub(super) struct Survey {
 }
 
 impl Survey {
-    pub(super) fn new(track: &Track, fork: SimTime) -> Self {
+    pub(super) fn of_sides(tracks: &[Track; 2], fork: SimTime) -> [Self; 2] {
         // Start just before the fork, to include any clients that the change stops.
         let fork = SimTime(fork.0.saturating_sub(1));
-        let [mut first, mut last] = [track.clone(), track.clone()];
+        let ends = tracks.clone().map(|mut track| {
+            track.seek_to(track.end());
+            track
+        });
+
+        // A rerun forks at the very start, but the group's first join has nothing to do with what's being compared.
+        let reports = ends.each_ref().map(|track| episodes_in_past_tense(track.watch.session().world()));
+        let since = first_different_stall(&reports).unwrap_or(fork).max(fork);
+        [0, 1].map(|n| Self::new(&ends[n], fork, &reports[n], since))
+    }
+
+    /// Surveys a track that's at its end. Its stalls count from `since`.
+    fn new(last: &Track, fork: SimTime, report: &EpisodeReport, since: SimTime) -> Self {
+        let mut first = last.clone();
         first.seek_to(fork);
-        last.seek_to(track.end());
         let (before, world) = (first.watch.session().world(), last.watch.session().world());
 
-        let readers = [&first, &last].map(|it| it.watch.stage_scene()).into_iter().flat_map(|scene| {
+        let readers = [&first, last].map(|it| it.watch.stage_scene()).into_iter().flat_map(|scene| {
             scene.consumers.iter().map(|(name, consumer)| consumer.group.as_ref().unwrap_or(name).clone())
         });
         let may_duplicate = before.producers().chain(world.producers()).any(|(_, it)| !it.config().is_idempotent());
@@ -95,8 +106,8 @@ impl Survey {
             readable_at_fork: readable_records(first.watch.stage_scene()),
             failed,
             last_failure: errors.last().filter(|_| failed > 0),
-            write_stalls: stalls(world, StallKind::Writes, fork),
-            read_stalls: stalls(world, StallKind::Reads, fork),
+            write_stalls: stalls(report, StallKind::Writes, since),
+            read_stalls: stalls(report, StallKind::Reads, since),
             analysis: None,
             reordered: 0,
             reruns: None,
@@ -120,19 +131,29 @@ impl Survey {
     }
 }
 
-/// Adds up each client's stalls of one kind, from the fork on.
-fn stalls(world: &World, kind: StallKind, fork: SimTime) -> SortedMap<Arc<str>, Stall> {
-    let (report, now) = (episodes_in_past_tense(world), world.now());
+/// Returns the start of the first stall that only one side has.
+fn first_different_stall(reports: &[EpisodeReport; 2]) -> Option<SimTime> {
+    let [left, right] = reports.each_ref().map(|report| {
+        let stalls = report.episodes.iter().flat_map(|episode| &episode.stalls);
+        SortedSet::from_iter(stalls.map(|stall| (stall.start, stall.end, &stall.client)))
+    });
+    let only_left = left.iter().filter(|stall| !right.contains(*stall));
+    only_left.chain(right.iter().filter(|stall| !left.contains(*stall))).map(|(start, ..)| *start).min()
+}
+
+/// Adds up each client's stalls of one kind, from a time on.
+fn stalls(report: &EpisodeReport, kind: StallKind, since: SimTime) -> SortedMap<Arc<str>, Stall> {
+    let now = report.time;
     let stalls = report.episodes.iter().flat_map(|episode| &episode.stalls);
     let stalls = stalls.filter(|stall| stall.kind == kind && stall.length(now) >= NORMAL_WAIT);
     let mut waits = Vec::from_iter(stalls.flat_map(|stall| stall.waits.iter().map(move |wait| (&stall.client, wait))));
-    waits.retain(|(_, wait)| wait.end.unwrap_or(now) > fork);
+    waits.retain(|(_, wait)| wait.end.unwrap_or(now) > since);
     waits.order_by_key(|(_, wait)| wait.start);
 
     let mut totals: SortedMap<Arc<str>, Stall> = SortedMap::new();
     for (client, wait) in waits {
         let total = totals.entry(client.as_str().into()).or_default();
-        total.extend(wait.start.max(fork), wait.end.unwrap_or(now), (wait.label.clone(), causes::explain_wait(wait)));
+        total.extend(wait.start.max(since), wait.end.unwrap_or(now), (wait.label.clone(), causes::explain_wait(wait)));
     }
     totals
 }

@@ -2,6 +2,7 @@
 
 use super::Observer;
 use super::partitions::cells;
+use super::readouts::readout;
 use crate::base::{HostId, SimTime, Sort, SortedMap, TopicPartition};
 use crate::machine::{Fact, MirrorFact, RegistryFact};
 use crate::script::{EventDetails, Position, Statement};
@@ -10,7 +11,7 @@ use crate::text::{Text, text_at};
 use crate::wire::{ErrorCode, records};
 use std::sync::Arc;
 use terrarium_clients::connect::last_rows;
-use terrarium_model::scene::{Cell, RECORD_HISTORY_LEN, StageDetails, TAIL, TransactionPart, is_system_topic};
+use terrarium_model::scene::{Cell, RECORD_HISTORY_LEN, StageDetails, TAIL, Tone, TransactionPart, is_system_topic};
 use terrarium_sim::check::skipped_among;
 
 /// How many rows of a table are kept.
@@ -244,6 +245,15 @@ impl Observer {
             }
             if wanted.has("sequences") {
                 details.sequences.extend(sequences(world, tp));
+            }
+        }
+
+        // A mark on a record doesn't say which of several groups has skipped it.
+        for group in self.scene.groups.keys().filter(|_| self.scene.groups.len() > 1) {
+            let is_counted = ["skipped", "unprocessed"].map(|function| format!("{function}({group})"));
+            let is_counted = wanted.counters.iter().any(|counter| is_counted.contains(&counter.call));
+            if !is_counted && details.skipped.iter().any(|(skipper, ..)| skipper == group) {
+                details.readouts.push(readout(format!("Skipped by {group}"), Tone::Quiet));
             }
         }
 

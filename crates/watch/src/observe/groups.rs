@@ -7,6 +7,7 @@ use crate::machine::Fact;
 use crate::sim::{GroupInfo, TraceEvent, TraceKind, World};
 use std::sync::Arc;
 use terrarium_model::scene::{Delta, GroupState, GroupView, is_real_client, is_system_topic};
+use terrarium_sim::sim::episodes::member_program;
 
 impl Observer {
     /// Returns whether an event may have changed a group: a coordinator's fact, a message that a coordinator received,
@@ -62,7 +63,11 @@ impl Observer {
             delta.groups.remove(&mut self.scene.groups, &id);
         }
         let mut loaded = None;
+        let has_programs = self.scene.hosts.values().any(|host| host.program.is_some());
         for (id, mut view) in current {
+            for member in view.members.iter_mut().filter(|_| has_programs) {
+                member.client = member_program(world, &member.id).unwrap_or_else(|| member.client.clone());
+            }
             if self.is_share(world, &id, &view) {
                 let shares = self.share_views(world, &id, loaded.get_or_insert_with(|| world.share_partitions()));
                 view.committed = shares.iter().map(|it| (it.partition.clone(), it.start)).collect();

@@ -135,6 +135,11 @@ impl Observer {
             "slowest-ack" => (format!("{argument}: slowest ack took {value}"), Tone::Plain),
             "longest-stall" => (format!("{argument}: longest stall: {value}"), Tone::Plain),
             "unrouted" => (format!("{argument}: {value} sent to any partition"), Tone::Warn),
+            "keyed" => (format!("{argument}: {value} with a key"), Tone::Warn),
+            "config" => {
+                let name = argument.rsplit(", ").next()?;
+                (format!("{name}={}", if name == "acks" && value == "-1" { "all" } else { &value }), Tone::Quiet)
+            }
             "requests" => {
                 let producer = argument.strip_prefix("Produce, ")?;
                 (format!("{producer}: {}", count(value.parse().unwrap_or(0), "Produce request")), Tone::Plain)
@@ -149,12 +154,15 @@ impl Observer {
             "acked" => (format!("{argument}: {value} acked"), Tone::Quiet),
             _ => return None,
         };
-        // A client's own counters start over with its process.
+        // A client's own counters start over with its process, so they wouldn't add up with the rest of the picture.
         let client = argument.trim_start_matches("Produce, ");
         let mut hosts = self.scene.hosts.iter().filter(|(_, host)| *host.name == *client);
-        let is_reset = matches!(function, "delivered" | "worked" | "acked" | "requests")
-            && hosts.any(|(id, _)| self.digest.clients.has_restarted(HostId(*id)));
-        let text = if is_reset { format!("{text} since last start") } else { text };
+        if matches!(function, "delivered" | "worked" | "acked" | "requests")
+            && hosts.any(|(id, _)| self.digest.clients.has_restarted(HostId(*id)))
+        {
+            return None;
+        }
+
         let is_harmful = matches!(tone, Tone::Bad | Tone::Warn);
         let text = if is_harmful && value == "0" { String::new() } else { text };
         Some(Readout {
@@ -280,7 +288,8 @@ fn format_assignors(list: &str, is_uniform: bool) -> String {
         Some(eager) if classes.len() > 1 && (eager > 0 || !is_uniform) => {
             format!("{} listed, so eager", classes[eager])
         }
-        _ => classes[0].into(),
+        _ if classes[0] == "CooperativeStickyAssignor" => classes[0].into(),
+        _ => format!("{} (eager: revokes everything)", classes[0]),
     }
 }
 
@@ -318,10 +327,10 @@ mod tests {
     fn an_assignor_that_the_group_may_not_use_is_only_called_listed() {
         let (range, cooperative) = ("a.RangeAssignor", "a.CooperativeStickyAssignor");
         let default = format!("{range},{cooperative}");
-        assert_eq!(format_assignors(&default, true), "RangeAssignor");
+        assert_eq!(format_assignors(&default, true), "RangeAssignor (eager: revokes everything)");
         assert_eq!(format_assignors(&default, false), "RangeAssignor listed, so eager");
         assert_eq!(format_assignors(&format!("{cooperative}, {range}"), true), "RangeAssignor listed, so eager");
         assert_eq!(format_assignors(cooperative, false), "CooperativeStickyAssignor");
-        assert_eq!(format_assignors(range, false), "RangeAssignor");
+        assert_eq!(format_assignors(range, false), "RangeAssignor (eager: revokes everything)");
     }
 }

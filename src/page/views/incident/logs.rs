@@ -85,10 +85,16 @@ fn second(row: &LogRow) -> u32 {
 pub(super) fn view(view: &IncidentView, ctx: &Ctx) -> Html {
     let Logs { page, filter, is_frozen, at, expanded, .. } = &view.logs;
     let on_action = ctx.link().callback(Msg::Logs);
-    let moment = at.and_then(|at| page.rows.iter().position(|row| second(row) >= at));
-    let item = |(index, row): (usize, &LogRow)| {
+    let shown = page.folded();
+    let moment = at.and_then(|at| shown.iter().map(|(index, _)| *index).find(|index| second(&page.rows[*index]) >= at));
+    let item = |(index, count): (usize, usize)| {
+        let row = &page.rows[index];
+        let mut line = row.line.clone();
+        if count > 1 {
+            line.message = format!("({count} times) {}", line.message);
+        }
         let (time, onclick) = (view.briefing.clock(second(row)), on_action.reform(move |_| LogsAction::Expand(index)));
-        html! { <li class={(moment == Some(index)).then_some("moment")}>{ line_button(&row.line, time, *expanded == Some(index), onclick) }</li> }
+        html! { <li class={(moment == Some(index)).then_some("moment")}>{ line_button(&line, time, *expanded == Some(index), onclick) }</li> }
     };
     let jump = |label, at| button(ctx, "link", label, Msg::Logs(LogsAction::Jump(at)));
     let start = match page.rows.first() {
@@ -112,7 +118,7 @@ pub(super) fn view(view: &IncidentView, ctx: &Ctx) -> Html {
                 else if view.is_live() { <small>{ "Following new lines" }</small> }
             </header>
             <div class="log-lines" translate="no" {onscroll}>
-                <p>{ start }</p><ol>{ for page.rows.iter().enumerate().map(item) }</ol><p>{ end }</p>
+                <p>{ start }</p><ol>{ for shown.into_iter().map(item) }</ol><p>{ end }</p>
             </div>
         </section>
     }

@@ -116,7 +116,7 @@ fn verdict(view: &IncidentView, postmortem: &Postmortem) -> Html {
 
 fn replay(view: &IncidentView, ctx: &Ctx, postmortem: &Rc<Postmortem>) -> Html {
     let mut page = ctx.props().clone();
-    page.route.dialog.take_if(|dialog| tools::is_incident_dialog(dialog));
+    page.route.dialog.take_if(|dialog| tools::is_incident_dialog(view, dialog));
     html! {
         <>
             // Each kind has its own session.

@@ -1,5 +1,6 @@
 //! What surrounds an incident: its rail, its dialogs, and the screen that shows while it opens.
 
+use super::replay::ReplayKind;
 use super::{Ctx, IncidentView, Msg, REPLAY_STEP, button, presenting, send};
 use crate::browser::download;
 use crate::store::{incidents, playlist};
@@ -37,21 +38,26 @@ pub(super) fn rail(view: &IncidentView, ctx: &Ctx) -> Html {
         tools.push(Tool::new("flag", "Give up", "Go to the postmortem", send(ctx, Msg::GiveUp)));
     }
     let share = send(ctx, Msg::Dialog(Some(Dialog::Share)));
-    let mut footer = vec![Tool::share("Share a link to this incident", share)];
+    let subject = if shows_own_run(view) { "Share a link to your run" } else { "Share a link to this incident" };
+    let mut footer = vec![Tool::share(subject, share)];
     footer.extend(playlist::can_present(&page.route).then(|| Tool::present(send(ctx, Msg::Present(true)))));
     let detail = (view.progress.step == REPLAY_STEP).then_some(page.preferences.detail);
     html! { if !page.route.present && !page.route.embed && incidents::title(super::id(ctx)).is_some() { <Rail shell={page.shell.clone()} {detail} {tools} {footer} /> } }
 }
 
-/// The hints use the URL keyword of a task's instructions.
-pub(super) fn is_incident_dialog(dialog: &Dialog) -> bool {
-    matches!(dialog, Dialog::Task | Dialog::Share)
+/// The hints use the URL keyword of a task's instructions. The replay of the player's own run shares its session.
+pub(super) fn is_incident_dialog(view: &IncidentView, dialog: &Dialog) -> bool {
+    *dialog == Dialog::Task || *dialog == Dialog::Share && !shows_own_run(view)
+}
+
+fn shows_own_run(view: &IncidentView) -> bool {
+    view.progress.step == REPLAY_STEP && view.replay == ReplayKind::OwnRun
 }
 
 pub(super) fn dialog(view: &IncidentView, ctx: &Ctx) -> Html {
     let (title, body, extra) = match ctx.props().route.dialog {
         Some(Dialog::Task) => hints(view, ctx),
-        Some(Dialog::Share) => share(view, ctx),
+        Some(Dialog::Share) if !shows_own_run(view) => share(view, ctx),
         _ => return Html::default(),
     };
     let close = button(ctx, "btn line first", "Close", Msg::Dialog(None));
@@ -73,5 +79,7 @@ fn share(view: &IncidentView, ctx: &Ctx) -> (&'static str, Html, Html) {
     let opens = "It opens this incident at the alert, with the same names and numbers. The file contains the answer.";
     let link =
         html! { <Link url={playlist::shared_link(&route)} description={opens} save={save.clone()} noun="incident" /> };
+    let has_own_run = view.postmortem.as_ref().is_some_and(|it| it.own_replay.is_some());
+    let link = html! { <>{ link }if has_own_run { <p>{ "To share what you did, open “Your run” in the replay, and click Share there." }</p> }</> };
     ("Share", link, html! { <button class="btn line" onclick={save.reform(drop)}>{ "Download the file" }</button> })
 }

@@ -227,8 +227,9 @@ fn has_output(view: &LessonView) -> bool {
     };
     view.cluster.session.terminal_entries().last().is_some_and(|entry| {
         let is_question = matches!(entry.kind, CommandKind::Tool(_) | CommandKind::Inspect);
-        // A move that sends a whole JSON config would fill the terminal, and its effect is on the stage.
-        if entry.line.contains(" -d ") && is_prepared(&entry.line) && !matches!(entry.result, Some(Err(_))) {
+        // The terminal would push the controls aside, and a changed config is on the stage.
+        let is_change = entry.line.contains(" -d ") || entry.line.contains(" --alter ");
+        if is_change && is_prepared(&entry.line) && !matches!(entry.result, Some(Err(_))) {
             return false;
         }
         is_question

@@ -36,13 +36,7 @@ impl Teach {
                 (".class.json", serde_json::to_string(&file).expect("a class is plain data"))
             }
             File::Link { is_homework } => {
-                let link = escaped(&playlist::shared_link(&self.class.route(is_homework)));
-                let title = escaped(&self.class.name());
-                let page = format!(
-                    "<!doctype html><meta charset=\"utf-8\"><title>{title}</title><a href=\"{link}\">Open “{title}”</a>\n\
-                     <script>location.replace(document.links[0].href)</script>\n"
-                );
-                (if is_homework { "-homework.html" } else { ".html" }, page)
+                (if is_homework { "-homework.html" } else { ".html" }, self.link_page(is_homework))
             }
             File::Csv { is_homework } => {
                 // In locales with a decimal comma, spreadsheets expect semicolons.
@@ -53,6 +47,15 @@ impl Teach {
             File::Scorm => return self.download_package(name("-scorm.zip")),
         };
         download::save_bytes(&name(extension), text.as_bytes());
+    }
+
+    fn link_page(&self, is_homework: bool) -> String {
+        let link = escaped(&playlist::shared_link(&self.class.route(is_homework)));
+        let title = escaped(&self.class.name());
+        format!(
+            "<!doctype html><meta charset=\"utf-8\"><title>{title}</title><a href=\"{link}\">Open “{title}”</a>\n\
+             <script>location.replace(document.links[0].href)</script>\n"
+        )
     }
 
     fn download_package(&self, name: String) {
@@ -70,9 +73,9 @@ impl Teach {
         }
         let manifest =
             scorm::manifest("kafka-terrarium-playlist", &self.class.name(), &lessons, page.as_ref().map(|_| PAGE));
-        let shell = self.shell.clone();
+        let (shell, link_page) = (self.shell.clone(), self.link_page(false));
         wasm_bindgen_futures::spawn_local(async move {
-            match package(&manifest, links.trim_end_matches(','), page).await {
+            match package(&link_page, &manifest, links.trim_end_matches(','), page).await {
                 Some(zip) => download::save_bytes(&name, &zip),
                 None => shell.show_error(
                     "Cannot download the files for the package. Check your connection and try again.".into(),
@@ -83,14 +86,15 @@ impl Teach {
 }
 
 /// Downloads a package's other files, and zips them. `page` is the URL of the single-file page.
-async fn package(manifest: &str, links: &str, page: Option<String>) -> Option<Vec<u8>> {
+async fn package(link_page: &str, manifest: &str, links: &str, page: Option<String>) -> Option<Vec<u8>> {
     let wrapper =
         files::fetch_static_text("teach/scorm.html").await?.replace("LINKS = {}", &format!("LINKS = {{{links}}}"));
     let page = match page {
         Some(url) => Some(files::fetch_text(&url).await?),
         None => None,
     };
-    let mut entries = vec![(scorm::MANIFEST, manifest.as_bytes()), (scorm::LESSON, wrapper.as_bytes())];
+    let texts = [(scorm::PLAYLIST, link_page), (scorm::MANIFEST, manifest), (scorm::LESSON, &wrapper)];
+    let mut entries = Vec::from(texts.map(|(name, text)| (name, text.as_bytes())));
     entries.extend(page.as_ref().map(|page| (PAGE, page.as_bytes())));
     scorm::zip(&entries)
 }

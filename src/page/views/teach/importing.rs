@@ -8,11 +8,12 @@ use crate::browser::{clipboard, dom, files, url};
 use crate::store::{classes, custom_lessons};
 use crate::widgets::shell::Shell;
 use gloo::events::{EventListener, EventListenerOptions, EventListenerPhase};
+use gloo::file::futures::read_as_bytes;
 use gloo::utils::window;
 use std::cell::Cell;
 use terrarium_course::gradebook::{Change, Student};
 use terrarium_course::{
-    CodeError, Outline, Submission, custom_incident_id, find_codes, incident_title, stable_lesson_id,
+    CodeError, Outline, Submission, custom_incident_id, find_codes, incident_title, scorm, stable_lesson_id,
 };
 use terrarium_model::route::{INCIDENT_PREFIX, View};
 use terrarium_model::text::count;
@@ -90,20 +91,24 @@ pub(super) fn read_files(list: Option<FileList>, send: &Callback<Msg>) {
     wasm_bindgen_futures::spawn_local(async move {
         let mut sources = Vec::new();
         for file in files.as_deref().unwrap_or_default() {
-            let bytes = if file.size() <= MAX_BYTES as u64 {
-                gloo::file::futures::read_as_bytes(file).await.ok()
-            } else {
-                None
-            };
-            sources.push((file.name(), bytes.map(terrarium_errors::decode)));
+            sources.push((file.name(), read_file(file).await));
         }
         send.emit(Msg::Receive(sources));
     });
 }
 
+/// Returns a file's text. For a SCORM package, that's the text of its link file, which is empty if it has none.
+async fn read_file(file: &gloo::file::File) -> Option<String> {
+    let start = read_as_bytes(&file.slice(0, MAX_BYTES as u64)).await.ok()?;
+    if file.name().ends_with(".zip") {
+        return Some(scorm::playlist_page(&start, MAX_BYTES as u64).unwrap_or_default());
+    }
+    (file.size() <= MAX_BYTES as u64).then(|| terrarium_errors::decode(start))
+}
+
 /// Returns where an exported link file leads.
 fn linked_address(name: &str, text: &str) -> Option<String> {
-    let (_, rest) = text.split_once("<a href=\"").filter(|_| name.ends_with(".html"))?;
+    let (_, rest) = text.split_once("<a href=\"").filter(|_| name.ends_with(".html") || name.ends_with(".zip"))?;
     Some(rest.split('"').next()?.replace("&amp;", "&"))
 }
 
@@ -133,10 +138,12 @@ impl Teach {
                 Some(text) if text.contains("\"kafka-terrarium-class\"") || name.ends_with(".class.json") => {
                     self.import(&name, &text)
                 }
-                Some(text) if name.ends_with(".lesson") || name.ends_with(".incident") => self.import_item(&name, &text),
+                Some(text) if name.ends_with(".lesson") || name.ends_with(".incident") => {
+                    self.import_item(&name, &text)
+                }
                 Some(text) if linked_address(&name, &text).and_then(|it| self.open_class_link(&it)).is_some() => {}
                 Some(_) if name.ends_with(".zip") => summary.problems.push(format!(
-                    "“{name}” is a package for a learning management system. Import the class’s .class.json file instead."
+                    "“{name}” has no playlist that can be imported. Import the class’s .class.json file instead."
                 )),
                 Some(text) if name.is_empty() && self.open_class_link(&text).is_some() => {}
                 Some(text) => results.push((name, text)),

@@ -204,7 +204,7 @@ fn choices(config: &KnownConfig) -> Vec<String> {
 
 /// Describes a config's type, default, and meaning.
 fn describe(config: &KnownConfig, inherited: Option<&(Arc<str>, Arc<str>)>, read_only_reason: Option<&str>) -> String {
-    let default = config.default.as_ref().map_or("no default".to_owned(), |value| format!("default {value}"));
+    let default = config.default.as_ref().map_or("not set by default".to_owned(), |value| format!("default {value}"));
     let mut parts = vec![config.kind.clone(), default];
     parts.extend(inherited.map(|(value, source)| format!("{value} in {source}")));
     parts.extend(read_only_reason.map(str::to_owned));

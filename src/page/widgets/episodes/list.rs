@@ -123,11 +123,13 @@ pub(super) fn notices(cluster: &Cluster, list: &EpisodeList) -> Html {
     let item = |notice: &Notice| {
         html! { <li>{ notice_text(notice) }{ notice.deadline.and_then(|deadline| skip_button(cluster, deadline, list.time)) }</li> }
     };
+    let is_rewound = cluster.session.playhead() + 1e6 < list.time.0 as f64;
+    let when = if is_rewound { format!("at {}", format_seconds(list.time.0, 1)) } else { "now".into() };
     let others = list.notices.len().saturating_sub(MAX_NOTICES);
     html! {
         if !list.notices.is_empty() {
             <section class="notices">
-                <h3>{ "Waiting or idle now" }</h3>
+                <h3>{ "Waiting or idle " }{ when }</h3>
                 <ul>{ for list.notices.iter().take(MAX_NOTICES).map(item) }</ul>
                 { leadership_buttons(cluster) }
                 if others > 0 { <p class="q">{ format!("And {others} more. Click anything to see why it’s waiting.") }</p> }

@@ -31,7 +31,7 @@ pub(crate) fn current(cluster: &Cluster) -> Narration {
     if let Some((is_solved, text)) = cluster.lesson.outcome.clone().filter(|_| cluster.session.current_step().is_none())
     {
         let (headline, class) = if is_solved { ("*Solved!*", "tone-plain") } else { ("*Not yet.*", "tone-bad") };
-        let detail = text.unwrap_or_else(|| caption.headline.replace('*', ""));
+        let detail = text.or_else(|| cluster.lesson.latest_move.clone()).unwrap_or_default();
         caption = Narration { headline: headline.into(), detail, class, is_live: false };
     }
     cluster.canvas.screen.with(|screen| {

@@ -90,7 +90,7 @@ pub(crate) fn dialog(cluster: &Cluster) -> Html {
     let close_click = close.reform(|_: MouseEvent| ());
     let body = html! {
         <>
-            <p>{ "These are Kafka’s guarantees. They’re checked after every event." }</p>
+            <p>{ "Kafka can give these guarantees, but some of them take the right settings, such as acks=all. They’re checked after every event." }</p>
             <ul class="laws-list">{ for sorted_guarantees(cluster).iter().map(guarantee_item) }</ul>
             { real_clients_note(cluster) }
         </>

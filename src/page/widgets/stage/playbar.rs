@@ -238,7 +238,9 @@ fn step_buttons(cluster: &Cluster, tour: &Tour, now: f64) -> Html {
         <>
             <button class="tbtn previous-step" onclick={previous} aria-disabled={disabled_attribute(now <= tour.start.0 as f64)} aria-label="Previous step"
                 title="Previous step (←)">{ icon("left", 18) }</button>
-            <button class="btn line next-step" onclick={next} aria-disabled={disabled_attribute(!has_next)} aria-label="Next step" title="Next step (→)">{ "Next" }</button>
+            <button class="btn line next-step" onclick={next} aria-disabled={disabled_attribute(!has_next)} aria-label="Next step" title="Next step (→)">
+                <span>{ "Next" }</span>{ icon("right", 18) }
+            </button>
         </>
     }
 }

@@ -116,6 +116,9 @@ pub(crate) fn consumer_line(scene: &Scene, group: Option<&str>) -> Option<String
 
 /// The `acks` question to ask about a producer, and its label.
 pub(crate) fn acks_question(scene: &Scene, producer: &Arc<str>) -> Option<(Suggestion, String)> {
+    // Without a follower, the leader is the whole ISR.
+    scene.partitions.values().find(|partition| partition.replicas.len() > 1)?;
+
     let acks = if scene.producers.get(producer)?.acks == 1 { "all" } else { "1" };
     Some((Suggestion::Acks(producer.clone(), acks), format!("What if acks={acks}?")))
 }

@@ -10,7 +10,7 @@ use super::{Admin, AdminConfig};
 use crate::base::{ConnId, SimDuration, SimTime, SortedMap, earlier, exponential_backoff};
 use crate::client::exceptions::DISCONNECT;
 use crate::machine::{Ctx, Input};
-use crate::network::{Limits, NetEvent, NetworkClient, NetworkConfig, NodeId};
+use crate::network::{Limits, NetEvent, NetworkClient, NetworkConfig, NodeId, connection_attempt};
 use crate::wire::messages::MetadataRequest;
 use crate::wire::{ApiKey, ApiRange, ErrorCode, Response, ResponseKind, negotiate};
 use std::sync::Arc;
@@ -45,6 +45,15 @@ pub(super) enum Step {
 enum CallId {
     Metadata,
     Step(usize),
+}
+
+/// Returns the warning that Kafka's client logs, if this input refuses its connection to a bootstrap server.
+pub fn refusal_warning(client: &AdminClient, input: &Input) -> Option<String> {
+    let Input::Disconnected(conn) = input else { return None };
+    let (id, endpoint) = connection_attempt(&client.net, *conn).filter(|(id, _)| *id < 0)?;
+    let ip = if &*endpoint.host == "localhost" { "/127.0.0.1" } else { "" };
+    let node = format!("node {id} ({}{ip}:{})", endpoint.host, endpoint.port);
+    Some(format!("Connection to {node} could not be established. Node may not be available."))
 }
 
 impl AdminClient {

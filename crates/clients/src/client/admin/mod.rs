@@ -50,7 +50,7 @@ pub use config::AdminConfig;
 pub use configs::{ConfigChange, ConfigEntry, ConfigResource, ConfigSynonym};
 pub use credentials::{NewCredential, UserCredentials};
 pub use elections::ElectionType;
-pub use engine::AdminClient;
+pub use engine::{AdminClient, refusal_warning};
 pub use features::{FeatureMetadata, FeatureUpdate, UpgradeType};
 pub use groups::{CommittedOffset, GroupDescription, GroupFilter, GroupListing, GroupMember, SharePartitionOffsets};
 pub use log_dirs::{LogDir, LogDirReplica, PartitionReplica, ReplicaLogDir};

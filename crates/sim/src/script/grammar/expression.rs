@@ -383,6 +383,12 @@ fn query(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<Query, Err
         "duplicate-writes" => Query::Streams(ExtendedQuery::DuplicateWrites(argument(cursor, "a topic name")?.0)),
         "unrouted" => Query::Streams(ExtendedQuery::Unrouted(argument(cursor, "a producer name")?.0)),
         "longest-stall" => Query::Streams(ExtendedQuery::LongestStall(argument(cursor, "a producer or a group")?.0)),
+        "keyed" => Query::Streams(ExtendedQuery::Keyed(argument(cursor, "a topic name")?.0)),
+        "config" => {
+            let owner = argument(cursor, "a client or a topic")?.0;
+            cursor.expect_symbol(",", "and a config's name")?;
+            Query::Streams(ExtendedQuery::Config(owner, argument(cursor, "a config's name")?.0))
+        }
         function @ ("partition-of" | "key-of") => {
             let topic = argument(cursor, "a topic name")?.0;
             cursor.expect_symbol(",", "and a value after the topic")?;

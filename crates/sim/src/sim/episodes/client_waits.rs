@@ -435,8 +435,9 @@ impl Inquiry<'_> {
             fronts.any(|front| front.arrives > self.now + MAX_USUAL_LATENCY).then_some(causes)
         };
         let recent = || {
-            let fired_at = self.origins.request_faults.get(&client)?;
-            (self.now <= *fired_at + INJECTED_FAULT_EFFECT).then(|| self.origin(Origin::Requests(client)))
+            let (fired_at, broker) = *self.origins.request_faults.get(&client)?;
+            let is_affected = broker == self.world.host_of_node(wait.broker);
+            (is_affected && self.now <= fired_at + INJECTED_FAULT_EFFECT).then(|| self.origin(Origin::Requests(client)))
         };
         Some(Obstacle::possible(Reason::InjectedFault { client }, delay().or_else(recent)?))
     }

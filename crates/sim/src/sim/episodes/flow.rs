@@ -156,13 +156,18 @@ impl Waits {
         obstacle.blocked_anyway_until.is_some_and(|at| later.any(|(_, it)| it.expired_at.or(it.until) == Some(at)))
     }
 
-    /// Returns whether the second wait would have started a stall without the causes of the `first`.
+    /// Returns whether a wait that soon follows would have started a stall without the causes of the `first`.
     fn is_overtaken(&self, first: &Obstacle) -> bool {
-        self.all.get(1).is_some_and(|(_, next)| {
-            let mut sufficient = next.causes.clone();
-            sufficient.remove(&next.aggravating);
-            next.is_certain && !sufficient.is_empty() && !sufficient.overlaps(&first.causes)
-        })
+        let mut following = self.all.iter().skip(1).take_while(|(since, _)| since.since(self.start()) <= RECOVERY_TIME);
+        let is_needed = self.all.iter().any(|(_, later)| later.needs(&first.causes));
+        !is_needed
+            && following.any(|(_, next)| {
+                let mut sufficient = next.causes.clone();
+                sufficient.remove(&next.aggravating);
+                (next.is_certain || !next.reason.is_brief())
+                    && !sufficient.is_empty()
+                    && !sufficient.overlaps(&first.causes)
+            })
     }
 
     /// Returns the last wait that's more than a step of the recovery, with its start and its end.
@@ -218,7 +223,12 @@ impl Waits {
                 until: obstacle.blocked_anyway_until,
             };
             match self.redundant.iter().position(|known| known.action.event == action.event) {
-                Some(index) => self.redundant[index] = RedundantCause { first: self.redundant[index].first, ..cause },
+                Some(index) => {
+                    // The time in which it was out of the way doesn't count.
+                    let RedundantCause { first, last, .. } = self.redundant[index];
+                    let absence = Some(since.since(last)).filter(|gap| *gap > SLOW_TICK * 2).unwrap_or_default();
+                    self.redundant[index] = RedundantCause { first: first + absence, ..cause };
+                }
                 None if self.redundant.len() < MAX_WAITS => self.redundant.push(cause),
                 None => {}
             }

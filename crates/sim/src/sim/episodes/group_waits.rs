@@ -289,7 +289,8 @@ impl Inquiry<'_> {
         let Some(group) = readers.group else { return working().find_map(unaware) };
 
         // Whatever else happens, the coordinator has to be able to store the new assignment.
-        let unavailable = self.offsets_obstacle(group, true).filter(|it| it.is_certain);
+        let storing = self.offsets_obstacle(group, true);
+        let storing = storing.filter(|it| it.is_certain || matches!(it.reason, Reason::Slow { .. }));
         let joining = || {
             let paths = working().map(|(host, consumer)| self.joining_obstacle(host, consumer));
             paths.min_by_key(|it| (it.is_certain, it.until))
@@ -313,8 +314,9 @@ impl Inquiry<'_> {
             },
         };
 
-        let in_group = in_group.filter(|it| !(unavailable.is_some() && it.reason.is_clients_own()));
-        let obstacle = last_of([unavailable, in_group])?;
+        let is_unavailable = storing.as_ref().is_some_and(|it| it.is_certain);
+        let in_group = in_group.filter(|it| !(is_unavailable && it.reason.is_clients_own()));
+        let obstacle = last_of([storing, in_group])?;
 
         // The partitions of a member that is dead or closing would be stuck without any rebalance.
         let members = readers.info(self).into_iter().flat_map(|info| &info.members);
@@ -568,6 +570,12 @@ impl Inquiry<'_> {
     pub(super) fn membership_trouble(&self, host: HostId, consumer: &Consumer) -> Option<Causes> {
         let activity = WaitingReads(consumer).activity(self.now).map(|it| self.activity_obstacle(host, consumer, it));
         let own = activity.filter(|it| !matches!(it.reason, Reason::Listener { .. }) && !it.causes.is_empty());
+
+        // A closing consumer leaves its group even if its last fetch hangs.
+        let own = own.map(|it| match it.reason.is_clients_own() && it.via.is_none() {
+            true => Obstacle { causes: self.why_stopped(host), ..it },
+            false => it,
+        });
         let path = || self.coordinator_path(host, consumer, false).filter(|it| !it.causes.is_empty());
         self.outage(host).or_else(|| Some(last_of([own, path()])?.causes))
     }

@@ -46,7 +46,9 @@ mod workloads;
 
 pub use idle::{IdleTime, idle_times};
 pub(super) use origins::Origin;
-pub use questions::{change_count, grounds, keep_only_stalls, partition_wait, replica_wait, situation, state_grounds};
+pub use questions::{
+    change_count, grounds, keep_only_stalls, member_program, partition_wait, replica_wait, situation, state_grounds,
+};
 pub use report::{episodes, episodes_in_past_tense};
 
 use super::host::Node;

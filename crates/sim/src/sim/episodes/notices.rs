@@ -72,7 +72,8 @@ pub(super) fn find(world: &World) -> Vec<(Notice, Causes)> {
         for member in info.members.iter().filter(|member| !member.awaits_join) {
             let obstacle = inquiry.member_obstacle(&readers, info, member);
             let session = obstacle.filter(|it| matches!(it.reason, Reason::MemberSession { .. }));
-            let subject = EpisodeSubject::Member(group.clone(), member.client.clone());
+            let name = super::member_program(world, &member.id).unwrap_or_else(|| member.client.clone());
+            let subject = EpisodeSubject::Member(group.clone(), name);
             add(subject, &format!("group {group}"), session.map(|it| inquiry.waiting(&it)));
         }
     }

@@ -501,14 +501,14 @@ impl Obstacle {
             return self;
         }
 
-        // Whatever can't stall anyone on its own isn't a redundant cause.
-        if other.needs(&self.causes) {
+        // Whatever can't stall anyone on its own isn't a redundant cause. Otherwise, a consumer closes in a moment.
+        let is_closing = matches!(other.reason, Reason::Closing { .. });
+        let needs_this = other.aggravating.overlaps(&self.causes) && other.blocked_anyway_until.is_none();
+        if other.needs(&self.causes) || needs_this || is_closing {
             return self.also_blaming(&other.redundant);
         }
 
-        // With nothing else in its way, a consumer closes in a moment.
-        let is_lasting = !other.reason.is_brief() && !matches!(other.reason, Reason::Closing { .. });
-        if other.aggravating.is_empty() && is_lasting {
+        if other.aggravating.is_empty() && !other.reason.is_brief() {
             self = self.blocked_anyway_until(other.until.or(Some(NEVER)));
         }
 

@@ -170,8 +170,8 @@ impl Roles {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Origins {
     causes: OrdMap<Origin, Causes>,
-    /// When a request fault last hit each client.
-    pub(super) request_faults: OrdMap<HostId, SimTime>,
+    /// When a request fault last hit each client, and the broker that the request was for.
+    pub(super) request_faults: OrdMap<HostId, (SimTime, Option<HostId>)>,
     /// For each link that was slow until it was healed, when its last slow message arrives.
     pub(super) slow_until: OrdMap<(HostId, HostId), SimTime>,
     /// The producers whose latest records failed, with their errors.
@@ -442,8 +442,9 @@ impl World {
     pub(in crate::sim) fn blame_request_fault(&mut self, command: EventId, client: HostId, conn: ConnId) {
         let Some(action) = self.episodes.history.action(command) else { return };
         let now = self.now();
+        let broker = self.connections.get(conn).and_then(|connection| connection.server);
         self.episodes.origins.set(Origin::Requests(client), Causes::of(action.clone()));
-        self.episodes.origins.request_faults.insert(client, now);
+        self.episodes.origins.request_faults.insert(client, (now, broker));
         self.blame_connection(conn, action);
         self.episodes.request_review(now);
     }

@@ -246,8 +246,9 @@ impl Inquiry<'_> {
         // The leader's own timer needs the controller, so it can't help a leader that's about to be fenced.
         let removal = self.through_controller(leader, Reason::IsrChange { leader }, causes.clone());
         if self.missing_metadata(leader).is_some() {
-            let fenced_at = self.fencing(follower).and_then(|it| it.until);
-            return Some(removal.only_with(&causes).blocked_anyway_until(fenced_at.or(wait.removal_at)));
+            let removed_at = self.fencing(follower).map_or(wait.removal_at, |fencing| fencing.until);
+            let removed_at = removed_at.filter(|_| !self.has_left_isr_to_stop(follower, tp));
+            return Some(removal.only_with(&causes).blocked_anyway_until(removed_at));
         }
         let is_controller_ready = |at: &SimTime| match removal.reason {
             Reason::IsrChange { .. } | Reason::Slow { .. } => true,
@@ -294,12 +295,21 @@ impl Inquiry<'_> {
         self.dead_connection(leader, broker.config().request_timeout, BrokerWait { broker: controller, connection })
     }
 
+    /// A broker that is shutting down stops fetching once the controller has removed it, whether or not the leader knows.
+    fn has_left_isr_to_stop(&self, follower: HostId, tp: &TopicPartition) -> bool {
+        let is_stopping = self.world.broker_on(follower).is_some_and(|it| it.process() > BrokerProcess::Running);
+        let isr = self.registration(tp).map_or(&[][..], |registration| &registration.isr);
+        is_stopping && !isr.iter().any(|id| self.world.host_of_node(*id) == Some(follower))
+    }
+
     /// Returns the causes if a follower can't fetch from its leader at all.
     fn follower_trouble(&self, follower: HostId, leader: HostId, tp: &TopicPartition) -> Option<Causes> {
         let id = self.world.server_on(follower)?.id();
         let broker = self.world.broker_on(follower);
         let is_starting =
             broker.is_some_and(|it| matches!(it.process(), BrokerProcess::Starting | BrokerProcess::Recovery));
+
+        let is_missed = self.has_left_isr_to_stop(follower, tp) && self.missing_metadata(leader).is_some();
 
         // A follower that can't get metadata keeps fetching from the old leader.
         let replica = broker.and_then(|it| it.partition(&self.world.split_partition(tp).1));
@@ -309,7 +319,7 @@ impl Inquiry<'_> {
 
         any_of([
             self.outage(follower),
-            is_starting.then(|| self.why_stopped(follower)),
+            (is_starting || is_missed).then(|| self.why_stopped(follower)),
             self.cut(leader, follower),
             self.world.is_log_offline(follower, tp).then(|| self.origin(Origin::BrokenDisk(follower))),
             is_held_back.then(|| self.origin(Origin::Isr(tp.clone(), id))),

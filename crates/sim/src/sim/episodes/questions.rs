@@ -10,6 +10,7 @@ use super::{MIN_RECORD_WAIT, notices};
 use crate::base::reports::{EpisodeSubject, Grounds, Situation, StallWait};
 use crate::base::{EventId, HostId, TopicPartition};
 use crate::sim::World;
+use std::sync::Arc;
 
 /// Makes a world faster, for a replay that only needs its stalls. It keeps no trace, logs, or grounds from now on.
 pub fn keep_only_stalls(world: &mut World) {
@@ -19,6 +20,12 @@ pub fn keep_only_stalls(world: &mut World) {
 /// Returns a number that changes whenever [`situation`] may have.
 pub fn change_count(world: &World) -> u64 {
     world.episodes.schedule.count
+}
+
+/// Returns the name of the code lab program that a group's member belongs to. Its `client.id` is usually the library's.
+pub fn member_program(world: &World, member: &str) -> Option<Arc<str>> {
+    let host = world.episodes.decisions.host_of_member(member).filter(|host| world.program(*host).is_some())?;
+    Some(world.host_name(host).rsplit(' ').next()?.into())
 }
 
 /// Returns what is going wrong right now.

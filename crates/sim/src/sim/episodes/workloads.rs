@@ -48,10 +48,16 @@ impl World {
             return;
         }
 
-        // A server's error comes from whatever last broke its disk or stopped its process.
+        // A server's error comes from whatever last broke its disk or stopped its process. A consumer's comes from an ACL,
+        // or from whatever has kept it from its coordinator.
         let earlier = match self.server_on(host) {
             Some(_) => self.episodes.origins.get(&origin),
-            None => Inquiry::new(self, &self.episodes.origins).denial(host),
+            None => {
+                let membership = self.episodes.origins.get(&Origin::Membership(host));
+                let others = membership.iter().filter(|action| action.host.is_some_and(|it| it != host));
+                let denial = Inquiry::new(self, &self.episodes.origins).denial(host);
+                others.cloned().map(Causes::of).chain([denial]).collect()
+            }
         };
         let text = format!("exited after an error: {}", error.trim_end_matches('.'));
         let own = self.own_action(origin.clone(), host, event, &text);
