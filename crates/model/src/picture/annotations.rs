@@ -240,7 +240,7 @@ fn draw_segments(sketch: &mut Sketch, view: &View, bar: &LogBar, replica: &Repli
         let label = match (left.map(|seconds| format_approx_duration(SimDuration((seconds * 1e6) as u64))), next) {
             (Some(left), None) => format!("Active, expires in {left}"),
             (Some(left), _) => format!("Expires in {left}"),
-            (None, None) if is_compacted => "Active: cleaner skips it".into(),
+            (None, None) if is_compacted => "Active: cleaner can't see it".into(),
             (None, _) if is_compacted => "Closed".into(),
             (None, None) => "Active segment".into(),
             (None, _) => "Segment".into(),

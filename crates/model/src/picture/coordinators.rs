@@ -204,10 +204,11 @@ pub(super) fn draw_transaction_panel(sketch: &mut Sketch, view: &View, id: &Arc<
         "PrepareAbort" | "PrepareEpochFence" => ("aborting", true),
         "CompleteCommit" => ("last one committed", false),
         "CompleteAbort" => ("last one aborted", false),
-        _ => ("no transaction yet", false),
+        _ => ("nothing sent yet", false),
     };
     let left = transaction.timeout.map(|it| format!(", {} s left", view.seconds_to(it.until).ceil()));
-    let status = format!("ID {id}: {state}{}", left.unwrap_or_default());
+    let subject = if view.scene.transactions.len() > 1 { format!("ID {id}") } else { "Transaction".into() };
+    let status = format!("{subject}: {state}{}", left.unwrap_or_default());
     let (at, radius) = transaction_ring(row);
     let title = Text::new("Transaction coordinator", Rank::Status).term("transaction");
     draw_panel(sketch, row, title, Text::new(status, Rank::Status), is_busy, at.0 - radius - 6.0);

@@ -10,7 +10,7 @@ const ABBREVIATIONS: &[(&str, &str)] = &[
     ("acknowledged", "acked"),
     ("Poll due in", "Poll due:"),
     ("Poll due:", "Due in"),
-    ("Open, no writes", "No writes"),
+    ("Nothing sent yet", "None sent"),
     ("Waiting for the assignment", "Syncing"),
     ("Waiting for ack", "No ack yet"),
     ("Waiting for members", "Forming"),

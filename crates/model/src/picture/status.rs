@@ -119,7 +119,7 @@ fn producer_status(view: &View, client: &Client, producer: &ProducerView) -> (St
             let known =
                 view.knowledge(client).and_then(|it| view.scene.transactions.get(it.transactional_id.as_deref()?));
             let is_known = known.is_none_or(|it| it.timeout.is_some());
-            (if is_known { "In a transaction" } else { "Open, no writes" }.into(), "ink-2")
+            (if is_known { "In a transaction" } else { "Nothing sent yet" }.into(), "ink-2")
         }
         // Without a batch, `send()` is blocked, for example on metadata.
         (_, None) if producer.pending > 0 && producer.acked > 0 && !is_program => ("Waiting to send".into(), "warn"),

@@ -649,8 +649,13 @@ impl Wires<'_> {
                     [0.5, 0.35, 0.65, 0.2, 0.8].map(|part| ((route.at(part).x, route.at(part).y), Align::Center));
 
                 // The wires between brokers run side by side, so the label's place doesn't say which one is slow.
+                // A phone has no room for that.
                 let broker = |host: u32| view.scene.brokers.iter().find(|(_, it)| it.host == host).map(|(id, _)| *id);
-                let ends = broker(a).zip(broker(b)).map(|(a, b)| format!("B{a}–B{b}: ")).unwrap_or_default();
+                let ends = broker(a)
+                    .zip(broker(b))
+                    .filter(|_| !view.is_phone)
+                    .map(|(a, b)| format!("B{a}–B{b}: "))
+                    .unwrap_or_default();
                 sketch.label_among(
                     Text::new(ends + &format_duration(latency), Rank::Tag)
                         .exempt_from_limit()

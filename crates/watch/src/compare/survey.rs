@@ -144,8 +144,14 @@ fn first_different_stall(reports: &[EpisodeReport; 2]) -> Option<SimTime> {
 /// Adds up each client's stalls of one kind, from a time on.
 fn stalls(report: &EpisodeReport, kind: StallKind, since: SimTime) -> SortedMap<Arc<str>, Stall> {
     let now = report.time;
-    let stalls = report.episodes.iter().flat_map(|episode| &episode.stalls);
-    let stalls = stalls.filter(|stall| stall.kind == kind && stall.length(now) >= NORMAL_WAIT);
+    let all = || report.episodes.iter().flat_map(|episode| &episode.stalls).filter(|stall| stall.kind == kind);
+
+    // As in an episode's headline, a short stall counts if it overlaps a long one.
+    let long = Vec::from_iter(all().filter(|stall| stall.length(now) >= NORMAL_WAIT));
+    let stalls = all().filter(|stall| {
+        let (start, end) = (stall.start, stall.end.unwrap_or(now));
+        long.iter().any(|it| it.client == stall.client && it.start <= end && start <= it.end.unwrap_or(now))
+    });
     let mut waits = Vec::from_iter(stalls.flat_map(|stall| stall.waits.iter().map(move |wait| (&stall.client, wait))));
     waits.retain(|(_, wait)| wait.end.unwrap_or(now) > since);
     waits.order_by_key(|(_, wait)| wait.start);

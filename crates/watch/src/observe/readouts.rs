@@ -57,6 +57,14 @@ impl Observer {
                 readouts.push(Readout { is_for_verdict: true, ..readout(text, Tone::Bad) });
             }
         }
+        let policy = |topic: &Arc<str>| effective_setting(world, &Owner::Topic(topic.clone()), "cleanup.policy");
+        let mut policies = self.scene.topics.keys().filter(|topic| !is_system_topic(topic)).filter_map(policy);
+        if wanted.has("segments") && policies.any(|policy| policy.contains("compact")) {
+            readouts.push(readout("The cleaner only compares closed segments".into(), Tone::Quiet));
+        }
+        if wanted.has("stranded") && !self.scene.transactions.is_empty() {
+            readouts.push(readout("The database is outside the transaction".into(), Tone::Quiet));
+        }
         if wanted.has("impact") {
             readouts.extend(self.impact_readouts(world));
         }
@@ -154,14 +162,15 @@ impl Observer {
             "acked" => (format!("{argument}: {value} acked"), Tone::Quiet),
             _ => return None,
         };
-        // A client's own counters start over with its process, so they wouldn't add up with the rest of the picture.
+        // A client's own counters start over with its process. Its card has all of them but the number of requests.
         let client = argument.trim_start_matches("Produce, ");
         let mut hosts = self.scene.hosts.iter().filter(|(_, host)| *host.name == *client);
-        if matches!(function, "delivered" | "worked" | "acked" | "requests")
-            && hosts.any(|(id, _)| self.digest.clients.has_restarted(HostId(*id)))
-        {
-            return None;
-        }
+        let has_restarted = hosts.any(|(id, _)| self.digest.clients.has_restarted(HostId(*id)));
+        let text = match function {
+            "delivered" | "worked" | "acked" if has_restarted => return None,
+            "requests" if has_restarted => format!("{text} since its restart"),
+            _ => text,
+        };
 
         let is_harmful = matches!(tone, Tone::Bad | Tone::Warn);
         let text = if is_harmful && value == "0" { String::new() } else { text };
