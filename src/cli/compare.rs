@@ -1,6 +1,7 @@
 //! `terrarium compare`: runs one membership change under each of Kafka's rebalance protocols.
 
 use super::arguments::CompareArguments;
+use super::console::{STRONG, Screen};
 use super::{Console, Status};
 use crate::base::SimDuration;
 use crate::session::{MemberChange, PartitionOutcome, Rebalancing, TrialResult};
@@ -23,16 +24,16 @@ pub(super) fn run(arguments: &CompareArguments, console: &mut Console<'_>) -> St
         let result = trial.run(protocol);
         match arguments.json {
             true => console.out(&format!("{}\n", result_json(protocol, &result))),
-            false => console.out(&format_result(protocol, &result)),
+            false => console.prose(&format_result(protocol, &result, console.screen)),
         }
     }
     Status::Good
 }
 
-fn format_result(protocol: Rebalancing, result: &TrialResult) -> String {
+fn format_result(protocol: Rebalancing, result: &TrialResult, screen: Screen) -> String {
     let settled =
         result.settled().map_or("did not settle".into(), |span| format!("settled after {}", format_seconds(span.0, 1)));
-    let mut text = format!("\n{}: {settled}\n", protocol.name());
+    let mut text = format!("\n{}: {settled}\n", screen.paint(STRONG, protocol.name()));
     for outcome in &result.partitions {
         let readers: Vec<&str> = outcome.readings.iter().map(|reading| &*reading.consumer).collect();
         let readers = if readers.is_empty() { "no consumer".into() } else { readers.join(" → ") };

@@ -1,6 +1,11 @@
 //! `terrarium experiment`: runs every variant of an experiment on all cores, and reports the results.
 
+mod questions;
+
+pub(super) use questions::question_help;
+
 use super::arguments::ExperimentArguments;
+use super::console::{BAD, GOOD, QUIET, STRONG, Screen};
 use super::run::{decode_nonempty_text, decode_text, display_name, read_bytes};
 use super::run_queue::RunQueue;
 use super::{Console, Status};
@@ -19,7 +24,7 @@ use terrarium_watch::queries::cluster_numbers;
 const ESTIMATE_THRESHOLD_SECONDS: u64 = 10;
 
 /// Lists the built-in questions for a message.
-pub(super) fn built_in_names() -> String {
+fn built_in_names() -> String {
     QUESTIONS.map(|(name, _)| name).join(", ")
 }
 
@@ -29,6 +34,12 @@ pub(super) fn run(arguments: &ExperimentArguments, console: &mut Console<'_>) ->
 
 #[expect(clippy::disallowed_methods, reason = "the command line writes the CSV file")]
 fn run_and_report(arguments: &ExperimentArguments, console: &mut Console<'_>) -> Result<Status, String> {
+    // A file with that name has always been run.
+    if arguments.what.as_os_str() == "list" && !arguments.what.is_file() {
+        console.prose(&questions::list(console.screen));
+        return Ok(Status::Good);
+    }
+
     let experiment = load_experiment(arguments, console)?;
     if arguments.script {
         console.out(&experiment.script);
@@ -44,7 +55,8 @@ fn run_and_report(arguments: &ExperimentArguments, console: &mut Console<'_>) ->
     write_csv("")?;
     let results = run_all(experiment, console)?;
     write_csv(&results.csv())?;
-    console.out(&if arguments.json { format!("{}\n", results_json(&results)) } else { results_text(&results) });
+    let screen = console.screen;
+    console.out(&if arguments.json { format!("{}\n", results_json(&results)) } else { results_text(&results, screen) });
     Ok(if results.failures().is_empty() { Status::Good } else { Status::Failed })
 }
 
@@ -82,11 +94,14 @@ fn load_experiment(arguments: &ExperimentArguments, console: &mut Console<'_>) -
             let known = if known.is_empty() { "a name from a `param` line".into() } else { known.join(", ") };
             return Err(format!("terrarium: unknown parameter `{name}`: expected {known}"));
         };
-        experiment.parameters[index].value.clone_from(value);
+        experiment.parameters[index].value = questions::in_own_unit(&experiment.parameters[index], value);
         experiment.vary.retain(|(varied, _)| varied != name);
     }
     if !arguments.vary.is_empty() {
-        let split = |(name, values): &(String, String)| (name.clone(), values.split(',').map(str::to_owned).collect());
+        let split = |(name, values): &(String, String)| {
+            let parameter = experiment.parameter(name).cloned().unwrap_or_default();
+            (name.clone(), values.split(',').map(|value| questions::in_own_unit(&parameter, value)).collect())
+        };
         experiment.vary = arguments.vary.iter().map(split).collect();
     }
     select_required_choices(&mut experiment, arguments, console);
@@ -187,34 +202,48 @@ fn opening(results: &Results) -> Vec<String> {
     plain_answer(results).into_iter().chain(results.depends_on()).collect()
 }
 
-fn results_text(results: &Results) -> String {
-    let experiment = &results.experiment;
-    let heading = results.heading();
+fn results_text(results: &Results, screen: Screen) -> String {
+    let mut paragraphs = opening(results);
+    if let Some(answer) = paragraphs.first_mut().filter(|_| results.answer().is_some()) {
+        *answer = screen.paint(STRONG, answer);
+    }
+    paragraphs.push(format!("- {}", results.plain_finding().join("\n- ")));
+    paragraphs.extend(results.notes());
+
+    let mut ending = "\nAssumptions:\n".to_owned();
+    ending.extend(other_assumptions(&results.experiment).map(|assumption| format!("- {assumption}\n")));
+    let failures = results.failures();
+    if !failures.is_empty() {
+        ending.push('\n');
+        ending.extend(failures.iter().map(|failure| format!("{} {failure}\n", screen.paint(BAD, "FAILED:"))));
+    }
+
+    screen.wrap(&(paragraphs.join("\n\n") + "\n")) + "\n" + &table_text(results, screen) + &screen.wrap(&ending)
+}
+
+/// Returns a row for each variant. In a terminal, the winners are marked.
+fn table_text(results: &Results, screen: Screen) -> String {
     let columns = results.columns();
     let labels = columns.iter().map(|measure| results.column_heading(*measure));
-    let mut table: Vec<Vec<String>> = vec![[heading].into_iter().chain(labels).collect()];
-    for variant in 0..experiment.variants() {
+    let mut table: Vec<Vec<String>> = vec![[results.heading()].into_iter().chain(labels).collect()];
+    for variant in 0..results.experiment.variants() {
         let cells = columns.iter().map(|measure| results.cell(variant, *measure));
         table.push([results.row_name(variant)].into_iter().chain(cells).collect());
     }
+
     let width = |column: usize| table.iter().map(|row| row[column].chars().count()).max().unwrap_or(0);
-    let mut text: String = opening(results).iter().map(|paragraph| format!("{paragraph}\n\n")).collect();
-    text += &format!("- {}\n\n", results.plain_finding().join("\n- "));
-    for note in results.notes() {
-        text += &format!("{note}\n\n");
-    }
-    for row in &table {
-        let cells: Vec<String> = row.iter().enumerate().map(|(n, cell)| format!("{cell:<0$}", width(n))).collect();
-        text += &format!("{}\n", cells.join("   ").trim_end());
-    }
-    text += "\nAssumptions:\n";
-    for assumption in other_assumptions(experiment) {
-        text += &format!("- {assumption}\n");
-    }
-    for failure in results.failures() {
-        text += &format!("\nFAILED: {failure}");
-    }
-    text.trim_end().to_owned() + "\n"
+    let winners = results.winners();
+    let line = |(index, row): (usize, &Vec<String>)| {
+        let cells = Vec::from_iter(row.iter().enumerate().map(|(n, cell)| format!("{cell:<0$}", width(n)))).join("   ");
+        match index.checked_sub(1) {
+            None => screen.paint(QUIET, cells.trim_end()) + "\n",
+            Some(variant) if screen.is_terminal() && winners.contains(&variant) => {
+                screen.paint(GOOD, &(cells + "   best")) + "\n"
+            }
+            Some(_) => format!("{}\n", cells.trim_end()),
+        }
+    };
+    table.iter().enumerate().map(line).collect()
 }
 
 fn results_json(results: &Results) -> Value {

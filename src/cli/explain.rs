@@ -2,49 +2,31 @@
 
 #![expect(clippy::disallowed_types, reason = "the log is a file")]
 
+use super::Console;
+use super::console::{STRONG, Screen};
 use super::run::display_name;
-use super::{Console, Status, help_text};
-use lexopt::{Arg, Parser};
 use serde_json::{Value, json};
 use std::fs::File;
 use std::io::{self, Read};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use terrarium_errors::{Cause, Evidence, MAX_BYTES, Message, OTHER_CAUSES, TOO_LARGE, decode, explain_with_evidence};
 use terrarium_model::logs::{Explanation, Finding, QuotedLine, Section};
 
 /// How many unrecognized errors to quote.
 const MAX_QUOTED_ERRORS: usize = 5;
 
-pub(super) fn run(parser: Parser, console: &mut Console<'_>) -> Status {
-    match try_run(parser) {
-        Ok(text) => {
-            console.out(&text);
-            Status::Good
-        }
-        Err(error) => console.reject(&format!("terrarium: {error}")),
-    }
-}
-
-fn try_run(mut parser: Parser) -> Result<String, lexopt::Error> {
-    let (mut file, mut is_json) = (None, false);
-    while let Some(argument) = parser.next()? {
-        match argument {
-            Arg::Long("json") => is_json = true,
-            Arg::Long("help") | Arg::Short('h') => return Ok(help_text::HELP_EXPLAIN.into()),
-            Arg::Value(name) if file.is_none() => file = Some(PathBuf::from(name)),
-            other => return Err(format!("{}: `explain` takes one file, plus --json", other.unexpected()).into()),
-        }
-    }
-    let file = file.ok_or("missing file: expected a log, or `-` for standard input")?;
-    let bytes = read_limited(&file).map_err(|error| format!("cannot read {}: {error}", display_name(&file)))?;
+pub(super) fn run(file: &Path, is_json: bool, console: &mut Console<'_>) -> Result<(), String> {
+    let name = display_name(file);
+    let bytes = read_limited(file).map_err(|error| format!("terrarium: cannot read {name}: {error}"))?;
     let result = if bytes.len() > MAX_BYTES { Err(TOO_LARGE) } else { explain_with_evidence(&decode(bytes)) };
-    let (explanation, evidence) =
-        result.map_err(|reason| format!("cannot explain {}: {reason}", display_name(&file)))?;
-    Ok(if is_json {
-        format!("{}\n", explanation_json(&explanation, &evidence))
+    let (explanation, evidence) = result.map_err(|reason| format!("terrarium: cannot explain {name}: {reason}"))?;
+
+    if is_json {
+        console.out(&format!("{}\n", explanation_json(&explanation, &evidence)));
     } else {
-        explanation_text(&explanation, &evidence)
-    })
+        console.prose(&explanation_text(&explanation, &evidence, console.screen));
+    }
+    Ok(())
 }
 
 /// Stops just past the limit, because a stream may never end.
@@ -76,11 +58,11 @@ fn unrecognized_errors(explanation: &Explanation) -> impl Iterator<Item = &Quote
     explanation.quoted.iter().filter(|line| line.is_unrecognized_error).take(MAX_QUOTED_ERRORS)
 }
 
-fn explanation_text(explanation: &Explanation, evidence: &[Option<Evidence>]) -> String {
-    let mut text = format!("{}.\n", explanation.headline);
+fn explanation_text(explanation: &Explanation, evidence: &[Option<Evidence>], screen: Screen) -> String {
+    let mut text = screen.paint(STRONG, &format!("{}.", explanation.headline)) + "\n";
     let findings = Vec::from_iter(explanation.findings.iter().zip(evidence));
     for findings in findings.chunk_by(|(a, _), (b, _)| a.section == b.section) {
-        text += &format!("\n{}\n", findings[0].0.section.heading());
+        text += &format!("\n{}\n", screen.paint(STRONG, findings[0].0.section.heading()));
         for &(finding, &evidence) in findings {
             let message = catalog_message(finding);
             text += &format!("  {} · {} · {}\n", message.title, message.verdict.label(), finding.occurrences());

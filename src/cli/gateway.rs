@@ -85,10 +85,11 @@ fn try_run(arguments: &GatewayArguments, console: &mut Console<'_>) -> Result<St
             console.err(&format!("terrarium: {message}\n"));
         }
     }
-    if let Some(stdin) = stdin {
-        stdin.run_commands(gateway.commander());
-    }
+    let end_responses = stdin.map(|stdin| stdin.run_commands(gateway.commander()));
     let (stopped, unfired) = gateway.outcome().map_err(|error| format_error(&name, &error))?;
+    if let Some(end_responses) = end_responses {
+        end_responses();
+    }
     finish(arguments, console, &stopped, &unfired)
 }
 

@@ -2,58 +2,54 @@
 
 mod play;
 
-use super::{Console, Status, help_text, host_memory};
-use lexopt::{Arg, Parser, ValueExt};
+use super::{Console, Status};
+use std::ops::RangeInclusive;
 use terrarium_base::syntax::{plain_text, text_of_file};
 use terrarium_course::{INCIDENTS, incident_file};
 use terrarium_sim::script::Error;
 use terrarium_teach::incident::{Incident, check, check_replay};
 
-const DEFAULT_SEEDS: u64 = 20;
+pub(super) const DEFAULT_SEEDS: u64 = 20;
 
-pub(super) fn run(parser: Parser, console: &mut Console<'_>) -> Status {
-    dispatch(parser, console).unwrap_or_else(|error| console.reject(&format!("terrarium: {error}")))
+/// `what` is an incident's ID or its file.
+pub(super) enum Arguments {
+    List {
+        json: bool,
+    },
+    Play {
+        what: String,
+        seed: Option<u64>,
+    },
+    /// Without `what`, every incident is checked.
+    Check {
+        what: Option<String>,
+        seeds: RangeInclusive<u64>,
+    },
 }
 
-fn dispatch(mut parser: Parser, console: &mut Console<'_>) -> Result<Status, lexopt::Error> {
-    host_memory::apply_default_limit()?;
-    let (mut words, mut is_json, mut seed, mut seeds) = (Vec::new(), false, None, None);
-    while let Some(argument) = parser.next()? {
-        match argument {
-            Arg::Long("help") | Arg::Short('h') => {
-                console.out(help_text::HELP_INCIDENT);
-                return Ok(Status::Good);
-            }
-            Arg::Long("json") => is_json = true,
-            Arg::Long("all") => words.push("--all".into()),
-            Arg::Long("seed") => seed = Some(parser.value()?.parse::<u64>()?),
-            Arg::Long("seeds") => seeds = Some(parser.value()?.parse::<std::num::NonZeroU64>()?.get()),
-            Arg::Value(word) => words.push(word.string()?),
-            other => return Err(other.unexpected()),
-        }
-    }
-    let range = seed.map_or(1..=seeds.unwrap_or(DEFAULT_SEEDS), |seed| seed..=seed);
-    match (&words.iter().map(String::as_str).collect::<Vec<_>>()[..], is_json, seed, seeds) {
-        (["list"], _, None, None) => Ok(list(is_json, console)),
-        (["play", name], false, _, None) => {
-            let (name, file) = read_incident(name)?;
+pub(super) fn run(arguments: Arguments, console: &mut Console<'_>) -> Result<Status, String> {
+    dispatch(arguments, console).map_err(|error| format!("terrarium: {error}"))
+}
+
+fn dispatch(arguments: Arguments, console: &mut Console<'_>) -> Result<Status, String> {
+    match arguments {
+        Arguments::List { json } => Ok(list(json, console)),
+        Arguments::Play { what, seed } => {
+            let (name, file) = read_incident(&what)?;
             play::play(&file, seed.unwrap_or_else(super::diagnose::random_seed), console)
                 .map_err(|error| error.in_file(&name))?;
             Ok(Status::Good)
         }
-        (["check", _], _, Some(_), Some(_)) => Err("cannot combine `--seed` and `--seeds`".into()),
-        (["check", name], false, ..) => {
-            let names = if *name == "--all" { INCIDENTS.iter().map(|it| it.0).collect() } else { vec![*name] };
+        Arguments::Check { what, seeds } => {
             let mut status = Status::Good;
-            for name in names {
+            for name in what.as_deref().map_or_else(|| INCIDENTS.iter().map(|it| it.0).collect(), |name| vec![name]) {
                 let (name, file) = read_incident(name)?;
-                if !check_file(&name, &file, range.clone(), console) {
+                if !check_file(&name, &file, seeds.clone(), console) {
                     status = Status::Failed;
                 }
             }
             Ok(status)
         }
-        _ => Err("expected `list [--json]`, `play ID|FILE [--seed N]`, or `check ID|FILE|--all [--seeds N]`".into()),
     }
 }
 
@@ -80,7 +76,7 @@ fn read_incident(name: &str) -> Result<(String, String), String> {
 }
 
 /// Prints the result, and returns whether the incident passed.
-fn check_file(name: &str, file: &str, seeds: std::ops::RangeInclusive<u64>, console: &mut Console<'_>) -> bool {
+fn check_file(name: &str, file: &str, seeds: RangeInclusive<u64>, console: &mut Console<'_>) -> bool {
     // A flawed picture is an error in our incidents, and a warning in anyone else's.
     let is_built_in = INCIDENTS.iter().any(|it| incident_file(it.0) == Some(file));
     let mut warnings = Vec::new();

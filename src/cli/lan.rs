@@ -7,27 +7,12 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 use qrcodegen::{QrCode, QrCodeEcc};
 use std::collections::BTreeMap;
-use std::ffi::OsString;
 use std::io::Write as _;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener, UdpSocket};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 /// The width of a QR code's quiet zone, in modules.
 const QR_QUIET_ZONE: i32 = 4;
-
-/// Removes `--lan [ADDRESS]` from the arguments of `serve`, and returns its value. `ServeArguments` is released, so it has
-/// no field for this.
-pub(super) fn take_flag(arguments: &mut Vec<OsString>) -> Option<String> {
-    let words: Vec<String> = arguments.iter().map(|word| word.to_string_lossy().into()).collect();
-    let index =
-        words.iter().position(|word| word.split('=').next() == Some("--lan")).filter(|_| words[0] == "serve")?;
-    arguments.remove(index);
-    if let Some((_, address)) = words[index].split_once('=') {
-        return Some(address.into());
-    }
-    let has_address = words.get(index + 1).is_some_and(|next| !next.starts_with('-'));
-    Some(if has_address { arguments.remove(index).to_string_lossy().into() } else { String::new() })
-}
 
 /// Starts serving on loopback and on `address`. Returns the local URL, and the text that tells a room how to join.
 pub(super) fn start(address: &str, port: u16, page: Arc<Handler>) -> Result<(String, String), String> {
@@ -112,19 +97,6 @@ fn qr_code(url: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn the_address_is_optional() {
-        for (line, address, remaining) in [
-            ("serve --lan --open", Some(""), 2),
-            ("serve --lan 127.0.0.1 --open", Some("127.0.0.1"), 2),
-            ("serve --lan=::1", Some("::1"), 1),
-            ("gateway --lan", None, 2),
-        ] {
-            let mut arguments = line.split(' ').map(OsString::from).collect();
-            assert_eq!((take_flag(&mut arguments).as_deref(), arguments.len()), (address, remaining), "{line}");
-        }
-    }
 
     #[test]
     fn an_address_that_no_phone_could_open_is_rejected() {

@@ -3,7 +3,7 @@
 //! Any web page can make a browser open a WebSocket to this machine. So the handshake needs the token from the link, and
 //! it must come from our own page, under a loopback name that no other site can point here.
 
-#![expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "the server uses real sockets and entropy")]
+#![expect(clippy::disallowed_types, reason = "the server uses real sockets")]
 
 use super::http::{self, Handler};
 use crate::gateway::Commander;
@@ -45,9 +45,7 @@ pub(super) fn start(
     updates: Arc<Mutex<UpdateBuffer>>,
     commander: Commander,
 ) -> Result<String, String> {
-    let mut random = [0; 16];
-    getrandom::fill(&mut random).map_err(|error| format!("cannot generate a token: {error}"))?;
-    let token = format!("{:032x}", u128::from_le_bytes(random));
+    let token = super::serve::random_token()?;
     let listener = http::listen(0)?;
     let port = listener.local_addr().map_err(|error| error.to_string())?.port();
     let link = format!("http://127.0.0.1:{port}/?live={token}");

@@ -4,14 +4,15 @@
 //! command line is invalid, and 3 on an internal error.
 
 mod arguments;
+mod commands;
 mod compare;
+mod console;
 mod diagnose;
 mod experiment;
 mod explain;
 mod explore;
 mod export;
 mod gateway;
-mod help_text;
 mod host_memory;
 mod http;
 mod import;
@@ -21,6 +22,8 @@ mod keyboard;
 mod lan;
 mod lesson;
 mod live;
+mod open;
+mod parsing;
 mod risk;
 mod run;
 mod run_queue;
@@ -37,6 +40,9 @@ pub use arguments::{
     RunArguments, SearchArguments, ServeArguments, ShArguments, ToolArguments, parse,
 };
 
+use console::{Console, Screen};
+use parsing::Invocation;
+use std::ffi::OsString;
 use std::io::Write;
 
 /// The process's exit status.
@@ -56,89 +62,65 @@ pub enum Status {
 ///
 /// `out` and `err` are stdout and stderr. If their reader goes away, the run still continues, and the exit status still
 /// reports its result.
-pub fn main(
-    arguments: impl IntoIterator<Item = std::ffi::OsString>,
-    out: &mut dyn Write,
-    err: &mut dyn Write,
-) -> Status {
-    let mut console = Console::new(out, err);
-    // `Call` is released, so it has no variant for newer commands.
-    let mut arguments = arguments.into_iter().peekable();
-    let newer_command: Option<fn(lexopt::Parser, &mut Console<'_>) -> Status> =
-        match arguments.peek().and_then(|it| it.to_str()) {
-            Some("risk") => Some(risk::run),
-            Some("why") => Some(why::run),
-            Some("explain") => Some(explain::run),
-            Some("incident") => Some(incident::run),
-            _ => None,
-        };
-    if let Some(run) = newer_command {
-        let status = run(lexopt::Parser::from_args(arguments.skip(1)), &mut console);
-        return console.finish(status);
-    }
-    let mut arguments: Vec<_> = arguments.collect();
-    let lan = lan::take_flag(&mut arguments);
-    let status = match host_memory::apply_default_limit().and_then(|()| parse(arguments)) {
-        Ok(Call::Print(text)) => {
-            console.out(text);
-            Status::Good
-        }
-        Ok(Call::Run(arguments)) => run::run(&arguments, &mut console),
-        Ok(Call::Compare(arguments)) => compare::run(&arguments, &mut console),
-        Ok(Call::Experiment(arguments)) => experiment::run(&arguments, &mut console),
-        Ok(Call::Explore(arguments)) => explore::run(&arguments, &mut console),
-        Ok(Call::Search(arguments)) => search::run(&arguments, &mut console),
-        Ok(Call::Export(arguments)) => export::run(&arguments, &mut console),
-        Ok(Call::Sick(seed)) => diagnose::run(seed, &mut console),
-        Ok(Call::Gateway(arguments)) => gateway::run(&arguments, &mut console),
-        Ok(Call::Sh(arguments)) => sh::run(&arguments, &mut console),
-        Ok(Call::Tool(arguments)) => tool::run(&arguments, &mut console),
-        Ok(Call::Lesson(arguments)) => lesson::run(&arguments, &mut console),
-        Ok(Call::Serve(arguments)) => serve::run(&arguments, lan.as_deref(), &mut console),
-        Err(message) => console.reject(&format!("terrarium: {message}")),
+pub fn main(arguments: impl IntoIterator<Item = OsString>, out: &mut dyn Write, err: &mut dyn Write) -> Status {
+    run_line(arguments.into_iter().collect(), Console::new(out, err, Screen::default()))
+}
+
+/// Like [`main`], with the process's own stdout and stderr, which may be a terminal. It's only for the binary.
+#[doc(hidden)]
+pub fn main_of_process(arguments: Vec<OsString>) -> Status {
+    // Don't lock these, because the gateway's threads print too.
+    let (mut out, mut err) = (std::io::stdout(), std::io::stderr());
+    run_line(arguments, Console::new(&mut out, &mut err, Screen::of_process()))
+}
+
+fn run_line(arguments: Vec<OsString>, mut console: Console<'_>) -> Status {
+    let status = match parsing::parse(arguments) {
+        Ok(invocation) => invoke(invocation, &mut console).unwrap_or_else(|message| console.reject(&message)),
+        Err(error) => console.reject_arguments(&error),
     };
     console.finish(status)
 }
 
-/// The process's stdout and stderr.
-struct Console<'a> {
-    out: &'a mut dyn Write,
-    err: &'a mut dyn Write,
-    /// The error that ended writing to `out`, if any.
-    write_error: Option<std::io::Error>,
+fn invoke(invocation: Invocation, console: &mut Console<'_>) -> Result<Status, String> {
+    // These two don't simulate anything.
+    if !matches!(invocation, Invocation::Risk(_) | Invocation::Explain { .. }) {
+        host_memory::apply_default_limit().map_err(|message| format!("terrarium: {message}"))?;
+    }
+
+    match invocation {
+        Invocation::Call(call) => return Ok(run_call(call, console)),
+        Invocation::ServeLan(arguments, lan) => return Ok(serve::run(&arguments, Some(&lan), console)),
+        Invocation::Risk(arguments) => return risk::run(&arguments, console),
+        Invocation::Incident(arguments) => return incident::run(arguments, console),
+        Invocation::Open(arguments) => return open::run(&arguments, console),
+        Invocation::Why(arguments) => why::run(&arguments, console)?,
+        Invocation::ExplainFailure(file) => why::explain_failed_test(&file, console)?,
+        Invocation::Explain { file, json } => explain::run(&file, json, console)?,
+        Invocation::Print(text) => console.help(&text),
+        Invocation::Completions(shell) => {
+            let mut script = Vec::new();
+            clap_complete::generate(shell, &mut commands::terrarium(), "terrarium", &mut script);
+            console.out(&String::from_utf8_lossy(&script));
+        }
+    }
+    Ok(Status::Good)
 }
 
-impl<'a> Console<'a> {
-    fn new(out: &'a mut dyn Write, err: &'a mut dyn Write) -> Self {
-        Self { out, err, write_error: None }
-    }
-
-    fn out(&mut self, text: &str) {
-        if self.write_error.is_none() {
-            self.write_error = self.out.write_all(text.as_bytes()).and_then(|()| self.out.flush()).err();
-        }
-    }
-
-    fn err(&mut self, text: &str) {
-        // If even stderr fails, the exit status is all that's left.
-        let _ = self.err.write_all(text.as_bytes()).and_then(|()| self.err.flush());
-    }
-
-    /// Prints why the script or the command line is invalid, and returns the status for that.
-    fn reject(&mut self, message: &str) -> Status {
-        self.err(&format!("{message}\n"));
-        Status::Wrong
-    }
-
-    /// Returns the final exit status. A write error is a failure, unless the reader just closed the pipe, as `head`
-    /// does.
-    fn finish(mut self, status: Status) -> Status {
-        match self.write_error.take() {
-            Some(error) if error.kind() != std::io::ErrorKind::BrokenPipe => {
-                self.err(&format!("terrarium: cannot write the output: {error}\n"));
-                Status::Wrong
-            }
-            _ => status,
-        }
+fn run_call(call: Call, console: &mut Console<'_>) -> Status {
+    match call {
+        Call::Print(_) => unreachable!("only `parse` returns help as a call"),
+        Call::Run(arguments) => run::run(&arguments, console),
+        Call::Compare(arguments) => compare::run(&arguments, console),
+        Call::Experiment(arguments) => experiment::run(&arguments, console),
+        Call::Explore(arguments) => explore::run(&arguments, console),
+        Call::Search(arguments) => search::run(&arguments, console),
+        Call::Export(arguments) => export::run(&arguments, console),
+        Call::Sick(seed) => diagnose::run(seed, console),
+        Call::Gateway(arguments) => gateway::run(&arguments, console),
+        Call::Sh(arguments) => sh::run(&arguments, console),
+        Call::Tool(arguments) => tool::run(&arguments, console),
+        Call::Lesson(arguments) => lesson::run(&arguments, console),
+        Call::Serve(arguments) => serve::run(&arguments, None, console),
     }
 }

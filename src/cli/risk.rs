@@ -1,68 +1,29 @@
 //! `terrarium risk`: lists what would break if a broker or a rack stopped now.
 
+use super::console::{BAD, GOOD, STRONG, Screen, WARNING};
 use super::run::{display_name, read_text};
-use super::{Console, Status, help_text};
-use lexopt::{Arg, Parser, ValueExt as _};
+use super::{Console, Status};
 use serde_json::{Value, json};
 use std::path::PathBuf;
 use terrarium_base::TopicPartition;
 use terrarium_base::reports::Outage;
 use terrarium_import::import::describe::risk::{self, Impact, QuorumOutcome, Racks, Risk};
 
-#[derive(Default)]
-struct Arguments {
-    file: Option<PathBuf>,
-    racks: Vec<String>,
-    stop: Option<Outage>,
-    json: bool,
-    script: bool,
-    help: bool,
-}
-
-fn parse(mut parser: Parser) -> Result<Arguments, lexopt::Error> {
-    let mut arguments = Arguments::default();
-    while let Some(argument) = parser.next()? {
-        match argument {
-            Arg::Long("rack") => arguments.racks.push(parser.value()?.string()?),
-            Arg::Long("stop") if arguments.stop.is_some() => {
-                return Err("cannot use `--stop` twice: it checks one broker or one rack".into());
-            }
-            Arg::Long("stop") => arguments.stop = Some(parse_outage(&parser.value()?.string()?)),
-            Arg::Long("json") => arguments.json = true,
-            Arg::Long("script") => arguments.script = true,
-            Arg::Long("help") | Arg::Short('h') => arguments.help = true,
-            Arg::Value(file) if arguments.file.is_none() => arguments.file = Some(file.into()),
-            other => {
-                return Err(format!(
-                    "{}: `risk` takes a file, plus --rack, --stop, --json, and --script",
-                    other.unexpected()
-                )
-                .into());
-            }
-        }
-    }
-    Ok(arguments)
+pub(super) struct Arguments {
+    pub(super) file: PathBuf,
+    pub(super) racks: Vec<String>,
+    pub(super) stop: Option<Outage>,
+    pub(super) json: bool,
+    pub(super) script: bool,
 }
 
 /// Parses a broker's ID or a rack's name. `rack=1` names a rack whose name is a number.
-fn parse_outage(text: &str) -> Outage {
+pub(super) fn parse_outage(text: &str) -> Outage {
     text.parse().map_or_else(|_| Outage::Rack(text.strip_prefix("rack=").unwrap_or(text).into()), Outage::Broker)
 }
 
-pub(super) fn run(parser: Parser, console: &mut Console<'_>) -> Status {
-    let arguments = parse(parser).map_err(|error| format!("terrarium: {error}"));
-    arguments.and_then(|arguments| try_run(&arguments, console)).unwrap_or_else(|message| console.reject(&message))
-}
-
-fn try_run(arguments: &Arguments, console: &mut Console<'_>) -> Result<Status, String> {
-    if arguments.help {
-        console.out(help_text::HELP_RISK);
-        return Ok(Status::Good);
-    }
-    let file = arguments
-        .file
-        .as_ref()
-        .ok_or("terrarium: missing file: expected the output of `kafka-topics.sh --describe`")?;
+pub(super) fn run(arguments: &Arguments, console: &mut Console<'_>) -> Result<Status, String> {
+    let file = &arguments.file;
     let racks = arguments.racks.iter().try_for_each(|rack| Racks::parse(rack).map(drop));
     let racks =
         racks.and_then(|()| Racks::parse(&arguments.racks.join(" "))).map_err(|error| format!("terrarium: {error}"))?;
@@ -89,7 +50,7 @@ fn try_run(arguments: &Arguments, console: &mut Console<'_>) -> Result<Status, S
     } else if arguments.json {
         console.out(&format!("{}\n", risk_json(&risk)));
     } else {
-        console.out(&risk_text(&risk, arguments.stop.is_none()));
+        console.prose(&risk_text(&risk, arguments.stop.is_none(), console.screen));
     }
 
     let gate = arguments.stop.as_ref().and(risk.brokers.first().or(risk.racks.first()));
@@ -105,15 +66,17 @@ pub(super) fn headline(text: &str) -> Option<String> {
     Some(Risk::assess(text, &Racks::default()).ok()?.headline())
 }
 
-fn risk_text(risk: &Risk, covers_every_broker: bool) -> String {
+fn risk_text(risk: &Risk, covers_every_broker: bool, screen: Screen) -> String {
     let headline = if covers_every_broker { risk.headline() } else { risk.current_problems().join(" ") };
     let mut text = String::new();
     if !headline.is_empty() {
-        text = format!("{}\n\n", [vec![headline], risk.unhealthy_partitions()].concat().join("\n"));
+        text =
+            format!("{}\n\n", [vec![screen.paint(STRONG, &headline)], risk.unhealthy_partitions()].concat().join("\n"));
     }
 
     for row in risk.rows() {
-        text += &format!("{} · {}\n", row.outage, row.verdict);
+        let style = row.is_safe.map_or(WARNING, |is_safe| if is_safe { GOOD } else { BAD });
+        text += &format!("{} · {}\n", row.outage, screen.paint(style, &row.verdict));
         text.extend(row.details.iter().map(|(heading, list)| format!("  {heading}: {list}\n")));
     }
     format!("{text}\n{}\n", risk.limits().join("\n"))

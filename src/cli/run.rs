@@ -1,6 +1,7 @@
 //! `terrarium run` and `terrarium check`, for scripts and saved sessions.
 
 use super::arguments::{DEFAULT_SEED, RunArguments};
+use super::console::{BAD, GOOD};
 use super::import::ImportReports;
 use super::json_lines::JsonLines;
 use super::wire::WireLog;
@@ -283,7 +284,13 @@ impl Run<'_, '_> {
             let lost = world.first_loss().map(|loss| format!("Data loss: {}.\n", loss.what)).unwrap_or_default();
             let at_risk = at_risk.map(|(_, sentence)| format!("At risk: {sentence}\n")).unwrap_or_default();
             let notes: String = notes.into_iter().map(|note| note + "\n").collect();
-            self.console.out(&format!("{lost}{at_risk}{analysis_text}{notes}{difference_text}{summary}\n"));
+            self.console.prose(&format!("{lost}{at_risk}{analysis_text}{notes}{difference_text}"));
+
+            let is_good = summary.is_good() && analysis.as_ref().is_none_or(|analysis| analysis.is_good());
+            let summary = summary.to_string();
+            let (verdict, trace) = summary.rsplit_once('\n').expect("a summary has two lines");
+            let verdict = self.console.screen.paint(if is_good { GOOD } else { BAD }, verdict);
+            self.console.out(&format!("{verdict}\n{trace}\n"));
         }
         let unwritable = if analysis.is_some() { unwritable_imports(world) } else { Vec::new() };
         for tp in &unwritable {

@@ -19,16 +19,19 @@ pub(super) fn run(arguments: &ServeArguments, lan: Option<&str>, console: &mut C
     match started {
         Ok((address, invitation)) => {
             console.out(&format!("Kafka Terrarium is running at {address} (press Ctrl+C to stop)\n{invitation}"));
-            if arguments.open
-                && let Err(message) = http::open_browser(&address)
-            {
-                console.err(&format!("terrarium: {message}\n"));
-            }
-            loop {
-                wait();
-            }
+            keep_serving(arguments.open.then_some(&address), console)
         }
         Err(message) => console.reject(&format!("terrarium: {message}")),
+    }
+}
+
+/// Opens a link in the browser, if there is one, and then waits for Ctrl+C.
+pub(super) fn keep_serving(link: Option<&String>, console: &mut Console<'_>) -> ! {
+    if let Some(Err(message)) = link.map(|link| http::open_browser(link)) {
+        console.err(&format!("terrarium: {message}\n"));
+    }
+    loop {
+        std::thread::park();
     }
 }
 
@@ -52,6 +55,10 @@ pub(super) fn page_handler() -> Result<Arc<http::Handler>, String> {
     }))
 }
 
-fn wait() {
-    std::thread::park();
+/// Returns a secret for a link.
+#[expect(clippy::disallowed_methods, reason = "a token has to be unpredictable")]
+pub(super) fn random_token() -> Result<String, String> {
+    let mut random = [0; 16];
+    getrandom::fill(&mut random).map_err(|error| format!("cannot generate a token: {error}"))?;
+    Ok(format!("{:032x}", u128::from_le_bytes(random)))
 }

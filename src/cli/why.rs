@@ -1,58 +1,70 @@
 //! `terrarium why`: runs a script or a save, and explains every stall.
 
-use super::{Console, RunArguments, Status, help_text, host_memory};
+use super::console::{BAD, GOOD, QUIET, STRONG, Screen, WARNING};
+use super::run::{display_name, read_bytes, run_quietly};
+use super::{Console, RunArguments};
 use crate::base::SimTime;
-use lexopt::{Arg, Parser, ValueExt as _};
 use serde_json::{Value, json};
+use std::ops::Range;
+use std::path::Path;
 use terrarium_base::reports::{
     Episode, EpisodeCause, EpisodeReport, Milestone, Notice, Stall, StallWait, Transit, plain_text,
 };
-use terrarium_sim::script::why_text;
+use terrarium_sim::script::{why_text, why_text_with_bars};
+use terrarium_sim::session::explain_failure;
 use terrarium_sim::sim::{World, episodes};
 use terrarium_watch::api_label;
 
-/// Returns `None` for `--help`.
-fn parse(mut parser: Parser) -> Result<Option<RunArguments>, lexopt::Error> {
-    let (mut file, mut seed, mut until, mut json) = (None, None, None, false);
-    while let Some(argument) = parser.next()? {
-        match argument {
-            Arg::Long("help") | Arg::Short('h') => return Ok(None),
-            Arg::Long("seed") => seed = Some(super::arguments::parse_seed(&mut parser)?),
-            Arg::Long("until") => until = Some(super::arguments::parse_until(&parser.value()?.string()?)?),
-            Arg::Long("json") => json = true,
-            Arg::Value(value) if file.is_none() => file = Some(value.into()),
-            other => {
-                return Err(
-                    format!("{}: `why` takes a file, plus --seed, --until, and --json", other.unexpected()).into()
-                );
-            }
-        }
-    }
+/// The number of columns that a whole stall takes.
+const BAR_WIDTH: f64 = 20.0;
 
-    let file = file.ok_or("missing script: use `terrarium why FILE`, or `terrarium why -` to read from stdin")?;
-    let (show, clients) = (Vec::new(), Vec::new());
-    Ok(Some(RunArguments { file, seed, until, json, show, clients, trace: None, wire: None, judged: false }))
-}
-
-pub(super) fn run(parser: Parser, console: &mut Console<'_>) -> Status {
-    try_run(parser, console).unwrap_or_else(|message| console.reject(&message))
-}
-
-fn try_run(parser: Parser, console: &mut Console<'_>) -> Result<Status, String> {
-    let arguments = host_memory::apply_default_limit().and_then(|()| parse(parser).map_err(|error| error.to_string()));
-    let Some(arguments) = arguments.map_err(|error| format!("terrarium: {error}"))? else {
-        console.out(help_text::HELP_WHY);
-        return Ok(Status::Good);
-    };
-
-    let session = super::run::run_quietly(&arguments, console)?;
+pub(super) fn run(arguments: &RunArguments, console: &mut Console<'_>) -> Result<(), String> {
+    let session = run_quietly(arguments, console)?;
     let report = episodes(session.world());
-    console.out(&if arguments.json {
-        format!("{}\n", report_json(&report, session.world()))
+
+    if arguments.json {
+        console.out(&format!("{}\n", report_json(&report, session.world())));
+    } else if console.screen.is_terminal() {
+        console.prose(&terminal_text(&report, console.screen));
     } else {
-        why_text(&report)
-    });
-    Ok(Status::Good)
+        console.out(&why_text(&report));
+    }
+    Ok(())
+}
+
+/// Marks a failed test's recording with the message on stdin, and prints a few lines about it.
+#[expect(clippy::disallowed_methods, reason = "the recording is a file")]
+pub(super) fn explain_failed_test(file: &Path, console: &mut Console<'_>) -> Result<(), String> {
+    let failed = |error: &dyn std::fmt::Display| format!("terrarium: {}: {error}", display_name(file));
+    let message = String::from_utf8_lossy(&read_bytes(Path::new("-"))?).into_owned();
+    let (recording, text) = explain_failure(&read_bytes(file)?, &message).map_err(|error| failed(&error))?;
+
+    std::fs::write(file, recording).map_err(|error| failed(&error))?;
+    console.out(&text);
+    Ok(())
+}
+
+/// Returns the text with a bar for each wait, and with each episode's first line in bold.
+fn terminal_text(report: &EpisodeReport, screen: Screen) -> String {
+    let text = why_text_with_bars(report, &|wait, part| bar(wait, part, screen));
+    let line =
+        |line: &str| if line.is_empty() || line.starts_with(' ') { line.into() } else { screen.paint(STRONG, line) };
+    text.lines().map(|text| line(text) + "\n").collect()
+}
+
+/// Draws the `part` of its stall that a wait takes. As on the page, the color says whether a timer or a person ends it.
+fn bar(wait: &StallWait, part: Range<f64>, screen: Screen) -> String {
+    let width = BAR_WIDTH as usize;
+    let start = ((part.start * BAR_WIDTH).round() as usize).min(width - 1);
+    let end = ((part.end * BAR_WIDTH).round() as usize).clamp(start + 1, width);
+
+    let style = match wait {
+        StallWait { deadline: Some(_), .. } => WARNING,
+        StallWait { remedy: Some(_), .. } => BAD,
+        _ => GOOD,
+    };
+    let track = |columns: usize| screen.paint(QUIET, &"·".repeat(columns));
+    format!("{}{}{}  ", track(start), screen.paint(style, &"█".repeat(end - start)), track(width - end))
 }
 
 fn micros(time: Option<SimTime>) -> Option<u64> {

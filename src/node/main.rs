@@ -104,6 +104,32 @@ pub fn default_live_script() -> String {
     DEFAULT_LIVE_SCRIPT.into()
 }
 
+/// A failed test's recording, marked with its message, and a few lines for the test's report.
+#[wasm_bindgen(getter_with_clone)]
+pub struct ExplainedFailure {
+    pub save: Vec<u8>,
+    pub text: String,
+}
+
+/// Marks and explains a failed test's recording.
+///
+/// # Errors
+/// Fails if the bytes aren't a save.
+#[wasm_bindgen(js_name = explainFailure)]
+pub fn explain_failure(save: &[u8], message: &str) -> Result<ExplainedFailure, String> {
+    let (save, text) = terrarium_gateway::explain_failure(save, message).map_err(|error| error.to_string())?;
+    Ok(ExplainedFailure { save, text })
+}
+
+/// Checks that the page can open a save.
+///
+/// # Errors
+/// Says why it can't.
+#[wasm_bindgen(js_name = checkSave)]
+pub fn check_save(save: &[u8]) -> Result<(), String> {
+    terrarium_gateway::describe_save(save).map(drop).map_err(|error| error.to_string())
+}
+
 /// The settings of a [`Gateway`], besides its script and its brokers.
 #[wasm_bindgen(getter_with_clone)]
 #[derive(Default)]

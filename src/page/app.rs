@@ -204,6 +204,10 @@ impl App {
         if url::session_link().is_some() {
             route = Route::of_session(&route);
         }
+        if let Some(path) = url::served_file() {
+            url::clear_fragment();
+            wasm_bindgen_futures::spawn_local(drop_and_paste::open_served_file(path, self.shell.clone()));
+        }
         if let Err(message) = custom_lessons::import_from_url(&mut route) {
             self.shell.show_error(message);
         }

@@ -98,6 +98,9 @@ impl Worker {
             }),
             AnyRequest::Share(it) => try_respond(id, &it, self.share_link()),
             AnyRequest::Fork(it) => try_respond(id, &it, self.fork(&it.title)),
+            AnyRequest::OpenRecording(it) => {
+                spawn_local(async move { respond(id, &it, self.open_recording(&it.bytes).await) });
+            }
             AnyRequest::OpenLink(it) => spawn_local(async move { respond(id, &it, self.open_link(&it.link).await) }),
             AnyRequest::ExportSave(it) => match it.key.clone() {
                 Some(key) => spawn_local(async move { try_respond(id, &it, self.export(key).await) }),

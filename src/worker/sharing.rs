@@ -57,6 +57,16 @@ impl Worker {
         })
     }
 
+    /// Opens a save. If it's the recording of a failed test, returns that test's message.
+    pub(super) async fn open_recording(self: Rc<Self>, save: &[u8]) -> Option<String> {
+        if let Err(reason) = self.open_linked_save(save.to_vec()).await {
+            self.report_not_opened(reason);
+            self.reopen();
+            return None;
+        }
+        terrarium_sim::session::failure_message(save)
+    }
+
     fn report_not_opened(&self, reason: String) {
         self.notify(Notification::Notice(Notice::NotOpened { reason }));
     }

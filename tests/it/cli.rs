@@ -8,7 +8,7 @@ use std::io::{Read as _, Write as _};
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
-fn test_dir(name: &str) -> PathBuf {
+pub(crate) fn test_dir(name: &str) -> PathBuf {
     let path = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(name);
     fs::create_dir_all(&path).expect("a folder for the test");
     path
@@ -21,8 +21,15 @@ pub(crate) struct CliOutput {
 }
 
 pub(crate) fn terrarium(arguments: &[&str], stdin: &str) -> CliOutput {
+    terrarium_with(&[], arguments, stdin)
+}
+
+pub(crate) fn terrarium_with(environment: &[(&str, &str)], arguments: &[&str], stdin: &str) -> CliOutput {
     let mut child = Command::new(env!("CARGO_BIN_EXE_terrarium"))
         .args(arguments)
+        .env_remove("CLICOLOR_FORCE")
+        .env_remove("NO_COLOR")
+        .envs(environment.iter().copied())
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())

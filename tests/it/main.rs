@@ -4,6 +4,7 @@ mod annotations;
 mod apis;
 mod branches;
 mod cli;
+mod command_line;
 mod config;
 mod connect;
 mod controls;

@@ -105,7 +105,7 @@ fn every_example_works() {
                         let arguments = Vec::from_iter(words.map(|it| it.iter().flatten().last().unwrap().as_str()));
                         // `parse` returns a released type, without these commands or all their flags. They check those before printing help.
                         let error = match arguments[0] {
-                            "why" | "risk" | "explain" | "incident" | "serve" => {
+                            "why" | "risk" | "explain" | "incident" | "serve" | "open" | "completions" => {
                                 Some(terrarium(&[&arguments[..], &["--help"]].concat(), "").err)
                                     .filter(|it| !it.is_empty())
                             }
@@ -204,11 +204,11 @@ fn guarantees() -> String {
 fn command_line() -> String {
     let help = |arguments: &[&str]| terrarium(arguments, "").out;
     let overview = help(&["help"]);
-    let commands = overview.lines().find_map(|line| line.trim().strip_prefix("terrarium help [")).unwrap();
+    let groups = overview.split_once("\n\n").and_then(|(_, rest)| rest.split_once("\nOptions:")).unwrap().0;
+    let commands = groups.lines().filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
     let mut page =
         format!("# Command line\n\nThis page has the same text as `terrarium help`.\n\n```text\n{overview}```\n");
-    // `check` shares its help with `run`.
-    for command in commands.trim_end_matches(']').split('|').filter(|command| *command != "check") {
+    for command in commands.filter(|command| *command != "help") {
         page += &format!("\n## `terrarium {command}`\n\n```text\n{}```\n", help(&["help", command]));
     }
     page

@@ -44,6 +44,7 @@ pub use response::{Answer, Refusal, answer_line, summary_json, value_json};
 pub use setup::{authority, plan_addresses};
 pub use sim::request_faults::unfired_warning;
 pub use terrarium_model::live::UpdateBuffer;
+pub use terrarium_sim::session::{describe as describe_save, explain_failure};
 
 use script::{Output, Summary};
 use serde::{Deserialize, Serialize};

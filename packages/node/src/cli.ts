@@ -1,15 +1,16 @@
 #!/usr/bin/env node
-// The `kafka-terrarium` command. Its flags, output, and exit statuses match `terrarium serve` and `terrarium gateway`.
+// The `kafka-terrarium` command. Its flags, output, and exit statuses match those of the native `terrarium`.
 
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { isIP } from "node:net";
+import { basename } from "node:path";
 import { text as readAll } from "node:stream/consumers";
 import { parseArgs } from "node:util";
-import { defaultLiveScript } from "gateway-wasm";
+import { checkSave, defaultLiveScript, plan } from "gateway-wasm";
 import { messageOf, TerrariumError } from "./error";
 import { type Address, Gateway, isUsageError, load, type Stopped } from "./gateway";
-import { openBrowser, serveLive, servePage } from "./page";
+import { openBrowser, serveFile, serveLive, servePage } from "./page";
 
 /** build.mjs defines this. */
 declare const VERSION: string;
@@ -18,6 +19,7 @@ const HELP = `Kafka Terrarium is a simulated Apache Kafka cluster that you can w
 
 Usage:
   kafka-terrarium serve [--open] [--port 8080]
+  kafka-terrarium open FILE [--port N] [--no-browser]
   kafka-terrarium gateway [FILE] [--open] [--live] [--listen 127.0.0.1:9092] [--advertised-host NAME]
                           [--control 127.0.0.1:PORT] [--seed N] [--record OUT] [--until-eof] [--quiet]
 
@@ -25,6 +27,12 @@ Usage:
 
   --open                  Open the page in your browser
   --port N                Port to listen on, or 0 for any free port (default: 8080)
+
+\`open\` shows a recording, a script, a lesson, an incident, or an import in your browser. It serves only the page and
+that file.
+
+  --port N                Port to listen on (default: any free port)
+  --no-browser            Only print the link
 
 \`gateway\` serves a simulated cluster on TCP ports, and prints its addresses as a line of JSON. Send script commands
 such as \`crash broker 1\` to stdin or to the control port. To stop it, use \`quit\`, Ctrl+C, or SIGTERM.
@@ -44,8 +52,8 @@ For Compose files, \`serve --lan\`, and the other commands, use the native \`ter
 `;
 
 const NATIVE = "use the native `terrarium` command, from the Python wheel or the binary archive";
-const NATIVE_COMMANDS = "run check sh lesson experiment risk explain incident compare explore sick export tool".split(" ");
-const NATIVE_FLAGS: Record<string, string[]> = { gateway: ["wire", "tools", "client"], serve: ["lan"] };
+const NATIVE_COMMANDS = "run check why sh lesson experiment risk explain incident compare explore sick export tool completions".split(" ");
+const NATIVE_FLAGS: Record<string, string[]> = { gateway: ["wire", "tools", "client"], serve: ["lan"], open: [] };
 
 const STATUS = { good: 0, failed: 1, usage: 2, internal: 3 };
 
@@ -88,17 +96,46 @@ function address(flag: string, text: string): Address {
   );
 }
 
-async function serve(args: string[]): Promise<never> {
-  const [flags, [extra]] = parse("serve", args, { open: "boolean", port: "string" });
-  if (extra) throw new TerrariumError(`unexpected argument \`${extra}\`: to open a file, drop it on the page`);
-  const wanted = String(flags.port ?? 8080);
+/** Starts a server on the port that the flags ask for. */
+async function onPort<T>(flags: Flags, byDefault: number, start: (port: number) => Promise<T>): Promise<T> {
+  const wanted = String(flags.port ?? byDefault);
   if (!isPort(wanted)) throw new TerrariumError(`invalid port \`${wanted}\`: expected a number from 0 to 65535`);
-  const { port } = await servePage(Number(wanted)).catch((error) => {
+  return start(Number(wanted)).catch((error) => {
     throw new TerrariumError(`${messageOf(error)}: choose another with --port N`);
   });
+}
+
+async function serve(args: string[]): Promise<never> {
+  const [flags, [extra]] = parse("serve", args, { open: "boolean", port: "string" });
+  if (extra) throw new TerrariumError(`unexpected argument \`${extra}\`: to open a file, use \`open\``);
+  const { port } = await onPort(flags, 8080, servePage);
   const url = `http://127.0.0.1:${port}/`;
   console.log(`Kafka Terrarium is running at ${url} (press Ctrl+C to stop)`);
   if (flags.open) openBrowser(url);
+  return new Promise(() => {});
+}
+
+/** Reads a file for `open`, and checks what this package can. The page checks lessons, incidents, and imports. */
+function readForPage(file: string): Buffer {
+  try {
+    const bytes = readFileSync(file);
+    if (bytes.length === 0) throw new Error("the file is empty");
+    load();
+    if (file.endsWith(".save") || bytes.toString("latin1", 0, 8) === "KTERRASV") checkSave(bytes);
+    else if (file.endsWith(".terra")) plan(bytes.toString(), "127.0.0.1", 0);
+    return bytes;
+  } catch (error) {
+    throw new TerrariumError(`cannot open ${file}: ${messageOf(error)}`);
+  }
+}
+
+async function open(args: string[]): Promise<never> {
+  const [flags, [file, extra]] = parse("open", args, { port: "string", "no-browser": "boolean" });
+  if (file === undefined || extra) throw new TerrariumError("expected one file, as in `kafka-terrarium open run.save`");
+  const bytes = readForPage(file);
+  const url = await onPort(flags, 0, (port) => serveFile(basename(file), bytes, port));
+  console.log(`${file} is at ${url} (press Ctrl+C to stop)`);
+  if (!flags["no-browser"]) openBrowser(url);
   return new Promise(() => {});
 }
 
@@ -198,10 +235,11 @@ async function main([command, ...args]: string[]): Promise<number> {
     return STATUS.good;
   }
   if (command === "serve") return serve(args);
+  if (command === "open") return open(args);
   if (command === "gateway") return gateway(args);
   if (NATIVE_COMMANDS.includes(command))
     throw new TerrariumError(`the npm package doesn't have \`${command}\`: ${NATIVE}`);
-  throw new TerrariumError(`unknown command \`${command}\`: expected \`serve\` or \`gateway\``);
+  throw new TerrariumError(`unknown command \`${command}\`: expected \`serve\`, \`open\`, or \`gateway\``);
 }
 
 function report(error: unknown): number {

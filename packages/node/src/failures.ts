@@ -2,7 +2,8 @@
 
 import { mkdir, mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
+import { stripVTControlCharacters } from "node:util";
 import { messageOf } from "./error";
 import type { KafkaCluster } from "./index";
 
@@ -12,6 +13,16 @@ export const TRACKER = Symbol.for("kafka-terrarium.tracker");
 export interface TrackerHolder {
   [TRACKER]?: Tracker;
 }
+
+/** Returns an error's message on one line. Jest pairs each error with the place where its test was defined. */
+function failureMessage(error: unknown): string {
+  const first: unknown = Array.isArray(error) ? (error[0] ?? error[1]) : error;
+  const message = (first as { message?: unknown } | undefined)?.message ?? first;
+  return stripVTControlCharacters(String(message)).replaceAll(/\s+/g, " ");
+}
+
+/** Quotes a path for a shell. Double quotes work in Windows' shells too. */
+const quoted = (path: string): string => (/^[\w./:\\-]+$/.test(path) ? path : `"${path}"`);
 
 export class Tracker {
   /** Each cluster that may still be running, and whether it was started outside of a test, as in `beforeAll`. */
@@ -34,8 +45,9 @@ export class Tracker {
     this.#tests.set(test, shared);
   }
 
-  /** If the test failed, saves its recordings, and returns the text to add to its report. */
-  async finishTest(test: object, name: string, hasFailed: boolean): Promise<string | undefined> {
+  /** If the test failed with an `error`, saves its recordings, and returns the text to add to its report. */
+  async finishTest(test: object, name: string, error: unknown): Promise<string | undefined> {
+    const hasFailed = error !== undefined;
     const own = this.#tests.get(test) ?? [];
     this.#tests.delete(test);
     // A test that started no cluster may be using one that an earlier test started.
@@ -57,11 +69,15 @@ export class Tracker {
           .replaceAll(/^[-.]+|-$/g, "")
           .slice(0, 80) || "test";
       const file = (at: number): string => join(folder, `${stem}${at > 0 ? `-${at + 1}` : ""}.save`);
-      const paths = await Promise.all(clusters.map((cluster, at) => cluster.save(file(at))));
-      const advice = "To watch it, run `npx kafka-terrarium serve --open`, and drop the file on the page.";
-      return [...paths.map((path) => `Kafka recording: ${path}`), advice].join("\n");
-    } catch (error) {
-      return `Cannot save the Kafka recording: ${messageOf(error)}`;
+      const message = `${name}: ${failureMessage(error)}`;
+      const report = async (cluster: KafkaCluster, at: number): Promise<string> => {
+        const path = resolve(file(at));
+        const episodes = await cluster.saveFailure(path, message);
+        return `${episodes}Kafka recording: ${path}\nTo watch it, run: npx kafka-terrarium open ${quoted(path)}`;
+      };
+      return (await Promise.all(clusters.map(report))).join("\n\n");
+    } catch (problem) {
+      return `Cannot save the Kafka recording: ${messageOf(problem)}`;
     }
   }
 

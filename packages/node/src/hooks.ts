@@ -35,7 +35,7 @@ export function trackVitest(before: typeof beforeEach): void {
     tracker.startTest(task);
     onTestFinished(async () => {
       const error = task.result?.state === "fail" && !task.fails ? task.result.errors?.at(-1) : undefined;
-      const note = await tracker.finishTest(task, task.name, error !== undefined);
+      const note = await tracker.finishTest(task, task.name, error);
       if (error && note) error.message += `\n\n${note}\n`;
     });
   });
@@ -53,6 +53,6 @@ function trackJest(): void {
   });
   globals.afterEach(async () => {
     const test = state.currentlyRunningTest;
-    if (test) addNote(test, await tracker.finishTest(test, test.name, test.errors.length > 0));
+    if (test) addNote(test, await tracker.finishTest(test, test.name, test.errors[0]));
   });
 }

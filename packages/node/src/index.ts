@@ -1,6 +1,6 @@
 /// <reference types="node" preserve="true" />
 
-import { mkdir, writeFile } from "node:fs/promises";
+import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { entries, flag, invalid, milliseconds, text } from "./check";
 import { messageOf, TerrariumError } from "./error";
@@ -214,7 +214,10 @@ class KafkaCluster {
     return records.map((record) => decode(topic, record, raw));
   }
 
-  /** Returns how many records a group hasn't committed yet, or null if it hasn't joined or has no coordinator. */
+  /**
+   * Returns how many records a group hasn't committed yet, or null if it hasn't joined or has no coordinator.
+   * Unlike a script's `lag()`, which subtracts offsets as Kafka does, it counts only records that can still be read.
+   */
   async lag(group: string, options: LagOptions = {}): Promise<number | null> {
     entries("options", options, ["topics"]);
     return (await this.request(lagRequest(group, options))) as number | null;
@@ -247,6 +250,21 @@ class KafkaCluster {
     await mkdir(dirname(file), { recursive: true });
     await writeFile(file, bytes);
     return file;
+  }
+
+  /** @internal Saves a recording that opens at a test's failure, and returns a few lines about what happened in it. */
+  async saveFailure(path: string, message: string): Promise<string> {
+    await this.save(path);
+
+    // The cluster may have stopped, and a replay would stall it if it hasn't.
+    const thread = new Thread();
+    try {
+      const { save, text } = await thread.call("explainFailure", await readFile(path), message, compiled);
+      await writeFile(path, save);
+      return text;
+    } finally {
+      thread.abort("it has finished");
+    }
   }
 
   /** Stops the cluster and closes its ports. It's safe to call this more than once. */

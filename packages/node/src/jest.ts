@@ -33,7 +33,7 @@ export default class KafkaEnvironment extends base.TestEnvironment {
     if (!test) return;
     if (name === "test_start") this.#tracker.startTest(test);
     if (!["test_done", "test_skip", "test_todo"].includes(name)) return;
-    addNote(test, await this.#tracker.finishTest(test, test.name, name === "test_done" && test.errors.length > 0));
+    addNote(test, await this.#tracker.finishTest(test, test.name, name === "test_done" ? test.errors[0] : undefined));
   }
 
   override async teardown(): Promise<void> {

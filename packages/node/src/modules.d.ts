@@ -5,6 +5,8 @@ declare module "gateway-wasm" {
   export function initSync(options: { module: WebAssembly.Module }): void;
   export function plan(script: string, host: string, firstPort: number): string;
   export function defaultLiveScript(): string;
+  export function explainFailure(save: Uint8Array, message: string): { save: Uint8Array; text: string };
+  export function checkSave(save: Uint8Array): void;
 
   export interface Host {
     now(): number;

@@ -43,9 +43,9 @@ function readPage(): Map<string, Buffer> {
   return new Map(index.map(([name, size]) => [`/${name}`, archive.subarray(start, (start += size))]));
 }
 
-/** Starts serving the page. Port 0 picks any free port. */
-export async function servePage(port: number): Promise<{ server: Server; port: number }> {
-  const files = readPage();
+/** Starts serving the page, and any `others` by their paths. Port 0 picks any free port. */
+export async function servePage(port: number, ...others: [string, Buffer][]): Promise<{ server: Server; port: number }> {
+  const files = new Map([...readPage(), ...others]);
   const server = createServer(({ method, url = "" }, response) => {
     const send = (status: number, name: string, body: Buffer | string): void => {
       const type = MEDIA_TYPES[extname(name)] ?? "application/octet-stream";
@@ -61,6 +61,14 @@ export async function servePage(port: number): Promise<{ server: Server; port: n
     else send(404, "error.txt", "not found\n");
   });
   return { server, port: await listen(server, "127.0.0.1", port) };
+}
+
+/** Serves the page and one file, and returns the URL that opens that file. */
+export async function serveFile(name: string, bytes: Buffer, wantedPort: number): Promise<string> {
+  // Another site can point its own host name at this machine, but it can't guess the token.
+  const path = `${randomBytes(16).toString("hex")}/${name.replaceAll(/[^\w.-]/g, "-")}`;
+  const { port } = await servePage(wantedPort, [`/file/${path}`, bytes]);
+  return `http://127.0.0.1:${port}/?sandbox#file=${path}`;
 }
 
 /** Serves a gateway's live view on a free port, and returns its URL. */

@@ -3,6 +3,7 @@
 import { PassThrough, Writable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parentPort } from "node:worker_threads";
+import { explainFailure } from "gateway-wasm";
 import { messageOf } from "./error";
 import { Gateway, isUsageError, load } from "./gateway";
 
@@ -57,6 +58,12 @@ const calls = {
   },
 
   send,
+
+  async explainFailure(recording: Uint8Array, message: string, compiled?: WebAssembly.Module) {
+    load(compiled);
+    const { save, text } = explainFailure(recording, message);
+    return { save, text };
+  },
 
   /** Repeats a request until it fails, its value is 0, or the time is up. Returns the last response. */
   async pollUntilZero(text: string, timeout: number): Promise<string> {

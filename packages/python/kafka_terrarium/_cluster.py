@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import inspect
 import json
 import os
@@ -172,8 +173,12 @@ class KafkaCluster:
 
         This blocks, so a consumer has to run in another thread or process.
         """
-        limit = round(seconds("timeout", timeout) * 1e6)
-        self._send(f"wait until {text('condition', condition).strip()} within {limit}us")
+        self._send(_wait_command(condition, timeout))
+
+    async def wait_until_async(self, condition: str, *, timeout: Duration = "30s") -> None:
+        """Like `wait_until`, but the event loop keeps running, and so does an asyncio client."""
+        line = _wait_command(condition, timeout)
+        self._answer(line, await self._gateway.send_async(line))
 
     def produce(self, topic: str, records: Iterable[NewRecord | str | bytes]) -> list[RecordPosition]:
         """Writes records with `acks=all`, and returns their positions. A str or bytes item is a record's value."""
@@ -200,35 +205,33 @@ class KafkaCluster:
     def lag(self, group: str, *, topics: Sequence[str] | None = None) -> int | None:
         """Returns how many records a group hasn't committed yet, or None if it hasn't joined or has no coordinator.
 
+        Unlike a script's `lag()`, which subtracts offsets as Kafka does, it counts only records that can still be read.
         By default, this covers the topics that the group has ever been assigned or has committed offsets for.
         """
-        if topics is not None and not (isinstance(topics, (list, tuple)) and topics):
-            raise invalid("topics", topics, "a list of topic names")
-        names = topics and [text("topics", topic) for topic in topics]
-        return self._request({"lag": {"group": text("group", group), "topics": names}})
+        return self._request(_lag_request(group, topics))
 
     def wait_for_group(self, group: str, *, topics: Sequence[str] | None = None, timeout: Duration = "30s") -> None:
         """Waits until a consumer group has committed every record in its topics. The timeout is in real time.
 
         This blocks, so the consumer has to run in another thread or process.
         """
-        limit = seconds("timeout", timeout)
-        waited = 0.0
-        while True:
-            start = monotonic()
-            lag = self.lag(group, topics=topics)
-            if lag == 0:
-                return
-            if waited >= limit:
-                unknown = "no consumer has joined it and received partitions, or its coordinator is unavailable"
-                reason = unknown if lag is None else f"its lag is still {lag}"
-                raise TerrariumError(f"group `{group}` didn't catch up within {limit:g} s: {reason}")
-            # Counting a large backlog takes the cluster a while, so leave it time to serve the consumer.
-            spent = monotonic() - start
-            pause = max(_POLL, 4 * spent)
+        wait = _GroupWait(group, timeout)
+        while (pause := wait.pause_after(monotonic(), self.lag(group, topics=topics))) is not None:
             # This still works if the test has frozen the clock or mocked `time.sleep`.
             Event().wait(pause)
-            waited += spent + pause
+
+    async def wait_for_group_async(
+        self, group: str, *, topics: Sequence[str] | None = None, timeout: Duration = "30s"
+    ) -> None:
+        """Like `wait_for_group`, but the event loop keeps running, and so does an asyncio consumer."""
+        wait = _GroupWait(group, timeout)
+        request = json.dumps(_lag_request(group, topics))
+        while True:
+            start = monotonic()
+            lag = _last_answer(await self._gateway.send_async(request))["value"]
+            if (pause := wait.pause_after(start, lag)) is None:
+                return
+            await asyncio.sleep(pause)
 
     def save(self, path: str | os.PathLike[str]) -> Path:
         """Saves the run so far as a recording that opens in the page, and returns its path. Works after `stop`."""
@@ -262,8 +265,11 @@ class KafkaCluster:
         return self._final_recording or b64decode(self._request({"save": {}}))
 
     def _send(self, line: str, error_prefix: str = "") -> dict[str, Any]:
-        """Runs a command and prints any note about its result. A repeated command prints only its first note."""
-        answer = _last_answer(self._gateway.send(line), error_prefix)
+        return self._answer(line, self._gateway.send(line), error_prefix)
+
+    def _answer(self, line: str, responses: list[dict[str, Any]], error_prefix: str = "") -> dict[str, Any]:
+        """Returns a command's result, and prints any note about it. A repeated command prints only its first note."""
+        answer = _last_answer(responses, error_prefix)
         is_tool = "exit" in answer
         if "err" in answer and not is_tool and line not in self._noted_commands:
             self._noted_commands.add(line)
@@ -273,6 +279,42 @@ class KafkaCluster:
 
     def _request(self, request: object) -> Any:
         return _last_answer(self._gateway.send(json.dumps(request)))["value"]
+
+
+class _GroupWait:
+    """Decides how long to pause between the checks of a group's lag, and when to stop."""
+
+    def __init__(self, group: str, timeout: Duration) -> None:
+        self._group = group
+        self._limit = seconds("timeout", timeout)
+        self._waited = 0.0
+
+    def pause_after(self, start: float, lag: int | None) -> float | None:
+        """Returns the seconds to pause after a check that began at `start`, or None if the group has caught up."""
+        if lag == 0:
+            return None
+        if self._waited >= self._limit:
+            unknown = "no consumer has joined it and received partitions, or its coordinator is unavailable"
+            reason = unknown if lag is None else f"its lag is still {lag}"
+            raise TerrariumError(f"group `{self._group}` didn't catch up within {self._limit:g} s: {reason}")
+
+        # Counting a large backlog takes the cluster a while, so leave it time to serve the consumer.
+        spent = monotonic() - start
+        pause = max(_POLL, 4 * spent)
+        self._waited += spent + pause
+        return pause
+
+
+def _wait_command(condition: str, timeout: Duration) -> str:
+    limit = round(seconds("timeout", timeout) * 1e6)
+    return f"wait until {text('condition', condition).strip()} within {limit}us"
+
+
+def _lag_request(group: str, topics: Sequence[str] | None) -> object:
+    if topics is not None and not (isinstance(topics, (list, tuple)) and topics):
+        raise invalid("topics", topics, "a list of topic names")
+    names = topics and [text("topics", topic) for topic in topics]
+    return {"lag": {"group": text("group", group), "topics": names}}
 
 
 def _last_answer(responses: list[dict[str, Any]], prefix: str = "") -> dict[str, Any]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import functools
 import importlib.metadata
 import json
@@ -37,7 +38,7 @@ if hasattr(os, "register_at_fork"):
 
 
 @functools.cache
-def _program() -> Path:
+def program() -> Path:
     """Returns the `terrarium` binary that was installed with this package, which may not be on the PATH."""
     name = "terrarium.exe" if os.name == "nt" else "terrarium"
     # `pip install --target` puts it next to the package, and records the wrong path.
@@ -49,6 +50,13 @@ def _program() -> Path:
         if path.is_file():
             return path
     raise TerrariumError(f"cannot find the `{name}` binary: reinstall the kafka-terrarium wheel")
+
+
+def explain_failure(recording: Path, message: str) -> str:
+    """Makes a recording open at a test's failure, with its message. Returns a few lines about what happened in it."""
+    command = [str(program()), "explain-failure", str(recording)]
+    result = subprocess.run(command, input=message.encode(errors="replace"), capture_output=True, check=False)
+    return (result.stdout or result.stderr).decode(errors="replace")
 
 
 def _shut_down(process: subprocess.Popen[bytes]) -> bytes:
@@ -71,7 +79,7 @@ class Gateway:
         with tempfile.TemporaryDirectory(prefix="kafka-terrarium-") as folder:
             script = Path(folder, "script.terra")
             script.write_bytes("".join(f"{line}\n" for _, line in lines).encode())
-            command = [str(_program()), "gateway", str(script), "--listen", "127.0.0.1:0", "--seed", str(seed)]
+            command = [str(program()), "gateway", str(script), "--listen", "127.0.0.1:0", "--seed", str(seed)]
             # The recording is fetched from the control port when it's needed, so the file is never used.
             command += ["--until-eof", "--quiet", *(["--record", os.devnull] if record else [])]
             pipe = subprocess.PIPE
@@ -117,12 +125,9 @@ class Gateway:
 
     def send(self, text: str) -> list[dict[str, Any]]:
         """Sends commands on a new connection, so that threads don't delay each other. Returns every response."""
-        if not self.is_running:
-            reason = "it has stopped" if self._process.returncode in (0, 1) else self._describe_exit()
-            raise TerrariumError(f"cannot use the cluster: {reason}")
-        host, port = self.ready["control"].rsplit(":", 1)
+        host, port = self._control_address()
         try:
-            with socket.create_connection((host, int(port)), timeout=None) as connection:
+            with socket.create_connection((host, port), timeout=None) as connection:
                 connection.sendall(f"{text}\n".encode())
                 connection.shutdown(socket.SHUT_WR)
                 with connection.makefile("rb") as responses:
@@ -132,10 +137,30 @@ class Gateway:
             if isinstance(error, OSError) and error.errno is not None:
                 raise TerrariumError(f"cannot reach the cluster: {error}\n{self._logged()}".rstrip()) from None
             # A test's timeout or Ctrl+C ended the wait, and the gateway may be in the middle of a long skip.
-            with suppress(OSError), socket.create_connection((host, int(port)), timeout=1) as connection:
+            with suppress(OSError), socket.create_connection((host, port), timeout=1) as connection:
                 connection.sendall(b'{"cancel":{}}\n')
                 connection.recv(1024)
             raise
+
+    async def send_async(self, text: str) -> list[dict[str, Any]]:
+        """Like `send`, but the event loop keeps running. It's only for commands that are safe to abandon."""
+        try:
+            reader, writer = await asyncio.open_connection(*self._control_address())
+            try:
+                writer.write(f"{text}\n".encode())
+                writer.write_eof()
+                return [json.loads(line) for line in (await reader.read()).splitlines()]
+            finally:
+                writer.close()
+        except OSError as error:
+            raise TerrariumError(f"cannot reach the cluster: {error}\n{self._logged()}".rstrip()) from None
+
+    def _control_address(self) -> tuple[str, int]:
+        if not self.is_running:
+            reason = "it has stopped" if self._process.returncode in (0, 1) else self._describe_exit()
+            raise TerrariumError(f"cannot use the cluster: {reason}")
+        host, port = self.ready["control"].rsplit(":", 1)
+        return host, int(port)
 
     def stop(self) -> dict[str, Any]:
         """Stops the gateway, and returns the object in its `stopped` line."""

@@ -4,6 +4,9 @@ from __future__ import annotations
 
 import os
 import re
+import shlex
+import shutil
+import subprocess
 import tempfile
 from collections.abc import Generator, Iterator
 from contextlib import suppress
@@ -14,8 +17,7 @@ import pytest
 
 from ._check import TerrariumError, mapping
 from ._cluster import OPTIONS, KafkaCluster, observers, start_kafka
-
-_ADVICE = "To watch it, run `terrarium serve --open`, and drop the file on the page."
+from ._gateway import explain_failure, program
 
 # The clusters that were started since the current test's setup began.
 _started: list[KafkaCluster] = []
@@ -67,7 +69,7 @@ def pytest_runtest_teardown() -> None:
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
+def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any, None]:
     report = (yield).get_result()
     if not report.failed:
         return
@@ -77,14 +79,15 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
     clusters = [cluster for cluster in (shared + _started or _earlier) if cluster._is_recording]
     if not clusters:
         return
-    note = _save(clusters, item.name)
+    reason = call.excinfo.exconly(tryshort=True) if call.excinfo else "no reason was given"
+    note = _save(clusters, item.name, " ".join(reason.split()))
     if hasattr(report.longrepr, "addsection"):
         report.longrepr.addsection("Kafka Terrarium", note)
     else:
         report.sections.append(("Kafka Terrarium", note))
 
 
-def _save(clusters: list[KafkaCluster], test: str) -> str:
+def _save(clusters: list[KafkaCluster], test: str, reason: str) -> str:
     """Saves a failed test's recordings, and returns the text to add to its report."""
     try:
         parent = Path(os.environ.get("TERRARIUM_RECORDINGS") or tempfile.gettempdir())
@@ -93,6 +96,17 @@ def _save(clusters: list[KafkaCluster], test: str) -> str:
         stem = re.sub(r"[^\w.]+", "-", test).strip("-.")[:80] or "test"
         names = [f"{stem}.save", *(f"{stem}-{number}.save" for number in range(2, len(clusters) + 1))]
         paths = [cluster.save(folder / name) for cluster, name in zip(clusters, names)]
+        episodes = [explain_failure(path, f"{test}: {reason}") for path in paths]
     except (OSError, TerrariumError) as error:
         return f"Cannot save the Kafka recording: {error}"
-    return "\n".join([*(f"Kafka recording: {path}" for path in paths), _ADVICE])
+
+    reports = [
+        f"{text}Kafka recording: {path}\nTo watch it, run: {_open_command(path)}" for text, path in zip(episodes, paths)
+    ]
+    return "\n\n".join(reports)
+
+
+def _open_command(path: Path) -> str:
+    """Returns the command that opens a recording. It works even if the virtual environment isn't activated."""
+    words = ["terrarium" if shutil.which("terrarium") == str(program()) else str(program()), "open", str(path)]
+    return subprocess.list2cmdline(words) if os.name == "nt" else shlex.join(words)

@@ -6,7 +6,7 @@ use crate::cli::Status;
 use crate::gateway::{Commander, Refusal, answer_line};
 use std::io::{BufRead as _, Write as _};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 use terrarium_gateway::CommandSplitter;
 
@@ -46,10 +46,15 @@ impl Stdin {
         stdin
     }
 
-    pub(super) fn run_commands(self, commander: Commander) {
+    /// Starts running the commands. Returns a function that waits for the current command's response to be printed.
+    pub(super) fn run_commands(self, commander: Commander) -> impl FnOnce() {
         self.gateway.get_or_init(|| commander.clone());
+        let responding = Arc::new(Mutex::new(()));
+        let last_response = responding.clone();
+
         std::thread::spawn(move || {
             for command in self.commands {
+                let _responding = responding.lock();
                 let response = answer_line(&command.and_then(|line| commander.command(&line)));
                 // It's fine if nothing is reading the responses.
                 let _ = std::io::stdout().write_all(response.as_bytes());
@@ -58,6 +63,9 @@ impl Stdin {
                 commander.stop();
             }
         });
+
+        // Never unlock it, so that no response follows the `stopped` line.
+        move || std::mem::forget(last_response.lock())
     }
 }
 

@@ -1,4 +1,5 @@
-//! Routes what the user drops on the page, or pastes outside a field, to the part of the page that opens it.
+//! Routes what the user drops on the page, pastes outside a field, or passes to `terrarium open` to the part of the page
+//! that opens it.
 
 use crate::base::syntax::FileKind;
 use crate::base::syntax::is_describe_output;
@@ -6,7 +7,7 @@ use crate::base::syntax::source::repair_script;
 use crate::base::syntax::tutorial::is_whole_tutorial;
 use crate::browser::clipboard;
 use crate::browser::dom;
-use crate::browser::files::drag_data;
+use crate::browser::files::{self, drag_data};
 use crate::views::teach::importing;
 use crate::widgets::cluster::{Action, OpenRequest};
 use crate::widgets::dialog::{import, script};
@@ -19,6 +20,9 @@ use terrarium_errors::is_log;
 use wasm_bindgen::JsCast;
 use web_sys::{FileList, HtmlInputElement};
 use yew::prelude::*;
+
+/// How a save starts.
+const SAVE_MAGIC: &[u8] = b"KTERRASV";
 
 /// Listens for drops and pastes anywhere on the page.
 pub(crate) fn listeners(shell: &Shell) -> [EventListener; 3] {
@@ -67,6 +71,30 @@ fn on_drop(event: &Event, shell: &Shell) {
     }
     // Otherwise the browser would leave the page to show the file.
     event.prevent_default();
+}
+
+/// Downloads and opens the file that `terrarium open` is serving. That command has checked it.
+pub(crate) async fn open_served_file(path: String, shell: Shell) {
+    let name = path.rsplit('/').next().unwrap_or_default();
+    let Some(bytes) = files::fetch_bytes(&path).await else {
+        return shell.show_error(format!("Cannot download {name}. Run `terrarium open` again."));
+    };
+    if bytes.starts_with(SAVE_MAGIC) {
+        return shell.open(OpenRequest::Recording(bytes));
+    }
+
+    let (file, lowercase) = (gloo::file::File::new(name, &bytes[..]), name.to_ascii_lowercase());
+    if lowercase.ends_with(".incident") {
+        shell.open_incident(file);
+    } else if lowercase.ends_with(".lesson") {
+        shell.open(OpenRequest::LessonFile(file));
+    } else if FileKind::has_config_extension(&lowercase)
+        || !script::is_script_name(&lowercase) && is_describe_output(&String::from_utf8_lossy(&bytes))
+    {
+        import::read(file, &shell);
+    } else {
+        script::read(file, &shell);
+    }
 }
 
 /// Whether the open view is about error messages, where anything that arrives is a log.

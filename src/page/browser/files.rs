@@ -15,6 +15,9 @@ extern "C" {
     #[wasm_bindgen(method, getter)]
     fn status(this: &Response) -> u16;
 
+    #[wasm_bindgen(method, js_name = arrayBuffer)]
+    fn array_buffer(this: &Response) -> Promise;
+
     #[wasm_bindgen(method)]
     fn text(this: &Response) -> Promise;
 }
@@ -44,11 +47,17 @@ pub(crate) async fn fetch_static_text(path: &str) -> Option<String> {
 }
 
 pub(crate) async fn fetch_text(url: &str) -> Option<String> {
+    JsFuture::from(fetch_response(url).await?.text()).await.ok()?.as_string()
+}
+
+pub(crate) async fn fetch_bytes(url: &str) -> Option<Vec<u8>> {
+    let buffer = JsFuture::from(fetch_response(url).await?.array_buffer()).await.ok()?;
+    Some(js_sys::Uint8Array::new(&buffer).to_vec())
+}
+
+async fn fetch_response(url: &str) -> Option<Response> {
     let response: Response = JsFuture::from(fetch(url)).await.ok()?.unchecked_into();
-    if response.status() != 200 {
-        return None;
-    }
-    JsFuture::from(response.text()).await.ok()?.as_string()
+    (response.status() == 200).then_some(response)
 }
 
 /// Returns the query string that a hosted build adds to each file's URL, so that files from two versions are never

@@ -15,6 +15,19 @@ pub(crate) fn session_link() -> Option<String> {
     link_in(&window().location().hash().ok()?).map(str::to_owned)
 }
 
+/// Returns the path of the file that `terrarium open` is serving, if the page's URL has one.
+pub(crate) fn served_file() -> Option<String> {
+    let (token, name) = window()
+        .location()
+        .hash()
+        .ok()?
+        .strip_prefix("#file=")?
+        .split_once('/')
+        .map(|(a, b)| (a.to_owned(), b.to_owned()))?;
+    let is_plain = token.chars().all(|c| c.is_ascii_hexdigit()) && !name.contains(['/', '\\', '%']);
+    is_plain.then(|| format!("file/{token}/{name}"))
+}
+
 /// Returns the encoded lesson in the page's URL, if there is one.
 pub(crate) fn lesson_link() -> Option<String> {
     lesson_in(&window().location().hash().ok()?).map(str::to_owned)

@@ -5,7 +5,7 @@ use super::{Event, FIRST_SCRIPT, Session};
 use crate::base::SortedSet;
 use gloo::timers::callback::Timeout;
 use std::cell::{Cell, RefCell};
-use terrarium_model::link::requests::{ExportSave, OpenLink, Save};
+use terrarium_model::link::requests::{ExportSave, OpenLink, OpenRecording, Save};
 use terrarium_model::link::{Instruction, Notice, Opened, SaveStatus, SavedSessionEntry};
 use terrarium_model::save::REPLACED;
 use terrarium_model::scenarios::Scenario;
@@ -159,6 +159,20 @@ impl Session {
             session.lifecycle.is_opening_link.set(false);
             if can_discard {
                 crate::browser::url::clear_fragment();
+            }
+        });
+    }
+
+    /// Opens a save. If it's the recording of a failed test, `reply` gets that test's message.
+    pub(crate) fn open_recording(&self, bytes: Vec<u8>, reply: impl FnOnce(String) + 'static) {
+        self.lifecycle.is_opening_link.set(true);
+        if self.phase() == super::Phase::Open {
+            self.start_switch();
+        }
+        self.request(OpenRecording { bytes }, |session, failure| {
+            session.lifecycle.is_opening_link.set(false);
+            if let Some(message) = failure {
+                reply(message);
             }
         });
     }

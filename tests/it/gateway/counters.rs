@@ -275,6 +275,9 @@ fn status_says_how_to_end_the_stall_that_a_drop_causes() {
     wait_for(&gateway, "pending-faults() = 0");
     let text = status(&gateway);
     let line = text.lines().find(|line| line.starts_with("stalled connection")).expect("a stall");
+    assert!(text.contains("topic orders · 1 written but not acknowledged"), "{text}");
+    let healed = gateway.command("heal").expect("it's valid").out.expect("a reminder");
+    assert!(healed.starts_with("A connection is still stalled") && healed.contains("`reset client"), "{healed}");
     run(&gateway, &[line.rsplit('`').nth(1).expect("a command")]);
     assert_eq!(client.receive(), None);
     assert!(!status(&gateway).contains("stalled connection"));

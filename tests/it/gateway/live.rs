@@ -117,7 +117,8 @@ fn updates_show_real_clients_and_commands_reach_them() {
     let scene = viewer.wait_until(|it| !it.present().scene.consumers.is_empty());
     let (producer, consumer) = (&scene.producers["test"], &scene.consumers["test #2"]);
     assert_eq!((producer.acked, &*producer.topic, consumer.delivered), (2, "orders", 1));
-    assert_eq!(scene.real[&producer.host].requests, [("Produce v9".into(), 2), ("Fetch v11".into(), 1)]);
+    assert_eq!(scene.real[&producer.host].requests, [("Produce v9".into(), 2)]);
+    assert_eq!(scene.real[&consumer.host].requests, [("Fetch v11".into(), 1)]);
     assert_eq!(
         [producer.host, consumer.host].map(|host| scene.real_role(host)),
         ["Producer, `acks=all`", "Consumer: P0"]
@@ -235,4 +236,29 @@ fn an_expired_member_is_named_and_marked_while_a_broker_is_down() {
     assert_eq!(player.present().log.iter().find(|line| line.text.contains("__consumer_offsets-")), None);
     player.toggle_replay();
     assert!(player.shown().now > crashed.0 as f64);
+}
+
+#[test]
+fn an_idle_producer_points_to_the_leader_in_its_latest_metadata() {
+    let script = "cluster --brokers 2\nkafka-topics.sh --create --topic orders --replica-assignment 1:2\nrun 1s\n";
+    let link = Link::with_script("live-leader", script);
+    let addresses = Vec::from_iter(link.bootstrap.split(','));
+    let points_to = |broker: i32| {
+        move |it: &LivePlayer| {
+            let scene = &it.present().scene;
+            let leaders = scene.producers.get("test").and_then(|it| scene.clients[&it.host].leaders.first());
+            leaders.is_some_and(|(_, leaders)| **leaders == [broker])
+        }
+    };
+
+    let mut viewer = link.viewer();
+    let mut producer = Client::connect(addresses[0]);
+    producer.produce("a");
+    viewer.wait_until(points_to(1));
+
+    viewer.socket.send(Message::text("stop broker 1")).unwrap();
+    assert_eq!(producer.receive(), None);
+    let mut reconnected = Client::connect(addresses[1]);
+    assert!((0..100_000).any(|_| reconnected.metadata().topics[0].partitions[0].leader_id.0 == 2));
+    viewer.wait_until(points_to(2));
 }

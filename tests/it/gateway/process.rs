@@ -169,6 +169,15 @@ fn startup_errors_exit_with_2() {
     }
 }
 
+#[test]
+fn quit_gets_its_response_before_the_last_line() {
+    for _ in 0..5 {
+        let (mut process, _) = GatewayProcess::with_script("quit", super::ORDERS, &["--quiet"]);
+        assert!(process.request("quit")["ok"].is_object());
+        assert!(process.finish().0["stopped"].is_object());
+    }
+}
+
 #[cfg(unix)]
 #[test]
 fn sigterm_shuts_the_gateway_down_gracefully() {

@@ -53,7 +53,8 @@ impl fmt::Display for HistoryAnalysis {
             writeln!(f, "{}: {}{}. {}", kind.name, kind.count, kind.allowed(), kind.meaning)?;
             for example in &kind.examples {
                 let times: Vec<String> = example.times_us.iter().map(|us| SimTime(*us).to_string()).collect();
-                writeln!(f, "  {} ({})", example.text, times.join(", "))?;
+                let times = if times.is_empty() { String::new() } else { format!(" ({})", times.join(", ")) };
+                writeln!(f, "  {}{times}", example.text)?;
             }
         }
         if let Some(lag) = &self.worst_lag {

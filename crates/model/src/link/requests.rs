@@ -107,6 +107,8 @@ requests! {
         Fork { title: String } -> Shared;
         /// Opens the session in a link. The response says whether the link can be discarded.
         OpenLink { link: String } -> bool;
+        /// Opens a save like a link. If it's the recording of a failed test, the response is that test's message.
+        OpenRecording { bytes: Vec<u8> } -> Option<String>;
         /// Gets the name and the bytes of a save, or of the current session if `key` is `None`.
         ExportSave { key: Option<String> } -> (String, Vec<u8>);
         ExportFiles { format: Format } -> Vec<File>;

@@ -215,8 +215,11 @@ fn draw_records(
         match cell.filter(|_| offset >= replica.start) {
             Some(cell) => {
                 let is_original = |other: &Cell| other.offset < offset && has_same_content(other, cell);
-                if view.cast.duplicates && !view.cast.from_outside && replica.tail.iter().any(is_original) {
+                let marks_duplicates = view.cast.duplicates || view.details.is_some_and(|it| it.retried.contains(tp));
+                if marks_duplicates && !view.cast.from_outside && replica.tail.iter().any(is_original) {
                     marks::draw_duplicate(sketch, square(at, size + 6.0));
+                } else if view.details.is_some_and(|it| it.refetched.contains(&(tp.clone(), offset))) {
+                    marks::draw_replayed(sketch, square(at, size + 6.0));
                 }
                 let skip = skipping_group(view, bar, offset);
                 sketch.faded(if skip.is_some() { 0.3 } else { 1.0 }, |sketch| {

@@ -14,6 +14,10 @@ pub struct StageDetails {
     pub rejected: Vec<i64>,
     /// The newest records that a group has skipped, each with the group.
     pub skipped: Vec<(Arc<str>, TopicPartition, i64)>,
+    /// In a recording, the newest records that a group's real consumers have fetched more than once.
+    pub refetched: Vec<(TopicPartition, i64)>,
+    /// In a recording, the partitions in which a repeated record may be from a producer's retry.
+    pub retried: Vec<TopicPartition>,
     /// The records that retention or compaction has removed from short logs.
     pub removed: Vec<(TopicPartition, Cell)>,
     /// For the newest records of idempotent producers: the offset, the producer ID, and the sequence number.

@@ -5,7 +5,7 @@
 //! *in doubt*, and the logs are only read when the count is requested and there is such a batch.
 
 use super::{Evidence, Guarantees, topic_range};
-use crate::base::{OrdMap, SortedMap};
+use crate::base::{OrdMap, SortedMap, TopicPartition};
 use crate::storage::{Log, StoredBatch};
 use crate::wire::records::{self, Record};
 use std::sync::Arc;
@@ -96,6 +96,20 @@ impl IdenticalRecords {
 }
 
 impl Guarantees {
+    /// Returns how many of a topic's records are known to be in a log, although their producers haven't been told.
+    pub(crate) fn unacknowledged_writes(&self, topic: &Arc<str>, evidence: &dyn Evidence) -> usize {
+        let mut count = 0;
+        for (tp, check) in self.partitions.range(topic_range(topic)) {
+            let Some(log) = check.last_leader_log(tp, evidence) else { continue };
+            let batches = check.in_doubt.batches.iter().filter(|(_, doubt)| **doubt == Doubt::Unacknowledged);
+            for (&(base_offset, crc), _) in batches {
+                let stored = log.batch_at(base_offset).filter(|it| (it.base_offset, it.crc) == (base_offset, crc));
+                count += stored.into_iter().flat_map(records_of).count();
+            }
+        }
+        count
+    }
+
     /// Returns the number of extra records that retries have left in a topic.
     ///
     /// # Errors
@@ -109,6 +123,11 @@ impl Guarantees {
         let logs = logs.collect::<Option<Vec<_>>>().ok_or("a partition is currently unreadable")?;
         count_duplicates(&logs, self.without_acks.keys().any(|(_, written)| written == topic))
     }
+}
+
+/// Returns whether a producer may have resent a batch that a partition already had. It's much faster than counting.
+pub fn may_have_duplicate_writes(guarantees: &Guarantees, tp: &TopicPartition) -> bool {
+    guarantees.partitions.get(tp).is_some_and(|check| !check.in_doubt.is_empty())
 }
 
 /// Counts the extra records in a topic, given the leader's log of each partition.

@@ -23,10 +23,15 @@ impl OffsetSet {
         }
     }
 
+    /// Returns the parts of its ranges from `from` up to `to`.
+    pub(crate) fn within(&self, (from, to): (i64, i64)) -> impl Iterator<Item = (i64, i64)> + '_ {
+        let ranges = self.0[self.0.partition_point(|range| range.1 <= from)..].iter();
+        ranges.take_while(move |range| range.0 < to).map(move |range| (range.0.max(from), range.1.min(to)))
+    }
+
     /// Counts the offsets from `from` up to `to`.
-    pub(crate) fn count(&self, (from, to): (i64, i64)) -> u64 {
-        let ranges = self.0[self.0.partition_point(|range| range.1 <= from)..].iter().take_while(|range| range.0 < to);
-        ranges.map(|range| (range.1.min(to) - range.0.max(from)).max(0) as u64).sum()
+    pub(crate) fn count(&self, range: (i64, i64)) -> u64 {
+        self.within(range).map(|(from, to)| (to - from).max(0) as u64).sum()
     }
 
     /// Counts the offsets that are also in `other`.

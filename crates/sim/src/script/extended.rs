@@ -26,6 +26,8 @@ pub enum ExtendedQuery {
     PartitionOf(String, String),
     /// `key-of(topic, value)`.
     KeyOf(String, String),
+    /// `members(group)`, when it's compared with a number.
+    MemberCount(String),
     /// `keyed(topic)`.
     Keyed(String),
     /// `config(client or topic, name)`.
@@ -45,6 +47,7 @@ impl ExtendedQuery {
             Self::KeyOf(..) => Kind::Name,
             Self::LongestStall(_) => Kind::Duration,
             Self::Refetched(_)
+            | Self::MemberCount(_)
             | Self::Keyed(_)
             | Self::Config(..)
             | Self::Unrouted(_)

@@ -76,7 +76,8 @@ pub use expression::{Comparison, Expression, ExpressionKind, Kind, Operator, Que
 pub use functions::{FUNCTIONS, Function, all_functions};
 pub(crate) use grammar::{DEFAULT_RUN_UNTIL_TIMEOUT, MAX_ACCURATE_WORK};
 pub use output::{CommandResult, Origin, Output, Summary};
-pub use runner::{NodeChoice, ReadOffsets, Reply, Runner, Turn, group_restarts, why_text};
+pub(crate) use runner::brief_why_text;
+pub use runner::{NodeChoice, ReadOffsets, Reply, Runner, Turn, group_restarts, why_text, why_text_with_bars};
 pub use shares::ShareQuery;
 pub use shell::{Pipeline, is_omitted, only_reads_text, with_heredoc};
 pub use shell_utilities::Program;

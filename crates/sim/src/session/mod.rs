@@ -9,6 +9,7 @@ mod checkpoints;
 mod difference;
 mod engine;
 mod external;
+mod failure;
 mod legacy_formats;
 pub mod limits;
 mod link;
@@ -24,6 +25,7 @@ mod tree;
 pub use difference::Difference;
 pub use engine::engine;
 pub use external::{External, ExternalInput};
+pub use failure::{explain_failure, failure_message};
 pub use link::{LinkError, MAX_LINK_LEN, link_in, link_of, packed, part_of, save_of_link, unpacked};
 pub use load::{LoadError, Loading, SessionLoader};
 pub use rebalance_comparison::{

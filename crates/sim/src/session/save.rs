@@ -52,7 +52,7 @@ pub(super) struct Save {
     /// The branches. Appended after `shown`.
     #[serde(skip)]
     pub(super) tree: Tree,
-    /// Data appended by a later version.
+    /// A failed test's message, or data appended by a later version.
     #[serde(skip)]
     pub(super) later: Vec<u8>,
 }

@@ -71,7 +71,7 @@ pub use nodes::{NewBroker, NewController};
 pub use permission::Permission;
 pub use queries::{ControllerInfo, Impairments, LinkInfo, PartitionInfo, TopicInfo};
 pub use racks::RackFault;
-pub use real_clients::{has_external_consumers, real_client_host};
+pub use real_clients::{has_external_consumers, real_client_host, refetched_among};
 pub use registry::REGISTRY;
 pub use scheduler::Scheduler;
 pub use shares::ShareProgress;

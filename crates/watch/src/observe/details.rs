@@ -12,7 +12,8 @@ use crate::wire::{ErrorCode, records};
 use std::sync::Arc;
 use terrarium_clients::connect::last_rows;
 use terrarium_model::scene::{Cell, RECORD_HISTORY_LEN, StageDetails, TAIL, Tone, TransactionPart, is_system_topic};
-use terrarium_sim::check::skipped_among;
+use terrarium_sim::check::{may_have_duplicate_writes, skipped_among};
+use terrarium_sim::sim::refetched_among;
 
 /// How many rows of a table are kept.
 const MAX_ROWS: usize = 4;
@@ -209,7 +210,12 @@ fn row_text(cell: &Cell) -> String {
 impl Observer {
     /// Updates the details, and returns them if they changed. Call this last, because it reads the scene.
     pub(super) fn update_details(&mut self, world: &World, has_new_settings: bool) -> Option<Box<StageDetails>> {
-        let wanted = self.digest.details.wanted.clone()?;
+        let Some(wanted) = self.digest.details.wanted.clone() else {
+            // Only a lesson has details from the start.
+            let details = self.recording_details(world);
+            let is_needed = self.details.is_some() || details != StageDetails::default();
+            return is_needed.then(|| self.set_details(details)).flatten();
+        };
         self.released_scene.take();
         if has_new_settings {
             self.settings = self.setting_readouts(world, &wanted);
@@ -257,9 +263,28 @@ impl Observer {
             }
         }
 
+        self.set_details(details)
+    }
+
+    /// Returns the marks for what real clients have written or fetched twice.
+    fn recording_details(&self, world: &World) -> StageDetails {
+        let mut details = StageDetails::default();
+        let has_real_clients = self.digest.traffic.outside.is_some();
+        for tp in self.scene.partitions.keys().take_while(|_| has_real_clients) {
+            let end = self.scene.log_end_offset(tp);
+            let refetched = refetched_among(world, tp, end - TAIL as i64..end);
+            details.refetched.extend(refetched.into_iter().map(|offset| (tp.clone(), offset)));
+            details.retried.extend(may_have_duplicate_writes(world.guarantee_state(), tp).then(|| tp.clone()));
+        }
+        details
+    }
+
+    /// Stores the details, and returns them if they changed.
+    fn set_details(&mut self, details: StageDetails) -> Option<Box<StageDetails>> {
         if self.details.as_deref() == Some(&details) {
             return None;
         }
+        self.released_scene.take();
         self.details = Some(Box::new(details));
         self.details.clone()
     }

@@ -144,6 +144,11 @@ impl Observer {
         };
         let dirs = Vec::new();
         let view = HostView { name, role, process, since, skew_ms: 0, slow_disk: 1, slow_cpu: 1, dirs, program: None };
+        let mut requests = client.requests.clone();
+        for (api, (version, count)) in instance.requests.iter() {
+            let total = requests.entry(*api).or_default();
+            *total = (*version, total.1 + count);
+        }
         let request_count = |(api, (version, count)): (&i16, &(i16, u64))| {
             (format!("{} v{version}", api_key_name(*api).unwrap_or_default()).into(), *count)
         };
@@ -155,20 +160,20 @@ impl Observer {
             is_idempotent: instance.producer_id.is_some(),
             is_transactional: instance.is_transactional,
             error: instance.error.max(client.error).map(|(at, error)| (error.name().into(), at)),
-            requests: client.requests.iter().map(request_count).collect(),
+            requests: requests.iter().map(request_count).collect(),
         };
         delta.hosts.put(&mut self.scene.hosts, host, view);
         delta.clients.put(&mut self.scene.clients, host, knowledge);
         delta.real.put(&mut self.scene.real, host, real);
     }
 
-    /// Returns the broker that last served each of a part's partitions. Brokers can't see a client's metadata cache.
+    /// Returns the broker that last served each of a part's partitions, or the leader that it has been told about since.
     fn last_serving_brokers(&self, instance: &ClientInstance) -> Vec<(Arc<str>, Arc<[i32]>)> {
         let mut topics: SortedMap<Arc<str>, Vec<i32>> = SortedMap::new();
         for (tp, flow) in instance.flows.iter().filter(|(tp, _)| self.scene.partitions.contains_key(*tp)) {
             let leaders = topics.entry(tp.topic.clone()).or_default();
             leaders.resize(tp.partition as usize, -1);
-            leaders.push(self.broker_id(flow.broker).unwrap_or(-1));
+            leaders.push(flow.leader.or_else(|| self.broker_id(flow.broker)).unwrap_or(-1));
         }
         topics.into_iter().map(|(topic, leaders)| (topic, leaders.into())).collect()
     }

@@ -30,6 +30,9 @@ pub(super) fn is_producer(slot: u32) -> bool {
 /// The number of records for each partition in a Produce request.
 type RecordCounts = Vec<(TopicPartition, i64)>;
 
+/// The last version and the number of requests, by API.
+type RequestCounts = SortedMap<i16, (i16, u64)>;
+
 /// Beyond this many clients, a new one replaces the one that has been disconnected the longest.
 const MAX_CLIENTS: usize = 256;
 
@@ -56,6 +59,8 @@ pub(super) struct Connection {
     /// The record counts in the Produce request that is waiting for its response.
     produced: RecordCounts,
     read_committed: bool,
+    /// The API and version of its last request, until that's counted.
+    uncounted: Option<(i16, i16)>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -64,8 +69,8 @@ pub(super) struct Client {
     pub(super) library: String,
     /// When it last sent a request or lost a connection.
     pub(super) last_seen: SimTime,
-    /// The last version and the number of requests, by API.
-    pub(super) requests: SortedMap<i16, (i16, u64)>,
+    /// The requests on connections that no part had used yet.
+    pub(super) requests: RequestCounts,
     /// The last error on a connection that no part has used.
     pub(super) error: Option<(SimTime, ErrorCode)>,
     pub(super) instances: SortedMap<u32, ClientInstance>,
@@ -90,6 +95,7 @@ pub(super) struct ClientInstance {
     /// The last records that it wrote or fetched, oldest first.
     pub(super) recent: VecDeque<ConsumedRecord>,
     pub(super) total_records: u64,
+    pub(super) requests: RequestCounts,
     /// The records in each of the last few seconds that had any.
     records_by_second: VecDeque<(u64, u64)>,
     pub(super) acks: i16,
@@ -107,6 +113,8 @@ pub(super) struct Flow {
     pub(super) broker: HostId,
     /// The first offset, and the offset after the last.
     pub(super) offsets: (i64, i64),
+    /// The leader that a producer has learned about since then.
+    pub(super) leader: Option<i32>,
 }
 
 impl ClientInstance {
@@ -119,8 +127,9 @@ impl ClientInstance {
 
     /// Notes that a broker served a partition, with `count` records that end before the offset `end`.
     fn record_served(&mut self, tp: TopicPartition, broker: HostId, (count, end): (i64, i64), at: SimTime) {
-        let flow = self.flows.entry(tp.clone()).or_insert(Flow { broker, offsets: (end - count, end) });
+        let flow = self.flows.entry(tp.clone()).or_insert(Flow { broker, offsets: (end - count, end), leader: None });
         flow.broker = broker;
+        flow.leader = None;
         if count <= 0 {
             return;
         }
@@ -197,7 +206,15 @@ impl Traffic {
             }
             _ if self.outside.is_none() => {}
             TraceKind::Sent { packet, message: Message::Frame(frame) } if event.host == self.outside => {
-                return self.handle_request(packet, Request::decode(frame).ok()?, event.at);
+                let request = Request::decode(frame).ok()?;
+                let is_fetch = matches!(request.body, RequestKind::Fetch(_));
+                self.count_request(packet.conn);
+                let produce = self.handle_request(packet, request, event.at);
+                // A Fetch request doesn't name its member, so it's counted once its response has arrived.
+                if !is_fetch {
+                    self.count_request(packet.conn);
+                }
+                return produce;
             }
             TraceKind::Sent { packet, message: Message::Response(response) } if Some(packet.to) == self.outside => {
                 let produced = std::mem::take(&mut self.connections.get_mut(&packet.conn)?.produced);
@@ -206,6 +223,7 @@ impl Traffic {
             TraceKind::Received { sent } if event.host == self.outside => {
                 let (conn, response, produced) = self.responses.remove(sent)?;
                 self.handle_response(conn, &response.body, &produced, event.at);
+                self.count_request(conn);
             }
             TraceKind::Lost { sent } => {
                 self.responses.remove(sent);
@@ -227,6 +245,17 @@ impl Traffic {
             _ => {}
         }
         None
+    }
+
+    /// Counts a connection's last request for the part that's using it, or for the whole client if that isn't known.
+    fn count_request(&mut self, conn: ConnId) -> Option<()> {
+        let connection = self.connections.get_mut(&conn)?;
+        let (api, version) = connection.uncounted.take()?;
+        let client = Arc::make_mut(self.clients.get_mut(&connection.client)?);
+        let instance = connection.slot.and_then(|slot| client.instances.get_mut(&slot));
+        let counts = instance.map_or(&mut client.requests, |instance| &mut instance.requests).entry(api).or_default();
+        *counts = (version, counts.1 + 1);
+        Some(())
     }
 
     fn remove_member(&mut self, client: u32, slot: u32) {
@@ -266,8 +295,15 @@ impl Traffic {
     fn handle_request(&mut self, packet: &Packet, request: Request, at: SimTime) -> Option<ProduceRequest> {
         if !self.connections.contains_key(&packet.conn) {
             let (client, broker) = (self.get_or_add_client(&request.client_id), packet.to);
-            let connection =
-                Connection { client, broker, slot: None, group: None, produced: Vec::new(), read_committed: false };
+            let connection = Connection {
+                client,
+                broker,
+                slot: None,
+                group: None,
+                produced: Vec::new(),
+                read_committed: false,
+                uncounted: None,
+            };
             self.connections.insert(packet.conn, connection);
         }
         if let RequestKind::Produce(body) = &request.body {
@@ -276,8 +312,7 @@ impl Traffic {
         let connection = self.connections.get_mut(&packet.conn)?;
         let client = Arc::make_mut(self.clients.get_mut(&connection.client)?);
         client.last_seen = at;
-        let api_stats = client.requests.entry(packet.api).or_default();
-        *api_stats = (packet.version, api_stats.1 + 1);
+        connection.uncounted = Some((packet.api, packet.version));
         match request.body {
             RequestKind::ApiVersions(body) if !body.client_software_name.is_empty() => {
                 client.library = format!("{} {}", &*body.client_software_name, &*body.client_software_version);
@@ -316,6 +351,10 @@ impl Traffic {
                 // Brokers aren't told `heartbeat.interval.ms`. Kafka recommends at most a third of the session timeout.
                 instance.heartbeat_interval = SimDuration::from_millis(body.session_timeout_ms.max(0) as u64 / 3);
                 instance.assign(subscription.map(|it| it.owned_partitions).unwrap_or_default());
+            }
+            RequestKind::SyncGroup(body) => connection.slot = client.slot_of(&body.group_id, &body.member_id),
+            RequestKind::OffsetCommit(body) if !body.member_id.is_empty() => {
+                connection.slot = client.slot_of(&body.group_id, &body.member_id);
             }
             RequestKind::Heartbeat(body) => connection.slot = client.slot_of(&body.group_id, &body.member_id),
             RequestKind::ConsumerGroupHeartbeat(body) if body.member_epoch >= 0 => {
@@ -378,6 +417,17 @@ impl Traffic {
                             );
                         }
                     }
+                }
+            }
+            // A consumer soon fetches from a new leader, but an idle producer would keep pointing to the old one.
+            (ResponseKind::Metadata(body), _) => {
+                let producers = client.instances.iter_mut().filter(|(slot, _)| is_producer(**slot));
+                for (tp, flow) in producers.flat_map(|(_, instance)| instance.flows.iter_mut()) {
+                    let topic =
+                        body.topics.iter().find(|it| it.name.as_ref().is_some_and(|name| name.as_str() == &*tp.topic));
+                    let partition =
+                        topic.and_then(|it| it.partitions.iter().find(|it| it.partition_index == tp.partition));
+                    flow.leader = partition.map(|it| it.leader_id.0).or(flow.leader);
                 }
             }
             (ResponseKind::JoinGroup(body), None) if body.error_code == 0 => {

@@ -29,6 +29,8 @@ pub(crate) enum OpenRequest {
     Link,
     /// A save file, which joins the saved sessions.
     SaveFile(File),
+    /// A save that opens right away.
+    Recording(Vec<u8>),
     LessonFile(File),
     /// A detour's title and save, which joins the saved sessions.
     Detour(String, Vec<u8>),
@@ -98,6 +100,12 @@ impl Cluster {
                 self.show_sandbox(Some(Action::Open(Dialog::Sessions)));
                 let title = file.name().trim_end_matches(".save").to_owned();
                 self.shell.read_file(file, |shell, bytes| shell.inboxes.sandbox.send(Action::Import { bytes, title }));
+            }
+            OpenRequest::Recording(bytes) => {
+                self.show_sandbox(None);
+                let shell = self.shell.clone();
+                self.session
+                    .open_recording(bytes, move |message| shell.show_error(format!("The test failed: {message}")));
             }
             OpenRequest::LessonFile(file) => self.open_lesson(file),
             OpenRequest::Detour(title, bytes) => self.save_detour(title, bytes),

@@ -118,8 +118,20 @@ fn comparison(cursor: &mut Cursor<'_>, depth: usize) -> Result<ExpressionKind, E
     };
     cursor.token()?;
     let right = sum(cursor, depth)?;
+    let (left_kind, right_kind) = (left.kind(), right.kind());
+    let (left, right) = (count_members(left, right_kind), count_members(right, left_kind));
     check_comparable(operator, &left, &right, at)?;
     Ok(ExpressionKind::Compare { operator, left: Box::new(left), right: Box::new(right) })
+}
+
+/// Compared with a number, `members(group)` is their count. That would be ambiguous for a set of broker IDs.
+fn count_members(expression: Expression, other: Kind) -> Expression {
+    match expression.kind {
+        ExpressionKind::Query(Query::Members(group)) if other == Kind::Number => {
+            Expression { kind: ExpressionKind::Query(Query::Streams(ExtendedQuery::MemberCount(group))), ..expression }
+        }
+        _ => expression,
+    }
 }
 
 fn sum(cursor: &mut Cursor<'_>, depth: usize) -> Result<Expression, Error> {
@@ -522,8 +534,9 @@ fn state(cursor: &mut Cursor<'_>) -> Result<Query, Error> {
     group(cursor).map(Query::GroupState)
 }
 
-const HOST_EXAMPLES: &str = "try `broker 2`, `controller 101`, `zookeeper 1`, `producer p1`, `consumer c1`, `copier c1`, `program app`, \
- `registry`, `outside`, `leader(orders-0)`, `coordinator(g)`, `controller()`, or `zookeeper-leader()`";
+const HOST_EXAMPLES: &str = "try `broker 2`, `controller 101`, `zookeeper 1`, `producer p1`, `consumer c1`, \
+ `client ID`, `copier c1`, `program app`, `registry`, `outside`, `leader(orders-0)`, `coordinator(g)`, \
+ `controller()`, or `zookeeper-leader()`";
 
 /// Parses a host reference: a kind and a name, or a function that returns a host.
 pub(super) fn node(cursor: &mut Cursor<'_>) -> Result<LocatedNode, Error> {

@@ -29,7 +29,8 @@ pub use execute::Reply;
 pub use replay::NodeChoice;
 pub use roll::group_restarts;
 pub use shell::ReadOffsets;
-pub use why::why_text;
+pub(crate) use why::brief_why_text;
+pub use why::{why_text, why_text_with_bars};
 
 pub(crate) use rollout::{Pods, RolloutPlan};
 

@@ -38,8 +38,11 @@ impl Runner {
             false => "Healed all links. To heal the stalled replicas, run `heal` again once a controller is active.\n",
         };
         self.apply_command(&Command::Fault(Fault::Heal(None)), source.clone())?;
-        if !stalled.is_empty() {
-            self.push_output(source, CommandResult::Status(text.into()));
+
+        let mut text = if stalled.is_empty() { String::new() } else { text.to_owned() };
+        text.extend(self.stalled_connections().map(|advice| format!("A connection is still stalled, {advice}.\n")));
+        if !text.is_empty() {
+            self.push_output(source, CommandResult::Status(text));
         }
         Ok(())
     }

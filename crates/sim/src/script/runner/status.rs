@@ -108,15 +108,21 @@ impl Runner {
         for fault in world.pending_faults() {
             push_line(&mut text, format_args!("pending fault · {fault}"));
         }
-        for (client, broker) in world.stalled_connections() {
-            let ends = format!("client {} {}", quoted(client), world.host_name(broker));
-            let advice = format!("caused by `drop next`. Reconnect the client, or run `reset {ends}`");
+        for advice in self.stalled_connections() {
             push_line(&mut text, format_args!("stalled connection · {advice}"));
         }
         for note in late_ack_notes(world).chain(coverage_notes(world)) {
             push_line(&mut text, format_args!("note · {note}"));
         }
         text
+    }
+
+    /// Says what stalled each real client's stalled connection, and how to end that.
+    pub(super) fn stalled_connections(&self) -> impl Iterator<Item = String> {
+        self.world.stalled_connections().map(|(client, broker)| {
+            let ends = format!("client {} {}", quoted(client), self.world.host_name(broker));
+            format!("caused by `drop next`. Reconnect the client, or run `reset {ends}`")
+        })
     }
 
     fn real_producers_status(&self, text: &mut String) {
@@ -126,6 +132,9 @@ impl Runner {
             push_line(text, format_args!("real producers · {acked} acked · {lost} lost"));
         }
         for topic in real.written_topics() {
+            if let count @ 1.. = world.guarantee_state().unacknowledged_writes(topic, world) {
+                push_line(text, format_args!("topic {topic} · {count} written but not acknowledged"));
+            }
             if let Ok(count @ 1..) = world.guarantee_state().duplicate_writes(topic, world) {
                 push_line(text, format_args!("topic {topic} · {count} written again"));
             }

@@ -7,6 +7,7 @@ use crate::base::reports::{
 use crate::base::{SimTime, Sort, SortedSet};
 use std::cmp::Reverse;
 use std::fmt::Write as _;
+use std::ops::Range;
 
 /// An episode lists this many of its stalls.
 const MAX_STALLS: usize = 4;
@@ -16,12 +17,43 @@ const MAX_WAITS: usize = 8;
 
 const MAX_LISTED: usize = 4;
 
+/// An explanation of a failed test has at most this many episodes.
+const MAX_BRIEF_EPISODES: usize = 3;
+
+/// Draws a wait, given the part of its stall that it takes, from 0 to 1.
+type Bar<'a> = &'a dyn Fn(&StallWait, Range<f64>) -> String;
+
 pub fn why_text(report: &EpisodeReport) -> String {
+    why_text_with_bars(report, &|_, _| String::new())
+}
+
+/// Returns a few lines about the last episodes that affected a client: each one's causes and its longest wait.
+pub(crate) fn brief_why_text(report: &EpisodeReport) -> String {
+    let has_effect = |episode: &&Episode| !episode.stalls.is_empty() || episode.harm != Harm::default();
+    let episodes = Vec::from_iter(report.episodes.iter().filter(|it| has_effect(it) || !it.causes.is_empty()));
+
+    let mut text = String::new();
+    for episode in &episodes[episodes.len().saturating_sub(MAX_BRIEF_EPISODES)..] {
+        let causes = episode.causes.iter().take(MAX_LISTED).map(|cause| format!("`{}`", cause.command));
+        let causes = Some(serial_list(Vec::from_iter(causes), "and")).filter(|_| !episode.causes.is_empty());
+        let after = causes.map(|causes| format!(", after {causes}")).unwrap_or_default();
+        let _ = writeln!(text, "At {}{after}: {}", seconds(episode.start.0), plain_text(&episode.summary));
+
+        let waits = episode.stalls.iter().flat_map(|stall| &stall.waits);
+        if let Some(wait) = waits.max_by_key(|wait| wait.length(report.time)) {
+            let _ = writeln!(text, "  {}: {}", seconds(wait.length(report.time).0), wait_text(wait, report.time));
+        }
+    }
+    text
+}
+
+/// Like [`why_text`], with whatever `bar` draws before each wait's text.
+pub fn why_text_with_bars(report: &EpisodeReport, bar: Bar<'_>) -> String {
     let mut paragraphs = Vec::new();
     if let Some(time) = report.dropped_before {
         paragraphs.push(format!("To save memory, some of the episodes before {} were dropped.\n", seconds(time.0)));
     }
-    paragraphs.extend(report.episodes.iter().map(|episode| episode_text(episode, report.time)));
+    paragraphs.extend(report.episodes.iter().map(|episode| episode_text(episode, report.time, bar)));
     if report.episodes.is_empty() {
         paragraphs.push("Nothing has gone wrong yet.\n".into());
     }
@@ -54,7 +86,7 @@ fn seconds(micros: u64) -> String {
     format_seconds(micros, 1)
 }
 
-fn episode_text(episode: &Episode, now: SimTime) -> String {
+fn episode_text(episode: &Episode, now: SimTime, bar: Bar<'_>) -> String {
     if let [cause] = &episode.causes[..]
         && episode.stalls.is_empty()
         && episode.harm == Harm::default()
@@ -102,7 +134,7 @@ fn episode_text(episode: &Episode, now: SimTime) -> String {
     longest.order_by_key(|stall| stall.kind);
 
     for stall in &longest {
-        text += &stall_text(stall, now);
+        text += &stall_text(stall, now, bar);
     }
     if episode.stalls.len() > longest.len() {
         let others = episode.stalls.iter().filter(|stall| !longest.iter().any(|listed| std::ptr::eq(*listed, *stall)));
@@ -121,7 +153,7 @@ fn shortened_list(mut names: Vec<String>) -> String {
     serial_list(names, "and")
 }
 
-fn stall_text(stall: &Stall, now: SimTime) -> String {
+fn stall_text(stall: &Stall, now: SimTime, bar: Bar<'_>) -> String {
     let direction = if stall.kind == StallKind::Writes { "writing to" } else { "reading" };
     let mut text = format!(
         "  {}, {direction} {}: {}{}, from {}{}\n",
@@ -145,9 +177,13 @@ fn stall_text(stall: &Stall, now: SimTime) -> String {
         }
     }
 
+    let total = lines.iter().map(|(_, length, _)| length).sum::<u64>().max(1) as f64;
+    let mut elapsed = 0;
     for (wait, length, times) in lines.into_iter().filter(|(wait, length, _)| *length > 0 || wait.end.is_none()) {
         let repeats = if times > 1 { format!("({times} times) ") } else { String::new() };
-        let _ = writeln!(text, "  {:>9}  {repeats}{}", seconds(length), wait_text(wait, now));
+        let bar = bar(wait, elapsed as f64 / total..(elapsed + length) as f64 / total);
+        let _ = writeln!(text, "  {:>9}  {bar}{repeats}{}", seconds(length), wait_text(wait, now));
+        elapsed += length;
     }
     text
 }

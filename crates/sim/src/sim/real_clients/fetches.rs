@@ -18,6 +18,8 @@ pub(super) struct RealGroup {
     /// The offsets that it has fetched from each partition, and the ID of the topic that they belong to.
     fetched: OrdMap<TopicPartition, (Uuid, OffsetSet)>,
     refetched: u64,
+    /// The offsets that it has fetched more than once.
+    refetched_offsets: OrdMap<TopicPartition, OffsetSet>,
     /// The offset that it first asked for in each partition.
     first_offsets: OrdMap<TopicPartition, i64>,
     /// Whether a consumer fetched records before any of its requests named the group.
@@ -39,6 +41,7 @@ impl RealGroup {
         let (known_id, fetched) = self.fetched.entry(tp.clone()).or_default();
         if std::mem::replace(known_id, topic_id) != topic_id {
             *fetched = OffsetSet::default();
+            self.refetched_offsets.remove(tp);
         }
         let mut end = from;
         // The last batch may be truncated.
@@ -49,8 +52,17 @@ impl RealGroup {
             }
             batches = &batches[header.size..];
         }
+        for range in fetched.within((from, end)) {
+            self.refetched_offsets.entry(tp.clone()).or_default().set(range, true);
+        }
         fetched.set((from, end), true);
     }
+}
+
+/// Returns which of some offsets the real consumers of a group have fetched more than once.
+pub fn refetched_among(world: &World, tp: &TopicPartition, offsets: std::ops::Range<i64>) -> Vec<i64> {
+    let sets = world.real_clients.groups.values().filter_map(|group| group.refetched_offsets.get(tp));
+    sets.flat_map(|set| set.within((offsets.start, offsets.end))).flat_map(|(from, to)| from..to).collect()
 }
 
 impl World {

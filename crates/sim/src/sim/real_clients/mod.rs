@@ -8,6 +8,7 @@ mod fetches;
 mod writes;
 
 pub use by_id::{has_external_consumers, real_client_host};
+pub use fetches::refetched_among;
 
 use super::World;
 use crate::base::{ConnId, EventId, HostId, OrdMap, OrdSet, SimTime, SortedMap, SortedSet, TopicPartition};
