@@ -1,8 +1,20 @@
 //! Queues batches for each partition, up to `buffer.memory` (`RecordAccumulator`, `BufferPool`).
 //!
-//! A record joins its partition's last batch or starts a new one. A new batch reserves `batch.size` bytes up front, no
-//! matter how little it ends up holding. A broker is ready when any of its batches is full or has lingered, or when a
-//! `send` is waiting for memory. The first batch of each of its partitions is then sent, full or not.
+//! The accumulator sits between the application and the sender, which use it in three steps:
+//!
+//! 1. `append`: A record joins its partition's last batch or starts a new one. A new batch reserves at least
+//!    `batch.size` bytes up front, no matter how little it ends up holding.
+//! 2. `ready`: A broker is ready when any of its batches is full or has waited for `linger.ms`, or when a `send` is
+//!    waiting for memory. A batch in its retry backoff doesn't count.
+//! 3. `drain`: The first batch of each of that broker's partitions is then sent, full or not.
+//!
+//! A drained batch keeps its memory until it's acknowledged or fails, because it may have to be sent again. That's how
+//! a slow broker eventually blocks `send`.
+//!
+//! Only the first batch in a queue can be sent, and a retry goes back in ahead of the batches that were never sent.
+//! That alone doesn't preserve ordering, because a later batch may already be in flight. Ordering also takes either
+//! idempotence (`sequences`) or `max.in.flight.requests.per.connection=1`, which mutes a partition while it has a batch
+//! in flight.
 
 use super::batch::{Batch, BatchId, Batches, Codec};
 use super::config::ProducerConfig;
@@ -46,6 +58,7 @@ pub(super) struct Accumulator {
     available_memory: u64,
     /// Partitions that have a batch in flight and can't have another (`max.in.flight.requests.per.connection=1`).
     muted: SortedSet<TopicPartition>,
+    /// Where each broker's next drain starts, as an index into the partitions that it leads.
     drain_index: SortedMap<i32, usize>,
     latencies: SortedMap<i32, NodeLatency>,
     /// Everything must be sent now, because the producer is closing or its transaction is ending.
@@ -130,8 +143,11 @@ impl Accumulator {
         now: SimTime,
         rng: &mut Rng,
     ) -> AppendResult {
-        let (batch_size, size) = (self.batch_size(), self.size_for(record));
+        let batch_size = self.batch_size();
+        let size = self.size_for(record);
         let topic = self.topics.entry(topic_name.clone()).or_default();
+
+        // A record without a partition goes to the sticky partition, so that such records fill one batch at a time.
         let mut index = partition.unwrap_or_else(|| topic.partitioner.current_partition(topic_name, metadata, rng));
         if partition.is_none() && all_full(topic.queues.get(&index), &self.batches) {
             // Complete a partition switch that was waiting for the batch to fill.
@@ -141,6 +157,8 @@ impl Accumulator {
         if !topic.used_partitions.contains(&index) {
             topic.used_partitions.insert(index);
         }
+
+        // Only a new batch needs memory, so a record that fits in the last batch doesn't wait for any.
         let last = topic.queues.get(&index).and_then(Vector::last).copied();
         let size_before = last.map_or(0, |last| self.batches.get(last).estimated_size());
         let joined = last.filter(|last| self.batches.get_mut(*last).try_append(record, sent_at));
@@ -151,8 +169,11 @@ impl Accumulator {
             }
             None => return AppendResult::NoMemory,
         };
+
+        // The sticky partitioner decides when to switch partitions by counting the bytes that it has placed.
         let topic = self.topics.get_mut(topic_name).expect("the topic was added above");
-        let (size_after, full) = (self.batches.get(batch).estimated_size(), self.batches.get(batch).is_full());
+        let size_after = self.batches.get(batch).estimated_size();
+        let full = self.batches.get(batch).is_full();
         if partition.is_none() {
             topic.partitioner.count_appended_bytes(
                 size_after - size_before,
@@ -163,6 +184,8 @@ impl Accumulator {
                 rng,
             );
         }
+
+        // A batch with another one after it takes no more records, so it counts as full.
         let full = full || topic.queues[&index].len() > 1;
         let partition = index;
         if joined.is_some() {
@@ -184,8 +207,10 @@ impl Accumulator {
         let ratio = self.topics.get(&tp.topic).and_then(|topic| topic.compression_ratio).unwrap_or(1.0);
         let codec = Codec { compression: self.config.compression, level: self.config.compression_level() };
         let mut batch = Batch::new(tp.clone(), codec, ratio, size, now);
+
         batch.memory = size as u64;
         self.available_memory -= size as u64;
+
         assert!(batch.try_append(record, sent_at), "an empty batch accepts any record");
         let id = self.batches.add(batch);
         self.queue_mut(&tp).push_back(id);
@@ -204,11 +229,15 @@ impl Accumulator {
                     ready.unknown_leader_topics.insert(name.clone());
                     continue;
                 };
+
+                // A retry can skip its backoff if the partition has a new leader epoch.
                 self.batches.update_leader_epoch(first, (epoch >= 0).then_some(epoch));
                 let batch = self.batches.get(first);
                 if ready.nodes.contains(&leader) || self.muted.contains(&batch.partition) {
                     continue;
                 }
+
+                // The retry backoff takes precedence over every reason to send early.
                 let is_sendable = queue.len() > 1 || batch.is_full() || exhausted || self.skips_linger();
                 let at = match batch.backoff_deadline().filter(|until| *until > now) {
                     Some(until) => until,
@@ -222,6 +251,7 @@ impl Accumulator {
                 }
             }
         }
+
         if self.config.adaptive_partitioning {
             self.update_queue_sizes(metadata);
         }
@@ -268,53 +298,67 @@ impl Accumulator {
         if partitions.is_empty() {
             return drained;
         }
+
         let start = self.drain_index.get(&node).map_or(0, |start| start % partitions.len());
         // A complete drain ends at the partition before its first.
         self.drain_index.insert(node, start.checked_sub(1).unwrap_or(partitions.len() - 1));
         let queued = self.queued_positions(node, metadata);
         let (earlier, later) = queued.split_at(queued.partition_point(|at| *at < start));
+
         for &at in later.iter().chain(earlier) {
             let tp = &partitions[at];
             let Some(first) = self.queue(tp).and_then(Vector::front).copied() else { continue };
             if self.muted.contains(tp) {
                 continue;
             }
+
             self.batches.update_leader_epoch(first, metadata.leader_epoch(&tp.topic, tp.partition));
             let batch = self.batches.get(first);
             if batch.backoff_deadline().is_some_and(|until| until > now) {
                 continue;
             }
+
+            // The first batch is exempt from the size limit. Otherwise, an oversized batch could never be sent.
             let exceeds_limit = size + batch.estimated_size() > self.config.max_request_size && !drained.is_empty();
             // Kafka ends the drain here, and starts the next one at this partition.
             if exceeds_limit || manager.as_ref().is_some_and(|manager| manager.should_stop_drain(tp, batch)) {
                 self.drain_index.insert(node, at);
                 break;
             }
+
+            // A retry keeps its sequence number. With a new one, the leader couldn't recognize it as a duplicate.
             if let Some(manager) = manager.as_mut().filter(|_| !batch.has_sequence()) {
                 manager.assign_sequence(tp, first, &mut self.batches);
             }
+
             self.dequeue(tp);
             self.close_batch(first);
             size += self.batches.get(first).estimated_size();
             drained.push(first);
         }
+
         drained
     }
 
     /// Returns where the partitions with queued batches are in the list of a node's partitions, in order.
     fn queued_positions(&self, node: i32, metadata: &Metadata) -> Vec<usize> {
-        let (led, mut positions) = (metadata.led_by(node), Vec::new());
+        let led = metadata.led_by(node);
+        let mut positions = Vec::new();
         for (name, topic) in &self.topics {
             let Some(known) = metadata.topic(name) else { continue };
+
+            // The list is sorted by topic and partition, so each topic's partitions are one contiguous range.
             let first = led.partition_point(|tp| tp.topic < *name);
             let mut topic_partitions = &led[first..];
             if topic_partitions.last().is_some_and(|last| last.topic != *name) {
                 topic_partitions = &topic_partitions[..topic_partitions.partition_point(|tp| tp.topic == *name)];
             }
+
             let is_led = |index: &&i32| known.partitions.get(**index as usize).is_some_and(|it| it.0 == node);
             let position = |index: &i32| first + topic_partitions.partition_point(|tp| tp.partition < *index);
             positions.extend(topic.queues.keys().filter(is_led).map(position));
         }
+
         positions
     }
 
@@ -327,9 +371,12 @@ impl Accumulator {
         }
     }
 
+    /// Closes a batch to new records, and updates its topic's estimated compression ratio.
     fn close_batch(&mut self, id: BatchId) {
         let batch = self.batches.get_mut(id);
         let topic = batch.partition.topic.clone();
+
+        // The estimate worsens quickly and improves slowly, because an optimistic one lets batches grow too large.
         if let (Some(observed), true) = (batch.close(), self.config.compression != Compression::None) {
             let ratio = self.topics.entry(topic).or_default().compression_ratio.get_or_insert(1.0);
             *ratio = if observed > *ratio {
@@ -350,20 +397,25 @@ impl Accumulator {
 
     /// Requeues a batch for a retry, in sequence order and ahead of the batches that were never sent.
     pub(super) fn reenqueue(&mut self, id: BatchId, now: SimTime, rng: &mut Rng) {
-        let (backoff, max) = (self.config.common.retry_backoff, self.config.common.retry_backoff_max);
+        let backoff = self.config.common.retry_backoff;
+        let max = self.config.common.retry_backoff_max;
         let batch = self.batches.get_mut(id);
         let wait = exponential_backoff(batch.attempts + 1, backoff, max, rng);
         batch.mark_reenqueued(now, wait);
         self.insert_in_sequence_order(id);
     }
 
+    /// Inserts a batch after the queued retries with lower sequence numbers. Without idempotence, it goes first.
     fn insert_in_sequence_order(&mut self, id: BatchId) {
         let batch = self.batches.get(id);
-        let (tp, sequence, has_sequence) = (batch.partition.clone(), batch.stamp().base_sequence, batch.has_sequence());
+        let tp = batch.partition.clone();
+        let sequence = batch.stamp().base_sequence;
+        let has_sequence = batch.has_sequence();
         let comes_before = |other: &BatchId| {
             let other = self.batches.get(*other);
             has_sequence && other.has_sequence() && other.stamp().base_sequence < sequence
         };
+
         let at = self.queue(&tp).map_or(0, |queue| queue.iter().take_while(|other| comes_before(other)).count());
         self.queue_mut(&tp).insert(at, id);
         self.is_reordered = true;
@@ -374,13 +426,19 @@ impl Accumulator {
     pub(super) fn split(&mut self, id: BatchId) -> Vec<BatchId> {
         let original = self.batches.remove(id).expect("the batch to split exists");
         self.available_memory += original.memory;
+
+        // Go back to a pessimistic estimate, so that the next batches are unlikely to need splitting too.
         let ratio = original.compression_ratio().max(1.0);
         self.topics.entry(original.partition.topic.clone()).or_default().compression_ratio = Some(ratio);
+
         let parts = original.split(self.batch_size(), ratio);
         let ids: Vec<BatchId> = parts.into_iter().map(|part| self.batches.add(part)).collect();
+
+        // The parts have new IDs, and a flush that was waiting for the original must wait for them.
         if self.flushing.is_some() {
             self.flushing = Some(self.batches.next_id());
         }
+
         for id in ids.iter().rev() {
             self.insert_in_sequence_order(*id);
         }
@@ -401,17 +459,21 @@ impl Accumulator {
     pub(super) fn remove(&mut self, id: BatchId) -> Option<Arc<Batch>> {
         let batch = self.batches.remove(id)?;
         self.available_memory += batch.memory;
+
         self.is_reordered &= !self.batches.is_empty();
         if self.flushing.is_some_and(|end| self.batches.ids().next().is_none_or(|first| first >= end)) {
             self.flushing = None;
         }
+
         Some(batch)
     }
 
     /// Dequeues and returns the batches that have reached `delivery.timeout.ms`, along with the next expiration time.
     pub(super) fn expire(&mut self, now: SimTime) -> (Vec<BatchId>, Option<SimTime>) {
         let timeout = self.config.delivery_timeout();
-        let (mut expired, mut next, mut expired_counts) = (Vec::new(), None, Vec::new());
+        let mut expired = Vec::new();
+        let mut next = None;
+        let mut expired_counts = Vec::new();
         for (name, topic) in &self.topics {
             for (index, queue) in &topic.queues {
                 let deadline = |id: &BatchId| self.batches.get(*id).created_at + timeout;
@@ -422,10 +484,12 @@ impl Accumulator {
                 }
             }
         }
+
         for (tp, expired_count) in expired_counts {
             expired
                 .extend((0..expired_count).map(|_| self.dequeue(&tp).expect("the expired batches were counted above")));
         }
+
         (expired, next)
     }
 
@@ -448,6 +512,7 @@ impl Accumulator {
                 !queue.is_empty()
             });
         }
+
         unsent.sort();
         unsent
     }

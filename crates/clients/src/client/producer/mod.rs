@@ -1,10 +1,17 @@
 //! A producer that batches records, sends them to partition leaders, and retries until they're acknowledged or time
 //! out.
 //!
-//! As in Kafka, it has two halves. The application's `send` calls append records to the accumulator, and may have to
-//! wait. The sender drains batches from the accumulator to the brokers, with at most one batch per partition in each
-//! request. A failed batch goes back into its queue. Idempotence, which is on by default, keeps these retries from
-//! duplicating or reordering records.
+//! As in Kafka, it has two halves: the application's `send` calls, and the sender. A record takes this path:
+//!
+//! 1. `send` waits for the topic's metadata and for buffer memory, for up to `max.block.ms` (`sends`).
+//! 2. The record joins a batch in its partition's queue (`partitioner`, `accumulator`).
+//! 3. The sender drains the ready batches into one Produce request per leader, with at most one batch per partition in
+//!    each request (`sender`).
+//! 4. The leader acknowledges the batch. After a retriable error, the batch goes back into its queue instead, until it
+//!    runs out of `retries` or reaches `delivery.timeout.ms`.
+//!
+//! A producer that gets no response can't tell whether the leader appended the batch. Idempotence, which is on by
+//! default, keeps the retry from duplicating or reordering records (`sequences`).
 //!
 //! With a `transactional.id`, the producer writes in transactions. `calls` has the application's API, `transactions`
 //! and `transaction_manager` have the state, and `txn_sender` sends the requests.
@@ -184,6 +191,7 @@ impl Producer {
             metadata_max_idle: Some(config.metadata_max_idle),
             ..config.common.network(name, bootstrap)
         };
+
         Self {
             name: name.into(),
             topic: topic.into(),
@@ -278,7 +286,8 @@ impl Producer {
     /// `delivery.timeout.ms`.
     pub fn oldest_batch(&self) -> Option<(&TopicPartition, Countdown)> {
         let batch = self.accumulator.batches.oldest()?;
-        let (since, timeout) = (batch.created_at, self.config.delivery_timeout());
+        let since = batch.created_at;
+        let timeout = self.config.delivery_timeout();
         Some((&batch.partition, Countdown { since, until: since + timeout }))
     }
 
@@ -360,19 +369,24 @@ impl Producer {
         self.net.owns(conn) || self.serializer.as_ref().is_some_and(|serializer| serializer.owns(conn))
     }
 
+    /// Handles one input, such as a response or a timer, and then does all the work that has become possible.
     pub fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>) {
         if let (Input::Started, Some(workload)) = (&input, &mut self.running_workload) {
             workload.start(ctx.now());
         }
+
         if self.serializer.as_mut().is_some_and(|serializer| serializer.handle(&input, ctx)) {
             return self.run_until_blocked(true, ctx);
         }
+
+        // A timer may be meant for the application alone. Any other input or network event wakes the sender.
         let woken = matches!(input, Input::Woken);
         let mut wake = !woken || self.net.is_throttled() || self.sender_wakeup_at.is_some_and(|at| at <= ctx.now());
         for event in self.net.handle(input, ctx) {
             wake = true;
             self.handle_event(event, ctx);
         }
+
         self.run_until_blocked(wake, ctx);
     }
 
@@ -408,16 +422,20 @@ impl Producer {
             if !std::mem::take(&mut wake) {
                 break;
             }
+
             let available = self.accumulator.available_memory();
             for event in self.net.unblock(ctx) {
                 self.handle_event(event, ctx);
             }
             self.run_sender(ctx);
+
             // Failed batches may have freed memory for blocked sends.
             wake = !self.blocked_sends.is_empty() && self.accumulator.available_memory() > available
                 || self.has_call_result();
         }
         self.net.poll(ctx);
+
+        // A graceful close waits until there is nothing left to send and every Produce request has completed.
         if self.closing
             && self.blocked_sends.is_empty()
             && self.requests_in_flight == 0

@@ -1,4 +1,23 @@
 //! Drains batches from the accumulator to the brokers, and handles the responses (`Sender`).
+//!
+//! Each pass finds the leaders that have a batch ready, and sends each of them one Produce request. The leader responds
+//! once it has appended the batches (`acks=1`), or once every in-sync replica has them (`acks=all`). With `acks=0`,
+//! there is no response, and a batch counts as delivered as soon as it's sent.
+//!
+//! A response has a separate result for each batch, which `complete_batch` acts on:
+//!
+//! | Result | Action |
+//! |---|---|
+//! | Success, or `DUPLICATE_SEQUENCE_NUMBER` | Report success to the application. |
+//! | `MESSAGE_TOO_LARGE`, for more than one record | Split the batch, and queue the parts. |
+//! | A retriable error, or a lost connection | Queue the batch again, and retry after a backoff. |
+//! | Any other error, or no retries or time left | Report the failure to the application. |
+//!
+//! An error that suggests stale metadata, such as `NOT_LEADER_OR_FOLLOWER`, also triggers a metadata refresh.
+//!
+//! A failure doesn't prove that the records weren't written. A batch expires after `delivery.timeout.ms` even if it's
+//! in flight, and the leader may have appended it. The application gets one result per batch, so it never hears of an
+//! acknowledgment that arrives later.
 
 use super::batch::{Batch, BatchId};
 use super::sends::log_failure;
@@ -33,8 +52,10 @@ pub(super) struct SentBatch {
     stamp: ProducerStamp,
     records: u32,
     crc: u32,
-    /// The request's destination and correlation ID, for the log.
-    request: (i32, i32),
+    /// The request's destination, for the log.
+    node: i32,
+    /// The request's correlation ID, for the log.
+    correlation_id: i32,
 }
 
 /// A request's batches, by topic name and ID.
@@ -69,8 +90,11 @@ impl Producer {
     /// Repeats Kafka's `runOnce` until it makes no more progress.
     pub(super) fn run_sender(&mut self, ctx: &mut Ctx<'_>) {
         self.sender_wakeup_at = None;
+
+        // A transaction can't end, and the producer can't close, while batches are queued, so they stop lingering.
         let is_completing = self.manager.as_ref().is_some_and(TransactionManager::is_completing);
         self.accumulator.closed = (self.closing && self.blocked_sends.is_empty()) || is_completing;
+
         while self.prepare_transaction(ctx) && self.send_producer_data(ctx) {}
     }
 
@@ -83,6 +107,8 @@ impl Producer {
             self.net.metadata_mut().use_topic(topic, ctx.now());
             self.net.metadata_mut().request_refresh();
         }
+
+        // Drain only for brokers that can take a request now. The other batches stay queued, where they can still fill.
         let mut next = ready.next_check;
         let mut requests = Vec::new();
         for node in ready.nodes {
@@ -97,6 +123,9 @@ impl Producer {
         }
         let has_ready_node = !requests.is_empty();
         requests.retain(|(_, batches): &(_, Vec<BatchId>)| !batches.is_empty());
+
+        // With one request per connection, a new leader could still get the next batch while the old leader has this
+        // one. Muting the partition prevents that reordering.
         for id in requests.iter().flat_map(|(_, batches)| batches) {
             let partition = self.accumulator.batches.get(*id).partition.clone();
             if self.config.max_in_flight == 1 {
@@ -104,30 +133,36 @@ impl Producer {
             }
             self.in_flight.entry(partition).or_default().push_back(*id);
         }
+
         // A drained batch is sent even if it has just expired.
         let prepared: Vec<_> =
             requests.iter().map(|(node, batches)| (*node, self.build_request_data(batches))).collect();
         let (expired, next_expiry) = self.expire_batches(ctx);
+
         let sent = !prepared.is_empty();
         for (node, (sent, data)) in prepared {
             self.send_request(node, sent, data, ctx);
         }
+
         self.sender_wakeup_at = earlier(next, next_expiry);
         // While any node is ready, Java's sender polls with a timeout of zero.
         if !has_ready_node && !expired {
             self.net.block(ctx.now());
         }
+
         sent || expired
     }
 
     /// Fails the queued and in-flight batches that have reached `delivery.timeout.ms`. Returns whether there were any,
     /// and the next expiration time.
     fn expire_batches(&mut self, ctx: &mut Ctx<'_>) -> (bool, Option<SimTime>) {
+        // Batches expire in creation order, so unless they've been reordered, checking the oldest one is enough.
         let timeout = self.config.delivery_timeout();
         let first_deadline = self.accumulator.batches.oldest().map(|batch| batch.created_at + timeout);
         if !self.accumulator.is_reordered && first_deadline.is_none_or(|at| at > ctx.now()) {
             return (false, first_deadline);
         }
+
         let (mut expired, mut next) = self.accumulator.expire(ctx.now());
         for batches in self.in_flight.values() {
             let deadline = |id: &BatchId| self.accumulator.batches.get(*id).created_at + timeout;
@@ -135,6 +170,7 @@ impl Producer {
             expired.extend(batches.iter().take(expired_count));
             next = earlier(next, batches.get(expired_count).map(deadline));
         }
+
         for id in &expired {
             let batch = self.accumulator.batches.get(*id);
             let message = format!(
@@ -149,6 +185,7 @@ impl Producer {
                 manager.mark_unresolved(&batch);
             }
         }
+
         (!expired.is_empty(), next)
     }
 
@@ -162,6 +199,7 @@ impl Producer {
             let partition = batch.partition.clone();
             let topic_id = self.net.metadata().topic(&partition.topic).map_or(Uuid::nil(), |topic| topic.id);
             data.entry((partition.topic.clone(), topic_id)).or_default().push(partition_data(&partition, bytes));
+
             sent.push(SentBatch {
                 id: *id,
                 partition,
@@ -169,20 +207,26 @@ impl Producer {
                 stamp: batch.stamp(),
                 records: batch.record_count(),
                 crc,
-                request: (-1, -1),
+                node: -1,
+                correlation_id: -1,
             });
         }
+
         (sent, data)
     }
 
     fn send_request(&mut self, node: i32, mut sent: Vec<SentBatch>, data: RequestData, ctx: &mut Ctx<'_>) {
         for batch in &mut sent {
-            batch.request = (node, self.net.next_correlation_id());
+            batch.node = node;
+            batch.correlation_id = self.net.next_correlation_id();
         }
+
         let transactional = self.manager.as_ref().filter(|manager| manager.is_transactional());
         let id = transactional.and_then(|manager| manager.id_and_timeout().0);
         let body = request_body(data, id, self.config.acks, self.config.common.request_timeout);
+
         if self.config.acks == 0 {
+            // The broker won't respond, so the batches succeed now, with no offset.
             self.net.send(node, ApiKey::Produce, None, ctx, body);
             for batch in &sent {
                 self.complete_batch(batch, &BatchResponse::error(ErrorCode::NONE), ctx);
@@ -196,6 +240,7 @@ impl Producer {
         }
     }
 
+    /// Completes each batch in a Produce response, and applies any leader hints that came with the errors.
     pub(super) fn handle_produce_response(
         &mut self,
         sent: &[SentBatch],
@@ -203,6 +248,7 @@ impl Producer {
         ctx: &mut Ctx<'_>,
     ) {
         self.requests_in_flight -= 1;
+
         let mut hints = Vec::new();
         for topic in &response.responses {
             for partition in &topic.partition_responses {
@@ -213,6 +259,7 @@ impl Producer {
                 };
                 let sent = sent.iter().find(is_match).expect("a response only includes partitions from its request");
                 hints.extend(leader_hint(sent, partition));
+
                 // Records that were rejected individually have their own messages.
                 let record_message =
                     partition.record_errors.iter().find_map(|it| it.batch_index_error_message.as_ref());
@@ -226,6 +273,8 @@ impl Producer {
                 self.complete_batch(sent, &batch_response, ctx);
             }
         }
+
+        // With a hint, the retry can go to the new leader without waiting for a metadata refresh (KIP-951).
         if !hints.is_empty() {
             let node = |node: &crate::wire::messages::produce_response::NodeEndpoint| {
                 (node.node_id.0, Endpoint { host: (*node.host).into(), port: node.port as u16 })
@@ -245,7 +294,9 @@ impl Producer {
     /// Completes, fails, or retries a batch (`completeBatch`).
     fn complete_batch(&mut self, sent: &SentBatch, response: &BatchResponse, ctx: &mut Ctx<'_>) {
         let error = response.error;
+        // The batch is gone if it expired or was aborted while the request was in flight.
         let records = self.accumulator.batches.find(sent.id).map(Batch::record_count);
+
         if error == ErrorCode::MESSAGE_TOO_LARGE && records.is_some_and(|records| records > 1) {
             self.split_batch(sent.id);
         } else if error == ErrorCode::NONE {
@@ -267,11 +318,14 @@ impl Producer {
                 };
                 self.fail_batch(sent.id, error, message, adjust_sequences, ctx);
             }
+
+            // The leader may have moved, so refresh the metadata whether or not this batch is retried.
             if error.treatment() == ErrorHandling::RefreshAndRetry {
                 log_invalid_metadata(sent, response, ctx);
                 self.net.metadata_mut().request_refresh();
             }
         }
+
         if self.config.max_in_flight == 1 {
             self.accumulator.unmute(&sent.partition);
         }
@@ -286,26 +340,28 @@ impl Producer {
     }
 
     fn log_retry(&self, sent: &SentBatch, response: &BatchResponse, ctx: &mut Ctx<'_>) {
-        let (node, correlation_id) = sent.request;
         log!(
             ctx,
             Warn,
             SENDER,
             "Got error produce response with correlation id {} on topic-partition {}, retrying ({} attempts left). \
              Error: {}",
-            correlation_id,
+            sent.correlation_id,
             sent.partition,
             self.config.retries - self.accumulator.batches.get(sent.id).attempts - 1,
             Value::list(
                 ". Error Message: ",
-                [response.error.to_value()].into_iter().chain(response.logged_message(node))
+                [response.error.to_value()].into_iter().chain(response.logged_message(sent.node))
             )
         );
     }
 
+    /// Returns whether a batch has time and retries left, and its error is retriable. With idempotence, some sequence
+    /// errors are retriable too, and this check may request an epoch bump or renumber the batches.
     fn can_retry(&mut self, id: BatchId, response: &BatchResponse, now: SimTime) -> bool {
         let batches = &mut self.accumulator.batches;
         let Some(batch) = batches.find(id) else { return false };
+
         let in_time = batch.created_at + self.config.delivery_timeout() > now;
         in_time
             && batch.attempts < self.config.retries
@@ -315,11 +371,15 @@ impl Producer {
             }
     }
 
+    /// Replaces a batch that was too large with smaller ones. This doesn't count as a retry.
     fn split_batch(&mut self, id: BatchId) {
         let batch = self.accumulator.batches.get(id);
-        let (partition, stamp) = (batch.partition.clone(), batch.stamp());
+        let partition = batch.partition.clone();
+        let stamp = batch.stamp();
         self.forget_in_flight(&partition, id);
         let parts = self.accumulator.split(id);
+
+        // The parts reuse the original's sequence numbers, so they take its place in the ordering.
         if let Some(manager) = &mut self.manager {
             manager.untrack(&partition, stamp);
             let stamp = |id: &BatchId| self.accumulator.batches.get(*id).stamp();
@@ -331,11 +391,13 @@ impl Producer {
 
     /// Handles an acknowledgment. If the batch already failed, the application isn't notified again.
     fn handle_acknowledgment(&mut self, sent: &SentBatch, response: &BatchResponse, ctx: &mut Ctx<'_>) {
+        // Even if the batch has expired, its acknowledgment shows which sequence numbers the leader has.
         let batch = self.accumulator.remove(sent.id);
         let stamp = batch.as_ref().map_or(sent.stamp, |batch| batch.stamp());
         if let Some(manager) = &mut self.manager {
             manager.record_acknowledgment(&sent.partition, stamp, sent.records, response.base_offset);
         }
+
         let Some(batch) = batch else { return };
         let result = Ok((sent.partition.partition, response.base_offset));
         self.report_outcome(|| Outcome {
@@ -343,14 +405,17 @@ impl Producer {
             records: batch.records().clone(),
             result,
         });
+
         self.forget_in_flight(&sent.partition, sent.id);
         self.acked += u64::from(sent.records);
         self.remember_acked(batch.records(), ctx.now());
+
         for sent_at in batch.send_times() {
             let waited = ctx.now().since(sent_at);
             self.slowest_ack = self.slowest_ack.max(waited);
             ctx.measure(Measurement::Acknowledged(waited));
         }
+
         ctx.fact(Fact::Acknowledged {
             partition: sent.partition.clone(),
             topic_id: sent.topic_id,
@@ -372,11 +437,14 @@ impl Producer {
         ctx: &mut Ctx<'_>,
     ) -> Option<Arc<Batch>> {
         let batch = self.accumulator.remove(id)?;
+
+        // The failure may leave a gap in the sequence numbers, and any open transaction can no longer commit.
         if let Some(manager) = &mut self.manager {
             let before = manager.state();
             manager.handle_failed_batch(&batch, (error, &message), adjust_sequences, &mut self.accumulator.batches);
             self.report_error_transition(before, ctx);
         }
+
         self.forget_in_flight(&batch.partition, id);
         self.report_failure(&batch, error, message, ctx);
         Some(batch)
@@ -400,6 +468,7 @@ impl Producer {
         for sent_at in batch.send_times() {
             ctx.measure(Measurement::Stalled(ctx.now().since(sent_at)));
         }
+
         self.report_outcome(|| failure_outcome(batch, error, &message));
         log_failure(
             &batch.partition.topic,
@@ -407,6 +476,7 @@ impl Producer {
             &|| exceptions::producer_exception(error, &message),
             ctx,
         );
+
         self.last_failure = (batch.records().back().and_then(|record| record.key.clone()), self.acked);
         self.record_send_failure(&batch.partition.topic, batch.record_count(), error, message, ctx);
     }
@@ -438,7 +508,8 @@ fn error_message(error: ErrorCode) -> String {
 fn leader_hint(sent: &SentBatch, response: &PartitionProduceResponse) -> Option<LeaderHint> {
     let has_hint =
         matches!(ErrorCode(response.error_code), ErrorCode::NOT_LEADER_OR_FOLLOWER | ErrorCode::FENCED_LEADER_EPOCH);
-    let (leader, epoch) = (response.current_leader.leader_id.0, response.current_leader.leader_epoch);
+    let leader = response.current_leader.leader_id.0;
+    let epoch = response.current_leader.leader_epoch;
     (has_hint && leader != -1 && epoch != -1).then(|| LeaderHint {
         topic: sent.partition.topic.clone(),
         partition: sent.partition.partition,
@@ -460,12 +531,14 @@ fn request_body(
     move |version| {
         let topic = |((name, id), data): ((Arc<str>, Uuid), Vec<PartitionProduceData>)| {
             let topic = TopicProduceData::default().with_partition_data(data);
+            // From v13, Produce identifies topics by ID (KIP-516).
             if version >= 13 {
                 topic.with_topic_id(id)
             } else {
                 topic.with_name(TopicName(StrBytes::from_string(name.to_string())))
             }
         };
+
         let request = ProduceRequest::default()
             .with_transactional_id(transactional_id.map(|id| TransactionalId(StrBytes::from_string(id.to_string()))))
             .with_acks(acks)
@@ -493,7 +566,7 @@ fn log_invalid_metadata(sent: &SentBatch, response: &BatchResponse, ctx: &mut Ct
              metadata update now",
             sent.partition,
             Throwable::of(error, None).class(),
-            response.logged_message(sent.request.0).unwrap_or_else(|| error.message().to_value())
+            response.logged_message(sent.node).unwrap_or_else(|| error.message().to_value())
         ),
     }
 }

@@ -1,7 +1,16 @@
 //! Tracks a producer's sequence numbers by partition (`TxnPartitionMap`, `TxnPartitionEntry`).
 //!
-//! A batch gets its sequence number when it's first sent and keeps it across retries, so that the leader can detect
-//! duplicates and enforce ordering.
+//! An idempotent producer numbers the records that it sends to each partition, starting at 0 (KIP-98). Each batch
+//! carries the producer ID, the producer epoch, and its first record's sequence number. The leader appends a batch only
+//! if it's next in the sequence. It acknowledges a duplicate of one of the last five batches without appending it
+//! again, and rejects a gap with `OUT_OF_ORDER_SEQUENCE_NUMBER`.
+//!
+//! So a batch gets its sequence number when it's first sent, and keeps it across retries. A renumbered batch looks new
+//! to the leader, so `transaction_manager` only renumbers when the old sequence can't continue:
+//!
+//! - `start_at_beginning` restarts at 0, after an epoch bump or when the leader has lost the producer's state
+//!   (KIP-360).
+//! - `close_gap` reuses the numbers of a transactional batch that no leader appended.
 
 use super::batch::{Batch, BatchId, Batches};
 use crate::base::{OrdMap, SortedMap, TopicPartition};
@@ -20,7 +29,7 @@ struct PartitionEntry {
     last_acked_sequence: i32,
     last_acked_offset: i64,
     /// Sent batches that haven't been acknowledged or failed, ordered by producer ID, epoch, and sequence.
-    in_flight: SortedMap<(i64, i16, i32), BatchId>,
+    in_flight: SortedMap<InFlightKey, BatchId>,
 }
 
 impl Default for PartitionEntry {
@@ -35,8 +44,16 @@ impl Default for PartitionEntry {
     }
 }
 
-fn key(stamp: ProducerStamp) -> (i64, i16, i32) {
-    (stamp.producer_id, stamp.epoch, stamp.base_sequence)
+/// The sort key of an in-flight batch. The order of the fields is the sort order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct InFlightKey {
+    producer_id: i64,
+    epoch: i16,
+    base_sequence: i32,
+}
+
+fn key(stamp: ProducerStamp) -> InFlightKey {
+    InFlightKey { producer_id: stamp.producer_id, epoch: stamp.epoch, base_sequence: stamp.base_sequence }
 }
 
 impl PartitionEntry {
@@ -64,7 +81,7 @@ impl Sequences {
 
     /// Returns a partition's lowest in-flight sequence number.
     pub(super) fn first_in_flight(&self, partition: &TopicPartition) -> Option<i32> {
-        self.partitions.get(partition)?.in_flight.keys().next().map(|(_, _, sequence)| *sequence)
+        self.partitions.get(partition)?.in_flight.keys().next().map(|key| key.base_sequence)
     }
 
     /// Returns whether a partition's sequence numbers belong to a different producer ID or epoch.
@@ -103,6 +120,7 @@ impl Sequences {
             sequence += batch.record_count() as i32;
             Some(ProducerStamp { producer_id, epoch, base_sequence })
         });
+
         entry.identity = (producer_id, epoch);
         entry.next_sequence = sequence;
         entry.last_acked_sequence = NONE;
@@ -116,15 +134,19 @@ impl Sequences {
         id: BatchId,
         batches: &mut Batches,
     ) {
+        // A new epoch must start at 0. The partition switches to it once the old epoch's batches have completed.
         let entry = self.entry(partition);
         if entry.identity != identity && entry.in_flight.is_empty() {
             self.start_at_beginning(partition, identity, batches);
         }
+
         let entry = self.entry(partition);
         let batch = batches.get_mut(id);
         let (producer_id, epoch) = identity;
         let stamp = ProducerStamp { producer_id, epoch, base_sequence: entry.next_sequence };
         batch.set_stamp(stamp);
+
+        // Sequence numbers count records, not batches.
         entry.next_sequence = increment_sequence(entry.next_sequence, batch.record_count() as i32);
         entry.in_flight.insert(key(stamp), id);
     }
@@ -149,8 +171,11 @@ impl Sequences {
         let entry = self.entry(partition);
         let last_sequence = stamp.base_sequence.wrapping_add(records as i32 - 1);
         entry.last_acked_sequence = entry.last_acked_sequence.max(last_sequence);
+
+        // If the leader forgets this producer, this offset shows whether that's because its records were deleted.
         let last_offset = base_offset.map_or(i64::from(NONE), |base| base + i64::from(records) - 1);
         entry.last_acked_offset = entry.last_acked_offset.max(last_offset);
+
         entry.in_flight.remove(&key(stamp));
     }
 
@@ -166,6 +191,7 @@ impl Sequences {
         if !self.partitions.contains_key(partition) {
             return;
         }
+
         let entry = self.entry(partition);
         entry.next_sequence = entry.next_sequence.saturating_sub(records as i32).max(0);
         entry.renumber(batches, |batch| {
