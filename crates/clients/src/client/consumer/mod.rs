@@ -1,9 +1,16 @@
 //! A consumer that behaves like Kafka's Java consumers (`ClassicKafkaConsumer`, `AsyncKafkaConsumer`).
 //!
-//! It reads the partitions that its group assigns (`membership`), manually assigned partitions, or every partition of a
-//! topic. It starts at the group's committed offsets (`commits`) or follows `auto.offset.reset` (`resets`), and fetches
-//! from the leaders or the nearest replicas (`fetcher`). After a leader change, it validates its position before
-//! fetching (`validation`, KIP-320).
+//! It reads the partitions that its group assigns, manually assigned partitions, or every partition of a topic. For
+//! each one, it keeps a *position*: the offset of the next record to return. The position only exists in the consumer's
+//! memory, so the partition's next owner starts from the group's *committed offset* instead.
+//!
+//! Start reading at `Consumer::poll`, which takes these steps:
+//!
+//! 1. Join the group, or continue a rebalance (`membership`).
+//! 2. Commit the positions, if an auto-commit is due (`commits`).
+//! 3. Give each partition a valid position. A new partition starts at the committed offset (`commits`) or follows
+//!    `auto.offset.reset` (`resets`). After a leader change, the position is validated (`validation`, KIP-320).
+//! 4. Return buffered records, and fetch more from the leaders or the nearest replicas (`fetcher`).
 //!
 //! A member of a share group acquires and acknowledges records instead (`share`).
 //!
@@ -76,9 +83,14 @@ use unsent::UnsentRequest;
 use uuid::Uuid;
 use validation::PositionToValidate;
 
-/// A partition's fetch offset, leader epoch, and topic ID. The ID distinguishes a recreated topic, and is nil while the
-/// topic is missing from the metadata.
-type FetchFrom = (i64, i32, Uuid);
+/// Where to fetch a partition from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct FetchFrom {
+    offset: i64,
+    leader_epoch: i32,
+    /// Distinguishes a recreated topic. It's nil while the topic is missing from the metadata.
+    topic_id: Uuid,
+}
 
 /// The most rounds that can run at one instant without delivering a record. A consumer that exceeds this is stuck in a
 /// loop.
@@ -190,6 +202,7 @@ impl Consumer {
 
     fn with_settings(name: &str, reads: Reads, config: ConsumerSettings, bootstrap: Vec<Endpoint>) -> Self {
         let failures = failures::Failures::new(name, &config, &bootstrap);
+
         let network = NetworkConfig {
             max_in_flight: 100,
             allow_auto_topic_creation: config.allow_auto_create_topics,
@@ -198,6 +211,7 @@ impl Consumer {
         let subscription = Subscription::new(reads.clone());
         let mut net = NetworkClient::new(network, RequestedTopics::new()).with_logger(CONSUMER_NETWORK);
         net.metadata_mut().set_wanted_topics(subscription.topics.clone(), subscription.is_pattern());
+
         Self {
             name: name.into(),
             reads,
@@ -361,6 +375,7 @@ impl Consumer {
             || self.failures.producer.as_ref().is_some_and(|producer| producer.owns(conn))
     }
 
+    /// Handles one input, such as a response or a timer, and then does all the work that has become possible.
     pub fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>) {
         if matches!(input, Input::Started) {
             self.commits.next_auto_commit_at = self.next_auto_commit(ctx.now());
@@ -369,6 +384,8 @@ impl Consumer {
                 self.throw(Throwable::new(exceptions::RUNTIME, "'name' field is too long to be serialized"), ctx);
             }
         }
+
+        // The producer that forwards failed records and the Avro deserializer have their own connections.
         if let Some(producer) = &mut self.failures.producer {
             let is_for_producer = match &input {
                 Input::Connected(conn) | Input::Disconnected(conn) | Input::Received(conn, _) => producer.owns(*conn),
@@ -382,6 +399,7 @@ impl Consumer {
         if self.deserializer.as_mut().is_some_and(|deserializer| deserializer.handle(&input, ctx)) {
             return self.drive(ctx);
         }
+
         for event in self.net.handle(input, ctx) {
             match event {
                 NetEvent::Metadata => self.on_metadata_update(ctx),
@@ -398,6 +416,7 @@ impl Consumer {
                 NetEvent::Failed(context, error) => self.handle_request_failure(context, error, ctx),
             }
         }
+
         self.drive(ctx);
     }
 
@@ -411,18 +430,24 @@ impl Consumer {
                 ctx,
             );
         }
+
         let error = |topic: &&Arc<str>| self.net.metadata().error(topic);
         let is_denied = |topic: &&Arc<str>| error(topic) == Some(ErrorCode::TOPIC_AUTHORIZATION_FAILED);
         let denied: Vec<&str> = topics.iter().filter(is_denied).map(|topic| &**topic).collect();
         if !denied.is_empty() {
             return self.throw(exceptions::topic_authorization_exception(&denied.join(", ")), ctx);
         }
+
+        // A pattern may match different topics now.
         self.subscription.update_from_metadata(self.net.metadata(), &self.config);
         if topics != self.subscription.topics {
             self.update_metadata_topics();
         }
+
+        // A group leader may be waiting for this metadata to assign partitions, or may find its assignment outdated.
         self.perform_assignment(ctx);
         self.check_metadata_changed();
+
         self.update_position_leaders();
     }
 
@@ -474,6 +499,7 @@ impl Consumer {
     fn handle_request_failure(&mut self, context: ConsumerRequestContext, error: ErrorCode, ctx: &mut Ctx<'_>) {
         // A timeout closes the connection. Unlike the producer, the Java consumer only sees the disconnect.
         let error = if error == ErrorCode::REQUEST_TIMED_OUT { ErrorCode::NETWORK_EXCEPTION } else { error };
+
         match context {
             ConsumerRequestContext::ListOffsets { partitions, .. } => {
                 for tp in partitions.keys() {
@@ -510,6 +536,7 @@ impl Consumer {
         if error.treatment() == ErrorHandling::Fatal {
             return self.fail_partition(tp, error, ctx);
         }
+
         position.not_before = ctx.now() + self.config.common.retry_backoff;
         self.net.metadata_mut().request_refresh();
     }
@@ -519,6 +546,7 @@ impl Consumer {
         if let Some(position) = self.subscription.get_mut(tp) {
             position.has_failed = true;
         }
+
         match error {
             ErrorCode::TOPIC_AUTHORIZATION_FAILED => {
                 self.throw(exceptions::topic_authorization_exception(&tp.topic), ctx);
@@ -552,6 +580,7 @@ impl Consumer {
         ready
     }
 
+    /// Runs rounds until there is nothing more to do at this instant.
     fn drive(&mut self, ctx: &mut Ctx<'_>) {
         let mut idle_rounds = 0;
         loop {
@@ -559,10 +588,13 @@ impl Consumer {
             if self.has_exited {
                 return;
             }
+
+            // Each round sets these again for whatever it's still waiting for.
             self.needs_another_round = false;
             self.wake_at = None;
             let delivered = self.delivered;
             self.run_round(ctx);
+
             // With a small `max.poll.records` and no processing time, an application can legitimately poll thousands of
             // times in one instant.
             idle_rounds = if self.delivered == delivered { idle_rounds + 1 } else { 0 };
@@ -570,6 +602,7 @@ impl Consumer {
                 break;
             }
         }
+
         if !self.has_exited {
             self.net.poll(ctx);
         }
@@ -583,10 +616,13 @@ impl Consumer {
         if self.closing.is_some() {
             return self.continue_closing(ctx);
         }
+
+        // Heartbeats continue while the application is busy, but only polling holds off `max.poll.interval.ms`.
         if let Some(member) = self.membership.as_mut().filter(|_| self.application.is_polling()) {
             member.polled_at = ctx.now();
         }
         self.drive_heartbeats(ctx);
+
         if self.application.is_polling() || self.reads_responses_in_background() {
             self.send_unsent(ctx);
         }
@@ -595,6 +631,7 @@ impl Consumer {
         } else if self.membership.is_some() {
             self.drive_commits(ctx);
         }
+
         if self.run_application(ctx) {
             self.poll(ctx);
         }
@@ -606,9 +643,11 @@ impl Consumer {
         if let Some(member) = &mut self.membership {
             member.polled_at = ctx.now();
         }
+
         while let Some((context, response)) = self.unread_responses.pop_front() {
             self.handle_response(context, &response.body, ctx);
         }
+
         let is_member = self.rebalance(ctx);
         if self.is_closing() {
             self.needs_another_round = true;
@@ -617,6 +656,9 @@ impl Consumer {
         if self.is_share() {
             return self.poll_share(ctx);
         }
+
+        // The rebalance listener and a custom assignor run on the application thread, so no records are returned until
+        // they finish.
         if self.is_in_listener(ctx) {
             return;
         }
@@ -626,12 +668,15 @@ impl Consumer {
         if self.is_waiting_for_coordinator() {
             return;
         }
+
+        // Auto-commit comes before this poll advances the positions, so it only covers records from earlier polls.
         if is_member {
             if self.membership.is_some() {
                 self.maybe_auto_commit(ctx);
             }
             self.update_positions(ctx);
         }
+
         self.poll_for_fetches(ctx);
     }
 
@@ -649,8 +694,10 @@ impl Consumer {
 
     /// Returns buffered records to the application and sends the next fetches (`pollForFetches`).
     fn poll_for_fetches(&mut self, ctx: &mut Ctx<'_>) {
+        // Send the next fetches before returning, so that they're in flight while the application processes records.
         let records = self.collect_fetch(ctx);
         self.send_fetches(ctx);
+
         if !records.is_empty() {
             self.deliver_records(records, ctx);
             self.needs_another_round = true;
@@ -663,12 +710,15 @@ impl Consumer {
         if self.subscription.has_all_positions() {
             return;
         }
+
         // Java waits for the committed offsets between validation and lookup. So when they arrive, lookups run first,
         // and validation waits until the next round.
         match has_fetched_offsets {
             true => self.needs_another_round = true,
             false => self.validate_positions(ctx),
         }
+
+        // `auto.offset.reset` only applies to a new partition once it's known to have no committed offset.
         if self.fetch_committed_offsets(ctx) {
             self.reset_initializing_positions(ctx);
             self.reset_positions_if_needed(ctx);
@@ -687,10 +737,13 @@ impl Consumer {
 
     /// Updates the set of topics to request metadata for.
     fn update_metadata_topics(&mut self) {
+        // A classic group's leader assigns every member's topics, so it needs their metadata too.
         let mut topics = self.subscription.topics.clone();
         let member = self.membership.as_ref();
         topics
             .extend(member.and_then(Membership::classic).iter().flat_map(|member| member.group_topics.iter().cloned()));
+
+        // When the coordinator resolves the pattern, the member only learns the IDs of its topics.
         let by_id = member.filter(|_| self.subscription.is_broker_pattern()).map(Membership::assigned_topics);
         self.net.metadata_mut().set_wanted_topics(topics, self.subscription.is_pattern());
         self.net.metadata_mut().set_wanted_ids(by_id);

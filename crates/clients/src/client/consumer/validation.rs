@@ -1,9 +1,23 @@
 //! Validates positions after a leader change (KIP-320, `OffsetsForLeaderEpochUtils` and `SubscriptionState`).
 //!
-//! A consumer remembers the leader epoch of the last record it returned. A new leader's log may be missing records that
-//! the old leader served, and have different records at those offsets. So before fetching, the consumer asks the new
-//! leader where that epoch ends. An end offset before its position means that the log was truncated. The consumer then
-//! rewinds to that offset, or raises an exception if `auto.offset.reset` is `none`.
+//! After an unclean leader election, the new leader's log may be missing records that the old leader served, and have
+//! different records at those offsets. An offset alone can't reveal that, so a consumer also remembers the leader epoch
+//! of the last record it returned.
+//!
+//! When the leader or its epoch changes, the consumer stops fetching the partition, and sends OffsetForLeaderEpoch to
+//! ask the leader where that record's epoch ends:
+//!
+//! | End offset | Meaning | Action |
+//! |---|---|---|
+//! | At or after the position | The leader has everything that the consumer read. | Resume fetching. |
+//! | Before the position | The log was truncated. | Rewind to the end offset. |
+//! | Unknown | The leader can't say where the logs diverge. | Follow `auto.offset.reset`. |
+//!
+//! If `auto.offset.reset` is `none`, the last two raise `LogTruncationException` instead.
+//!
+//! For example, a consumer has read offsets 0 to 9 in epoch 0. A replica that only has 0 to 6 becomes the leader, and
+//! appends new records at 7 to 11. Fetching from offset 10 would succeed, but would skip three of them. The leader says
+//! that epoch 0 ends at offset 7, so the consumer resumes there.
 
 use super::fetcher::{by_topic, response_topic_name};
 use super::logging::fetch_position;
@@ -26,15 +40,20 @@ use std::sync::Arc;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct PositionToValidate {
     offset: i64,
+    /// The leader epoch of the record before `offset`.
     epoch: i32,
-    leader: (i32, i32),
+    leader: i32,
+    current_leader_epoch: i32,
 }
 
 impl Position {
     /// Returns a snapshot of the position if it needs validation.
     fn pending_validation(&self) -> Option<PositionToValidate> {
-        let (offset, epoch, leader) = (self.offset?, self.offset_epoch?, self.leader?);
-        (self.state == FetchState::AwaitValidation).then_some(PositionToValidate { offset, epoch, leader })
+        let offset = self.offset?;
+        let epoch = self.offset_epoch?;
+        let (leader, current_leader_epoch) = self.leader?;
+        let snapshot = PositionToValidate { offset, epoch, leader, current_leader_epoch };
+        (self.state == FetchState::AwaitValidation).then_some(snapshot)
     }
 }
 
@@ -44,11 +63,15 @@ impl Consumer {
         for (tp, position) in self.subscription.iter_mut() {
             let Some(leader) = self.net.metadata().leader(&tp.topic, tp.partition) else { continue };
             let Some(offset) = position.offset.filter(|_| position.leader != Some(leader)) else { continue };
+
             position.leader = Some(leader);
             position.read_replica = None;
+
+            // Without an epoch to compare, such as after an offset lookup, truncation can't be detected.
             let needs_validation = position.offset_epoch.is_some() && leader.1 >= 0;
             position.state = if needs_validation { FetchState::AwaitValidation } else { FetchState::Fetching };
             if needs_validation {
+                // The buffered records were fetched before the change, so the leader's log may no longer have them.
                 position.buffered.clear();
                 position.next_fetch_offset = offset;
             }
@@ -62,7 +85,8 @@ impl Consumer {
             for partition in &topic.partitions {
                 let error = ErrorCode(partition.error_code);
                 let has_hint = matches!(error, ErrorCode::NOT_LEADER_OR_FOLLOWER | ErrorCode::FENCED_LEADER_EPOCH);
-                let (leader, epoch) = (partition.current_leader.leader_id.0, partition.current_leader.leader_epoch);
+                let leader = partition.current_leader.leader_id.0;
+                let epoch = partition.current_leader.leader_epoch;
                 if has_hint
                     && leader != -1
                     && epoch != -1
@@ -72,6 +96,7 @@ impl Consumer {
                 }
             }
         }
+
         if !hints.is_empty() {
             let node = |node: &fetch_response::NodeEndpoint| {
                 (node.node_id.0, Endpoint { host: (*node.host).into(), port: node.port as u16 })
@@ -89,20 +114,25 @@ impl Consumer {
         };
         let due = self.group_by_node(|p| needs_request(p) && p.not_before <= now, |_, position| position.leader);
         self.wake_for_backoffs(needs_request, now);
+
         for (leader, partitions) in due {
             if !self.ensure_node_ready(leader, ctx) {
                 continue;
             }
+
             let to_validate = |(tp, _): (TopicPartition, i32)| {
                 let snapshot = self.subscription.get(&tp).and_then(Position::pending_validation)?;
                 Some((tp, snapshot))
             };
             let positions: SortedMap<TopicPartition, PositionToValidate> =
                 partitions.into_iter().filter_map(to_validate).collect();
+
+            // The request has two epochs: the current one, which the broker checks against its own, and the one whose
+            // end offset the consumer wants.
             let request_partition = |(tp, snapshot): (&TopicPartition, &PositionToValidate)| {
                 let partition = OffsetForLeaderPartition::default()
                     .with_partition(tp.partition)
-                    .with_current_leader_epoch(snapshot.leader.1)
+                    .with_current_leader_epoch(snapshot.current_leader_epoch)
                     .with_leader_epoch(snapshot.epoch);
                 (tp.topic.clone(), partition)
             };
@@ -110,12 +140,15 @@ impl Consumer {
                 OffsetForLeaderTopic::default().with_topic(topic_name(&name)).with_partitions(partitions)
             };
             let topics = by_topic(positions.iter().map(request_partition)).into_iter().map(topic).collect();
+
             let context = ConsumerRequestContext::Validation { positions: positions.clone() };
             self.net.send(leader, ApiKey::OffsetForLeaderEpoch, Some(context), ctx, |version| {
                 let request = OffsetForLeaderEpochRequest::default().with_topics(topics);
+                // A replica ID of -1 means a consumer. Followers use the same API.
                 let request = if version >= 3 { request.with_replica_id(BrokerId(-1)) } else { request };
                 RequestKind::OffsetForLeaderEpoch(request)
             });
+
             for tp in positions.keys() {
                 if let Some(position) = self.subscription.get_mut(tp) {
                     position.is_request_in_flight = true;
@@ -133,10 +166,12 @@ impl Consumer {
         for (tp, snapshot) in positions {
             let Some(position) = self.subscription.get_mut(tp) else { continue };
             position.is_request_in_flight = false;
+
             // The leader changed in the meantime, so this response says nothing about the new leader's log.
             if position.pending_validation() != Some(*snapshot) {
                 continue;
             }
+
             let topic = response.topics.iter().find(|topic| **topic.topic == *tp.topic);
             let epoch_end = topic.and_then(|topic| topic.partitions.iter().find(|a| a.partition == tp.partition));
             let epoch_end = epoch_end.expect("a response includes every requested partition");
@@ -152,11 +187,14 @@ impl Consumer {
         let reset = self.config.auto_offset_reset;
         let is_unknown = end.end_offset < 0 || end.leader_epoch < 0;
         let Some(position) = self.subscription.get_mut(tp) else { return };
+
         if !is_unknown && end.end_offset >= offset {
             position.state = FetchState::Fetching;
         } else if reset == OffsetReset::None {
+            // Without a reset policy, the application decides where to continue.
             position.has_failed = true;
-            let (epoch, offset) = (end.leader_epoch, end.end_offset);
+            let epoch = end.leader_epoch;
+            let offset = end.end_offset;
             let divergent = match is_unknown {
                 true => String::new(),
                 false => format!("{tp}=OffsetAndMetadata{{offset={offset}, leaderEpoch={epoch}, metadata=''}}"),
@@ -174,10 +212,13 @@ impl Consumer {
             );
             position.reset(reset);
         } else {
+            // The logs match up to the end offset. The epoch is set separately, so that `set` doesn't start another
+            // validation.
             let before = fetch_position(offset, position, self.net.metadata());
             let leader = position.leader;
             position.set(end.end_offset, None, leader);
             position.offset_epoch = Some(end.leader_epoch);
+
             log!(
                 ctx,
                 Info,
@@ -188,7 +229,9 @@ impl Consumer {
                 before,
                 fetch_position(end.end_offset, position, self.net.metadata())
             );
-            let (partition, offset, from) = (tp.clone(), end.end_offset, PositionFrom::Truncation);
+            let partition = tp.clone();
+            let offset = end.end_offset;
+            let from = PositionFrom::Truncation;
             ctx.fact(Fact::OffsetReset { partition, offset, from });
         }
     }
