@@ -1,5 +1,15 @@
 //! The state of a classic group member, and its reason for rejoining (`AbstractCoordinator`).
 //!
+//! ```text
+//! Unjoined --> PreparingRebalance --JoinGroup--> CompletingRebalance --SyncGroup--> Stable
+//!                      ^                                                              |
+//!                      +--------------------------- rejoin ---------------------------+
+//! ```
+//!
+//! Each rebalance starts a new *generation*. A member sends its ID and generation with every heartbeat and offset
+//! commit, so the coordinator can reject a member that missed a rebalance and may no longer own its partitions. That
+//! member goes back to `Unjoined`, as does one that leaves.
+//!
 //! Java uses two threads. `joining` has what the application thread does inside `poll`, and `heartbeat` has what the
 //! heartbeat thread does at any time. Responses update this state as soon as they arrive.
 
@@ -65,6 +75,7 @@ pub(super) struct ClassicMember {
     pub(super) assignment_generation: Generation,
     pub(super) rejoin_needed: bool,
     pub(super) rejoin_reason: String,
+    /// It has yet to commit and revoke partitions for the next join.
     pub(super) needs_join_prepare: bool,
     pub(super) join_prepare_deadline: Option<SimTime>,
     pub(super) join: JoinState,
@@ -78,6 +89,7 @@ pub(super) struct ClassicMember {
     pub(super) metadata_changed: bool,
     /// It rejoined as a static leader, so the previous assignment stays in effect (KIP-814).
     pub(super) has_skipped_assignment: bool,
+    /// The subscription that it sent in its last JoinGroup.
     pub(super) joined_topics: Option<SortedSet<Arc<str>>>,
     pub(super) last_assignments: SortedMap<Assignor, LastAssignment>,
     pub(super) heartbeat: Heartbeat,
@@ -130,6 +142,7 @@ impl ClassicMember {
     pub(super) fn reset_and_rejoin(&mut self, reason: &str, reset_member_id: bool, ctx: &mut Ctx<'_>) {
         let member_id_clause = if reset_member_id { "and member id " } else { "" };
         log!(ctx, Info, CONSUMER_COORDINATOR, "Resetting generation {}due to: {}", member_id_clause, reason);
+
         let member_id = if reset_member_id { "".into() } else { self.generation.member_id.clone() };
         self.generation = Generation { member_id, ..Generation::none() };
         self.state = MemberState::Unjoined;
@@ -141,6 +154,9 @@ impl ClassicMember {
     pub(super) fn reset_on_error(&mut self, api: &str, error: ErrorCode, ctx: &mut Ctx<'_>) {
         // Kafka prints both the error and the API as enum constants.
         let reason = format!("encountered {error} from {api} response");
+
+        // After `ILLEGAL_GENERATION`, the member ID may still be valid. Keeping it means that the next rebalance
+        // doesn't have to wait for the old ID to time out.
         self.reset_and_rejoin(&reason, error != ErrorCode::ILLEGAL_GENERATION, ctx);
     }
 }
@@ -161,6 +177,9 @@ impl Consumer {
         let is_static = self.member().instance.is_some();
         let member = self.classic();
         let has_joined = member.state != MemberState::Unjoined && !member.generation.member_id.is_empty();
+
+        // A static member keeps its place until its session expires, so that it can restart without a rebalance
+        // (KIP-345).
         if !is_static
             && has_joined
             && let Some(node) = coordinator
@@ -175,6 +194,8 @@ impl Consumer {
                 self.net.describe(node),
                 reason
             );
+
+            // The request is never retried. If it's lost, the session timeout removes the member.
             let group = self.member().group_id();
             let leave_reason = StrBytes::from_string(reason.to_owned());
             if self.net.ready(node, ctx) {
@@ -191,10 +212,12 @@ impl Consumer {
                     })
                 });
                 self.leaves_in_flight += 1;
-                let (group, member) = (self.member().group.clone(), self.member().owner_name());
+                let group = self.member().group.clone();
+                let member = self.member().owner_name();
                 ctx.fact(Fact::LeftGroup { group, member, reason: reason.into() });
             }
         }
+
         self.classic().reset_and_rejoin("consumer pro-actively leaving the group", true, ctx);
     }
 }

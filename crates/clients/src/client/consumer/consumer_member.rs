@@ -1,7 +1,23 @@
 //! A group member that uses the consumer protocol (KIP-848, `AbstractMembershipManager`).
 //!
-//! The coordinator sends a target assignment. The member revokes the partitions that aren't in it, adds the new ones,
-//! and acknowledges. Other members only wait for the partitions that this one has to revoke.
+//! The coordinator computes the assignment, and sends each member its target in a heartbeat response. The member then
+//! *reconciles* what it owns with that target:
+//!
+//! 1. Resolve the target's topic IDs to names, and stop returning records from the partitions that aren't in it.
+//! 2. Commit offsets if auto-commit is on, so that the next owner starts where this member stopped.
+//! 3. Revoke the old partitions and add the new ones, calling the rebalance listener for both.
+//! 4. Acknowledge, by listing the partitions that it now owns in a heartbeat.
+//!
+//! ```text
+//! Unsubscribed --> Joining --> Reconciling --> Acknowledging --> Stable
+//!                                   ^                              |
+//!                                   +--------- new target ---------+
+//! ```
+//!
+//! The coordinator only gives a partition to its new owner once the old owner has acknowledged the revocation or is out
+//! of the group. So other members only wait for the partitions that this one has to revoke, and every member keeps
+//! consuming the rest. A member that is fenced, or that stopped polling, loses its partitions without a commit and
+//! rejoins with epoch 0.
 //!
 //! As with a classic member, the application has a rebalance listener, so partitions only change hands inside `poll`.
 //! Heartbeats (`group_heartbeat`) are sent at any time.
@@ -111,6 +127,7 @@ impl ConsumerMember {
                 if is_leaving { "PREPARE_LEAVING" } else { state.name() }
             );
         }
+
         self.state = state;
     }
 
@@ -167,6 +184,7 @@ impl ConsumerMember {
             let local_epoch = self.target.as_ref().map_or(0, |target| target.local_epoch + 1);
             self.target = Some(LocalAssignment { local_epoch, partitions });
         }
+
         if !self.is_reconciled() {
             self.transition_to(MemberState::Reconciling, ctx);
         } else if matches!(self.state, MemberState::Reconciling | MemberState::Joining) {
@@ -181,6 +199,7 @@ impl ConsumerMember {
     /// Updates the state once a heartbeat has reported the current assignment.
     pub(super) fn on_heartbeat_sent(&mut self, ctx: &mut Ctx<'_>) {
         if self.state == MemberState::Acknowledging {
+            // If part of the target is still unresolved, the member goes back to reconciling.
             self.transition_to(if self.is_reconciled() { MemberState::Stable } else { MemberState::Reconciling }, ctx);
         }
     }
@@ -212,6 +231,7 @@ impl Consumer {
         if std::mem::replace(&mut member.epoch, epoch) == epoch || self.is_share() {
             return;
         }
+
         let owned = self.subscription.assigned().into_iter().collect();
         let member = self.member();
         ctx.fact(Fact::MemberEpoch {
@@ -227,6 +247,7 @@ impl Consumer {
     pub(super) fn reconcile(&mut self, ctx: &mut Ctx<'_>) {
         let state = self.consumer_member().state;
         match state {
+            // A pattern that the client resolves needs the cluster's topics before the member can subscribe.
             MemberState::Unsubscribed
                 if self.subscription.is_pattern() && !self.net.metadata().has_been_refreshed() => {}
             MemberState::Unsubscribed => {
@@ -234,6 +255,7 @@ impl Consumer {
                 self.needs_another_round = true;
             }
             MemberState::Fenced | MemberState::Stale => {
+                // Other members may already own these partitions, so it's too late to commit their offsets.
                 let lost = self.subscription.assigned();
                 if !lost.is_empty() {
                     self.notify_partitions_lost(lost.into_iter().collect(), ctx);
@@ -247,6 +269,7 @@ impl Consumer {
         }
     }
 
+    /// Takes the next step of a reconciliation. Only one runs at a time, so a newer target waits for it to finish.
     fn advance_reconciliation(&mut self, ctx: &mut Ctx<'_>) {
         let Some(reconciliation) = self.consumer_member().reconciliation.take() else {
             return self.start_reconciliation(ctx);
@@ -254,11 +277,15 @@ impl Consumer {
         if reconciliation.is_applied {
             return self.finish_reconciliation(reconciliation, ctx);
         }
+
+        // Wait for the commit, but not past the rebalance timeout. The coordinator fences a member that takes longer
+        // than that to revoke its partitions.
         let commit_deadline = reconciliation.commit_deadline;
         if self.config.is_auto_commit_enabled() && commit_deadline > ctx.now() && !self.commit_before_rebalance(ctx) {
             self.consumer_member().reconciliation = Some(reconciliation);
             return self.wake(commit_deadline);
         }
+
         self.commits.before_rebalance_result = None;
         self.revoke_and_assign(reconciliation, ctx);
     }
@@ -267,6 +294,7 @@ impl Consumer {
     fn start_reconciliation(&mut self, ctx: &mut Ctx<'_>) {
         let Some(target) = self.consumer_member().target.clone() else { return };
         let (resolved_target, partitions) = self.resolve_assignment(target);
+
         let member = self.consumer_member();
         // While a topic's name is unknown, there may be nothing to do.
         if member.current.as_ref().is_some_and(|current| current.partitions == resolved_target.partitions) {
@@ -275,9 +303,12 @@ impl Consumer {
             self.needs_another_round = true;
             return;
         }
+
+        // Freeze the positions of the partitions to revoke, so that the commit covers every record returned from them.
         for (tp, position) in self.subscription.iter_mut() {
             position.pending_revocation = !partitions.contains(tp);
         }
+
         let commit_deadline = ctx.now() + self.config.max_poll_interval;
         let member = self.consumer_member();
         member.reconciliation = Some(Reconciliation {
@@ -292,7 +323,8 @@ impl Consumer {
 
     /// Returns the part of an assignment whose topic names are known, and requests metadata for the rest.
     fn resolve_assignment(&mut self, target: LocalAssignment) -> (LocalAssignment, SortedSet<TopicPartition>) {
-        let (mut known, mut partitions) = (PartitionsByTopicId::new(), SortedSet::new());
+        let mut known = PartitionsByTopicId::new();
+        let mut partitions = SortedSet::new();
         for (topic, indexes) in target.partitions {
             let metadata_name = self.net.metadata().name_of(topic).cloned();
             let member = self.consumer_member();
@@ -300,6 +332,7 @@ impl Consumer {
                 self.net.metadata_mut().request_refresh();
                 continue;
             };
+
             member.topic_names.insert(topic, name.clone());
             partitions.extend(indexes.iter().map(|index| TopicPartition::new(name.clone(), *index)));
             known.insert(topic, indexes);
@@ -315,13 +348,16 @@ impl Consumer {
             }
             false => reconciliation.partitions.clone(),
         };
+
         let owned = self.subscription.assigned();
         let revoked: Vec<TopicPartition> = owned.difference(&partitions).cloned().collect();
         if !revoked.is_empty() && !self.is_share() {
             self.notify_partitions_revoked(revoked, ctx);
         }
+
         let added = partitions.difference(&owned).cloned().collect();
         self.subscription.assign(&partitions);
+
         // Like Java's consumer, this finishes a reconciliation even if a newer target has replaced it. The coordinator
         // may have given the added partitions to another member in the new epoch.
         let member = self.consumer_member();
@@ -331,20 +367,25 @@ impl Consumer {
             .is_some_and(|target| target.local_epoch != reconciliation.resolved_target.local_epoch);
         let epoch = if is_replaced { reconciliation.epoch } else { member.generation().id };
         self.notify_partitions_assigned(added, epoch, ctx);
+
         self.commits.next_auto_commit_at = self.next_auto_commit(ctx.now());
         self.finish_reconciliation(Reconciliation { is_applied: true, ..reconciliation }, ctx);
     }
 
     /// Schedules an immediate acknowledgment, once the rebalance listener has returned.
     fn finish_reconciliation(&mut self, reconciliation: Reconciliation, ctx: &mut Ctx<'_>) {
+        // The acknowledgment frees the revoked partitions for other members, so the application must be done with them.
         if self.is_in_listener(ctx) {
             self.consumer_member().reconciliation = Some(reconciliation);
             return;
         }
+
         let is_share = self.is_share();
-        let (member, resolved_target) = (self.consumer_member(), reconciliation.resolved_target);
+        let member = self.consumer_member();
+        let resolved_target = reconciliation.resolved_target;
         // A share consumer that joins with an empty assignment waits for its next regular heartbeat.
         let skips_acknowledgment = is_share && member.current.is_none() && member.assigned_topics().is_empty();
+
         member.topic_names.retain(|topic, _| resolved_target.partitions.contains_key(topic));
         member.current = Some(resolved_target);
         member.transition_to(if skips_acknowledgment { MemberState::Stable } else { MemberState::Acknowledging }, ctx);

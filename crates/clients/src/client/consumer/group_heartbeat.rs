@@ -1,7 +1,21 @@
 //! Sends heartbeats for the consumer and share group protocols (`AbstractHeartbeatRequestManager`).
 //!
-//! A member uses heartbeats to join, stay in, and leave the group, and to receive its assignment. A heartbeat only
-//! includes the fields that have changed since the last successful one.
+//! A member uses heartbeats to join, stay in, and leave the group, and to receive its assignment (KIP-848). The member
+//! epoch in the request says which:
+//!
+//! | Member epoch | Meaning |
+//! |---|---|
+//! | 0 | Join, or rejoin after being fenced. |
+//! | Positive | Stay. This is the last epoch that the coordinator gave the member. |
+//! | -1 | Leave. |
+//! | -2 | Leave as a static member, whose partitions stay reserved until its session expires. |
+//!
+//! The response has the member's epoch, the heartbeat interval, and any new assignment, which `consumer_member`
+//! reconciles. The broker's configs set the interval and the session timeout, but the member itself still enforces
+//! `max.poll.interval.ms`.
+//!
+//! Only one regular heartbeat is in flight at a time, and it only includes the fields that have changed since the last
+//! successful one. After a failure, the member can't know what the coordinator has, so it sends the fields again.
 
 use super::consumer_member::{LocalAssignment, MemberState, PartitionsByTopicId};
 use super::logging::CoordinatorLoss;
@@ -25,11 +39,11 @@ const MAX_SLEEP: SimDuration = SimDuration::from_secs(5);
 const LEAVE_GROUP_MEMBER_EPOCH: i32 = -1;
 const LEAVE_GROUP_STATIC_MEMBER_EPOCH: i32 = -2;
 
-const CONSUMER_PROTOCOL_NOT_SUPPORTED: &str = "The cluster does not support the new CONSUMER group protocol. Set group.protocol=classic on \
-                             the consumer configs to revert to the CLASSIC protocol until the cluster is upgraded.";
+const CONSUMER_PROTOCOL_NOT_SUPPORTED: &str = "The cluster does not support the new CONSUMER group protocol. Set \
+    group.protocol=classic on the consumer configs to revert to the CLASSIC protocol until the cluster is upgraded.";
 
-const SHARE_PROTOCOL_NOT_SUPPORTED: &str = "The cluster does not support the share group protocol. To use share groups, the cluster \
-                               must have the share group protocol enabled.";
+const SHARE_PROTOCOL_NOT_SUPPORTED: &str = "The cluster does not support the share group protocol. To use share \
+    groups, the cluster must have the share group protocol enabled.";
 
 /// The fields that the member has already sent to the coordinator.
 #[derive(Clone, Debug, Default)]
@@ -60,6 +74,7 @@ impl Consumer {
         if !self.consumer_member().is_in_group() {
             return;
         }
+
         let now = ctx.now();
         if self.has_stopped_polling(now) {
             return self.leave_on_poll_timeout(ctx);
@@ -67,6 +82,8 @@ impl Consumer {
         if !self.application.is_polling() {
             self.wake(now + MAX_SLEEP);
         }
+
+        // Joins and acknowledgments don't wait for the interval, because the rebalance can't progress without them.
         let member = self.consumer_member();
         let should_heartbeat_now = matches!(member.state, MemberState::Joining | MemberState::Acknowledging);
         let heartbeat = &member.heartbeat;
@@ -77,6 +94,7 @@ impl Consumer {
         if due > now {
             return self.wake(due);
         }
+
         if self.net.ready(node, ctx) {
             self.send_group_heartbeat(node, ctx);
         } else if !self.net.is_waiting(node) {
@@ -97,14 +115,17 @@ impl Consumer {
         if self.is_share() && self.net.advertised(node, ApiKey::ShareGroupHeartbeat).is_none() {
             return self.handle_group_heartbeat_error(ErrorCode::UNSUPPORTED_VERSION, None, ctx);
         }
+
         let is_joining = self.consumer_member().state == MemberState::Joining;
         let (topics, regex) = self.subscribed_topics_or_regex();
         let request = self.build_heartbeat_request(is_joining, topics, regex);
+
         let now = ctx.now();
         let member = self.consumer_member();
         member.heartbeat.in_flight = true;
         member.heartbeat.due = now + member.heartbeat.interval;
         member.on_heartbeat_sent(ctx);
+
         self.send_heartbeat_request(node, request, ConsumerRequestContext::GroupHeartbeat, ctx);
         self.needs_another_round = true;
     }
@@ -148,9 +169,12 @@ impl Consumer {
         topics: SortedSet<Arc<str>>,
         regex: Option<String>,
     ) -> ConsumerGroupHeartbeatRequest {
-        let (timeout, assignor) = (self.config.max_poll_interval, self.config.group_remote_assignor.clone());
+        let timeout = self.config.max_poll_interval;
+        let assignor = self.config.group_remote_assignor.clone();
         let rack = Some(self.config.client_rack.clone()).filter(|rack| send_all_fields && !rack.is_empty());
-        let (group, instance) = (self.member().group_id(), self.member().instance_id());
+        let group = self.member().group_id();
+        let instance = self.member().instance_id();
+
         let member = self.consumer_member();
         let mut request = ConsumerGroupHeartbeatRequest::default()
             .with_group_id(group)
@@ -158,6 +182,8 @@ impl Consumer {
             .with_member_epoch(member.epoch())
             .with_instance_id(instance)
             .with_rack_id(rack.map(StrBytes::from_string));
+
+        // A field that is left unset tells the coordinator that it hasn't changed.
         let owned = member.current.clone();
         let sent = &mut member.heartbeat.sent_fields;
         if send_all_fields || sent.rebalance_timeout != Some(timeout) {
@@ -169,6 +195,7 @@ impl Consumer {
             sent.topics = Some(topics);
         }
         if send_all_fields && regex.is_some() || sent.regex != regex {
+            // Null means unchanged, so it takes an empty string to remove the regular expression.
             request.subscribed_topic_regex = Some(StrBytes::from_string(regex.clone().unwrap_or_default()));
             sent.regex = regex;
         }
@@ -176,6 +203,8 @@ impl Consumer {
             request.server_assignor = assignor.clone().map(StrBytes::from_string);
             sent.assignor = assignor;
         }
+
+        // Listing the owned partitions is how the member acknowledges an assignment.
         if send_all_fields || sent.owned.as_ref() != Some(&owned) {
             let topics = owned.iter().flat_map(|owned| &owned.partitions);
             let topic = |(id, partitions): (&uuid::Uuid, &SortedSet<i32>)| {
@@ -184,15 +213,18 @@ impl Consumer {
             request.topic_partitions = Some(topics.map(topic).collect());
             sent.owned = Some(owned);
         }
+
         request
     }
 
+    /// Handles a share group's response like a consumer group's, which has the same fields.
     pub(super) fn handle_share_heartbeat_response(
         &mut self,
         response: &ShareGroupHeartbeatResponse,
         ctx: &mut Ctx<'_>,
     ) {
         use crate::wire::messages::consumer_group_heartbeat_response::{Assignment, TopicPartitions};
+
         let mut converted = ConsumerGroupHeartbeatResponse::default();
         converted.error_code = response.error_code;
         converted.error_message = response.error_message.clone();
@@ -204,9 +236,11 @@ impl Consumer {
                 .map(|it| TopicPartitions::default().with_topic_id(it.topic_id).with_partitions(it.partitions.clone()));
             Assignment::default().with_topic_partitions(topics.collect())
         });
+
         self.handle_group_heartbeat_response(&converted, ctx);
     }
 
+    /// Takes the heartbeat interval, the member epoch, and any new target assignment from a response.
     pub(super) fn handle_group_heartbeat_response(
         &mut self,
         response: &ConsumerGroupHeartbeatResponse,
@@ -216,6 +250,7 @@ impl Consumer {
         if !error.is_ok() {
             return self.handle_group_heartbeat_error(error, response.error_message.as_deref(), ctx);
         }
+
         let interval = SimDuration::from_millis(response.heartbeat_interval_ms.max(0) as u64);
         let now = ctx.now();
         let member = self.consumer_member();
@@ -226,10 +261,14 @@ impl Consumer {
             heartbeat.interval = interval;
             heartbeat.due = now + interval;
         }
+
+        // The member may have left while the heartbeat was in flight.
         if !member.is_in_group() || response.member_epoch < 0 {
             return;
         }
         self.update_member_epoch(response.member_epoch, ctx);
+
+        // A response without an assignment leaves the target as it is.
         if let Some(assignment) = &response.assignment {
             let topic = |topic: &crate::wire::messages::consumer_group_heartbeat_response::TopicPartitions| {
                 (topic.topic_id, topic.partitions.iter().copied().collect())
@@ -245,15 +284,20 @@ impl Consumer {
     fn handle_group_heartbeat_error(&mut self, error: ErrorCode, message: Option<&str>, ctx: &mut Ctx<'_>) {
         self.back_off_group_heartbeat(ctx);
         self.needs_another_round = true;
+
         let error_message = message.unwrap_or(error.message());
         let backoff = self.consumer_member().heartbeat.not_before.since(ctx.now());
         self.log_heartbeat_error(error, error_message, backoff, ctx);
+
         match error {
+            // Skip the backoff, so that the next heartbeat goes out as soon as the new coordinator is found.
             ErrorCode::NOT_COORDINATOR | ErrorCode::COORDINATOR_NOT_AVAILABLE => {
                 self.mark_coordinator_unknown(CoordinatorLoss::Error(error), ctx);
                 self.consumer_member().heartbeat.not_before = SimTime::ZERO;
             }
+            // This is the right coordinator, but it's still loading its groups. Retry after the backoff.
             ErrorCode::COORDINATOR_LOAD_IN_PROGRESS => {}
+            // Skip the backoff, so that the member rejoins as soon as it has dropped its partitions.
             ErrorCode::FENCED_MEMBER_EPOCH | ErrorCode::UNKNOWN_MEMBER_ID => {
                 self.consumer_member().heartbeat.not_before = SimTime::ZERO;
                 self.transition_to_fenced(error_message, ctx);
@@ -279,7 +323,9 @@ impl Consumer {
         if !self.consumer_member().is_in_group() {
             return;
         }
-        let (group, member) = (self.member().group.clone(), self.member().owner_name());
+
+        let group = self.member().group.clone();
+        let member = self.member().owner_name();
         let epoch = self.consumer_member().epoch();
         ctx.fact(Fact::MemberFenced { group, member, epoch, reason: reason.into() });
         self.consumer_member().reset_to(MemberState::Fenced, ctx);
@@ -294,8 +340,10 @@ impl Consumer {
     /// Backs off, and makes the next heartbeat send every field again. Kafka passes `max.poll.interval.ms` as the
     /// backoff's jitter, so the backoff is either zero or the maximum.
     fn back_off_group_heartbeat(&mut self, ctx: &mut Ctx<'_>) {
-        let (backoff, max) = (self.config.common.retry_backoff, self.config.common.retry_backoff_max);
+        let backoff = self.config.common.retry_backoff;
+        let max = self.config.common.retry_backoff_max;
         let wait = if max > backoff && ctx.rng().below(2) == 0 { SimDuration::ZERO } else { max };
+
         let now = ctx.now();
         let heartbeat = &mut self.consumer_member().heartbeat;
         heartbeat.in_flight = false;
@@ -309,6 +357,7 @@ impl Consumer {
         self.log_poll_timeout(ctx);
         let (topics, regex) = self.subscribed_topics_or_regex();
         self.send_leave(POLL_TIMEOUT, topics, regex, ctx);
+
         self.consumer_member().reset_to(MemberState::Stale, ctx);
         let heartbeat = &mut self.consumer_member().heartbeat;
         *heartbeat = GroupHeartbeat { interval: heartbeat.interval, ..GroupHeartbeat::default() };
@@ -322,8 +371,10 @@ impl Consumer {
         self.consumer_member().reset_to(MemberState::Unsubscribed, ctx);
     }
 
+    /// Sends a heartbeat with a leave epoch, if the coordinator is reachable. Otherwise, the session has to time out.
     fn send_leave(&mut self, reason: &str, topics: SortedSet<Arc<str>>, regex: Option<String>, ctx: &mut Ctx<'_>) {
         let Some(node) = self.last_known_coordinator().filter(|node| self.net.can_send(*node)) else { return };
+
         self.consumer_member().current = None;
         let is_static = self.member().instance.is_some();
         let request = self.build_heartbeat_request(false, topics, regex);
@@ -334,8 +385,10 @@ impl Consumer {
         });
         self.send_heartbeat_request(node, request, ConsumerRequestContext::Leave, ctx);
         self.leaves_in_flight += 1;
+
         if !is_static {
-            let (group, member) = (self.member().group.clone(), self.member().owner_name());
+            let group = self.member().group.clone();
+            let member = self.member().owner_name();
             ctx.fact(Fact::LeftGroup { group, member, reason: reason.into() });
         }
     }

@@ -1,7 +1,15 @@
 //! The classic protocol's heartbeat thread (KIP-62, `Heartbeat` and `HeartbeatThread`).
 //!
-//! It keeps a member in the group while the application processes records, and leaves the group if the application
-//! stops polling.
+//! It keeps a member in the group while the application processes records, by sending a Heartbeat request every
+//! `heartbeat.interval.ms`. Two timeouts detect two different failures:
+//!
+//! | Timeout | Detects | Enforced by |
+//! |---|---|---|
+//! | `session.timeout.ms` | a process that crashed or is unreachable | the coordinator, which removes the member |
+//! | `max.poll.interval.ms` | an application that stopped polling | this thread, which leaves the group |
+//!
+//! The coordinator can't contact a member, so a heartbeat response is also how a member learns of a rebalance. The
+//! thread only notes that the member must rejoin. The application thread does that in its next `poll` (`joining`).
 
 use super::classic_member::{Generation, MemberState};
 use super::logging::CoordinatorLoss;
@@ -29,7 +37,9 @@ impl Consumer {
     /// Resets all the timers after a join (`HeartbeatThread.enable`).
     pub(super) fn enable_heartbeat(&mut self, ctx: &Ctx<'_>) {
         let now = ctx.now();
-        let (interval, session) = (self.config.heartbeat_interval, self.config.session_timeout);
+        let interval = self.config.heartbeat_interval;
+        let session = self.config.session_timeout;
+
         let heartbeat = &mut self.classic().heartbeat;
         heartbeat.due = now + interval;
         heartbeat.session_deadline = now + session;
@@ -41,16 +51,20 @@ impl Consumer {
         if !self.classic().is_heartbeating() {
             return;
         }
+
         let now = ctx.now();
         let Some(node) = self.ensure_coordinator_ready(ctx) else { return };
         let is_polling = self.application.is_polling();
         let max_poll_interval = self.config.max_poll_interval;
         let poll_deadline = self.member().polled_at + max_poll_interval;
+
         let heartbeat = &mut self.classic().heartbeat;
         if heartbeat.session_deadline <= now {
+            // Only the coordinator can expire a session. The member just suspects that the coordinator has failed.
             self.mark_coordinator_unknown(CoordinatorLoss::SessionTimeout, ctx);
             self.needs_another_round = true;
         } else if !is_polling && poll_deadline <= now {
+            // More heartbeats would let a stuck application keep its partitions without consuming them.
             self.log_poll_timeout(ctx);
             self.leave(POLL_TIMEOUT, ctx);
         } else if !heartbeat.in_flight && heartbeat.due <= now {
@@ -64,10 +78,13 @@ impl Consumer {
 
     fn send_heartbeat(&mut self, node: i32, ctx: &mut Ctx<'_>) {
         let interval = self.config.heartbeat_interval;
-        let (group, instance) = (self.member().group_id(), self.member().instance_id());
+        let group = self.member().group_id();
+        let instance = self.member().instance_id();
+
         let member = self.classic();
         member.heartbeat.due = ctx.now() + interval;
         member.heartbeat.in_flight = true;
+
         let generation = member.generation.clone();
         let request = HeartbeatRequest::default()
             .with_group_id(group)
@@ -94,6 +111,7 @@ impl Consumer {
     ) {
         let member = self.classic();
         let is_current = member.generation == *sent_generation;
+
         match ErrorCode(response.error_code) {
             ErrorCode::NONE => self.on_heartbeat_success(ctx),
             error @ (ErrorCode::COORDINATOR_NOT_AVAILABLE | ErrorCode::NOT_COORDINATOR) => {
@@ -108,15 +126,18 @@ impl Consumer {
                 self.mark_coordinator_unknown(CoordinatorLoss::Error(error), ctx);
             }
             ErrorCode::REBALANCE_IN_PROGRESS => {
+                // A member that isn't stable is already rebalancing. Either way, the heartbeat kept its session alive.
                 if member.state == MemberState::Stable {
                     member.request_rejoin("group is already rebalancing", ctx);
                 }
                 self.on_heartbeat_success(ctx);
             }
             error @ (ErrorCode::ILLEGAL_GENERATION | ErrorCode::UNKNOWN_MEMBER_ID | ErrorCode::FENCED_INSTANCE_ID) => {
+                // The error is about a generation that the member has since left.
                 if !is_current {
                     return self.on_heartbeat_success(ctx);
                 }
+
                 log!(
                     ctx,
                     Info,
@@ -128,6 +149,8 @@ impl Consumer {
                 );
                 self.classic().reset_on_error("HEARTBEAT", error, ctx);
                 self.on_heartbeat_failure(ctx);
+
+                // Another consumer has taken over this `group.instance.id`. Rejoining would fence that one in turn.
                 if error == ErrorCode::FENCED_INSTANCE_ID {
                     log!(
                         ctx,
@@ -156,8 +179,11 @@ impl Consumer {
         heartbeat.session_deadline = ctx.now() + session;
     }
 
+    /// Schedules the next heartbeat after the retry backoff instead of `heartbeat.interval.ms`.
     pub(super) fn on_heartbeat_failure(&mut self, ctx: &mut Ctx<'_>) {
-        let (backoff, max) = (self.config.common.retry_backoff, self.config.common.retry_backoff_max);
+        let backoff = self.config.common.retry_backoff;
+        let max = self.config.common.retry_backoff_max;
+
         let heartbeat = &mut self.classic().heartbeat;
         heartbeat.in_flight = false;
         heartbeat.failures += 1;

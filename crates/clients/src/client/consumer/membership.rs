@@ -1,10 +1,19 @@
 //! Group membership: the state that both group protocols share, and the dispatch between them.
 //!
+//! A consumer group divides its topics' partitions among its members, so that each partition has one owner at a time.
+//! The group coordinator (`coordinator`) tracks the members by their heartbeats. When one joins, leaves, or times out,
+//! the group *rebalances*. `group.protocol` chooses how:
+//!
 //! | | Classic (`classic_member`, `joining`, `heartbeat`) | Consumer, KIP-848 (`consumer_member`, `group_heartbeat`) |
 //! |---|---|---|
+//! | Requests | JoinGroup, SyncGroup, Heartbeat, LeaveGroup | ConsumerGroupHeartbeat |
 //! | Assignor | the group leader | the coordinator |
 //! | Rebalance | all members rejoin | each heartbeat advances one member |
 //! | Version | the group's generation | the member's own epoch |
+//!
+//! Both protocols tell the application's rebalance listener when partitions are *assigned*, *revoked*, or *lost*. A
+//! member still owns a partition while it's being revoked, so it can commit offsets. A lost partition may already
+//! belong to another member.
 //!
 //! A share group's member is a KIP-848 member with its own heartbeat API. It doesn't own its partitions, so it has
 //! nothing to revoke.
@@ -31,6 +40,7 @@ use uuid::Uuid;
 #[derive(Clone, Debug)]
 pub(super) struct Membership {
     pub(super) group: Arc<str>,
+    /// The `group.instance.id` of a static member (KIP-345).
     pub(super) instance: Option<Arc<str>>,
     pub(super) coordinator: Coordinator,
     /// When the application was last seen polling.
@@ -182,6 +192,7 @@ impl Consumer {
     /// its current assignment.
     pub(super) fn rebalance(&mut self, ctx: &mut Ctx<'_>) -> bool {
         match self.membership.as_ref().map(|member| &member.protocol) {
+            // A consumer with manually assigned partitions only uses its group for offsets, and never joins it.
             _ if !self.subscription.has_auto_assigned_partitions() => true,
             Some(Protocol::Classic(_)) => {
                 self.check_assignment_strategy(ctx);
@@ -229,18 +240,22 @@ impl Consumer {
         ctx: &mut Ctx<'_>,
     ) {
         self.call_listener(self.config.application.assign_cost * added.len() as u64, ctx);
+
         let owned = self.subscription.assigned().into_iter().collect();
         if self.is_share() {
             return self.report_share_assignment(owned, ctx);
         }
+
         log!(ctx, Info, REBALANCE_LISTENER, "Adding newly assigned partitions: [{}]", added);
         let member = self.member();
         let group = member.group.clone();
         ctx.fact(Fact::PartitionsAssigned { group, member: member.owner_name(), generation, added, owned });
     }
 
+    /// Calls the rebalance listener's `onPartitionsRevoked`.
     pub(super) fn notify_partitions_revoked(&mut self, partitions: Vec<TopicPartition>, ctx: &mut Ctx<'_>) {
         self.call_listener(self.config.application.revoke_cost * partitions.len() as u64, ctx);
+
         let member = self.member();
         log!(ctx, Info, REBALANCE_LISTENER, "Revoke previously assigned partitions [{}]", partitions);
         ctx.fact(Fact::PartitionsRevoked { group: member.group.clone(), member: member.owner_name(), partitions });
@@ -251,7 +266,9 @@ impl Consumer {
         if self.is_share() {
             return self.report_share_assignment(Vec::new(), ctx);
         }
+
         self.call_listener(self.config.application.revoke_cost * partitions.len() as u64, ctx);
+
         let member = self.member();
         log!(ctx, Info, REBALANCE_LISTENER, "Lost previously assigned partitions [{}]", partitions);
         ctx.fact(Fact::PartitionsLost { group: member.group.clone(), member: member.owner_name(), partitions });
@@ -264,6 +281,8 @@ impl Consumer {
         if !self.subscription.has_auto_assigned_partitions() || dropped.is_empty() {
             return;
         }
+
+        // A member that can't be sure it still owns its partitions reports them as lost.
         let is_lost = match &self.member().protocol {
             Protocol::Classic(member) => member.generation.is_none() || member.is_rebalancing(),
             Protocol::Consumer(member) => member.generation().is_none(),
@@ -272,6 +291,7 @@ impl Consumer {
             true => self.notify_partitions_lost(dropped, ctx),
             false => self.notify_partitions_revoked(dropped, ctx),
         }
+
         self.subscription.assign(&SortedSet::new());
     }
 
@@ -280,6 +300,7 @@ impl Consumer {
             self.drop_assignment(ctx);
             self.leave("the consumer unsubscribed from all topics", ctx);
         }
+
         self.subscription.clear();
         self.update_metadata_topics();
     }
