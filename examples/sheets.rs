@@ -4,6 +4,7 @@
 
 use kafka_terrarium::session::Session;
 use std::{env, fs, io};
+use terrarium_base::format::markup::escape_html;
 use terrarium_model::scenarios::{SCENARIOS, STORY_SEED, Scenario};
 use terrarium_teach::lesson::{Lesson, Screen, Stop, StopKind, check_stops};
 use terrarium_watch::history::Watch;
@@ -59,8 +60,8 @@ fn stops(name: &str) -> Result<(String, Vec<Stop>), Box<dyn std::error::Error>> 
 
 fn figure(stop: &Stop, screen: Screen) -> String {
     let picture = stop.draw(screen);
-    let [name, caption, detail] = [&stop.name, &stop.text[0], &stop.text[1]]
-        .map(|it| picture.apply_aliases(it).replace('&', "&amp;").replace('<', "&lt;"));
+    let [name, caption, detail] =
+        [&stop.name, &stop.text[0], &stop.text[1]].map(|it| escape_html(&picture.apply_aliases(it)));
     let entries: String =
         picture.legend.iter().map(|mark| format!("<span>{}{}</span>", mark.picture().svg(), mark.name())).collect();
     let class = if matches!(stop.kind, StopKind::Step(_)) { "step" } else { "" };

@@ -26,6 +26,8 @@ mod install;
 mod lab;
 mod lint;
 mod manual;
+#[path = "../../crates/base/src/format/markup.rs"]
+mod markup;
 mod offline;
 mod one_file;
 #[path = "../../crates/course/src/outline.rs"]

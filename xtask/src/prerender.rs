@@ -9,6 +9,7 @@ mod errors;
 mod home;
 mod lesson;
 
+use crate::markup::{self, Span, escape_html};
 use crate::outline::{Outline, parse_retired};
 use crate::pack::Site;
 use crate::project::Project;
@@ -224,23 +225,12 @@ fn icon(name: &str, size: u32) -> String {
 
 /// Lesson text as HTML. Names go between backticks, and new terms between asterisks.
 fn prose(text: &str) -> String {
-    marked_up(text, '`', "code", |text| marked_up(text, '*', "em", escape_html))
-        .replace("<code>", r#"<code translate="no">"#)
-}
-
-/// Puts what's between each pair of delimiters into a `tag` element, and renders the rest with `render_rest`.
-fn marked_up(text: &str, delimiter: char, tag: &str, render_rest: fn(&str) -> String) -> String {
-    if text.matches(delimiter).count() % 2 == 1 {
-        return render_rest(text);
-    }
-    let piece =
-        |(n, piece)| if n % 2 == 1 { format!("<{tag}>{}</{tag}>", escape_html(piece)) } else { render_rest(piece) };
-    text.split(delimiter).enumerate().map(piece).collect()
-}
-
-/// Escapes text for HTML or XML, including attribute values.
-pub fn escape_html(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
+    let render = |span: Span<'_>| match span {
+        Span::Plain(text) => escape_html(text),
+        Span::Name(name) => format!(r#"<code translate="no">{}</code>"#, escape_html(name)),
+        Span::New(term) => format!("<em>{}</em>", escape_html(term)),
+    };
+    markup::prose(text).into_iter().map(render).collect()
 }
 
 #[cfg(test)]

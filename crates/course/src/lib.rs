@@ -44,3 +44,5 @@ pub use result_code::{Answer, CodeError, ResultCode, ResultWithConfidence, Submi
 pub use results::{LessonResult, Results, ResultsFileError};
 pub use spoilers::without_spoilers;
 pub use summary::{Question, Summary, Takeaway};
+
+use terrarium_base::format::markup;

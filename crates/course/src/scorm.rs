@@ -1,7 +1,8 @@
 //! Writes a SCORM 1.2 package for a learning management system (LMS).
 //!
-//! `xtask` includes this file to package the whole course, so it must use only `std` and `flate2`.
+//! `xtask` includes this file to package the whole course, so it must use only `std`, `flate2`, and `markup`.
 
+use crate::markup::escape_html;
 use flate2::Compression;
 use flate2::read::DeflateDecoder;
 use flate2::write::DeflateEncoder;
@@ -18,8 +19,7 @@ pub const PLAYLIST: &str = "playlist.html";
 
 /// Escapes text for XML or HTML, and drops the characters that XML doesn't allow.
 pub fn escaped(text: &str) -> String {
-    let text = text.replace(|c: char| c.is_control() || matches!(c, '\u{fffe}' | '\u{ffff}'), "");
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
+    escape_html(&text.replace(|c: char| c.is_control() || matches!(c, '\u{fffe}' | '\u{ffff}'), ""))
 }
 
 /// Returns the manifest that describes the package to the LMS. `page` names the single-file page, if it's included.

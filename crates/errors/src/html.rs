@@ -1,6 +1,10 @@
 //! Renders the catalog as HTML. A test stores the result in `www/errors/pages`, for both the app and the static pages.
 
 use crate::{Cause, MESSAGES, Message, OTHER_CAUSES, Verdict, message};
+use terrarium_base::format::markup::{Span, emphasis, escape_only, names};
+
+/// The catalog's text never goes into an attribute, so its quotes stay as they are.
+const ESCAPED: [char; 3] = ['&', '<', '>'];
 
 /// Each client's keyword and name, in display order.
 pub const CLIENTS: [(&str, &str); 8] = [
@@ -125,7 +129,7 @@ fn icon(name: &str) -> String {
 }
 
 fn samp(text: &str) -> String {
-    format!(r#"<samp translate="no">{}</samp>"#, escaped(text))
+    format!(r#"<samp translate="no">{}</samp>"#, escape_only(text, &ESCAPED))
 }
 
 fn paragraph(text: &str) -> String {
@@ -134,15 +138,13 @@ fn paragraph(text: &str) -> String {
 
 /// Renders `` `code` `` and `**bold**`.
 fn inline_markup(text: &str) -> String {
-    let wrap = |html: String, mark: &str, [open, close]: [&str; 2]| -> String {
-        html.split(mark)
-            .enumerate()
-            .flat_map(|(n, part)| if n % 2 == 1 { [open, part, close] } else { ["", part, ""] })
-            .collect()
+    let name = |span: Span<'_>| match span {
+        Span::Name(name) => format!(r#"<code translate="no">{name}</code>"#),
+        Span::Plain(text) | Span::New(text) => text.to_owned(),
     };
-    wrap(wrap(escaped(text), "`", [r#"<code translate="no">"#, "</code>"]), "**", ["<b>", "</b>"])
-}
-
-fn escaped(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
+    let piece = |span: Span<'_>| match span {
+        Span::New(text) => format!("<b>{}</b>", names(text).map(name).collect::<String>()),
+        Span::Plain(text) | Span::Name(text) => names(text).map(name).collect(),
+    };
+    emphasis(&escape_only(text, &ESCAPED), "**").map(piece).collect()
 }

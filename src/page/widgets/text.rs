@@ -2,9 +2,9 @@
 
 use crate::base::SimTime;
 use crate::base::format::format_seconds;
+use crate::base::format::markup::{self, Span};
 use crate::widgets::terms::link_lesson_terms;
 use terrarium_course::{Outline, quoted_title, split_at_references};
-use terrarium_model::caption::{CaptionSpan, names};
 use terrarium_model::lesson::{ResolvedLesson, case_seed};
 use yew::prelude::*;
 
@@ -33,21 +33,12 @@ pub(crate) fn plain_prose(text: &str) -> Html {
 
 /// Shows `` `names` `` as code and `*new terms*` in italics. `render_text` renders everything but the names.
 fn styled(text: &str, render_text: &dyn Fn(&str) -> Html) -> Html {
-    let part = |(n, part): (usize, &str)| {
-        if n % 2 == 1 {
-            html! { <em>{ render_text(part) }</em> }
-        } else {
-            render_text(part)
-        }
+    let piece = |span: Span<'_>| match span {
+        Span::Plain(text) => render_text(text),
+        Span::Name(name) => html! { <code translate="no">{ for name.split_inclusive(' ').map(code_word) }</code> },
+        Span::New(term) => html! { <em>{ render_text(term) }</em> },
     };
-    let piece = |piece: CaptionSpan<'_>| match piece {
-        CaptionSpan::Name(name) => {
-            html! { <code translate="no">{ for name.split_inclusive(' ').map(code_word) }</code> }
-        }
-        CaptionSpan::Plain(text) | CaptionSpan::New(text) if text.matches('*').count() % 2 == 1 => render_text(text),
-        CaptionSpan::Plain(text) | CaptionSpan::New(text) => text.split('*').enumerate().map(part).collect(),
-    };
-    names(text).map(piece).collect()
+    markup::prose(text).into_iter().map(piece).collect()
 }
 
 /// Keeps a line from breaking at a hyphen in a flag or a name, unless the word could be wider than a phone.

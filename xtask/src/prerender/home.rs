@@ -1,6 +1,7 @@
 //! The static home page: what the app's home page shows a new visitor.
 
-use super::{STARTUP, escape_html, icon, items, prose, string};
+use super::{STARTUP, icon, items, prose, string};
+use crate::markup::escape_html;
 use crate::outline::{MODULE_TITLES, Outline};
 use anyhow::{Context, Result};
 use serde_json::Value;

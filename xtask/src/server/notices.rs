@@ -1,7 +1,7 @@
 //! The pages that `cargo xtask serve` shows in place of what it hasn't built.
 
 use crate::html;
-use crate::prerender::escape_html;
+use crate::markup::escape_html;
 use crate::steps::Progress;
 use std::time::Instant;
 

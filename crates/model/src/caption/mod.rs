@@ -15,6 +15,7 @@ mod waiting;
 mod why;
 mod zookeeper;
 
+pub use crate::base::format::markup::{Span as CaptionSpan, names};
 pub use captioner::Captioner;
 pub use challenge::latest_event;
 pub(crate) use phrases::is_internal;
@@ -24,6 +25,7 @@ pub use steady_state::subject_summary;
 pub use why::WhyTarget;
 
 use crate::base::SimTime;
+use crate::base::format::markup::emphasis;
 use crate::base::reports::{EpisodeSubject, Situation};
 use crate::scene::{Scene, Wait};
 use crate::stage::Selection;
@@ -56,16 +58,6 @@ pub enum CaptionWeight {
     News,
     /// Data was lost or a guarantee was violated.
     Loss,
-}
-
-/// A span of caption text.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum CaptionSpan<'a> {
-    Plain(&'a str),
-    /// The name of a topic, client, or setting.
-    Name(&'a str),
-    /// Emphasized text that says what is new. It may contain names.
-    New(&'a str),
 }
 
 /// The inputs that a caption is written from.
@@ -109,17 +101,10 @@ impl Caption {
 
 /// Splits a caption sentence into plain, name, and emphasized spans.
 pub fn pieces(text: &str) -> impl Iterator<Item = CaptionSpan<'_>> {
-    let strong = text.split('*').enumerate();
-    strong.flat_map(|(n, part)| {
-        let parts = if n % 2 == 1 { vec![CaptionSpan::New(part)] } else { names(part).collect() };
+    emphasis(text, "*").flat_map(|span| {
+        let parts = if let CaptionSpan::Plain(text) = span { names(text).collect() } else { vec![span] };
         parts.into_iter().filter(|span| !matches!(span, CaptionSpan::Plain("") | CaptionSpan::New("")))
     })
-}
-
-/// Splits text that has no emphasis into plain and name spans.
-pub fn names(text: &str) -> impl Iterator<Item = CaptionSpan<'_>> {
-    let parts = text.split('`').enumerate();
-    parts.map(|(n, part)| if n % 2 == 1 { CaptionSpan::Name(part) } else { CaptionSpan::Plain(part) })
 }
 
 /// Chooses the caption for the current moment: a recent event, or else a wait, or else the steady state.

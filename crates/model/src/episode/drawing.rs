@@ -2,6 +2,7 @@
 
 use super::{Arrow, Diagram, Outage, Row, RowKind};
 use crate::base::SimTime;
+use crate::base::format::markup::escape_html;
 use crate::base::reports::plain_text;
 use std::fmt::Write as _;
 
@@ -22,10 +23,6 @@ const IMAGE_STYLE: &str = "text{font:12px sans-serif;fill:#14201b}.name,.pill te
 .cause text{fill:#b3261e}.arrow path{fill:none;stroke:#14201b;stroke-width:1.5}\
 .label{paint-order:stroke;stroke:#fff;stroke-width:4px}.detect{fill:#e18a12}.agree{fill:#3d4b45}\
 .resume{fill:#a3cfb8}.stuck{fill:#b3261e}";
-
-fn escape(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('"', "&quot;")
-}
 
 impl Diagram {
     /// Returns the vertical center of each row, and the total height.
@@ -72,7 +69,7 @@ impl Outage {
     pub fn image(&self, causes: &str) -> String {
         const WIDTH: f64 = 720.0;
         let text = |class: &str, y: f64, text: &str| {
-            format!(r#"<text class="{class}" y="{y}">{}</text>"#, escape(&plain_text(text).replace('*', "")))
+            format!(r#"<text class="{class}" y="{y}">{}</text>"#, escape_html(&plain_text(text).replace('*', "")))
         };
         let mut body = text("role", 12.0, causes) + &text("headline", 38.0, &self.headline);
 
@@ -116,7 +113,7 @@ impl Drawing<'_> {
     }
 
     fn centered(&mut self, class: &str, (x, y): (f64, f64), text: &str) {
-        let text = escape(text);
+        let text = escape_html(text);
         let _ = write!(self.svg, r#"<text class="{class}" x="{x:.1}" y="{y:.1}" text-anchor="middle">{text}</text>"#);
     }
 

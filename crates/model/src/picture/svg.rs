@@ -2,6 +2,7 @@
 
 use super::Picture;
 use super::shapes::{Align, Color, Fill, Op, Point, Shape};
+use crate::base::format::markup::escape_only;
 use crate::stage::Rect;
 
 /// A thumbnail leaves out these colors.
@@ -160,7 +161,7 @@ impl Writer {
                     Align::Right => (area.right(), " text-anchor='end'"),
                 };
                 let (weight, y) = (if font.bold { "700 " } else { "" }, area.middle() + font.size * 0.36);
-                let text = text.replace('&', "&amp;").replace('<', "&lt;");
+                let text = escape_only(text, &['&', '<']);
                 return format!(
                     "<text x='{}' y='{}'{anchor} style='{style}font:{weight}{}px var(--{})'>{text}</text>",
                     n(x),

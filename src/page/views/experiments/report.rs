@@ -7,6 +7,7 @@ use super::pool::{self, Pool};
 use super::workspace::{Defaults, Editor, Workspace};
 use super::{Action, Experiments, charts, tables};
 use crate::base::format::format_estimate;
+use crate::base::format::markup::{Span, emphasis};
 use crate::base::reports::{Experiment, SIMULATED};
 use crate::browser::icons::icon;
 use crate::widgets::notices::reload_button;
@@ -122,8 +123,11 @@ fn results_pane(view: &Experiments, window_width: f64) -> Html {
 
 /// Renders part of the finding, with the text between asterisks in bold.
 fn emphasized(text: &str) -> Html {
-    let part = |(nth, text): (usize, &str)| html! { if nth % 2 == 1 { <b>{ text }</b> } else { { text } } };
-    text.split('*').enumerate().map(part).collect()
+    let part = |span: Span<'_>| match span {
+        Span::New(text) => html! { <b>{ text }</b> },
+        Span::Plain(text) | Span::Name(text) => html! { { text } },
+    };
+    emphasis(text, "*").map(part).collect()
 }
 
 fn waiting(text: &'static str) -> Html {

@@ -2,6 +2,8 @@
 //!
 //! For a duration of any size, from microseconds to days, use [`SimDuration::rounded`].
 
+pub mod markup;
+
 use crate::SimDuration;
 use std::fmt::Display;
 
