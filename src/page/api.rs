@@ -10,19 +10,26 @@
 //! | `step()` | Steps forward one event. Returns a promise that resolves once it's shown. |
 //! | `advance(seconds)` | Fast-forwards by that much simulated time. Returns a promise that resolves once it's shown. |
 //! | `stepBack()` | Steps back one event. Returns a promise that resolves once it's shown. |
-//! | `seek(seconds)` | Goes to that simulated time, or to the end of the history if that comes first. Returns a promise. |
-//! | `seekMark(next)` | Goes to the next notable event, or to the previous one if `next` is `false`. Returns a promise. |
+//! | `seek(seconds)` | Goes to that simulated time, or to the end of a shorter history. Returns a promise. |
+//! | `seekMark(next)` | Goes to the next notable event, or the previous one if `next` is `false`. Returns a promise. |
 //! | `undo()`, `redo()` | Undoes or redoes the last command. Returns a promise. |
 //! | `speed(factor)` | Sets the speed to 1/16, ¼, ½, 1, 4, 16, or 64. Any other value throws. |
 //! | `autoTempo(on)` | Sets whether playback speeds up while nothing happens and slows down before important events. |
-//! | `command(line, anew)` | Runs a script command. Returns a promise of its output, or of an error with the column. As in the terminal, time passes until a Kafka tool exits, even if playback is paused. Opening another session rejects the promise. In the past, the command is rejected unless `anew` is true, which starts a branch and continues there. |
-//! | `openBranch(name)` | Goes to the same time in another branch, or to its end if that comes first. Returns a promise. An unknown name throws. |
+//! | `command(line, anew)` | Runs a script command. Returns a promise of its output, or of an error with the column. |
+//! | `openBranch(name)` | Goes to another branch. Returns a promise. An unknown name throws. |
 //! | `save()` | Saves the session. Returns a promise of whether it's stored in the browser. |
-//! | `restart(script, seed)` | Starts a new session. The defaults are the first scenario and a random seed. An invalid script shows a notice, and the current session continues. |
+//! | `restart(script, seed)` | Starts a new session. The defaults are the first scenario and a random seed. |
 //! | `on(event, listener)` | Calls `listener` on `"opened"`, `"advanced"`, or `"notice"`. Returns nothing. |
 //!
+//! - `command`: As in the terminal, time passes until a Kafka tool exits, even if playback is paused. Opening another
+//!   session rejects the promise. In the past, the command is rejected unless `anew` is true, which starts a branch and
+//!   continues there.
+//! - `openBranch` goes to the same time in that branch, or to its end if that comes first.
+//! - `restart`: An invalid script shows a notice, and the current session continues.
+//!
 //! If a session is still opening, such as right after `restart`, the time controls (`step` through `redo` in the table)
-//! wait until it's open. Await their promises: a call to `play`, `pause`, `command`, `save`, or `restart` ends the wait.
+//! wait until it's open. Await their promises: a call to `play`, `pause`, `command`, `save`, or `restart` ends the
+//! wait.
 //!
 //! `state()` returns `{ time, end, played, playing, speed, autoTempo, seed, steps, events, traceHash, marks, inFlight,
 //! branch, branches, scene }`:

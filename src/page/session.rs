@@ -123,7 +123,8 @@ pub(crate) enum Event {
 }
 
 impl Session {
-    /// Creates a session without starting its worker. `wants_play` is whether a new visitor's session plays automatically.
+    /// Creates a session without starting its worker. `wants_play` is whether a new visitor's session plays
+    /// automatically.
     pub(crate) fn new(wants_play: bool, options: SessionOptions) -> Rc<Self> {
         Rc::new_cyclic(|weak_self| Self::with_defaults(weak_self.clone(), wants_play, options))
     }

@@ -36,7 +36,8 @@ const PAGE_SHORTCUTS: [(&str, &str); 8] = [
     ("U", "Share a link to this moment"),
     (
         "F",
-        "Present. PageDown and PageUp move between events, Home rewinds, B blanks the screen, N opens the notes, and Q shows a QR code",
+        "Present. PageDown and PageUp move between events, Home rewinds, B blanks the screen, N opens the notes, and Q \
+         shows a QR code",
     ),
     ("?", "Show these shortcuts"),
 ];
@@ -64,11 +65,16 @@ pub(super) fn shortcuts_dialog(close: Callback<()>) -> Html {
         |list: &[(&str, &str)]| -> Html { list.iter().map(|(key, description)| row(key, description)).collect() };
     let body = html! {
         <div class="keymap">
-            <h3>{ "In a lesson" }</h3><dl>{ rows(&LESSON_SHORTCUTS) }</dl>
-            <h3>{ "Playback" }</h3><dl>{ rows(&PLAYBACK_SHORTCUTS) }</dl>
-            <h3>{ "Stage" }</h3><dl>{ rows(&STAGE_SHORTCUTS) }</dl>
-            <h3>{ "Faults (applied to the selection)" }</h3><dl>{ for tools.iter().map(|(key, what)| row(key, what)) }</dl>
-            <h3>{ "Page" }</h3><dl>{ rows(&PAGE_SHORTCUTS) }</dl>
+            <h3>{ "In a lesson" }</h3>
+            <dl>{ rows(&LESSON_SHORTCUTS) }</dl>
+            <h3>{ "Playback" }</h3>
+            <dl>{ rows(&PLAYBACK_SHORTCUTS) }</dl>
+            <h3>{ "Stage" }</h3>
+            <dl>{ rows(&STAGE_SHORTCUTS) }</dl>
+            <h3>{ "Faults (applied to the selection)" }</h3>
+            <dl>{ for tools.iter().map(|(key, what)| row(key, what)) }</dl>
+            <h3>{ "Page" }</h3>
+            <dl>{ rows(&PAGE_SHORTCUTS) }</dl>
             <p class="q">{ "You can turn off single-letter shortcuts under Help." }</p>
         </div>
     };

@@ -35,7 +35,10 @@ impl Navigation {
         let (depth, before) = (now.depth(), self.current.depth());
         // An embedded page leaves the Back button to its parent. A link to a merged lesson is replaced too, or the Back
         // button would lead to it again.
-        let is_merged = matches!(&self.current.view, View::Lesson(id) if terrarium_course::lesson(id).is_some_and(|it| it.id != *id));
+        let is_merged = matches!(
+            &self.current.view,
+            View::Lesson(id) if terrarium_course::lesson(id).is_some_and(|it| it.id != *id)
+        );
         if now.embed || is_merged {
             self.write(now, false);
         } else if now.view != self.current.view || is_overview(now) != is_overview(&self.current) {

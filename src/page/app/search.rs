@@ -67,7 +67,10 @@ pub(super) fn search_box(Props { shell, glossary }: &Props) -> Html {
         let results: Vec<Html> = found.map(|(n, hit)| result(hit, n, n == current, shell, &close)).collect();
         html! {
             if !results.is_empty() {
-                <div role="group" aria-label={heading}><p class="kind" aria-hidden="true">{ heading }</p>{ results }</div>
+                <div role="group" aria-label={heading}>
+                    <p class="kind" aria-hidden="true">{ heading }</p>
+                    { results }
+                </div>
             }
         }
     };
@@ -87,10 +90,21 @@ pub(super) fn search_box(Props { shell, glossary }: &Props) -> Html {
             <button class="btn" onclick={open.clone()}>{ icon("search", 18) }{ "Search" }</button>
             <label>
                 { icon("search", 18) }
-                <input role="combobox" aria-label={LABEL} placeholder={LABEL} autocomplete="off" spellcheck="false"
-                    aria-expanded={(!hits.is_empty()).to_string()} aria-controls="search-results"
+                <input
+                    role="combobox"
+                    aria-label={LABEL}
+                    placeholder={LABEL}
+                    autocomplete="off"
+                    spellcheck="false"
+                    aria-expanded={(!hits.is_empty()).to_string()}
+                    aria-controls="search-results"
                     aria-activedescendant={(!hits.is_empty()).then(|| format!("result-{current}"))}
-                    value={query.clone()} {oninput} {onkeydown} {onpaste} onclick={open} />
+                    value={query.clone()}
+                    {oninput}
+                    {onkeydown}
+                    {onpaste}
+                    onclick={open}
+                />
             </label>
             if state.is_some() {
                 <div class="popup">
@@ -102,7 +116,9 @@ pub(super) fn search_box(Props { shell, glossary }: &Props) -> Html {
                         </p>
                     }
                     <footer>
-                        <button class="link" onclick={close.reform(move |_| glossary.emit(()))}>{ "Browse all terms" }</button>
+                        <button class="link" onclick={close.reform(move |_| glossary.emit(()))}>
+                            { "Browse all terms" }
+                        </button>
                     </footer>
                 </div>
             }

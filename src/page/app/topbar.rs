@@ -68,7 +68,11 @@ pub(super) fn top_bar(Props { page, section, routes }: &Props) -> Html {
             { backdrop }
             <header class={classes!("topbar", is_open(Menu::Views).then_some("open"))}>
                 { shell.link(Route::default(), "brand", home) }
-                <button class="views-toggle" onclick={toggle(Menu::Views)} aria-expanded={is_open(Menu::Views).to_string()}>
+                <button
+                    class="views-toggle"
+                    onclick={toggle(Menu::Views)}
+                    aria-expanded={is_open(Menu::Views).to_string()}
+                >
                     { SECTIONS[*section as usize].0 }{ icon("down", 16) }
                 </button>
                 <nav class="views" aria-label="Views" onclick={close.reform(drop)}>
@@ -76,8 +80,14 @@ pub(super) fn top_bar(Props { page, section, routes }: &Props) -> Html {
                 </nav>
                 <Search shell={shell.clone()} glossary={open_dialog(page, Dialog::Terms)} />
                 <div class="utilities">
-                    <button class="btn" onclick={shell.preference_callback(Preference::Theme)} aria-label="Dark theme"
-                        aria-pressed={page.preferences.is_dark.to_string()}>{ icon("theme", 18) }{ "Theme" }</button>
+                    <button
+                        class="btn"
+                        onclick={shell.preference_callback(Preference::Theme)}
+                        aria-label="Dark theme"
+                        aria-pressed={page.preferences.is_dark.to_string()}
+                    >
+                        { icon("theme", 18) }{ "Theme" }
+                    </button>
                     <button class="btn" onclick={toggle(Menu::Help)} aria-expanded={is_open(Menu::Help).to_string()}>
                         { icon("help", 18) }{ "Help" }
                     </button>
@@ -124,7 +134,10 @@ fn help_menu(page: &ViewProps, close: &Callback<()>) -> Html {
                     { icon("book", 20) }<b>{ "Manual" }</b><small>{ "Opens in a new tab." }</small>
                 </a>
             }
-            { Tool::new("list", "Keyboard shortcuts", "Or press ? at any time.", open_dialog(page, Dialog::Keys)).button(close) }
+            {
+                Tool::new("list", "Keyboard shortcuts", "Or press ? at any time.", open_dialog(page, Dialog::Keys))
+                    .button(close)
+            }
             { for switches.map(switch) }
         </div>
     }

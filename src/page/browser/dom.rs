@@ -35,8 +35,8 @@ pub(crate) fn on_key(order: KeyOrder, handle: impl Fn(&KeyboardEvent) -> bool + 
 
 /// Finishes pending renders, and the focus changes that follow them, before the next key or click can arrive.
 ///
-/// Yew postpones slow work with a timer, and browsers deliver input before timers. So on a busy machine, the letters of a
-/// command could arrive before the prompt appeared, and act as shortcuts.
+/// Yew postpones slow work with a timer, and browsers deliver input before timers. So on a busy machine, the letters of
+/// a command could arrive before the prompt appeared, and act as shortcuts.
 pub(crate) fn finish_rendering() {
     // One poll does all the work. Awaiting would hang, because two pending flushes wake each other forever.
     wasm_bindgen_futures::spawn_local(async {

@@ -48,8 +48,9 @@ fn svg(text: &str, label: &str) -> Option<String> {
         }
         let ((_, size, path), label) = (&*last, label.replace(['<', '&', '"'], " "));
         Some(format!(
-            "<svg class=\"qr\" viewBox=\"0 0 {size} {size}\" style=\"--modules: {size}\" shape-rendering=\"crispEdges\" \
-             role=\"img\" aria-label=\"{label}\"><path d=\"M0 0h{size}v{size}H0z\" fill=\"#fff\"/><path d=\"{path}\"/></svg>"
+            "<svg class=\"qr\" viewBox=\"0 0 {size} {size}\" style=\"--modules: {size}\" \
+             shape-rendering=\"crispEdges\" role=\"img\" aria-label=\"{label}\"><path d=\"M0 0h{size}v{size}H0z\" \
+             fill=\"#fff\"/><path d=\"{path}\"/></svg>"
         ))
     })
 }

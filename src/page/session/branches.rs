@@ -50,7 +50,8 @@ impl Session {
         self.seek(Goal::Time(at));
     }
 
-    /// Handles the end of a what-if. The worker has opened its branch if it `succeeded`, so this goes back, unless it's a rerun.
+    /// Handles the end of a what-if. The worker has opened its branch if it `succeeded`, so this goes back, unless it's
+    /// a rerun.
     pub(super) fn on_what_if(&self, succeeded: bool) {
         let Some((branch, at)) = self.branching.origin.take() else { return };
         if self.branching.is_rerun.take() {

@@ -62,7 +62,8 @@ impl CommandHistory {
         self.entries.borrow_mut().clear();
     }
 
-    /// Removes the lines up to `last`, which belong to the previous session. Promises that wait for its tools are rejected.
+    /// Removes the lines up to `last`, which belong to the previous session. Promises that wait for its tools are
+    /// rejected.
     pub(super) fn leave_session(&self, last: u32) {
         let old: Vec<Rc<TerminalEntry>> = self.entries.borrow_mut().extract_if(.., |entry| entry.id <= last).collect();
         let running = old.iter().filter(|entry| entry.is_started && entry.result.is_none());

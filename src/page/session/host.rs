@@ -60,8 +60,8 @@ impl Drop for Host {
 }
 
 impl Host {
-    /// Starts the worker. `notify` receives its notifications, or a [`Notification::Failed`] if it can't start. `is_persistent` is whether
-    /// it saves the session.
+    /// Starts the worker. `notify` receives its notifications, or a [`Notification::Failed`] if it can't start.
+    /// `is_persistent` is whether it saves the session.
     pub(crate) fn start(notify: impl Fn(Notification) + Clone + 'static, is_persistent: bool) -> Result<Self, JsValue> {
         let options = WorkerOptions::new();
         options.set_type(WorkerType::Module);

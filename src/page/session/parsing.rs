@@ -1,4 +1,5 @@
-//! What the page needs from the engine's parsers: the terminal's vocabulary, and checks of what the user types or opens.
+//! What the page needs from the engine's parsers: the terminal's vocabulary, and checks of what the user types or
+//! opens.
 
 use super::Session;
 use std::cell::RefCell;
@@ -23,8 +24,8 @@ impl Session {
     }
 }
 
-/// Parses `request` whenever it changes. Returns the latest answer and whether it's the answer to `request`. Showing an older
-/// answer in the meantime keeps messages from flickering while the user types.
+/// Parses `request` whenever it changes. Returns the latest answer and whether it's the answer to `request`. Showing an
+/// older answer in the meantime keeps messages from flickering while the user types.
 #[hook]
 pub(crate) fn use_parsed<R>(session: &Rc<Session>, request: Option<R>) -> (Option<R::Response>, bool)
 where

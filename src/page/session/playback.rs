@@ -368,7 +368,8 @@ impl Session {
         Promise::new(&mut |resolve, reject| self.playback.done_promises.borrow_mut().push((resolve, reject)))
     }
 
-    /// Retries the calls that are waiting, after the views have updated. A view may start playback when its session opens.
+    /// Retries the calls that are waiting, after the views have updated. A view may start playback when its session
+    /// opens.
     pub(super) fn schedule_deferred_controls(&self) {
         if !self.playback.deferred.borrow().is_empty()
             && let Some(session) = self.weak_self.upgrade()

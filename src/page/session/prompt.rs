@@ -130,8 +130,8 @@ impl Session {
         }
     }
 
-    /// Runs a line for a program that waits for its output, and returns the line's ID. As at the prompt, time passes for a
-    /// tool even if playback is paused.
+    /// Runs a line for a program that waits for its output, and returns the line's ID. As at the prompt, time passes
+    /// for a tool even if playback is paused.
     pub(crate) fn run_awaited(&self, line: &str, starts_branch: bool) -> u32 {
         self.set_visible(true);
         self.await_next_line();

@@ -22,7 +22,8 @@ const LESSONS_KEY: &str = "terrarium-lessons";
 /// The storage key for the checksums of the lessons that have passed their check.
 const PASSED_KEY: &str = "terrarium-passed";
 
-/// The storage key for the number in the newest lesson's name. A class may still list a removed lesson, so no name is reused.
+/// The storage key for the number in the newest lesson's name. A class may still list a removed lesson, so no name is
+/// reused.
 const LAST_NUMBER_KEY: &str = "terrarium-last-lesson";
 
 thread_local! {

@@ -22,8 +22,8 @@ pub(crate) const SLIDE_PARAMETER: &str = "slide";
 /// Set in a browser tab that has presented a playlist.
 pub(crate) const HAS_PRESENTED_KEY: &str = "terrarium-has-presented";
 
-pub(crate) const MISSING_LESSON_MESSAGE: &str = "This link is missing a lesson that your teacher wrote. Scan that lesson’s QR code when \
-    it comes up in class, or ask for the full link.";
+pub(crate) const MISSING_LESSON_MESSAGE: &str = "This link is missing a lesson that your teacher wrote. Scan that \
+                                                 lesson’s QR code when it comes up in class, or ask for the full link.";
 
 /// Reads the playlist in a route, without the items that this browser doesn't have.
 pub(crate) fn read(route: &Route) -> Option<Result<Playlist, String>> {

@@ -29,7 +29,8 @@ fn load_salt() -> u32 {
     })
 }
 
-/// Returns the ID and the name in the student's result codes. The ID is random, because two students can have the same name.
+/// Returns the ID and the name in the student's result codes. The ID is random, because two students can have the same
+/// name.
 pub(crate) fn student() -> (u64, String) {
     local_storage::get(STUDENT_KEY).unwrap_or_else(|| (SALT.with(|salt| salt >> 2), String::new()))
 }

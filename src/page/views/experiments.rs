@@ -1,7 +1,7 @@
 //! The Experiments view: a list of questions, a form for the user's numbers, and the results.
 //!
-//! Each question has its own [`Workspace`], so choosing another one discards nothing. Every response names the workspace
-//! that asked for it, so a late one can't end up in the question that's open by then.
+//! Each question has its own [`Workspace`], so choosing another one discards nothing. Every response names the
+//! workspace that asked for it, so a late one can't end up in the question that's open by then.
 
 mod charts;
 mod controls;
@@ -186,7 +186,12 @@ impl Component for Experiments {
             Some(draft) => form::form(self.current(), draft, &self.send),
             None => questions::questions(self, &page.shell),
         };
-        html! { <><main class="experiments">{ panel }{ report::report(self, page) }</main>{ tools::rail(self, &page.shell) }</> }
+        html! {
+            <>
+                <main class="experiments">{ panel }{ report::report(self, page) }</main>
+                { tools::rail(self, &page.shell) }
+            </>
+        }
     }
 
     fn rendered(&mut self, _: &Context<Self>, _: bool) {

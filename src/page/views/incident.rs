@@ -231,7 +231,9 @@ impl Component for IncidentView {
             Some(console) => console::view(self, ctx, console),
             None => tools::loading_screen(self, ctx),
         };
-        html! { <><>{ content }</>if ctx.props().is_shown { { tools::rail(self, ctx) }{ tools::dialog(self, ctx) } }</> }
+        html! {
+            <><>{ content }</>if ctx.props().is_shown { { tools::rail(self, ctx) }{ tools::dialog(self, ctx) } }</>
+        }
     }
 
     fn rendered(&mut self, ctx: &Ctx, _: bool) {

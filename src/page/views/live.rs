@@ -176,7 +176,11 @@ impl Component for Live {
             <div class={classes!("live-view", (!has_cluster).then_some("no-cluster"))}>
                 { self.connection_bar(ctx) }
                 <main>
-                    if self.has_had_clients { <h1 class="vh">{ "Live view" }</h1> } else { { self.connection_steps(ctx) } }
+                    if self.has_had_clients {
+                        <h1 class="vh">{ "Live view" }</h1>
+                    } else {
+                        { self.connection_steps(ctx) }
+                    }
                     { self.stage(ctx, has_cluster) }
                 </main>
                 if has_cluster { { self.bottom(ctx) } }
@@ -184,7 +188,9 @@ impl Component for Live {
             </div>
         };
         let ViewProps { shell, preferences, .. } = ctx.props();
-        html! { <>{ view }<Rail shell={shell.clone()} detail={preferences.detail} tools={vec![Tool::your_app(shell)]} /></> }
+        html! {
+            <>{ view }<Rail shell={shell.clone()} detail={preferences.detail} tools={vec![Tool::your_app(shell)]} /></>
+        }
     }
 
     fn rendered(&mut self, _: &Context<Self>, _: bool) {
@@ -241,12 +247,12 @@ impl Live {
         };
         let bootstrap = &self.player.addresses.bootstrap;
         html! {
-                    <section class="connection" aria-label="Connection">
-                        { badge }
-                        if self.connection == Connection::Open { { self.copyable(ctx, "Bootstrap servers", bootstrap) } }
-                        <span class="grow"></span>
-                        { tools_button(&ctx.props().shell) }
-                    </section>
+            <section class="connection" aria-label="Connection">
+                { badge }
+                if self.connection == Connection::Open { { self.copyable(ctx, "Bootstrap servers", bootstrap) } }
+                <span class="grow"></span>
+                { tools_button(&ctx.props().shell) }
+            </section>
         }
     }
 

@@ -143,9 +143,14 @@ impl Component for Notes {
                 <main>
                     { match (&self.view, &lesson, &self.cues) {
                         (View::Lesson(_), Some(lesson), _) => lesson::notes(self, ctx, lesson),
-                        (View::Lesson(_), None, _) => html! { <p class="waits" role="status">{ self.loading_status() }</p> },
+                        (View::Lesson(_), None, _) => {
+                            html! { <p class="waits" role="status">{ self.loading_status() }</p> }
+                        }
                         (_, _, Some(cues)) => scenario_notes(cues, self.teacher_notes()),
-                        _ => self.link_error.as_ref().map_or_else(empty_state, |error| html! { <p class="waits" role="alert">{ error }</p> }),
+                        _ => self.link_error.as_ref().map_or_else(
+                            empty_state,
+                            |error| html! { <p class="waits" role="alert">{ error }</p> },
+                        ),
                     } }
                 </main>
                 { self.footer(ctx, lesson.as_deref()) }
@@ -248,7 +253,11 @@ impl Notes {
     }
 
     fn teacher_notes(&self) -> Html {
-        html! { if !self.item.text.trim().is_empty() { <p class="own-notes"><b>{ "Your notes: " }</b>{ &self.item.text }</p> } }
+        html! {
+            if !self.item.text.trim().is_empty() {
+                <p class="own-notes"><b>{ "Your notes: " }</b>{ &self.item.text }</p>
+            }
+        }
     }
 
     fn loading_status(&self) -> String {
@@ -275,7 +284,14 @@ impl Notes {
                 <b class="title">{ title.unwrap_or_else(|| "Speaker notes".into()) }</b>
                 <span class="grow"></span>
                 <span class={classes!("state", self.is_following.then_some("on"))} role="status">{ state }</span>
-                <button class="btn" onclick={theme} aria-pressed={self.preferences.is_dark.to_string()} aria-label="Dark theme">{ icon("theme", 18) }</button>
+                <button
+                    class="btn"
+                    onclick={theme}
+                    aria-pressed={self.preferences.is_dark.to_string()}
+                    aria-label="Dark theme"
+                >
+                    { icon("theme", 18) }
+                </button>
             </header>
         }
     }
@@ -292,9 +308,15 @@ impl Notes {
         html! {
             <footer>
                 <button class="btn big line" onclick={press("PageUp")}>{ icon("left", 18) }{ "Back" }</button>
-                <button class={classes!("clock", is_late.then_some("late"))} onclick={restart} title="Restart the timer">
+                <button
+                    class={classes!("clock", is_late.then_some("late"))}
+                    onclick={restart}
+                    title="Restart the timer"
+                >
                     <b role="timer" aria-live="off">{ format_stopwatch(seconds) }</b>
-                    if let Some(minutes) = minutes { <small>{ format!("of {}", count(i64::from(minutes), "minute")) }</small> }
+                    if let Some(minutes) = minutes {
+                        <small>{ format!("of {}", count(i64::from(minutes), "minute")) }</small>
+                    }
                 </button>
                 <button class="btn big primary" onclick={press("PageDown")}>{ "Next" }{ icon("right", 18) }</button>
             </footer>
@@ -307,20 +329,41 @@ fn scenario_notes(cues: &Cues, teacher_notes: Html) -> Html {
     let description = Scenario::titled(&cues.title).map(Scenario::text);
     let next = |(at, text): &(SimTime, String)| {
         let wait = format_seconds(at.since(cues.now).0, 1);
-        html! { <li><span class="mono">{ format_seconds(at.0, 1) }<small>{ format!("in {wait}") }</small></span><p>{ render_caption(text) }</p></li> }
+        html! {
+            <li>
+                <span class="mono">{ format_seconds(at.0, 1) }<small>{ format!("in {wait}") }</small></span>
+                <p>{ render_caption(text) }</p>
+            </li>
+        }
     };
     html! {
         <>
             <section class="now">
-                <h2>{ "On screen" }if cues.now > SimTime::ZERO { <span class="mono">{ format_seconds(cues.now.0, 1) }</span> }</h2>
+                <h2>
+                    { "On screen" }
+                    if cues.now > SimTime::ZERO { <span class="mono">{ format_seconds(cues.now.0, 1) }</span> }
+                </h2>
                 <h1>{ render_caption(&cues.said.0) }</h1>
                 <p>{ render_caption(&cues.said.1) }</p>
                 { teacher_notes }
-                if let Some(description) = description.filter(|description| *description != cues.said.1) { <h2>{ "This scenario" }</h2><p>{ description }</p> }
+                if let Some(description) = description.filter(|description| *description != cues.said.1) {
+                    <h2>{ "This scenario" }</h2>
+                    <p>{ description }</p>
+                }
             </section>
             <section class="next">
                 <h2>{ "Up next" }</h2>
-                if cues.next.is_empty() { <p>{ if cues.now == SimTime::ZERO { "Click Next to continue." } else { "Nothing yet. Let it run, or break something." } }</p> }
+                if cues.next.is_empty() {
+                    <p>
+                        {
+                            if cues.now == SimTime::ZERO {
+                                "Click Next to continue."
+                            } else {
+                                "Nothing yet. Let it run, or break something."
+                            }
+                        }
+                    </p>
+                }
                 <ol class="times">{ for cues.next.iter().map(next) }</ol>
             </section>
         </>
@@ -331,7 +374,11 @@ fn empty_state() -> Html {
     html! {
         <section class="now">
             <h1>{ "No presentation is open" }</h1>
-            <p>{ "Open a lesson or the sandbox in this browser and press " }<kbd translate="no">{ "F" }</kbd>{ ". The notes will appear here." }</p>
+            <p>
+                { "Open a lesson or the sandbox in this browser and press " }
+                <kbd translate="no">{ "F" }</kbd>
+                { ". The notes will appear here." }
+            </p>
         </section>
     }
 }

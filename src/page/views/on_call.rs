@@ -45,16 +45,25 @@ pub(crate) fn on_call(ViewProps { shell, .. }: &ViewProps) -> Html {
             <main>
                 { tabs(shell, &View::OnCall) }
                 <h1>{ "You’re on call" }</h1>
-                <p>{ "You get an alert, charts, logs, and a terminal. As in production, you can’t see inside the cluster until it’s over." }</p>
+                <p>
+                    { "You get an alert, charts, logs, and a terminal. As in production, you can’t see inside the \
+                       cluster until it’s over." }
+                </p>
                 { up_next(shell) }
                 <div class="levels">
                     { for DIFFICULTIES.into_iter().zip(DIFFICULTY_DESCRIPTIONS).map(level) }
-                    if !custom.is_empty() { { list(shell, "Your incidents", "From files and links, oldest first.", &custom, &refresh) } }
+                    if !custom.is_empty() {
+                        { list(shell, "Your incidents", "From files and links, oldest first.", &custom, &refresh) }
+                    }
                 </div>
-                <p><button class="link" onclick={random}>{ "Start a random incident" }</button>{ " Names and numbers vary between attempts." }</p>
+                <p>
+                    <button class="link" onclick={random}>{ "Start a random incident" }</button>
+                    { " Names and numbers vary between attempts." }
+                </p>
                 <p>
                     { incident_chooser(shell) }
-                    { " Turn your team’s postmortem into an exercise. For a template, open any incident and choose Share. " }
+                    { " Turn your team’s postmortem into an exercise. For a template, open any incident \
+                       and choose Share. " }
                     if let Some(href) = guide { <a class="link" {href}>{ "Read the guide" }</a> }
                 </p>
             </main>
@@ -114,8 +123,12 @@ fn status(id: &str) -> (&'static str, String) {
 fn list(shell: &Shell, heading: &str, description: &str, ids: &[String], refresh: &Callback<()>) -> Html {
     let row = |id: &String| {
         let ((class, status), title) = (status(id), incidents::title(id).unwrap_or_default());
-        let content = html! { <><i>{ icon("check", 14) }</i><span><b>{ plain_prose(&title) }</b><small>{ status }</small></span></> };
-        html! { <li>{ shell.link(incidents::view(id).into(), class, content) }{ remove_button(shell, id, refresh) }</li> }
+        let content = html! {
+            <><i>{ icon("check", 14) }</i><span><b>{ plain_prose(&title) }</b><small>{ status }</small></span></>
+        };
+        html! {
+            <li>{ shell.link(incidents::view(id).into(), class, content) }{ remove_button(shell, id, refresh) }</li>
+        }
     };
     let solved = ids.iter().filter(|id| incidents::best(id).is_some_and(|best| !best.missed_cause)).count();
     html! {
@@ -140,7 +153,9 @@ fn remove_button(shell: &Shell, id: &str, refresh: &Callback<()>) -> Option<Html
 fn tabs(shell: &Shell, current: &View) -> Html {
     let tab = |(view, label): (View, &'static str)| {
         let (marker, route) = ((view == *current).then_some("page"), Route::from(view));
-        html! { <a href={route.query()} aria-current={marker} onclick={shell.link_callback(route.clone())}>{ label }</a> }
+        html! {
+            <a href={route.query()} aria-current={marker} onclick={shell.link_callback(route.clone())}>{ label }</a>
+        }
     };
     let entries =
         [(View::OnCall, "Incidents"), (View::Errors(String::new()), "Error messages"), (View::Explain, "Paste a log")];

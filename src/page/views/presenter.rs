@@ -1,5 +1,5 @@
-//! Presenter mode. It wraps the view that's being presented, and owns what lasts from one slide to the next: the speaker
-//! notes, the QR code, and the blank screen.
+//! Presenter mode. It wraps the view that's being presented, and owns what lasts from one slide to the next: the
+//! speaker notes, the QR code, and the blank screen.
 
 mod cover;
 mod speaker;
@@ -136,7 +136,9 @@ impl Component for Presenter {
         let controls = if route.present { self.controls(ctx) } else { Controls::default() };
         html! {
             <ContextProvider<Controls> context={controls.clone()}>
-                if is_on_cover(route) { <main class="hall">{ cover::cover(ctx, controls.buttons) }{ controls.overlay }</main> }
+                if is_on_cover(route) {
+                    <main class="hall">{ cover::cover(ctx, controls.buttons) }{ controls.overlay }</main>
+                }
                 { ctx.props().children.clone() }
             </ContextProvider<Controls>>
         }
@@ -182,16 +184,37 @@ impl Presenter {
         });
         let buttons = html! {
             if !route.detour {
-                if let Some(position) = position { <span class="position" title="Position in the playlist">{ position }</span> }
-                if !is_on_cover(route) {
-                    <button class="to-notes" onclick={ctx.link().callback(|_| Msg::ToggleQrCode)} onmousedown={keep_focus()}
-                        title="Show the QR code (Q)">{ "QR" }</button>
+                if let Some(position) = position {
+                    <span class="position" title="Position in the playlist">{ position }</span>
                 }
-                <button class="to-notes" onclick={ctx.link().callback(|_| Msg::NextTextSize)} onmousedown={keep_focus()}
-                    aria-label="Change the text size" title="Change the text size">{ "Aa" }</button>
+                if !is_on_cover(route) {
+                    <button
+                        class="to-notes"
+                        onclick={ctx.link().callback(|_| Msg::ToggleQrCode)}
+                        onmousedown={keep_focus()}
+                        title="Show the QR code (Q)"
+                    >
+                        { "QR" }
+                    </button>
+                }
+                <button
+                    class="to-notes"
+                    onclick={ctx.link().callback(|_| Msg::NextTextSize)}
+                    onmousedown={keep_focus()}
+                    aria-label="Change the text size"
+                    title="Change the text size"
+                >
+                    { "Aa" }
+                </button>
                 { self.speaker.button(url::notes_url(&route.view, self.seed())) }
-                <button class="tbtn" onclick={ctx.link().callback(|_| Msg::Exit)} aria-label="Exit presenter mode"
-                    title="Exit presenter mode (Esc)">{ icon("x", 18) }</button>
+                <button
+                    class="tbtn"
+                    onclick={ctx.link().callback(|_| Msg::Exit)}
+                    aria-label="Exit presenter mode"
+                    title="Exit presenter mode (Esc)"
+                >
+                    { icon("x", 18) }
+                </button>
             }
         };
         let item = self.presented.as_ref().and_then(|presented| presented.item.clone());

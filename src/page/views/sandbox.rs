@@ -413,6 +413,15 @@ impl SandboxView {
         }
         let heading = layout::session_name(cluster);
         let legend = Some(crate::widgets::stage::legend::legend(cluster));
-        html! { <Rail shell={cluster.shell.clone()} detail={cluster.preferences.detail} {heading} {tools} {footer} {legend} /> }
+        html! {
+            <Rail
+                shell={cluster.shell.clone()}
+                detail={cluster.preferences.detail}
+                {heading}
+                {tools}
+                {footer}
+                {legend}
+            />
+        }
     }
 }

@@ -183,7 +183,10 @@ impl Cluster {
                 { tooltip::tooltip(self) }
                 { if self.shows_card() { stage::card::card(self) } else { menu::menu(self) } }
                 { dialog::dialogs(self) }
-                <TermCards subject={Some(CardSubject::of(self))} has_letter_shortcuts={self.preferences.letter_shortcuts} />
+                <TermCards
+                    subject={Some(CardSubject::of(self))}
+                    has_letter_shortcuts={self.preferences.letter_shortcuts}
+                />
                 { self.announcer.live_regions() }
             </>
         }

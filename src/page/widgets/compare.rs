@@ -216,7 +216,13 @@ impl Component for Compare {
             None => (self.rejection.as_deref().unwrap_or("Running both to the end…"), ""),
         };
         let comparison = html! {
-            <div class={classes!("compare", settings.is_presenting.then_some("presented"), matches!(settings.sides, Sides::Bet(_)).then_some("of-lesson"))}>
+            <div
+                class={classes!(
+                    "compare",
+                    settings.is_presenting.then_some("presented"),
+                    matches!(settings.sides, Sides::Bet(_)).then_some("of-lesson")
+                )}
+            >
                 <main>
                     if self.shows_link { { share_link(settings) } }
                     <div class="says" aria-live="polite">
@@ -225,11 +231,21 @@ impl Component for Compare {
                     </div>
                     if let Some(player) = &self.player {
                         if settings.is_narrow() {
-                            <button class="btn line show-both" onclick={ctx.link().callback(|_| CompareMsg::ToggleOverview)}>
+                            <button
+                                class="btn line show-both"
+                                onclick={ctx.link().callback(|_| CompareMsg::ToggleOverview)}
+                            >
                                 { if self.is_overview { "Show at full size" } else { "Show side by side" } }
                             </button>
                         }
-                        <div key={usize::from(self.is_overview)} class={classes!("futures", self.shows_lesson.then_some("shows-lesson"), self.is_overview.then_some("overview"))}>
+                        <div
+                            key={usize::from(self.is_overview)}
+                            class={classes!(
+                                "futures",
+                                self.shows_lesson.then_some("shows-lesson"),
+                                self.is_overview.then_some("overview")
+                            )}
+                        >
                             { for self.stages.iter().enumerate().map(|(n, it)| it.card(player, n)) }
                         </div>
                         if settings.takes_turns() {
@@ -369,10 +385,19 @@ fn share_link(settings: &CompareSettings) -> Html {
     let route = Route { view: View::Sandbox, dialog: Some(Dialog::Compare(settings.sides)), ..Route::default() };
     let value = format!("{}#session={link}", url::route_url(&route));
     if value.len() > MAX_LINK_LEN {
-        return html! { <p class="its-link" role="status">{ "This session is too long for a link. Go back and share it as a file." }</p> };
+        return html! {
+            <p class="its-link" role="status">
+                { "This session is too long for a link. Go back and share it as a file." }
+            </p>
+        };
     }
     let onfocus = Callback::from(|event: FocusEvent| event.target_unchecked_into::<HtmlInputElement>().select());
-    html! { <label class="its-link">{ "Link to this comparison" }<input class="mono" readonly=true {value} {onfocus} /></label> }
+    html! {
+        <label class="its-link">
+            { "Link to this comparison" }
+            <input class="mono" readonly=true {value} {onfocus} />
+        </label>
+    }
 }
 
 /// Chooses who is on both stages. Each gets only half of the window.

@@ -108,11 +108,20 @@ impl Detour {
             <section class="detour compact" aria-label="Detour">
                 <p class="vh" role="status">{ &self.description }</p>
                 <div class="branch-chip" title={self.description.clone()}>
-                    <Dropdown name="This detour" class="branch-menu" button_class="name" label="Detour" {face} focus=".branch-menu button">
+                    <Dropdown
+                        name="This detour"
+                        class="branch-menu"
+                        button_class="name"
+                        label="Detour"
+                        {face}
+                        focus=".branch-menu button"
+                    >
                         <p>{ &self.description }</p><footer>{ buttons }</footer>
                     </Dropdown>
                 </div>
-                <button class="btn primary" {onclick} aria-keyshortcuts="Escape">{ icon("left", 16) }{ &self.back }</button>
+                <button class="btn primary" {onclick} aria-keyshortcuts="Escape">
+                    { icon("left", 16) }{ &self.back }
+                </button>
             </section>
         }
     }

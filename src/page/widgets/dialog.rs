@@ -154,11 +154,20 @@ fn dialog(dialog: &Dialog, cluster: &Cluster) -> Html {
         Dialog::Guarantees => guarantees::dialog(cluster),
         Dialog::Breakpoints => breakpoints::dialog(cluster),
         Dialog::Explorer => {
-            html! { <Explorer session={cluster.session.clone()} setup={cluster.session.setup()} progress={cluster.session.search_progress()} {close} /> }
+            html! {
+                <Explorer
+                    session={cluster.session.clone()}
+                    setup={cluster.session.setup()}
+                    progress={cluster.session.search_progress()}
+                    {close}
+                />
+            }
         }
         Dialog::HistoryCheck => guarantees::history_check_dialog(cluster),
         Dialog::Add => {
-            html! { <AddForm session={cluster.session.clone()} drafts={drafts(cluster)} {verdict} {query} {run} {close} /> }
+            html! {
+                <AddForm session={cluster.session.clone()} drafts={drafts(cluster)} {verdict} {query} {run} {close} />
+            }
         }
         Dialog::Configs(owner) => {
             let (settings, catalog) = (cluster.session.settings(), cluster.session.catalog());
@@ -174,7 +183,14 @@ fn dialog(dialog: &Dialog, cluster: &Cluster) -> Html {
                 let topic = &player.scene().producers.get(producer.as_str())?.topic;
                 Some(player.scene().topics.get(topic)?.partitions as usize)
             });
-            html! { <send::SendRecord producer={producer.clone()} partitions={partitions.flatten().unwrap_or(0)} {run} {close} /> }
+            html! {
+                <send::SendRecord
+                    producer={producer.clone()}
+                    partitions={partitions.flatten().unwrap_or(0)}
+                    {run}
+                    {close}
+                />
+            }
         }
     }
 }

@@ -186,7 +186,8 @@ impl Cluster {
         self.route.present && self.has_drawer() && self.episode_list().open.is_some()
     }
 
-    /// Returns the actors to show if an episode leaves too little room for the others. A detour keeps its lesson's picture.
+    /// Returns the actors to show if an episode leaves too little room for the others. A detour keeps its lesson's
+    /// picture.
     pub(crate) fn spotlight(&self) -> Option<Spotlight> {
         let is_cramped = (self.route.present || self.canvas.width < PHONE_WIDTH) && !self.route.detour;
         let is_open = self.section() == Some(Section::WhatHappened) && !self.episodes.shows_list;
@@ -442,7 +443,9 @@ pub(crate) fn panel(cluster: &Cluster, buttons: Html) -> Html {
         <>
             <header>
                 if let Some(causes) = causes {
-                    <button class="back" onclick={show_list} aria-label="All episodes">{ crate::browser::icons::icon("left", 14) }{ "All" }</button>
+                    <button class="back" onclick={show_list} aria-label="All episodes">
+                        { crate::browser::icons::icon("left", 14) }{ "All" }
+                    </button>
                     <p title={crate::base::reports::plain_text(causes)}>{ super::text::plain_prose(causes) }</p>
                 } else {
                     <p>{ "All episodes" }</p>

@@ -21,8 +21,16 @@ impl FilterField<'_> {
             <div class="list-filter">
                 <label>
                     { icon("search", 16) }
-                    <input type="search" aria-label={self.label} placeholder={self.placeholder} value={self.text.to_owned()}
-                        autocomplete="off" autocapitalize="off" spellcheck="false" {oninput} />
+                    <input
+                        type="search"
+                        aria-label={self.label}
+                        placeholder={self.placeholder}
+                        value={self.text.to_owned()}
+                        autocomplete="off"
+                        autocapitalize="off"
+                        spellcheck="false"
+                        {oninput}
+                    />
                 </label>
                 { extra }
             </div>
@@ -39,7 +47,10 @@ impl FilterField<'_> {
         });
         html! {
             <div class="no-match filtered">
-                <p role="status"><b>{ format!("No {plural_noun} contain “{}”", self.text.trim()) }</b>{ " " }{ advice }</p>
+                <p role="status">
+                    <b>{ format!("No {plural_noun} contain “{}”", self.text.trim()) }</b>{ " " }
+                    { advice }
+                </p>
                 <button class="btn line" {onclick}>{ "Clear the filter" }</button>
             </div>
         }

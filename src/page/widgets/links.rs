@@ -60,7 +60,9 @@ pub(crate) fn link_to_next(shell: &Shell, path: Path, next: Next, class: &'stati
 fn next_link(shell: &Shell, route: Route, name: &str, title: &str, class: &'static str) -> Html {
     let content = match class.contains("btn") {
         true => {
-            html! { <><span><small>{ format!("Next: {name}") }</small>{ plain_prose(title) }</span>{ icon("right", 16) }</> }
+            html! {
+                <><span><small>{ format!("Next: {name}") }</small>{ plain_prose(title) }</span>{ icon("right", 16) }</>
+            }
         }
         false => html! { <>{ "Skip" }<span>{ format!(" to {name}") }</span></> },
     };
@@ -115,7 +117,11 @@ pub(crate) fn error_link(message: &Message, label: &str) -> Html {
 }
 
 pub(crate) fn verdict_badge(verdict: Verdict) -> Html {
-    html! { <span class={classes!("verdict-badge", verdict.keyword())}>{ icon(verdict.icon(), 14) }{ verdict.label() }</span> }
+    html! {
+        <span class={classes!("verdict-badge", verdict.keyword())}>
+            { icon(verdict.icon(), 14) }{ verdict.label() }
+        </span>
+    }
 }
 
 /// Downloads the text that identifies error messages, once it's needed. It's empty until then.

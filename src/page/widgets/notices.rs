@@ -41,7 +41,8 @@ pub(crate) fn notice_text(notice: &Notice) -> String {
                 [first, ..] => format!(" {} lines failed, starting with line {first}.", failed.len()),
             };
             format!(
-                "The script ran with seed {seed}.{outcome} Its output is in the terminal. To watch the run, drag the play bar’s slider back."
+                "The script ran with seed {seed}.{outcome} Its output is in the terminal. To watch the run, drag the \
+                 play bar’s slider back."
             )
         }
         Notice::TourProblem { reason } => format!("The script ran, but its steps have a problem on line {reason}."),
@@ -92,7 +93,11 @@ pub(crate) fn progress(cluster: &Cluster) -> Html {
             cluster.sender.callback(|_| Action::StartOver),
             "The saved session stays available under Clusters > Sessions",
         );
-        html! { if cluster.session.can_start_over() { <button class="btn line" {onclick} {title}>{ "Start a new session" }</button> } }
+        html! {
+            if cluster.session.can_start_over() {
+                <button class="btn line" {onclick} {title}>{ "Start a new session" }</button>
+            }
+        }
     };
     let text = match cluster.session.phase() {
         phase if cluster.session.is_switching_slowly() => {
@@ -193,5 +198,10 @@ pub(crate) fn crash_text(session: &Session) -> Option<String> {
 
 /// Replaces a view whose file didn't arrive.
 pub(crate) fn download_failure(name: &str) -> Html {
-    html! { <div class="startup-failure" role="alert"><h1>{ "Cannot download " }{ name }</h1>{ reload_button("btn line") }</div> }
+    html! {
+        <div class="startup-failure" role="alert">
+            <h1>{ "Cannot download " }{ name }</h1>
+            { reload_button("btn line") }
+        </div>
+    }
 }

@@ -106,8 +106,17 @@ pub(crate) fn messages(cluster: &Cluster) -> Html {
         html! {
             <tr key={packet.id.0} class={is_alarm.then_some("alarm")}>
                 <td class="mono">{ format_log_time(packet.sent.0) }</td>
-                <td>{ scene.host_name(packet.from).to_string() }{ " to " }{ scene.host_name(packet.to).to_string() }</td>
-                <td><button class="link" onclick={inspect}><b>{ &*packet.api }</b>{ format!(" {protocol} {kind}") }</button></td>
+                <td>
+                    { scene.host_name(packet.from).to_string() }
+                    { " to " }
+                    { scene.host_name(packet.to).to_string() }
+                </td>
+                <td>
+                    <button class="link" onclick={inspect}>
+                        <b>{ &*packet.api }</b>
+                        { format!(" {protocol} {kind}") }
+                    </button>
+                </td>
                 <td>{ packet.summary() }</td>
                 <td class="r">{ packet.size }</td>
                 <td class="r">{ latency }</td>
@@ -130,8 +139,14 @@ pub(crate) fn messages(cluster: &Cluster) -> Html {
         html! {
             <>
                 { field.view(topic_menu(&field, scene)) }
-                if rows.is_empty() && !messages.is_empty() { { field.no_match("messages", &advice) } } else { { message_table(rows) } }
-                if has_rows { <p class="q">{ "Only the latest messages are listed. Filter or rewind to see earlier ones." }</p> }
+                if rows.is_empty() && !messages.is_empty() {
+                    { field.no_match("messages", &advice) }
+                } else {
+                    { message_table(rows) }
+                }
+                if has_rows {
+                    <p class="q">{ "Only the latest messages are listed. Filter or rewind to see earlier ones." }</p>
+                }
             </>
         }
     };
@@ -155,10 +170,16 @@ fn topic_menu(field: &FilterField<'_>, scene: &Scene) -> Html {
 fn message_table(rows: Vec<Html>) -> Html {
     html! {
         <table class="grid">
-            <thead><tr>
-                <th scope="col">{ "Sent (s)" }</th><th scope="col">{ "Route" }</th><th scope="col">{ "Type" }</th>
-                <th scope="col">{ "Content" }</th><th scope="col" class="r">{ "Bytes" }</th><th scope="col" class="r">{ "Latency (ms)" }</th>
-            </tr></thead>
+            <thead>
+                <tr>
+                    <th scope="col">{ "Sent (s)" }</th>
+                    <th scope="col">{ "Route" }</th>
+                    <th scope="col">{ "Type" }</th>
+                    <th scope="col">{ "Content" }</th>
+                    <th scope="col" class="r">{ "Bytes" }</th>
+                    <th scope="col" class="r">{ "Latency (ms)" }</th>
+                </tr>
+            </thead>
             <tbody>{ for rows }</tbody>
         </table>
     }
@@ -179,7 +200,9 @@ pub(crate) fn tables(cluster: &Cluster) -> Html {
         html! {
             <>
                 { field.view(Html::default()) }
-                if tables.iter().all(Option::is_none) { { field.no_match("rows", "Try part of the name of a topic, broker, group, or client.") } }
+                if tables.iter().all(Option::is_none) {
+                    { field.no_match("rows", "Try part of the name of a topic, broker, group, or client.") }
+                }
                 { for tables.map(Option::unwrap_or_default) }
             </>
         }
@@ -198,23 +221,38 @@ fn partitions(sender: &Sender, scene: &Scene, filter: &Filter) -> Option<Html> {
         let leader = view.leader.map_or("none".into(), |id| id.to_string());
         let replica = scene.foremost_replica(tp).cloned().unwrap_or_default();
         html! {
-            <tr key={tp.to_string()}>{ row_header(sender, tp.to_string(), Selection::Partition(tp.clone())) }<td class="r">{ leader }</td>
-                <td class="r">{ format!("{:?}", view.isr) }</td><td class="r">{ replica.hw }</td><td class="r">{ scene.log_end_offset(tp) }</td>
-                <td class="r">{ format!("{:?}", view.replicas) }</td><td class="r">{ format!("{:?}", view.elr) }</td>
-                <td class="r">{ view.leader_epoch }</td><td class="r">{ replica.start }</td></tr>
+            <tr key={tp.to_string()}>
+                { row_header(sender, tp.to_string(), Selection::Partition(tp.clone())) }
+                <td class="r">{ leader }</td>
+                <td class="r">{ format!("{:?}", view.isr) }</td>
+                <td class="r">{ replica.hw }</td>
+                <td class="r">{ scene.log_end_offset(tp) }</td>
+                <td class="r">{ format!("{:?}", view.replicas) }</td>
+                <td class="r">{ format!("{:?}", view.elr) }</td>
+                <td class="r">{ view.leader_epoch }</td>
+                <td class="r">{ replica.start }</td>
+            </tr>
         }
     };
     let rows = filter.partitions(scene);
-    (!rows.is_empty()).then(|| html! {
-        <table class="grid">
-            <caption>{ caption("Partitions", rows.len()) }</caption>
-            <thead><tr>
-                <th scope="col">{ link_terms("Partition") }</th>
-                { for ["Leader", "ISR", "HW", "LEO", "Replicas", "ELR"].map(|name| html! { <th scope="col" class="r">{ link_terms(name) }</th> }) }
-                <th scope="col" class="r">{ term_link("leader epoch", "Epoch") }</th><th scope="col" class="r">{ term_link("log start offset", "Start") }</th>
-            </tr></thead>
-            <tbody>{ for rows.into_iter().take(MAX_TABLE_ROWS).map(row) }</tbody>
-        </table>
+    (!rows.is_empty()).then(|| {
+        html! {
+            <table class="grid">
+                <caption>{ caption("Partitions", rows.len()) }</caption>
+                <thead>
+                    <tr>
+                        <th scope="col">{ link_terms("Partition") }</th>
+                        {
+                            for ["Leader", "ISR", "HW", "LEO", "Replicas", "ELR"]
+                                .map(|name| html! { <th scope="col" class="r">{ link_terms(name) }</th> })
+                        }
+                        <th scope="col" class="r">{ term_link("leader epoch", "Epoch") }</th>
+                        <th scope="col" class="r">{ term_link("log start offset", "Start") }</th>
+                    </tr>
+                </thead>
+                <tbody>{ for rows.into_iter().take(MAX_TABLE_ROWS).map(row) }</tbody>
+            </table>
+        }
     })
 }
 
@@ -222,20 +260,49 @@ fn brokers(sender: &Sender, scene: &Scene, filter: &Filter) -> Option<Html> {
     let row = |(id, view): (&i32, &terrarium_model::scene::BrokerView)| {
         let state = process_word(scene.broker_process(*id)).unwrap_or("running");
         html! {
-            <tr key={*id}>{ row_header(sender, format!("Broker {id}"), Selection::Broker(*id)) }<td>{ view.rack.as_deref().unwrap_or("–") }</td><td>{ state }</td>
-                <td>{ if view.fenced { scene.out_of_service() } else { "in service" } }{ if scene.is_controller(*id) { ", controller" } else { "" } }</td><td class="r">{ view.leads }</td><td class="r">{ view.holds }</td>
-                if scene.ensemble.is_none() { <td class="r">{ if scene.broker_process(*id).is_up() { view.metadata_offset.to_string() } else { "–".into() } }</td> }</tr>
+            <tr key={*id}>
+                { row_header(sender, format!("Broker {id}"), Selection::Broker(*id)) }
+                <td>{ view.rack.as_deref().unwrap_or("–") }</td>
+                <td>{ state }</td>
+                <td>
+                    { if view.fenced { scene.out_of_service() } else { "in service" } }
+                    { if scene.is_controller(*id) { ", controller" } else { "" } }
+                </td>
+                <td class="r">{ view.leads }</td>
+                <td class="r">{ view.holds }</td>
+                if scene.ensemble.is_none() {
+                    <td class="r">
+                        {
+                            if scene.broker_process(*id).is_up() {
+                                view.metadata_offset.to_string()
+                            } else {
+                                "–".into()
+                            }
+                        }
+                    </td>
+                }
+            </tr>
         }
     };
     let rows: Vec<_> = scene.brokers.iter().filter(|(id, _)| filter.matches(&format!("broker {id}"))).collect();
-    (!rows.is_empty()).then(|| html! {
-        <table class="grid">
-            <caption>{ caption("Brokers", rows.len()) }</caption>
-            <thead><tr><th scope="col">{ link_terms("Broker") }</th><th scope="col">{ link_terms("Rack") }</th><th scope="col">{ "Process" }</th>
-                <th scope="col">{ crate::widgets::terms::term_link("Registration", "Registration") }</th><th scope="col" class="r">{ "Leads" }</th><th scope="col" class="r">{ "Replicas" }</th>
-                if scene.ensemble.is_none() { <th scope="col" class="r">{ link_terms("Metadata offset") }</th> }</tr></thead>
-            <tbody>{ for rows.into_iter().take(MAX_TABLE_ROWS).map(row) }</tbody>
-        </table>
+    (!rows.is_empty()).then(|| {
+        html! {
+            <table class="grid">
+                <caption>{ caption("Brokers", rows.len()) }</caption>
+                <thead>
+                    <tr>
+                        <th scope="col">{ link_terms("Broker") }</th>
+                        <th scope="col">{ link_terms("Rack") }</th>
+                        <th scope="col">{ "Process" }</th>
+                        <th scope="col">{ crate::widgets::terms::term_link("Registration", "Registration") }</th>
+                        <th scope="col" class="r">{ "Leads" }</th>
+                        <th scope="col" class="r">{ "Replicas" }</th>
+                        if scene.ensemble.is_none() { <th scope="col" class="r">{ link_terms("Metadata offset") }</th> }
+                    </tr>
+                </thead>
+                <tbody>{ for rows.into_iter().take(MAX_TABLE_ROWS).map(row) }</tbody>
+            </table>
+        }
     })
 }
 
@@ -243,17 +310,29 @@ fn zookeepers(sender: &Sender, scene: &Scene, ensemble: &EnsembleView, filter: &
     let row = |(id, view): (&i32, &terrarium_model::scene::ZooKeeperView)| {
         let state = process_word(scene.zookeeper_process(*id)).unwrap_or(view.role.word());
         html! {
-            <tr key={*id}>{ row_header(sender, format!("Server {id}"), Selection::ZooKeeper(*id)) }<td>{ state }</td><td class="r">{ format!("{:#x}", view.zxid) }</td></tr>
+            <tr key={*id}>
+                { row_header(sender, format!("Server {id}"), Selection::ZooKeeper(*id)) }
+                <td>{ state }</td>
+                <td class="r">{ format!("{:#x}", view.zxid) }</td>
+            </tr>
         }
     };
     let rows: Vec<_> =
         ensemble.servers.iter().filter(|(id, _)| filter.matches(&format!("ZooKeeper server {id}"))).collect();
-    (!rows.is_empty()).then(|| html! {
-        <table class="grid">
-            <caption>{ "ZooKeeper" }</caption>
-            <thead><tr><th scope="col">{ "Server" }</th><th scope="col">{ "State" }</th><th scope="col" class="r">{ "Last zxid" }</th></tr></thead>
-            <tbody>{ for rows.into_iter().map(row) }</tbody>
-        </table>
+    (!rows.is_empty()).then(|| {
+        html! {
+            <table class="grid">
+                <caption>{ "ZooKeeper" }</caption>
+                <thead>
+                    <tr>
+                        <th scope="col">{ "Server" }</th>
+                        <th scope="col">{ "State" }</th>
+                        <th scope="col" class="r">{ "Last zxid" }</th>
+                    </tr>
+                </thead>
+                <tbody>{ for rows.into_iter().map(row) }</tbody>
+            </table>
+        }
     })
 }
 
@@ -265,18 +344,32 @@ fn controllers(sender: &Sender, scene: &Scene, filter: &Filter) -> Option<Html> 
         let state = process_word(scene.controller_process(*id)).unwrap_or("running");
         let active = if scene.quorum_of(*id).active == Some(*id) { ", active" } else { "" };
         html! {
-            <tr key={*id}>{ row_header(sender, format!("Controller {id}"), Selection::Controller(*id)) }<td>{ state }</td>
-                <td>{ format!("{}{active}", view.role) }</td><td class="r">{ view.epoch }</td><td class="r">{ view.leo }</td></tr>
+            <tr key={*id}>
+                { row_header(sender, format!("Controller {id}"), Selection::Controller(*id)) }
+                <td>{ state }</td>
+                <td>{ format!("{}{active}", view.role) }</td>
+                <td class="r">{ view.epoch }</td>
+                <td class="r">{ view.leo }</td>
+            </tr>
         }
     };
     let rows: Vec<_> = scene.controllers.iter().filter(|(id, _)| filter.matches(&format!("controller {id}"))).collect();
-    (!rows.is_empty()).then(|| html! {
-        <table class="grid">
-            <caption>{ caption("Controllers", rows.len()) }</caption>
-            <thead><tr><th scope="col">{ link_terms("Controller") }</th><th scope="col">{ "Process" }</th><th scope="col">{ "Role" }</th>
-                <th scope="col" class="r">{ term_link("quorum epoch", "Epoch") }</th><th scope="col" class="r">{ term_link("metadata log", "Log end") }</th></tr></thead>
-            <tbody>{ for rows.into_iter().map(row) }</tbody>
-        </table>
+    (!rows.is_empty()).then(|| {
+        html! {
+            <table class="grid">
+                <caption>{ caption("Controllers", rows.len()) }</caption>
+                <thead>
+                    <tr>
+                        <th scope="col">{ link_terms("Controller") }</th>
+                        <th scope="col">{ "Process" }</th>
+                        <th scope="col">{ "Role" }</th>
+                        <th scope="col" class="r">{ term_link("quorum epoch", "Epoch") }</th>
+                        <th scope="col" class="r">{ term_link("metadata log", "Log end") }</th>
+                    </tr>
+                </thead>
+                <tbody>{ for rows.into_iter().map(row) }</tbody>
+            </table>
+        }
     })
 }
 
@@ -284,15 +377,21 @@ fn clients(sender: &Sender, scene: &Scene, filter: &Filter) -> Option<Html> {
     let kind = |host: u32| scene.role(host).map_or("client", Role::word);
     let producer = |(name, view): (&std::sync::Arc<str>, &terrarium_model::scene::ProducerView)| {
         html! {
-            <tr key={format!("p {name}")}>{ row_header(sender, name.to_string(), Selection::Client(view.host)) }<td>{ format!("{}, acks={}", kind(view.host), view.acks_label()) }</td>
-                <td>{ format!("{} acknowledged, {} pending, {} failed", view.acked, view.pending, view.failed) }</td></tr>
+            <tr key={format!("p {name}")}>
+                { row_header(sender, name.to_string(), Selection::Client(view.host)) }
+                <td>{ format!("{}, acks={}", kind(view.host), view.acks_label()) }</td>
+                <td>{ format!("{} acknowledged, {} pending, {} failed", view.acked, view.pending, view.failed) }</td>
+            </tr>
         }
     };
     let consumer = |(name, view): (&std::sync::Arc<str>, &terrarium_model::scene::ConsumerView)| {
         let positions: Vec<String> = view.positions.iter().map(|(tp, offset)| format!("{tp} at {offset}")).collect();
         html! {
-            <tr key={format!("c {name}")}>{ row_header(sender, name.to_string(), Selection::Client(view.host)) }<td>{ kind(view.host) }</td>
-                <td>{ format!("{} read; {}", view.delivered, positions.join(", ")) }</td></tr>
+            <tr key={format!("c {name}")}>
+                { row_header(sender, name.to_string(), Selection::Client(view.host)) }
+                <td>{ kind(view.host) }</td>
+                <td>{ format!("{} read; {}", view.delivered, positions.join(", ")) }</td>
+            </tr>
         }
     };
     let producers = scene
@@ -304,12 +403,20 @@ fn clients(sender: &Sender, scene: &Scene, filter: &Filter) -> Option<Html> {
             || view.positions.iter().any(|(tp, _)| filter.matches(&tp.to_string()))
     });
     let rows: Vec<Html> = producers.map(producer).chain(consumers.map(consumer)).collect();
-    (!rows.is_empty()).then(|| html! {
-        <table class="grid">
-            <caption>{ caption("Clients", rows.len()) }</caption>
-            <thead><tr><th scope="col">{ "Client" }</th><th scope="col">{ "Type" }</th><th scope="col">{ "State" }</th></tr></thead>
-            <tbody>{ for rows.into_iter().take(MAX_TABLE_ROWS) }</tbody>
-        </table>
+    (!rows.is_empty()).then(|| {
+        html! {
+            <table class="grid">
+                <caption>{ caption("Clients", rows.len()) }</caption>
+                <thead>
+                    <tr>
+                        <th scope="col">{ "Client" }</th>
+                        <th scope="col">{ "Type" }</th>
+                        <th scope="col">{ "State" }</th>
+                    </tr>
+                </thead>
+                <tbody>{ for rows.into_iter().take(MAX_TABLE_ROWS) }</tbody>
+            </table>
+        }
     })
 }
 

@@ -58,11 +58,15 @@ pub(crate) fn slide(cluster: &Cluster, heading: impl FnOnce() -> Html, buttons: 
         html! {
             <>
                 if cluster.offers_detour() {
-                    <button class="btn line try-here" {onclick} title="Change a copy of this cluster, and then come back">
+                    <button
+                        class="btn line try-here"
+                        {onclick}
+                        title="Change a copy of this cluster, and then come back"
+                    >
                         { "Try it here" }
                     </button>
                 }
-                { episode::toggle(cluster) }if !cluster.presents_episode() { { buttons() } }<Buttons />
+                { episode::toggle(cluster) } if !cluster.presents_episode() { { buttons() } } <Buttons />
             </>
         }
     };

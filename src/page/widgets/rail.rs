@@ -174,14 +174,16 @@ pub(crate) fn rail(props: &Props) -> Html {
                 { tools }
                 { props.detail.map(|detail| entry(&Tool::detail(&props.shell, detail))) }
                 if !props.footer.is_empty() { <footer>{ for props.footer.iter().map(entry) }</footer> }
-                if let Some(legend) = props.legend.clone().filter(|_| *is_sheet_open) { <details><summary>{ "Legend" }</summary>{ legend }</details> }
+                if let Some(legend) = props.legend.clone().filter(|_| *is_sheet_open) {
+                    <details><summary>{ "Legend" }</summary>{ legend }</details>
+                }
             </aside>
         </>
     }
 }
 
-/// Makes Escape close a popup, focuses `first_selector` when it opens, and gives the focus back afterward. Returns the layer that
-/// closes it on a click elsewhere.
+/// Makes Escape close a popup, focuses `first_selector` when it opens, and gives the focus back afterward. Returns the
+/// layer that closes it on a click elsewhere.
 #[hook]
 pub(crate) fn use_popup(is_open: bool, first_selector: &'static str, close: Callback<()>) -> Html {
     let onclick = close.reform(drop);
@@ -238,11 +240,25 @@ pub(crate) fn dropdown(props: &DropdownProps) -> Html {
     };
     html! {
         <>
-            <button class={props.button_class} onclick={move |_| is_open.set(!was_open)} aria-expanded={was_open.to_string()}
-                aria-label={props.label.clone()}>{ props.face.clone() }</button>
+            <button
+                class={props.button_class}
+                onclick={move |_| is_open.set(!was_open)}
+                aria-expanded={was_open.to_string()}
+                aria-label={props.label.clone()}
+            >
+                { props.face.clone() }
+            </button>
             { backdrop }
             if was_open {
-                <div class={classes!("popup", props.class)} role="group" aria-label={props.name} tabindex="-1" {onclick}>{ props.children.clone() }</div>
+                <div
+                    class={classes!("popup", props.class)}
+                    role="group"
+                    aria-label={props.name}
+                    tabindex="-1"
+                    {onclick}
+                >
+                    { props.children.clone() }
+                </div>
             }
         </>
     }

@@ -1,5 +1,5 @@
-//! The stage: one canvas, which contains a list of everything on it for screen readers. It's a single tab stop, and the arrow
-//! keys move between its actors.
+//! The stage: one canvas, which contains a list of everything on it for screen readers. It's a single tab stop, and the
+//! arrow keys move between its actors.
 
 pub(crate) mod announcer;
 pub(crate) mod breakpoints;
@@ -73,12 +73,35 @@ pub(crate) fn stage(cluster: &Cluster) -> Html {
     let active = selected.as_ref().map(Selection::id);
     let is_grid = cluster.canvas.screen.with(|screen| screen.picture().is_grid).unwrap_or(false);
     html! {
-        <section class={classes!("glass", is_grid.then_some("is-grid"), cluster.selection.armed_tool.is_some().then_some("armed"))} aria-label="Stage">
+        <section
+            class={classes!(
+                "glass",
+                is_grid.then_some("is-grid"),
+                cluster.selection.armed_tool.is_some().then_some("armed")
+            )}
+            aria-label="Stage"
+        >
             <div class="scroll" onwheel={wheel}>
-                <canvas ref={cluster.canvas.node.clone()} class={has_actions.then_some("has-actions")} tabindex="0" role="listbox" translate="no" aria-label={label(cluster)}
-                    aria-activedescendant={active} onkeydown={onkeydown} onpointerdown={press} onclick={click} oncontextmenu={menu}
-                    onpointerup={release.clone()} onpointercancel={release} {ontouchend}
-                    onpointermove={hover.clone()} onpointerout={hover}>{ options }</canvas>
+                <canvas
+                    ref={cluster.canvas.node.clone()}
+                    class={has_actions.then_some("has-actions")}
+                    tabindex="0"
+                    role="listbox"
+                    translate="no"
+                    aria-label={label(cluster)}
+                    aria-activedescendant={active}
+                    onkeydown={onkeydown}
+                    onpointerdown={press}
+                    onclick={click}
+                    oncontextmenu={menu}
+                    onpointerup={release.clone()}
+                    onpointercancel={release}
+                    {ontouchend}
+                    onpointermove={hover.clone()}
+                    onpointerout={hover}
+                >
+                    { options }
+                </canvas>
                 if has_actions && !cluster.session.is_for_lessons() { { buttons::buttons(cluster) } }
                 if cluster.has_position_handles() { { positions::handles(cluster) } }
             </div>
@@ -187,8 +210,8 @@ pub(crate) struct Listing {
     options: Html,
 }
 
-/// The stage as a list. During playback it's updated once per simulated second, because a list that changes all the time
-/// can't be read.
+/// The stage as a list. During playback it's updated once per simulated second, because a list that changes all the
+/// time can't be read.
 fn listing(cluster: &Cluster, selected: Option<&Selection>) -> Html {
     let (now, version) = cluster.session.with_player(|p| (p.now(), p.version())).unwrap_or_default();
     let (tick, version) = if cluster.session.is_playing() { ((now / 1e6) as u64, 0) } else { (now as u64, version) };
@@ -246,7 +269,11 @@ pub(crate) fn options(
     let nearby = flat.iter().skip(index.unwrap_or(0).saturating_sub(80)).take(160).copied();
     let option = |selection: &Selection| {
         let is_selected = (selected == Some(selection)).to_string();
-        html! { <div key={selection.id()} id={selection.id()} role="option" aria-selected={is_selected}>{ if names_only { selection.name(scene) } else { selection.sentence(scene, now) } }</div> }
+        html! {
+            <div key={selection.id()} id={selection.id()} role="option" aria-selected={is_selected}>
+                { if names_only { selection.name(scene) } else { selection.sentence(scene, now) } }
+            </div>
+        }
     };
     let shown: Vec<Html> = extra.into_iter().chain(nearby).map(option).collect();
     let none = html! { <div key="none" role="option" aria-selected="false">{ "Nothing yet" }</div> };

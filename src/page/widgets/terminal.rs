@@ -136,7 +136,10 @@ fn transcript(cluster: &Cluster) -> Html {
             if entries.is_empty() {
                 <p class="empty">
                     { "Type a Kafka command, such as " }<code>{ "kafka-topics.sh --list" }</code>
-                    if !cluster.session.is_for_lessons() { { ", or change the cluster with " }<code>{ "crash broker 1" }</code> }
+                    if !cluster.session.is_for_lessons() {
+                        { ", or change the cluster with " }
+                        <code>{ "crash broker 1" }</code>
+                    }
                     { ". " }<code>{ "help" }</code>{ " lists every command." }
                 </p>
             } else {
@@ -154,7 +157,13 @@ fn fast_forward_progress(sender: &Sender, entry: &TerminalEntry, fraction: f64) 
     html! {
         <div class="passing">
             <progress max="100" value={format!("{:.0}", fraction * 100.0)} aria-label="Time elapsed"></progress>
-            <span class="mono">{ format!("{} of {}", format_elapsed((total_seconds * fraction) as u64), format_elapsed(total_seconds as u64)) }</span>
+            <span class="mono">
+                { format!(
+                    "{} of {}",
+                    format_elapsed((total_seconds * fraction) as u64),
+                    format_elapsed(total_seconds as u64)
+                ) }
+            </span>
             <button class="btn line" onclick={stop}>{ "Stop" }</button>
         </div>
     }
@@ -205,9 +214,24 @@ fn prompt_line(cluster: &Cluster) -> Html {
         <form class="cmd now" onsubmit={submit}>
             <span class="mono" aria-hidden="true">{ format_seconds(now.0, 1) }</span>
             <label for="line"><i aria-hidden="true">{ symbol }</i><span class="vh">{ "Command line" }</span></label>
-            <input id="line" ref={cluster.prompt.input.clone()} class="mono" autocomplete="off" autocapitalize="off" autocorrect="off"
-                spellcheck="false" enterkeyhint="go" aria-autocomplete="list" aria-controls="offers" aria-activedescendant={chosen}
-                placeholder={hint} {disabled} oninput={changed} onkeydown={onkeydown} onpaste={paste} />
+            <input
+                id="line"
+                ref={cluster.prompt.input.clone()}
+                class="mono"
+                autocomplete="off"
+                autocapitalize="off"
+                autocorrect="off"
+                spellcheck="false"
+                enterkeyhint="go"
+                aria-autocomplete="list"
+                aria-controls="offers"
+                aria-activedescendant={chosen}
+                placeholder={hint}
+                {disabled}
+                oninput={changed}
+                onkeydown={onkeydown}
+                onpaste={paste}
+            />
             <button class="btn line" type="submit" {disabled}>{ "Run" }</button>
         </form>
     }
@@ -248,13 +272,22 @@ fn completion_list(cluster: &Cluster) -> Html {
         let accept =
             cluster.sender.callback(move |_: MouseEvent| Action::Terminal(TerminalAction::AcceptCompletion(index)));
         html! {
-            <li id={format!("offer-{index}")} role="option" aria-selected={(index == chosen).to_string()} onclick={accept}>
+            <li
+                id={format!("offer-{index}")}
+                role="option"
+                aria-selected={(index == chosen).to_string()}
+                onclick={accept}
+            >
                 <code>{ &item.text }</code><span>{ &item.about }</span>
                 if index == chosen { <kbd>{ "Tab" }</kbd> }
             </li>
         }
     };
-    html! { <ul id="offers" class="comp" role="listbox" aria-label="Completions">{ for items.iter().take(60).enumerate().map(option) }</ul> }
+    html! {
+        <ul id="offers" class="comp" role="listbox" aria-label="Completions">
+            { for items.iter().take(60).enumerate().map(option) }
+        </ul>
+    }
 }
 
 /// Renders the prompt's shortcuts as buttons, for devices without a keyboard.
@@ -265,7 +298,9 @@ fn shortcut_buttons(cluster: &Cluster) -> Html {
     };
     html! {
         <div class="tkeys">
-            if cluster.session.running_tool().is_some() { { button("Ctrl C", "stop the tool", TerminalAction::Interrupt) } }
+            if cluster.session.running_tool().is_some() {
+                { button("Ctrl C", "stop the tool", TerminalAction::Interrupt) }
+            }
             if cluster.session.input_tool().is_some() { { button("Ctrl D", "end input", TerminalAction::EndInput) } }
             { button("Tab", "complete", TerminalAction::NextCompletion) }
             { button("↑", "earlier commands", TerminalAction::Recall(true)) }

@@ -322,5 +322,7 @@ pub(crate) fn guarantee_link(name: &str, title: &str) -> Html {
 
 fn term_span(term: &'static Term<'static>, text: &str) -> Html {
     // A line can break on both sides of a real button, which would separate a term from its punctuation.
-    html! { <span role="button" tabindex="0" class="explained" data-term={term.name} aria-haspopup="dialog">{ text }</span> }
+    html! {
+        <span role="button" tabindex="0" class="explained" data-term={term.name} aria-haspopup="dialog">{ text }</span>
+    }
 }

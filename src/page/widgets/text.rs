@@ -23,7 +23,11 @@ pub(crate) fn prose(text: &str, lesson: &ResolvedLesson) -> Html {
 
 /// A lesson's title, as a link that opens in another tab so that the reader keeps their place.
 pub(crate) fn lesson_link(lesson: &Outline) -> Html {
-    html! { <a class="reference" href={format!("?lesson={}", lesson.id)} target="_blank">{ plain_prose(&quoted_title(lesson)) }</a> }
+    html! {
+        <a class="reference" href={format!("?lesson={}", lesson.id)} target="_blank">
+            { plain_prose(&quoted_title(lesson)) }
+        </a>
+    }
 }
 
 /// The same without links, for a button or a heading.
@@ -44,7 +48,9 @@ fn styled(text: &str, render_text: &dyn Fn(&str) -> Html) -> Html {
 /// Keeps a line from breaking at a hyphen in a flag or a name, unless the word could be wider than a phone.
 fn code_word(word: &str) -> Html {
     let (name, space) = word.split_at(word.trim_end().len());
-    html! { if name.contains('-') && name.len() <= 28 { <span class="unbroken">{ name }</span>{ space } } else { { word } } }
+    html! {
+        if name.contains('-') && name.len() <= 28 { <span class="unbroken">{ name }</span>{ space } } else { { word } }
+    }
 }
 
 /// A button that shows a moment in seconds, and goes to it.

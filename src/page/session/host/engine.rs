@@ -1,7 +1,8 @@
 //! Hands the engine's wasm module to a worker.
 //!
-//! The script that `xtask` puts into the page downloads and compiles the engine once, and leaves a promise of the module in
-//! `window["terrarium-engine"]`. Under Trunk there is no such script, and each worker downloads the file itself.
+//! The script that `xtask` puts into the page downloads and compiles the engine once, and leaves a promise of the
+//! module in `window["terrarium-engine"]`. Under Trunk there is no such script, and each worker downloads the file
+//! itself.
 
 use gloo::events::EventListener;
 use gloo::timers::callback::Timeout;

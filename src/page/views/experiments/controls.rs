@@ -65,7 +65,11 @@ pub(super) fn select(label: &str, options: &[(String, String)], current: &str, e
     let onchange = edit.reform(|event: Event| input_value(event.target()));
     // Browsers ignore `selected` on an option that the user has picked before, so the key forces a new element.
     let option = |(value, label): &(String, String)| {
-        html! { <option key={format!("{value} {}", value == current)} selected={value == current} value={value.clone()}>{ label }</option> }
+        html! {
+            <option key={format!("{value} {}", value == current)} selected={value == current} value={value.clone()}>
+                { label }
+            </option>
+        }
     };
     html! { <select class="field" aria-label={label.to_owned()} {onchange}>{ for options.iter().map(option) }</select> }
 }

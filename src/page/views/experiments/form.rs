@@ -124,7 +124,9 @@ fn footer_notes(workspace: &Workspace) -> Html {
     };
     match (workspace.errors(), workspace.described_experiment()) {
         ([], Some(experiment)) if workspace.pool.is_none() => {
-            html! { <p class="q">{ format!("Takes about {}.", format_estimate(pool::estimated_seconds(experiment))) }</p> }
+            html! {
+                <p class="q">{ format!("Takes about {}.", format_estimate(pool::estimated_seconds(experiment))) }</p>
+            }
         }
         (errors, _) => errors.iter().map(error).collect(),
     }

@@ -36,8 +36,15 @@ pub(super) fn questions(view: &Experiments, shell: &Shell) -> Html {
                 { "Can I restart a broker or lose a zone right now? Check your own cluster." }
             </button>
             <ul class="questions">
-                { view.workspaces[LINKED_INDEX].draft().map(|draft| entry(LINKED_INDEX, &draft.title, &draft.question)) }
-                { for (0..LINKED_INDEX).map(|question| entry(question, QUESTIONS[question].1, QUESTION_TEXTS[question])) }
+                {
+                    view.workspaces[LINKED_INDEX]
+                        .draft()
+                        .map(|draft| entry(LINKED_INDEX, &draft.title, &draft.question))
+                }
+                {
+                    for (0..LINKED_INDEX)
+                        .map(|question| entry(question, QUESTIONS[question].1, QUESTION_TEXTS[question]))
+                }
             </ul>
         </nav>
     }

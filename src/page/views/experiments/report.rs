@@ -135,7 +135,9 @@ fn waiting(text: &'static str) -> Html {
 }
 
 fn form_button(view: &Experiments, class: &'static str) -> Html {
-    html! { if !view.location.is_form_open { { button(&view.send, class, "Use your own numbers", Action::ShowForm(true)) } } }
+    html! {
+        if !view.location.is_form_open { { button(&view.send, class, "Use your own numbers", Action::ShowForm(true)) } }
+    }
 }
 
 /// Renders Run or Stop, unless the form has it.
@@ -187,7 +189,12 @@ fn running(view: &Experiments, outcome: &Outcome, pool: &Pool) -> Html {
         <div class="result run-state">
             <header>
                 <h2>{ format!("Running simulation {} of {total}{changes}", done + 1) }</h2>
-                <span class="q">{ format!("About {} left (updated after each simulation)", format_estimate(pool.seconds_left(results))) }</span>
+                <span class="q">
+                    { format!(
+                        "About {} left (updated after each simulation)",
+                        format_estimate(pool.seconds_left(results))
+                    ) }
+                </span>
             </header>
             <progress aria-label="Simulations" value={done.to_string()} max={total.to_string()} />
             <p>{ note }</p>
@@ -234,10 +241,13 @@ fn results(view: &Experiments, outcome: &Outcome, window_width: f64) -> Html {
                 <div class="result flush">{ tables::table(outcome, send) }</div>
             }
             <div class="result">{ charts::charts(outcome, if is_beside { 338.0 } else { width }, send) }</div>
-            <details><summary>{ "All metrics and errors" }</summary>
+            <details>
+                <summary>{ "All metrics and errors" }</summary>
                 <div class="result flush">{ tables::all_metrics(outcome, send) }</div>
-                <p class="q">{ "Catch-up time starts at the peak lag, or earlier if new consumers start while the lag is growing. \
-                    It ends when the lag is down to 5% of the peak, or a second’s worth of work." }</p>
+                <p class="q">
+                    { "Catch-up time starts at the peak lag, or earlier if new consumers start while the lag is \
+                       growing. It ends when the lag is down to 5% of the peak, or a second’s worth of work." }
+                </p>
             </details>
         </div>
     }

@@ -141,7 +141,9 @@ pub(super) fn heat_map(outcome: &Outcome, metric: usize, send: &Callback<Action>
 pub(super) fn all_metrics(outcome: &Outcome, send: &Callback<Action>) -> Html {
     let (results, charted) = (outcome.results, outcome.charted());
     let row = |name: &str, cell: &dyn Fn(usize) -> Html| {
-        html! { <tr><th scope="row">{ name }</th>{ for charted.iter().map(|it| html! { <td>{ cell(*it) }</td> }) }</tr> }
+        html! {
+            <tr><th scope="row">{ name }</th>{ for charted.iter().map(|it| html! { <td>{ cell(*it) }</td> }) }</tr>
+        }
     };
     let runs = charted.iter().flat_map(|variant| results.metrics(*variant));
     let kinds: SortedSet<&str> = runs.flat_map(|run| &run.errors).map(|(kind, _)| kind.as_str()).collect();
@@ -153,7 +155,10 @@ pub(super) fn all_metrics(outcome: &Outcome, send: &Callback<Action>) -> Html {
         <table>
             <thead><tr><th>{ "Metric" }</th>{ for charted.iter().map(heading) }</tr></thead>
             <tbody>
-                { for Measure::ALL.map(|it| row(&results.column_heading(it), &|variant| run_link(outcome, variant, it, send))) }
+                {
+                    for Measure::ALL
+                        .map(|it| row(&results.column_heading(it), &|variant| run_link(outcome, variant, it, send)))
+                }
                 { for kinds.iter().map(|kind| row(kind, &|variant| count(variant, kind))) }
             </tbody>
         </table>

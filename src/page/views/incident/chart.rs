@@ -53,7 +53,10 @@ pub(super) fn chart(view: &IncidentView, ctx: &Ctx, chart: &Chart, markers: &[Ma
     let latest = |line: &ChartLine| html! { <span><b>{ &line.latest }</b>{ " " }{ plain_prose(&line.label) }</span> };
     html! {
         <figure class={classes!("dashboard", chart.threshold.map(|_| "alerting"))}>
-            <figcaption><strong>{ plain_prose(&chart.title) }</strong>{ for chart.lines.iter().map(latest) }</figcaption>
+            <figcaption>
+                <strong>{ plain_prose(&chart.title) }</strong>
+                { for chart.lines.iter().map(latest) }
+            </figcaption>
             <div aria-hidden="true" {onclick}>
                 { labels }
                 <svg viewBox="0 0 1000 1000" preserveAspectRatio="none">

@@ -28,7 +28,10 @@ pub(super) fn view(view: &IncidentView, ctx: &Ctx, console: &Console) -> Html {
     let now = view.briefing.clock(view.briefing.paged_at + view.progress.attempt.elapsed);
     html! {
         <main class="incident firing" data-pane={pane}>
-            <div class="incident-top">if !route.present { { playlist_bar(shell, route) } }{ banner(view, ctx, console) }</div>
+            <div class="incident-top">
+                if !route.present { { playlist_bar(shell, route) } }
+                { banner(view, ctx, console) }
+            </div>
             <nav class="panes" aria-label="Panes">
                 { control(ctx, "pulse", &label, Some(is_on_charts), Msg::Show(next)) }
                 { tab("list", "Logs", Pane::Logs) }{ tab("term", "Terminal", Pane::Terminal) }
@@ -74,7 +77,12 @@ pub(super) fn banner(view: &IncidentView, ctx: &Ctx, console: &Console) -> Html 
         _ => ("", "bell", &*briefing.title, "since the alert"),
     };
     let figure = |label: &str, value: &str, is_rising: bool| {
-        html! { <li class={is_rising.then_some("rising")}><b>{ value }{ if is_rising { " ↑" } else { "" } }</b>{ " " }{ label }</li> }
+        html! {
+            <li class={is_rising.then_some("rising")}>
+                <b>{ value }{ if is_rising { " ↑" } else { "" } }</b>{ " " }
+                { label }
+            </li>
+        }
     };
     let (icon_name, label) = if view.is_paused { ("play", "Resume") } else { ("pause", "Pause") };
     html! {
@@ -84,15 +92,28 @@ pub(super) fn banner(view: &IncidentView, ctx: &Ctx, console: &Console) -> Html 
                 <@{if is_live { "h1" } else { "h2" }}>{ plain_prose(title) }</@>
                 if is_live { <p>{ plain_prose(&briefing.goal) }</p> }
                 // The countdown changes too often to be announced.
-                <p role="status"><span class="vh">{ class }</span>if view.is_unsaved { { "This browser can’t save your progress." } }</p>
+                <p role="status">
+                    <span class="vh">{ class }</span>
+                    if view.is_unsaved { { "This browser can’t save your progress." } }
+                </p>
             </div>
             <ul translate="no">
-                { for console.impact.iter().map(|(label, value, is_rising)| figure(label, value, *is_rising && is_live)) }
-                { figure(if view.is_paused && is_live { "Paused" } else { since }, &format_stopwatch(view.progress.attempt.elapsed), false) }
+                {
+                    for console
+                        .impact
+                        .iter()
+                        .map(|(label, value, is_rising)| figure(label, value, *is_rising && is_live))
+                }
+                { figure(
+                    if view.is_paused && is_live { "Paused" } else { since },
+                    &format_stopwatch(view.progress.attempt.elapsed),
+                    false,
+                ) }
             </ul>
             if is_live {
                 <div class="clock-buttons">
-                    { control(ctx, icon_name, label, None, Msg::TogglePause) }{ control(ctx, "live", "Skip 1 minute", None, Msg::Skip) }
+                    { control(ctx, icon_name, label, None, Msg::TogglePause) }
+                    { control(ctx, "live", "Skip 1 minute", None, Msg::Skip) }
                 </div>
             }
         </header>

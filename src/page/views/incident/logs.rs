@@ -94,7 +94,11 @@ pub(super) fn view(view: &IncidentView, ctx: &Ctx) -> Html {
             line.message = format!("({count} times) {}", line.message);
         }
         let (time, onclick) = (view.briefing.clock(second(row)), on_action.reform(move |_| LogsAction::Expand(index)));
-        html! { <li class={(moment == Some(index)).then_some("moment")}>{ line_button(&line, time, *expanded == Some(index), onclick) }</li> }
+        html! {
+            <li class={(moment == Some(index)).then_some("moment")}>
+                { line_button(&line, time, *expanded == Some(index), onclick) }
+            </li>
+        }
     };
     let jump = |label, at| button(ctx, "link", label, Msg::Logs(LogsAction::Jump(at)));
     let start = match page.rows.first() {

@@ -32,7 +32,10 @@ pub(super) fn view(view: &IncidentView, ctx: &Ctx, console: &Console) -> Html {
 pub(super) fn layout(class: &'static str, navigation: Html, body: Html, buttons: Html, main: Html) -> Html {
     html! {
         <main class={classes!("incident", "postmortem", class)} key={class}>
-            { navigation }<div class="account" tabindex="0">{ body }</div><footer class="lesson-foot">{ buttons }</footer>{ main }
+            { navigation }
+            <div class="account" tabindex="0">{ body }</div>
+            <footer class="lesson-foot">{ buttons }</footer>
+            { main }
         </main>
     }
 }
@@ -75,17 +78,26 @@ fn cause_step(view: &IncidentView, ctx: &Ctx, console: &Console) -> [Html; 3] {
     let body = html! {
         <>
             <h1 tabindex="-1">{ "What caused it?" }</h1>
-            if let Some(postmortem) = view.postmortem.as_ref().filter(|_| is_answered) { { verdict(view, postmortem) } } else {
+            if let Some(postmortem) = view.postmortem.as_ref().filter(|_| is_answered) {
+                { verdict(view, postmortem) }
+            } else {
                 <p>{ &console.status }{ ". Name the root cause, and then you’ll see inside the cluster." }</p>
                 <div class="seg">{ for AREAS.into_iter().enumerate().map(area) }</div>
-                <div class="choices" role="group" aria-label="Causes">{ for view.briefing.causes[view.area].iter().map(option) }</div>
+                <div class="choices" role="group" aria-label="Causes">
+                    { for view.briefing.causes[view.area].iter().map(option) }
+                </div>
             }
         </>
     };
     let buttons = html! {
         <>
-            <button class="btn big primary" disabled={view.choice.is_empty() && !is_answered}
-                onclick={send(ctx, Msg::Answer(view.choice.clone())).reform(drop)}>{ if is_answered { "Watch the replay" } else { "Check my answer" } }</button>
+            <button
+                class="btn big primary"
+                disabled={view.choice.is_empty() && !is_answered}
+                onclick={send(ctx, Msg::Answer(view.choice.clone())).reform(drop)}
+            >
+                { if is_answered { "Watch the replay" } else { "Check my answer" } }
+            </button>
             if !is_answered { { button(ctx, "link", "I’m not sure", Msg::Answer(String::new())) } }
         </>
     };
@@ -109,7 +121,8 @@ fn verdict(view: &IncidentView, postmortem: &Postmortem) -> Html {
     };
     html! {
         <div {class}>
-            <strong>{ heading }</strong><p><b>{ plain_prose(&postmortem.cause) }{ ". " }</b><span>{ mistake.as_deref().map(plain_prose) }</span></p>
+            <strong>{ heading }</strong>
+            <p><b>{ plain_prose(&postmortem.cause) }{ ". " }</b><span>{ mistake.as_deref().map(plain_prose) }</span></p>
         </div>
     }
 }
@@ -120,9 +133,19 @@ fn replay(view: &IncidentView, ctx: &Ctx, postmortem: &Rc<Postmortem>) -> Html {
     html! {
         <>
             // Each kind has its own session.
-            <Replay key={view.replay as u8} kind={view.replay} {page} postmortem={postmortem.clone()} seed={view.progress.attempt.seed}
-                start_of_day={view.briefing.start_of_day} paged_at={view.briefing.paged_at} navigation={navigation(view, ctx)}
-                verdict={verdict(view, postmortem)} go_to={ctx.link().callback(Msg::Step)} watch={ctx.link().callback(Msg::Watch)} />
+            <Replay
+                key={view.replay as u8}
+                kind={view.replay}
+                {page}
+                postmortem={postmortem.clone()}
+                seed={view.progress.attempt.seed}
+                start_of_day={view.briefing.start_of_day}
+                paged_at={view.briefing.paged_at}
+                navigation={navigation(view, ctx)}
+                verdict={verdict(view, postmortem)}
+                go_to={ctx.link().callback(Msg::Step)}
+                watch={ctx.link().callback(Msg::Watch)}
+            />
         </>
     }
 }
@@ -183,7 +206,13 @@ fn comparison(view: &IncidentView, ctx: &Ctx, postmortem: &Postmortem) -> Html {
         html! { <tr>{ for cells.iter().enumerate().map(cell) }</tr> }
     };
     let card = |heading: &str, content: Html, commands: &str| {
-        html! { <li><h3>{ plain_prose(heading) }</h3><pre>{ for commands.split_inclusive('\n').map(|line| plain_prose(&format!("`{line}`"))) }</pre><p>{ content }</p></li> }
+        html! {
+            <li>
+                <h3>{ plain_prose(heading) }</h3>
+                <pre>{ for commands.split_inclusive('\n').map(|line| plain_prose(&format!("`{line}`"))) }</pre>
+                <p>{ content }</p>
+            </li>
+        }
     };
     let advice = postmortem.advice.iter().map(|(heading, text, commands)| card(heading, plain_prose(text), commands));
     let lessons = postmortem.lessons.iter().filter_map(|id| terrarium_course::lesson(id));
@@ -200,7 +229,9 @@ fn comparison(view: &IncidentView, ctx: &Ctx, postmortem: &Postmortem) -> Html {
     }
     html! {
         <>
-            <h1 tabindex="-1" class={postmortem.is_costly.then_some("costly")}>{ plain_prose(&postmortem.headline) }</h1>
+            <h1 tabindex="-1" class={postmortem.is_costly.then_some("costly")}>
+                { plain_prose(&postmortem.headline) }
+            </h1>
             <p>{ plain_prose(&postmortem.damage.join(" ")) }</p>
             { chart(view, ctx, &postmortem.chart, &postmortem.timeline) }
             <table><tbody>{ for postmortem.table.iter().enumerate().map(row) }</tbody></table>

@@ -175,7 +175,15 @@ fn vote(view: &IncidentView, ctx: &Ctx) -> Html {
         let field = |label: &str, list: Option<&'static str>, text: String, action: fn(usize, String) -> VoteAction| {
             let oninput =
                 ctx.link().callback(move |event: InputEvent| Msg::Vote(action(n, input_value(event.target()))));
-            html! { <input aria-label={format!("{label} {}", letter(n))} placeholder={if list.is_some() { "Pick from the list" } else { "Hands" }} {list} value={text} {oninput} /> }
+            html! {
+                <input
+                    aria-label={format!("{label} {}", letter(n))}
+                    placeholder={if list.is_some() { "Pick from the list" } else { "Hands" }}
+                    {list}
+                    value={text}
+                    {oninput}
+                />
+            }
         };
         html! {
             <li style={format!("--share: {}%", u64::from(*hands) * 100 / u64::from(max_hands.max(1)))}>
@@ -191,8 +199,14 @@ fn vote(view: &IncidentView, ctx: &Ctx) -> Html {
             <h2>{ "What should we do?" }</h2>
             <ol>{ for suggestions.iter().enumerate().map(row) }</ol>
             <datalist id="suggestions">{ for labels.map(|(label, _)| html! { <option>{ label }</option> }) }</datalist>
-            if suggestions.len() < MAX_SUGGESTIONS { { button(ctx, "link", "Add a suggestion", Msg::Vote(VoteAction::Add)) } }
-            <p>{ for winners.map(|(n, _)| button(ctx, "btn big primary", &format!("Try {}", letter(n)), Msg::Vote(VoteAction::Try(n)))) }</p>
+            if suggestions.len() < MAX_SUGGESTIONS {
+                { button(ctx, "link", "Add a suggestion", Msg::Vote(VoteAction::Add)) }
+            }
+            <p>
+                { for winners.map(|(n, _)| {
+                    button(ctx, "btn big primary", &format!("Try {}", letter(n)), Msg::Vote(VoteAction::Try(n)))
+                }) }
+            </p>
         </section>
     }
 }

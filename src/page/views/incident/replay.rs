@@ -124,24 +124,47 @@ impl Component for Replay {
 
     fn view(&self, ctx: &Context<Self>) -> Html {
         let (cluster, props) = (&self.cluster, ctx.props());
-        let review = |class, label: &str| html! { <button {class} onclick={props.go_to.reform(|_| REVIEW_STEP)}>{ label }</button> };
+        let review = |class, label: &str| {
+            html! {
+                <button {class} onclick={props.go_to.reform(|_| REVIEW_STEP)}>{ label }</button>
+            }
+        };
         if cluster.route.present {
-            let heading = || html! { <><div class={classes!("root-cause", (!self.has_rewound).then_some("rewinding"))}>{ props.verdict.clone() }</div>{ presentation::headline(cluster) }</> };
+            let heading = || {
+                html! {
+                    <>
+                        <div class={classes!("root-cause", (!self.has_rewound).then_some("rewinding"))}>
+                            { props.verdict.clone() }
+                        </div>
+                        { presentation::headline(cluster) }
+                    </>
+                }
+            };
             return cluster.view(|| presentation::slide(cluster, heading, || review("btn line", "Review")));
         }
         let step = |(n, step): (usize, &TourStep)| {
             let (key, current) = (step.key, (cluster.session.current_step() == Some(n)).then_some("step"));
             html! {
-                <li><button aria-current={current} onclick={cluster.sender.callback(move |_| PlaybackAction::Seek(key))}>
-                    <i>{ n + 1 }</i><time>{ format_time_of_day(props.start_of_day + (key.0 / 1_000_000) as u32) }</time>
-                    <span>{ plain_prose(&step.title) }</span>
-                </button></li>
+                <li>
+                    <button
+                        aria-current={current}
+                        onclick={cluster.sender.callback(move |_| PlaybackAction::Seek(key))}
+                    >
+                        <i>{ n + 1 }</i>
+                        <time>{ format_time_of_day(props.start_of_day + (key.0 / 1_000_000) as u32) }</time>
+                        <span>{ plain_prose(&step.title) }</span>
+                    </button>
+                </li>
             }
         };
         let steps = cluster.session.tour().map_or(Vec::new(), |tour| tour.steps);
         let is_own = props.kind == ReplayKind::OwnRun;
         let tab = |label: &str, kind: ReplayKind, is_open: bool| {
-            html! { <button aria-pressed={is_open.to_string()} onclick={props.watch.reform(move |_| kind)}>{ label }</button> }
+            html! {
+                <button aria-pressed={is_open.to_string()} onclick={props.watch.reform(move |_| kind)}>
+                    { label }
+                </button>
+            }
         };
         let next = match self.is_at_end() {
             true if props.leads_to_own_run() => "Watch your run",
@@ -152,7 +175,10 @@ impl Component for Replay {
             <>
                 <h1 class="vh" tabindex="-1">{ "Replay" }</h1>{ props.verdict.clone() }{ cluster.notices() }
                 if props.postmortem.own_replay.is_some() {
-                    <div class="seg">{ tab("Cause and best fix", ReplayKind::Incident, !is_own) }{ tab("Your run", ReplayKind::OwnRun, is_own) }</div>
+                    <div class="seg">
+                        { tab("Cause and best fix", ReplayKind::Incident, !is_own) }
+                        { tab("Your run", ReplayKind::OwnRun, is_own) }
+                    </div>
                 }
                 if !self.has_rewound { <p class="rewinding" role="status">{ "Loading the replay…" }</p> }
                 <ol class="tour-steps">{ for steps.iter().enumerate().map(step) }</ol>

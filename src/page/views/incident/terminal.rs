@@ -156,7 +156,12 @@ pub(super) fn view(view: &IncidentView, ctx: &Ctx, console: &Console) -> Html {
     let entry = |(command, output): &(String, String)| {
         let list = as_list(output).filter(|_| is_narrow);
         let is_table = list.is_none() && output.contains("   ");
-        html! { <div><b>{ command }</b><pre class={is_table.then_some("aligned")}>{ list.as_ref().unwrap_or(output) }</pre></div> }
+        html! {
+            <div>
+                <b>{ command }</b>
+                <pre class={is_table.then_some("aligned")}>{ list.as_ref().unwrap_or(output) }</pre>
+            </div>
+        }
     };
     html! {
         <section class="incident-terminal" aria-label="Terminal">
@@ -164,7 +169,9 @@ pub(super) fn view(view: &IncidentView, ctx: &Ctx, console: &Console) -> Html {
                 <h2>{ "Terminal" }</h2>{ for menus.iter().enumerate().map(menu_button) }
                 <small>{ "Commands take effect. There’s no undo." }</small>
                 if let Some(n) = terminal.menu {
-                    <Menu close={send(ctx, Msg::Terminal(TerminalAction::Menu(None)))}>{ for menus[n].1.iter().map(item) }</Menu>
+                    <Menu close={send(ctx, Msg::Terminal(TerminalAction::Menu(None)))}>
+                        { for menus[n].1.iter().map(item) }
+                    </Menu>
                 }
             </header>
             <div class="transcript" role="log" aria-label="Output" translate="no" tabindex="0">
@@ -173,15 +180,31 @@ pub(super) fn view(view: &IncidentView, ctx: &Ctx, console: &Console) -> Html {
             <p role="status">
                 { &terminal.note }
                 if is_tool_running {
-                    { if view.is_paused { " A tool is still running. Resume or skip ahead to see its output. " } else { " A tool is still running. " } }
+                    {
+                        if view.is_paused {
+                            " A tool is still running. Resume or skip ahead to see its output. "
+                        } else {
+                            " A tool is still running. "
+                        }
+                    }
                     { button(ctx, "link", "Interrupt it", Msg::Terminal(TerminalAction::Run("interrupt".into()))) }
                 }
             </p>
             <footer>
-                <textarea rows="1" aria-label="Command" placeholder="Use a menu, or type help" autocomplete="off" autocapitalize="off"
-                    autocorrect="off" spellcheck="false" enterkeyhint="go"
-                    onkeydown={ctx.link().batch_callback(move |event| on_key(&event, is_tool_running))} />
-                <button class="btn" onclick={ctx.link().batch_callback(|_| submit().map(Msg::Terminal))}>{ "Run" }</button>
+                <textarea
+                    rows="1"
+                    aria-label="Command"
+                    placeholder="Use a menu, or type help"
+                    autocomplete="off"
+                    autocapitalize="off"
+                    autocorrect="off"
+                    spellcheck="false"
+                    enterkeyhint="go"
+                    onkeydown={ctx.link().batch_callback(move |event| on_key(&event, is_tool_running))}
+                />
+                <button class="btn" onclick={ctx.link().batch_callback(|_| submit().map(Msg::Terminal))}>
+                    { "Run" }
+                </button>
             </footer>
         </section>
     }

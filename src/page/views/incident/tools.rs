@@ -42,7 +42,11 @@ pub(super) fn rail(view: &IncidentView, ctx: &Ctx) -> Html {
     let mut footer = vec![Tool::share(subject, share)];
     footer.extend(playlist::can_present(&page.route).then(|| Tool::present(send(ctx, Msg::Present(true)))));
     let detail = (view.progress.step == REPLAY_STEP).then_some(page.preferences.detail);
-    html! { if !page.route.present && !page.route.embed && incidents::title(super::id(ctx)).is_some() { <Rail shell={page.shell.clone()} {detail} {tools} {footer} /> } }
+    html! {
+        if !page.route.present && !page.route.embed && incidents::title(super::id(ctx)).is_some() {
+            <Rail shell={page.shell.clone()} {detail} {tools} {footer} />
+        }
+    }
 }
 
 /// The hints use the URL keyword of a task's instructions. The replay of the player's own run shares its session.
@@ -66,9 +70,18 @@ pub(super) fn dialog(view: &IncidentView, ctx: &Ctx) -> Html {
 
 fn hints(view: &IncidentView, ctx: &Ctx) -> (&'static str, Html, Html) {
     let (hints, taken) = (&view.briefing.hints, view.progress.hints as usize);
-    let hint = |(text, n): (&String, usize)| html! { <p class="lesson-hint"><b>{ format!("Hint {n} of {}", hints.len()) }</b>{ plain_prose(text) }</p> };
+    let hint = |(text, n): (&String, usize)| {
+        html! {
+            <p class="lesson-hint"><b>{ format!("Hint {n} of {}", hints.len()) }</b>{ plain_prose(text) }</p>
+        }
+    };
     let label = if taken + 1 == hints.len() { "Show the fix" } else { "Show a hint" };
-    let body = html! { <><p>{ "Only the last hint gives the fix. Time is paused while you read." }</p>{ for hints.iter().zip(1..=taken).map(hint) }</> };
+    let body = html! {
+        <>
+            <p>{ "Only the last hint gives the fix. Time is paused while you read." }</p>
+            { for hints.iter().zip(1..=taken).map(hint) }
+        </>
+    };
     ("Hints", body, html! { if taken < hints.len() { { button(ctx, "btn primary", label, Msg::Hint) } } })
 }
 
@@ -80,6 +93,11 @@ fn share(view: &IncidentView, ctx: &Ctx) -> (&'static str, Html, Html) {
     let link =
         html! { <Link url={playlist::shared_link(&route)} description={opens} save={save.clone()} noun="incident" /> };
     let has_own_run = view.postmortem.as_ref().is_some_and(|it| it.own_replay.is_some());
-    let link = html! { <>{ link }if has_own_run { <p>{ "To share what you did, open “Your run” in the replay, and click Share there." }</p> }</> };
+    let link = html! {
+        <>
+            { link }
+            if has_own_run { <p>{ "To share what you did, open “Your run” in the replay, and click Share there." }</p> }
+        </>
+    };
     ("Share", link, html! { <button class="btn line" onclick={save.reform(drop)}>{ "Download the file" }</button> })
 }

@@ -35,8 +35,19 @@ fn introduction(view: &LearnView, ctx: &Context<LearnView>, exam: &Exam) -> Html
     html! {
         <>
             <p class="text">{ "Apply what you’ve learned to a different business. " }{ parts }</p>
-            <p class="text">{ format!("There’s no timer, and you can leave and come back. You’ll get feedback at the end. You need {pass_points} of {max_points} points to pass.") }</p>
-            <div class="ways">{ ctx.props().shell.link(view.exams.next_route(exam.kind), "btn big primary", html! { <>{ label }{ icon("right", 16) }</> }) }</div>
+            <p class="text">
+                {
+                    format!("There’s no timer, and you can leave and come back. You’ll get feedback at the end. You \
+                             need {pass_points} of {max_points} points to pass.")
+                }
+            </p>
+            <div class="ways">
+                { ctx.props().shell.link(
+                    view.exams.next_route(exam.kind),
+                    "btn big primary",
+                    html! { <>{ label }{ icon("right", 16) }</> },
+                ) }
+            </div>
         </>
     }
 }
@@ -52,13 +63,19 @@ fn results(view: &LearnView, ctx: &Context<LearnView>, exam: &Exam) -> Html {
         Some(html! {
             <li>
                 <span>{ plain_prose(&item.title) }</span>
-                <small class={if *points == max_points { "right" } else { "wrong" }}>{ format!("{points} of {max_points}") }</small>
+                <small class={if *points == max_points { "right" } else { "wrong" }}>
+                    { format!("{points} of {max_points}") }
+                </small>
                 { ctx.props().shell.link(question_route(kind, id), "link", html! { "Replay" }) }
                 { for item.see.iter().filter(|_| *points < max_points).flat_map(|see| see.split(',')).map(review) }
             </li>
         })
     };
-    let track = |path: Path| html! { <p class="text">{ format!("{}: ", path.title()) }{ home::start_link(view, ctx, path, "link") }</p> };
+    let track = |path: Path| {
+        html! {
+            <p class="text">{ format!("{}: ", path.title()) }{ home::start_link(view, ctx, path, "link") }</p>
+        }
+    };
     html! {
         <>
             <div class={classes!("verdict", if points >= pass_points { "right" } else { "wrong" })}>
@@ -66,7 +83,11 @@ fn results(view: &LearnView, ctx: &Context<LearnView>, exam: &Exam) -> Html {
                 <p>{ format!("You earned {points} of {max_points} points. You need {pass_points} to pass.") }</p>
             </div>
             <ol class="results">{ for exam.answers.iter().filter_map(answer_row) }</ol>
-            <div class="ways"><button class="btn line" onclick={ctx.link().callback(move |_| Msg::Retake(kind))}>{ "Retake with different settings" }</button></div>
+            <div class="ways">
+                <button class="btn line" onclick={ctx.link().callback(move |_| Msg::Retake(kind))}>
+                    { "Retake with different settings" }
+                </button>
+            </div>
             if kind == ExamKind::Core { <h2>{ "Choose a track" }</h2>{ track(Path::Build) }{ track(Path::Run) } }
             <Checklist path={kind.path()} />
         </>

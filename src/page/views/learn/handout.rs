@@ -135,7 +135,9 @@ impl Component for Handout {
         });
         let toggle = |part: usize| {
             let onclick = ctx.link().callback(move |_| Msg::Toggle(part));
-            html! { <label><input type="checkbox" checked={self.included_parts[part]} {onclick} />{ PARTS[part].1 }</label> }
+            html! {
+                <label><input type="checkbox" checked={self.included_parts[part]} {onclick} />{ PARTS[part].1 }</label>
+            }
         };
         let is_playlist = ctx.props().number == 0;
         let mut route = playlist::route_of(&ctx.props().route, None);
@@ -153,10 +155,14 @@ impl Component for Handout {
                     { for (0..PARTS.len()).map(toggle) }
                     <span class="grow"></span>
                     if done < total { <p role="status">{ format!("Drawing lesson {} of {total}…", done + 1) }</p> }
-                    <button class="btn primary" onclick={print} disabled={done < total}>{ icon("print", 18) }{ "Print" }</button>
+                    <button class="btn primary" onclick={print} disabled={done < total}>
+                        { icon("print", 18) }{ "Print" }
+                    </button>
                 </section>
                 <main>
-                    if has_codes && url::is_local() { <LocalWarning on_change={ctx.link().callback(|()| Msg::Changed)} /> }
+                    if has_codes && url::is_local() {
+                        <LocalWarning on_change={ctx.link().callback(|()| Msg::Changed)} />
+                    }
                     <section class="side" aria-label="Front">
                         { self.header(if total == 0 { "There’s no such module or playlist." } else { subtitle }, code) }
                         { for self.list.items.iter().zip(&self.ready).map(|(id, it)| self.front(ctx, id, it.as_ref())) }
@@ -214,7 +220,10 @@ impl Handout {
             });
             return html! {
                 <article class={picture.is_none().then_some("brief")}>
-                    { heading(&self.list, id, &title) }{ picture }<div>{ code }<p>{ instruction }</p></div><p class="guess"></p>
+                    { heading(&self.list, id, &title) }
+                    { picture }
+                    <div>{ code }<p>{ instruction }</p></div>
+                    <p class="guess"></p>
                 </article>
             };
         };
@@ -246,13 +255,17 @@ pub(super) fn picture(player: &Player, lesson: &ResolvedLesson, from_outside: bo
     let picture = look.draw(player, PICTURE_SIZE.0, PICTURE_SIZE.1, false);
     let labels: Vec<&str> = picture.labels.iter().map(|label| label.text.as_str()).collect();
     html! {
-        <div class="on-paper" role="img" aria-label={labels.join(", ")}>{ Html::from_html_unchecked(picture.svg().into()) }</div>
+        <div class="on-paper" role="img" aria-label={labels.join(", ")}>
+            { Html::from_html_unchecked(picture.svg().into()) }
+        </div>
     }
 }
 
 /// The item's position matches its question on the front with its answer on the back.
 fn heading(list: &Playlist, id: &str, text: &str) -> Html {
-    html! { <h2><span>{ list.items.iter().position(|item| item == id).map(|n| n + 1) }</span>{ plain_prose(text) }</h2> }
+    html! {
+        <h2><span>{ list.items.iter().position(|item| item == id).map(|n| n + 1) }</span>{ plain_prose(text) }</h2>
+    }
 }
 
 fn option((n, choice): (usize, &ResolvedChoice)) -> Html {

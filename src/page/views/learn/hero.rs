@@ -152,20 +152,42 @@ impl Component for Hero {
             <section class="hero">
                 <div class="pitch">
                     <h1>{ "Learn Kafka by breaking it" }</h1>
-                    <p>{ "This is a simulated Kafka cluster, running right now. Take down a broker and watch what happens, one message at a time." }</p>
+                    <p>
+                        { "This is a simulated Kafka cluster, running right now. Take down a broker and watch what \
+                           happens, one message at a time." }
+                    </p>
                 </div>
                 <p class="hero-caption tone-plain" role="status">{ render_caption(caption) }</p>
                 <div class="hero-stage">
-                    <canvas ref={self.canvas.node.clone()} role="img" aria-label="A producer writes to a partition that has a replica on each of three brokers." />
-                    if self.session.with_player(|_| ()).is_none() { <div class="first-frame" aria-hidden="true">{ first_frame() }</div> }
+                    <canvas
+                        ref={self.canvas.node.clone()}
+                        role="img"
+                        aria-label="A producer writes to a partition that has a replica on each of three brokers."
+                    />
+                    if self.session.with_player(|_| ()).is_none() {
+                        <div class="first-frame" aria-hidden="true">{ first_frame() }</div>
+                    }
                 </div>
                 <div class="hero-actions">
                     // A button that became `disabled` would lose the focus.
-                    <button class="crash" onclick={ctx.link().callback(|_| Msg::Crash)} aria-disabled={(!is_ready).then_some("true")}>{ icon("crash", 24) }{ "Crash the leader" }</button>
-                    if let Phase::Failed(message) = self.session.phase() { <small role="alert">{ message }{ " " }{ reload_button("link") }</small> }
-                    else if self.failover == Failover::Resumed { <button class="link" onclick={ctx.props().on_find_out_why.clone()}>{ "Find out why" }{ icon("right", 16) }</button> }
-                    else if self.failover == Failover::Requested { <small>{ "Loading the simulator…" }</small> }
-                    else { <small>{ "Runs in your browser. No install, no account." }</small> }
+                    <button
+                        class="crash"
+                        onclick={ctx.link().callback(|_| Msg::Crash)}
+                        aria-disabled={(!is_ready).then_some("true")}
+                    >
+                        { icon("crash", 24) }{ "Crash the leader" }
+                    </button>
+                    if let Phase::Failed(message) = self.session.phase() {
+                        <small role="alert">{ message }{ " " }{ reload_button("link") }</small>
+                    } else if self.failover == Failover::Resumed {
+                        <button class="link" onclick={ctx.props().on_find_out_why.clone()}>
+                            { "Find out why" }{ icon("right", 16) }
+                        </button>
+                    } else if self.failover == Failover::Requested {
+                        <small>{ "Loading the simulator…" }</small>
+                    } else {
+                        <small>{ "Runs in your browser. No install, no account." }</small>
+                    }
                 </div>
             </section>
         }

@@ -28,43 +28,84 @@ pub(crate) fn home(view: &LearnView, ctx: &Context<LearnView>) -> Html {
     html! {
         <div class="course">
             <main>
-                <Hero {on_find_out_why} reduced_motion={ctx.props().preferences.reduced_motion} is_dark={ctx.props().preferences.is_dark} />
+                <Hero
+                    {on_find_out_why}
+                    reduced_motion={ctx.props().preferences.reduced_motion}
+                    is_dark={ctx.props().preferences.is_dark}
+                />
                 { core_path(view, ctx) }
                 { due_reviews(view, ctx) }
                 <section class="doors" aria-label="Where to go next">
-                    { track(view, ctx, Path::Build, "code", "Connect a client, commit offsets, retry safely, and use transactions.") }
-                    { track(view, ctx, Path::Run, "gear", "Keep records safe through crashes, restarts, and incidents.") }
+                    { track(
+                        view,
+                        ctx,
+                        Path::Build,
+                        "code",
+                        "Connect a client, commit offsets, retry safely, and use transactions.",
+                    ) }
+                    { track(
+                        view,
+                        ctx,
+                        Path::Run,
+                        "gear",
+                        "Keep records safe through crashes, restarts, and incidents.",
+                    ) }
                     <article>
                         <i>{ icon("broker", 40) }</i>
                         <div>
-                            <h2>{ "Experiment" }</h2><p>{ "Measure a deploy or an outage, check a broker restart, or break a cluster." }</p>
-                            <button class="link" onclick={ctx.props().shell.visit_callback(View::Experiments(String::new()))}>{ "Run an experiment" }</button>
-                            <button class="link" onclick={ctx.props().shell.visit_callback(View::Sandbox)}>{ "Open the sandbox" }</button>
-                            <button class="link" onclick={ctx.props().shell.visit_callback(View::Lab(String::new()))}>{ "Run your own code" }</button>
+                            <h2>{ "Experiment" }</h2>
+                            <p>{ "Measure a deploy or an outage, check a broker restart, or break a cluster." }</p>
+                            <button
+                                class="link"
+                                onclick={ctx.props().shell.visit_callback(View::Experiments(String::new()))}
+                            >
+                                { "Run an experiment" }
+                            </button>
+                            <button class="link" onclick={ctx.props().shell.visit_callback(View::Sandbox)}>
+                                { "Open the sandbox" }
+                            </button>
+                            <button class="link" onclick={ctx.props().shell.visit_callback(View::Lab(String::new()))}>
+                                { "Run your own code" }
+                            </button>
                         </div>
                     </article>
                 </section>
                 <p class="invitation">
-                    <b>{ "Going on call?" }</b>{ " Get paged, find the cause with charts, logs, and a terminal, and see what your fix cost. " }
-                    <button class="link" onclick={ctx.props().shell.visit_callback(View::OnCall)}>{ "Practice an incident" }</button>
+                    <b>{ "Going on call?" }</b>
+                    { " Get paged, find the cause with charts, logs, and a terminal, and see what your fix cost. " }
+                    <button class="link" onclick={ctx.props().shell.visit_callback(View::OnCall)}>
+                        { "Practice an incident" }
+                    </button>
                 </p>
                 <p class="invitation">
-                    <b>{ "Teaching a class?" }</b>{ " Pick lessons, share one link, present them, and see what your students predicted. " }
-                    <button class="link" onclick={ctx.props().shell.visit_callback(View::Teach)}>{ "Prepare a class" }</button>
+                    <b>{ "Teaching a class?" }</b>
+                    { " Pick lessons, share one link, present them, and see what your students predicted. " }
+                    <button class="link" onclick={ctx.props().shell.visit_callback(View::Teach)}>
+                        { "Prepare a class" }
+                    </button>
                 </p>
                 <section aria-label="The full course">
                     <header class="heading">
-                        <h2>{ "The full course" }</h2><p>{ format!("{count} lessons in {} modules. Start anywhere.", modules.len()) }</p>
+                        <h2>{ "The full course" }</h2>
+                        <p>{ format!("{count} lessons in {} modules. Start anywhere.", modules.len()) }</p>
                         if done > 0 { <b>{ format!("{done} of {count} done") }</b>{ playlist::hand_in_link(ctx) } }
                         { resume_link(view, ctx) }
                     </header>
-                    <div class="modules">{ for modules.iter().map(|it| module_card(view, ctx, it, current == Some(it.number))) }</div>
-                    <p class="after">{ "Finished? " }{ exam_result_link(view, ctx, Path::Full).unwrap_or_else(take_final) }</p>
+                    <div class="modules">
+                        { for modules.iter().map(|it| module_card(view, ctx, it, current == Some(it.number))) }
+                    </div>
+                    <p class="after">
+                        { "Finished? " }
+                        { exam_result_link(view, ctx, Path::Full).unwrap_or_else(take_final) }
+                    </p>
                 </section>
                 { your_lessons(ctx) }
                 <footer>
                     { "A simulator of Apache Kafka 4.1. Your progress is saved in this browser." }
-                    <span>if let Some(href) = crate::browser::url::manual() { <a class="link" {href}>{ "Manual" }</a> }{ download_link() }</span>
+                    <span>
+                        if let Some(href) = crate::browser::url::manual() { <a class="link" {href}>{ "Manual" }</a> }
+                        { download_link() }
+                    </span>
                 </footer>
             </main>
         </div>
@@ -134,7 +175,10 @@ fn core_path(view: &LearnView, ctx: &Context<LearnView>) -> Html {
                 <svg viewBox="0 0 40 40" aria-hidden="true" style={format!("color: var(--key-{n})")}>
                     <rect x="2" y="2" width="36" height="36" rx="10" /><path d={shape(SHAPES[n], 20.0, 20.0, 9.5)} />
                 </svg>
-                <span><small>{ format!("{} · {state}", Path::Core.position(&lesson.id).unwrap_or_default().0) }</small>{ plain_prose(&lesson.title) }</span>
+                <span>
+                    <small>{ format!("{} · {state}", Path::Core.position(&lesson.id).unwrap_or_default().0) }</small>
+                    { plain_prose(&lesson.title) }
+                </span>
             </>
         };
         ctx.props().shell.link(lesson_route(&lesson.id, Path::Core), class, content)
@@ -143,7 +187,10 @@ fn core_path(view: &LearnView, ctx: &Context<LearnView>) -> Html {
         let part_lessons = || ids.iter().filter_map(|id| lesson(id));
         html! {
             <div class="tube" style={format!("--tint: var(--part-{})", n * 2)}>
-                <h3>{ *title }<small>{ format!("{} min", part_lessons().map(|lesson| lesson.minutes).sum::<u32>()) }</small></h3>
+                <h3>
+                    { *title }
+                    <small>{ format!("{} min", part_lessons().map(|lesson| lesson.minutes).sum::<u32>()) }</small>
+                </h3>
                 { for part_lessons().enumerate().map(tile) }
             </div>
         }
@@ -151,7 +198,8 @@ fn core_path(view: &LearnView, ctx: &Context<LearnView>) -> Html {
     html! {
         <section class="core" aria-label={Path::Core.title()}>
             <header class="heading">
-                <h2>{ Path::Core.title() }</h2><p>{ "12 short lessons. Predict what happens, watch it, and then try it yourself." }</p>
+                <h2>{ Path::Core.title() }</h2>
+                <p>{ "12 short lessons. Predict what happens, watch it, and then try it yourself." }</p>
                 { exam_result_link(view, ctx, Path::Core) }{ start_link(view, ctx, Path::Core, "btn big primary") }
             </header>
             { for CORE_PARTS.iter().enumerate().map(part_row) }
@@ -169,7 +217,12 @@ fn track(
     html! {
         <article>
             <i>{ icon(symbol, 40) }</i>
-            <div><h2>{ path.title() }</h2><p>{ format!("{description} {} lessons, after the first hour.", path.lessons().len()) }</p>{ start_link(view, ctx, path, "link") }{ exam_result_link(view, ctx, path) }</div>
+            <div>
+                <h2>{ path.title() }</h2>
+                <p>{ format!("{description} {} lessons, after the first hour.", path.lessons().len()) }</p>
+                { start_link(view, ctx, path, "link") }
+                { exam_result_link(view, ctx, path) }
+            </div>
         </article>
     }
 }
@@ -187,8 +240,18 @@ fn your_lessons(ctx: &Context<LearnView>) -> Html {
         let remove = ctx.link().callback(move |_| Msg::Remove(removed.clone()));
         html! {
             <li key={name.clone()}>
-                { ctx.props().shell.link(lesson_route(name, Path::Full), "", html! { <><span>{ &title }</span><small>{ format!("{minutes} min") }</small></> }) }
-                <button class="btn line" onclick={ctx.props().shell.visit_callback(View::Make(name.clone()))} aria-label={format!("Edit {title}")}>{ "Edit" }</button>
+                { ctx.props().shell.link(
+                    lesson_route(name, Path::Full),
+                    "",
+                    html! { <><span>{ &title }</span><small>{ format!("{minutes} min") }</small></> },
+                ) }
+                <button
+                    class="btn line"
+                    onclick={ctx.props().shell.visit_callback(View::Make(name.clone()))}
+                    aria-label={format!("Edit {title}")}
+                >
+                    { "Edit" }
+                </button>
                 <button class="btn line" onclick={remove} aria-label={format!("Remove {title}")}>{ "Remove" }</button>
             </li>
         }
@@ -198,12 +261,17 @@ fn your_lessons(ctx: &Context<LearnView>) -> Html {
     let entries = custom_lessons::all();
     html! {
         <section class="yours" aria-label="Your lessons">
-            <header class="heading"><h2>{ "Your lessons" }</h2>
-                <p>{ "Turn what you did in the sandbox into a lesson, or open one that you were sent." }</p></header>
+            <header class="heading">
+                <h2>{ "Your lessons" }</h2>
+                <p>{ "Turn what you did in the sandbox into a lesson, or open one that you were sent." }</p>
+            </header>
             if !entries.is_empty() { <ol class="module">{ for entries.iter().map(lesson_row) }</ol> }
             <div class="ways">
                 <button class="btn line" onclick={make}>{ "Make a lesson from the sandbox" }</button>
-                <label class="btn line file">{ "Open a lesson file" }<input type="file" accept=".lesson,.terra" onchange={open} /></label>
+                <label class="btn line file">
+                    { "Open a lesson file" }
+                    <input type="file" accept=".lesson,.terra" onchange={open} />
+                </label>
             </div>
         </section>
     }
@@ -241,7 +309,11 @@ fn module_card(view: &LearnView, ctx: &Context<LearnView>, module: &Module, is_c
             () => Html::default(),
         };
         let content = html! { <><b>{ n + 1 }</b>{ " " }<span>{ plain_prose(&lesson.title) }</span>{ tag }</> };
-        html! { <li key={lesson.id.clone()}>{ ctx.props().shell.link(lesson_route(&lesson.id, Path::Full), "", content) }</li> }
+        html! {
+            <li key={lesson.id.clone()}>
+                { ctx.props().shell.link(lesson_route(&lesson.id, Path::Full), "", content) }
+            </li>
+        }
     };
     let task = if progress.has_solved(&task_id(module.number)) { "Open task: solved" } else { "Open task" };
     let size = match module.lessons.iter().filter(|lesson| progress.has_taken(&lesson.id)).count() {
@@ -250,12 +322,26 @@ fn module_card(view: &LearnView, ctx: &Context<LearnView>, module: &Module, is_c
     };
     html! {
         <details class="module" key={module.number} open={is_current || ctx.props().size.0 >= 700.0}>
-            <summary><i style={format!("background: var(--part-{})", (module.number - 1) % 8)}>{ module.number }</i><h3>{ module.title }</h3><small>{ size }</small></summary>
+            <summary>
+                <i style={format!("background: var(--part-{})", (module.number - 1) % 8)}>{ module.number }</i>
+                <h3>{ module.title }</h3>
+                <small>{ size }</small>
+            </summary>
             <ol>{ for module.lessons.iter().enumerate().map(lesson_row) }</ol>
             <p>
-                { ctx.props().shell.link(Route { view: View::Summary(module.number), ..Route::default() }, "link", html! { "Summary" }) }
+                { ctx.props().shell.link(
+                    Route { view: View::Summary(module.number), ..Route::default() },
+                    "link",
+                    html! { "Summary" },
+                ) }
                 { ctx.props().shell.link(View::Task(module.number).into(), "link", task.into()) }
-                <button class="link" onclick={ctx.props().shell.visit_callback(View::Handout(module.number))} aria-label={format!("Handout for module {}", module.number)}>{ "Handout" }</button>
+                <button
+                    class="link"
+                    onclick={ctx.props().shell.visit_callback(View::Handout(module.number))}
+                    aria-label={format!("Handout for module {}", module.number)}
+                >
+                    { "Handout" }
+                </button>
             </p>
         </details>
     }

@@ -18,8 +18,9 @@ use yew::prelude::*;
 /// The parameter that asks for a code with all of the student's results.
 const HAND_IN_PARAMETER: &str = "hand-in";
 
-const HOMEWORK_RULES: &str = "You get a point for each right prediction and Check answer, and only your first try counts. \
-    If a lesson has a challenge, you can retry it until you earn its point. Your work is saved in this browser.";
+const HOMEWORK_RULES: &str = "You get a point for each right prediction and Check answer, and only your first try \
+                              counts. If a lesson has a challenge, you can retry it until you earn its point. Your \
+                              work is saved in this browser.";
 
 /// An action on the result code.
 pub(crate) enum CodeAction {
@@ -156,11 +157,17 @@ fn items(view: &LearnView, ctx: &Context<LearnView>, list: &Playlist) -> Html {
     };
     html! {
         <>
-            <header class={is_complete.then_some("complete")}>if is_complete { { icon("check", 22) } }<h1>{ heading }</h1><p>{ detail }</p></header>
+            <header class={is_complete.then_some("complete")}>
+                if is_complete { { icon("check", 22) } }
+                <h1>{ heading }</h1>
+                <p>{ detail }</p>
+            </header>
             if !has_all_items { <p class="local-warning" role="alert">{ MISSING_LESSON_MESSAGE }</p> }
             <ol>{ for rows }</ol>
             { start.map(|(route, label)| shell.link(route, "btn big primary", label.into())) }
-            if classes::for_route(route).is_some() { { shell.link(View::Teach.into(), "btn big line", "Back to your class and its results".into()) } }
+            if classes::for_route(route).is_some() {
+                { shell.link(View::Teach.into(), "btn big line", "Back to your class and its results".into()) }
+            }
             if has_code { { hand_in_section(view, ctx, &code, next.is_none()) } }
         </>
     }
@@ -184,14 +191,18 @@ fn hand_in_section(view: &LearnView, ctx: &Context<LearnView>, submission: &Subm
         () if needs_name => "Enter your name to get your code.",
         () if is_homework => "It contains your name and your answers. If you do more later, send the new code too.",
         () if name.trim().is_empty() => {
-            "It contains your predictions, how sure you were, and the challenges you solved. It doesn’t include your name."
+            "It contains your predictions, how sure you were, and the challenges you solved. It doesn’t \
+             include your name."
         }
         () => "It contains your name, your predictions, how sure you were, and the challenges you solved.",
     };
     html! {
         <section class="hand-in">
             <h2>{ "Send this code to your teacher" }</h2>
-            <label>{ if is_homework { "Your name" } else { "Your name (optional)" } }<input maxlength="40" autocomplete="name" value={name.clone()} {oninput} /></label>
+            <label>
+                { if is_homework { "Your name" } else { "Your name (optional)" } }
+                <input maxlength="40" autocomplete="name" value={name.clone()} {oninput} />
+            </label>
             if !needs_name {
                 <code translate="no">{ code }</code>
                 { copy(code.to_owned(), if is_main { "btn big primary" } else { "btn big line" }, "Copy code") }

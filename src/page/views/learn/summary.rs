@@ -34,8 +34,13 @@ pub(crate) fn summary(view: &LearnView, ctx: &Context<LearnView>, module: u32) -
         };
         let title = plain_prose(&lesson.title);
         html! {
-            <li>{ ctx.props().shell.link(lesson_route(&lesson.id, path), "link", title) }
-                <small {class}>{ label }if progress.has_solved(&lesson.id) { <span class="right">{ " · Challenge solved" }</span> }</small></li>
+            <li>
+                { ctx.props().shell.link(lesson_route(&lesson.id, path), "link", title) }
+                <small {class}>
+                    { label }
+                    if progress.has_solved(&lesson.id) { <span class="right">{ " · Challenge solved" }</span> }
+                </small>
+            </li>
         }
     };
     let results = html! { <ul class="results">{ for module_lessons().map(result) }</ul> };
@@ -44,7 +49,8 @@ pub(crate) fn summary(view: &LearnView, ctx: &Context<LearnView>, module: u32) -
             <main>
                 <header class="heading">
                     <h1>{ format!("{module}. {}", module_title(module)) }</h1><p>{ "Summary" }</p>
-                    { print_button("Print") }{ link_to_next(&ctx.props().shell, path, Next::Task(module), "btn big primary next") }
+                    { print_button("Print") }
+                    { link_to_next(&ctx.props().shell, path, Next::Task(module), "btn big primary next") }
                 </header>
                 <Sheet key={module} {module} {terms} {results} />
             </main>
@@ -105,32 +111,58 @@ impl Component for Sheet {
             Ok(summary) => summary,
             Err(message) => return html! { <p class="notice" role="status">{ message }</p> },
         };
-        let takeaway = |(n, takeaway): (usize, &Takeaway)| html! { <li><div>{ self.stills.get(n).cloned() }</div><p>{ plain_prose(&takeaway.text) }</p></li> };
+        let takeaway = |(n, takeaway): (usize, &Takeaway)| {
+            html! {
+                <li><div>{ self.stills.get(n).cloned() }</div><p>{ plain_prose(&takeaway.text) }</p></li>
+            }
+        };
         let setting = |[name, rest @ ..]: &[String; 4]| {
-            html! { <tr><th scope="row"><code translate="no">{ name }</code></th>{ for rest.iter().map(|cell| html! { <td>{ plain_prose(cell) }</td> }) }</tr> }
+            html! {
+                <tr>
+                    <th scope="row"><code translate="no">{ name }</code></th>
+                    { for rest.iter().map(|cell| html! { <td>{ plain_prose(cell) }</td> }) }
+                </tr>
+            }
         };
         html! {
             <>
                 if let Phase::Failed(message) = self.session.phase() {
                     <div class="notice failure" role="alert"><p>{ message }</p>{ reload_button("btn line") }</div>
                 }
-                <ol class="takeaways" aria-label="Takeaways">{ for summary.takeaways.iter().enumerate().map(takeaway) }</ol>
+                <ol class="takeaways" aria-label="Takeaways">
+                    { for summary.takeaways.iter().enumerate().map(takeaway) }
+                </ol>
                 <div class="columns">
                     <section>
                         <h2>{ "Settings" }</h2>
                         <table>
-                            <thead><tr>{ for ["Setting", "Owner", "Default", "When to change it"].map(|name| html! { <th scope="col">{ name }</th> }) }</tr></thead>
+                            <thead>
+                                <tr>
+                                    {
+                                        for ["Setting", "Owner", "Default", "When to change it"]
+                                            .map(|name| html! { <th scope="col">{ name }</th> })
+                                    }
+                                </tr>
+                            </thead>
                             <tbody>{ for summary.settings.iter().map(setting) }</tbody>
                         </table>
                         <h2>{ "New terms" }</h2>{ ctx.props().terms.clone() }
                     </section>
                     <section>
                         <h2>{ "Check yourself" }</h2>
-                        { for summary.questions.iter().enumerate().map(|(n, question)| self.question(ctx, n, question)) }
+                        {
+                            for summary
+                                .questions
+                                .iter()
+                                .enumerate()
+                                .map(|(n, question)| self.question(ctx, n, question))
+                        }
                     </section>
                     <section>
                         <h2>{ "When it goes wrong" }</h2>
-                        <p>{ plain_prose(&summary.symptom) }</p><pre translate="no" class="logged">{ &summary.log }</pre><pre translate="no">{ &summary.command }</pre>
+                        <p>{ plain_prose(&summary.symptom) }</p>
+                        <pre translate="no" class="logged">{ &summary.log }</pre>
+                        <pre translate="no">{ &summary.command }</pre>
                         <h2>{ "Your predictions" }</h2>{ ctx.props().results.clone() }
                     </section>
                 </div>
@@ -170,9 +202,13 @@ impl Sheet {
             let (text, is_right) = &question.answers[index];
             let is_chosen = self.chosen[n] == Some(index);
             html! {
-                <button class={is_chosen.then_some(if *is_right { "right" } else { "wrong" })} aria-pressed={is_chosen.to_string()}
-                    onclick={ctx.link().callback(move |_| Msg::Answer(n, index))}>
-                    if is_chosen { { icon(if *is_right { "check" } else { "x" }, 14) } }<span>{ plain_prose(text) }</span>
+                <button
+                    class={is_chosen.then_some(if *is_right { "right" } else { "wrong" })}
+                    aria-pressed={is_chosen.to_string()}
+                    onclick={ctx.link().callback(move |_| Msg::Answer(n, index))}
+                >
+                    if is_chosen { { icon(if *is_right { "check" } else { "x" }, 14) } }
+                    <span>{ plain_prose(text) }</span>
                 </button>
             }
         };

@@ -74,10 +74,17 @@ pub(super) fn design_form(view: &LessonView, ctx: &Context<LessonView>) -> Html 
                 event.target_unchecked_into::<HtmlSelectElement>().selected_index().max(0) as usize,
             ))
         });
-        let option = |(n, (text, _)): (usize, &(&str, &str))| html! { <option selected={n == chosen}>{ text.replace('`', "") }</option> };
+        let option = |(n, (text, _)): (usize, &(&str, &str))| {
+            html! {
+                <option selected={n == chosen}>{ text.replace('`', "") }</option>
+            }
+        };
         Some(html! {
-            <label><span>{ plain_prose(variable.label?) }</span>
-                <select onchange={pick} disabled={view.learner.exam.is_none()}>{ for variable.values.iter().enumerate().map(option) }</select>
+            <label>
+                <span>{ plain_prose(variable.label?) }</span>
+                <select onchange={pick} disabled={view.learner.exam.is_none()}>
+                    { for variable.values.iter().enumerate().map(option) }
+                </select>
             </label>
         })
     };

@@ -1,6 +1,7 @@
 //! Remembers where the user is in each recent lesson, so that a reload or the Back button returns there.
 //!
-//! A learner's bookmark stays in the browser. A presenter's lasts only as long as the tab, so the next class starts fresh.
+//! A learner's bookmark stays in the browser. A presenter's lasts only as long as the tab, so the next class starts
+//! fresh.
 
 use super::moves::LogEntry;
 use crate::base::SimTime;

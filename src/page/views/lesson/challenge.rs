@@ -39,7 +39,11 @@ pub(super) fn challenge(
     let wait = |label: &'static str, line: &str| {
         let is_busy = is_busy && view.cluster.session.is_playing();
         let onclick = (!is_busy).then(|| action_callback(ctx, LearnerAction::RunCommand(line.into())));
-        html! { <button class="btn line" {onclick} aria-disabled={is_busy.then_some("true")}>{ icon("live", 16) }{ label }</button> }
+        html! {
+            <button class="btn line" {onclick} aria-disabled={is_busy.then_some("true")}>
+                { icon("live", 16) }{ label }
+            </button>
+        }
     };
     let outcome = match attempt.failure_message(task) {
         _ if learner.moves.is_replaying() => html! { <p class="lesson-hint">{ REPLAY_NOTICE }</p> },
@@ -54,7 +58,9 @@ pub(super) fn challenge(
         <>
             <h1 class="small" tabindex="-1">{ plain_prose(&task.goal) }</h1>
             <div role="status">{ outcome }</div>
-            if learner.exam.is_none() { { goals(task.goals.iter().enumerate().map(|(n, goal)| (goal, goal_state(attempt, n, goal)))) } }
+            if learner.exam.is_none() {
+                { goals(task.goals.iter().enumerate().map(|(n, goal)| (goal, goal_state(attempt, n, goal)))) }
+            }
             if !is_finished {
                 { view.cluster.session.challenge_controls(index).map(|it| controls(view, ctx, lesson, &it)) }
                 if shows_more(view, lesson) { { directions(view, ctx) } }
@@ -63,13 +69,24 @@ pub(super) fn challenge(
             if !attempt.solved {
                 <div class="helps">
                     if learner.exam.is_none() {
-                        if learner.hints < hints { <button class="btn line" onclick={action_callback(ctx, LearnerAction::Hint)}>{ "Show a hint" }</button> }
-                        else if learner.homework.is_none() { <button class="btn line" onclick={action_callback(ctx, LearnerAction::ShowSolution)}>{ "Show solution" }</button> }
+                        if learner.hints < hints {
+                            <button class="btn line" onclick={action_callback(ctx, LearnerAction::Hint)}>
+                                { "Show a hint" }
+                            </button>
+                        } else if learner.homework.is_none() {
+                            <button class="btn line" onclick={action_callback(ctx, LearnerAction::ShowSolution)}>
+                                { "Show solution" }
+                            </button>
+                        }
                         if !is_finished { { wait("Wait 10 s", "run 10s") } }
                         if !is_finished && shows_more(view, lesson) { { wait("Wait a minute", "run 1m") } }
                     }
                     if !is_finished && !needs_terminal(lesson) {
-                        <button class="btn line" onclick={action_callback(ctx, LearnerAction::ToggleMore)} aria-expanded={learner.shows_more.to_string()}>
+                        <button
+                            class="btn line"
+                            onclick={action_callback(ctx, LearnerAction::ToggleMore)}
+                            aria-expanded={learner.shows_more.to_string()}
+                        >
                             { "More" }{ icon("down", 14) }
                         </button>
                     }
@@ -89,7 +106,8 @@ fn controls(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesso
             .map(|it| html! { <Field key={it.label.clone()} control={it.clone()} adjust={adjust.clone()} /> });
         html! {
             <section class="control-card" aria-label={format!("Controls for {}", card.title)}>
-                <h2 translate="no">if matches!(owner, Owner::Topic(_)) { { "Topic " } }{ &card.title }</h2>{ for fields }
+                <h2 translate="no">if matches!(owner, Owner::Topic(_)) { { "Topic " } }{ &card.title }</h2>
+                { for fields }
             </section>
         }
     };
@@ -102,8 +120,14 @@ fn controls(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesso
         // A button that became `disabled` would lose the focus.
         let onclick = (!is_busy).then(|| action_callback(ctx, LearnerAction::RunCommand(commands.clone())));
         html! {
-            <button class="offer" {onclick} aria-disabled={is_busy.then_some("true")} aria-current={is_latest} title={shown.join("\n")}>
-                <b>{ plain_prose(label) }</b>if lesson.format == 1 { <code translate="no">{ commands }</code> }
+            <button
+                class="offer"
+                {onclick}
+                aria-disabled={is_busy.then_some("true")}
+                aria-current={is_latest}
+                title={shown.join("\n")}
+            >
+                <b>{ plain_prose(label) }</b> if lesson.format == 1 { <code translate="no">{ commands }</code> }
             </button>
         }
     };
@@ -129,11 +153,17 @@ fn shows_more(view: &LessonView, lesson: &ResolvedLesson) -> bool {
 fn directions(view: &LessonView, ctx: &Context<LessonView>) -> Html {
     html! {
         if super::panel::is_single_pane(view) {
-            <button class="btn line wide" onclick={action_callback(ctx, LearnerAction::TogglePane)}>{ icon("eye", 16) }{ "Change something in the cluster" }</button>
+            <button class="btn line wide" onclick={action_callback(ctx, LearnerAction::TogglePane)}>
+                { icon("eye", 16) }{ "Change something in the cluster" }
+            </button>
         } else {
             <p class="directions">
-                { "For anything else, " }<b>{ "click a client, a broker, or a partition" }</b>{ ", or use the terminal." }
-                <span class="vh">{ " On the stage, select with the arrow keys, and press Enter for the actions." }</span>
+                { "For anything else, " }
+                <b>{ "click a client, a broker, or a partition" }</b>
+                { ", or use the terminal." }
+                <span class="vh">
+                    { " On the stage, select with the arrow keys, and press Enter for the actions." }
+                </span>
             </p>
         }
     }
@@ -173,7 +203,8 @@ pub(super) fn goals<'a>(states: impl Iterator<Item = (&'a Goal, (&'static str, &
     html! { if !items.is_empty() { <ul class="goals" aria-label="Goals">{ items }</ul> } }
 }
 
-/// Whether the current step has a terminal. A diagnosis does, and so does a challenge, under **More** or for some output.
+/// Whether the current step has a terminal. A diagnosis does, and so does a challenge, under **More** or for some
+/// output.
 pub(super) fn has_console(view: &LessonView, lesson: &ResolvedLesson) -> bool {
     view.learner.step == Step::Task && (shows_more(view, lesson) || has_output(view))
         || view.learner.step == Step::Bet && lesson.asks_why && view.learner.reached == Step::Bet
@@ -200,11 +231,25 @@ pub(super) fn console(view: &LessonView, ctx: &Context<LessonView>) -> Html {
             "logs" => tool.to_owned(),
             _ => format!("{tool} {}", if line.contains("--list") { "--list" } else { "--describe" }),
         };
-        html! { <button class="btn line mono" onclick={action_callback(ctx, LearnerAction::RunCommand(line.clone()))} title={line.clone()}>{ label }</button> }
+        html! {
+            <button
+                class="btn line mono"
+                onclick={action_callback(ctx, LearnerAction::RunCommand(line.clone()))}
+                title={line.clone()}
+            >
+                { label }
+            </button>
+        }
     };
     let is_diagnosis = view.learner.step == Step::Bet;
     html! {
-        <section class={classes!("typed", (has_output(view) || is_diagnosis).then_some("open"), is_diagnosis.then_some("tall"))} aria-label="Terminal" translate="no">
+        <section
+            class={
+                classes!("typed", (has_output(view) || is_diagnosis).then_some("open"), is_diagnosis.then_some("tall"))
+            }
+            aria-label="Terminal"
+            translate="no"
+        >
             <header>
                 <b>{ "Terminal" }</b>{ for commands.into_iter().map(chip) }
                 if is_diagnosis { <span>{ "Investigate before you answer. Any changes are undone afterward." }</span> }

@@ -39,7 +39,13 @@ pub(super) fn render_explain_step(view: &LessonView, ctx: &Context<LessonView>, 
     html! {
         <>
             { super::panel::par(view) }
-            { if has_check(lesson) { feedback::missed_check(view, lesson) } else { feedback::prediction(view, ctx, lesson) } }
+            {
+                if has_check(lesson) {
+                    feedback::missed_check(view, lesson)
+                } else {
+                    feedback::prediction(view, ctx, lesson)
+                }
+            }
             <h1 class="small result" tabindex="-1">{ plain_prose(&lesson.result()) }</h1>
             { requirements(lesson) }
             { for lesson.explanation.iter().map(|text| html! { <p class="text less">{ prose(text, lesson) }</p> }) }
@@ -47,9 +53,15 @@ pub(super) fn render_explain_step(view: &LessonView, ctx: &Context<LessonView>, 
             // In a troubleshooting case, the tools show the cause.
             if case_seed(&lesson.id).is_none() { <h2>{ "Why it happened" }</h2>{ causes(view, ctx, lesson) } }
             { tool_outputs(lesson, f64::MAX) }
-            if lesson.has_zookeeper { <button class="btn line wide" onclick={modes}>{ icon("split", 16) }{ "Compare this run with KRaft" }</button> }
+            if lesson.has_zookeeper {
+                <button class="btn line wide" onclick={modes}>
+                    { icon("split", 16) }{ "Compare this run with KRaft" }
+                </button>
+            }
             if let Some(example) = lab {
-                <button class="btn line wide" onclick={ctx.props().shell.visit_callback(View::Lab(example))}>{ icon("code", 16) }{ "Run real code in the code lab" }</button>
+                <button class="btn line wide" onclick={ctx.props().shell.visit_callback(View::Lab(example))}>
+                    { icon("code", 16) }{ "Run real code in the code lab" }
+                </button>
             }
         </>
     }
@@ -68,7 +80,11 @@ fn requirements(lesson: &ResolvedLesson) -> Html {
     html! {
         <>
             { challenge::goals(design_goals().map(|goal| (goal, state(goal)))) }
-            { for design_goals().filter(|goal| !goal.holds).map(|goal| html! { <p class="lesson-hint">{ prose(&goal.broken, lesson) }</p> }) }
+            {
+                for design_goals()
+                    .filter(|goal| !goal.holds)
+                    .map(|goal| html! { <p class="lesson-hint">{ prose(&goal.broken, lesson) }</p> })
+            }
         </>
     }
 }
@@ -78,13 +94,30 @@ fn causes(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson)
     let time = |at: u64| html! { <span class="mono">{ icon("play", 10) }{ format_seconds(at, 1) }</span> };
     let step = |(n, step): (usize, &TourStep)| {
         let current = (view.cluster.session.current_step() == Some(n)).then_some("step");
-        html! { <li><button onclick={action_callback(ctx, LearnerAction::ReplayStep(n))} aria-current={current}><i>{ n + 1 }</i><span>{ &step.title }</span>{ time(step.from.0) }</button></li> }
+        html! {
+            <li>
+                <button onclick={action_callback(ctx, LearnerAction::ReplayStep(n))} aria-current={current}>
+                    <i>{ n + 1 }</i>
+                    <span>{ &step.title }</span>
+                    { time(step.from.0) }
+                </button>
+            </li>
+        }
     };
     let cause_item = |cause: &Cause| {
         html! {
             <li class={cause.kind.css_class()}>
-                <button class="link" onclick={action_callback(ctx, LearnerAction::Seek(cause.at))} title="Go to this moment">{ time(cause.at.0) }</button>
-                <span>{ link_terms(&cause.text) }if let Some(setting) = &cause.setting { <code translate="no">{ setting.to_string() }</code> }</span>
+                <button
+                    class="link"
+                    onclick={action_callback(ctx, LearnerAction::Seek(cause.at))}
+                    title="Go to this moment"
+                >
+                    { time(cause.at.0) }
+                </button>
+                <span>
+                    { link_terms(&cause.text) }
+                    if let Some(setting) = &cause.setting { <code translate="no">{ setting.to_string() }</code> }
+                </span>
             </li>
         }
     };
@@ -125,7 +158,14 @@ pub(super) fn real_kafka(Props { lesson }: &Props) -> Html {
     let paragraphs =
         |real: &Real| -> Html { real.text.iter().map(|text| html! { <p>{ prose(text, lesson) }</p> }).collect() };
     let block = |real: &Real| html! { if !real.code.is_empty() { <pre translate="no">{ &real.code }</pre> } };
-    let fact = |real: &Real| html! { <><dt>{ real.kind.label() }</dt><dd>{ paragraphs(real) }{ block(real) }{ error_links(real, &matcher) }</dd></> };
+    let fact = |real: &Real| {
+        html! {
+            <>
+                <dt>{ real.kind.label() }</dt>
+                <dd>{ paragraphs(real) }{ block(real) }{ error_links(real, &matcher) }</dd>
+            </>
+        }
+    };
     let shown = code.iter().find(|real| real.kind.label() == *language).or(code.first()).copied();
     let tab = |real: &&Real| {
         let (label, language) = (real.kind.label(), language.clone());

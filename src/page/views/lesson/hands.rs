@@ -81,7 +81,9 @@ impl Hands {
             let text = format!("{round}{}{mark}: {hands} ({percent}%)", letter(n));
             bars.push(html! { <div {class} style={format!("--part: {percent}%")}>{ text }</div> });
         }
-        html! { <div class="hands" role="group" aria-label={["Show of hands", "Second show of hands"][vote]}>{ bars }</div> }
+        html! {
+            <div class="hands" role="group" aria-label={["Show of hands", "Second show of hands"][vote]}>{ bars }</div>
+        }
     }
 
     fn fields(&self, ctx: &Context<LessonView>, vote: usize, options: usize) -> Html {
@@ -91,7 +93,12 @@ impl Hands {
                 Msg::Learn(LearnerAction::Count(n, parse_hands(&typed).unwrap_or(hands)))
             });
             let value = if hands > 0 { hands.to_string() } else { String::new() };
-            html! { <label>{ format!("Hands for {}", letter(n)) }<input inputmode="numeric" maxlength="4" placeholder="0" {value} {oninput} /></label> }
+            html! {
+                <label>
+                    { format!("Hands for {}", letter(n)) }
+                    <input inputmode="numeric" maxlength="4" placeholder="0" {value} {oninput} />
+                </label>
+            }
         };
         // The page's shortcuts don't apply in a field.
         let onkeydown = ctx.link().batch_callback(move |event: KeyboardEvent| {

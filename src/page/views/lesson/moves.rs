@@ -1,8 +1,8 @@
 //! Plays a challenge's moves on the stage, one command at a time, and judges the attempt as it goes.
 //!
 //! Time pauses at the end of every wait, and the next command runs only after the goals were checked there. Within
-//! a wait, they're checked at fixed moments, even if playback skips those. That makes a sequence of moves end the same way
-//! as in `lesson check`, however fast the learner clicks and however slow the device is.
+//! a wait, they're checked at fixed moments, even if playback skips those. That makes a sequence of moves end the same
+//! way as in `lesson check`, however fast the learner clicks and however slow the device is.
 
 use crate::base::{SimDuration, SimTime};
 use crate::session::Session;

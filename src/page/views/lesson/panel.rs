@@ -56,15 +56,26 @@ pub(crate) fn render_lesson_page(view: &LessonView, ctx: &Context<LessonView>, i
     let turn = is_narrow.then_some(if on_stage { "stage-turn" } else { "text-turn" });
     let inline = (lesson.is_some() && !on_stage && has_inline_picture(view)).then_some("inline-picture");
     // These two are too wide for the panel, so they go below the stage when there's room.
-    let real = |lesson: &std::rc::Rc<ResolvedLesson>| html! { if view.learner.step == Step::Why && !lesson.real.is_empty() { <RealKafka lesson={lesson.clone()} /> } };
-    let console = |lesson: &ResolvedLesson| html! { if challenge::has_console(view, lesson) { { challenge::console(view, ctx) } } };
+    let real = |lesson: &std::rc::Rc<ResolvedLesson>| {
+        html! {
+            if view.learner.step == Step::Why && !lesson.real.is_empty() { <RealKafka lesson={lesson.clone()} /> }
+        }
+    };
+    let console = |lesson: &ResolvedLesson| {
+        html! {
+            if challenge::has_console(view, lesson) { { challenge::console(view, ctx) } }
+        }
+    };
     let is_inside = is_narrow || view.cluster.route.embed;
     let panel = |lesson: &std::rc::Rc<ResolvedLesson>| {
         html! {
             <>
                 <main class="lesson-panel">
                     { breadcrumb(view) }{ step_bar(view, ctx, Some(lesson)) }
-                    <div class="lesson-body" key={format!("{state} {}", view.learner.shows_verdict())}>{ render_lesson_step(view, ctx, lesson) }if is_inside { { real(lesson) }{ console(lesson) } }</div>
+                    <div class="lesson-body" key={format!("{state} {}", view.learner.shows_verdict())}>
+                        { render_lesson_step(view, ctx, lesson) }
+                        if is_inside { { real(lesson) }{ console(lesson) } }
+                    </div>
                     { footer(view, ctx, lesson) }
                 </main>
                 <>if !is_inside { { real(lesson) }{ console(lesson) } }</>
@@ -72,11 +83,18 @@ pub(crate) fn render_lesson_page(view: &LessonView, ctx: &Context<LessonView>, i
         }
     };
     html! {
-        <div class={classes!("lesson", turn, inline, view.cluster.route.embed.then_some("embedded"))} data-state={state}>
+        <div
+            class={classes!("lesson", turn, inline, view.cluster.route.embed.then_some("embedded"))}
+            data-state={state}
+        >
             if let Some(lesson) = &lesson {
                 // The panel contains the terminal.
                 { view.cluster.part(Part::Terminal, || panel(lesson)) }
-                { stage(&view.cluster, on_stage.then(|| back_to_text_button(view, ctx)), challenge::stage_goals(view, lesson).filter(|_| on_stage)) }
+                { stage(
+                    &view.cluster,
+                    on_stage.then(|| back_to_text_button(view, ctx)),
+                    challenge::stage_goals(view, lesson).filter(|_| on_stage),
+                ) }
             } else {
                 <main class="lesson-panel">
                     { breadcrumb(view) }{ step_bar(view, ctx, None) }
@@ -96,7 +114,11 @@ fn back_to_text_button(view: &LessonView, ctx: &Context<LessonView>) -> Html {
         Step::Task => ("gear", "Controls"),
         _ => ("book", "Text"),
     };
-    html! { <button class="flip" onclick={action_callback(ctx, LearnerAction::TogglePane)}>{ icon(icon_name, 18) }{ label }</button> }
+    html! {
+        <button class="flip" onclick={action_callback(ctx, LearnerAction::TogglePane)}>
+            { icon(icon_name, 18) }{ label }
+        </button>
+    }
 }
 
 /// Says where the lesson is in its playlist, module, or assessment.
@@ -111,7 +133,9 @@ fn breadcrumb(view: &LessonView) -> Html {
         }
         () if let Some(seed) = case_seed(id) => html! { <span class="crumb">{ "Incident " }<b>{ seed }</b></span> },
         () => {
-            html! { <LessonMenu shell={shell.clone()} id={id.clone()} path={Path::from_keyword(route.path.as_deref())} /> }
+            html! {
+                <LessonMenu shell={shell.clone()} id={id.clone()} path={Path::from_keyword(route.path.as_deref())} />
+            }
         }
     };
     html! { <div class="place">{ name }</div> }
@@ -157,7 +181,9 @@ fn lesson_menu(MenuProps { shell, id, path }: &MenuProps) -> Html {
 pub(super) fn par(view: &LessonView) -> Html {
     let session = &view.cluster.session;
     let Some(par) = session.lesson_details().par else { return Html::default() };
-    html! { <p class="aside par">{ format!("Commands used: {}. Par: {par}.", session.commands_before_prediction()) }</p> }
+    html! {
+        <p class="aside par">{ format!("Commands used: {}. Par: {par}.", session.commands_before_prediction()) }</p>
+    }
 }
 
 fn exam_kind(view: &LessonView) -> ExamKind {
@@ -180,11 +206,19 @@ fn step_bar(view: &LessonView, ctx: &Context<LessonView>, lesson: Option<&Resolv
         let class = if step == learner.step { Some("now") } else { (step <= learner.reached).then_some("done") };
         html! {
             <li {class} aria-current={(step == learner.step).then_some("step")}>
-                if is_open && step != learner.step { <button onclick={action_callback(ctx, LearnerAction::Visit(step))}>{ name }</button> } else { { name } }
+                if is_open && step != learner.step {
+                    <button onclick={action_callback(ctx, LearnerAction::Visit(step))}>{ name }</button>
+                } else {
+                    { name }
+                }
             </li>
         }
     };
-    html! { <ol class="steps" aria-label="Steps of the lesson">{ for bookmark::STEPS.into_iter().filter(is_listed).map(step_item) }</ol> }
+    html! {
+        <ol class="steps" aria-label="Steps of the lesson">
+            { for bookmark::STEPS.into_iter().filter(is_listed).map(step_item) }
+        </ol>
+    }
 }
 
 fn has_other_names(lesson: &ResolvedLesson) -> bool {
@@ -198,13 +232,19 @@ fn render_lesson_step(view: &LessonView, ctx: &Context<LessonView>, lesson: &Res
     let setup = |class: &'static str| -> Html {
         lesson.text.iter().map(|text| html! { <p {class}>{ prose(text, lesson) }</p> }).collect()
     };
-    let mark = |(term, text): &(String, String)| html! { <li><b>{ term_link(term, term) }</b><p>{ prose(text, lesson) }</p></li> };
+    let mark = |(term, text): &(String, String)| {
+        html! {
+            <li><b>{ term_link(term, term) }</b><p>{ prose(text, lesson) }</p></li>
+        }
+    };
     match learner.step {
         Step::SetUp => html! {
             <>
                 <h1 tabindex="-1">{ plain_prose(&lesson.title) }</h1>
                 { setup("text") }
-                if has_other_names(lesson) { <p class="recap">{ "This is a variant of the lesson, so some names may be different." }</p> }
+                if has_other_names(lesson) {
+                    <p class="recap">{ "This is a variant of the lesson, so some names may be different." }</p>
+                }
                 if !lesson.marks.is_empty() { <ul class="marks">{ for lesson.marks.iter().map(mark) }</ul> }
             </>
         },
@@ -214,11 +254,19 @@ fn render_lesson_step(view: &LessonView, ctx: &Context<LessonView>, lesson: &Res
                 // A troubleshooting case starts here.
                 if case_seed(&lesson.id).is_some() { { setup("text less") }{ par(view) } }
                 if ItemKind::from_id(&lesson.id).is_some() { { setup("text less") } }
-                if ItemKind::from_id(&lesson.id) == Some(ItemKind::Design) { { assessment::design_form(view, ctx) } }
-                else { { choices(ctx, lesson, learner) } }
+                if ItemKind::from_id(&lesson.id) == Some(ItemKind::Design) {
+                    { assessment::design_form(view, ctx) }
+                } else {
+                    { choices(ctx, lesson, learner) }
+                }
                 if learner.reached > Step::Run { <div role="status">{ feedback::prediction(view, ctx, lesson) }</div> }
-                if learner.reached == Step::Bet && learner.exam.is_none() && case_seed(&lesson.id).is_none() { { confidence_picker(ctx, learner.confidence) } }
-                if ItemKind::from_id(&lesson.id).is_none() && case_seed(&lesson.id).is_none() && !view.cluster.route.embed {
+                if learner.reached == Step::Bet && learner.exam.is_none() && case_seed(&lesson.id).is_none() {
+                    { confidence_picker(ctx, learner.confidence) }
+                }
+                if ItemKind::from_id(&lesson.id).is_none()
+                    && case_seed(&lesson.id).is_none()
+                    && !view.cluster.route.embed
+                {
                     <h2>{ "The setup" }</h2>{ setup("recap") }
                 }
             </>
@@ -268,7 +316,16 @@ fn choices(ctx: &Context<LessonView>, lesson: &ResolvedLesson, learner: &Learner
     let is_wrong = is_check
         && !learner.has_ungraded_check(&lesson.id)
         && learner.check_answer.and_then(|n| lesson.check.answers.get(n)).is_some_and(|(_, is_right)| !is_right);
-    html! { <div class={classes!("choices", is_wrong.then_some("mistaken"))} role="radiogroup" aria-label="Answers" onkeydown={arrow_key_handler()}>{ for options }</div> }
+    html! {
+        <div
+            class={classes!("choices", is_wrong.then_some("mistaken"))}
+            role="radiogroup"
+            aria-label="Answers"
+            onkeydown={arrow_key_handler()}
+        >
+            { for options }
+        </div>
+    }
 }
 
 /// The option at `position` on screen.
@@ -281,10 +338,19 @@ pub(super) fn choice(
     is_locked: bool,
 ) -> Html {
     html! {
-        <button key={position} class={classes!("choice", is_chosen.then_some("on"))} role="radio" aria-checked={is_chosen.to_string()}
-            disabled={is_locked} onclick={action_callback(ctx, LearnerAction::Choose(position))}>
+        <button
+            key={position}
+            class={classes!("choice", is_chosen.then_some("on"))}
+            role="radio"
+            aria-checked={is_chosen.to_string()}
+            disabled={is_locked}
+            onclick={action_callback(ctx, LearnerAction::Choose(position))}
+        >
             <kbd translate="no">{ letter(position) }</kbd>
-            <span><b>{ plain_prose(answer) }</b>if let Some(reason) = reason { <small>{ plain_prose(reason) }</small> }</span>
+            <span>
+                <b>{ plain_prose(answer) }</b>
+                if let Some(reason) = reason { <small>{ plain_prose(reason) }</small> }
+            </span>
         </button>
     }
 }
@@ -316,9 +382,23 @@ pub(super) fn arrow_key_handler() -> Callback<KeyboardEvent> {
 
 fn confidence_picker(ctx: &Context<LessonView>, chosen: Option<Confidence>) -> Html {
     let option_button = |(confidence, name): &(Confidence, &'static str)| {
-        html! { <button onclick={action_callback(ctx, LearnerAction::SetConfidence(*confidence))} aria-pressed={(Some(*confidence) == chosen).to_string()}>{ *name }</button> }
+        html! {
+            <button
+                onclick={action_callback(ctx, LearnerAction::SetConfidence(*confidence))}
+                aria-pressed={(Some(*confidence) == chosen).to_string()}
+            >
+                { *name }
+            </button>
+        }
     };
-    html! { <div class="sure"><span>{ "How sure are you?" }</span><div class="seg" role="group" aria-label="How sure are you?">{ for Confidence::ALL.iter().map(option_button) }</div></div> }
+    html! {
+        <div class="sure">
+            <span>{ "How sure are you?" }</span>
+            <div class="seg" role="group" aria-label="How sure are you?">
+                { for Confidence::ALL.iter().map(option_button) }
+            </div>
+        </div>
+    }
 }
 
 fn render_run_step(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
@@ -328,12 +408,21 @@ fn render_run_step(view: &LessonView, ctx: &Context<LessonView>, lesson: &Resolv
         <>
             <h1 class="small" tabindex="-1">{ plain_prose(heading) }</h1>
             if let Some(choice) = view.learner.prediction.and_then(|n| lesson.choices.get(n)) {
-                <p class="your-bet">{ if lesson.asks_why { "Your answer: " } else { "Your prediction: " } }<b>{ plain_prose(&choice.answer) }</b></p>
+                <p class="your-bet">
+                    { if lesson.asks_why { "Your answer: " } else { "Your prediction: " } }
+                    <b>{ plain_prose(&choice.answer) }</b>
+                </p>
             }
             if let Some(tour) = &tour { { watch::tour_step_list(view, ctx, tour) } }
             // Steps that an author wrote already say what to look at.
             if !tour.as_ref().is_some_and(|tour| tour.is_declared) {
-                { for lesson.watch.iter().skip(1).map(|text| html! { <p class="text less">{ prose(text, lesson) }</p> }) }
+                {
+                    for lesson
+                        .watch
+                        .iter()
+                        .skip(1)
+                        .map(|text| html! { <p class="text less">{ prose(text, lesson) }</p> })
+                }
             }
             { tool_outputs(lesson, now) }
             { watch::log_lines(&view.cluster, lesson) }
@@ -358,23 +447,40 @@ pub(super) fn tool_outputs(lesson: &ResolvedLesson, now: f64) -> Html {
 /// Renders the buttons below a lesson's step, such as the one that continues.
 fn footer(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
     let learner = &view.learner;
-    let button = |action, label: Html, disabled: bool| html! { <button class="btn big primary" onclick={action_callback(ctx, action)} {disabled}>{ label }</button> };
+    let button = |action, label: Html, disabled: bool| {
+        html! {
+            <button class="btn big primary" onclick={action_callback(ctx, action)} {disabled}>{ label }</button>
+        }
+    };
     let next = |label: Html, disabled: bool| button(LearnerAction::Next, label, disabled);
     let with_arrow = |label: &'static str| html! { <>{ label }{ icon("right", 16) }</> };
-    let restart_button = |class| html! { <button class={classes!("btn", "big", class)} onclick={action_callback(ctx, LearnerAction::StartChallenge)}>{ icon("restart", 16) }{ "Start over" }</button> };
+    let restart_button = |class| {
+        html! {
+            <button class={classes!("btn", "big", class)} onclick={action_callback(ctx, LearnerAction::StartChallenge)}>
+                { icon("restart", 16) }{ "Start over" }
+            </button>
+        }
+    };
     let kind = ItemKind::from_id(&lesson.id).filter(|_| learner.exam.is_some());
     let content = match learner.step {
         Step::SetUp if kind.is_some() || lesson.asks_why => next(with_arrow("See the question"), false),
         Step::SetUp => {
             let minutes = custom_lessons::heading(&lesson.id).map_or(0, |(_, minutes)| minutes);
-            html! { <>{ next(with_arrow("Make a prediction"), false) }<span>{ count(i64::from(minutes), "minute") }</span></> }
+            html! {
+                <>
+                    { next(with_arrow("Make a prediction"), false) }
+                    <span>{ count(i64::from(minutes), "minute") }</span>
+                </>
+            }
         }
         Step::Bet if kind == Some(ItemKind::Design) => {
             next(with_arrow("Submit and run"), !view.cluster.session.is_lesson_open())
         }
         Step::Bet if kind.is_some() => next(with_arrow("Submit answer"), learner.prediction.is_none()),
         Step::Bet => {
-            let label = html! { <><span>{ plain_prose(&lesson.deed) }</span><kbd translate="no" aria-hidden="true">{ "Space" }</kbd></> };
+            let label = html! {
+                <><span>{ plain_prose(&lesson.deed) }</span><kbd translate="no" aria-hidden="true">{ "Space" }</kbd></>
+            };
             next(label, learner.prediction.is_none() && learner.reached == Step::Bet)
         }
         Step::Run if is_run_finished(lesson, &view.cluster.session) => next(html! { "Continue" }, false),
@@ -382,15 +488,27 @@ fn footer(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson)
         Step::Look if learner.shows_verdict() => next(with_arrow("Next question"), false),
         Step::Look => html! {
             <>
-                { next(with_arrow(if learner.has_ungraded_check(&lesson.id) { "Submit answer" } else { "See why" }), learner.check_answer.is_none()) }
-                <button class="btn big line" onclick={action_callback(ctx, LearnerAction::ReplayRun)}>{ icon("restart", 16) }{ "Replay" }</button>
+                { next(
+                    with_arrow(if learner.has_ungraded_check(&lesson.id) { "Submit answer" } else { "See why" }),
+                    learner.check_answer.is_none(),
+                ) }
+                <button class="btn big line" onclick={action_callback(ctx, LearnerAction::ReplayRun)}>
+                    { icon("restart", 16) }{ "Replay" }
+                </button>
             </>
         },
         Step::Task if kind.is_some() => {
-            html! { <>{ next(with_arrow("Submit my fix"), learner.moves.is_busy()) }{ undo_button(view, ctx, "line") }</> }
+            html! {
+                <>{ next(with_arrow("Submit my fix"), learner.moves.is_busy()) }{ undo_button(view, ctx, "line") }</>
+            }
         }
         Step::Why if learner.has_challenge(lesson) && ItemKind::from_id(&lesson.id).is_none() => {
-            html! { <>{ button(LearnerAction::StartChallenge, with_arrow("Start the challenge"), false) }{ next_link(view, ctx, &lesson.id, false) }</> }
+            html! {
+                <>
+                    { button(LearnerAction::StartChallenge, with_arrow("Start the challenge"), false) }
+                    { next_link(view, ctx, &lesson.id, false) }
+                </>
+            }
         }
         Step::Why => next_link(view, ctx, &lesson.id, true),
         Step::Task if learner.moves.is_solved() => {
@@ -398,13 +516,23 @@ fn footer(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson)
         }
         Step::Task => {
             let class = if learner.moves.is_broken() && !learner.moves.is_busy() { "primary" } else { "line" };
-            html! { <>{ undo_button(view, ctx, class) }{ restart_button("line") }{ next_link(view, ctx, &lesson.id, false) }</> }
+            html! {
+                <>
+                    { undo_button(view, ctx, class) }
+                    { restart_button("line") }
+                    { next_link(view, ctx, &lesson.id, false) }
+                </>
+            }
         }
     };
     html! {
         <div class="lesson-foot">
             { content }
-            if is_single_pane(view) && !has_inline_picture(view) { <button class="flip" onclick={action_callback(ctx, LearnerAction::TogglePane)}>{ icon("eye", 18) }{ "Cluster" }</button> }
+            if is_single_pane(view) && !has_inline_picture(view) {
+                <button class="flip" onclick={action_callback(ctx, LearnerAction::TogglePane)}>
+                    { icon("eye", 18) }{ "Cluster" }
+                </button>
+            }
             { tools_button(&view.cluster.shell) }
         </div>
     }
@@ -414,8 +542,14 @@ fn undo_button(view: &LessonView, ctx: &Context<LessonView>, class: &'static str
     // A button that became `disabled` would lose the focus.
     let is_off = (!view.learner.moves.can_undo()).then_some("true");
     html! {
-        <button class={classes!("btn", "big", class)} onclick={action_callback(ctx, LearnerAction::Undo)} aria-disabled={is_off}
-            title="Undo your last move">{ icon("undo", 16) }{ "Undo" }</button>
+        <button
+            class={classes!("btn", "big", class)}
+            onclick={action_callback(ctx, LearnerAction::Undo)}
+            aria-disabled={is_off}
+            title="Undo your last move"
+        >
+            { icon("undo", 16) }{ "Undo" }
+        </button>
     }
 }
 
@@ -435,7 +569,11 @@ fn next_link(view: &LessonView, ctx: &Context<LessonView>, id: &str, is_main: bo
         }
         Some(next) => links::link_to_next(&view.cluster.shell, path, next, class),
         None => {
-            html! { <button {class} onclick={ctx.props().shell.visit_callback(View::Course)}>{ "Back to the course" }</button> }
+            html! {
+                <button {class} onclick={ctx.props().shell.visit_callback(View::Course)}>
+                    { "Back to the course" }
+                </button>
+            }
         }
     }
 }

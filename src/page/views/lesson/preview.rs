@@ -105,7 +105,9 @@ pub(super) fn panel(view: &LessonView, ctx: &Context<LessonView>) -> Html {
             }),
         ),
     };
-    html! { <><div class="lesson-body">{ body }</div>if let Some(foot) = foot { <div class="lesson-foot">{ foot }</div> }</> }
+    html! {
+        <><div class="lesson-body">{ body }</div>if let Some(foot) = foot { <div class="lesson-foot">{ foot }</div> }</>
+    }
 }
 
 /// What takes the stage's place: the download's progress or failure, and a picture of the setup.

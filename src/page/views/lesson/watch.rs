@@ -15,15 +15,24 @@ pub(super) fn tour_step_list(view: &LessonView, ctx: &Context<LessonView>, tour:
     let current = view.cluster.session.current_step();
     let step_item = |(n, step): (usize, &TourStep)| {
         if Some(n) > view.learner.furthest_tour_step.max(current) {
-            return html! { <li class="unseen"><i>{ n + 1 }</i><span><span class="vh">{ "Not reached yet" }</span></span></li> };
+            return html! {
+                <li class="unseen"><i>{ n + 1 }</i><span><span class="vh">{ "Not reached yet" }</span></span></li>
+            };
         }
         let key = step.key;
         let seek = ctx.link().callback(move |_| Msg::Learn(LearnerAction::Seek(key)));
         html! {
-            <li><button onclick={seek} aria-current={(current == Some(n)).then_some("step")}><i>{ n + 1 }</i><span>{ plain_prose(&step.title) }</span></button></li>
+            <li>
+                <button onclick={seek} aria-current={(current == Some(n)).then_some("step")}>
+                    <i>{ n + 1 }</i>
+                    <span>{ plain_prose(&step.title) }</span>
+                </button>
+            </li>
         }
     };
-    html! { <ol class="tour-steps" aria-label="Steps of the run">{ for tour.steps.iter().enumerate().map(step_item) }</ol> }
+    html! {
+        <ol class="tour-steps" aria-label="Steps of the run">{ for tour.steps.iter().enumerate().map(step_item) }</ol>
+    }
 }
 
 /// The run's log lines, behind a button.

@@ -24,7 +24,12 @@ impl Live {
             let href = manual().map(|index| index.replace("index.html", "guides/live-view.html") + anchor);
             html! { if let Some(href) = href { <a class="link" {href} target="_blank">{ label }</a> } }
         };
-        let start = html! { <>{ self.copyable(ctx, "", "terrarium gateway --open") }{ link("#installing", "Installing the terrarium command") }</> };
+        let start = html! {
+            <>
+                { self.copyable(ctx, "", "terrarium gateway --open") }
+                { link("#installing", "Installing the terrarium command") }
+            </>
+        };
         let client_setup = html! {
             <>
                 <div class="languages">{ for EXAMPLES.iter().enumerate().map(language) }</div>
@@ -50,7 +55,12 @@ impl Live {
 }
 
 fn step(title: &'static str, is_done: bool, body: Html) -> Html {
-    html! { <li class={is_done.then_some("checked")}><h2>{ title }<span class="vh">{ is_done.then_some(" (done)") }</span></h2>{ body }</li> }
+    html! {
+        <li class={is_done.then_some("checked")}>
+            <h2>{ title }<span class="vh">{ is_done.then_some(" (done)") }</span></h2>
+            { body }
+        </li>
+    }
 }
 
 pub(super) fn note(text: &str) -> Html {

@@ -88,11 +88,23 @@ impl Live {
                     <span class="time"><b>{ format_clock(now) }</b><small>{ mode }</small></span>
                     <div class="scrubber">
                         <i style={format!("background: linear-gradient(90deg, var(--accent){stops})")}></i>
-                        <input type="range" aria-label="Time" aria-valuetext={format_clock(now)} min={steps(start.0)} max={steps(end.0)} value={steps(now)} {oninput} />
+                        <input
+                            type="range"
+                            aria-label="Time"
+                            aria-valuetext={format_clock(now)}
+                            min={steps(start.0)}
+                            max={steps(end.0)}
+                            value={steps(now)}
+                            {oninput}
+                        />
                         <u style={format!("left: {}", css_percent(now))}></u>
                     </div>
                     { button("btn line", replay, click_callback(ctx, LiveMsg::Replay)) }
-                    <div class="live-tabs">{ for TABS.iter().map(|(tab, name)| toggle(name, Some(*tab) == self.tab, click_callback(ctx, LiveMsg::Tab(*tab)))) }</div>
+                    <div class="live-tabs">
+                        { for TABS.iter().map(|(tab, name)| {
+                            toggle(name, Some(*tab) == self.tab, click_callback(ctx, LiveMsg::Tab(*tab)))
+                        }) }
+                    </div>
                 </section>
             </>
         }
@@ -118,7 +130,13 @@ impl Live {
                 scene.real_lag(*host).map(|lag| lag.to_string()),
                 Some(error.unwrap_or_else(|| "None".into())),
             ];
-            let cell = |text: Option<String>| html! { <td title={text.clone().map(|it| it.replace('`', ""))}>{ plain_prose(text.as_deref().unwrap_or("–")) }</td> };
+            let cell = |text: Option<String>| {
+                html! {
+                    <td title={text.clone().map(|it| it.replace('`', ""))}>
+                        { plain_prose(text.as_deref().unwrap_or("–")) }
+                    </td>
+                }
+            };
             let is_expanded = self.expanded == Some(*host);
             let requests = client.requests.iter().map(|(api, count)| format!("{api} ×{count}"));
             html! {
@@ -128,7 +146,14 @@ impl Live {
                         { for cells.map(cell) }
                         <td>{ toggle("Requests", is_expanded, click_callback(ctx, LiveMsg::Requests(*host))) }</td>
                     </tr>
-                    if is_expanded { <tr><td colspan="8" class="requests">{ format!("From {}: ", client.client_id) }{ requests.collect::<Vec<_>>().join(", ") }</td></tr> }
+                    if is_expanded {
+                        <tr>
+                            <td colspan="8" class="requests">
+                                { format!("From {}: ", client.client_id) }
+                                { requests.collect::<Vec<_>>().join(", ") }
+                            </td>
+                        </tr>
+                    }
                 </>
             }
         };
@@ -154,8 +179,14 @@ impl Live {
         });
         html! {
             <div class="live-terminal">
-                <input {onkeydown} disabled={self.connection != Connection::Open} aria-label="Command" spellcheck="false" autocapitalize="off"
-                    placeholder="Type a command, such as kafka-topics.sh --describe or run 10s" />
+                <input
+                    {onkeydown}
+                    disabled={self.connection != Connection::Open}
+                    aria-label="Command"
+                    spellcheck="false"
+                    autocapitalize="off"
+                    placeholder="Type a command, such as kafka-topics.sh --describe or run 10s"
+                />
                 { lines(&self.player.printed, false) }
             </div>
         }

@@ -101,12 +101,31 @@ impl Live {
         let options = stage::options(&shown.scene, &self.canvas.screen.rows(), selected, shown.now, false);
         html! {
             <div class="live-stage">
-                <section class={if is_trouble { "story tone-warn" } else { "story tone-plain" }} aria-label="Caption" aria-live="polite"><p><b>{ render_caption(&headline) }</b>{ " " }<span>{ render_caption(&detail) }</span></p></section>
+                <section
+                    class={if is_trouble { "story tone-warn" } else { "story tone-plain" }}
+                    aria-label="Caption"
+                    aria-live="polite"
+                >
+                    <p><b>{ render_caption(&headline) }</b>{ " " }<span>{ render_caption(&detail) }</span></p>
+                </section>
                 if has_cluster {
-                    <section class="glass" aria-label="Stage"><div class="scroll">
-                        <canvas ref={self.canvas.node.clone()} class="has-actions" tabindex="0" role="listbox" aria-label="Cluster"
-                            aria-activedescendant={selected.map(Selection::id)} {onkeydown} oncontextmenu={onclick.clone()} {onclick}>{ options }</canvas>
-                    </div></section>
+                    <section class="glass" aria-label="Stage">
+                        <div class="scroll">
+                            <canvas
+                                ref={self.canvas.node.clone()}
+                                class="has-actions"
+                                tabindex="0"
+                                role="listbox"
+                                aria-label="Cluster"
+                                aria-activedescendant={selected.map(Selection::id)}
+                                {onkeydown}
+                                oncontextmenu={onclick.clone()}
+                                {onclick}
+                            >
+                                { options }
+                            </canvas>
+                        </div>
+                    </section>
                 }
             </div>
         }

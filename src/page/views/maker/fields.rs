@@ -51,7 +51,18 @@ pub(super) fn unlabeled_field(
         }
         _ => {
             let class = (kind == Kind::Code).then_some("mono");
-            html! { <input id={field_id(target)} type="text" autocomplete="off" {class} {value} {placeholder} oninput={write} onblur={onblur} /> }
+            html! {
+                <input
+                    id={field_id(target)}
+                    type="text"
+                    autocomplete="off"
+                    {class}
+                    {value}
+                    {placeholder}
+                    oninput={write}
+                    onblur={onblur}
+                />
+            }
         }
     }
 }
@@ -100,12 +111,20 @@ pub(super) fn menu(
         Msg::Make(action(value))
     });
     let options = entries.iter().map(|(text, value)| option(text, value, false));
-    html! { <label class="made">{ label }<select {onchange}>{ option("Choose…", "", true) }{ for options }</select></label> }
+    html! {
+        <label class="made">{ label }<select {onchange}>{ option("Choose…", "", true) }{ for options }</select></label>
+    }
 }
 
 fn option(label: &str, value: &str, selected: bool) -> Html {
     // The key keeps the browser's selection from moving to another option when the list changes.
-    html! { <><option key={format!("{value}{selected}")} value={value.to_owned()} {selected}>{ label.replace('`', "") }</option></> }
+    html! {
+        <>
+            <option key={format!("{value}{selected}")} value={value.to_owned()} {selected}>
+                { label.replace('`', "") }
+            </option>
+        </>
+    }
 }
 
 /// The placeholder value of the option that switches to typing a predicate by hand.
@@ -146,7 +165,8 @@ pub(super) fn predicate(
     });
     html! {
         <>
-            <label class="made">{ label.to_owned() }
+            <label class="made">
+                { label.to_owned() }
                 <select id={field_id(target)} onchange={select_callback(ctx, target)}>
                     { option("Choose…", "", current.is_empty()) }
                     if is_opposite { { option("the other answer’s condition is false", &current, true) } }
@@ -155,7 +175,9 @@ pub(super) fn predicate(
                     { option("Write your own…", BY_HAND, !is_known) }
                 </select>
             </label>
-            if is_by_hand { <div class="made">{ unlabeled_field(view, ctx, target, Kind::Code, "delivered(billing) = 0") }</div> }
+            if is_by_hand {
+                <div class="made">{ unlabeled_field(view, ctx, target, Kind::Code, "delivered(billing) = 0") }</div>
+            }
             { result }
         </>
     }

@@ -36,7 +36,9 @@ pub(crate) fn maker(view: &MakerView, ctx: &Context<MakerView>) -> Html {
                 { stage(&view.cluster, None, None) }
             } else if is_blocked {
                 <section class="lesson-stage" aria-label="Stage">
-                    <div class="notice" role="status"><p>{ "The cluster can’t start until you fix the problem below the form." }</p></div>
+                    <div class="notice" role="status">
+                        <p>{ "The cluster can’t start until you fix the problem below the form." }</p>
+                    </div>
                 </section>
             } else {
                 <section class="lesson-stage" aria-label="Stage"><div>{ view.cluster.notices() }</div></section>
@@ -55,7 +57,10 @@ fn tab_bar(view: &MakerView, ctx: &Context<MakerView>) -> Html {
         let label = is_incomplete.then(|| format!("{name}, incomplete"));
         html! {
             <li class={is_current.then_some("now")}>
-                <button onclick={show_tab} aria-current={is_current.then_some("step")} aria-label={label}>{ *name }if is_incomplete { <i></i> }</button>
+                <button onclick={show_tab} aria-current={is_current.then_some("step")} aria-label={label}>
+                    { *name }
+                    if is_incomplete { <i></i> }
+                </button>
             </li>
         }
     };
@@ -81,13 +86,19 @@ fn tab_content(view: &MakerView, ctx: &Context<MakerView>) -> Html {
             <>
                 { line(Field::Question, "Prediction question", "Broker 1 crashes. What happens to the last order?") }
                 { for (0..view.maker.draft.options().max(2)).map(|n| option(view, ctx, n)) }
-                if (2..4).contains(&view.maker.draft.options()) { { button(ctx, "Add an answer", MakerAction::AddOption) } }
+                if (2..4).contains(&view.maker.draft.options()) {
+                    { button(ctx, "Add an answer", MakerAction::AddOption) }
+                }
             </>
         },
         MakerTab::Run => html! {
             <>
                 { line(Field::Deed, "Button label", "Crash broker 1") }
-                { paragraphs(Field::Watch, "What to watch: a heading for the side panel, then one item per line", "Broker 1 crashes\nWhich broker takes over?") }
+                { paragraphs(
+                    Field::Watch,
+                    "What to watch: a heading for the side panel, then one item per line",
+                    "Broker 1 crashes\nWhich broker takes over?",
+                ) }
                 { guided::steps(view, ctx) }
             </>
         },
@@ -95,9 +106,17 @@ fn tab_content(view: &MakerView, ctx: &Context<MakerView>) -> Html {
             <>
                 { check_question(view, ctx) }
                 { dropdown(view, ctx, Field::Figure, "Number to highlight", "None", &offers.figures) }
-                { line(Field::Outcome, "Result, as a sentence (after the number, if you chose one)", "order was lost, even though Kafka had acknowledged it") }
+                { line(
+                    Field::Outcome,
+                    "Result, as a sentence (after the number, if you chose one)",
+                    "order was lost, even though Kafka had acknowledged it",
+                ) }
                 { dropdown(view, ctx, Field::Chain, "Show the causes of", "", &offers.chains) }
-                { paragraphs(Field::Explanation, "Explanation", "With `acks=1`, the leader acknowledges an order as soon as it has written it.") }
+                { paragraphs(
+                    Field::Explanation,
+                    "Explanation",
+                    "With `acks=1`, the leader acknowledges an order as soon as it has written it.",
+                ) }
             </>
         },
         MakerTab::Task => task(view, ctx),
@@ -106,7 +125,17 @@ fn tab_content(view: &MakerView, ctx: &Context<MakerView>) -> Html {
                 .link()
                 .batch_callback(|event: InputEvent| Some(Msg::Make(MakerAction::ReplaceSource(input_value(&event)?))));
             let on_blur = ctx.link().callback(|_: FocusEvent| Msg::Make(MakerAction::Blur));
-            html! { <textarea class="mono whole" spellcheck="false" wrap="off" aria-label="Lesson source" value={view.maker.display_text(None)} oninput={write} onblur={on_blur} /> }
+            html! {
+                <textarea
+                    class="mono whole"
+                    spellcheck="false"
+                    wrap="off"
+                    aria-label="Lesson source"
+                    value={view.maker.display_text(None)}
+                    oninput={write}
+                    onblur={on_blur}
+                />
+            }
         }
     }
 }
@@ -152,9 +181,25 @@ fn commands(view: &MakerView, ctx: &Context<MakerView>) -> Html {
                     <button onclick={choose} aria-expanded={is_chosen.to_string()}><code>{ line }</code></button>
                     if is_chosen {
                         <div>
-                            if !line.contains('\n') { <input class="mono" aria-label="Command" spellcheck="false" value={line.clone()} onchange={edit.clone()} /> }
-                            if can_start(Phase::Act) { { button(ctx, "Start the run here", MakerAction::StartPhase(Phase::Act)) } }
-                            if can_start(Phase::Task) && *phase != Phase::SetUp { { button(ctx, "Start the challenge’s solution here", MakerAction::StartPhase(Phase::Task)) } }
+                            if !line.contains('\n') {
+                                <input
+                                    class="mono"
+                                    aria-label="Command"
+                                    spellcheck="false"
+                                    value={line.clone()}
+                                    onchange={edit.clone()}
+                                />
+                            }
+                            if can_start(Phase::Act) {
+                                { button(ctx, "Start the run here", MakerAction::StartPhase(Phase::Act)) }
+                            }
+                            if can_start(Phase::Task) && *phase != Phase::SetUp {
+                                { button(
+                                    ctx,
+                                    "Start the challenge’s solution here",
+                                    MakerAction::StartPhase(Phase::Task),
+                                ) }
+                            }
                             { button(ctx, "Remove", MakerAction::RemoveCommand) }
                         </div>
                     }
@@ -183,13 +228,34 @@ fn option(view: &MakerView, ctx: &Context<MakerView>, n: usize) -> Html {
     html! {
         <fieldset key={n}>
             <legend><kbd>{ letter(n) }</kbd></legend>
-            { field(view, ctx, Field::Answer(n), Kind::Line, "Answer text", if n == 0 { "It’s lost" } else { "It’s safe" }) }
-            { field(view, ctx, Field::Reason(n), Kind::Line, "Why a learner might choose it (shown under the answer)", if n == 0 { "Only broker 1 had it." } else { "Kafka acknowledged it." }) }
+            { field(
+                view,
+                ctx,
+                Field::Answer(n),
+                Kind::Line,
+                "Answer text",
+                if n == 0 { "It’s lost" } else { "It’s safe" },
+            ) }
+            { field(
+                view,
+                ctx,
+                Field::Reason(n),
+                Kind::Line,
+                "Why a learner might choose it (shown under the answer)",
+                if n == 0 { "Only broker 1 had it." } else { "Kafka acknowledged it." },
+            ) }
             { guided::expectation(view, ctx, n, holds) }
             { guided::suggestions(view, ctx, n) }
             { predicate(view, ctx, Field::Holds(n), "Correct if", holds) }
             if is_wrong {
-                { field(view, ctx, Field::Reply(n), Kind::Paragraphs, "Feedback for learners who choose it", "Kafka had acknowledged it, but only one broker had it.") }
+                { field(
+                    view,
+                    ctx,
+                    Field::Reply(n),
+                    Kind::Paragraphs,
+                    "Feedback for learners who choose it",
+                    "Kafka had acknowledged it, but only one broker had it.",
+                ) }
                 { variant_fields(view, ctx, n) }
             }
             if draft.options() > 2 { { button(ctx, &format!("Remove {}", letter(n)), MakerAction::RemoveOption(n)) } }
@@ -221,13 +287,30 @@ fn variant_fields(view: &MakerView, ctx: &Context<MakerView>, n: usize) -> Html 
         <div class="elsewhere" role="group" aria-label={label.clone()}>
             <b>{ label }</b>
             if is_by_hand {
-                if !is_set { <p class="aside">{ "No single setting makes it right. Enter a replacement for part of a command:" }</p> }
-                <div class="pair">{ unlabeled_field(view, ctx, Field::New(n), Kind::Code, "acks=all") }<span>{ "replaces" }</span>{ unlabeled_field(view, ctx, Field::Old(n), Kind::Code, "acks=1") }</div>
-                { field(view, ctx, Field::Says(n), Kind::Line, "Note for the learner", "With `acks=all`, the order would be safe.") }
+                if !is_set {
+                    <p class="aside">
+                        { "No single setting makes it right. Enter a replacement for part of a command:" }
+                    </p>
+                }
+                <div class="pair">
+                    { unlabeled_field(view, ctx, Field::New(n), Kind::Code, "acks=all") }
+                    <span>{ "replaces" }</span>
+                    { unlabeled_field(view, ctx, Field::Old(n), Kind::Code, "acks=1") }
+                </div>
+                { field(
+                    view,
+                    ctx,
+                    Field::Says(n),
+                    Kind::Line,
+                    "Note for the learner",
+                    "With `acks=all`, the order would be safe.",
+                ) }
             } else if let Some(search) = search.as_ref().filter(|search| !search.is_finished && found.is_empty()) {
                 <p class="aside" role="status">{ format!("Trying other settings: {}%", search.permille / 10) }</p>
             } else if found.is_empty() {
-                <p class="aside">{ "A good wrong answer would be right in a different cluster. You can search for one." }</p>
+                <p class="aside">
+                    { "A good wrong answer would be right in a different cluster. You can search for one." }
+                </p>
                 { button(ctx, "Search", MakerAction::Search) }
             } else {
                 <div class="found">{ for found.iter().map(variant_button) }</div>
@@ -240,10 +323,14 @@ fn task(view: &MakerView, ctx: &Context<MakerView>) -> Html {
     if !view.maker.draft.has_task() {
         return html! {
             <>
-                <p class="text">{ "After the explanation, learners can try a challenge in the same cluster. This lesson \
-                 doesn’t have one yet." }</p>
-                <p class="aside">{ "To add one, click “Try it here”, solve it, and click “Use in the lesson”. Then select the \
-                 solution’s first command, and click “Start the challenge’s solution here”." }</p>
+                <p class="text">
+                    { "After the explanation, learners can try a challenge in the same cluster. This lesson doesn’t \
+                       have one yet." }
+                </p>
+                <p class="aside">
+                    { "To add one, click “Try it here”, solve it, and click “Use in the lesson”. Then select the \
+                       solution’s first command, and click “Start the challenge’s solution here”." }
+                </p>
                 { button(ctx, "Show the commands", MakerAction::FocusField(Field::Commands)) }
             </>
         };
@@ -252,7 +339,14 @@ fn task(view: &MakerView, ctx: &Context<MakerView>) -> Html {
         <>
             { field(view, ctx, Field::Goal, Kind::Line, "Goal", "Write an order that survives any crash") }
             { predicate(view, ctx, Field::Reached, "Solved when", None) }
-            { field(view, ctx, Field::Hint, Kind::Line, "Hint", "Which brokers need the order before it’s acknowledged?") }
+            { field(
+                view,
+                ctx,
+                Field::Hint,
+                Kind::Line,
+                "Hint",
+                "Which brokers need the order before it’s acknowledged?",
+            ) }
             <p class="aside">{ "The solution’s commands appear as buttons." }</p>
             { button(ctx, "Remove the challenge", MakerAction::RemoveTask) }
         </>
@@ -300,11 +394,22 @@ fn footer(view: &MakerView, ctx: &Context<MakerView>) -> Html {
     html! {
         <div class="lesson-foot">
             <p role="status">{ state }</p>
-            <button class="btn line" onclick={ctx.props().shell.visit_callback(View::Lesson(view.maker.name.clone()))}>{ icon("play", 16) }{ "Preview" }</button>
-            <button class="btn primary" onclick={ctx.link().callback(|_| Msg::Make(MakerAction::Check))} disabled={is_checking || !can_check}>{ "Check" }</button>
+            <button class="btn line" onclick={ctx.props().shell.visit_callback(View::Lesson(view.maker.name.clone()))}>
+                { icon("play", 16) }{ "Preview" }
+            </button>
+            <button
+                class="btn primary"
+                onclick={ctx.link().callback(|_| Msg::Make(MakerAction::Check))}
+                disabled={is_checking || !can_check}
+            >
+                { "Check" }
+            </button>
             if has_passed {
                 <div class="to-playlist">
-                    <span>{ "The check doesn’t compare your wording with the run or its pictures, so preview the lesson too." }</span>
+                    <span>
+                        { "The check doesn’t compare your wording with the run or its pictures, so preview \
+                           the lesson too." }
+                    </span>
                     <button class="btn primary" onclick={add_to_playlist(view)}>{ "Add to playlist" }</button>
                 </div>
             }

@@ -91,7 +91,14 @@ pub(super) fn steps(view: &MakerView, ctx: &Context<MakerView>) -> Html {
                 <legend><kbd>{ n + 1 }</kbd></legend>
                 { field(view, ctx, Field::StepTitle(n), Kind::Line, "Step title", "The takeover") }
                 { dropdown(view, ctx, Field::StepAnchor(n), "Pause when", "Its request or response is sent", &anchors) }
-                { field(view, ctx, Field::StepCaption(n), Kind::Paragraphs, "Caption, and an optional second line", "`billing` **leaves the group**.") }
+                { field(
+                    view,
+                    ctx,
+                    Field::StepCaption(n),
+                    Kind::Paragraphs,
+                    "Caption, and an optional second line",
+                    "`billing` **leaves the group**.",
+                ) }
                 { button(ctx, "Remove this step", MakerAction::RemoveStep(n)) }
             </fieldset>
         }
@@ -100,7 +107,11 @@ pub(super) fn steps(view: &MakerView, ctx: &Context<MakerView>) -> Html {
         <>
             { for (0..count).map(step_fields) }
             if count < MAX_STEPS { { menu(ctx, "Add a step that pauses when", &anchors, MakerAction::AddStep) } }
-            if count == 0 { <p class="aside">{ "Steps are optional. Without them, the run pauses at its most important events." }</p> }
+            if count == 0 {
+                <p class="aside">
+                    { "Steps are optional. Without them, the run pauses at its most important events." }
+                </p>
+            }
         </>
     }
 }
@@ -124,7 +135,9 @@ pub(super) fn suggestions(view: &MakerView, ctx: &Context<MakerView>, n: usize) 
     if draft.options() == 2 && !other.is_empty() {
         buttons.push(confirm("The opposite of the other answer", &format!("not ({other})")));
     }
-    html! { if predicate.is_empty() && !buttons.is_empty() { { group("Does this answer mean one of these?", buttons) } } }
+    html! {
+        if predicate.is_empty() && !buttons.is_empty() { { group("Does this answer mean one of these?", buttons) } }
+    }
 }
 
 /// Renders the button that marks an option as right, or what the run says about that.

@@ -22,10 +22,21 @@ pub(super) fn notes(notes: &Notes, ctx: &Context<Notes>, lesson: &ResolvedLesson
                     <h2>{ "On screen" }{ slide_position(notes.slide, lesson) }</h2>
                     <h1>{ plain_prose(&with_titles(&lesson.text_at(notes.slide))) }</h1>
                     { notes.teacher_notes() }
-                    if !talking_points.is_empty() { <ul>{ for talking_points.iter().map(|text| html! { <li>{ plain_prose(&with_titles(text)) }</li> }) }</ul> }
+                    if !talking_points.is_empty() {
+                        <ul>
+                            {
+                                for talking_points
+                                    .iter()
+                                    .map(|text| html! { <li>{ plain_prose(&with_titles(text)) }</li> })
+                            }
+                        </ul>
+                    }
                 </section>
                 <section class="letters">
-                    <h2>{ "Answers" }<span class="secret">{ icon("lock", 14) }{ "Only you can see which is correct" }</span></h2>
+                    <h2>
+                        { "Answers" }
+                        <span class="secret">{ icon("lock", 14) }{ "Only you can see which is correct" }</span>
+                    </h2>
                     <ol>{ for lesson.shown_choices().map(|(n, it)| choice_item(notes, ctx, lesson, n, it)) }</ol>
                 </section>
             </div>
@@ -58,7 +69,9 @@ fn choice_item(
     let is_marked = notes.slide.step == Step::Bet && notes.marked == lesson.order(Step::Bet).get(n).copied();
     html! {
         <li key={n} class={classes!(choice.holds.then_some("holds"), is_marked.then_some("called"))}>
-            <button onclick={mark} aria-pressed={is_marked.to_string()} title="Mark this answer for a show of hands">{ letter(n) }</button>
+            <button onclick={mark} aria-pressed={is_marked.to_string()} title="Mark this answer for a show of hands">
+                { letter(n) }
+            </button>
             <div>
                 <b>{ plain_prose(&choice.answer) }</b>
                 if choice.holds { <strong>{ icon("check", 14) }{ "Correct" }</strong> }
@@ -79,10 +92,21 @@ fn up_next(notes: &Notes, lesson: &ResolvedLesson) -> Html {
     html! {
         <section class="next">
             <h2>{ "Up next" }</h2>
-            if let Some((answer, _)) = answer { <p>{ "This question’s answer (" }{ plain_prose(answer) }{ "), and then:" }</p> }
-            if is_last { <p>{ "This is the lesson’s last slide. In a playlist, click Next to continue. Press " }<kbd translate="no">{ "F" }</kbd>{ " to return to the lesson." }</p> }
-            else { <p class="text">{ plain_prose(&with_titles(&lesson.text_at(slide))) }</p> }
-            if slide.step == Step::Run { <pre translate="no">{ notes.session.lesson_details().commands.join("\n") }</pre> }
+            if let Some((answer, _)) = answer {
+                <p>{ "This question’s answer (" }{ plain_prose(answer) }{ "), and then:" }</p>
+            }
+            if is_last {
+                <p>
+                    { "This is the lesson’s last slide. In a playlist, click Next to continue. Press " }
+                    <kbd translate="no">{ "F" }</kbd>
+                    { " to return to the lesson." }
+                </p>
+            } else {
+                <p class="text">{ plain_prose(&with_titles(&lesson.text_at(slide))) }</p>
+            }
+            if slide.step == Step::Run {
+                <pre translate="no">{ notes.session.lesson_details().commands.join("\n") }</pre>
+            }
         </section>
     }
 }
@@ -95,9 +119,19 @@ fn follow_up_notes(lesson: &ResolvedLesson) -> Html {
         <section class="asked">
             <h2>{ "If anyone asks" }</h2>
             <p>{ "When the other answers would be right:" }</p>
-            <dl>{ for right.map(|(n, text)| html! { <><dt>{ letter(n) }</dt><dd>{ plain_prose(&with_titles(text)) }</dd></> }) }</dl>
-            if !lesson.tasks.is_empty() { <p>{ "The challenge’s moves, which you can also paste into a detour’s terminal:" }</p> }
-            <ul>{ for offers.map(|(label, line)| html! { <li>{ plain_prose(label) }<pre translate="no">{ line }</pre></li> }) }</ul>
+            <dl>
+                { for right.map(
+                    |(n, text)| html! { <><dt>{ letter(n) }</dt><dd>{ plain_prose(&with_titles(text)) }</dd></> },
+                ) }
+            </dl>
+            if !lesson.tasks.is_empty() {
+                <p>{ "The challenge’s moves, which you can also paste into a detour’s terminal:" }</p>
+            }
+            <ul>
+                { for offers.map(
+                    |(label, line)| html! { <li>{ plain_prose(label) }<pre translate="no">{ line }</pre></li> },
+                ) }
+            </ul>
         </section>
     }
 }
@@ -112,8 +146,14 @@ fn keys(lesson: &ResolvedLesson) -> Html {
         ("B".to_owned(), "blank"),
         ("Q".to_owned(), "QR code"),
     ];
-    let key_item = |(key, description): &(String, &'static str)| html! { <li><kbd translate="no">{ key.clone() }</kbd>{ format!(" {description}") }</li> };
-    html! { <section class="clicker"><h2>{ "Clicker keys" }</h2><ul>{ for shortcuts.iter().map(key_item) }</ul></section> }
+    let key_item = |(key, description): &(String, &'static str)| {
+        html! {
+            <li><kbd translate="no">{ key.clone() }</kbd>{ format!(" {description}") }</li>
+        }
+    };
+    html! {
+        <section class="clicker"><h2>{ "Clicker keys" }</h2><ul>{ for shortcuts.iter().map(key_item) }</ul></section>
+    }
 }
 
 /// Renders a link and a QR code for opening these notes on another device.

@@ -33,7 +33,9 @@ pub(super) fn view(explanation: &Explanation, selected: Option<usize>, ctx: &Con
                 <p>
                     { explanation.coverage() }{ " " }
                     if explanation.unrecognized > 0 {
-                        <button class="link" onclick={ctx.link().callback(move |_| Msg::Select(other))}>{ label }</button>
+                        <button class="link" onclick={ctx.link().callback(move |_| Msg::Select(other))}>
+                            { label }
+                        </button>
                     }
                 </p>
                 { cards }
@@ -52,11 +54,19 @@ fn card(finding: &Finding, index: usize, is_selected: bool, ctx: &Context<PasteV
     let (route, class) = (View::Errors(finding.id.clone()).into(), if index == 0 { "btn big primary" } else { "" });
     html! {
         <section class={classes!("error-card", message.verdict.keyword())}>
-            <button aria-pressed={is_selected.to_string()} title="Highlight these lines"
-                onclick={ctx.link().callback(move |_| Msg::Select(Some(index)))}>
+            <button
+                aria-pressed={is_selected.to_string()}
+                title="Highlight these lines"
+                onclick={ctx.link().callback(move |_| Msg::Select(Some(index)))}
+            >
                 <samp>{ message.title }</samp>{ verdict_badge(message.verdict) }<small>{ finding.occurrences() }</small>
             </button>
-            { for [&finding.excerpt].into_iter().chain(&finding.last_excerpt).map(|line| html! { <samp translate="no">{ line }</samp> }) }
+            {
+                for [&finding.excerpt]
+                    .into_iter()
+                    .chain(&finding.last_excerpt)
+                    .map(|line| html! { <samp translate="no">{ line }</samp> })
+            }
             <p>{ plain_prose(&finding.summary) }</p>
             if let Some(advice) = &finding.look_in { <p><b>{ "Where to look: " }</b>{ plain_prose(advice) }</p> }
             { ctx.props().shell.link(route, class, "See the causes and the fix".into()) }

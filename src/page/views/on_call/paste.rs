@@ -138,19 +138,34 @@ impl PasteView {
         html! {
             <>
                 <h1>{ "Find out what your log means" }</h1>
-                <p class="lead">{ "It can come from a broker, the Java client, librdkafka, KafkaJS, Sarama, or a Python client." }</p>
+                <p class="lead">
+                    { "It can come from a broker, the Java client, librdkafka, KafkaJS, Sarama, or a Python client." }
+                </p>
                 if let State::Failed(message) = &self.state { <p role="alert">{ message }</p> }
                 <div class="paste-box">
-                    <textarea aria-label="Your log" spellcheck="false" autocomplete="off" value={self.text.clone()} {onpaste}
-                        oninput={link.callback(|event: InputEvent| Msg::Type(event.target_unchecked_into::<HtmlTextAreaElement>().value()))} />
+                    <textarea
+                        aria-label="Your log"
+                        spellcheck="false"
+                        autocomplete="off"
+                        value={self.text.clone()}
+                        {onpaste}
+                        oninput={link.callback(|event: InputEvent| {
+                            Msg::Type(event.target_unchecked_into::<HtmlTextAreaElement>().value())
+                        })}
+                    />
                     if self.text.is_empty() {
                         <div>
                             { icon("copy", 40) }<p role="status">{ prompt }</p>
-                            <label class="btn big primary">{ "Choose a file" }<input class="vh" type="file" {onchange} /></label>
+                            <label class="btn big primary">
+                                { "Choose a file" }
+                                <input class="vh" type="file" {onchange} />
+                            </label>
                             <button class="link" onclick={example}>{ "Try an example" }</button>
                         </div>
                     } else {
-                        <button class="btn big primary" onclick={link.callback(move |_| Msg::Explain(text.clone()))}>{ "Explain this log" }</button>
+                        <button class="btn big primary" onclick={link.callback(move |_| Msg::Explain(text.clone()))}>
+                            { "Explain this log" }
+                        </button>
                     }
                 </div>
             </>

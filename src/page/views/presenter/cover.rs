@@ -53,11 +53,22 @@ pub(super) fn cover(ctx: &Context<Presenter>, buttons: Html) -> Html {
     let (heading, text, has_code) = cover_text(route);
     let (item, is_last) = (current_item(route), route.extra_param("end").is_some());
     let turn = |label: &'static str, next: bool| {
-        html! { <button class="btn line" onclick={ctx.link().callback(move |_| Msg::TurnSlide(next))} onmousedown={keep_focus()}>{ label }</button> }
+        html! {
+            <button
+                class="btn line"
+                onclick={ctx.link().callback(move |_| Msg::TurnSlide(next))}
+                onmousedown={keep_focus()}
+            >
+                { label }
+            </button>
+        }
     };
     let content = match item.as_ref().filter(|item| custom_lessons::heading(item).is_some()) {
         _ if !has_code => html! {
-            <div class="text-slide"><h1>{ plain_prose(&heading) }</h1><p tabindex="0">{ for text.split_inclusive('\n').map(line) }</p></div>
+            <div class="text-slide">
+                <h1>{ plain_prose(&heading) }</h1>
+                <p tabindex="0">{ for text.split_inclusive('\n').map(line) }</p>
+            </div>
         },
         Some(item) => slide(
             ctx,
@@ -121,7 +132,11 @@ pub(super) fn qr_code_overlay(ctx: &Context<Presenter>, item: Option<String>, se
         None => ("Try it yourself".into(), "Scan the code to open Kafka Terrarium."),
     };
     let close = ctx.link().callback(|_| Msg::ToggleQrCode);
-    html! { <div class="code-overlay" onclick={close}>{ slide(ctx, &heading, instruction, "Press Q to go back.", &link) }</div> }
+    html! {
+        <div class="code-overlay" onclick={close}>
+            { slide(ctx, &heading, instruction, "Press Q to go back.", &link) }
+        </div>
+    }
 }
 
 fn slide(ctx: &Context<Presenter>, heading: &str, instruction: &str, detail: &str, link: &str) -> Html {

@@ -47,11 +47,16 @@ fn missing_notice() -> Html {
     html! {
         <div class="without-lab" role="status">
             <h2>{ "This build doesn’t include the code lab" }</h2>
-            <p>{ "The lab needs extra files. They aren’t in the single-file version, or in builds made with Trunk \
-             or without Node.js. " }
-                <code>{ "cargo xtask serve" }</code>{ " builds them." }</p>
-            <p>{ "You can still run your application against a simulated cluster. Start " }<code>{ "terrarium gateway" }</code>
-                { " and connect to " }<code>{ "localhost:9092" }</code>{ "." }</p>
+            <p>
+                { "The lab needs extra files. They aren’t in the single-file version, or in builds made with Trunk or \
+                   without Node.js. " }
+                <code>{ "cargo xtask serve" }</code>{ " builds them." }
+            </p>
+            <p>
+                { "You can still run your application against a simulated cluster. Start " }
+                <code>{ "terrarium gateway" }</code>
+                { " and connect to " }<code>{ "localhost:9092" }</code>{ "." }
+            </p>
         </div>
     }
 }
@@ -87,7 +92,13 @@ impl Component for Panel {
 
     fn view(&self, ctx: &Context<Self>) -> Html {
         let Props { selected, example, .. } = ctx.props();
-        html! { <terrarium-lab ref={self.element.clone()} example={example.clone()} chosen={selected.map(|host| host.to_string())} /> }
+        html! {
+            <terrarium-lab
+                ref={self.element.clone()}
+                example={example.clone()}
+                chosen={selected.map(|host| host.to_string())}
+            />
+        }
     }
 
     fn rendered(&mut self, ctx: &Context<Self>, first: bool) {

@@ -71,7 +71,9 @@ fn status(cluster: &Cluster) -> Html {
             if cluster.has_panels() && cluster.session.phase() == Phase::Open {
                 { guarantees::chip(cluster) }
                 if cluster.is_sandbox {
-                    <button class="session-name" {onclick} aria-haspopup="dialog" title="Saved sessions (S)">{ session_name(cluster) }</button>
+                    <button class="session-name" {onclick} aria-haspopup="dialog" title="Saved sessions (S)">
+                        { session_name(cluster) }
+                    </button>
                 } else if !cluster.route.detour {
                     <div class="session-name">{ session_name(cluster) }</div>
                 }
@@ -86,7 +88,11 @@ fn undo_buttons(cluster: &Cluster) -> Html {
     let button = |line: Option<String>, name, label: &'static str, key: &'static str, action: PlaybackAction| {
         let onclick = cluster.sender.callback(move |_| action);
         let title = line.as_ref().map_or(format!("{label} (unavailable)"), |line| format!("{label}: {line} ({key})"));
-        html! { <button class="tbtn undo" {onclick} disabled={line.is_none()} aria-label={label} {title}>{ icon(name, 18) }</button> }
+        html! {
+            <button class="tbtn undo" {onclick} disabled={line.is_none()} aria-label={label} {title}>
+                { icon(name, 18) }
+            </button>
+        }
     };
     html! {
         <>
@@ -104,5 +110,10 @@ pub(super) fn session_name(cluster: &Cluster) -> Html {
         SaveStatus::MemoryOnly => ("saved warn", "Not saved"),
         SaveStatus::Failing => ("saved warn", "Can’t save"),
     });
-    html! { <><cite>{ cluster.session.title() }</cite>if let Some((class, text)) = status { <small {class}>{ text }</small> }</> }
+    html! {
+        <>
+            <cite>{ cluster.session.title() }</cite>
+            if let Some((class, text)) = status { <small {class}>{ text }</small> }
+        </>
+    }
 }

@@ -55,7 +55,11 @@ fn test_button(cluster: &Cluster, file: &str, class: &'static str) -> Html {
         }
         (!is_open).then_some(Action::Open(Dialog::Task))
     });
-    html! { <button {class} {onclick} aria-disabled={is_busy.then_some("true")}>{ icon("play", 14) }{ "Run the tests" }</button> }
+    html! {
+        <button {class} {onclick} aria-disabled={is_busy.then_some("true")}>
+            { icon("play", 14) }{ "Run the tests" }
+        </button>
+    }
 }
 
 fn paragraph(text: &str) -> Html {
@@ -67,16 +71,23 @@ fn instructions(cluster: &Cluster, module: u32, file: &str, task: &OpenTask<'_>)
     let directions = match task.program() {
         Some(_) => "Edit the program. The tests deploy it in three new clusters with faults that you haven’t seen.",
         None => {
-            "Work in the terminal (on a phone, it’s under Tools). The tests copy your cluster three times, and add faults that you haven’t seen."
+            "Work in the terminal (on a phone, it’s under Tools). The tests copy your cluster three times, and add \
+             faults that you haven’t seen."
         }
     };
-    let hint = |(n, text): (usize, &str)| html! { <details><summary>{ format!("Hint {}", n + 1) }</summary>{ paragraph(text) }</details> };
+    let hint = |(n, text): (usize, &str)| {
+        html! {
+            <details><summary>{ format!("Hint {}", n + 1) }</summary>{ paragraph(text) }</details>
+        }
+    };
     let grades = session.grades();
     let body = html! {
         <div class="open-task">
             <div role="status">
                 { for grades.iter().enumerate().map(|(n, grade)| result(shell, route, n + 1, grade)) }
-                if session.is_grading() { { paragraph(&format!("Running test {} of {REQUIRED_RUNS}…", grades.len() + 1)) } }
+                if session.is_grading() {
+                    { paragraph(&format!("Running test {} of {REQUIRED_RUNS}…", grades.len() + 1)) }
+                }
             </div>
             if has_passed(session) {
                 { for task.explanation.lines().map(paragraph) }
@@ -91,8 +102,16 @@ fn instructions(cluster: &Cluster, module: u32, file: &str, task: &OpenTask<'_>)
     let next = |class| links::link_to_next(shell, path, path.after_module(module), class);
     let buttons = html! {
         <>
-            if has_passed(session) { { next("btn big primary next") } } else { { next("link skip") }{ test_button(cluster, file, "btn line") } }
-            <button class={classes!("btn", "first", if has_passed(session) { "line" } else { "primary" })} onclick={close.reform(drop)}>
+            if has_passed(session) {
+                { next("btn big primary next") }
+            } else {
+                { next("link skip") }
+                { test_button(cluster, file, "btn line") }
+            }
+            <button
+                class={classes!("btn", "first", if has_passed(session) { "line" } else { "primary" })}
+                onclick={close.reform(drop)}
+            >
                 { if task.program().is_some() { "Go to the code" } else { "Go to the cluster" } }
             </button>
         </>

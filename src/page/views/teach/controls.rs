@@ -52,7 +52,14 @@ impl Teach {
         let onclick = |event: MouseEvent| event.target_unchecked_into::<HtmlInputElement>().select();
         let oncopy = self.send.reform(|event: Event| Msg::CopiedFromField(input_value(event.target())));
         let field = html! {
-            <input readonly=true aria-label={label} placeholder="Your link appears here" value={link.to_owned()} {onclick} {oncopy} />
+            <input
+                readonly=true
+                aria-label={label}
+                placeholder="Your link appears here"
+                value={link.to_owned()}
+                {onclick}
+                {oncopy}
+            />
         };
         group("t-field", &[field, self.copy_button(action, link)])
     }
@@ -83,7 +90,12 @@ pub(super) fn tab_link(label: &str, href: &str) -> Html {
 }
 
 pub(super) fn card(id: &'static str, title: &str, detail: &str, content: &[Html]) -> Html {
-    html! { <section class="t-card" {id} tabindex="-1"><h2>{ title }<small>{ detail }</small></h2>{ content.to_vec() }</section> }
+    html! {
+        <section class="t-card" {id} tabindex="-1">
+            <h2>{ title }<small>{ detail }</small></h2>
+            { content.to_vec() }
+        </section>
+    }
 }
 
 pub(super) fn group(class: &'static str, content: &[Html]) -> Html {

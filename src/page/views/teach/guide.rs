@@ -11,17 +11,23 @@ pub(super) const STARTERS: &str = "starters";
 
 impl Teach {
     pub(super) fn guide(&self) -> Html {
-        let tip = |title: &str, text: &str, action: Html| html! { <article><h2>{ title }</h2>{ paragraph("", text) }{ action }</article> };
+        let tip = |title: &str, text: &str, action: Html| {
+            html! {
+                <article><h2>{ title }</h2>{ paragraph("", text) }{ action }</article>
+            }
+        };
         let hosting = url::manual().map(|manual| manual.replace("index.html", "teach/hosting.html"));
         let tips = [
             tip(
                 "Presenting",
-                "Press F in any lesson. PageDown advances, Q shows a QR code for the lesson, and H counts a show of hands.",
+                "Press F in any lesson. PageDown advances, Q shows a QR code for the lesson, and H counts \
+                 a show of hands.",
                 tab_link("Try it with a lesson", "?lesson=1.1&present"),
             ),
             tip(
                 "Speaker notes",
-                "A second window on your laptop shows the right answer, the belief behind each wrong one, your own notes, and a timer.",
+                "A second window on your laptop shows the right answer, the belief behind each wrong one, your own \
+                 notes, and a timer.",
                 tab_link("See a lesson’s notes", "?lesson=1.1&notes"),
             ),
             tip(
@@ -31,8 +37,8 @@ impl Teach {
             ),
             tip(
                 "Serving from your laptop",
-                "Run “terrarium serve --lan”, and phones on the same network can open the page. The prebuilt binary and \
-                 the Python wheel both contain the page, so they need no build.",
+                "Run “terrarium serve --lan”, and phones on the same network can open the page. The prebuilt binary \
+                 and the Python wheel both contain the page, so they need no build.",
                 hosting.map(|href| tab_link("Read about hosting and offline use", &href)).unwrap_or_default(),
             ),
         ];
@@ -43,7 +49,11 @@ impl Teach {
         if !self.is_expanded(STARTERS) {
             return Html::default();
         }
-        let starter = |template, title: &str, text: &str| html! { <button onclick={self.click(Msg::WriteLesson(template))}><b>{ title }</b>{ text }</button> };
+        let starter = |template, title: &str, text: &str| {
+            html! {
+                <button onclick={self.click(Msg::WriteLesson(template))}><b>{ title }</b>{ text }</button>
+            }
+        };
         let body = [
             paragraph("", "Choose a cluster to start from. You’ll add what happens to it next."),
             starter(

@@ -48,14 +48,23 @@ impl Teach {
         let option = |class: &Rc<ClassPlan>| {
             let selected = class.id == self.class.id;
             // The key keeps the browser's selection from staying on another option.
-            html! { <option key={format!("{}{selected}", class.id)} value={class.id.to_string()} {selected}>{ class.name() }</option> }
+            html! {
+                <option key={format!("{}{selected}", class.id)} value={class.id.to_string()} {selected}>
+                    { class.name() }
+                </option>
+            }
         };
         let onchange = self.send.reform(|event: Event| {
             Msg::Class(ClassAction::Open(input_value(event.target()).parse().unwrap_or_default()))
         });
         let button = |label, action| self.button(BUTTON, label, Msg::Class(action));
         let mut parts = vec![
-            html! { <label>{ "Class" }<select aria-label="Open class" {onchange}>{ for classes::all().iter().map(option) }</select></label> },
+            html! {
+                <label>
+                    { "Class" }
+                    <select aria-label="Open class" {onchange}>{ for classes::all().iter().map(option) }</select>
+                </label>
+            },
             button("New class", ClassAction::New),
             button("Duplicate", ClassAction::Duplicate),
             self.button(BUTTON, "Export", Msg::Download(File::Class)),
@@ -202,7 +211,8 @@ impl Teach {
         }
     }
 
-    /// Opens the class that a pasted link belongs to, or makes one from it. Returns `None` if the text isn't such a link.
+    /// Opens the class that a pasted link belongs to, or makes one from it. Returns `None` if the text isn't such a
+    /// link.
     pub(super) fn open_class_link(&mut self, text: &str) -> Option<()> {
         let (_, link) = text.trim().split_once('?').filter(|_| !text.trim().contains(char::is_whitespace))?;
         let (query, lessons) = link.split_once("#lessons=").unwrap_or((link, ""));

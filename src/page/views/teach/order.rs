@@ -127,7 +127,8 @@ impl Teach {
         }
         let mut fields = Vec::new();
         if self.is_expanded(item) {
-            let help = "The first line is the heading. Add a question to discuss, a break, or a link to a sandbox session on its own line.";
+            let help = "The first line is the heading. Add a question to discuss, a break, or a link to a sandbox \
+                        session on its own line.";
             fields.extend(slide.map(|(_, text)| self.field(Field::Slide(item.clone()), "Slide text", help, text)));
             fields.push(self.field(
                 Field::Notes(item.clone()),
@@ -140,7 +141,13 @@ impl Teach {
             <li class="t-item" key={item.clone()}>
                 { self.drag_handle(index, &title) }
                 <div><b>{ &title }</b>{ group("t-details", &details) }{ group("t-fields", &fields) }</div>
-                <button class="t-remove" aria-label={format!("Remove “{title}”")} onclick={self.click(Msg::Pick(item.clone()))}>{ icon("x", 14) }</button>
+                <button
+                    class="t-remove"
+                    aria-label={format!("Remove “{title}”")}
+                    onclick={self.click(Msg::Pick(item.clone()))}
+                >
+                    { icon("x", 14) }
+                </button>
             </li>
         }
     }
@@ -149,7 +156,8 @@ impl Teach {
         let item = self.class.items[index].clone();
         let drag = Msg::Drag(Some(item.clone()));
         let onpointerdown = self.send.reform(move |event: PointerEvent| {
-            // A row loses the pointer when it moves, so the list takes it. This fails only if the pointer is already up.
+            // A row loses the pointer when it moves, so the list takes it. This fails only if the pointer is already
+            // up.
             let _ = dom::find(".t-scroll ol").map(|list| list.set_pointer_capture(event.pointer_id()));
             drag.clone()
         });
@@ -164,6 +172,11 @@ impl Teach {
             send.emit(Msg::Move(item.clone(), to));
         };
         let label = format!("Move “{title}” from position {} with the arrow keys", index + 1);
-        html! { <button class="t-grip" aria-label={label} title="Drag, or use the arrow keys" {onpointerdown} {onkeydown}>{ "⠿" }<i>{ index + 1 }</i></button> }
+        html! {
+            <button class="t-grip" aria-label={label} title="Drag, or use the arrow keys" {onpointerdown} {onkeydown}>
+                { "⠿" }
+                <i>{ index + 1 }</i>
+            </button>
+        }
     }
 }

@@ -81,7 +81,11 @@ impl Teach {
             note("Collect them in your class chat or a form, then paste the whole thread. Nothing is uploaded."),
             self.field(Field::Codes, "Paste result codes here", "KT1-…", &self.codes),
             group("t-jumps", &buttons),
-            html! { <div class="t-remarks" role="status" tabindex="-1">{ for self.import_messages.iter().map(|text| paragraph("", text)) }</div> },
+            html! {
+                <div class="t-remarks" role="status" tabindex="-1">
+                    { for self.import_messages.iter().map(|text| paragraph("", text)) }
+                </div>
+            },
         ];
         card("t-results", "Results", &self.class.name(), &[tables, group("t-drop", &form)])
     }
@@ -161,7 +165,9 @@ fn table(label: &'static str, headings: &[&str], rows: Vec<Vec<Html>>) -> Html {
 fn lesson_table(report: &Report) -> Html {
     let bar = |right: usize, taken: usize, [good, bad]: [&str; 2]| {
         let part = |count: usize, class: &'static str, label: &str| {
-            html! { if count > 0 { <span {class} style={format!("flex: {count}")}>{ format!("{count} {label}") }</span> } }
+            html! {
+                if count > 0 { <span {class} style={format!("flex: {count}")}>{ format!("{count} {label}") }</span> }
+            }
         };
         group("t-bar", &[part(right, "t-right", good), part(taken - right, "t-top", bad)])
     };

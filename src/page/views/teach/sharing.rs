@@ -97,8 +97,8 @@ impl Teach {
         let (class, text) = match url::is_local() {
             true => (
                 "t-warning",
-                "Phones can’t open this page, because it’s running on your computer. Run “terrarium serve --lan” and enter the address it \
-                 prints, or enter the address of a hosted copy.",
+                "Phones can’t open this page, because it’s running on your computer. Run “terrarium serve --lan” and \
+                 enter the address it prints, or enter the address of a hosted copy.",
             ),
             false => ("t-warning t-solved", "Links and QR codes use this address:"),
         };
@@ -121,8 +121,8 @@ impl Teach {
         if self.differs_from_assignment() {
             let content = [
                 warning(
-                    "You’ve changed the playlist or one of its lessons since you assigned it. The link that you sent still \
-                     works, and its points haven’t changed.",
+                    "You’ve changed the playlist or one of its lessons since you assigned it. The link that you sent \
+                     still works, and its points haven’t changed.",
                     Html::default(),
                 ),
                 self.button(BUTTON, "Assign it as a new class", Msg::Class(ClassAction::Duplicate)),
@@ -145,8 +145,8 @@ impl Teach {
                  include challenges. Scenarios and incidents aren’t graded.",
             ),
             warning(
-                "A static page can’t prevent cheating. Students can look up the answers, start over in another browser, \
-                 or forge a code, so use this for practice, not for exams.",
+                "A static page can’t prevent cheating. Students can look up the answers, start over in another \
+                 browser, or forge a code, so use this for practice, not for exams.",
                 Html::default(),
             ),
         ];
@@ -164,7 +164,8 @@ impl Teach {
             Html::default()
         } else {
             note(
-                "Your own lessons don’t fit in a small QR code. Students scan the code at the top of the handout instead.",
+                "Your own lessons don’t fit in a small QR code. Students scan the code at the top of \
+                 the handout instead.",
             )
         };
         let content = [
@@ -181,7 +182,8 @@ impl Teach {
     pub(super) fn embed(&self) -> Html {
         let link = self.link(&Route { embed: true, ..self.class.route(false) });
         let code = format!(
-            "<iframe src=\"{}\" title=\"{}\" width=\"100%\" height=\"720\" allow=\"clipboard-write; fullscreen\"></iframe>",
+            "<iframe src=\"{}\" title=\"{}\" width=\"100%\" height=\"720\" allow=\"clipboard-write; \
+             fullscreen\"></iframe>",
             escaped(&link),
             escaped(&self.class.name())
         );
@@ -203,7 +205,8 @@ impl Teach {
             self.link_field("Embed code", "Copy HTML", if link.is_empty() { "" } else { &code }),
             paragraph(
                 "",
-                "Or upload a SCORM 1.2 package to Moodle or another learning platform. Each lesson reports its completion, score, and prediction.",
+                "Or upload a SCORM 1.2 package to Moodle or another learning platform. Each lesson reports its \
+                 completion, score, and prediction.",
             ),
             note(&description),
             self.playlist_button(BUTTON, label, self.click(action)),

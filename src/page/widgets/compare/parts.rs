@@ -38,7 +38,13 @@ impl CachedMarkup {
             .ruler(width)
             .into_iter()
             .map(|(x, label)| html! { <span style={position_style(x)}>{ label }</span> });
-        let lanes = html! { <>{ lane(ctx, pair, 0, width) }{ lane(ctx, pair, 1, width) }<div class="ruler" aria-hidden="true">{ for ruler }</div></> };
+        let lanes = html! {
+            <>
+                { lane(ctx, pair, 0, width) }
+                { lane(ctx, pair, 1, width) }
+                <div class="ruler" aria-hidden="true">{ for ruler }</div>
+            </>
+        };
         Self { version: self.version + 1, lanes, subject_menu: subject_menu(ctx, pair), rows: RefCell::default() }
     }
 
@@ -46,19 +52,34 @@ impl CachedMarkup {
     pub(super) fn differences(&self, ctx: &Context<Compare>, pair: &PairPlayer) -> Html {
         let (comparison, current) = (&pair.comparison, pair.current());
         if comparison.contrasts.is_empty() {
-            return html! { <p class="no-contrast">{ "Leaders, ISRs, and groups change the same way on both sides." }</p> };
+            return html! {
+                <p class="no-contrast">{ "Leaders, ISRs, and groups change the same way on both sides." }</p>
+            };
         }
         let row = |(n, row): (usize, &Contrast)| {
             let moment = row.at;
             let side = |n: usize| {
                 let text = if row.sides[n].is_empty() { "–" } else { &row.sides[n] };
-                html! { <span class={["left", "right"][n]}><span class="vh">{ format!(" {}: ", comparison.sides[n].name) }</span>{ plain_prose(text) }</span> }
+                html! {
+                    <span class={["left", "right"][n]}>
+                        <span class="vh">{ format!(" {}: ", comparison.sides[n].name) }</span>
+                        { plain_prose(text) }
+                    </span>
+                }
             };
             html! {
-                <li><button aria-current={(current == Some(n)).then_some("time")} onclick={ctx.link().callback(move |_| CompareMsg::Seek(moment))}>
-                    <span class="both"><b class="mono">{ format_seconds(moment.0, 1) }</b>{ " " }{ plain_prose(&row.both) }</span>
-                    { side(0) }{ side(1) }
-                </button></li>
+                <li>
+                    <button
+                        aria-current={(current == Some(n)).then_some("time")}
+                        onclick={ctx.link().callback(move |_| CompareMsg::Seek(moment))}
+                    >
+                        <span class="both">
+                            <b class="mono">{ format_seconds(moment.0, 1) }</b>{ " " }
+                            { plain_prose(&row.both) }
+                        </span>
+                        { side(0) }{ side(1) }
+                    </button>
+                </li>
             }
         };
         let mut rows = self.rows.borrow_mut();
@@ -74,10 +95,26 @@ impl CachedMarkup {
         let (comparison, now) = (&pair.comparison, pair.now());
         let button = |name, label: &'static str, key, action: fn() -> CompareMsg| {
             let class = classes!("tbtn", (key == "Space").then_some("main"));
-            html! { <button {class} aria-label={label} title={format!("{label} ({key})")} onclick={ctx.link().callback(move |_| action())}>{ icon(name, 20) }</button> }
+            html! {
+                <button
+                    {class}
+                    aria-label={label}
+                    title={format!("{label} ({key})")}
+                    onclick={ctx.link().callback(move |_| action())}
+                >
+                    { icon(name, 20) }
+                </button>
+            }
         };
         let speed = |(speed, label): (PairSpeed, &'static str)| {
-            html! { <button aria-pressed={(speed == pair.speed).to_string()} onclick={ctx.link().callback(move |_| CompareMsg::Speed(speed))}>{ label }</button> }
+            html! {
+                <button
+                    aria-pressed={(speed == pair.speed).to_string()}
+                    onclick={ctx.link().callback(move |_| CompareMsg::Speed(speed))}
+                >
+                    { label }
+                </button>
+            }
         };
         let speeds = [(PairSpeed::Messages, "Slow"), (PairSpeed::RealTime, "Real time"), (PairSpeed::Story, "Auto")];
         let (name, label) = if pair.playing() { ("pause", "Pause") } else { ("play", "Play") };
@@ -92,13 +129,23 @@ impl CachedMarkup {
                     { button("first", "Previous difference", "←", || CompareMsg::SeekDifference(false)) }
                     { button(name, label, "Space", || CompareMsg::Toggle) }
                     { button("live", "Next difference", "→", || CompareMsg::SeekDifference(true)) }
-                    <span class="clock" role="timer" translate="no" aria-live="off">{ format!("{:.1}", now / 1e6) }<small>{ " s" }</small></span>
+                    <span class="clock" role="timer" translate="no" aria-live="off">
+                        { format!("{:.1}", now / 1e6) }
+                        <small>{ " s" }</small>
+                    </span>
                     <div class="seg" role="group" aria-label="Speed">{ for speeds.map(speed) }</div>
                     { memoized(self.version, &self.subject_menu) }
                 </div>
                 <div class="two-lanes">
-                    <input type="range" min="0" max="1000" value={format!("{:.0}", comparison.place(now) * 1e3)} {oninput}
-                        aria-label="Time" aria-valuetext={format!("{:.1} seconds", now / 1e6)} />
+                    <input
+                        type="range"
+                        min="0"
+                        max="1000"
+                        value={format!("{:.0}", comparison.place(now) * 1e3)}
+                        {oninput}
+                        aria-label="Time"
+                        aria-valuetext={format!("{:.1} seconds", now / 1e6)}
+                    />
                     { memoized(self.version, &self.lanes) }
                     <i class="playhead" style={position_style(comparison.place(now))}></i>
                 </div>
@@ -113,7 +160,17 @@ fn lane(ctx: &Context<Compare>, pair: &PairPlayer, n: usize, width: f64) -> Html
         let ((name, class), moment) = (icon_and_shape(group.kind), group.at);
         let title = format!("{}, {}: {}", comparison.sides[n].name, format_seconds(moment.0, 1), group.text);
         let onclick = ctx.link().callback(move |_| CompareMsg::Seek(moment));
-        html! { <button class={classes!("knot", class)} style={position_style(group.x)} {onclick} aria-label={title.clone()} {title}>{ icon(name, 12) }</button> }
+        html! {
+            <button
+                class={classes!("knot", class)}
+                style={position_style(group.x)}
+                {onclick}
+                aria-label={title.clone()}
+                {title}
+            >
+                { icon(name, 12) }
+            </button>
+        }
     };
     let outage = |(from, to): &(f64, f64)| {
         html! { <span style={span_style(*from, *to)}>if (to - from) * width > 110.0 { <b>{ "no writes" }</b> }</span> }
@@ -127,7 +184,8 @@ fn lane(ctx: &Context<Compare>, pair: &PairPlayer, n: usize, width: f64) -> Html
             <b title={comparison.sides[n].name.clone()}>{ &comparison.sides[n].name }</b>
             <i style={span_style(from, to)}></i>
             <div class="written" aria-hidden="true">
-                { for lane.writes.iter().map(|x| html! { <i style={position_style(*x)}></i> }) }{ for lane.outages.iter().map(outage) }
+                { for lane.writes.iter().map(|x| html! { <i style={position_style(*x)}></i> }) }
+                { for lane.outages.iter().map(outage) }
             </div>
             { for lane.marks.iter().map(mark) }
         </div>

@@ -41,7 +41,12 @@ impl Stage {
                 Tone::Plain => ("better", Some("check")),
                 Tone::Quiet => ("", None),
             };
-            html! { <span class={classes!("ending", class)} title="Outcome">{ for icon_name.map(|it| icon(it, 14)) }<span>{ plain_prose(text) }</span></span> }
+            html! {
+                <span class={classes!("ending", class)} title="Outcome">
+                    { for icon_name.map(|it| icon(it, 14)) }
+                    <span>{ plain_prose(text) }</span>
+                </span>
+            }
         });
         // A description that changes all the time can't be read.
         let actors =
@@ -55,7 +60,9 @@ impl Stage {
                     <code title={side.change.clone()}>{ &side.change }</code><b class="mono">{ &side.value }</b>
                     { for result }
                 </header>
-                <div class="its-cluster" tabindex="0" role="img" aria-label={label}><canvas ref={self.canvas.clone()}></canvas></div>
+                <div class="its-cluster" tabindex="0" role="img" aria-label={label}>
+                    <canvas ref={self.canvas.clone()}></canvas>
+                </div>
             </section>
         }
     }

@@ -66,7 +66,11 @@ pub(crate) fn add_form(props: &Props) -> Html {
     let kinds = drafts.iter().enumerate().map(|(n, draft)| {
         let choose = chosen.clone();
         let pressed = (n == *chosen).to_string();
-        html! { <button type="button" aria-pressed={pressed} onclick={Callback::from(move |_| choose.set(n))}>{ draft.addition.label() }</button> }
+        html! {
+            <button type="button" aria-pressed={pressed} onclick={Callback::from(move |_| choose.set(n))}>
+                { draft.addition.label() }
+            </button>
+        }
     });
     let field = |(n, field): (usize, &FormField)| {
         let (drafts, chosen) = (drafts.clone(), *chosen);
@@ -75,7 +79,12 @@ pub(crate) fn add_form(props: &Props) -> Html {
             updated[chosen].fields[n].value = text;
             drafts.set(updated);
         });
-        html! { <label key={field.label}><code>{ field.label }</code>{ input(field, edit, invalid_field == Some(n)) }</label> }
+        html! {
+            <label key={field.label}>
+                <code>{ field.label }</code>
+                { input(field, edit, invalid_field == Some(n)) }
+            </label>
+        }
     };
     let submit = {
         let line = line.clone();
@@ -96,7 +105,9 @@ pub(crate) fn add_form(props: &Props) -> Html {
     let buttons = html! {
         <>
             <button class="btn line" onclick={cancel}>{ "Cancel" }</button>
-            <button class="btn line first" type="submit" form="compose" disabled={is_valid == Some(false)}>{ format!("Add {}", draft.addition.label().to_lowercase()) }</button>
+            <button class="btn line first" type="submit" form="compose" disabled={is_valid == Some(false)}>
+                { format!("Add {}", draft.addition.label().to_lowercase()) }
+            </button>
         </>
     };
     dialog::frame("Add to the cluster", props.close.clone(), body, buttons)
@@ -105,7 +116,15 @@ pub(crate) fn add_form(props: &Props) -> Html {
 fn input(field: &FormField, edit: Callback<String>, is_invalid: bool) -> Html {
     if field.choices.is_empty() {
         let oninput = Callback::from(move |event: InputEvent| edit.emit(input_value(event.target())));
-        return html! { <input class="mono" autocomplete="off" value={field.value.clone()} oninput={oninput} aria-invalid={is_invalid.to_string()} /> };
+        return html! {
+            <input
+                class="mono"
+                autocomplete="off"
+                value={field.value.clone()}
+                oninput={oninput}
+                aria-invalid={is_invalid.to_string()}
+            />
+        };
     }
     let onchange = Callback::from(move |event: Event| edit.emit(input_value(event.target())));
     let option = |choice: &String| {

@@ -89,7 +89,9 @@ pub(crate) fn configs(props: &Props) -> Html {
     let advice = if is_invalid { "Fix the value of" } else { "Click Set to apply" };
     let buttons = html! {
         <>
-            if let Some(name) = unapplied(&edited) { <p class="q" role="status">{ format!("{advice} {name}, or clear its field.") }</p> }
+            if let Some(name) = unapplied(&edited) {
+                <p class="q" role="status">{ format!("{advice} {name}, or clear its field.") }</p>
+            }
             <button class="btn line first" onclick={close}>{ "Close" }</button>
         </>
     };
@@ -171,14 +173,34 @@ fn row(props: &Props, current: &Settings, config: &KnownConfig, edited: &Edited,
     html! {
         <li key={name.to_owned()} class={classes!(override_value.is_some().then_some("set"))}>
             <form onsubmit={submit}>
-                <label><code translate="no">{ name.to_owned() }</code><small>{ plain_prose(&describe(config, inherited, read_only_reason)) }</small>
-                    <input class="mono" autocomplete="off" autocapitalize="none" list={format!("values-{name}")} value={text} {placeholder} oninput={edit} readonly={read_only_reason.is_some()}
+                <label>
+                    <code translate="no">{ name.to_owned() }</code>
+                    <small>{ plain_prose(&describe(config, inherited, read_only_reason)) }</small>
+                    <input
+                        class="mono"
+                        autocomplete="off"
+                        autocapitalize="none"
+                        list={format!("values-{name}")}
+                        value={text}
+                        {placeholder}
+                        oninput={edit}
+                        readonly={read_only_reason.is_some()}
                         {disabled}
-                        aria-invalid={error.is_some().to_string()} /></label>
-                if edited_text.is_some() && read_only_reason.is_none() { <button class="btn line" type="submit" disabled={is_valid == Some(false) || text_is_empty}>{ "Set" }</button> }
-                if let Some(reset) = reset { <button class="btn line" type="button" onclick={reset} {disabled}>{ "Reset" }</button> }
+                        aria-invalid={error.is_some().to_string()}
+                    />
+                </label>
+                if edited_text.is_some() && read_only_reason.is_none() {
+                    <button class="btn line" type="submit" disabled={is_valid == Some(false) || text_is_empty}>
+                        { "Set" }
+                    </button>
+                }
+                if let Some(reset) = reset {
+                    <button class="btn line" type="button" onclick={reset} {disabled}>{ "Reset" }</button>
+                }
             </form>
-            <datalist id={format!("values-{name}")}>{ for choices(config).iter().map(|value| html! { <option value={value.clone()} /> }) }</datalist>
+            <datalist id={format!("values-{name}")}>
+                { for choices(config).iter().map(|value| html! { <option value={value.clone()} /> }) }
+            </datalist>
             if let Some(error) = error { <p class="bad" role="alert">{ error.replace('`', "\"") }</p> }
         </li>
     }

@@ -48,7 +48,12 @@ pub(crate) fn explorer(props: &Props) -> Html {
             )
         }
         Some(Progress { outcome: None, tries, of: max_tries, sentence }) => {
-            let body = html! { <><progress max={max_tries.to_string()} value={tries.to_string()} aria-label="Tries" /><p class="trying">{ sentence }</p></> };
+            let body = html! {
+                <>
+                    <progress max={max_tries.to_string()} value={tries.to_string()} aria-label="Tries" />
+                    <p class="trying">{ sentence }</p>
+                </>
+            };
             (body, "Stop", callback(Box::new(Session::stop_exploring)))
         }
         Some(Progress { outcome: Some(Outcome::Found(found)), .. }) => {
@@ -82,7 +87,11 @@ fn goal_picker(goals: &[SearchGoal], failure_condition: &str, set_condition: &Us
     let button = |goal: &SearchGoal| {
         let (set_condition, text) = (set_condition.clone(), goal.never.clone());
         let choose = move |_| set_condition.set(Some(text.clone()));
-        html! { <button class="btn line" aria-pressed={(goal.never == failure_condition).to_string()} onclick={choose}>{ &goal.title }</button> }
+        html! {
+            <button class="btn line" aria-pressed={(goal.never == failure_condition).to_string()} onclick={choose}>
+                { &goal.title }
+            </button>
+        }
     };
     let setter = set_condition.clone();
     let oninput = move |event: InputEvent| setter.set(Some(event.target_unchecked_into::<HtmlInputElement>().value()));
@@ -91,8 +100,16 @@ fn goal_picker(goals: &[SearchGoal], failure_condition: &str, set_condition: &Us
             <p>{ "The explorer tries faults on copies of your cluster, mildest first. Your session won’t change." }</p>
             <h3>{ "What must stay true?" }</h3>
             <div class="promises">{ for goals.iter().map(button) }</div>
-            <label class="own">{ "It’s broken if" }
-                <input type="text" value={failure_condition.to_owned()} {oninput} autocomplete="off" autocapitalize="off" spellcheck="false" />
+            <label class="own">
+                { "It’s broken if" }
+                <input
+                    type="text"
+                    value={failure_condition.to_owned()}
+                    {oninput}
+                    autocomplete="off"
+                    autocapitalize="off"
+                    spellcheck="false"
+                />
             </label>
         </>
     }

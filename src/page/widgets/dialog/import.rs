@@ -135,7 +135,17 @@ pub(super) fn dialog(cluster: &Cluster) -> Html {
         Some(origin) => cluster.shell.callback(move |shell| shell.visit(origin.clone())),
         None => close.clone(),
     };
-    html! { <Import session={cluster.session.clone()} setup={cluster.session.setup()} shell={cluster.shell.clone()} {version} {file} {close} {cancel} /> }
+    html! {
+        <Import
+            session={cluster.session.clone()}
+            setup={cluster.session.setup()}
+            shell={cluster.shell.clone()}
+            {version}
+            {file}
+            {close}
+            {cancel}
+        />
+    }
 }
 
 #[derive(Properties)]
@@ -289,19 +299,35 @@ fn import(props: &Props) -> Html {
         <div class="inquiry wide brought">
             { risk }
             { match &check_result {
-                None => html! { <p>{ "Paste a docker-compose.yml or server.properties file, or drop one anywhere on the page. \
-                 You’ll get that cluster and a list of what will go wrong. To see which brokers are safe to restart, \
-                 paste the output of kafka-topics.sh --describe. You can add kafka-consumer-groups.sh --describe. \
-                 Client properties are checked \
-                 against the open cluster. Nothing leaves this browser." }</p> },
+                None => html! {
+                    <p>
+                        { "Paste a docker-compose.yml or server.properties file, or drop one anywhere on the page. \
+                           You’ll get that cluster and a list of what will go wrong. To see which brokers are safe to \
+                           restart, paste the output of kafka-topics.sh --describe. You can add \
+                           kafka-consumer-groups.sh --describe. Client properties are checked against the open \
+                           cluster. Nothing leaves this browser." }
+                    </p>
+                },
                 Some(Err((line, message))) => html! {
-                    <p class="bad" role="alert">{ line_button(format!("Line {line}"), *line, &field) }{ format!(": {message}.") }</p>
+                    <p class="bad" role="alert">
+                        { line_button(format!("Line {line}"), *line, &field) }
+                        { format!(": {message}.") }
+                    </p>
                 },
                 Some(Ok(report)) => findings(report, is_open, &field),
             } }
             <div class="numbered">
-                <textarea ref={field.clone()} class={classes!(check_result.is_none().then_some("first"))} aria-label="File contents"
-                    aria-invalid={is_invalid.then_some("true")} spellcheck="false" wrap="off" value={current.text} oninput={oninput} onscroll={onscroll} />
+                <textarea
+                    ref={field.clone()}
+                    class={classes!(check_result.is_none().then_some("first"))}
+                    aria-label="File contents"
+                    aria-invalid={is_invalid.then_some("true")}
+                    spellcheck="false"
+                    wrap="off"
+                    value={current.text}
+                    oninput={oninput}
+                    onscroll={onscroll}
+                />
                 <div ref={gutter} aria-hidden="true">{ numbers }</div>
             </div>
         </div>
@@ -327,8 +353,17 @@ fn import(props: &Props) -> Html {
     let buttons = html! {
         <>
             if can_cancel { <button class="btn line" onclick={props.cancel.reform(drop)}>{ "Cancel" }</button> }
-            <label class="btn line file">{ "Open a file" }<input type="file" accept=".yml,.yaml,.properties,.txt,.log,.out" onchange={onchange} /></label>
-            <button class={classes!("btn", "line", check_result.is_some().then_some("first"))} onclick={main_action} disabled={to_open_is_stale}>{ label }</button>
+            <label class="btn line file">
+                { "Open a file" }
+                <input type="file" accept=".yml,.yaml,.properties,.txt,.log,.out" onchange={onchange} />
+            </label>
+            <button
+                class={classes!("btn", "line", check_result.is_some().then_some("first"))}
+                onclick={main_action}
+                disabled={to_open_is_stale}
+            >
+                { label }
+            </button>
         </>
     };
     dialog::frame("Import a cluster", dismiss, body, buttons)
@@ -354,14 +389,21 @@ fn findings(report: &ConfigReport, is_open: bool, field: &NodeRef) -> Html {
         1 => "1 warning".to_owned(),
         n => format!("{n} warnings"),
     };
-    let list = |findings: &[ConfigFinding]| html! { <ul>{ for findings.iter().map(|warning| finding_item(warning, field)) }</ul> };
+    let list = |findings: &[ConfigFinding]| {
+        html! {
+            <ul>{ for findings.iter().map(|warning| finding_item(warning, field)) }</ul>
+        }
+    };
     html! {
         <>
             <p role="status">{ if is_open { "Now open: " } else { "" } }{ &report.summary }</p>
             <h3>{ heading }</h3>
             if !report.warnings.is_empty() { <div class="warnings">{ list(&report.warnings) }</div> }
             if !report.notes.is_empty() {
-                <details><summary>{ format!("Good to know ({})", report.notes.len()) }</summary>{ list(&report.notes) }</details>
+                <details>
+                    <summary>{ format!("Good to know ({})", report.notes.len()) }</summary>
+                    { list(&report.notes) }
+                </details>
             }
         </>
     }

@@ -19,7 +19,13 @@ pub(super) fn section(
             <p><b>{ &summary.headline }</b></p>
             <label>
                 { "Racks or zones" }
-                <input value={racks.to_owned()} {oninput} placeholder="For example: a=1,4 b=2,5 c=3,6" spellcheck="false" autocapitalize="off" />
+                <input
+                    value={racks.to_owned()}
+                    {oninput}
+                    placeholder="For example: a=1,4 b=2,5 c=3,6"
+                    spellcheck="false"
+                    autocapitalize="off"
+                />
             </label>
             <p class="bad" aria-live="polite">{ problem }</p>
             <div>{ for summary.rows.iter().map(|it| row(it, open)) }</div>

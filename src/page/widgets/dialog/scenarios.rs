@@ -15,7 +15,8 @@ thread_local! {
     static THUMBNAILS: RefCell<Option<Vec<(String, String)>>> = const { RefCell::new(None) };
 }
 
-/// Renders a scenario's thumbnail, or an empty space until the thumbnails have been downloaded and `on_loaded` is called.
+/// Renders a scenario's thumbnail, or an empty space until the thumbnails have been downloaded and `on_loaded` is
+/// called.
 pub(crate) fn thumbnail(name: &str, on_loaded: Callback<()>) -> Html {
     let download = || {
         files::fetch_static_file("thumbnails.json", move |text| {
@@ -97,8 +98,16 @@ pub(crate) fn dialog(sender: &Sender) -> Html {
     let script = sender.callback(|_: MouseEvent| OpenRequest::EditScript(dialog::script::ScriptSource::default()));
     let buttons = html! {
         <>
-            <button class="btn line" onclick={script} title="Run a .terra file or a script that you paste">{ "Open a script" }</button>
-            <button class="btn line" onclick={import} title="Open a Compose file, a properties file, or the output of --describe">{ "Import a cluster" }</button>
+            <button class="btn line" onclick={script} title="Run a .terra file or a script that you paste">
+                { "Open a script" }
+            </button>
+            <button
+                class="btn line"
+                onclick={import}
+                title="Open a Compose file, a properties file, or the output of --describe"
+            >
+                { "Import a cluster" }
+            </button>
             <button class="btn line" onclick={cancel}>{ "Cancel" }</button>
         </>
     };

@@ -1,7 +1,7 @@
 //! Opening a `.terra` script as a new session.
 //!
-//! A valid script from a file or the clipboard opens immediately. The dialog is for typing one, fixing an invalid one, and
-//! choosing the seed.
+//! A valid script from a file or the clipboard opens immediately. The dialog is for typing one, fixing an invalid one,
+//! and choosing the seed.
 
 use crate::base::syntax::tutorial::{addresses_real_cluster, marked_as_script};
 use crate::browser::{files, tab_storage};
@@ -64,7 +64,8 @@ pub(crate) fn is_script_name(name: &str) -> bool {
     name.to_ascii_lowercase().ends_with(".terra")
 }
 
-/// Whether the first command is `cluster`, which makes the text a whole script instead of commands for the open cluster.
+/// Whether the first command is `cluster`, which makes the text a whole script instead of commands for the open
+/// cluster.
 pub(crate) fn starts_cluster(text: &str) -> bool {
     let mut words =
         text.trim_start_matches('\u{feff}').split(['\n', '\r']).filter_map(|line| line.split_whitespace().next());
@@ -140,10 +141,21 @@ fn editor(props: &Props) -> Html {
     let edit_seed = move |event: InputEvent| seed.set(Some(event.target_unchecked_into::<HtmlInputElement>().value()));
     let body = html! {
         <div class="inquiry wide script-source">
-            <p>{ "Paste a script, or choose a " }<code>{ ".terra" }</code>
-                { " file. It runs in a new session, and Undo brings back the current one." }</p>
-            <textarea ref={field.clone()} class="first" aria-label="Script" placeholder={EXAMPLE} spellcheck="false" wrap="off"
-                value={(*text).clone()} oninput={edit_text} />
+            <p>
+                { "Paste a script, or choose a " }
+                <code>{ ".terra" }</code>
+                { " file. It runs in a new session, and Undo brings back the current one." }
+            </p>
+            <textarea
+                ref={field.clone()}
+                class="first"
+                aria-label="Script"
+                placeholder={EXAMPLE}
+                spellcheck="false"
+                wrap="off"
+                value={(*text).clone()}
+                oninput={edit_text}
+            />
             if let Some((line, message)) = error {
                 <p class="bad" role="alert">
                     { super::import::line_button(format!("Line {line}"), line, &field) }{ format!(": {message}") }
@@ -155,9 +167,14 @@ fn editor(props: &Props) -> Html {
     };
     let buttons = html! {
         <>
-            <label class="btn line file">{ "Choose a file" }<input type="file" accept=".terra" onchange={props.file.clone()} /></label>
+            <label class="btn line file">
+                { "Choose a file" }
+                <input type="file" accept=".terra" onchange={props.file.clone()} />
+            </label>
             <button class="btn line" onclick={props.close.reform(|_| ())}>{ "Cancel" }</button>
-            <button class="btn primary" disabled={cannot_open} onclick={props.open.reform(move |_| source.clone())}>{ "Run the script" }</button>
+            <button class="btn primary" disabled={cannot_open} onclick={props.open.reform(move |_| source.clone())}>
+                { "Run the script" }
+            </button>
         </>
     };
     dialog::frame("Open a script", props.close.clone(), body, buttons)

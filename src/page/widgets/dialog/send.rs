@@ -31,12 +31,27 @@ pub(crate) fn send_record(props: &Props) -> Html {
         run.emit(format!("send {producer}{arguments}"));
     };
     let body = html! {
-        <form class="send-record" id="send-record" autocomplete="off" autocapitalize="none" spellcheck="false" {onsubmit}>
+        <form
+            class="send-record"
+            id="send-record"
+            autocomplete="off"
+            autocapitalize="none"
+            spellcheck="false"
+            {onsubmit}
+        >
             <label>{ "Key" }<input ref={key} class="mono first" placeholder="No key" /></label>
             <label>{ "Value" }<input ref={value} class="mono" required=true pattern=".*\\S.*" /></label>
             if props.partitions > 1 {
-                <label>{ "Partition" }
-                    <input ref={partition} class="mono" type="number" min="0" max={(props.partitions - 1).to_string()} placeholder="Automatic" />
+                <label>
+                    { "Partition" }
+                    <input
+                        ref={partition}
+                        class="mono"
+                        type="number"
+                        min="0"
+                        max={(props.partitions - 1).to_string()}
+                        placeholder="Automatic"
+                    />
                 </label>
             }
         </form>

@@ -35,13 +35,24 @@ pub(crate) fn sessions(cluster: &Cluster) -> Html {
                 <button class="btn line" onclick={share}>{ "Share a link" }</button>
                 <button class="btn line" onclick={action(|| Action::RecordLesson)}>{ "Turn into a lesson" }</button>
                 <button class="btn line" onclick={action(|| Action::ExportSave(None))}>{ "Export as a file" }</button>
-                <button class="btn line" onclick={export_code} title="Export as Docker files or as a test">{ "Export as code" }</button>
-                <label class="btn line file">{ "Import a file" }<input type="file" accept=".save,.terra" onchange={import} /></label>
+                <button class="btn line" onclick={export_code} title="Export as Docker files or as a test">
+                    { "Export as code" }
+                </button>
+                <label class="btn line file">
+                    { "Import a file" }
+                    <input type="file" accept=".save,.terra" onchange={import} />
+                </label>
             </div>
             if let Some(error) = error { <p class="bad" role="alert">{ format!("That didn’t work: {error}.") }</p> }
-            if saves.is_empty() { <p class="empty">{ "No other saved sessions yet." }</p> } else { <ul>{ for saves.iter().map(|saves| save_row(&cluster.sender, saves)) }</ul> }
+            if saves.is_empty() {
+                <p class="empty">{ "No other saved sessions yet." }</p>
+            } else {
+                <ul>{ for saves.iter().map(|saves| save_row(&cluster.sender, saves)) }</ul>
+            }
             <p class="q">
-                if !saves.is_empty() { { format!("{} saved ({}). ", count(saves.len() as i64, "session"), format_bytes(size)) } }
+                if !saves.is_empty() {
+                    { format!("{} saved ({}). ", count(saves.len() as i64, "session"), format_bytes(size)) }
+                }
                 { durability_text(cluster) }
             </p>
         </div>
@@ -109,10 +120,22 @@ fn save_row(sender: &Sender, save: &SavedSessionEntry) -> Html {
         <li key={save.key.clone()}>
             <div><b>{ &title }</b><small>{ description }</small></div>
             if save.at.is_some() {
-                <button class="btn line" onclick={action(|key| Action::Saves(Instruction::OpenSave { key }))} aria-label={format!("Open {title}")}>{ "Open" }</button>
+                <button
+                    class="btn line"
+                    onclick={action(|key| Action::Saves(Instruction::OpenSave { key }))}
+                    aria-label={format!("Open {title}")}
+                >
+                    { "Open" }
+                </button>
                 <button class="btn line" onclick={rename} aria-label={format!("Rename {title}")}>{ "Rename" }</button>
             }
-            <button class="btn line" onclick={action(|key| Action::ExportSave(Some(key)))} aria-label={format!("Export {title}")}>{ "Export" }</button>
+            <button
+                class="btn line"
+                onclick={action(|key| Action::ExportSave(Some(key)))}
+                aria-label={format!("Export {title}")}
+            >
+                { "Export" }
+            </button>
             <button class="btn line fault" onclick={remove} aria-label={format!("Remove {title}")}>{ "Remove" }</button>
         </li>
     }

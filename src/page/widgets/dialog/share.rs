@@ -152,8 +152,13 @@ pub(crate) fn link(props: &Props) -> Html {
     html! {
         <div class="share">
             if is_long {
-                <p>{ format!("This {} is too long for a link. It would need {length} characters, and email and chat apps \
-                 cut off links longer than {MAX_LINK_LEN}.", props.noun) }</p>
+                <p>
+                    { format!(
+                        "This {} is too long for a link. It would need {length} characters, and email and chat apps \
+                         cut off links longer than {MAX_LINK_LEN}.",
+                        props.noun
+                    ) }
+                </p>
                 <p>{ format!("Send it as a file instead. To open it, use {open_instructions}.") }</p>
             } else if is_ready {
                 <input ref={field} type="text" readonly=true value={link_url} aria-label="Link" onfocus={select} />
@@ -161,7 +166,9 @@ pub(crate) fn link(props: &Props) -> Html {
                 <span class="q">{ "Creating the link…" }</span>
             }
             // Use `aria-disabled`, because a `disabled` button can't take the dialog's initial focus.
-            <button class="btn line first" aria-disabled={(!is_ready).then_some("true")} onclick={copy_or_save}>{ label }</button>
+            <button class="btn line first" aria-disabled={(!is_ready).then_some("true")} onclick={copy_or_save}>
+                { label }
+            </button>
             if !is_long { <p>{ props.description.clone() }</p> }
             <p class="q" role="status">{ status }</p>
         </div>

@@ -144,8 +144,10 @@ impl Component for Form {
         };
         let body = html! {
             <form class="what-if" id="what-if" {onsubmit}>
-                <p>{ "Change one thing. All later commands run again in a new branch, and you’ll see both side by \
-                 side." }</p>
+                <p>
+                    { "Change one thing. All later commands run again in a new branch, and you’ll see \
+                       both side by side." }
+                </p>
                 { self.questions(ctx) }
                 <h3>{ "Ask your own question" }</h3>
                 <div class="seg" role="group" aria-label="What to change">{ for kinds.map(kind) }</div>
@@ -153,7 +155,13 @@ impl Component for Form {
                 <div>{ self.time_fields(ctx) }</div>
                 if let Some(what_if) = &what_if { <code>{ &what_if.line }</code> }
                 if let Some(error) = error { <p class="wrong" role="alert">{ error }</p> }
-                <p>{ "Or see " }<button type="button" class="link" onclick={compare_modes}>{ format!("the same session with {other}") }</button>{ "." }</p>
+                <p>
+                    { "Or see " }
+                    <button type="button" class="link" onclick={compare_modes}>
+                        { format!("the same session with {other}") }
+                    </button>
+                    { "." }
+                </p>
             </form>
         };
         let buttons = html! {
@@ -192,7 +200,12 @@ impl Form {
                 .link()
                 .batch_callback(move |_| (!is_running).then(|| Edit::RunQuestion(question.clone(), what_if.clone())));
             // A button that became `disabled` would lose the focus.
-            html! { <button type="button" aria-disabled={is_running.then_some("true")} {onclick}><span>{ text }</span>{ " " }<small>{ note }</small></button> }
+            html! {
+                <button type="button" aria-disabled={is_running.then_some("true")} {onclick}>
+                    <span>{ text }</span>{ " " }
+                    <small>{ note }</small>
+                </button>
+            }
         };
         let error = session.branches().refused.filter(|_| self.clicked_question.is_some() && !is_running);
         html! {
@@ -246,7 +259,13 @@ impl Form {
         html! {
             <>
                 { select(ctx, "For", owners.collect(), &self.owner_index.to_string(), Edit::Owner) }
-                { select(ctx, "Setting", configs.map(|it| (it.name.clone(), it.name.clone())).collect(), &self.name, Edit::Name) }
+                { select(
+                    ctx,
+                    "Setting",
+                    configs.map(|it| (it.name.clone(), it.name.clone())).collect(),
+                    &self.name,
+                    Edit::Name,
+                ) }
                 { input(ctx, "New value", &self.value, &old.unwrap_or_default(), Edit::Value) }
                 <small>{ meaning }</small>
             </>
@@ -269,7 +288,19 @@ impl Form {
 
 fn input(ctx: &Context<Form>, label: &'static str, text: &str, hint: &str, edit: fn(String) -> Edit) -> Html {
     let oninput = ctx.link().callback(move |event: InputEvent| edit(input_value(event.target())));
-    html! { <label>{ label }<input class="mono" autocomplete="off" spellcheck="false" value={text.to_owned()} placeholder={hint.to_owned()} {oninput} /></label> }
+    html! {
+        <label>
+            { label }
+            <input
+                class="mono"
+                autocomplete="off"
+                spellcheck="false"
+                value={text.to_owned()}
+                placeholder={hint.to_owned()}
+                {oninput}
+            />
+        </label>
+    }
 }
 
 /// Renders a dropdown of `(label, value)` pairs.
@@ -286,5 +317,7 @@ fn select(
         let (selected, key) = (value == chosen, format!("{text} {value} {}", value == chosen));
         html! { <option {key} {selected} {value}>{ text }</option> }
     };
-    html! { <label>{ label }<select aria-label={label} {onchange}>{ for options.into_iter().map(option) }</select></label> }
+    html! {
+        <label>{ label }<select aria-label={label} {onchange}>{ for options.into_iter().map(option) }</select></label>
+    }
 }

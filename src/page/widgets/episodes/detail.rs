@@ -85,8 +85,13 @@ pub(super) fn tiles(
         let key = outage.map(|it| (it.kind, it.client.clone()));
         let is_pressed = key == chosen.map(|it| (it.kind, it.client.clone()));
         html! {
-            <button aria-pressed={is_pressed.to_string()} onclick={cluster.sender.callback(move |_| EpisodeAction::Choose(key.clone()))}>
-                <span>{ name.to_owned() }</span><b class={outage.is_none().then_some("bad")}>{ value }</b><small>{ remark }</small>
+            <button
+                aria-pressed={is_pressed.to_string()}
+                onclick={cluster.sender.callback(move |_| EpisodeAction::Choose(key.clone()))}
+            >
+                <span>{ name.to_owned() }</span>
+                <b class={outage.is_none().then_some("bad")}>{ value }</b>
+                <small>{ remark }</small>
             </button>
         }
     };
@@ -110,7 +115,9 @@ fn outage_detail(cluster: &Cluster, list: &EpisodeList, view: &EpisodeView, outa
                 <div class="ends">
                     if let Some(remedy) = remedy.filter(|_| !outage.is_idle()) { <p>{ plain_prose(remedy) }</p> }
                     if let Some(skip) = skip { <div class="button-row">{ skip }</div> }
-                    if !cluster.session.is_playing() && outage.length.0 == 0 { <p>{ "Time is paused. Click Play to see what happens." }</p> }
+                    if !cluster.session.is_playing() && outage.length.0 == 0 {
+                        <p>{ "Time is paused. Click Play to see what happens." }</p>
+                    }
                     if outage.is_idle() { { list::leadership_buttons(cluster) } }
                     { list::repair_buttons(cluster) }
                 </div>
@@ -149,7 +156,12 @@ fn loss(cluster: &Cluster, view: &EpisodeView) -> Html {
 pub(super) fn hasty_producers(cluster: &Cluster, view: &EpisodeView) -> Html {
     let producer = |(name, acks): &(std::sync::Arc<str>, i16)| {
         let text = format!("`{name}` didn’t wait for the followers to fetch its records.");
-        html! { <div class="hasty"><p>{ plain_prose(&text) }</p>{ waits::knob(cluster, Knob::acks(name, *acks), Html::default()) }</div> }
+        html! {
+            <div class="hasty">
+                <p>{ plain_prose(&text) }</p>
+                { waits::knob(cluster, Knob::acks(name, *acks), Html::default()) }
+            </div>
+        }
     };
     view.hasty_producers.iter().map(producer).collect()
 }
@@ -168,7 +180,9 @@ fn diverged_logs(logs: &DivergedLogs) -> Html {
         };
         html! {
             <>
-                if *offset == logs.diverges_at { <tr class="divergence"><td colspan="3">{ "The logs diverge here" }</td></tr> }
+                if *offset == logs.diverges_at {
+                    <tr class="divergence"><td colspan="3">{ "The logs diverge here" }</td></tr>
+                }
                 <tr><th scope="row">{ *offset }</th>{ cell(old, is_lost) }{ cell(new, false) }</tr>
             </>
         }
@@ -176,12 +190,16 @@ fn diverged_logs(logs: &DivergedLogs) -> Html {
     let [old, new] = logs.brokers;
     html! {
         <table class="diverged">
-            <caption>{ format!("{} lost {}.", logs.partition, count(logs.acknowledged as i64, "acknowledged record")) }</caption>
-            <thead><tr>
-                <th scope="col">{ "Offset" }</th>
-                <th scope="col"><b>{ format!("Broker {old}") }</b>{ " old leader" }</th>
-                <th scope="col"><b>{ format!("Broker {new}") }</b>{ " new leader" }</th>
-            </tr></thead>
+            <caption>
+                { format!("{} lost {}.", logs.partition, count(logs.acknowledged as i64, "acknowledged record")) }
+            </caption>
+            <thead>
+                <tr>
+                    <th scope="col">{ "Offset" }</th>
+                    <th scope="col"><b>{ format!("Broker {old}") }</b>{ " old leader" }</th>
+                    <th scope="col"><b>{ format!("Broker {new}") }</b>{ " new leader" }</th>
+                </tr>
+            </thead>
             <tbody>{ for logs.rows.iter().map(row) }</tbody>
         </table>
     }

@@ -57,7 +57,11 @@ pub(super) fn with_width(cluster: &Cluster, key: EpisodeKey, diagram: &Diagram, 
     let option = |(index, row): (usize, &Row)| {
         let actor = row.actor.map(|actor| format!("{}: ", diagram.actors[actor].name)).unwrap_or_default();
         let (id, is_selected) = (format!("step-{index}"), (current == Some(index)).to_string());
-        html! { <div {id} class="vh" role="option" aria-selected={is_selected}>{ format!("{}, {actor}{}", format_seconds(row.at.0, 2), row.text) }</div> }
+        html! {
+            <div {id} class="vh" role="option" aria-selected={is_selected}>
+                { format!("{}, {actor}{}", format_seconds(row.at.0, 2), row.text) }
+            </div>
+        }
     };
     let svg = format!(r#"<svg width="{width}" height="{height}" aria-hidden="true">{}</svg>"#, diagram.elements(width));
     html! {

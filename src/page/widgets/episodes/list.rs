@@ -25,7 +25,11 @@ const MAX_REPAIRS: usize = 6;
 
 pub(super) fn list(cluster: &Cluster, list: &EpisodeList) -> Html {
     let suggest = |label: &'static str, suggestion: Suggestion| {
-        html! { <button class="btn line" onclick={cluster.sender.callback(move |_| Action::Suggest(suggestion.clone()))}>{ label }</button> }
+        html! {
+            <button class="btn line" onclick={cluster.sender.callback(move |_| Action::Suggest(suggestion.clone()))}>
+                { label }
+            </button>
+        }
     };
 
     html! {
@@ -36,7 +40,9 @@ pub(super) fn list(cluster: &Cluster, list: &EpisodeList) -> Html {
                 <div class="button-row">
                     { suggest("Crash a leader", Suggestion::CrashLeader) }
                     { suggest("Add a consumer", Suggestion::AddConsumer) }
-                    if cluster.has_panels() && !cluster.route.detour { { suggest("Lose a record", Suggestion::LoseRecord) } }
+                    if cluster.has_panels() && !cluster.route.detour {
+                        { suggest("Lose a record", Suggestion::LoseRecord) }
+                    }
                 </div>
             } else {
                 <h2 class="vh">{ "Episodes" }</h2>
@@ -73,7 +79,12 @@ pub(super) fn unfinished(cluster: &Cluster, list: &EpisodeList, open: EpisodeKey
     let is_unfinished = |it: &&EpisodeEntry| it.key != open && it.end == list.time && it.tone != Tone::Plain;
     let entries = Vec::from_iter(list.entries.iter().rev().filter(is_unfinished).map(|it| entry(cluster, it)));
     (!entries.is_empty()).then(|| {
-        html! { <section class="notices"><h3>{ "Unfinished episodes" }</h3><ol class="entries">{ for entries }</ol></section> }
+        html! {
+            <section class="notices">
+                <h3>{ "Unfinished episodes" }</h3>
+                <ol class="entries">{ for entries }</ol>
+            </section>
+        }
     })
 }
 
@@ -86,7 +97,9 @@ pub(super) fn side_effects(list: &EpisodeList) -> Html {
     let items = Vec::from_iter(
         list.notices.iter().filter(is_listed).take(MAX_NOTICES).map(|it| html! { <li>{ notice_text(it) }</li> }),
     );
-    html! { if !items.is_empty() { <section class="notices"><h3>{ "Also happening" }</h3><ul>{ for items }</ul></section> } }
+    html! {
+        if !items.is_empty() { <section class="notices"><h3>{ "Also happening" }</h3><ul>{ for items }</ul></section> }
+    }
 }
 
 fn notice_text(notice: &Notice) -> Html {
@@ -102,7 +115,11 @@ fn notice_text(notice: &Notice) -> Html {
 
 pub(super) fn try_another(cluster: &Cluster) -> Html {
     let onclick = cluster.sender.callback(|_| Action::Open(Dialog::WhatIf));
-    html! { <button class="btn rerun" {onclick} aria-haspopup="dialog">{ icon("branch", 15) }{ "Try another change" }</button> }
+    html! {
+        <button class="btn rerun" {onclick} aria-haspopup="dialog">
+            { icon("branch", 15) }{ "Try another change" }
+        </button>
+    }
 }
 
 /// Renders the caption with a button that lists what led to it, which also works for things that aren't episodes.
@@ -121,7 +138,12 @@ pub(super) fn why(cluster: &Cluster) -> Option<Html> {
 /// Renders whatever is waiting, idle, or dead at the end of the history.
 pub(super) fn notices(cluster: &Cluster, list: &EpisodeList) -> Html {
     let item = |notice: &Notice| {
-        html! { <li>{ notice_text(notice) }{ notice.deadline.and_then(|deadline| skip_button(cluster, deadline, list.time)) }</li> }
+        html! {
+            <li>
+                { notice_text(notice) }
+                { notice.deadline.and_then(|deadline| skip_button(cluster, deadline, list.time)) }
+            </li>
+        }
     };
     let is_rewound = cluster.session.playhead() + 1e6 < list.time.0 as f64;
     let when = if is_rewound { format!("at {}", format_seconds(list.time.0, 1)) } else { "now".into() };
@@ -132,7 +154,9 @@ pub(super) fn notices(cluster: &Cluster, list: &EpisodeList) -> Html {
                 <h3>{ "Waiting or idle " }{ when }</h3>
                 <ul>{ for list.notices.iter().take(MAX_NOTICES).map(item) }</ul>
                 { leadership_buttons(cluster) }
-                if others > 0 { <p class="q">{ format!("And {others} more. Click anything to see why it’s waiting.") }</p> }
+                if others > 0 {
+                    <p class="q">{ format!("And {others} more. Click anything to see why it’s waiting.") }</p>
+                }
             </section>
         }
     }
@@ -149,7 +173,11 @@ pub(super) fn leadership_buttons(cluster: &Cluster) -> Html {
     commands.dedup();
 
     let button = |Command { label, line }: Command| {
-        html! { <button class="btn line" onclick={cluster.sender.callback(move |_| Action::RunCommand(line.clone()))}>{ label }</button> }
+        html! {
+            <button class="btn line" onclick={cluster.sender.callback(move |_| Action::RunCommand(line.clone()))}>
+                { label }
+            </button>
+        }
     };
     html! { if !commands.is_empty() { <div class="button-row">{ for commands.into_iter().map(button) }</div> } }
 }
@@ -175,7 +203,10 @@ pub(super) fn repair_buttons(cluster: &Cluster) -> Html {
     };
     html! {
         if !repairs.is_empty() {
-            <div class="button-row still-down"><b>{ "Still broken" }</b>{ for repairs.into_iter().take(MAX_REPAIRS).map(button) }</div>
+            <div class="button-row still-down">
+                <b>{ "Still broken" }</b>
+                { for repairs.into_iter().take(MAX_REPAIRS).map(button) }
+            </div>
         }
     }
 }

@@ -68,7 +68,9 @@ pub(super) fn comparison(cluster: &Cluster, protocols: &Protocols, original: &st
         let marker = |(x, label): (f64, Option<&str>)| {
             html! { <span style={format!("left: {:.2}%", x * 100.0)}>{ label.map(str::to_owned) }</span> }
         };
-        let markers = html! { <p class="requests" aria-hidden="true">{ for comparison.markers(run).into_iter().map(marker) }</p> };
+        let markers = html! {
+            <p class="requests" aria-hidden="true">{ for comparison.markers(run).into_iter().map(marker) }</p>
+        };
 
         let view = rerun.filter(|_| is_open && role_change.is_none()).and_then(|it| it.result.rerun.as_ref());
         let subject = EpisodeSubject::Group(protocols.group.clone());
@@ -79,14 +81,24 @@ pub(super) fn comparison(cluster: &Cluster, protocols: &Protocols, original: &st
                 <header>
                     <h3>{ name.to_string() }</h3>
                     if let Some(branch) = branch.filter(|_| !is_open) {
-                        <button class="link" onclick={cluster.sender.callback(move |_| EpisodeAction::ShowProtocol(branch))}
-                            aria-label={format!("Show {name} on the stage")}>{ "Show" }</button>
+                        <button
+                            class="link"
+                            onclick={cluster.sender.callback(move |_| EpisodeAction::ShowProtocol(branch))}
+                            aria-label={format!("Show {name} on the stage")}
+                        >
+                            { "Show" }
+                        </button>
                     } else {
                         <small>{ if is_open { "On the stage" } else { "Original" } }</small>
                     }
                     if role_change.is_none() { <p>{ render_caption(&run.summary()) }</p> }
                 </header>
-                if let Some(text) = role_change { <p>{ plain_prose(text) }</p> } else { <div class="pauses">{ markers }{ for lanes }</div>{ waits } }
+                if let Some(text) = role_change {
+                    <p>{ plain_prose(text) }</p>
+                } else {
+                    <div class="pauses">{ markers }{ for lanes }</div>
+                    { waits }
+                }
             </section>
         }
     };
@@ -99,12 +111,17 @@ pub(super) fn comparison(cluster: &Cluster, protocols: &Protocols, original: &st
         <>
             <h2>{ render_caption(&comparison.headline()) }</h2>
             if is_comparable { <p class="facts">{ comparison.detail() }</p> }
-            <p class="axis" aria-hidden="true"><span>{ format_seconds(period.0.0, 1) }</span><span>{ format_seconds(period.1.0, 1) }</span></p>
+            <p class="axis" aria-hidden="true">
+                <span>{ format_seconds(period.0.0, 1) }</span>
+                <span>{ format_seconds(period.1.0, 1) }</span>
+            </p>
             { for comparison.0.iter().enumerate().map(card) }
             if reruns().all(|it| it.protocol != static_label) {
                 <p><button class="link" onclick={add_static}>{ "Add static membership" }</button></p>
             }
-            if hidden > 0 { <p class="q">{ format!("The counts include all {} partitions.", first[0].lanes.len()) }</p> }
+            if hidden > 0 {
+                <p class="q">{ format!("The counts include all {} partitions.", first[0].lanes.len()) }</p>
+            }
         </>
     })
 }
@@ -131,8 +148,12 @@ fn lane(
         let (left, width) = (fraction(period, *start), fraction(period, *end) - fraction(period, *start));
         let length = format_seconds(end.since(*start).0, 1);
         html! {
-            <i style={format!("left: {:.2}%; width: {:.2}%", left * 100.0, width * 100.0)} title={format!("Paused for {length}")}>
-                <span class="vh">{ "paused for " }</span><span class={(width < MIN_LABELED_FRACTION).then_some("vh")}>{ length }</span>
+            <i
+                style={format!("left: {:.2}%; width: {:.2}%", left * 100.0, width * 100.0)}
+                title={format!("Paused for {length}")}
+            >
+                <span class="vh">{ "paused for " }</span>
+                <span class={(width < MIN_LABELED_FRACTION).then_some("vh")}>{ length }</span>
             </i>
         }
     };
@@ -142,8 +163,12 @@ fn lane(
             <div>
                 <span>{ before.as_deref().unwrap_or_default().to_owned() }</span>
                 { for pauses.iter().map(pause) }
-                if let Some(owner) = after.as_ref().filter(|_| lane.has_moved()) { <strong>{ owner.to_string() }</strong> }
-                if let Some(at) = playhead.filter(|at| (0.0..=1.0).contains(at)) { <u style={format!("left: {:.2}%", at * 100.0)}></u> }
+                if let Some(owner) = after.as_ref().filter(|_| lane.has_moved()) {
+                    <strong>{ owner.to_string() }</strong>
+                }
+                if let Some(at) = playhead.filter(|at| (0.0..=1.0).contains(at)) {
+                    <u style={format!("left: {:.2}%", at * 100.0)}></u>
+                }
             </div>
         </>
     }

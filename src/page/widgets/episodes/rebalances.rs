@@ -52,8 +52,14 @@ fn note_item(sender: &Sender, note: &Note) -> Html {
     let inspect = sender.callback(move |_| SelectAction::GoToMessage(id, at));
     html! {
         <li key={id.0} class={(!note.is_message).then_some("notable")}>
-            <button class="link" onclick={seek} title="Go to this moment"><time>{ format_log_time(at.0) }</time></button>
-            if note.is_message { <button class="link" onclick={inspect} title="Go to this message and inspect it">{ &note.text }</button> } else { { &note.text } }
+            <button class="link" onclick={seek} title="Go to this moment">
+                <time>{ format_log_time(at.0) }</time>
+            </button>
+            if note.is_message {
+                <button class="link" onclick={inspect} title="Go to this message and inspect it">{ &note.text }</button>
+            } else {
+                { &note.text }
+            }
         </li>
     }
 }

@@ -29,9 +29,13 @@ pub(super) fn summary(cluster: &Cluster, rerun: &Rerun) -> Html {
     match &rerun.result {
         None => html! {
             <>
-                <h2 class="rerun-tone" role="status">{ render_caption(&format!("Rerunning with *{}*…", rerun.value)) }</h2>
+                <h2 class="rerun-tone" role="status">
+                    { render_caption(&format!("Rerunning with *{}*…", rerun.value)) }
+                </h2>
                 <div class="both">
-                    if let Some(outage) = &rerun.outage { { bar_row(cluster, "Original", Some(outage), outage.length) } }
+                    if let Some(outage) = &rerun.outage {
+                        { bar_row(cluster, "Original", Some(outage), outage.length) }
+                    }
                     <span>{ "Rerun" }</span><progress aria-label="Rerun"></progress>
                 </div>
                 <div class="button-row"><button class="btn line" onclick={back}>{ "Cancel" }</button></div>
@@ -40,8 +44,12 @@ pub(super) fn summary(cluster: &Cluster, rerun: &Rerun) -> Html {
         Some(Err(reason)) => html! {
             <>
                 <h2>{ format!("The rerun with {} failed.", rerun.value) }</h2>
-                <p class="facts" role="alert">{ plain_prose(&format!("Reason: {}. The original is unchanged.", reason.trim_end_matches('.'))) }</p>
-                <div class="button-row"><button class="btn line" onclick={back}>{ "Back to the original" }</button></div>
+                <p class="facts" role="alert">
+                    { plain_prose(&format!("Reason: {}. The original is unchanged.", reason.trim_end_matches('.'))) }
+                </p>
+                <div class="button-row">
+                    <button class="btn line" onclick={back}>{ "Back to the original" }</button>
+                </div>
             </>
         },
         Some(Ok(result)) => comparison(cluster, result),
@@ -72,11 +80,22 @@ fn length_text(outage: Option<&Outage>) -> String {
 
 fn bars(cluster: &Cluster, original: &Outage, rerun: Option<&Outage>) -> Html {
     let total = original.length.max(rerun.map(|it| it.length).unwrap_or_default());
-    html! { <div class="both">{ bar_row(cluster, "Original", Some(original), total) }{ bar_row(cluster, "Rerun", rerun, total) }</div> }
+    html! {
+        <div class="both">
+            { bar_row(cluster, "Original", Some(original), total) }
+            { bar_row(cluster, "Rerun", rerun, total) }
+        </div>
+    }
 }
 
 fn bar_row(cluster: &Cluster, name: &'static str, outage: Option<&Outage>, total: SimDuration) -> Html {
-    html! { <><span>{ name }</span><div>{ outage.map(|it| waits::bar(cluster, it, total, false)) }</div><b>{ length_text(outage) }</b></> }
+    html! {
+        <>
+            <span>{ name }</span>
+            <div>{ outage.map(|it| waits::bar(cluster, it, total, false)) }</div>
+            <b>{ length_text(outage) }</b>
+        </>
+    }
 }
 
 pub(super) fn trade_off(cluster: &Cluster, rerun: &Rerun) -> Html {
@@ -86,14 +105,26 @@ pub(super) fn trade_off(cluster: &Cluster, rerun: &Rerun) -> Html {
     html! {
         <div class="trade-off">
             if rerun.protocols.is_none() {
-                <div class="knob"><Values knob={knob.clone()} choose={waits::try_callback(cluster, knob)} value={rerun.value.clone()} /></div>
+                <div class="knob">
+                    <Values
+                        knob={knob.clone()}
+                        choose={waits::try_callback(cluster, knob)}
+                        value={rerun.value.clone()}
+                    />
+                </div>
             }
             if let Some(scope) = knob.scope() { <p>{ plain_prose(&scope) }</p> }
             <p><b>{ "Trade-off: " }</b>{ plain_prose(&terrarium_model::text::curl_apostrophes(knob.trade_off)) }</p>
             <div class="button-row">
-                <button class="btn keep" onclick={sender.callback(|_| EpisodeAction::Keep(true))}>{ format!("Keep {}", rerun.value) }</button>
-                <button class="btn line" onclick={sender.callback(|_| EpisodeAction::Keep(false))}>{ format!("Back to {original}") }</button>
-                <button class="link" onclick={sender.callback(move |_| Action::Open(Dialog::Compare(sides)))}>{ "Watch side by side" }</button>
+                <button class="btn keep" onclick={sender.callback(|_| EpisodeAction::Keep(true))}>
+                    { format!("Keep {}", rerun.value) }
+                </button>
+                <button class="btn line" onclick={sender.callback(|_| EpisodeAction::Keep(false))}>
+                    { format!("Back to {original}") }
+                </button>
+                <button class="link" onclick={sender.callback(move |_| Action::Open(Dialog::Compare(sides)))}>
+                    { "Watch side by side" }
+                </button>
             </div>
         </div>
     }

@@ -59,13 +59,22 @@ pub(crate) fn heading(cluster: &Cluster) -> Html {
                         <h2 class={tone_class(view.entry.tone)}>{ render_caption(&detail::headline(view, outage)) }</h2>
                         { skip }{ next_client(cluster, view, outage) }
                     </div>
-                    if let Some(outage) = outage { { longest_wait(cluster, view, outage) } } else { { detail::hasty_producers(cluster, view) } }
+                    if let Some(outage) = outage {
+                        { longest_wait(cluster, view, outage) }
+                    } else {
+                        { detail::hasty_producers(cluster, view) }
+                    }
                 </>
             }
         }
         (None, None) => Html::default(),
     };
-    html! { <header class="episode presented" style={format!("zoom: {:.3}", zoom(cluster))}><h1 class="vh">{ "What happened" }</h1>{ content }</header> }
+    html! {
+        <header class="episode presented" style={format!("zoom: {:.3}", zoom(cluster))}>
+            <h1 class="vh">{ "What happened" }</h1>
+            { content }
+        </header>
+    }
 }
 
 fn next_client(cluster: &Cluster, view: &EpisodeView, outage: Option<&Outage>) -> Option<Html> {
@@ -96,7 +105,8 @@ fn longest_wait(cluster: &Cluster, view: &EpisodeView, outage: &Outage) -> Html 
     }
 }
 
-/// Renders the lost records, or as many of the diagram's rows around the playhead as fit. A rerun has its trade-off here.
+/// Renders the lost records, or as many of the diagram's rows around the playhead as fit. A rerun has its trade-off
+/// here.
 pub(crate) fn figure(cluster: &Cluster) -> Html {
     let (list, zoom) = (cluster.episode_list(), zoom(cluster));
     let (width, height) = (cluster.canvas.width * DIAGRAM_WIDTH / zoom, cluster.canvas.height / zoom - OTHER_HEIGHT);

@@ -25,7 +25,9 @@ pub(super) fn bar(cluster: &Cluster, outage: &Outage, total: SimDuration, is_liv
 
         let start = wait.start;
         let onclick = is_live.then(|| cluster.sender.callback(move |_: MouseEvent| PlaybackAction::Seek(start)));
-        html! { <span {class} {onclick} style={format!("flex: {width:.4} 1 0")} title={wait.label.clone()}>{ label }</span> }
+        html! {
+            <span {class} {onclick} style={format!("flex: {width:.4} 1 0")} title={wait.label.clone()}>{ label }</span>
+        }
     };
 
     let rest = fraction(total.0.saturating_sub(outage.length.0) as f64);
@@ -82,7 +84,11 @@ pub(super) fn knob(cluster: &Cluster, knob: Knob, instead: Html) -> Html {
     let suggestion = knob.suggestion.and_then(|index| knob.choices.get(index)).cloned();
     let try_button = suggestion.map(|choice| {
         let label = format!("Try {}", choice.label);
-        html! { <button class="btn rerun" onclick={choose.reform(move |_| choice.clone())}>{ icon("branch", 15) }{ label }</button> }
+        html! {
+            <button class="btn rerun" onclick={choose.reform(move |_| choice.clone())}>
+                { icon("branch", 15) }{ label }
+            </button>
+        }
     });
     html! { <div class="knob"><Values {knob} {choose} />{ try_button.unwrap_or(instead) }</div> }
 }
@@ -123,7 +129,9 @@ pub(super) fn values(props: &Props) -> Html {
     });
     let item = |choice: &KnobChoice| {
         let chosen = choice.clone();
-        html! { <button onclick={choose.reform(move |_| chosen.clone())}><b>{ &choice.label }</b>{ choice.hint }</button> }
+        html! {
+            <button onclick={choose.reform(move |_| chosen.clone())}><b>{ &choice.label }</b>{ choice.hint }</button>
+        }
     };
 
     let (knob, field, set_invalid, submit) = (props.knob.clone(), input.clone(), is_invalid.setter(), choose.clone());
@@ -138,7 +146,9 @@ pub(super) fn values(props: &Props) -> Html {
     html! {
         <div class="chooser">
             <button onclick={move |_| is_open.set(!was_open)} aria-expanded={was_open.to_string()}>
-                <code>{ &props.knob.name }</code><b>{ props.value.as_ref().unwrap_or(&props.knob.value) }</b>{ icon("down", 13) }
+                <code>{ &props.knob.name }</code>
+                <b>{ props.value.as_ref().unwrap_or(&props.knob.value) }</b>
+                { icon("down", 13) }
             </button>
             { backdrop }
             if was_open {
@@ -147,8 +157,19 @@ pub(super) fn values(props: &Props) -> Html {
                     { for props.knob.choices.iter().map(item) }
                     if props.knob.takes_any_number() {
                         <form {onsubmit}>
-                            <label><b>{ "Other" }</b><input ref={input} placeholder={if props.knob.name.ends_with(".ms") { "Such as 6 s" } else { "A whole number" }} aria-invalid={is_invalid.to_string()} /></label>
-                            if *is_invalid { <p class="bad" role="alert">{ format!("Invalid value: expected {example}.") }</p> }
+                            <label>
+                                <b>{ "Other" }</b>
+                                <input
+                                    ref={input}
+                                    placeholder={
+                                        if props.knob.name.ends_with(".ms") { "Such as 6 s" } else { "A whole number" }
+                                    }
+                                    aria-invalid={is_invalid.to_string()}
+                                />
+                            </label>
+                            if *is_invalid {
+                                <p class="bad" role="alert">{ format!("Invalid value: expected {example}.") }</p>
+                            }
                         </form>
                     }
                 </div>

@@ -20,7 +20,14 @@ pub(crate) fn chip(cluster: &Cluster) -> Option<Html> {
     Some(html! {
         <div class="branch-chip">
             <span class="vh" role="status">{ format!("Branch {name} is open.") }</span>
-            <Dropdown name="Branch" class="branch-menu" button_class="name" label={format!("Branch: {name}")} {face} focus=".branch-menu button">
+            <Dropdown
+                name="Branch"
+                class="branch-menu"
+                button_class="name"
+                label={format!("Branch: {name}")}
+                {face}
+                focus=".branch-menu button"
+            >
                 { text }<footer>{ buttons }</footer>
             </Dropdown>
         </div>
@@ -48,14 +55,26 @@ fn open_branch(cluster: &Cluster) -> Option<(String, Html, Html)> {
         false => format!("It split from {parent_name} at {}, and {parent_name} is unchanged.", format_seconds(at.0, 1)),
     };
 
-    let text = html! { <p title={fork.change()}><b>{ format!("You’re in the branch “{name}”.") }</b>{ " " }<span>{ detail }</span></p> };
+    let text = html! {
+        <p title={fork.change()}><b>{ format!("You’re in the branch “{name}”.") }</b>{ " " }<span>{ detail }</span></p>
+    };
     let buttons = html! {
         <>
-            if has_script { <button class="btn line" onclick={move |_| script_session.cancel_script()}>{ "Stop the scenario" }</button> }
-            else {
-                <button class="btn line" onclick={cluster.sender.callback(move |_| Action::Open(Dialog::Compare(sides)))}>{ "Compare" }</button>
+            if has_script {
+                <button class="btn line" onclick={move |_| script_session.cancel_script()}>
+                    { "Stop the scenario" }
+                </button>
+            } else {
+                <button
+                    class="btn line"
+                    onclick={cluster.sender.callback(move |_| Action::Open(Dialog::Compare(sides)))}
+                >
+                    { "Compare" }
+                </button>
             }
-            <button class="btn line" onclick={move |_| session.open_branch(parent, at)}>{ format!("Back to {parent_name}") }</button>
+            <button class="btn line" onclick={move |_| session.open_branch(parent, at)}>
+                { format!("Back to {parent_name}") }
+            </button>
         </>
     };
     Some((name.clone(), text, buttons))
@@ -84,11 +103,22 @@ pub(crate) fn lines(cluster: &Cluster, layout: Option<&TimelineLayout>) -> Html 
         let style = format!("{}; --up: {}", span_style(from, timeline.position(end.0 as f64)), n - parent.unwrap_or(n));
         let title = format!("Branch {}, {}", branch.name, origin(branch, &list));
         html! {
-            <button key={id} class={classes!("branch-line", fork.map(|_| "forked"))} aria-pressed={(id == list.open).to_string()}
-                onclick={cluster.sender.callback(move |_| PlaybackAction::Branch(id))} {title}>
+            <button
+                key={id}
+                class={classes!("branch-line", fork.map(|_| "forked"))}
+                aria-pressed={(id == list.open).to_string()}
+                onclick={cluster.sender.callback(move |_| PlaybackAction::Branch(id))}
+                {title}
+            >
                 <span class="vh">{ "Branch " }</span>
                 <span class="lab"><span>{ &branch.name }</span></span>
-                <span class="course-of"><i {style}>if let Some(fork) = fork { <code class={(from > 0.5).then_some("before")}>{ fork.change() }</code> }</i></span>
+                <span class="course-of">
+                    <i {style}>
+                        if let Some(fork) = fork {
+                            <code class={(from > 0.5).then_some("before")}>{ fork.change() }</code>
+                        }
+                    </i>
+                </span>
             </button>
         }
     };
@@ -130,9 +160,23 @@ fn entry(cluster: &Cluster, branch: &Branch, list: &BranchList) -> Html {
     html! {
         <li key={id}>
             <Name name={branch.name.clone()} {rename} />
-            if id == list.open { <b>{ "Current" }</b> } else {
-                <button class="btn line" onclick={cluster.sender.batch_callback(move |_| vec![Action::Close, PlaybackAction::Branch(id).into()])}>{ "Open" }</button>
-                <button class="btn line" onclick={cluster.sender.callback(move |_| Action::Open(Dialog::Compare(sides)))}>{ "Compare" }</button>
+            if id == list.open {
+                <b>{ "Current" }</b>
+            } else {
+                <button
+                    class="btn line"
+                    onclick={
+                        cluster.sender.batch_callback(move |_| vec![Action::Close, PlaybackAction::Branch(id).into()])
+                    }
+                >
+                    { "Open" }
+                </button>
+                <button
+                    class="btn line"
+                    onclick={cluster.sender.callback(move |_| Action::Open(Dialog::Compare(sides)))}
+                >
+                    { "Compare" }
+                </button>
                 if branch.fork.is_some() { <button class="btn line fault" onclick={remove}>{ "Remove" }</button> }
             }
             <small>{ origin(branch, list) }</small>
@@ -155,5 +199,12 @@ impl PartialEq for NameProps {
 /// A branch's name field. It's a separate component so that a page refresh doesn't overwrite what the user is typing.
 #[function_component(Name)]
 fn name(props: &NameProps) -> Html {
-    html! { <input value={props.name.clone()} onchange={props.rename.clone()} maxlength="40" aria-label={format!("Name of {}", props.name)} /> }
+    html! {
+        <input
+            value={props.name.clone()}
+            onchange={props.rename.clone()}
+            maxlength="40"
+            aria-label={format!("Name of {}", props.name)}
+        />
+    }
 }

@@ -56,12 +56,32 @@ pub(crate) fn bytes(props: &Props) -> Html {
         <section class="sec frame-of">
             <h3>{ "Fields and bytes" }</h3>
             if let Some(other) = dissection.other { { self::counterpart_button(props, other) } }
-            <div class="tree" role="listbox" tabindex="0" aria-label="Fields" aria-activedescendant={active} onmouseover={onmouseover.clone()} onkeydown={onkeydown}>
+            <div
+                class="tree"
+                role="listbox"
+                tabindex="0"
+                aria-label="Fields"
+                aria-activedescendant={active}
+                onmouseover={onmouseover.clone()}
+                onkeydown={onkeydown}
+            >
                 { for dissection.rows.iter().enumerate().map(|(n, field)| row(n, field, *highlighted == Some(n))) }
             </div>
             if let Some(trouble) = &dissection.trouble { <p class="bad">{ trouble }</p> }
-            <div class="hex" onmouseover={onmouseover} tabindex="0" role="group" aria-label="Bytes">{ for dissection.bytes.chunks(BYTES_PER_LINE).enumerate().map(|(n, line)| self::hex_line(n, line, range.as_ref())) }</div>
-            if dissection.bytes.len() < dissection.size as usize { <p class="q">{ format!("Showing the first {} of {} bytes.", dissection.bytes.len(), dissection.size) }</p> }
+            <div class="hex" onmouseover={onmouseover} tabindex="0" role="group" aria-label="Bytes">
+                {
+                    for dissection
+                        .bytes
+                        .chunks(BYTES_PER_LINE)
+                        .enumerate()
+                        .map(|(n, line)| self::hex_line(n, line, range.as_ref()))
+                }
+            </div>
+            if dissection.bytes.len() < dissection.size as usize {
+                <p class="q">
+                    { format!("Showing the first {} of {} bytes.", dissection.bytes.len(), dissection.size) }
+                </p>
+            }
         </section>
     }
 }
@@ -75,7 +95,15 @@ fn row(n: usize, row: &Row, highlighted: bool) -> Html {
     let style = format!("padding-left: {}px", 6 + usize::from(row.depth) * 10);
     let class = if row.value.is_empty() { "branch" } else { "" };
     html! {
-        <div key={n} id={format!("field-{n}")} class={class} role="option" aria-selected={highlighted.to_string()} data-row={n.to_string()} {style}>
+        <div
+            key={n}
+            id={format!("field-{n}")}
+            class={class}
+            role="option"
+            aria-selected={highlighted.to_string()}
+            data-row={n.to_string()}
+            {style}
+        >
             <span data-row={n.to_string()}>{ &row.name }</span><code data-row={n.to_string()}>{ &row.value }</code>
         </div>
     }
@@ -85,7 +113,11 @@ fn hex_line(n: usize, line: &[u8], highlighted: Option<&std::ops::Range<usize>>)
     let start = n * BYTES_PER_LINE;
     let class = |byte: usize| highlighted.filter(|range| range.contains(&byte)).map(|_| "on");
     let hex = line.iter().enumerate().map(|(i, byte)| {
-        html! { <span class={classes!(class(start + i))} data-byte={(start + i).to_string()}>{ format!("{byte:02x}") }</span> }
+        html! {
+            <span class={classes!(class(start + i))} data-byte={(start + i).to_string()}>
+                { format!("{byte:02x}") }
+            </span>
+        }
     });
     let text = line.iter().enumerate().map(|(i, byte)| {
         let shown = if (0x20..0x7f).contains(byte) { char::from(*byte) } else { '·' };

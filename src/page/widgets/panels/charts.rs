@@ -93,7 +93,13 @@ impl Component for Charts {
             html! {
                 <figure>
                     <figcaption><span>{ axes.title() }</span><b>{ value }</b></figcaption>
-                    <div role="img" aria-label={axes.title()} {onmousemove} {onclick} onmouseleave={ctx.link().callback(|_| None)}>
+                    <div
+                        role="img"
+                        aria-label={axes.title()}
+                        {onmousemove}
+                        {onclick}
+                        onmouseleave={ctx.link().callback(|_| None)}
+                    >
                         { svg }
                         if let Some(at) = cursor { <i style={format!("left: {:.0}px", axes.x(at, width))} /> }
                     </div>

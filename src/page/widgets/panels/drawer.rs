@@ -99,10 +99,18 @@ pub(crate) fn bar(cluster: &Cluster) -> Html {
         let action = if is_open { Action::Tab(Tab::Closed) } else { open_action(cluster, *section) };
         let tab = if let Action::Tab(tab) = action { Some(tab) } else { None };
         let onclick = cluster.sender.callback(move |_| tab.map_or(Action::Terminal(TerminalAction::Open), Action::Tab));
-        html! { <button {id} {onclick} aria-expanded={is_open.to_string()} aria-controls={is_open.then_some("drawer")}>{ section.label() }</button> }
+        html! {
+            <button {id} {onclick} aria-expanded={is_open.to_string()} aria-controls={is_open.then_some("drawer")}>
+                { section.label() }
+            </button>
+        }
     };
     let tabs = html! { <nav class="sections" aria-label="Drawer">{ for cluster.sections().iter().map(tab) }</nav> };
-    html! { <section class="bottom" aria-label="Playback and tabs">{ terminal::error_bar(cluster) }{ playbar(cluster, tabs) }</section> }
+    html! {
+        <section class="bottom" aria-label="Playback and tabs">
+            { terminal::error_bar(cluster) }{ playbar(cluster, tabs) }
+        </section>
+    }
 }
 
 fn section_id(section: Section) -> String {
@@ -135,8 +143,15 @@ fn corner_buttons(cluster: &Cluster) -> Html {
     let close = cluster.sender.callback(|_| Action::Tab(Tab::Closed));
     html! {
         <>
-            <button class="tbtn resize" onclick={resize} aria-pressed={is_expanded.to_string()} aria-label="Expand the drawer"
-                title={if is_expanded { "Shrink the drawer" } else { "Expand the drawer" }}>{ icon("fit", 16) }</button>
+            <button
+                class="tbtn resize"
+                onclick={resize}
+                aria-pressed={is_expanded.to_string()}
+                aria-label="Expand the drawer"
+                title={if is_expanded { "Shrink the drawer" } else { "Expand the drawer" }}
+            >
+                { icon("fit", 16) }
+            </button>
             <button class="tbtn" onclick={close} aria-label="Close the drawer">{ icon("x", 14) }</button>
         </>
     }
@@ -195,7 +210,11 @@ fn paged(cluster: &Cluster, section: Section) -> Html {
 }
 
 fn page_button(cluster: &Cluster, tab: Tab, icon: Html) -> Html {
-    html! { <button data-page={tab.keyword()} onclick={cluster.sender.callback(move |_| Action::Tab(tab))}>{ label(tab) }{ icon }</button> }
+    html! {
+        <button data-page={tab.keyword()} onclick={cluster.sender.callback(move |_| Action::Tab(tab))}>
+            { label(tab) }{ icon }
+        </button>
+    }
 }
 
 fn breadcrumbs(cluster: &Cluster, home: Tab, shown: Tab) -> Html {
@@ -245,8 +264,14 @@ fn configs(cluster: &Cluster) -> Html {
         html! { <button class="btn line" {onclick} aria-haspopup="dialog">{ label }</button> }
     };
     html! {
-        <Dropdown name="Configs" class="config-owners" button_class="" label="Configs" face={html! { <>{ "Configs" }{ icon("down", 14) }</> }}
-            focus=".config-owners button">
+        <Dropdown
+            name="Configs"
+            class="config-owners"
+            button_class=""
+            label="Configs"
+            face={html! { <>{ "Configs" }{ icon("down", 14) }</> }}
+            focus=".config-owners button"
+        >
             <footer>{ for owners.into_iter().flatten().map(button) }</footer>
         </Dropdown>
     }
@@ -265,5 +290,16 @@ fn record_browser(cluster: &Cluster) -> Html {
     };
     let send = cluster.sender.callback(Action::RunCommand);
     let inspect = cluster.sender.callback(|it| SelectAction::Record(Some(it)));
-    html! { <Browser {partitions} selected={cluster.partition()} {producers} {new_producer_name} records={cluster.session.records()} {browse} {send} {inspect} /> }
+    html! {
+        <Browser
+            {partitions}
+            selected={cluster.partition()}
+            {producers}
+            {new_producer_name}
+            records={cluster.session.records()}
+            {browse}
+            {send}
+            {inspect}
+        />
+    }
 }

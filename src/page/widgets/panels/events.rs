@@ -22,7 +22,11 @@ pub(super) fn events(cluster: &Cluster) -> Html {
         })
     };
     let toggle = |label: &'static str, is_pressed: bool, edit| {
-        html! { <button aria-pressed={is_pressed.to_string()} onclick={change(edit).reform(|_| String::new())}>{ label }</button> }
+        html! {
+            <button aria-pressed={is_pressed.to_string()} onclick={change(edit).reform(|_| String::new())}>
+                { label }
+            </button>
+        }
     };
 
     let episode = cluster.open_episode_period();
@@ -34,7 +38,9 @@ pub(super) fn events(cluster: &Cluster) -> Html {
     };
     let period_toggle = html! {
         if episode.is_some() {
-            <div class="sources">{ toggle("This episode", options.is_episode_only, |it, _| it.is_episode_only ^= true) }</div>
+            <div class="sources">
+                { toggle("This episode", options.is_episode_only, |it, _| it.is_episode_only ^= true) }
+            </div>
         }
     };
     let source_toggles = html! {

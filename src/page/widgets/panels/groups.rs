@@ -134,14 +134,18 @@ fn catch_up_text(drain: Drain) -> String {
             )
         }
         Drain::Unknown => {
-            "To see if the group is catching up, play for a few seconds. Every partition needs a leader and a committed offset.".into()
+            "To see if the group is catching up, play for a few seconds. Every partition needs a leader and a \
+             committed offset."
+                .into()
         }
     }
 }
 
 fn members(sender: &Sender, scene: &Scene, view: &GroupView) -> Html {
     if view.state == GroupState::Unknown {
-        return html! { <p class="q">{ "Only the coordinator knows the members and the offsets, and it isn’t available." }</p> };
+        return html! {
+            <p class="q">{ "Only the coordinator knows the members and the offsets, and it isn’t available." }</p>
+        };
     } else if view.members.is_empty() {
         return html! { <p class="q">{ "The group has no members." }</p> };
     }
@@ -161,7 +165,11 @@ fn members(sender: &Sender, scene: &Scene, view: &GroupView) -> Html {
         html! {
             <tr key={member.id.to_string()}>
                 <th scope="row">
-                    if let Some(inspect) = inspect { <button class="link" onclick={inspect}>{ name.to_string() }</button> } else { { name.to_string() } }
+                    if let Some(inspect) = inspect {
+                        <button class="link" onclick={inspect}>{ name.to_string() }</button>
+                    } else {
+                        { name.to_string() }
+                    }
                 </th>
                 <td class="mono id">{ member.id.to_string() }</td>
                 <td>{ member.instance.as_deref().unwrap_or("–").to_owned() }</td>
@@ -173,8 +181,15 @@ fn members(sender: &Sender, scene: &Scene, view: &GroupView) -> Html {
     html! {
         <table class="grid">
             <caption>{ "Members" }</caption>
-            <thead><tr><th scope="col">{ "Member" }</th><th scope="col">{ link_terms("Member ID") }</th><th scope="col">{ link_terms("group.instance.id") }</th>
-                <th scope="col">{ crate::widgets::terms::term_link("Assignment", "Assignment") }</th><th scope="col">{ "State" }</th></tr></thead>
+            <thead>
+                <tr>
+                    <th scope="col">{ "Member" }</th>
+                    <th scope="col">{ link_terms("Member ID") }</th>
+                    <th scope="col">{ link_terms("group.instance.id") }</th>
+                    <th scope="col">{ crate::widgets::terms::term_link("Assignment", "Assignment") }</th>
+                    <th scope="col">{ "State" }</th>
+                </tr>
+            </thead>
             <tbody>{ for view.members.iter().map(row) }</tbody>
         </table>
     }
@@ -190,7 +205,12 @@ fn member_state(member: &MemberInfo, view: &GroupView) -> Html {
         return html! {
             <>
                 { format!("epoch {epoch}, ") }
-                if is_reconciled { { "has its assignment" } } else { { "reconciling to " }{ for target.iter().map(assignment_chip) } }
+                if is_reconciled {
+                    { "has its assignment" }
+                } else {
+                    { "reconciling to " }
+                    { for target.iter().map(assignment_chip) }
+                }
             </>
         };
     }
@@ -214,7 +234,9 @@ fn assignment_chip((tp, status): &(TopicPartition, AssignmentStatus)) -> Html {
     let partition_class = format!("part p{}", tp.partition.rem_euclid(8));
     html! {
         <span class={classes!("held", class)} key={tp.to_string()} title={tp.to_string()}>
-            <span class={partition_class}>{ format!("P{}", tp.partition) }</span>{ label }<span class="vh">{ format!(" of {}", tp.topic) }</span>
+            <span class={partition_class}>{ format!("P{}", tp.partition) }</span>
+            { label }
+            <span class="vh">{ format!(" of {}", tp.topic) }</span>
         </span>
     }
 }
@@ -234,7 +256,8 @@ fn lag_table(player: &Player, group: &str, view: &GroupView) -> Html {
         html! {
             <tr key={tp.to_string()} class={lag.is_none().then_some("alarm")}>
                 <th scope="row">{ tp.to_string() }</th>
-                <td class="r">{ *committed }</td>if !view.is_share() { <td class="r">{ position.unwrap_or_else(none) }</td> }
+                <td class="r">{ *committed }</td>
+                if !view.is_share() { <td class="r">{ position.unwrap_or_else(none) }</td> }
                 <td class="r">{ end.unwrap_or_else(none) }</td>
                 <td class="r">{ lag.map_or_else(none, |lag| lag.to_string()) }</td>
                 <td>{ if owners.is_empty() { none() } else { owners.join(", ") } }</td>
@@ -248,8 +271,16 @@ fn lag_table(player: &Player, group: &str, view: &GroupView) -> Html {
     html! {
         <table class="grid">
             <caption>{ format!("Offsets for {group}") }</caption>
-            <thead><tr><th scope="col">{ link_terms("Partition") }</th><th scope="col" class="r">{ term_link(term, label) }</th>if !view.is_share() { <th scope="col" class="r">{ link_terms("Position") }</th> }
-                <th scope="col" class="r">{ term_link("high watermark", "Log end") }</th><th scope="col" class="r">{ link_terms("Lag") }</th><th scope="col">{ "Read by" }</th></tr></thead>
+            <thead>
+                <tr>
+                    <th scope="col">{ link_terms("Partition") }</th>
+                    <th scope="col" class="r">{ term_link(term, label) }</th>
+                    if !view.is_share() { <th scope="col" class="r">{ link_terms("Position") }</th> }
+                    <th scope="col" class="r">{ term_link("high watermark", "Log end") }</th>
+                    <th scope="col" class="r">{ link_terms("Lag") }</th>
+                    <th scope="col">{ "Read by" }</th>
+                </tr>
+            </thead>
             <tbody>{ for view.committed.iter().take(MAX_LAG_ROWS).map(row) }</tbody>
         </table>
     }
@@ -279,7 +310,9 @@ fn actions(cluster: &Cluster, group: &Arc<str>) -> Html {
     html! {
         <>
             <div class="acts row start">
-                if let Some(member) = member { <button class="btn line" onclick={run_on_click(member)}>{ "Add a member" }</button> }
+                if let Some(member) = member {
+                    <button class="btn line" onclick={run_on_click(member)}>{ "Add a member" }</button>
+                }
                 <button class="btn line" onclick={describe}>{ "Describe" }</button>
                 if !is_share { <button class="btn line" onclick={compare}>{ "Compare protocols" }</button> }
                 <button class="btn line fault" onclick={delete}>{ "Delete the group" }</button>
@@ -324,7 +357,12 @@ fn reset(props: &ResetProps) -> Html {
     };
     html! {
         <form class="bar" onsubmit={submit} aria-label="Reset offsets">
-            <label>{ "Reset offsets" }<select ref={option_select}>{ for RESET_OPTIONS.iter().take(props.option_count).enumerate().map(option) }</select></label>
+            <label>
+                { "Reset offsets" }
+                <select ref={option_select}>
+                    { for RESET_OPTIONS.iter().take(props.option_count).enumerate().map(option) }
+                </select>
+            </label>
             <label>{ "value" }<input ref={value_input} class="mono" autocomplete="off" /></label>
             <button class="btn line" type="submit">{ "Reset" }</button>
             <span class="q">{ "You can reset or delete a group only when it has no members." }</span>

@@ -98,7 +98,12 @@ fn message(cluster: &Cluster, selected: &Selection) -> Html {
 fn config_buttons(cluster: &Cluster, selected: &Selection) -> Html {
     let button = |owner: Owner, label: String| {
         let open = cluster.sender.callback(move |_| Action::Open(Dialog::Configs(owner.clone())));
-        html! { <button class="btn line wide" onclick={open} aria-haspopup="dialog">{ icon("gear", 16) }<span>{ label }</span></button> }
+        html! {
+            <button class="btn line wide" onclick={open} aria-haspopup="dialog">
+                { icon("gear", 16) }
+                <span>{ label }</span>
+            </button>
+        }
     };
     match selected {
         Selection::Broker(id) => html! {
@@ -109,14 +114,24 @@ fn config_buttons(cluster: &Cluster, selected: &Selection) -> Html {
         },
         Selection::ZooKeeper(_) => {
             let open = cluster.sender.callback(|_| Action::Tab(terrarium_model::route::Tab::ZooKeeper));
-            html! { <button class="btn line wide" onclick={open}>{ icon("list", 16) }<span>{ "Show znodes and sessions" }</span></button> }
+            html! {
+                <button class="btn line wide" onclick={open}>
+                    { icon("list", 16) }
+                    <span>{ "Show znodes and sessions" }</span>
+                </button>
+            }
         }
         Selection::Group(id) => {
             let id = id.clone();
             let open = cluster
                 .sender
                 .batch_callback(move |_| [Action::Group(id.clone()), Action::Tab(terrarium_model::route::Tab::Groups)]);
-            html! { <button class="btn line wide" onclick={open}>{ icon("list", 16) }<span>{ "Show members and offsets" }</span></button> }
+            html! {
+                <button class="btn line wide" onclick={open}>
+                    { icon("list", 16) }
+                    <span>{ "Show members and offsets" }</span>
+                </button>
+            }
         }
         Selection::Client(host) => {
             let found = cluster.session.with_player(|p| p.scene().hosts.get(host).cloned());
@@ -126,12 +141,22 @@ fn config_buttons(cluster: &Cluster, selected: &Selection) -> Html {
                 _ if terrarium_model::scene::is_real_client(*host) => Html::default(),
                 _ if program.is_some() => {
                     let open = cluster.shell.visit_callback(View::Lab(String::new()));
-                    html! { <button class="btn line wide" onclick={open}>{ icon("code", 16) }<span>{ "Show code and console" }</span></button> }
+                    html! {
+                        <button class="btn line wide" onclick={open}>
+                            { icon("code", 16) }
+                            <span>{ "Show code and console" }</span>
+                        </button>
+                    }
                 }
                 Role::Producer => button(producer, format!("Configure {name}")),
                 Role::Registry => {
                     let open = cluster.sender.callback(|_| Action::Tab(terrarium_model::route::Tab::Schemas));
-                    html! { <button class="btn line wide" onclick={open}>{ icon("list", 16) }<span>{ "Show schemas" }</span></button> }
+                    html! {
+                        <button class="btn line wide" onclick={open}>
+                            { icon("list", 16) }
+                            <span>{ "Show schemas" }</span>
+                        </button>
+                    }
                 }
                 Role::Consumer => button(consumer, format!("Configure {name}")),
                 Role::Copier => html! {
@@ -160,7 +185,9 @@ fn causes_section(cluster: &Cluster, id: EventId) -> Html {
         (causes, _) => html! {
             <>
                 <ol class="causes">{ for causes.iter().map(|it| cause(&cluster.sender, it)) }</ol>
-                if has_chain { <details><summary>{ "Message chain" }</summary>{ chain(&cluster.sender, &explanation) }</details> }
+                if has_chain {
+                    <details><summary>{ "Message chain" }</summary>{ chain(&cluster.sender, &explanation) }</details>
+                }
             </>
         },
     };
@@ -186,7 +213,11 @@ fn moment_link(sender: &Sender, at: SimTime) -> Html {
 
 fn cause(sender: &Sender, cause: &Cause) -> Html {
     html! {
-        <li class={cause.kind.css_class()}>{ moment_link(sender, cause.at) }{ " " }{ &cause.text }if let Some(setting) = &cause.setting { <code>{ setting.to_string() }</code> }</li>
+        <li class={cause.kind.css_class()}>
+            { moment_link(sender, cause.at) }{ " " }
+            { &cause.text }
+            if let Some(setting) = &cause.setting { <code>{ setting.to_string() }</code> }
+        </li>
     }
 }
 
@@ -213,7 +244,11 @@ fn chain(sender: &Sender, explanation: &Why) -> Html {
             <ol>{ for explanation.links.iter().map(row) }</ol>
             if explanation.more { <p class="q">{ "The chain goes back further." }</p> }
             if let Some((at, line)) = &explanation.before {
-                <p class="q">{ "Last command before this: " }{ moment_link(sender, *at) }{ " " }<code>{ line.to_string() }</code></p>
+                <p class="q">
+                    { "Last command before this: " }
+                    { moment_link(sender, *at) }{ " " }
+                    <code>{ line.to_string() }</code>
+                </p>
             }
         </>
     }
@@ -227,15 +262,20 @@ fn record(cluster: &Cluster, (tp, offset): &(TopicPartition, i64)) -> Html {
         let row = |(name, value): &(String, String)| html! { <tr><th scope="row">{ name }</th><td>{ value }</td></tr> };
         html! {
             if !rows.is_empty() {
-                <section class="sec"><h3>{ title.to_owned() }</h3><table><tbody>{ for rows.iter().map(row) }</tbody></table></section>
+                <section class="sec">
+                    <h3>{ title.to_owned() }</h3>
+                    <table><tbody>{ for rows.iter().map(row) }</tbody></table>
+                </section>
             }
         }
     };
     let row = |(name, value): &(String, String)| html! { <><dt>{ name }</dt><dd>{ value }</dd></> };
     html! {
         <>
-            <h2 class="ttl"><span class={format!("part p{}", tp.partition.rem_euclid(8))}>{ format!("P{}", tp.partition) }</span>
-                <span>{ format!("{tp} at {offset}") }</span></h2>
+            <h2 class="ttl">
+                <span class={format!("part p{}", tp.partition.rem_euclid(8))}>{ format!("P{}", tp.partition) }</span>
+                <span>{ format!("{tp} at {offset}") }</span>
+            </h2>
             <button class="btn line" onclick={back}>{ "Back" }</button>
             if let Some(record) = record {
                 if record.rows.is_empty() { <p class="lead">{ "This record isn’t in the leader’s log." }</p> }
@@ -251,7 +291,9 @@ fn record(cluster: &Cluster, (tp, offset): &(TopicPartition, i64)) -> Html {
 fn title(sheet: &Sheet) -> Html {
     html! {
         <h2 class="ttl">
-            if let Some(p) = sheet.chip { <span class={format!("part p{}", p.rem_euclid(8))}>{ format!("P{p}") }</span> }
+            if let Some(p) = sheet.chip {
+                <span class={format!("part p{}", p.rem_euclid(8))}>{ format!("P{p}") }</span>
+            }
             <span>{ &sheet.title }</span>
             if let Some((state, tone)) = &sheet.state {
                 <span class={classes!("state", tone_class(*tone))}>{ state }</span>
@@ -331,17 +373,31 @@ fn records(sender: &Sender, scene: &Scene, selected: &Selection) -> Html {
             _ => "uncommitted",
         };
         html! {
-            <tr key={cell.offset}><th scope="row" class="mono"><button class="link" onclick={inspect} title="Inspect this record">{ cell.offset }</button></th>
-                <td class={classes!("key", token.class())}><i aria-hidden="true"></i>{ key }{ for cell.text.as_ref().map(|text| html! { <b>{ format!(" “{text}”") }</b> }) }</td>
-                <td class="r q">{ format!("e{}", cell.epoch) }</td><td class="q">{ state }</td></tr>
+            <tr key={cell.offset}>
+                <th scope="row" class="mono">
+                    <button class="link" onclick={inspect} title="Inspect this record">{ cell.offset }</button>
+                </th>
+                <td class={classes!("key", token.class())}>
+                    <i aria-hidden="true"></i>
+                    { key }
+                    { for cell.text.as_ref().map(|text| html! { <b>{ format!(" “{text}”") }</b> }) }
+                </td>
+                <td class="r q">{ format!("e{}", cell.epoch) }</td><td class="q">{ state }</td>
+            </tr>
         }
     };
     html! {
         <section class="sec">
             <h3>{ "Latest records" }</h3>
             <table>
-                <thead><tr><th scope="col">{ link_terms("Offset") }</th><th scope="col">{ link_terms("Key") }</th><th scope="col" class="r">{ link_terms("epoch") }</th>
-                    <th scope="col">{ "State" }</th></tr></thead>
+                <thead>
+                    <tr>
+                        <th scope="col">{ link_terms("Offset") }</th>
+                        <th scope="col">{ link_terms("Key") }</th>
+                        <th scope="col" class="r">{ link_terms("epoch") }</th>
+                        <th scope="col">{ "State" }</th>
+                    </tr>
+                </thead>
                 <tbody>{ for replica.tail.iter().rev().take(10).map(row) }</tbody>
             </table>
         </section>
@@ -356,12 +412,20 @@ fn actions(sender: &Sender, stage_actions: &[StageAction]) -> Html {
         let line = action.line.clone();
         let onclick = sender.callback(move |_| Action::RunCommand(line.clone()));
         html! {
-            <button key={action.line.clone()} class={classes!("btn", "line", action.breaks.then_some("fault"))} onclick={onclick} title={action.line.clone()}>
+            <button
+                key={action.line.clone()}
+                class={classes!("btn", "line", action.breaks.then_some("fault"))}
+                onclick={onclick}
+                title={action.line.clone()}
+            >
                 { icon(action.icon, 16) }<span>{ &action.label }</span>
             </button>
         }
     };
     html! {
-        <section class="sec"><h3>{ "Actions" }</h3><div class="acts">{ for stage_actions.iter().map(button) }</div></section>
+        <section class="sec">
+            <h3>{ "Actions" }</h3>
+            <div class="acts">{ for stage_actions.iter().map(button) }</div>
+        </section>
     }
 }

@@ -23,7 +23,12 @@ pub(super) fn lag(cluster: &Cluster) -> Option<Html> {
     cluster.session.with_player(|player| {
         let charts = charts(cluster, player, &group, player.scene().groups.get(&group)?);
         let choice = super::groups::group_choice(cluster, player.scene(), &group);
-        Some(html! { <section class="groups lag"><div class="bar"><h3>{ "Lag by partition" }</h3>{ choice }</div>{ charts }</section> })
+        Some(html! {
+            <section class="groups lag">
+                <div class="bar"><h3>{ "Lag by partition" }</h3>{ choice }</div>
+                { charts }
+            </section>
+        })
     })?
 }
 
@@ -45,7 +50,10 @@ fn charts(cluster: &Cluster, player: &Player, group: &str, view: &GroupView) -> 
         let class = format!("part p{}", tp.partition.rem_euclid(8));
         html! {
             <figure key={tp.to_string()}>
-                <figcaption><span {class}>{ format!("P{}", tp.partition) }</span>{ format!(" {} lag {lag}", tp.topic) }</figcaption>
+                <figcaption>
+                    <span {class}>{ format!("P{}", tp.partition) }</span>
+                    { format!(" {} lag {lag}", tp.topic) }
+                </figcaption>
                 { chart(&history.merged(tp, player.gauges().lags().of(group, tp)), player.now(), player.end()) }
             </figure>
         }
@@ -53,7 +61,19 @@ fn charts(cluster: &Cluster, player: &Player, group: &str, view: &GroupView) -> 
     html! {
         <>
             <div class="charts">{ for lags.iter().map(figure) }</div>
-            <p class="q"><span class="hwline"></span>{ " " }{ link_terms("high watermark") }{ " " }<span class="coline"></span>{ " " }{ if view.is_share() { term_link("share group", "finished") } else { term_link("committed offset", "committed") } }{ ". The band between them is the lag, in records. Time that you skip has fewer samples." }</p>
+            <p class="q">
+                <span class="hwline"></span>{ " " }
+                { link_terms("high watermark") }{ " " }
+                <span class="coline"></span>{ " " }
+                {
+                    if view.is_share() {
+                        term_link("share group", "finished")
+                    } else {
+                        term_link("committed offset", "committed")
+                    }
+                }
+                { ". The band between them is the lag, in records. Time that you skip has fewer samples." }
+            </p>
         </>
     }
 }
@@ -75,7 +95,11 @@ fn chart(history: &[LagSample], now: f64, end: f64) -> Html {
     let band = format!("{ends}{return_path}Z");
     let label = |value: i64, y: f64| html! { <text x="30" y={format!("{y:.1}")} text-anchor="end">{ value }</text> };
     let time = |at: f64, x: f64, anchor: &'static str| {
-        html! { <text x={format!("{x:.1}")} y={HEIGHT.to_string()} text-anchor={anchor}>{ format_seconds(at as u64, 0) }</text> }
+        html! {
+            <text x={format!("{x:.1}")} y={HEIGHT.to_string()} text-anchor={anchor}>
+                { format_seconds(at as u64, 0) }
+            </text>
+        }
     };
     html! {
         <svg class="lagchart" width={WIDTH.to_string()} height={HEIGHT.to_string()} aria-hidden="true">

@@ -37,8 +37,12 @@ pub(crate) fn filters(filter: &LogFilter, processes: &[String], on_change: &Call
     let onclick = change(|filter, _| filter.only_warnings ^= true).reform(|_| String::new());
     let controls = html! {
         <>
-            <select aria-label="Process" {onchange}>{ for [""].into_iter().chain(processes.iter().map(String::as_str)).map(option) }</select>
-            <div class="seg"><button aria-pressed={filter.only_warnings.to_string()} {onclick}>{ "Warnings only" }</button></div>
+            <select aria-label="Process" {onchange}>
+                { for [""].into_iter().chain(processes.iter().map(String::as_str)).map(option) }
+            </select>
+            <div class="seg">
+                <button aria-pressed={filter.only_warnings.to_string()} {onclick}>{ "Warnings only" }</button>
+            </div>
         </>
     };
     field.view(controls)
@@ -106,7 +110,10 @@ pub(crate) fn line_button(line: &LogLine, time: String, is_expanded: bool, oncli
     let level = line.level.to_string();
     html! {
         <button {onclick} aria-expanded={is_expanded.to_string()}>
-            <time>{ time }</time><b>{ &line.process }</b><i data-level={level.clone()}>{ level }</i><span>{ &line.message }</span>
+            <time>{ time }</time>
+            <b>{ &line.process }</b>
+            <i data-level={level.clone()}>{ level }</i>
+            <span>{ &line.message }</span>
         </button>
     }
 }

@@ -34,12 +34,25 @@ pub(crate) fn metrics(cluster: &Cluster) -> Html {
     html! {
         <>
             <div>{ cluster.session.metrics().map(|runs| whole_run(&runs, cluster)) }</div>
-            <p class="q">{ "As in Kafka, the metrics below count only requests that have completed, so a stuck broker can show “–” or no follower lag. CPU and disk metrics aren’t simulated." }</p>
+            <p class="q">
+                { "As in Kafka, the metrics below count only requests that have completed, so a stuck broker can show \
+                   “–” or no follower lag. CPU and disk metrics aren’t simulated." }
+            </p>
             { by_source(&cluster.session.operator_metrics(), cluster.session.with_player(Player::now).unwrap_or(0.0)) }
-            <p class="q">{ "The JMX metrics below are sampled four times per simulated second during playback, so time that you skip leaves a gap. Rates cover up to the last two seconds. Kafka has many more metrics than these." }</p>
+            <p class="q">
+                { "The JMX metrics below are sampled four times per simulated second during playback, so time that you \
+                   skip leaves a gap. Rates cover up to the last two seconds. Kafka has many more metrics than these." }
+            </p>
             <table class="grid metrics">
-                <thead><tr><th scope="col">{ link_terms("MBean") }</th><th scope="col">{ "Source" }</th><th scope="col">{ "Attribute" }</th>
-                    <th scope="col" class="r">{ "Now" }</th><th scope="col">{ "Over time" }</th></tr></thead>
+                <thead>
+                    <tr>
+                        <th scope="col">{ link_terms("MBean") }</th>
+                        <th scope="col">{ "Source" }</th>
+                        <th scope="col">{ "Attribute" }</th>
+                        <th scope="col" class="r">{ "Now" }</th>
+                        <th scope="col">{ "Over time" }</th>
+                    </tr>
+                </thead>
                 <tbody>{ rows }</tbody>
             </table>
         </>
@@ -108,11 +121,23 @@ fn whole_run(runs: &Rc<Vec<RunMetrics>>, cluster: &Cluster) -> Html {
     };
     html! {
         <>
-            if has_real_clients(cluster) { <p class="q">{ "Lag, latency, throughput, errors, and duplicates cover only simulated clients. Brokers can’t see when a real client waits, fails, or processes a record." }</p> }
-            <Charts columns={shown.map(column).collect::<Vec<_>>()} width={cluster.canvas.drawer_width() - 20.0} height={96.0} {playback} />
+            if has_real_clients(cluster) {
+                <p class="q">
+                    { "Lag, latency, throughput, errors, and duplicates cover only simulated clients. Brokers can’t \
+                       see when a real client waits, fails, or processes a record." }
+                </p>
+            }
+            <Charts
+                columns={shown.map(column).collect::<Vec<_>>()}
+                width={cluster.canvas.drawer_width() - 20.0}
+                height={96.0}
+                {playback}
+            />
             <p class="run-totals">
                 <button class="btn line" onclick={csv}>{ "CSV" }</button>
-                <button class="btn line" onclick={cluster.sender.callback(|_| Action::CompareRuns)}>{ "Compare runs" }</button>
+                <button class="btn line" onclick={cluster.sender.callback(|_| Action::CompareRuns)}>
+                    { "Compare runs" }
+                </button>
                 { for totals.map(|(label, value)| total(label, value)) }
                 { for run.errors.iter().map(|(kind, count)| total(kind, Unit::Count.format(*count))) }
             </p>
@@ -143,12 +168,26 @@ pub(crate) fn by_source(metrics: &OperatorMetrics, now: f64) -> Html {
                 stretches.collect()
             };
             let [now, peak] = [past.last(), past.iter().max()].map(|value| metric.format(value.copied().flatten()));
-            html! { <tr><th scope="row">{ source }</th><td>{ now }</td><td>{ peak }</td><td>{ sparkline(line(past), line(values)) }</td></tr> }
+            html! {
+                <tr>
+                    <th scope="row">{ source }</th>
+                    <td>{ now }</td>
+                    <td>{ peak }</td>
+                    <td>{ sparkline(line(past), line(values)) }</td>
+                </tr>
+            }
         };
         html! {
             <table>
-                <caption><b>{ &metric.label }</b><small>{ for metric.kafka_name.split_inclusive(',').map(|part| html! { <>{ part }<wbr /></> }) }</small></caption>
-                <tr>{ for ["Source", "Now", "Peak", "Over time"].map(|title| html! { <th scope="col">{ title }</th> }) }</tr>
+                <caption>
+                    <b>{ &metric.label }</b>
+                    <small>
+                        { for metric.kafka_name.split_inclusive(',').map(|part| html! { <>{ part }<wbr /></> }) }
+                    </small>
+                </caption>
+                <tr>
+                    { for ["Source", "Now", "Peak", "Over time"].map(|title| html! { <th scope="col">{ title }</th> }) }
+                </tr>
                 { for metric.sources.iter().map(row) }
             </table>
         }

@@ -80,17 +80,44 @@ pub(crate) fn browser(props: &Props) -> Html {
     html! {
         <div class="browser">
             <div class="bar">
-                <label>{ "Partition" }<select onchange={choose}>{ for props.partitions.iter().map(option) }</select></label>
-                <label>{ "From" }<select onchange={seek}>
-                    <option value="latest" selected={from.0 == "latest"}>{ "latest" }</option>
-                    <option value="offset" selected={from.0 == "offset"}>{ "offset" }</option>
-                    <option value="time" selected={from.0 == "time"}>{ "timestamp (ms)" }</option>
-                </select></label>
-                if from.0 != "latest" { <input type="number" class="mono" aria-label="Starting point" value={from.1.clone()} oninput={set_start} /> }
-                <label>{ "Contains" }<input type="search" aria-label="Contains text in the key, value, or headers" value={(*filter).clone()} oninput={set_filter} /></label>
+                <label>
+                    { "Partition" }
+                    <select onchange={choose}>{ for props.partitions.iter().map(option) }</select>
+                </label>
+                <label>
+                    { "From" }
+                    <select onchange={seek}>
+                        <option value="latest" selected={from.0 == "latest"}>{ "latest" }</option>
+                        <option value="offset" selected={from.0 == "offset"}>{ "offset" }</option>
+                        <option value="time" selected={from.0 == "time"}>{ "timestamp (ms)" }</option>
+                    </select>
+                </label>
+                if from.0 != "latest" {
+                    <input
+                        type="number"
+                        class="mono"
+                        aria-label="Starting point"
+                        value={from.1.clone()}
+                        oninput={set_start}
+                    />
+                }
+                <label>
+                    { "Contains" }
+                    <input
+                        type="search"
+                        aria-label="Contains text in the key, value, or headers"
+                        value={(*filter).clone()}
+                        oninput={set_filter}
+                    />
+                </label>
                 <div class="seg" role="group" aria-label="Format">{ for format_buttons }</div>
             </div>
-            <SendForm tp={tp.clone()} producers={props.producers.clone()} new_producer_name={props.new_producer_name.clone()} send={props.send.clone()} />
+            <SendForm
+                tp={tp.clone()}
+                producers={props.producers.clone()}
+                new_producer_name={props.new_producer_name.clone()}
+                send={props.send.clone()}
+            />
             { props.records.as_ref().map(|records| table(records, *format, &tp, &props.inspect)) }
         </div>
     }
@@ -124,19 +151,30 @@ fn table(records: &Records, format: Format, tp: &TopicPartition, on_inspect: &Ca
         let text = |bytes: &Option<Vec<u8>>| format_bytes(bytes.as_deref(), format);
         let cell = |bytes: &Option<Vec<u8>>, decoded: &Option<(i32, String)>| match decoded {
             Some((id, json)) if format != Format::Hex => {
-                html! { <td><pre>{ format_bytes(Some(json.as_bytes()), format) }{ " " }<span class="avro">{ format!("Avro, ID {id}") }</span></pre></td> }
+                html! {
+                    <td>
+                        <pre>
+                            { format_bytes(Some(json.as_bytes()), format) }{ " " }
+                            <span class="avro">{ format!("Avro, ID {id}") }</span>
+                        </pre>
+                    </td>
+                }
             }
             _ => html! { <td><pre>{ text(bytes) }</pre></td> },
         };
         let headers: Vec<String> = record.headers.iter().map(|(name, v)| format!("{name}={}", text(v))).collect();
         html! {
             <tr key={record.offset} class={is_uncommitted.then_some("open")}>
-                <th scope="row" class="mono"><button class="link" onclick={inspect} title="Inspect this record">{ record.offset }</button></th>
+                <th scope="row" class="mono">
+                    <button class="link" onclick={inspect} title="Inspect this record">{ record.offset }</button>
+                </th>
                 <td class="r">{ record.timestamp_ms }</td>
                 { cell(&record.key, &record.decoded[0]) }{ cell(&record.value, &record.decoded[1]) }
                 <td><pre>{ headers.join(" ") }</pre></td>
                 <td class="r">{ format!("e{}", record.epoch) }</td>
-                <td class="r">{ if record.producer_id < 0 { "–".to_owned() } else { record.producer_id.to_string() } }</td>
+                <td class="r">
+                    { if record.producer_id < 0 { "–".to_owned() } else { record.producer_id.to_string() } }
+                </td>
                 <td>{ if is_uncommitted { "not committed" } else { "" } }</td>
             </tr>
         }
@@ -146,9 +184,18 @@ fn table(records: &Records, format: Format, tp: &TopicPartition, on_inspect: &Ca
             { segment_list(records) }
             <p class="q">{ link_terms(&summary) }</p>
             <table class="grid">
-                <thead><tr><th scope="col">{ link_terms("Offset") }</th><th scope="col" class="r">{ link_terms("Timestamp") }</th><th scope="col">{ link_terms("Key") }</th>
-                    <th scope="col">{ "Value" }</th><th scope="col">{ link_terms("Headers") }</th><th scope="col" class="r">{ crate::widgets::terms::term_link("Leader epoch", "Epoch") }</th>
-                    <th scope="col" class="r">{ link_terms("Producer ID") }</th><th scope="col">{ "State" }</th></tr></thead>
+                <thead>
+                    <tr>
+                        <th scope="col">{ link_terms("Offset") }</th>
+                        <th scope="col" class="r">{ link_terms("Timestamp") }</th>
+                        <th scope="col">{ link_terms("Key") }</th>
+                        <th scope="col">{ "Value" }</th>
+                        <th scope="col">{ link_terms("Headers") }</th>
+                        <th scope="col" class="r">{ crate::widgets::terms::term_link("Leader epoch", "Epoch") }</th>
+                        <th scope="col" class="r">{ link_terms("Producer ID") }</th>
+                        <th scope="col">{ "State" }</th>
+                    </tr>
+                </thead>
                 <tbody>{ for records.rows.iter().rev().map(row) }</tbody>
             </table>
         </>
@@ -167,8 +214,14 @@ fn segment_list(records: &Records) -> Html {
         let class = classes!(segment.goes.is_some().then_some("goes"), segment.is_active.then_some("active"));
         html! {
             <>
-                if n == middle && records.left_out > 0 { <li class="more">{ format!("{} more", records.left_out) }</li> }
-                <li {class} title={segment.deletion_explanation()}><b class="mono">{ offsets }</b><span>{ segment.content() }</span><i>{ segment.retention_status() }</i></li>
+                if n == middle && records.left_out > 0 {
+                    <li class="more">{ format!("{} more", records.left_out) }</li>
+                }
+                <li {class} title={segment.deletion_explanation()}>
+                    <b class="mono">{ offsets }</b>
+                    <span>{ segment.content() }</span>
+                    <i>{ segment.retention_status() }</i>
+                </li>
             </>
         }
     };
@@ -196,7 +249,10 @@ fn send_form(props: &SendFormProps) -> Html {
         let line = format!("producer {} --topic {}", props.new_producer_name, quoted(&props.tp.topic));
         let add = props.send.reform(move |_: MouseEvent| line.clone());
         return html! {
-            <p class="bar">{ "You need a producer to send a record." }<button class="btn line" onclick={add}>{ "Add one" }</button></p>
+            <p class="bar">
+                { "You need a producer to send a record." }
+                <button class="btn line" onclick={add}>{ "Add one" }</button>
+            </p>
         };
     }
     let submit = {
@@ -211,7 +267,17 @@ fn send_form(props: &SendFormProps) -> Html {
     };
     html! {
         <form class="bar" onsubmit={submit} aria-label="Send a record">
-            <label>{ "Send with" }<select ref={producer}>{ for props.producers.iter().map(|name| html! { <option value={name.to_string()}>{ name.to_string() }</option> }) }</select></label>
+            <label>
+                { "Send with" }
+                <select ref={producer}>
+                    {
+                        for props
+                            .producers
+                            .iter()
+                            .map(|name| html! { <option value={name.to_string()}>{ name.to_string() }</option> })
+                    }
+                </select>
+            </label>
             <label>{ "key" }<input ref={key} class="mono" autocomplete="off" /></label>
             <label class="wide">{ "value" }<input ref={body} class="mono" autocomplete="off" /></label>
             <button class="btn line" type="submit">{ format!("Send to {}", props.tp) }</button>

@@ -22,7 +22,8 @@ pub(crate) fn schemas(cluster: &Cluster) -> Html {
         }
     };
     let example_command = format!(
-        "kafka-avro-console-producer --topic orders --property schema.registry.url={} --property value.schema='{EXAMPLE}'",
+        "kafka-avro-console-producer --topic orders --property schema.registry.url={} --property \
+         value.schema='{EXAMPLE}'",
         registry.url()
     );
     let subjects = registry.subjects.iter().map(|view| {
@@ -30,7 +31,10 @@ pub(crate) fn schemas(cluster: &Cluster) -> Html {
             let previous = view.versions[..n].iter().rfind(|previous| !previous.deleted).unwrap_or(version);
             html! {
                 <tr class={version.deleted.then_some("q")}>
-                    <th scope="row" class="mono">{ version.version }{ if version.deleted { " deleted" } else { "" } }</th>
+                    <th scope="row" class="mono">
+                        { version.version }
+                        { if version.deleted { " deleted" } else { "" } }
+                    </th>
                     <td class="mono">{ version.id }</td>
                     <td>{ schema(&version.name, &version.text, &version.fields, &previous.fields) }</td>
                 </tr>
@@ -42,8 +46,10 @@ pub(crate) fn schemas(cluster: &Cluster) -> Html {
         <div class="schemas">
             <p class="q">{ link_terms(&state) }</p>
             if registry.subjects.is_empty() && registry.is_ready {
-                <p class="empty">{ "No schemas yet. A producer registers its schema when it sends its first record. Run this in \
-                 the terminal, and then type {\"item\":\"tea\"}:" }</p>
+                <p class="empty">
+                    { "No schemas yet. A producer registers its schema when it sends its first record. Run this in the \
+                       terminal, and then type {\"item\":\"tea\"}:" }
+                </p>
                 <pre>{ example_command }</pre>
             }
             { for subjects }
@@ -59,7 +65,13 @@ fn subject(name: &str, level: &str, description: &str, rows: Vec<Html>) -> Html 
         <section>
             <h3><span class="mono">{ name }</span><b>{ level }</b><span class="q">{ description }</span></h3>
             <table class="grid">
-                <thead><tr><th scope="col">{ "Version" }</th><th scope="col">{ "ID" }</th><th scope="col">{ "Schema" }</th></tr></thead>
+                <thead>
+                    <tr>
+                        <th scope="col">{ "Version" }</th>
+                        <th scope="col">{ "ID" }</th>
+                        <th scope="col">{ "Schema" }</th>
+                    </tr>
+                </thead>
                 <tbody>{ for rows.into_iter().rev() }</tbody>
             </table>
         </section>
@@ -77,7 +89,9 @@ fn schema(name: &str, text: &str, fields: &[String], previous: &[String]) -> Htm
     html! {
         <details>
             <summary class="mono">
-                <b>{ name }</b>{ for fields.iter().map(field) }{ for removed.map(|field| html! { <del>{ field.clone() }</del> }) }
+                <b>{ name }</b>
+                { for fields.iter().map(field) }
+                { for removed.map(|field| html! { <del>{ field.clone() }</del> }) }
             </summary>
             <pre>{ format_bytes(Some(text.as_bytes()), Format::Json) }</pre>
         </details>

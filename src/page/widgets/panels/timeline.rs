@@ -69,12 +69,32 @@ pub(crate) fn timeline_scrubber(cluster: &Cluster, layout: Option<&TimelineLayou
         <div class="scrub" role="group" aria-label="Timeline">
             <span class="lab" aria-hidden="true">{ "Time" }</span>
             <div class="tracks">
-                <div class="baseline" aria-hidden="true"><i class="done" style={span_style(0.0, now)}></i><i class="rest" style={span_style(now, history_end)}></i></div>
-                <input type="range" min={ms(view.start)} max={ms(view.timeline.end)} step="1" value={ms(playhead)} oninput={scrub} onkeydown={onkeydown}
-                    aria-label="Moment" aria-valuetext={text} />
+                <div class="baseline" aria-hidden="true">
+                    <i class="done" style={span_style(0.0, now)}></i>
+                    <i class="rest" style={span_style(now, history_end)}></i>
+                </div>
+                <input
+                    type="range"
+                    min={ms(view.start)}
+                    max={ms(view.timeline.end)}
+                    step="1"
+                    value={ms(playhead)}
+                    oninput={scrub}
+                    onkeydown={onkeydown}
+                    aria-label="Moment"
+                    aria-valuetext={text}
+                />
                 { for view.timeline.marks.iter().map(|group| timeline_marker(&cluster.sender, group, now)) }
                 <div class="tempo" aria-hidden="true" title="Playback speed">{ for ribbon }</div>
-                <div class="ruler" aria-hidden="true">{ for view.timeline.ticks.iter().map(|(x, label)| html! { <span style={position_style(*x)}>{ label }</span> }) }</div>
+                <div class="ruler" aria-hidden="true">
+                    {
+                        for view
+                            .timeline
+                            .ticks
+                            .iter()
+                            .map(|(x, label)| html! { <span style={position_style(*x)}>{ label }</span> })
+                    }
+                </div>
             </div>
         </div>
     }
@@ -98,8 +118,14 @@ fn timeline_marker(sender: &Sender, marks: &MarkGroup, now: f64) -> Html {
     let label = format!("{count_prefix}{}: {}", format_seconds(moment.0, 3), marks.text);
     let ahead = (marks.x > now).then_some("ahead");
     html! {
-        <button class={classes!("knot", class, ahead)} style={position_style(marks.x)} onclick={seek} title={label.clone()} aria-label={label}>
-            { icon(name, 12) }if marks.count > 1 { <b>{ marks.count }</b> }
+        <button
+            class={classes!("knot", class, ahead)}
+            style={position_style(marks.x)}
+            onclick={seek}
+            title={label.clone()}
+            aria-label={label}
+        >
+            { icon(name, 12) } if marks.count > 1 { <b>{ marks.count }</b> }
         </button>
     }
 }
@@ -146,8 +172,15 @@ pub(crate) fn lanes(layout: Option<&TimelineLayout>) -> Html {
         <div class="lanes">
             { for view.timeline.lanes.iter().map(lane) }
             { for view.timeline.members.iter().map(member) }
-            <div class="over" aria-hidden="true"><i class="veil" style={span_style(now, history_end)}></i><i class="head" style={position_style(now)}></i></div>
-            if view.timeline.more > 0 { <p class="q">{ format!("Showing the partitions that changed most, with {} more hidden.", view.timeline.more) }</p> }
+            <div class="over" aria-hidden="true">
+                <i class="veil" style={span_style(now, history_end)}></i>
+                <i class="head" style={position_style(now)}></i>
+            </div>
+            if view.timeline.more > 0 {
+                <p class="q">
+                    { format!("Showing the partitions that changed most, with {} more hidden.", view.timeline.more) }
+                </p>
+            }
         </div>
     }
 }
@@ -156,7 +189,10 @@ fn lane(lane: &Lane) -> Html {
     let p = lane.tp.partition;
     html! {
         <div class="lane" key={lane.tp.to_string()}>
-            <span class="lab"><span class={format!("part p{}", p.rem_euclid(8))}>{ format!("P{p}") }</span><span>{ &*lane.tp.topic }</span></span>
+            <span class="lab">
+                <span class={format!("part p{}", p.rem_euclid(8))}>{ format!("P{p}") }</span>
+                <span>{ &*lane.tp.topic }</span>
+            </span>
             <div class="spans">{ for lane.spans.iter().map(span) }</div>
         </div>
     }
@@ -170,9 +206,17 @@ fn member(lane: &MemberLane) -> Html {
         let stripe = |tp: &TopicPartition| {
             html! { <i style={format!("background: var(--part-{})", tp.partition.rem_euclid(8))}></i> }
         };
-        let chip = |tp: &TopicPartition| html! { <span class={format!("part p{}", tp.partition.rem_euclid(8))}>{ format!("P{}", tp.partition) }</span> };
+        let chip = |tp: &TopicPartition| {
+            html! {
+                <span class={format!("part p{}", tp.partition.rem_euclid(8))}>{ format!("P{}", tp.partition) }</span>
+            }
+        };
         html! {
-            <span class={classes!("spell", span.rebalances.then_some("deals"))} style={span_style(span.from, span.to)} title={format!("{}{state}", names.join(", "))}>
+            <span
+                class={classes!("spell", span.rebalances.then_some("deals"))}
+                style={span_style(span.from, span.to)}
+                title={format!("{}{state}", names.join(", "))}
+            >
                 <span class="stripes">{ for span.partitions.iter().take(6).map(stripe) }</span>
                 if !span.rebalances { <span class="chips">{ for span.partitions.iter().take(6).map(chip) }</span> }
             </span>
@@ -180,7 +224,10 @@ fn member(lane: &MemberLane) -> Html {
     };
     html! {
         <div class="lane" key={format!("{}/{}", lane.group, lane.name)}>
-            <span class="lab" title={format!("group {}", lane.group)}>{ icon("consumer", 14) }<span>{ &*lane.name }</span></span>
+            <span class="lab" title={format!("group {}", lane.group)}>
+                { icon("consumer", 14) }
+                <span>{ &*lane.name }</span>
+            </span>
             <div class="spans">{ for lane.spans.iter().map(span) }</div>
         </div>
     }
@@ -206,8 +253,12 @@ fn span(span: &Span) -> Html {
     };
     let is_below_min_isr = span.health == Health::BelowMinIsr && !span.down;
     html! {
-        <span class={classes!("span", class)} style={span_style(span.from, span.to)} title={format!("{text}{state} (leader epoch {})", span.epoch)}>
-            <span class="tag">{ text }</span>if is_below_min_isr { <span class="tag why">{ "below min ISR" }</span> }
+        <span
+            class={classes!("span", class)}
+            style={span_style(span.from, span.to)}
+            title={format!("{text}{state} (leader epoch {})", span.epoch)}
+        >
+            <span class="tag">{ text }</span> if is_below_min_isr { <span class="tag why">{ "below min ISR" }</span> }
         </span>
     }
 }

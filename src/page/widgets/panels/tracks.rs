@@ -64,9 +64,12 @@ pub(super) fn chart_menu(cluster: &Cluster) -> Option<Html> {
         menu.set_selected_index(0);
         series.map(Action::ToggleChart)
     });
-    Some(
-        html! { <select aria-label="Add a chart" {onchange}><option key="" selected=true>{ "Add a chart" }</option>{ for options }</select> },
-    )
+    Some(html! {
+        <select aria-label="Add a chart" {onchange}>
+            <option key="" selected=true>{ "Add a chart" }</option>
+            { for options }
+        </select>
+    })
 }
 
 fn track(cluster: &Cluster, run: &RunMetrics, series: Series, view: &ZoomedTimeline) -> Html {
@@ -85,12 +88,16 @@ fn track(cluster: &Cluster, run: &RunMetrics, series: Series, view: &ZoomedTimel
         <figure class="track" key={quantity.name}>
             <figcaption>
                 <span>{ quantity.label }</span><b>{ value }</b>
-                <button class="tbtn" onclick={remove} aria-label={format!("Remove the chart: {}", quantity.label)}>{ icon("x", 12) }</button>
+                <button class="tbtn" onclick={remove} aria-label={format!("Remove the chart: {}", quantity.label)}>
+                    { icon("x", 12) }
+                </button>
             </figcaption>
             <p class="lab" aria-hidden="true"><span>{ quantity.unit.format(peak) }</span><span>{ "0" }</span></p>
             <div aria-hidden="true">
                 { for episodes.entries.iter().filter(|entry| entry.tone != Tone::Plain).map(shade) }
-                <svg viewBox={format!("0 0 {TRACK_SIZE} {TRACK_SIZE}")} preserveAspectRatio="none"><path d={path} /></svg>
+                <svg viewBox={format!("0 0 {TRACK_SIZE} {TRACK_SIZE}")} preserveAspectRatio="none">
+                    <path d={path} />
+                </svg>
                 <u style={position_style(view.position(now))}></u>
             </div>
         </figure>

@@ -54,11 +54,18 @@ fn sessions(scene: &Scene, now: f64) -> Html {
         let is_late = scene.broker_process(*id) != Process::Running
             || view.session.is_some_and(|it| now > (it.since + view.heartbeat).0 as f64);
         html! {
-            <li key={*id} class={is_late.then_some("late")}>{ format!("Broker {id}") }<i><i style={width}></i></i><span class="mono">{ text }</span></li>
+            <li key={*id} class={is_late.then_some("late")}>
+                { format!("Broker {id}") }
+                <i><i style={width}></i></i>
+                <span class="mono">{ text }</span>
+            </li>
         }
     };
     html! {
-        <><h3>{ term_link("ZooKeeper session", "Sessions") }</h3><ul class="sessions-left">{ for scene.brokers.iter().take(MAX_SESSIONS).map(row) }</ul></>
+        <>
+            <h3>{ term_link("ZooKeeper session", "Sessions") }</h3>
+            <ul class="sessions-left">{ for scene.brokers.iter().take(MAX_SESSIONS).map(row) }</ul>
+        </>
     }
 }
 
@@ -72,7 +79,9 @@ fn writes(ensemble: &EnsembleView, now: f64) -> Html {
                 <span>{ changes.collect::<Vec<_>>().join(", ") + &more }</span></li>
         }
     };
-    html! { <><h3>{ "Latest writes" }</h3><ol class="writes mono">{ for ensemble.writes.iter().rev().map(row) }</ol></> }
+    html! {
+        <><h3>{ "Latest writes" }</h3><ol class="writes mono">{ for ensemble.writes.iter().rev().map(row) }</ol></>
+    }
 }
 
 fn tree(scene: &Scene, now: f64) -> Html {
@@ -81,7 +90,12 @@ fn tree(scene: &Scene, now: f64) -> Html {
         let data = row.znode.data.as_deref().unwrap_or_default().to_owned();
         html! {
             <tr key={row.path} class={row.change.map(|_| "fresh")}>
-                <th scope="row" class="mono" title={row.path.to_owned()} style={format!("padding-left: {}px", 4 + 14 * row.depth)}>
+                <th
+                    scope="row"
+                    class="mono"
+                    title={row.path.to_owned()}
+                    style={format!("padding-left: {}px", 4 + 14 * row.depth)}
+                >
                     { row.name }
                     if row.more > 0 { <small>{ format!("{} not listed", row.more) }</small> }
                     if let Some(owner) = owner { <b>{ owner }</b> }
@@ -100,8 +114,14 @@ fn tree(scene: &Scene, now: f64) -> Html {
     });
     html! {
         <table>
-            <thead><tr><th scope="col">{ link_terms("Znode") }</th><th scope="col">{ term_link("ZooKeeper watch", "Watched by") }</th>
-                <th scope="col">{ "Version" }</th><th scope="col">{ "Data" }</th></tr></thead>
+            <thead>
+                <tr>
+                    <th scope="col">{ link_terms("Znode") }</th>
+                    <th scope="col">{ term_link("ZooKeeper watch", "Watched by") }</th>
+                    <th scope="col">{ "Version" }</th>
+                    <th scope="col">{ "Data" }</th>
+                </tr>
+            </thead>
             <tbody>{ for znode_rows(scene, now).into_iter().map(row).chain(absent) }</tbody>
         </table>
     }

@@ -23,7 +23,9 @@ pub(crate) fn bar(cluster: &Cluster) -> Html {
     let resume = cluster.sender.callback(|_| PlaybackAction::Toggle);
     html! {
         <div class="notice hit" role="status">
-            { icon("flag", 16) }<p>{ hit.to_string() }</p><button class="btn line" onclick={resume}>{ "Continue" }</button>
+            { icon("flag", 16) }
+            <p>{ hit.to_string() }</p>
+            <button class="btn line" onclick={resume}>{ "Continue" }</button>
         </div>
     }
 }
@@ -35,7 +37,13 @@ pub(crate) fn dialog(cluster: &Cluster) -> Html {
         let line = index.map_or_else(|| format!("break when {text}"), |at| format!("break remove {}", at + 1));
         let toggle = cluster.sender.callback(move |_| Action::RunCommand(line.clone()));
         html! {
-            <button key={text} class="tick-box" role="checkbox" aria-checked={index.is_some().to_string()} onclick={toggle}>
+            <button
+                key={text}
+                class="tick-box"
+                role="checkbox"
+                aria-checked={index.is_some().to_string()}
+                onclick={toggle}
+            >
                 <i>{ icon("check", 13) }</i><span class={(text == label).then_some("mono")}>{ label }</span>
             </button>
         }
@@ -46,12 +54,19 @@ pub(crate) fn dialog(cluster: &Cluster) -> Html {
     let body = html! {
         <div class="inquiry">
             <h3>{ "Stop when" }</h3>
-            <div>{ for PRESETS.into_iter().chain(custom.map(|text| (text.as_str(), text.as_str()))).map(checkbox) }</div>
+            <div>
+                { for PRESETS.into_iter().chain(custom.map(|text| (text.as_str(), text.as_str()))).map(checkbox) }
+            </div>
             <CustomCondition run={cluster.sender.callback(Action::RunCommand)} />
             if let Some(rejection) = rejection { <p class="bad" role="alert">{ rejection.message }</p> }
             <p class="q">
-                { "For example: " }<code>{ "key alice is read" }</code>{ ", " }<code>{ "leader changes orders-0" }</code>{ ", or " }
-                <code>{ "hw(orders-0) > 100" }</code>{ ". Breakpoints don’t affect the cluster, and they aren’t saved." }
+                { "For example: " }
+                <code>{ "key alice is read" }</code>
+                { ", " }
+                <code>{ "leader changes orders-0" }</code>
+                { ", or " }
+                <code>{ "hw(orders-0) > 100" }</code>
+                { ". Breakpoints don’t affect the cluster, and they aren’t saved." }
             </p>
         </div>
     };
@@ -78,7 +93,16 @@ fn custom_condition(props: &Props) -> Html {
     });
     html! {
         <form class="own" {onsubmit}>
-            <input type="text" value={(*text).clone()} {oninput} aria-label="Another condition" placeholder="another condition" autocomplete="off" autocapitalize="off" spellcheck="false" />
+            <input
+                type="text"
+                value={(*text).clone()}
+                {oninput}
+                aria-label="Another condition"
+                placeholder="another condition"
+                autocomplete="off"
+                autocapitalize="off"
+                spellcheck="false"
+            />
             <button class="btn line" type="submit" disabled={text.trim().is_empty()}>{ "Add" }</button>
         </form>
     }

@@ -13,7 +13,11 @@ pub(super) fn buttons(cluster: &Cluster) -> Html {
         let all = cluster.session.with_player(|it| controls::buttons(screen.picture(), it.scene(), selected.as_ref()));
         Vec::from_iter(all.into_iter().flatten().map(|(button, area)| (button, screen.to_pixels(area))))
     });
-    html! { <div class="stage-buttons">{ for placed.into_iter().flatten().map(|(it, area)| button(cluster, it, area)) }</div> }
+    html! {
+        <div class="stage-buttons">
+            { for placed.into_iter().flatten().map(|(it, area)| button(cluster, it, area)) }
+        </div>
+    }
 }
 
 fn button(cluster: &Cluster, button: Button, Rect { x, y, w, h }: Rect) -> Html {
@@ -23,7 +27,11 @@ fn button(cluster: &Cluster, button: Button, Rect { x, y, w, h }: Rect) -> Html 
             return html! { <span class="unavailable" aria-hidden="true">{ icon(name, 14) }</span> };
         };
         let onclick = cluster.sender.callback(move |_| SelectAction::Button(line.clone()));
-        html! { <button {class} {style} {onclick} tabindex="-1" aria-label={label.clone()} title={label}>{ icon(name, 14) }</button> }
+        html! {
+            <button {class} {style} {onclick} tabindex="-1" aria-label={label.clone()} title={label}>
+                { icon(name, 14) }
+            </button>
+        }
     };
 
     match button {
@@ -37,11 +45,15 @@ fn button(cluster: &Cluster, button: Button, Rect { x, y, w, h }: Rect) -> Html 
         Button::Rack(name) => {
             let label = format!("Rack {name}");
             let onclick = cluster.sender.callback(move |_| SelectAction::Rack(name.clone()));
-            html! { <button class="rack" {style} {onclick} tabindex="-1" aria-label={label.clone()} title={label}></button> }
+            html! {
+                <button class="rack" {style} {onclick} tabindex="-1" aria-label={label.clone()} title={label}></button>
+            }
         }
         Button::Size { size, fewer, more } => html! {
             <div class="stepper" {style}>
-                { run(&fewer, Classes::new(), "minus", None) }<b>{ size }</b>{ run(&more, Classes::new(), "plus", None) }
+                { run(&fewer, Classes::new(), "minus", None) }
+                <b>{ size }</b>
+                { run(&more, Classes::new(), "plus", None) }
             </div>
         },
     }

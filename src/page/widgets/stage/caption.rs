@@ -118,7 +118,8 @@ pub(crate) fn tone_class(tone: Tone) -> &'static str {
     }
 }
 
-/// The sandbox's caption, with `status` at its end. Its height is fixed, so the stage doesn't move when the text changes.
+/// The sandbox's caption, with `status` at its end. Its height is fixed, so the stage doesn't move when the text
+/// changes.
 pub(crate) fn caption(cluster: &Cluster, status: Html) -> Html {
     let mut caption = current(cluster);
     if cluster.preferences.suggestions
@@ -136,9 +137,15 @@ pub(crate) fn caption(cluster: &Cluster, status: Html) -> Html {
     let now = cluster.session.with_player(Player::now).unwrap_or_default();
     let wait = cluster.announcer.caption().wait.as_ref().filter(|_| caption.is_live);
     html! {
-        <section class={classes!("story", caption.class, cluster.session.is_in_tour().then_some("with-steps"))} aria-label="Caption">
+        <section
+            class={classes!("story", caption.class, cluster.session.is_in_tour().then_some("with-steps"))}
+            aria-label="Caption"
+        >
             if let Some(wait) = wait { { countdown_ring(wait, now, 32.0) } }
-            <p title={caption.detail.replace(['`', '*'], "")}><b>{ render_caption(&caption.headline) }</b>{ " " }<span>{ render_caption(&caption.detail) }</span></p>
+            <p title={caption.detail.replace(['`', '*'], "")}>
+                <b>{ render_caption(&caption.headline) }</b>{ " " }
+                <span>{ render_caption(&caption.detail) }</span>
+            </p>
             { status }
         </section>
     }
@@ -164,7 +171,13 @@ fn countdown_ring(wait: &Wait, now: f64, size: f64) -> Html {
     let length = 17.0 * TAU;
     let dash_array = format!("{:.1} {length:.1}", fraction * length);
     html! {
-        <svg class={classes!("deadline", wait.overdue.then_some("late"))} viewBox="0 0 40 40" width={size.to_string()} height={size.to_string()} aria-hidden="true">
+        <svg
+            class={classes!("deadline", wait.overdue.then_some("late"))}
+            viewBox="0 0 40 40"
+            width={size.to_string()}
+            height={size.to_string()}
+            aria-hidden="true"
+        >
             <circle cx="20" cy="20" r="17" />
             <circle class="part" cx="20" cy="20" r="17" stroke-dasharray={dash_array} transform="rotate(-90 20 20)" />
             <text x="20" y="25.2" text-anchor="middle">{ format!("{seconds:.0}") }</text>

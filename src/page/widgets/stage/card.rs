@@ -66,18 +66,26 @@ pub(crate) fn card(cluster: &Cluster) -> Html {
             <header>
                 <h2 translate="no">{ &card.title }</h2>
                 if let Some((label, rack)) = rack.map(|rack| (format!("Rack {rack}"), rack)) {
-                    <button class="link" onclick={sender.callback(move |_| SelectAction::Rack(rack.clone()))}>{ label }</button>
+                    <button class="link" onclick={sender.callback(move |_| SelectAction::Rack(rack.clone()))}>
+                        { label }
+                    </button>
                 }
                 if cluster.has_panels() && !is_rack {
-                    <button class="link" onclick={sender.callback(|_| Action::Tab(Tab::Inspector))}>{ "Inspect" }</button>
+                    <button class="link" onclick={sender.callback(|_| Action::Tab(Tab::Inspector))}>
+                        { "Inspect" }
+                    </button>
                 }
-                <button class="tbtn" onclick={sender.callback(|_| SelectAction::CloseMenu)} aria-label="Close the card">{ icon("x", 14) }</button>
+                <button class="tbtn" onclick={sender.callback(|_| SelectAction::CloseMenu)} aria-label="Close the card">
+                    { icon("x", 14) }
+                </button>
             </header>
             if let Some(notice) = notice {
                 <p class="waiting">
                     { plain_prose(&notice) }{ " " }
                     if !cluster.sections().is_empty() {
-                        <button class="link" onclick={sender.callback(|_| Action::Tab(Tab::Episodes))}>{ "See what happened" }</button>
+                        <button class="link" onclick={sender.callback(|_| Action::Tab(Tab::Episodes))}>
+                            { "See what happened" }
+                        </button>
                     }
                 </p>
             }
@@ -88,7 +96,11 @@ pub(crate) fn card(cluster: &Cluster) -> Html {
                     <button class="btn line" onclick={compare}>{ "Compare protocols" }</button>
                 }
                 if !is_rack {
-                    <button class="btn line" onclick={sender.callback(|_| SelectAction::ShowAllActions)} aria-haspopup="menu">
+                    <button
+                        class="btn line"
+                        onclick={sender.callback(|_| SelectAction::ShowAllActions)}
+                        aria-haspopup="menu"
+                    >
                         { "More" }{ icon("down", 14) }
                     </button>
                 }
@@ -148,8 +160,16 @@ pub(crate) fn field(FieldProps { control, adjust }: &FieldProps) -> Html {
             html! {
                 <div class="field">
                     { label }<b>{ text }</b>
-                    <input type="range" min="0" max={(control.choices.len() - 1).to_string()} aria-label={name} aria-valuetext={text.clone()}
-                        value={stop.or(control.current).unwrap_or(0).to_string()} {oninput} onchange={choose.reform(move |it| index(&it))} />
+                    <input
+                        type="range"
+                        min="0"
+                        max={(control.choices.len() - 1).to_string()}
+                        aria-label={name}
+                        aria-valuetext={text.clone()}
+                        value={stop.or(control.current).unwrap_or(0).to_string()}
+                        {oninput}
+                        onchange={choose.reform(move |it| index(&it))}
+                    />
                 </div>
             }
         }
@@ -159,12 +179,16 @@ pub(crate) fn field(FieldProps { control, adjust }: &FieldProps) -> Html {
                 let is_current = control.current == Some(index);
                 let onclick = (!is_current).then(|| choose.reform(move |_: MouseEvent| index));
                 let pressed = has_state.then(|| is_current.to_string());
-                html! { <button {onclick} aria-pressed={pressed} title={choice.line.clone()}>{ &choice.label }</button> }
+                html! {
+                    <button {onclick} aria-pressed={pressed} title={choice.line.clone()}>{ &choice.label }</button>
+                }
             };
             html! {
                 <div class="field">
                     { label }<small>{ control.note }</small>
-                    <div class="segments" role="group" aria-label={name}>{ for control.choices.iter().enumerate().map(button) }</div>
+                    <div class="segments" role="group" aria-label={name}>
+                        { for control.choices.iter().enumerate().map(button) }
+                    </div>
                 </div>
             }
         }
@@ -183,7 +207,9 @@ pub(crate) fn field(FieldProps { control, adjust }: &FieldProps) -> Html {
             html! {
                 <div class="field">
                     { label }
-                    <select aria-label={name} {onchange}>{ for control.choices.iter().enumerate().map(option).chain(other) }</select>
+                    <select aria-label={name} {onchange}>
+                        { for control.choices.iter().enumerate().map(option).chain(other) }
+                    </select>
                 </div>
             }
         }

@@ -17,7 +17,14 @@ use yew::prelude::*;
 pub(super) fn menu(cluster: &Cluster, tempo: String) -> Html {
     let (label, face) = (format!("{tempo}. Speed and more"), html! { <>{ tempo }{ icon("down", 12) }</> });
     html! {
-        <Dropdown name="Clock" class="clock-menu" button_class="tempo-button" {label} {face} focus=".clock-menu [aria-pressed=true]">
+        <Dropdown
+            name="Clock"
+            class="clock-menu"
+            button_class="tempo-button"
+            {label}
+            {face}
+            focus=".clock-menu [aria-pressed=true]"
+        >
             { speed_fields(cluster) }{ step_field(cluster) }{ links(cluster) }
         </Dropdown>
     }
@@ -36,7 +43,11 @@ fn speed_fields(cluster: &Cluster) -> Html {
     };
     let preset = |label: &'static str, wants_auto: bool, speed: Speed| {
         let (is_pressed, actions) = (wants_auto == is_auto && (is_auto || speed == current), set(wants_auto, speed));
-        html! { <button aria-pressed={is_pressed.to_string()} onclick={cluster.sender.batch_callback(move |_| actions())}>{ label }</button> }
+        html! {
+            <button aria-pressed={is_pressed.to_string()} onclick={cluster.sender.batch_callback(move |_| actions())}>
+                { label }
+            </button>
+        }
     };
     let oninput = cluster.sender.callback(move |event: InputEvent| {
         let index = event.target_unchecked_into::<HtmlInputElement>().value_as_number() as usize;
@@ -49,13 +60,23 @@ fn speed_fields(cluster: &Cluster) -> Html {
             <div class="field">
                 <span>{ "Speed" }</span><small>{ "Auto speeds through long waits" }</small>
                 <div class="segments" role="group" aria-label="Tempo">
-                    { preset("Auto", true, Speed::ONE) }{ preset("Slow", false, Speed::ONE) }{ preset("Near real time", false, nearest) }
+                    { preset("Auto", true, Speed::ONE) }
+                    { preset("Slow", false, Speed::ONE) }
+                    { preset("Near real time", false, nearest) }
                 </div>
             </div>
             <div class="field">
                 <span>{ if is_auto { "Speed during events" } else { "Or choose a fixed speed" } }</span><b>{ &text }</b>
-                <input type="range" min="0" max={(Speed::ALL.len() - 1).to_string()} value={current.index().to_string()} {oninput}
-                    aria-label="Speed" aria-valuetext={text.clone()} aria-keyshortcuts="[ ]" />
+                <input
+                    type="range"
+                    min="0"
+                    max={(Speed::ALL.len() - 1).to_string()}
+                    value={current.index().to_string()}
+                    {oninput}
+                    aria-label="Speed"
+                    aria-valuetext={text.clone()}
+                    aria-keyshortcuts="[ ]"
+                />
             </div>
         </>
     }
@@ -64,14 +85,21 @@ fn speed_fields(cluster: &Cluster) -> Html {
 fn step_field(cluster: &Cluster) -> Html {
     let button = |label: &'static str, is_every: bool| {
         let onclick = cluster.sender.callback(move |_| Action::StepEveryEvent(is_every));
-        html! { <button {onclick} aria-pressed={(cluster.panels.steps_every_event == is_every).to_string()}>{ label }</button> }
+        html! {
+            <button {onclick} aria-pressed={(cluster.panels.steps_every_event == is_every).to_string()}>
+                { label }
+            </button>
+        }
     };
     let (events, total) = cluster.session.with_player(|it| (it.position().steps, it.tip())).unwrap_or_default();
     let total = total.map(|tip| format!(" of {}", tip.steps)).unwrap_or_default();
     html! {
         <div class="field">
             <span>{ "Step buttons" }</span><small>{ format!("Event {events}{total}") }</small>
-            <div class="segments" role="group" aria-label="Step buttons">{ button("Notable events", false) }{ button("Every event", true) }</div>
+            <div class="segments" role="group" aria-label="Step buttons">
+                { button("Notable events", false) }
+                { button("Every event", true) }
+            </div>
         </div>
     }
 }
@@ -88,10 +116,14 @@ fn links(cluster: &Cluster) -> Html {
     };
     html! {
         <footer>
-            <button class="btn line" onclick={cluster.sender.callback(move |_| PlaybackAction::Seek(end))}>{ "Go to now" }</button>
+            <button class="btn line" onclick={cluster.sender.callback(move |_| PlaybackAction::Seek(end))}>
+                { "Go to now" }
+            </button>
             { open(breakpoints, Dialog::Breakpoints) }
             { open("Branches".into(), Dialog::Branches) }
-            if let Some(pair) = cluster.session.branches().pair() { { open("Compare".into(), Dialog::Compare(Sides::Branches(pair))) } }
+            if let Some(pair) = cluster.session.branches().pair() {
+                { open("Compare".into(), Dialog::Compare(Sides::Branches(pair))) }
+            }
             if has_zookeeper(cluster) { { open("Compare to KRaft".into(), Dialog::Compare(Sides::Modes)) } }
         </footer>
     }

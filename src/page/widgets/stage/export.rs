@@ -1,7 +1,7 @@
 //! Saves the stage with its caption, as a PNG of the current frame or as a video.
 //!
-//! Both are drawn on their own 16:9 canvas, so they fit on a slide whatever the window's size. A video is recorded in real
-//! time while the session plays.
+//! Both are drawn on their own 16:9 canvas, so they fit on a slide whatever the window's size. A video is recorded in
+//! real time while the session plays.
 
 use super::screen::StageOptions;
 use super::surface::Surface;
@@ -266,8 +266,12 @@ pub(crate) fn section(cluster: &Cluster) -> Html {
     html! {
         <section class="export">
             <h3>{ "For slides and chat" }</h3>
-            <button class="btn line" onclick={click(ExportAction::Image)}>{ icon("screen", 16) }{ "Save image" }</button>
-            <button class="btn line" onclick={click(action)} disabled={unavailable_reason.is_some()}>{ icon("play", 16) }{ label }</button>
+            <button class="btn line" onclick={click(ExportAction::Image)}>
+                { icon("screen", 16) }{ "Save image" }
+            </button>
+            <button class="btn line" onclick={click(action)} disabled={unavailable_reason.is_some()}>
+                { icon("play", 16) }{ label }
+            </button>
             <p>{ unavailable_reason.unwrap_or(description) }</p>
             <p class="q" aria-live="polite">{ cluster.exporter.status }</p>
         </section>

@@ -26,8 +26,12 @@ pub(crate) fn summary(cluster: &Cluster) -> Html {
                 { real_clients_note(cluster) }
             </details>
             <div class="button-row">
-                <button class="btn line" onclick={open(Dialog::Explorer)} aria-haspopup="dialog">{ "Find what breaks it" }</button>
-                <button class="btn line" onclick={open(Dialog::HistoryCheck)} aria-haspopup="dialog">{ "Check the history" }</button>
+                <button class="btn line" onclick={open(Dialog::Explorer)} aria-haspopup="dialog">
+                    { "Find what breaks it" }
+                </button>
+                <button class="btn line" onclick={open(Dialog::HistoryCheck)} aria-haspopup="dialog">
+                    { "Check the history" }
+                </button>
             </div>
         </section>
     }
@@ -45,7 +49,10 @@ pub(crate) fn strip(cluster: &Cluster) -> Html {
             <b>{ "Guarantees" }{ branch }</b>
             <ul tabindex="0" aria-label="Guarantees">{ for guarantees.iter().map(guarantee_item) }</ul>
             <button class="btn line explore" onclick={explore} aria-haspopup="dialog">{ "Find what breaks it" }</button>
-            <button class="btn line judge" onclick={check_history} aria-haspopup="dialog">{ "Check" }<span class="long">{ " the history" }</span></button>
+            <button class="btn line judge" onclick={check_history} aria-haspopup="dialog">
+                { "Check" }
+                <span class="long">{ " the history" }</span>
+            </button>
         </section>
     }
 }
@@ -90,7 +97,10 @@ pub(crate) fn dialog(cluster: &Cluster) -> Html {
     let close_click = close.reform(|_: MouseEvent| ());
     let body = html! {
         <>
-            <p>{ "Kafka can give these guarantees, but some of them take the right settings, such as acks=all. They’re checked after every event." }</p>
+            <p>
+                { "Kafka can give these guarantees, but some of them take the right settings, such as acks=all. \
+                   They’re checked after every event." }
+            </p>
             <ul class="laws-list">{ for sorted_guarantees(cluster).iter().map(guarantee_item) }</ul>
             { real_clients_note(cluster) }
         </>
@@ -109,7 +119,12 @@ fn real_clients_note(cluster: &Cluster) -> Html {
     if cluster.session.with_player(|player| has_real_clients(player.scene())) != Some(true) {
         return Html::default();
     }
-    html! { <p class="q">{ "Real clients’ writes are checked, but their reads aren’t, because brokers can’t see what a consumer processes." }</p> }
+    html! {
+        <p class="q">
+            { "Real clients’ writes are checked, but their reads aren’t, because brokers can’t see what a consumer \
+               processes." }
+        </p>
+    }
 }
 
 pub(crate) fn guarantee_item(guarantee: &GuaranteeView) -> Html {
@@ -148,7 +163,9 @@ fn analysis_report(sender: &Sender, analysis: &HistoryAnalysis) -> Html {
         let allowed = kind.allowed();
         html! {
             <section class="sec" key={kind.name.clone()}>
-                <h3 class={(!kind.is_allowed).then_some("bad")}>{ format!("{}: {}{allowed}", kind.name, kind.count) }</h3>
+                <h3 class={(!kind.is_allowed).then_some("bad")}>
+                    { format!("{}: {}{allowed}", kind.name, kind.count) }
+                </h3>
                 <p class="q">{ &kind.meaning }</p>
                 <ul>{ for kind.examples.iter().map(|analysis| anomaly(sender, analysis)) }</ul>
             </section>
@@ -156,13 +173,26 @@ fn analysis_report(sender: &Sender, analysis: &HistoryAnalysis) -> Html {
     };
     html! {
         <div class="judged">
-            <p>{ format!("Values acknowledged: {}. Values that simulated consumers read: {}. At the end, every partition was read \
-             from the beginning. ", analysis.sent, analysis.read) }
-                <b>{ verdict }</b></p>
-            if let Some(us) = analysis.until_us { <p class="warn">{ format!("The history is long, so it was checked only up to {}.", SimTime(us)) }</p> }
+            <p>
+                { format!(
+                    "Values acknowledged: {}. Values that simulated consumers read: {}. At the end, every partition \
+                     was read from the beginning. ",
+                    analysis.sent, analysis.read
+                ) }
+                <b>{ verdict }</b>
+            </p>
+            if let Some(us) = analysis.until_us {
+                <p class="warn">{ format!("The history is long, so it was checked only up to {}.", SimTime(us)) }</p>
+            }
             { for analysis.kinds.iter().map(kind) }
             if let Some(lag) = &analysis.worst_lag { <ul>{ anomaly(sender, lag) }</ul> }
-            { for analysis.out_of_reach.iter().map(|key| html! { <p class="q">{ format!("{key} can’t be read right now, so there’s no way to tell whether it lost records.") }</p> }) }
+            { for analysis.out_of_reach.iter().map(|key| {
+                html! {
+                    <p class="q">
+                        { format!("{key} can’t be read right now, so there’s no way to tell whether it lost records.") }
+                    </p>
+                }
+            }) }
         </div>
     }
 }

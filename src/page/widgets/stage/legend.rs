@@ -5,7 +5,8 @@ use crate::widgets::rail::Dropdown;
 use terrarium_model::picture::Mark;
 use yew::prelude::*;
 
-/// While time is passing, a mark stays in the legend for this many frames, so that each message doesn't make it flicker.
+/// While time is passing, a mark stays in the legend for this many frames, so that each message doesn't make it
+/// flicker.
 const LINGER_FRAMES: u32 = 120;
 
 /// The marks that are on a screen, each with the number of frames until it leaves.
@@ -34,7 +35,14 @@ impl RecentMarks {
 /// Renders the button that opens the legend, in a view that doesn't always show it.
 pub(super) fn button(cluster: &Cluster) -> Html {
     html! {
-        <Dropdown name="Symbols" class="symbols" button_class="legend-button" label="Legend" face={html! { "Legend" }} focus=".symbols">
+        <Dropdown
+            name="Symbols"
+            class="symbols"
+            button_class="legend-button"
+            label="Legend"
+            face={html! { "Legend" }}
+            focus=".symbols"
+        >
             <Legend marks={marks(cluster)} />
         </Dropdown>
     }

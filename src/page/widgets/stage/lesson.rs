@@ -16,7 +16,9 @@ pub(crate) fn stage(cluster: &Cluster, back_button: Option<Html>, goals: Option<
             <>
                 <div class={classes!("telling", caption.class)}>
                     <div>
-                        <@{if is_alone { "h1" } else { "p" }} class="headline" tabindex={is_alone.then_some("-1")}>{ render_caption(&caption.headline) }</@>
+                        <@{if is_alone { "h1" } else { "p" }} class="headline" tabindex={is_alone.then_some("-1")}>
+                            { render_caption(&caption.headline) }
+                        </@>
                         <p class="detail">{ render_caption(&caption.detail) }</p>
                     </div>
                     { back_button }

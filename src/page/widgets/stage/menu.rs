@@ -104,17 +104,30 @@ pub(crate) fn popup(
     };
     html! {
         <>
-            <div class="shade" onclick={close} oncontextmenu={Callback::from(|e: MouseEvent| e.prevent_default())}></div>
+            <div
+                class="shade"
+                onclick={close}
+                oncontextmenu={Callback::from(|e: MouseEvent| e.prevent_default())}
+            ></div>
             // For screen readers, all content must be inside a landmark.
-            <section aria-label="Menu"><div class="menu" role="menu" aria-label={format!("Actions for {name}")} {style} tabindex="-1" onkeydown={onkeydown}>
-                <h2 aria-hidden="true" translate="no">{ name }</h2>
-                { for notes.iter().map(|note| html! { <p class="menu-note">{ plain_prose(note) }</p> }) }
-                if entries.is_empty() && notes.is_empty() {
-                    <p class="empty">{ "No actions available." }</p>
-                } else {
-                    { for entries }
-                }
-            </div></section>
+            <section aria-label="Menu">
+                <div
+                    class="menu"
+                    role="menu"
+                    aria-label={format!("Actions for {name}")}
+                    {style}
+                    tabindex="-1"
+                    onkeydown={onkeydown}
+                >
+                    <h2 aria-hidden="true" translate="no">{ name }</h2>
+                    { for notes.iter().map(|note| html! { <p class="menu-note">{ plain_prose(note) }</p> }) }
+                    if entries.is_empty() && notes.is_empty() {
+                        <p class="empty">{ "No actions available." }</p>
+                    } else {
+                        { for entries }
+                    }
+                </div>
+            </section>
         </>
     }
 }

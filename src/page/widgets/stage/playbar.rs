@@ -42,7 +42,14 @@ pub(crate) fn playbar(cluster: &Cluster, extra: Html) -> Html {
     let has_scrubber = !cluster.session.is_for_lessons() || cluster.lesson.step >= Step::Run;
     html! {
         <div class="playbar" role="group" aria-label="Playback">
-            <button class="play" onclick={cluster.sender.callback(|_| PlaybackAction::Toggle)} aria-label={label} title={label}>{ icon(name, 20) }</button>
+            <button
+                class="play"
+                onclick={cluster.sender.callback(|_| PlaybackAction::Toggle)}
+                aria-label={label}
+                title={label}
+            >
+                { icon(name, 20) }
+            </button>
             if cluster.has_panels() && cluster.session.tour().is_none() || cluster.panels.steps_every_event {
                 { event_buttons(cluster) }
             }
@@ -74,7 +81,11 @@ fn event_buttons(cluster: &Cluster) -> Html {
     };
     let button = |((action, label, key), name): ((PlaybackAction, &'static str, &str), &str)| {
         let onclick = cluster.sender.callback(move |_| action);
-        html! { <button class="tbtn step" {onclick} aria-label={label} title={format!("{label} ({key})")}>{ icon(name, 18) }</button> }
+        html! {
+            <button class="tbtn step" {onclick} aria-label={label} title={format!("{label} ({key})")}>
+                { icon(name, 18) }
+            </button>
+        }
     };
     buttons.into_iter().zip(["stepb", "stepf"]).map(button).collect()
 }
@@ -118,8 +129,15 @@ fn scrubber(cluster: &Cluster) -> Html {
             <div class="scrubber">
                 { for fractions.iter().enumerate().map(segment) }
                 { warnings }{ spans }
-                <input type="range" min="0" max={format!("{:.0}", count as f64 * POSITIONS_PER_SEGMENT)} value={format!("{:.0}", position * POSITIONS_PER_SEGMENT)}
-                    {oninput} aria-label="Time" aria-valuetext={format!("{step}{:.2} seconds", now / 1e6)} />
+                <input
+                    type="range"
+                    min="0"
+                    max={format!("{:.0}", count as f64 * POSITIONS_PER_SEGMENT)}
+                    value={format!("{:.0}", position * POSITIONS_PER_SEGMENT)}
+                    {oninput}
+                    aria-label="Time"
+                    aria-valuetext={format!("{step}{:.2} seconds", now / 1e6)}
+                />
                 <u style={format!("left: {:.2}%", position / count as f64 * 100.0)}></u>
                 { marks }
             </div>
@@ -157,7 +175,11 @@ fn episode_spans(cluster: &Cluster, edges: &[f64]) -> Html {
         let class = classes!("episode-span", tone.map(tone_class), current.map(|_| "open"));
         html! {
             <span {class} style={span_style(span.from, span.to)}>
-                <button onclick={cluster.sender.callback(move |_| EpisodeAction::Replay(key))} aria-label={label.clone()} title={label}>
+                <button
+                    onclick={cluster.sender.callback(move |_| EpisodeAction::Replay(key))}
+                    aria-label={label.clone()}
+                    title={label}
+                >
                     <span>{ span.name }</span>
                 </button>
             </span>
@@ -173,7 +195,8 @@ fn log_warnings(cluster: &Cluster, edges: &[f64]) -> Html {
     warnings.map(|at| html! { <span class="warning" style={position_style(position(edges, *at))}></span> }).collect()
 }
 
-/// Marks the user's other actions on the scrubber. Actions that are too close share a mark, which goes to each one in turn.
+/// Marks the user's other actions on the scrubber. Actions that are too close share a mark, which goes to each one in
+/// turn.
 fn action_marks(cluster: &Cluster, edges: &[f64], now: f64) -> Html {
     let activity = cluster.session.activity();
     let (width, episodes) = (scrubber_width(cluster), (!cluster.sections().is_empty()).then(|| cluster.episode_list()));
@@ -236,9 +259,22 @@ fn step_buttons(cluster: &Cluster, tour: &Tour, now: f64) -> Html {
     let disabled_attribute = |is_disabled: bool| is_disabled.then_some("true");
     html! {
         <>
-            <button class="tbtn previous-step" onclick={previous} aria-disabled={disabled_attribute(now <= tour.start.0 as f64)} aria-label="Previous step"
-                title="Previous step (←)">{ icon("left", 18) }</button>
-            <button class="btn line next-step" onclick={next} aria-disabled={disabled_attribute(!has_next)} aria-label="Next step" title="Next step (→)">
+            <button
+                class="tbtn previous-step"
+                onclick={previous}
+                aria-disabled={disabled_attribute(now <= tour.start.0 as f64)}
+                aria-label="Previous step"
+                title="Previous step (←)"
+            >
+                { icon("left", 18) }
+            </button>
+            <button
+                class="btn line next-step"
+                onclick={next}
+                aria-disabled={disabled_attribute(!has_next)}
+                aria-label="Next step"
+                title="Next step (→)"
+            >
                 <span>{ "Next" }</span>{ icon("right", 18) }
             </button>
         </>

@@ -193,7 +193,8 @@ impl Screen {
         self.surface.paint(picture, pixels, self.pixels_per_unit * ratio, is_moving);
     }
 
-    /// Sets the canvas's CSS size, and the size of its smallest text. If that zooms it, the middle of the visible part stays in place.
+    /// Sets the canvas's CSS size, and the size of its smallest text. If that zooms it, the middle of the visible part
+    /// stays in place.
     fn resize(&mut self, size: (f64, f64), container_size: (i32, i32)) {
         let (container_size, before) =
             ((f64::from(container_size.0), f64::from(container_size.1)), std::mem::replace(&mut self.size, size));

@@ -181,7 +181,12 @@ pub(crate) fn greeting(cluster: &Cluster) -> Html {
         return Html::default();
     }
     let button = |suggestion, name, label: &'static str, question: &'static str| {
-        html! { <button class={name} onclick={click(&cluster.sender, suggestion)} title={question}>{ icon(name, 18) }<b>{ label }</b></button> }
+        html! {
+            <button class={name} onclick={click(&cluster.sender, suggestion)} title={question}>
+                { icon(name, 18) }
+                <b>{ label }</b>
+            </button>
+        }
     };
     html! {
         <section class="try-this" aria-label="Try this">
@@ -189,7 +194,9 @@ pub(crate) fn greeting(cluster: &Cluster) -> Html {
             { button(Suggestion::CrashLeader, "crash", "Crash a leader", TAKEOVER_QUESTION) }
             { button(Suggestion::AddConsumer, "consumer", "Add a consumer", REBALANCE_QUESTION) }
             { button(Suggestion::LoseRecord, "lost", "Lose a record", ACKS_QUESTION) }
-            <button class="tbtn" onclick={click(&cluster.sender, Suggestion::Dismiss)} aria-label="Hide suggestions">{ icon("x", 14) }</button>
+            <button class="tbtn" onclick={click(&cluster.sender, Suggestion::Dismiss)} aria-label="Hide suggestions">
+                { icon("x", 14) }
+            </button>
         </section>
     }
 }
@@ -204,15 +211,25 @@ pub(crate) fn teacher_buttons(cluster: &Cluster) -> Html {
     let is_running = cluster.session.is_computing_what_if();
     html! {
         <>
-            <button class="btn line" onclick={click(&cluster.sender, Suggestion::AddConsumer)}>{ "Add a consumer" }</button>
-            <button class="btn line" onclick={click(&cluster.sender, Suggestion::CrashLeader)}>{ "Crash a leader" }</button>
+            <button class="btn line" onclick={click(&cluster.sender, Suggestion::AddConsumer)}>
+                { "Add a consumer" }
+            </button>
+            <button class="btn line" onclick={click(&cluster.sender, Suggestion::CrashLeader)}>
+                { "Crash a leader" }
+            </button>
             if cluster.route.detour {
-                <button class="btn line" onclick={cluster.sender.callback(|_| Action::Terminal(TerminalAction::Open))}>{ "Terminal" }</button>
+                <button class="btn line" onclick={cluster.sender.callback(|_| Action::Terminal(TerminalAction::Open))}>
+                    { "Terminal" }
+                </button>
             } else if cluster.episode_list().entries.is_empty() {
-                <button class="btn line" onclick={click(&cluster.sender, Suggestion::LoseRecord)}>{ "Lose a record" }</button>
+                <button class="btn line" onclick={click(&cluster.sender, Suggestion::LoseRecord)}>
+                    { "Lose a record" }
+                </button>
             }
             if let Some((question, label)) = question.flatten() {
-                <button class="btn line" onclick={click(&cluster.sender, question)} disabled={is_running}>{ if is_running { "Running…".into() } else { label } }</button>
+                <button class="btn line" onclick={click(&cluster.sender, question)} disabled={is_running}>
+                    { if is_running { "Running…".into() } else { label } }
+                </button>
             }
         </>
     }

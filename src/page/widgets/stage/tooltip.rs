@@ -54,7 +54,16 @@ fn record_tooltip_contents(cluster: &Cluster, player: &Player, (tp, broker, offs
     html! {
         <>
             <b class={classes!("key", token)}><i aria-hidden="true"></i>{ format!("{tp}, offset {offset}") }</b>
-            <dl class="kv">{ for rows.into_iter().map(|(name, value)| html! { <><dt>{ name }</dt><dd>{ if name == "Timestamp" { format_timestamp(value) } else { trim_padding(value) } }</dd></> }) }</dl>
+            <dl class="kv">
+                { for rows.into_iter().map(|(name, value)| {
+                    html! {
+                        <>
+                            <dt>{ name }</dt>
+                            <dd>{ if name == "Timestamp" { format_timestamp(value) } else { trim_padding(value) } }</dd>
+                        </>
+                    }
+                }) }
+            </dl>
         </>
     }
 }

@@ -35,7 +35,14 @@ pub(crate) fn buttons(cluster: &Cluster) -> Html {
     let button = |zoom: Zoom, name: &'static str, label: &'static str, key: &'static str, is_disabled: bool| {
         let onclick = cluster.sender.callback(move |_| Action::Zoom(zoom));
         html! {
-            <button class="tbtn" onclick={onclick} disabled={is_disabled} aria-label={label} aria-keyshortcuts={key} title={format!("{label} ({key})")}>
+            <button
+                class="tbtn"
+                onclick={onclick}
+                disabled={is_disabled}
+                aria-label={label}
+                aria-keyshortcuts={key}
+                title={format!("{label} ({key})")}
+            >
                 { icon(name, 16) }
             </button>
         }

@@ -50,9 +50,13 @@ pub(super) fn block(props: &Props) -> Html {
             <div class="cmd">
                 { moment_button(at, 1, seek) }
                 <pre><i>{ "$ " }</i>{ entry.line.strip_prefix("$ ").unwrap_or(&entry.line) }</pre>
-                if !output.trim().is_empty() { <button class="copy" aria-label="Copy output" onclick={copy}>{ icon("copy", 15) }</button> }
+                if !output.trim().is_empty() {
+                    <button class="copy" aria-label="Copy output" onclick={copy}>{ icon("copy", 15) }</button>
+                }
             </div>
-            if !entry.input_lines.is_empty() { <pre class="out typed">{ for entry.input_lines.iter().map(|line| format!("> {line}\n")) }</pre> }
+            if !entry.input_lines.is_empty() {
+                <pre class="out typed">{ for entry.input_lines.iter().map(|line| format!("> {line}\n")) }</pre>
+            }
             { render_output(entry, output) }
         </>
     }
@@ -77,7 +81,12 @@ fn render_output(entry: &TerminalEntry, output: String) -> Html {
         None | Some(Ok(_)) => output_block(&output, html! { { output.trim_end() } }),
         Some(Err(rejection)) => {
             let column = rejection.column.map(|column| " ".repeat(column.saturating_sub(1) as usize + 2) + "^");
-            html! { <>{ column.map(|caret| html! { <pre class="caret" aria-hidden="true">{ caret }</pre> }) }{ render_rejection(entry, rejection) }</> }
+            html! {
+                <>
+                    { column.map(|caret| html! { <pre class="caret" aria-hidden="true">{ caret }</pre> }) }
+                    { render_rejection(entry, rejection) }
+                </>
+            }
         }
     }
 }
@@ -100,5 +109,9 @@ fn render_rejection(entry: &TerminalEntry, rejection: &CommandRejection) -> Html
 /// Renders a tool's output with its columns intact. Long lines scroll instead of wrapping, except in a log.
 fn output_block(text: &str, html: Html) -> Html {
     let is_wide = text.lines().any(|line| line.chars().count() > MAX_NARROW_CHARS);
-    html! { <pre class={if terrarium_errors::is_log(text) { "out wraps" } else { "out" }} tabindex={is_wide.then_some("0")}>{ html }</pre> }
+    html! {
+        <pre class={if terrarium_errors::is_log(text) { "out wraps" } else { "out" }} tabindex={is_wide.then_some("0")}>
+            { html }
+        </pre>
+    }
 }

@@ -40,7 +40,10 @@ fn content(props: &Props, open: &OpenCard, live_value: Option<String>, picture: 
             <p class="what" aria-live={aria_live}>{ open.term.text }</p>
             { for picture.and_then(|picture| props.with_player(|player| figure(&picture, &player.scene().keys))) }
             if is_live(props) && !open.term.now.is_empty() {
-                <p class="now"><b>{ "Now" }</b>{ live_value.unwrap_or_else(|| "This cluster doesn’t have one.".into()) }</p>
+                <p class="now">
+                    <b>{ "Now" }</b>
+                    { live_value.unwrap_or_else(|| "This cluster doesn’t have one.".into()) }
+                </p>
             }
             { setting(props, open) }
         </>

@@ -103,7 +103,13 @@ fn cell(
     let class = classes!("token", format!("k{}", token.0), (!is_committed).then_some("open"));
     html! {
         <>
-            <rect class={if is_committed { "cell" } else { "cell open" }} x={px(x)} y={px(y)} width={px(w)} height={px(h)} />
+            <rect
+                class={if is_committed { "cell" } else { "cell open" }}
+                x={px(x)}
+                y={px(y)}
+                width={px(w)}
+                height={px(h)}
+            />
             <path {class} d={shape(token.shape(), x + w / 2.0, middle, if is_numbered { 5.5 } else { 4.6 })} />
             if is_numbered { { text(x + w / 2.0, y + h - 6.0, "offset", record.offset) } }
         </>
@@ -165,7 +171,14 @@ fn member_row((n, member): (usize, &MemberFigure)) -> Html {
         let x = 150.0 + n as f64 * 27.0;
         html! {
             <>
-                <rect class={format!("chip p{}", partition.rem_euclid(8))} x={px(x)} y={px(y + 3.0)} width="24" height="17" rx="3" />
+                <rect
+                    class={format!("chip p{}", partition.rem_euclid(8))}
+                    x={px(x)}
+                    y={px(y + 3.0)}
+                    width="24"
+                    height="17"
+                    rx="3"
+                />
                 { text(x + 12.0, y + 16.0, "number on", format!("P{partition}")) }
             </>
         }

@@ -27,8 +27,13 @@ fn terms_list(props: &Props) -> Html {
     };
     let row = |term: &'static Term<'static>| {
         html! {
-            <div key={term.name}><dt>{ super::term_span(term, term.name) }{ for term.short.map(|short| html! { <small>{ short }</small> }) }</dt>
-                <dd>{ term.text }</dd></div>
+            <div key={term.name}>
+                <dt>
+                    { super::term_span(term, term.name) }
+                    { for term.short.map(|short| html! { <small>{ short }</small> }) }
+                </dt>
+                <dd>{ term.text }</dd>
+            </div>
         }
     };
     let section = |title: &'static str, is_guarantee: bool| {
