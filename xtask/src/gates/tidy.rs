@@ -5,6 +5,9 @@ use super::{assert_none, sources};
 /// A file with more lines than this probably covers more than one subject.
 const MAX_FILE_LINES: usize = 800;
 
+/// The longest line in the page's Rust files, in characters. It's rustfmt's limit, but rustfmt skips `html!`.
+const MAX_PAGE_LINE_CHARS: usize = 120;
+
 /// A module header has to say at least what the module contains, why it's designed that way, and what it relies on.
 const MIN_HEADER_LINES: usize = 3;
 
@@ -68,6 +71,7 @@ fn is_generated(text: &str) -> bool {
 fn violations(path: &str, text: &str) -> Vec<String> {
     let mut found = Vec::new();
     let source = is_source(path) && !is_generated(text);
+    let is_page = source && path.starts_with("src/page/") && path.ends_with(".rs");
     if source && text.lines().count() > MAX_FILE_LINES {
         found.push(format!("{path}: {} lines, but the limit is {MAX_FILE_LINES}", text.lines().count()));
     }
@@ -78,6 +82,9 @@ fn violations(path: &str, text: &str) -> Vec<String> {
         }
         if source && line.ends_with(char::is_whitespace) {
             report("trailing whitespace");
+        }
+        if is_page && line.chars().count() > MAX_PAGE_LINE_CHARS {
+            report(&format!("{} characters, but the limit is {MAX_PAGE_LINE_CHARS}", line.chars().count()));
         }
         for word in UNFINISHED.iter().filter(|word| line.contains(**word)) {
             report(&format!("unfinished: {word}"));
@@ -128,6 +135,11 @@ fn planted_untidiness_is_caught() {
     }
     assert_eq!(violations("src/a.rs", &format!("// @generated\n{long}")), [""; 0]);
     assert_eq!(violations("tests/vectors/describe.txt", "Topic: a\tPartition: 0\n"), [""; 0]);
+
+    let wide = "x".repeat(MAX_PAGE_LINE_CHARS + 1);
+    assert_eq!(violations("src/page/views/a.rs", &wide).len(), 1);
+    assert_eq!(violations("src/page/views/a.rs", &"’".repeat(MAX_PAGE_LINE_CHARS)), [""; 0]);
+    assert_eq!(violations("src/a.rs", &wide), [""; 0]);
 }
 
 #[test]
