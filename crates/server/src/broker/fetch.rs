@@ -1,28 +1,36 @@
-//! Handles Fetch: reads batches, waiting for them if necessary.
+//! Handles Fetch, which both consumers and followers use to read a partition.
 //!
-//! Consumers read up to the high watermark, or up to the last stable offset with `read_committed`. Followers read up to
-//! the log end offset. A follower's fetch also reports its progress: the fetch offset acknowledges everything before
-//! it.
+//! The request names an offset for each partition. How far the sender can read depends on who it is:
+//!
+//! - A follower reads up to the log end offset, because records can't be committed until it has them.
+//! - A consumer reads up to the high watermark, so it never sees a record that a clean election could remove.
+//! - A `read_committed` consumer stops at the last stable offset, which is before any open transaction.
+//!
+//! A follower's fetch is also its acknowledgment: the fetch offset says that it has everything before that offset. The
+//! leader uses this to expand the ISR and advance the high watermark. Two checks come first, so that it only counts a
+//! follower whose log matches its own:
+//!
+//! - The request's *current leader epoch* must be the broker's. Otherwise, one of them has stale metadata (KIP-320).
+//! - The request's *last fetched epoch* must reach the fetch offset in the leader's log too. Otherwise, the logs have
+//!   diverged, and the response tells the follower where to truncate (KIP-595).
+//!
+//! If fewer than `fetch.min.bytes` are available, the request waits in the purgatory (Kafka's `DelayedFetch`) for up to
+//! `fetch.max.wait.ms`. For followers, the settings are `replica.fetch.min.bytes` and `replica.fetch.wait.max.ms`.
+//! `fetch_response` then reads the records, and `fetch_session` lets both sides leave out unchanged partitions.
 
 use super::fetch_session::{FetchContext, FetchOrder, OrderedPartition, SessionUse};
 use super::partition::Partitions;
-use super::produce::is_wrong_leader;
 use super::purgatory::{DelayedOperation, NEW_RECORDS, Parked};
 use super::{Broker, Partition, Served, Serving};
 use crate::base::{ConnId, SimDuration, SimTime, TopicPartition};
 use crate::cluster::Resource;
-use crate::machine::{Fact, Mutant};
+use crate::machine::Mutant;
 use crate::network::Pending;
 use crate::storage::{Disk, EpochEnd, FetchPosition, Log, LogId, ReadLimit};
 use crate::wire::acl::AclOperation;
 use crate::wire::messages::fetch_request::{FetchPartition, FetchTopic};
-use crate::wire::messages::fetch_response::{
-    AbortedTransaction, EpochEndOffset, FetchableTopicResponse, LeaderIdAndEpoch, NodeEndpoint, PartitionData,
-};
 use crate::wire::messages::{FetchRequest, FetchResponse};
-use crate::wire::quota::CONSUMER_BYTE_RATE;
-use crate::wire::{BrokerId, ErrorCode, Request, ResponseKind, TopicName};
-use bytes::Bytes;
+use crate::wire::{ErrorCode, Request, ResponseKind, TopicName};
 use std::sync::Arc;
 use uuid::Uuid;
 
@@ -35,8 +43,6 @@ const FIRST_WITH_TOPIC_ID: i16 = 13;
 const FIRST_WITH_RACK: i16 = 11;
 /// The first version that includes the follower's broker epoch (KIP-903).
 const FIRST_WITH_REPLICA_STATE: i16 = 15;
-/// The first version that reports the current leader (KIP-951).
-const FIRST_WITH_CURRENT_LEADER: i16 = 16;
 
 /// The `read_committed` isolation level.
 pub(super) const READ_COMMITTED: i8 = 1;
@@ -48,8 +54,8 @@ pub(super) struct RequestedPartition {
     pub(super) tp: TopicPartition,
     /// The partition's local log at the time it was requested, if it had one.
     log: Option<LogId>,
-    topic_id: Uuid,
-    fetch_offset: i64,
+    pub(super) topic_id: Uuid,
+    pub(super) fetch_offset: i64,
     current_leader_epoch: i32,
     /// The epoch of the record before the fetch offset. `None` skips the divergence check.
     last_fetched_epoch: Option<i32>,
@@ -72,15 +78,15 @@ pub(super) struct Fetch {
     pub(super) session: SessionUse,
     /// `None` if the fetch's partitions match its session's, so the session watches them while the fetch waits.
     pub(super) partitions: Option<FetchOrder>,
-    version: i16,
-    conn: ConnId,
-    fetcher: Fetcher,
+    pub(super) version: i16,
+    pub(super) conn: ConnId,
+    pub(super) fetcher: Fetcher,
     min_bytes: usize,
     max_bytes: usize,
 }
 
 /// The result of looking up a partition for a fetch.
-enum FetchLookup<'d> {
+pub(super) enum FetchLookup<'d> {
     /// The log can be read from the fetch offset.
     Log(&'d Log, LogId),
     /// The follower's log diverges from the leader's. Contains the end of the epoch in the leader's log.
@@ -106,17 +112,15 @@ impl RequestedPartition {
 impl RequestedPartition {
     /// Requests a partition by name, from offset 0.
     pub(super) fn by_name(tp: TopicPartition) -> Arc<Self> {
-        let (topic_id, fetch_offset, log_start_offset, max_bytes) = (Uuid::nil(), 0, 0, 1);
-        let (current_leader_epoch, last_fetched_epoch) = (-1, None);
         Arc::new(Self {
             tp,
             log: None,
-            topic_id,
-            fetch_offset,
-            current_leader_epoch,
-            last_fetched_epoch,
-            log_start_offset,
-            max_bytes,
+            topic_id: Uuid::nil(),
+            fetch_offset: 0,
+            current_leader_epoch: -1,
+            last_fetched_epoch: None,
+            log_start_offset: 0,
+            max_bytes: 1,
         })
     }
 }
@@ -132,7 +136,7 @@ impl Fetch {
 
 impl Fetch {
     /// Returns the offset that this fetch can read up to.
-    fn max_offset(&self, log: &Log) -> i64 {
+    pub(super) fn max_offset(&self, log: &Log) -> i64 {
         match self.fetcher {
             Fetcher::Follower { .. } => log.log_end_offset(),
             Fetcher::Consumer { read_committed: true, .. } => log.last_stable_offset(),
@@ -140,23 +144,13 @@ impl Fetch {
         }
     }
 
-    /// Returns the aborted transactions in the `size` bytes from `offset`, if this is a `read_committed` fetch.
-    fn aborted_transactions(&self, log: &Log, offset: i64, size: usize) -> Option<Vec<AbortedTransaction>> {
-        let Fetcher::Consumer { read_committed: true, .. } = self.fetcher else { return None };
-        let transactions = if size == 0 { Vec::new() } else { log.aborted_transactions(offset, size) };
-        let to_response = |aborted: crate::storage::AbortedTransaction| {
-            AbortedTransaction::default()
-                .with_producer_id(aborted.producer_id.into())
-                .with_first_offset(aborted.first_offset)
-        };
-        Some(transactions.into_iter().map(to_response).collect())
-    }
-
     /// Returns the read limits for a log, given that `bytes_read` bytes have already been read from other logs.
-    fn read_limit(&self, bytes_read: usize, requested: &RequestedPartition, log: &Log) -> ReadLimit {
+    pub(super) fn read_limit(&self, bytes_read: usize, requested: &RequestedPartition, log: &Log) -> ReadLimit {
         ReadLimit {
             upto_offset: self.max_offset(log),
             max_bytes: self.max_bytes.saturating_sub(bytes_read).min(requested.max_bytes.max(0) as usize),
+            // The response's first batch can exceed the limits, or else a large batch would block the partition forever
+            // (KIP-74).
             at_least_one: bytes_read == 0,
         }
     }
@@ -182,7 +176,10 @@ impl Broker {
                 topic.partitions.iter().map(|p| (name_unless_id(&topic.topic, topic.topic_id), topic.topic_id, *p))
             })
             .collect();
-        let (version, rng) = (pending.version, serving.ctx.rng());
+
+        // An incremental fetch only lists what has changed. Its session has the rest of the partitions.
+        let version = pending.version;
+        let rng = serving.ctx.rng();
         let context = self.sessions.new_context(
             version,
             body,
@@ -201,6 +198,7 @@ impl Broker {
         if let Some((id, partitions)) = detached {
             self.purgatory.leave_session(id, partitions);
         }
+
         let ignores_divergence = serving.ctx.is_mutant(Mutant::LeaderIgnoresDivergence);
         // A partition with an unknown topic name never rests.
         let has_unresolved = |partitions: FetchOrder| partitions.iter().any(|entry| entry.requested.is_unresolved());
@@ -214,6 +212,7 @@ impl Broker {
                 }
             }
         }
+
         let mut fetch = Fetch {
             session,
             partitions,
@@ -236,6 +235,8 @@ impl Broker {
                 &mut record_skipped_fetch(&mut self.partitions),
             );
         }
+
+        // A follower's progress counts as soon as its fetch arrives, even if the fetch then has to wait.
         let can_complete = self.process_new_fetch(&fetch, serving);
         if body.max_wait_ms <= 0
             || fetch.partitions.as_ref().is_some_and(|partitions| partitions.is_empty())
@@ -245,6 +246,8 @@ impl Broker {
             self.complete_delayed_requests(serving);
             return Served::Now(response);
         }
+
+        // There's too little data. Waiting here saves the client from polling in a tight loop.
         let deadline = serving.ctx.after(SimDuration::from_millis(body.max_wait_ms as u64));
         let session = fetch.partitions.is_none().then_some(fetch.session);
         let request = DelayedOperation::Fetch(Arc::new(fetch));
@@ -252,14 +255,17 @@ impl Broker {
         if let Some(session) = session {
             self.sessions.set_waiting_fetch(session, purgatory_id);
         }
+
+        // A follower's fetch may have advanced the high watermark, which `acks=all` produces are waiting for.
         self.complete_delayed_requests(serving);
         Served::Parked
     }
 
-    fn partitions_to_check(&self, fetch: &Fetch) -> FetchOrder {
+    pub(super) fn partitions_to_check(&self, fetch: &Fetch) -> FetchOrder {
         if let Some(partitions) = &fetch.partitions {
             return partitions.clone();
         }
+
         let awake = self.sessions.awake(fetch.session);
         // An ACL can change while a partition rests.
         if self.metadata.has_authorizer() && !awake.is_empty() { self.sessions.all(fetch.session) } else { awake }
@@ -270,31 +276,41 @@ impl Broker {
     /// A follower's fetch also updates its replica state, which can expand the ISR and advance the high watermark.
     fn process_new_fetch(&mut self, fetch: &Fetch, serving: &mut Serving<'_, '_>) -> bool {
         let Fetcher::Follower { id, epoch } = fetch.fetcher else {
-            let (disk, now) = (&*serving.disk, serving.ctx.now());
+            let disk = &*serving.disk;
+            let now = serving.ctx.now();
             return self.can_complete_fetch(fetch, disk, now)
                 || self.reads_min_bytes(fetch, disk)
                 || self.has_preferred_read_replica(fetch, disk);
         };
+
         let now = serving.ctx.now();
-        let (mut missing_bytes, mut must_respond) = (fetch.min_bytes, false);
+        let mut missing_bytes = fetch.min_bytes;
+        let mut must_respond = false;
         for OrderedPartition { requested, .. } in self.partitions_to_check(fetch).iter() {
+            // After an error or a divergence, the fetch offset says nothing about which of the leader's records the
+            // follower has, so it isn't recorded.
             let Ok(FetchLookup::Log(log, log_id)) = self.look_up_partition(fetch, requested, serving.disk) else {
                 must_respond |= missing_bytes > 0;
                 continue;
             };
+
             let end = log.log_end_offset();
             let readable = log.bytes_between(requested.fetch_offset, end, missing_bytes);
             if !self.is_fetch_throttled(fetch, requested, now) {
                 missing_bytes = missing_bytes.saturating_sub(readable);
             }
+
             let partition = self.partitions.by_log_mut(log_id).expect("the partition was just looked up");
-            let (offset, start) = (requested.fetch_offset, requested.log_start_offset);
+            let offset = requested.fetch_offset;
+            let start = requested.log_start_offset;
             debug_assert!(offset <= end, "a follower can't acknowledge records that its leader doesn't have");
             let moved = partition.follower_fetched(id, (start, offset), epoch, end, now);
             if moved.start {
                 // DeleteRecords requests may be waiting for this.
                 self.purgatory.wake_watchers(&requested.tp, NEW_RECORDS);
             }
+
+            // A fetch is the only evidence that a follower has caught up, so this is where the ISR expands.
             if !partition.metadata.isr.contains(&id) {
                 let partition = &self.partitions[&requested.tp];
                 let expanded = self.with_leader_context(now, |context| partition.expanded_isr(id, log, context));
@@ -302,29 +318,13 @@ impl Broker {
                     self.alter_isr(&requested.tp, isr, serving);
                 }
             }
+
             if moved.end {
                 self.advance_leader_high_watermark((&requested.tp, log_id), serving);
             }
         }
-        must_respond || missing_bytes == 0
-    }
 
-    /// Returns `true` if fetches can skip a partition after this response, until the partition changes.
-    fn can_rest(&self, fetch: &Fetch, requested: &RequestedPartition, log: &Log, id: LogId) -> bool {
-        let offset = requested.fetch_offset;
-        // A replica selector needs up-to-date fetch times for followers.
-        if fetch.partitions.is_some() || offset != log.log_end_offset() || self.config.rack_aware_replica_selector {
-            return false;
-        }
-        let partition = self.partitions.by_log(id).expect("the partition was just looked up");
-        let Some(leader) = partition.leader() else { return false };
-        match fetch.fetcher {
-            Fetcher::Consumer { .. } => offset == fetch.max_offset(log) && !self.metadata.has_authorizer(),
-            Fetcher::Follower { id, .. } => {
-                let is_recorded = |follower: &super::FollowerState| follower.log_end_offset == offset;
-                partition.metadata.isr.contains(&id) && leader.followers.get(&id).is_some_and(is_recorded)
-            }
-        }
+        must_respond || missing_bytes == 0
     }
 
     /// Wakes a partition in its sessions, because it has changed or is about to. Their fetches keep waiting.
@@ -350,6 +350,7 @@ impl Broker {
             let info = topics.by_name(&topic.topic);
             (info.map_or_else(|| (**topic.topic).into(), |info| info.name.clone()), Uuid::nil())
         };
+
         let to_requested = |partition: &FetchPartition| {
             let tp = TopicPartition::new(name.clone(), partition.partition);
             RequestedPartition {
@@ -376,7 +377,7 @@ impl Broker {
     }
 
     /// Looks up a requested partition, or returns its fetch error.
-    fn look_up_partition<'d>(
+    pub(super) fn look_up_partition<'d>(
         &self,
         fetch: &Fetch,
         requested: &RequestedPartition,
@@ -385,6 +386,8 @@ impl Broker {
         if requested.is_unresolved() && !requested.topic_id.is_nil() {
             return Err(ErrorCode::UNKNOWN_TOPIC_ID);
         }
+
+        // A follower can read uncommitted records and move the high watermark, so Read on the topic isn't enough.
         let required_acl = match fetch.fetcher {
             Fetcher::Follower { .. } => (AclOperation::ClusterAction, Resource::Cluster),
             Fetcher::Consumer { .. } => (AclOperation::Read, Resource::Topic(&requested.tp.topic)),
@@ -392,12 +395,16 @@ impl Broker {
         if !self.allows(fetch.conn, required_acl.0, required_acl.1) {
             return Err(ErrorCode::TOPIC_AUTHORIZATION_FAILED);
         }
+
         let only_leader = !matches!(fetch.fetcher, Fetcher::Consumer { from_followers: true, .. });
         let partition = self.partitions.get_with_hint(&requested.tp, requested.log);
         let partition = self.validate_replica(partition, &requested.tp, requested.current_leader_epoch, only_leader)?;
+
+        // A topic that was deleted and recreated has the same name, but a different ID (KIP-516).
         if !requested.topic_id.is_nil() && partition.topic_id != requested.topic_id {
             return Err(ErrorCode::INCONSISTENT_TOPIC_ID);
         }
+
         if let Fetcher::Follower { id, .. } = fetch.fetcher
             && !partition.metadata.replicas.contains(&id)
         {
@@ -405,12 +412,14 @@ impl Broker {
             let error = if has_epoch { ErrorCode::UNKNOWN_LEADER_EPOCH } else { ErrorCode::NOT_LEADER_OR_FOLLOWER };
             return Err(error);
         }
+
         let log = disk.get(partition.log).expect("a replica has a log");
         match log.check_fetch(requested.fetch_offset, requested.last_fetched_epoch) {
             FetchPosition::Sound => {}
             FetchPosition::Diverging(end) => return Ok(FetchLookup::Diverging(end)),
             FetchPosition::OutOfRange => return Err(ErrorCode::OFFSET_OUT_OF_RANGE),
         }
+
         match self.preferred_read_replica(fetch, requested, partition) {
             Some(replica) => Ok(FetchLookup::PreferredReplica(replica, log)),
             None => Ok(FetchLookup::Log(log, partition.log)),
@@ -437,8 +446,11 @@ impl Broker {
         only_leader: bool,
     ) -> Result<&'p Partition, ErrorCode> {
         let Some(partition) = partition else { return Err(self.missing_replica_error(tp)) };
+
         match epoch.cmp(&partition.metadata.leader_epoch) {
+            // The sender has missed an epoch change, and must refresh its metadata.
             std::cmp::Ordering::Less if epoch != -1 => Err(ErrorCode::FENCED_LEADER_EPOCH),
+            // This broker is the one that's behind, so the sender can retry.
             std::cmp::Ordering::Greater => Err(ErrorCode::UNKNOWN_LEADER_EPOCH),
             _ if only_leader && partition.leader().is_none() => Err(ErrorCode::NOT_LEADER_OR_FOLLOWER),
             _ => Ok(partition),
@@ -457,6 +469,7 @@ impl Broker {
         if self.rack.as_deref() == Some(rack) {
             return None;
         }
+
         let brokers = self.metadata.brokers();
         let is_in_rack = |id: i32| {
             let broker = brokers.registration(id).filter(|broker| !broker.fenced);
@@ -465,6 +478,8 @@ impl Broker {
         let has_offset = |state: &super::FollowerState| {
             state.log_end_offset >= requested.fetch_offset && state.log_start_offset <= requested.fetch_offset
         };
+
+        // Only consider the ISR. A lagging follower would keep the consumer behind too.
         let candidates = leader
             .followers
             .iter()
@@ -489,26 +504,33 @@ impl Broker {
             if missing_bytes == 0 {
                 break;
             }
+
             let Ok(FetchLookup::Log(log, _) | FetchLookup::PreferredReplica(_, log)) =
                 self.look_up_partition(fetch, requested, disk)
             else {
                 return true;
             };
-            let (from, limit) = (requested.fetch_offset, fetch.max_offset(log));
+
+            let from = requested.fetch_offset;
+            let limit = fetch.max_offset(log);
             if from <= limit && self.is_fetch_throttled(fetch, requested, now) {
                 continue;
             }
+
+            // A read stays within one segment, so waiting can't add to a read from an older one.
             if from > limit || log.ends_segment_between(from, limit) {
                 return true;
             }
+
             let bytes = log.bytes_between(from, limit, missing_bytes);
             missing_bytes = missing_bytes.saturating_sub(bytes.min(requested.max_bytes.max(0) as usize));
         }
+
         missing_bytes == 0
     }
 
     /// Returns `true` if a replication throttle excludes the partition's records from the response.
-    fn is_fetch_throttled(&self, fetch: &Fetch, requested: &RequestedPartition, now: SimTime) -> bool {
+    pub(super) fn is_fetch_throttled(&self, fetch: &Fetch, requested: &RequestedPartition, now: SimTime) -> bool {
         let partition = self.config.leader_throttle.bytes_per_second.and_then(|_| self.partitions.get(&requested.tp));
         partition.is_some_and(|partition| {
             self.should_leader_throttle(&fetch.fetcher, partition, requested.tp.partition, now)
@@ -536,107 +558,6 @@ impl Broker {
             fetch.min_bytes = fetch.min_bytes.min(fetch.max_bytes);
         }
     }
-
-    /// Builds the fetch response. If it would put a consumer over its quota, returns only a throttle time.
-    pub(super) fn build_fetch_response(&mut self, fetch: &Fetch, serving: &mut Serving<'_, '_>) -> ResponseKind {
-        let quota = match fetch.fetcher {
-            Fetcher::Consumer { .. } => self.quota(CONSUMER_BYTE_RATE, fetch.conn),
-            Fetcher::Follower { .. } => None,
-        };
-        let Some(quota) = quota else { return self.read_partitions(fetch, serving) };
-        // Reading updates the session with what was sent. A throttled client gets none of it, so keep a snapshot to
-        // restore.
-        let sessions_before = self.sessions.clone();
-        let response = self.read_partitions(fetch, serving);
-        // Kafka counts the body and the length prefix.
-        let Some(throttle_time) = self.throttle(&quota, response.size(fetch.version) + 4, serving.ctx) else {
-            return response;
-        };
-        self.sessions = sessions_before;
-        let session = self.sessions.on_throttled(fetch.session, fetch.partitions.is_none());
-        FetchResponse::default()
-            .with_session_id(session.id())
-            .with_throttle_time_ms(throttle_time.as_millis() as i32)
-            .into()
-    }
-
-    /// Reads records from each partition's log into a fetch response.
-    fn read_partitions(&mut self, fetch: &Fetch, serving: &mut Serving<'_, '_>) -> ResponseKind {
-        let (mut bytes_read, mut throttled_bytes) = (0, 0);
-        let mut leaders = Vec::new();
-        let mut topics: Vec<FetchableTopicResponse> = Vec::new();
-        for entry in self.partitions_to_check(fetch).iter() {
-            let requested = &*entry.requested;
-            let lookup = self.look_up_partition(fetch, requested, serving.disk);
-            if let Ok(FetchLookup::Log(log, id)) = lookup {
-                if self.can_rest(fetch, requested, log, id) {
-                    self.sessions.rest(fetch.session, entry);
-                }
-                if requested.fetch_offset >= fetch.max_offset(log) && self.sessions.can_omit(fetch.session, entry, log)
-                {
-                    continue;
-                }
-            }
-            let mut data = match lookup {
-                Err(error) => {
-                    serving.ctx.fact(Fact::Refused { partition: requested.tp.clone(), error });
-                    partition_error(requested.tp.partition, error)
-                }
-                Ok(FetchLookup::Log(log, _)) => {
-                    let limit = fetch.read_limit(bytes_read, requested, log);
-                    let records = match self.is_fetch_throttled(fetch, requested, serving.ctx.now()) {
-                        true => Bytes::new(),
-                        false => log.read(requested.fetch_offset, limit).expect("the offset was validated"),
-                    };
-                    let mut data = empty_partition_data(requested, log);
-                    data.aborted_transactions = fetch.aborted_transactions(log, requested.fetch_offset, records.len());
-                    data.records = Some(records);
-                    data
-                }
-                Ok(FetchLookup::Diverging(end)) => {
-                    let log = serving.disk.log(&requested.tp).expect("the partition was just looked up");
-                    let diverging = EpochEndOffset::default().with_epoch(end.epoch).with_end_offset(end.end_offset);
-                    empty_partition_data(requested, log)
-                        .with_diverging_epoch(diverging)
-                        .with_records(Some(Bytes::new()))
-                }
-                Ok(FetchLookup::PreferredReplica(replica, log)) => empty_partition_data(requested, log)
-                    .with_preferred_read_replica(BrokerId(replica))
-                    .with_records(Some(Bytes::new())),
-            };
-            if fetch.version >= FIRST_WITH_CURRENT_LEADER && is_wrong_leader(data.error_code) {
-                leaders.extend(self.set_current_leader(requested, &mut data));
-            }
-            let size = data.records.as_ref().map_or(0, Bytes::len);
-            bytes_read += size;
-            if matches!(fetch.fetcher, Fetcher::Follower { .. }) && self.is_leader_throttled(&requested.tp) {
-                throttled_bytes += size;
-            }
-            if self.sessions.data(fetch.session, entry, &data) {
-                push_partition_data(&mut topics, requested, data);
-            }
-        }
-        self.record_throttled_send(throttled_bytes, serving.ctx.now());
-        self.sessions.finish_response(fetch.session, fetch.partitions.is_none());
-        let endpoints = self.node_endpoints(fetch.conn, leaders, |id, host, port, rack| {
-            NodeEndpoint::default().with_node_id(id).with_host(host).with_port(port).with_rack(rack)
-        });
-        let mut response = FetchResponse::default();
-        response.session_id = fetch.session.id();
-        response.responses = topics;
-        response.node_endpoints = endpoints;
-        ResponseKind::Fetch(response)
-    }
-
-    /// Adds the current leader to a partition response, according to this broker's metadata.
-    fn set_current_leader(&self, requested: &RequestedPartition, data: &mut PartitionData) -> Option<i32> {
-        let topic = self.metadata.topics().by_name(&requested.tp.topic)?;
-        let partition = topic.partitions.get(&requested.tp.partition)?;
-        data.current_leader = LeaderIdAndEpoch::default()
-            .with_leader_id(BrokerId(partition.leader))
-            .with_leader_epoch(partition.leader_epoch);
-        Some(partition.leader)
-    }
 }
 
 /// Returns a function that records a follower's last fetch for a partition that was resting at the time. The follower
@@ -655,6 +576,8 @@ fn identify_fetcher(version: i16, body: &FetchRequest, ignores_transactions: boo
         true => (body.replica_state.replica_id.0, body.replica_state.replica_epoch),
         false => (body.replica_id.0, -1),
     };
+
+    // A consumer sends a replica ID of -1.
     match id {
         0.. => Fetcher::Follower { id, epoch },
         _ => Fetcher::Consumer {
@@ -668,48 +591,4 @@ fn identify_fetcher(version: i16, body: &FetchRequest, ignores_transactions: boo
 /// Returns the topic name, unless the topic is identified by ID.
 fn name_unless_id(name: &TopicName, id: Uuid) -> Option<Arc<str>> {
     id.is_nil().then(|| (***name).into())
-}
-
-/// Appends a partition response to the last topic if it matches, or else to a new topic.
-fn push_partition_data(topics: &mut Vec<FetchableTopicResponse>, requested: &RequestedPartition, data: PartitionData) {
-    let is_same_topic = |topic: &FetchableTopicResponse| match requested.topic_id.is_nil() {
-        true => **topic.topic == *requested.tp.topic,
-        false => topic.topic_id == requested.topic_id,
-    };
-    match topics.last_mut().filter(|topic| is_same_topic(topic)) {
-        Some(topic) => topic.partitions.push(data),
-        None => {
-            let mut topic = FetchableTopicResponse::default();
-            topic.partitions = vec![data];
-            match requested.topic_id.is_nil() {
-                true => topic.topic = TopicName(super::str_bytes(&requested.tp.topic)),
-                false => topic.topic_id = requested.topic_id,
-            }
-            // Most responses have one topic.
-            topics.reserve_exact(usize::from(topics.is_empty()));
-            topics.push(topic);
-        }
-    }
-}
-
-/// Builds a partition response with the log's offsets and no records.
-fn empty_partition_data(requested: &RequestedPartition, log: &Log) -> PartitionData {
-    let mut data = PartitionData::default();
-    data.partition_index = requested.tp.partition;
-    data.high_watermark = log.high_watermark();
-    data.last_stable_offset = log.last_stable_offset();
-    data.log_start_offset = log.log_start_offset();
-    data.aborted_transactions = None;
-    data
-}
-
-fn partition_error(index: i32, error: ErrorCode) -> PartitionData {
-    PartitionData::default()
-        .with_partition_index(index)
-        .with_error_code(error.0)
-        .with_high_watermark(-1)
-        .with_last_stable_offset(-1)
-        .with_log_start_offset(-1)
-        .with_aborted_transactions(None)
-        .with_records(Some(Bytes::new()))
 }

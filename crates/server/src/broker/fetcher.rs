@@ -1,9 +1,20 @@
 //! Replicates a leader's log to a follower (`ReplicaFetcherThread`, `AbstractFetcherThread`).
 //!
 //! A broker has one fetcher per leader (`num.replica.fetchers` is 1), with one incremental fetch in flight at a time.
-//! The fetch includes each partition's offset and last fetched epoch (KIP-595), so the leader can detect where the logs
-//! diverge. The follower then truncates its log there and fetches again. Fetched batches are appended unchanged. Each
-//! response carries the leader's high watermark, so the follower's lags by one fetch.
+//! For each partition, the fetch carries the follower's log end offset, which acknowledges everything before it, and
+//! its last fetched epoch (KIP-595), so the leader can detect where the logs diverge. The follower acts on the
+//! response:
+//!
+//! - **Records:** it appends them unchanged, and adopts the leader's high watermark. The leader can't commit these
+//!   records until the next fetch acknowledges them, so the follower's high watermark lags by one fetch.
+//! - **A diverging epoch:** it has records that the leader doesn't. It truncates its log and fetches again.
+//! - **OFFSET_OUT_OF_RANGE:** it asks for the leader's end and start offsets with ListOffsets. If its log is longer
+//!   than the leader's, it truncates. If its log ends before the leader's starts, it starts over from there.
+//! - **FENCED_LEADER_EPOCH:** there's a newer leader epoch, so it waits for the metadata to deliver it.
+//! - **Any other error:** it retries after `replica.fetch.backoff.ms`.
+//!
+//! A follower never asks to join the ISR or starts an election. It only fetches, and the leader and the controller
+//! decide the rest.
 
 use super::logging::log_location;
 use super::{Broker, Serving};
@@ -151,6 +162,7 @@ impl ReplicaFetcher {
         if self.in_flight {
             return deadline;
         }
+
         let ready =
             self.partitions.values().filter(|state| state.failure.is_none()).map(|state| state.not_before).min();
         if let Some(ready) = ready
@@ -173,6 +185,7 @@ impl ReplicaFetcher {
         if !self.net.ready(self.source, &self.endpoint, ctx) {
             return;
         }
+
         let state = &self.partitions[&key];
         let partition = ListOffsetsPartition::default()
             .with_partition_index(key.1)
@@ -182,6 +195,7 @@ impl ReplicaFetcher {
             .with_name(TopicName(super::str_bytes(&state.tp.topic)))
             .with_partitions(vec![partition]);
         let request = ListOffsetsRequest::default().with_replica_id(BrokerId(broker)).with_topics(vec![topic]);
+
         let context = if timestamp == LATEST { FetcherRequest::Latest(key) } else { FetcherRequest::Earliest(key) };
         self.in_flight = true;
         self.net.send(self.source, ApiKey::ListOffsets, Some(context), ctx, |_| RequestKind::ListOffsets(request));
@@ -192,11 +206,14 @@ impl Broker {
     /// Starts fetching a partition from its leader.
     pub(super) fn start_fetching(&mut self, tp: &TopicPartition, topic_id: Uuid, leader: i32, leader_epoch: i32) {
         let Some(endpoint) = self.metadata.brokers().endpoint(leader) else { return };
-        let (id, timeout) = (self.id, self.config.request_timeout);
+        let id = self.id;
+        let timeout = self.config.request_timeout;
         let log = self.partitions[tp].log;
+
         let fetcher =
             self.fetchers.get_or_insert_with(leader, || ReplicaFetcher::new(id, leader, endpoint.clone(), timeout));
         fetcher.endpoint = endpoint;
+
         let state = PartitionFetchState {
             tp: tp.clone(),
             log,
@@ -241,6 +258,7 @@ impl Broker {
             if !fetcher.in_flight {
                 self.poll_fetcher(Arc::make_mut(&mut fetcher), serving);
             }
+
             // Kafka shuts down idle fetchers.
             if fetcher.is_done() {
                 self.fetchers.remove(source);
@@ -257,12 +275,15 @@ impl Broker {
         if fetcher.not_before.max(fetcher.throttled_until) > now {
             return;
         }
+
+        // Usually, only the partitions in the last response have changed, so there's no need to go through them all.
         let is_throttled = !fetcher.responded.is_empty() && self.is_follower_quota_exceeded(now);
         let mut plan = None;
         if !fetcher.can_reuse_last_fetch || is_throttled || !fetcher.session.has_partitions() {
             if let Some(key) = fetcher.partitions.iter().find(|(_, state)| state.out_of_range).map(|(key, _)| *key) {
                 return fetcher.send_list_offsets(self.id, key, LATEST, serving.ctx);
             }
+
             let partitions = plan.insert(self.fetch_plan(fetcher, now, serving));
             // Even with nothing to fetch, there may be partitions to remove from the session.
             if partitions.is_empty() && !(fetcher.session.is_established() && fetcher.session.has_partitions()) {
@@ -273,18 +294,22 @@ impl Broker {
                 return;
             }
         }
+
         if !fetcher.net.ready(fetcher.source, &fetcher.endpoint, serving.ctx) {
             return;
         }
+
         let params_for = |key: &Key| Some((*key, self.fetch_params(&fetcher.partitions[key], serving)?));
         let next = match plan {
             Some(partitions) => fetcher.session.next(partitions),
             None => fetcher.session.next_with_changes(fetcher.responded.iter().filter_map(params_for).collect()),
         };
+
         let partitions = fetcher.session.partitions().clone();
         fetcher.in_flight = true;
         fetcher.can_reuse_last_fetch = partitions.len() == fetcher.partitions.len();
         fetcher.responded.clear();
+
         let body = RequestKind::Fetch(self.fetch_request(&next));
         let context = FetcherRequest::Fetch(partitions, next);
         fetcher.net.send(fetcher.source, ApiKey::Fetch, Some(context), serving.ctx, |_| body);
@@ -297,10 +322,12 @@ impl Broker {
         now: SimTime,
         serving: &Serving<'_, '_>,
     ) -> OrdMap<Key, FetchParams> {
+        // A replica with no lag is never throttled, so that a throttle doesn't push it out of the ISR (KIP-73).
         let is_over_quota = self.is_follower_quota_exceeded(now);
         let is_throttled = |state: &PartitionFetchState| {
             is_over_quota && state.lag != Some(0) && self.is_follower_throttled(&state.tp)
         };
+
         let ready = fetcher
             .partitions
             .iter()
@@ -331,17 +358,22 @@ impl Broker {
             partition.partition_max_bytes = params.max_bytes;
             partition
         };
+
         let mut forgotten: SortedMap<Uuid, Vec<i32>> = SortedMap::new();
         for (topic_id, index) in &next.forgotten {
             forgotten.entry(*topic_id).or_default().push(*index);
         }
+
+        // The broker epoch tells the leader which incarnation of this broker has the records (KIP-903).
         let epoch = self.lifecycle.epoch().unwrap_or(-1);
         let replica = ReplicaState::default().with_replica_id(BrokerId(self.id)).with_replica_epoch(epoch);
+
         let topic = |entries: &[(Key, FetchParams)]| {
             FetchTopic::default().with_topic_id(entries[0].0.0).with_partitions(entries.iter().map(partition).collect())
         };
         let forgotten_topic =
             |(id, partitions)| ForgottenTopic::default().with_topic_id(id).with_partitions(partitions);
+
         let mut request = FetchRequest::default();
         request.replica_state = replica;
         request.max_wait_ms = self.config.replica_fetch_wait_max.as_millis() as i32;
@@ -383,7 +415,9 @@ impl Broker {
         let fetcher = self.fetcher_mut(source);
         fetcher.in_flight = false;
         fetcher.not_before = retry_at;
+
         if let FetcherRequest::Fetch(_, request) = sent {
+            // The leader may or may not have seen the request, so the next fetch must be a full one.
             fetcher.session.handle_error();
             log!(
                 serving.ctx,
@@ -401,6 +435,7 @@ impl Broker {
         let name =
             |(topic_id, partition): &Key| TopicPartition { topic: names[topic_id].clone(), partition: *partition };
         let removed = |key: &Key| Value::of("{}:{}", &[&key.0, &name(key)]);
+
         let partition = |(key, params): &(Key, FetchParams)| {
             let tp = &name(key);
             let last_epoch = match params.last_fetched_epoch {
@@ -421,6 +456,7 @@ impl Broker {
                 ],
             )
         };
+
         let name_if_zero =
             |number: i32, name| if number == 0 { Value::of(name, &[]) } else { Value::Number(number.into()) };
         Value::of(
@@ -448,6 +484,7 @@ impl Broker {
     ) {
         let error = ErrorCode(body.error_code);
         let retry_at = serving.ctx.after(self.config.replica_fetch_backoff);
+
         let fetcher = self.fetcher_mut(source);
         fetcher.in_flight = false;
         fetcher.session.handle_response(body.session_id, error);
@@ -456,6 +493,7 @@ impl Broker {
             fetcher.not_before = retry_at;
             return;
         }
+
         for topic in &body.responses {
             for data in &topic.partitions {
                 let key = (topic.topic_id, data.partition_index);
@@ -464,6 +502,7 @@ impl Broker {
                 }
             }
         }
+
         // Consumers that fetch from this follower are also waiting for the high watermark.
         self.complete_delayed_requests(serving);
     }
@@ -482,13 +521,19 @@ impl Broker {
         let Some(state) = fetcher.partitions.get_mut(&key) else { return };
         fetcher.responded.insert(key);
         fetcher.can_reuse_last_fetch &= data.error_code == 0;
-        let (tp, id) = (state.tp.clone(), state.log);
+
+        // The leader epoch or the log may have changed while the fetch was in flight. The response then describes a
+        // position that this follower is no longer at.
+        let tp = state.tp.clone();
+        let id = state.log;
         let is_current = state.leader_epoch == params.leader_epoch
             && serving.disk.get(id).is_some_and(|log| log.log_end_offset() == params.offset);
         if !is_current {
             return;
         }
+
         match ErrorCode(data.error_code) {
+            // Ignore this response's high watermark. It doesn't apply to this log until the two logs match.
             ErrorCode::NONE if data.diverging_epoch.epoch >= 0 => {
                 self.truncate_on_divergence(source, &tp, data, serving)
             }
@@ -498,6 +543,7 @@ impl Broker {
                 if outcome == AppendOutcome::OffsetMismatch {
                     return self.handle_offset_mismatch(source, key, params.offset, serving);
                 }
+
                 let is_appended = outcome == AppendOutcome::Done;
                 let end = serving.disk.get(id).map_or(0, Log::log_end_offset);
                 let lag = Some((data.high_watermark - end).max(0) as u64);
@@ -534,6 +580,7 @@ impl Broker {
         let Some(state) = fetcher.partitions.get_mut(&key) else { return };
         state.failure = Some(Failure::OffsetMismatch);
         state.lag = None;
+
         log!(
             serving.ctx,
             Error,
@@ -554,9 +601,13 @@ impl Broker {
         serving: &mut Serving<'_, '_>,
     ) {
         let Some(log) = serving.disk.log(tp) else { return };
+
+        // If this doesn't remove all of the divergence, the next fetch gets another diverging epoch.
         let leader_end = EpochEnd { epoch: data.diverging_epoch.epoch, end_offset: data.diverging_epoch.end_offset };
         let truncation = log.truncation_for(leader_end);
-        let (from, to) = (log.log_end_offset(), truncation.offset);
+        let from = log.log_end_offset();
+        let to = truncation.offset;
+
         log!(
             serving.ctx,
             Info,
@@ -587,6 +638,8 @@ impl Broker {
             );
             serving.ctx.fact(Fact::Truncated { partition: tp.clone(), from, to });
         }
+
+        // Truncating below the high watermark lowers it, which can happen after an unclean election.
         let after = serving.disk.log(tp).map_or(0, Log::high_watermark);
         if before != after {
             serving.ctx.fact(Fact::HighWatermark { partition: tp.clone(), from: before, to: after });
@@ -605,6 +658,7 @@ impl Broker {
             if !serving.disk.try_write(serving.disk.dir_of(tp), records.len()) {
                 return AppendOutcome::Retry;
             }
+
             let Some(log) = serving.disk.get_mut(id) else { return AppendOutcome::Done };
             match log.append_as_follower(records, params.leader_epoch) {
                 Ok(Some(appended)) => {
@@ -625,12 +679,17 @@ impl Broker {
                 }
             }
         }
+
+        // The leader's high watermark can be past the end of this log, so it's capped at the log end offset.
         let Some(log) = serving.disk.get_mut(id) else { return AppendOutcome::Done };
         let before = log.high_watermark();
         let moved = log.update_high_watermark(data.high_watermark);
+
+        // Following the leader's log start offset is how DeleteRecords reaches the followers (KIP-107).
         let start = log.log_start_offset();
         log.advance_log_start(data.log_start_offset);
         let new_start = log.log_start_offset();
+
         if let Some(to) = moved {
             serving.ctx.fact(Fact::HighWatermark { partition: tp.clone(), from: before, to });
             self.wake_delayed_requests(tp, to);
@@ -653,6 +712,7 @@ impl Broker {
         let retry_at = serving.ctx.after(self.config.replica_fetch_backoff);
         let fetcher = self.fetcher_mut(source);
         fetcher.in_flight = false;
+
         let (FetcherRequest::Latest(key) | FetcherRequest::Earliest(key)) = request else { return };
         let Some(state) = fetcher.partitions.get_mut(&key) else { return };
         let response = body.topics.first().and_then(|topic| topic.partitions.first());
@@ -661,19 +721,25 @@ impl Broker {
             state.not_before = retry_at;
             return;
         };
+
         let tp = state.tp.clone();
         let end = serving.disk.log(&tp).map_or(0, Log::log_end_offset);
         match request {
+            // The follower isn't ahead of the leader, so it may be behind the leader's log start offset.
             FetcherRequest::Latest(_) if response.offset >= end => {
                 let id = self.id;
                 self.fetcher_mut(source).send_list_offsets(id, key, EARLIEST, serving.ctx);
             }
+            // The follower is ahead of the leader, as it can be after an unclean election.
             FetcherRequest::Latest(_) => {
                 state.out_of_range = false;
                 self.truncate_log(&tp, end, response.offset, serving);
             }
             _ => {
                 state.out_of_range = false;
+
+                // If the leader has deleted the records that come next, the follower can only continue from the
+                // leader's log start offset.
                 if response.offset > end
                     && let Some(log) = serving.disk.log_mut(&tp)
                 {

@@ -1,4 +1,11 @@
 //! Moves a leader's high watermark, and notifies everything that is waiting for it.
+//!
+//! The high watermark is the offset after the last committed record. Every replica in the ISR has the records before
+//! it, so they survive any clean election. That's why consumers only read up to it, and why `acks=all` waits for it.
+//!
+//! The leader recomputes it after an append, a follower's fetch, or a change to the ISR or the topic's configs.
+//! `Partition::new_high_watermark` has the rule. A leader never moves it backward, and followers learn it from the
+//! leader's fetch responses.
 
 use super::controller_requests::UNKNOWN_BROKER_EPOCH;
 use super::partition::LeaderContext;
@@ -19,6 +26,7 @@ impl Broker {
             };
             registered.is_some_and(|broker| epoch.is_some_and(|epoch| is_same(broker.epoch, epoch)))
         };
+
         let lag_time_max = self.config.replica_lag_time_max;
         f(&LeaderContext { broker: self.id, now, lag_time_max, is_eligible: &is_eligible })
     }
@@ -46,9 +54,11 @@ impl Broker {
                 .all(|replica| leader.followers.contains_key(replica) == (*replica != self.id)),
             "a leader tracks every replica except itself"
         );
+
         if let Some(to) = serving.ctx.mutant().and_then(|mutant| mutant_high_watermark(leader, log, mutant)) {
             return self.move_mutant_high_watermark(tp, to, serving);
         }
+
         let moved = self.with_leader_context(serving.ctx.now(), |context| partition.new_high_watermark(log, context));
         let Some(to) = moved else { return };
         debug_assert!(!partition.is_under_min_isr(), "nothing is committed below `min.insync.replicas`");
@@ -59,6 +69,7 @@ impl Broker {
                 .all(|follower| follower.log_end_offset >= to),
             "every follower in the maximal ISR has the newly committed records"
         );
+
         let log = serving.disk.get_mut(id).expect("the log was just looked up");
         if let Some(from) = log.advance_high_watermark(to) {
             self.on_high_watermark_moved(tp, from, to, serving);

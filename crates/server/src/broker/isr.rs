@@ -1,4 +1,17 @@
-//! Sends ISR changes to the controller (Kafka's `AlterPartitionManager`, KIP-497).
+//! Sends a leader's ISR changes to the controller (Kafka's `AlterPartitionManager`, KIP-497).
+//!
+//! The leader sees the followers' fetches, so it knows which of them are in sync. But the controller elects the next
+//! leader from the ISR, so a change only counts once the controller has committed it:
+//!
+//! 1. The leader proposes a new ISR. It *expands* the ISR when a fetch shows that a follower has caught up. It
+//!    *shrinks* the ISR when a periodic check finds that a follower hasn't caught up for `replica.lag.time.max.ms`.
+//! 2. It sends AlterPartition with the leader epoch and partition epoch that the proposal is based on. The change is
+//!    now *pending*, and the high watermark waits for the members of both the old and the new ISR.
+//! 3. The controller commits the change and bumps the partition epoch. The leader learns of it from the response or
+//!    from the metadata log, whichever arrives first.
+//!
+//! A leader that's cut off from the cluster therefore can't remove its followers from the ISR. Its high watermark
+//! stops, so it can't acknowledge `acks=all` writes that its successor won't have.
 //!
 //! Only one AlterPartition request is in flight at a time. Changes that come up in the meantime are batched into the
 //! next request. The controller rejects any change with a stale partition epoch, and the broker then picks up the
@@ -100,6 +113,7 @@ impl Broker {
         let Some(broker_epoch) = self.lifecycle.epoch() else { return };
         let Some(partition) = self.partitions.get_mut(tp) else { return };
         let Some(leader) = partition.leader() else { return };
+
         let current = &partition.metadata.isr;
         debug_assert!(
             leader.pending_isr.as_ref().is_none_or(|pending| *pending == isr),
@@ -111,6 +125,9 @@ impl Broker {
             "only a follower can join the ISR"
         );
         debug_assert!(isr.contains(&self.id) || !current.contains(&self.id), "a leader never removes itself");
+
+        // The broker epochs let the controller reject a follower that has restarted since its last fetch, and so may no
+        // longer have the records that it reported (KIP-903).
         let epoch_of = |replica: &i32| {
             let fetch_epoch = leader.followers.get(replica).and_then(|follower| follower.broker_epoch);
             let registered = || self.metadata.brokers().registration(*replica).map(|broker| broker.epoch);
@@ -128,6 +145,7 @@ impl Broker {
             is_shrink: isr.len() < current.len(),
             isr: isr.clone(),
         };
+
         partition.set_pending_isr(Some(isr));
         self.alter_partitions.unsent.insert(tp.clone(), change);
         self.last_poll = None;
@@ -138,6 +156,7 @@ impl Broker {
     pub(super) fn send_alter_partition(&mut self, serving: &mut Serving<'_, '_>) {
         let manager = &mut self.alter_partitions;
         let now = serving.ctx.now();
+
         if let Some(epoch) = self.lifecycle.epoch()
             && !manager.in_flight
             && !manager.unsent.is_empty()
@@ -148,6 +167,7 @@ impl Broker {
             let body = RequestKind::AlterPartition(alter_partition_request(self.id, epoch, &sent));
             manager.channel.enqueue(sent, ApiKey::AlterPartition, body, now);
         }
+
         let events = self.alter_partitions.channel.poll(serving.leader, serving.ctx);
         self.handle_alter_partition_events(events, serving);
     }
@@ -167,6 +187,7 @@ impl Broker {
             let ResponseKind::AlterPartition(body) = &response.body else { continue };
             debug_assert!(self.alter_partitions.in_flight, "a response belongs to the request in flight");
             self.alter_partitions.in_flight = false;
+
             if ErrorCode(body.error_code) == ErrorCode::NONE {
                 for (tp, change) in sent {
                     if let Some(data) = find_partition_response(body, &change, tp.partition) {
@@ -181,6 +202,7 @@ impl Broker {
                 }
                 self.alter_partitions.not_before = serving.ctx.after(RETRY_BACKOFF);
             }
+
             self.send_alter_partition(serving);
         }
     }
@@ -197,6 +219,7 @@ impl Broker {
             let counts = &mut self.alter_partitions.counts;
             *(if change.is_shrink { &mut counts.shrinks } else { &mut counts.expansions }) += 1;
         }
+
         let Some(partition) = self.partitions.get_mut(tp) else { return };
         let is_pending = partition.leader().is_some_and(|leader| leader.pending_isr.as_ref() == Some(&change.isr));
         let current = &partition.metadata;
@@ -206,11 +229,13 @@ impl Broker {
             // The metadata log delivered a newer state first.
             return;
         }
+
         match ErrorCode(data.error_code) {
             ErrorCode::NONE => {
                 if data.partition_epoch < partition.metadata.partition_epoch {
                     return;
                 }
+
                 let mut metadata = (*partition.metadata).clone();
                 metadata.isr = data.isr.iter().map(|id| id.0).collect();
                 metadata.partition_epoch = data.partition_epoch;
@@ -220,12 +245,17 @@ impl Broker {
                 partition.metadata = Arc::new(metadata);
                 partition.log_isr_update(tp, serving.ctx);
                 partition.set_pending_isr(None);
+
+                // After a shrink, the remaining replicas may already have records that were waiting for the removed
+                // one.
                 self.wake_partition(tp);
                 self.advance_high_watermark(tp, serving);
                 self.complete_delayed_requests(serving);
             }
+            // These errors guarantee that the change wasn't applied, so it's safe to go back to the committed ISR.
             ErrorCode::OPERATION_NOT_ATTEMPTED | ErrorCode::INELIGIBLE_REPLICA => partition.set_pending_isr(None),
-            // Wait for the metadata log to deliver the current state.
+            // The leader's view may be out of date, and an earlier attempt may have been applied. Keep the change
+            // pending until the metadata log delivers the current state.
             ErrorCode::FENCED_LEADER_EPOCH
             | ErrorCode::INVALID_UPDATE_VERSION
             | ErrorCode::NEW_LEADER_ELECTED
@@ -257,6 +287,7 @@ impl Broker {
                 shrunk.push((tp.clone(), isr));
             }
         }
+
         for (tp, isr) in shrunk {
             if serving.ctx.is_mutant(Mutant::IsrShrinksAlone) {
                 self.shrink_without_controller(&tp, isr, serving);
@@ -292,6 +323,7 @@ fn alter_partition_request(broker: i32, epoch: i64, changes: &ProposedChanges) -
             .with_partition_epoch(change.partition_epoch);
         topics.entry(change.topic_id).or_default().push(data);
     }
+
     let topic = |(id, partitions)| TopicData::default().with_topic_id(id).with_partitions(partitions);
     AlterPartitionRequest::default()
         .with_broker_id(BrokerId(broker))

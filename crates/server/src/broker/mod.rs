@@ -33,6 +33,7 @@ mod describe_producers;
 mod describe_topic_partitions;
 mod disabled_features;
 mod fetch;
+mod fetch_response;
 mod fetch_session;
 mod fetcher;
 mod fetcher_manager;

@@ -1,6 +1,16 @@
 //! A broker's state for one partition (`kafka.cluster.Partition`): its metadata and, on the leader, the ISR and
 //! follower progress.
 //!
+//! The leader tracks each follower's log end offset, and the last time that the follower was *caught up* (had the
+//! leader's entire log). It learns both from the follower's fetches, and makes three decisions with them:
+//!
+//! - [`Partition::new_high_watermark`]: records are committed once every replica in the ISR has them.
+//! - [`Partition::shrunk_isr`]: a follower leaves the ISR if it hasn't caught up for `replica.lag.time.max.ms`. Lag is
+//!   measured in time, not in records, so a short burst of writes doesn't remove a healthy follower.
+//! - [`Partition::expanded_isr`]: a follower joins the ISR once it has every record that may be committed.
+//!
+//! Together, they keep every committed record on every ISR member, so the controller can elect any of them.
+//!
 //! A leader can only treat a replica as in sync once the controller has committed the change, and must keep waiting for
 //! a replica until the controller has removed it. So an ISR change is *pending* at first. The leader already waits for
 //! a follower that is being added (the *maximal* ISR), and still waits for one that is being removed (KIP-497).
@@ -151,9 +161,11 @@ impl FollowerState {
         if offset >= leader_log_end_offset {
             self.last_caught_up = self.last_caught_up.max(Some(now));
         } else if offset >= self.last_fetch_leader_log_end_offset {
-            // The follower now has everything that existed at its previous fetch.
+            // The follower now has everything that existed at its previous fetch. Without this case, a follower of a
+            // busy partition might never count as caught up, because new records keep arriving between its fetches.
             self.last_caught_up = self.last_caught_up.max(self.last_fetch);
         }
+
         self.log_start_offset = start;
         self.log_end_offset = offset;
         self.last_fetch_leader_log_end_offset = leader_log_end_offset.max(self.last_fetch_leader_log_end_offset);
@@ -205,23 +217,33 @@ impl Partition {
         now: SimTime,
     ) -> bool {
         let is_new_epoch = self.leader().is_none() || metadata.leader_epoch > self.metadata.leader_epoch;
+
         if is_new_epoch {
+            // Record the epoch before it has any records. A follower can have a later epoch than this log's last
+            // record, and the leader must still be able to tell it where to truncate.
             log.begin_leader_epoch(metadata.leader_epoch);
+
+            // Progress from an earlier epoch can't be trusted, because the followers may have truncated since then.
             let followers = metadata.replicas.iter().filter(|replica| **replica != broker);
             let state = |replica: &i32| (*replica, FollowerState::new(metadata.isr.contains(replica), now));
             let mut followers: SortedMap<i32, FollowerState> = followers.map(state).collect();
             followers.shrink_to_fit();
+
             let epoch_start_offset = log.log_end_offset();
             self.role = PartitionRole::Leader(Box::new(Leader { epoch_start_offset, pending_isr: None, followers }));
         } else {
+            // The leader epoch is the same, so the followers keep their progress. The controller's state replaces any
+            // proposed ISR.
             let leader = self.leader_mut().expect("the replica is already the leader");
             leader.pending_isr = None;
+
             let previous = std::mem::take(&mut leader.followers);
             let new_state = |replica: &i32| FollowerState::new(metadata.isr.contains(replica), now);
             let state =
                 |replica: &i32| (*replica, previous.get(replica).copied().unwrap_or_else(|| new_state(replica)));
             leader.followers = metadata.replicas.iter().filter(|replica| **replica != broker).map(state).collect();
         }
+
         self.metadata = metadata;
         is_new_epoch
     }
@@ -258,6 +280,7 @@ impl Partition {
     ) -> FollowerMoved {
         let follower = self.leader_mut().and_then(|leader| leader.followers.get_mut(&replica));
         let Some(follower) = follower else { return FollowerMoved::default() };
+
         let moved = FollowerMoved { start: follower.log_start_offset != start, end: follower.log_end_offset != offset };
         follower.record_fetch(offset, start, log_end_offset, now, broker_epoch);
         moved
@@ -277,11 +300,15 @@ impl Partition {
     pub fn expanded_isr(&self, replica: i32, log: &Log, context: &LeaderContext<'_>) -> Option<Vec<i32>> {
         let leader = self.leader().filter(|leader| leader.pending_isr.is_none())?;
         let follower = leader.followers.get(&replica)?;
+
+        // A new leader's high watermark can be behind the old leader's, so any record from before this epoch may
+        // already be committed. A follower without those records could lose them if it were elected.
         let in_sync =
             follower.log_end_offset >= log.high_watermark() && follower.log_end_offset >= leader.epoch_start_offset;
         if self.metadata.isr.contains(&replica) || !in_sync || !(context.is_eligible)(replica, follower.broker_epoch) {
             return None;
         }
+
         let mut isr = self.metadata.isr.clone();
         isr.push(replica);
         Some(isr)
@@ -290,11 +317,13 @@ impl Partition {
     /// Returns the ISR without its lagging followers, if there are any (`maybeShrinkIsr`).
     pub fn shrunk_isr(&self, log: &Log, context: &LeaderContext<'_>) -> Option<Vec<i32>> {
         let leader = self.leader().filter(|leader| leader.pending_isr.is_none())?;
+
         let is_in_sync = |replica: &&i32| {
             let follower = leader.followers.get(*replica);
             let caught_up = |f: &FollowerState| f.is_caught_up(log.log_end_offset(), context.now, context.lag_time_max);
             **replica == context.broker || follower.is_some_and(caught_up)
         };
+
         let isr: Vec<i32> = self.metadata.isr.iter().filter(is_in_sync).copied().collect();
         (isr.len() < self.metadata.isr.len()).then_some(isr)
     }
@@ -311,12 +340,18 @@ impl Partition {
     /// `min.insync.replicas` (KIP-966).
     pub fn new_high_watermark(&self, log: &Log, context: &LeaderContext<'_>) -> Option<i64> {
         let leader = self.leader()?;
+
+        // Nothing is committed below the minimum, not even `acks=1` writes. A replica that drops out of the ISR then
+        // keeps every committed record, so the controller can still elect it as an eligible leader replica.
         if self.is_under_min_isr() {
             return None;
         }
+
         let end = log.log_end_offset();
         let mut high_watermark = end;
         for (replica, follower) in leader.followers.iter() {
+            // Also wait for a caught-up follower outside the ISR. It has to reach the high watermark to join, which
+            // might never happen if the high watermark kept moving ahead of it.
             let must_wait = || {
                 self.maximal_isr().any(|in_sync| in_sync == *replica)
                     || (follower.is_caught_up(end, context.now, context.lag_time_max)
@@ -326,6 +361,7 @@ impl Partition {
                 high_watermark = follower.log_end_offset;
             }
         }
+
         (high_watermark > log.high_watermark()).then_some(high_watermark)
     }
 }

@@ -1,7 +1,21 @@
 //! Handles Produce: appends a producer's batches and responds once they meet its `acks` setting.
 //!
-//! With `acks=all`, the response waits until the high watermark passes the records, which means that every replica in
-//! the ISR has them. `min.insync.replicas` is checked before the append. It isn't the number of replicas to wait for.
+//! A producer sends one batch per partition to that partition's leader. The leader validates the batch, gives it the
+//! next offsets and its leader epoch, and appends it to its log. It never pushes records to the followers: they fetch
+//! them (see `fetch`). What happens next depends on `acks`:
+//!
+//! - `acks=0`: there's no response. If the append fails, the broker closes the connection.
+//! - `acks=1`: the leader responds immediately. The records are lost if a follower is elected before it has them.
+//! - `acks=all`: the request waits in the purgatory (Kafka's `DelayedProduce`) until the high watermark passes the
+//!   records, which means that every replica in the ISR has them.
+//!
+//! `min.insync.replicas` isn't the number of replicas to wait for. It's the smallest ISR that accepts `acks=all`
+//! writes. Below it, the leader responds with NOT_ENOUGH_REPLICAS and appends nothing.
+//!
+//! An error after the append doesn't undo it. The request can time out, or the broker can lose its leadership, and the
+//! records may still be committed later. A retry then writes them twice, unless the producer is idempotent: the leader
+//! recognizes a retried batch by its producer ID, epoch, and sequence numbers, and returns the original offsets
+//! (KIP-98).
 
 use super::metadata::is_internal;
 use super::purgatory::{DelayedOperation, NEW_RECORDS, Parked};
@@ -46,17 +60,29 @@ pub(super) struct DelayedProduce {
 struct PendingPartition {
     tp: TopicPartition,
     log: Option<LogId>,
-    /// The topic and partition indexes in the response.
-    response_index: (usize, usize),
+    response_index: ResponseIndex,
     /// The offset that the high watermark must reach.
     required_offset: i64,
+}
+
+/// The position of a partition's entry in a Produce response.
+#[derive(Clone, Copy, Debug)]
+struct ResponseIndex {
+    topic: usize,
+    partition: usize,
+}
+
+/// The result of appending a batch, or of recognizing it as a duplicate.
+struct Appended {
+    info: AppendInfo,
+    log_start_offset: i64,
 }
 
 impl DelayedProduce {
     #[cfg(test)]
     pub(super) fn awaiting(awaited: impl Iterator<Item = (TopicPartition, i64)>) -> Self {
-        let to_pending =
-            |(tp, required_offset)| PendingPartition { tp, log: None, response_index: (0, 0), required_offset };
+        let response_index = ResponseIndex { topic: 0, partition: 0 };
+        let to_pending = |(tp, required_offset)| PendingPartition { tp, log: None, response_index, required_offset };
         Self { response: ProduceResponse::default(), waiting: awaited.map(to_pending).collect() }
     }
 
@@ -80,22 +106,28 @@ impl Broker {
         let id_allowed = self.authorize_transactional_id(pending, request);
         let mut responses = Vec::with_capacity(request.topic_data.len());
         let mut waiting = Vec::new();
+
+        // Each partition succeeds or fails independently. An error in one doesn't undo the appends to the others.
         for (topic_index, topic_data) in request.topic_data.iter().enumerate() {
             let topic = id_allowed.and_then(|()| self.resolve_produce_topic(pending, client_id, topic_data));
             let mut partition_responses = Vec::with_capacity(topic_data.partition_data.len());
+
             for (partition_index, data) in topic_data.partition_data.iter().enumerate() {
                 let result = match &topic {
                     Ok(topic) => match rejected.get(&TopicPartition::new(topic.clone(), data.index)) {
                         Some(error) => Err(verification_rejection(*error, pending.version)),
-                        None => self.append_partition_data(topic, data, (pending.version, request.acks), serving),
+                        None => self.append_partition_data(topic, data, pending.version, request.acks, serving),
                     },
                     Err(error) => Err(BatchRejection::from(*error)),
                 };
+
+                // A duplicate waits like a new batch, because the original may not be committed yet.
                 match (&result, &topic) {
-                    (Ok((info, _)), Ok(topic)) => {
-                        let (tp, response_index) =
-                            (TopicPartition::new(topic.clone(), data.index), (topic_index, partition_index));
-                        let (log, required_offset) = (self.partitions.log(&tp), info.last_offset + 1);
+                    (Ok(appended), Ok(topic)) => {
+                        let tp = TopicPartition::new(topic.clone(), data.index);
+                        let response_index = ResponseIndex { topic: topic_index, partition: partition_index };
+                        let log = self.partitions.log(&tp);
+                        let required_offset = appended.info.last_offset + 1;
                         waiting.push(PendingPartition { tp, log, response_index, required_offset });
                     }
                     (Err(rejection), _) if first_error == ErrorCode::NONE => first_error = rejection.error,
@@ -103,6 +135,7 @@ impl Broker {
                 }
                 partition_responses.push(partition_response(data.index, result));
             }
+
             responses.push(
                 TopicProduceResponse::default()
                     .with_name(topic_data.name.clone())
@@ -110,6 +143,7 @@ impl Broker {
                     .with_partition_responses(partition_responses),
             );
         }
+
         let response = ProduceResponse::default().with_responses(responses);
         let served = match (request.acks, first_error) {
             (0, ErrorCode::NONE) => Served::NoResponse,
@@ -122,6 +156,8 @@ impl Broker {
             (-1, _) => self.wait_for_followers(pending, DelayedProduce { response, waiting }, request, serving),
             _ => Served::Now(self.finish_produce_response(pending, response)),
         };
+
+        // The new records may be what a waiting fetch needs.
         self.complete_delayed_requests(serving);
         served
     }
@@ -140,6 +176,7 @@ impl Broker {
         topic_data: &TopicProduceData,
     ) -> Result<Arc<str>, ErrorCode> {
         let allowed = |name: &str| self.authorize(pending.conn, AclOperation::Write, Resource::Topic(name));
+
         let topic = if pending.version >= FIRST_WITH_TOPIC_ID {
             self.metadata.topics().by_id(topic_data.topic_id).ok_or(ErrorCode::UNKNOWN_TOPIC_ID)?
         } else {
@@ -149,6 +186,7 @@ impl Broker {
             self.metadata.topics().by_name(name).ok_or(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)?
         };
         allowed(&topic.name)?;
+
         match is_internal(&topic.name) && client_id != ADMIN_CLIENT {
             true => Err(ErrorCode::INVALID_TOPIC_EXCEPTION),
             false => Ok(topic.name.clone()),
@@ -159,12 +197,14 @@ impl Broker {
         &mut self,
         topic: &Arc<str>,
         data: &PartitionProduceData,
-        (version, acks): (i16, i16),
+        version: i16,
+        acks: i16,
         serving: &mut Serving<'_, '_>,
-    ) -> Result<(AppendInfo, i64), BatchRejection> {
+    ) -> Result<Appended, BatchRejection> {
         let tp = TopicPartition::new(topic.clone(), data.index);
         let batch = single_batch(data.records.as_ref(), version);
         let result = batch.and_then(|batch| self.try_append(&tp, batch, acks, serving));
+
         if let Err(rejection) = &result {
             serving.ctx.fact(Fact::Refused { partition: tp, error: rejection.error });
         }
@@ -178,38 +218,45 @@ impl Broker {
         (sent, batch): (BatchHeader, Bytes),
         acks: i16,
         serving: &mut Serving<'_, '_>,
-    ) -> Result<(AppendInfo, i64), BatchRejection> {
+    ) -> Result<Appended, BatchRejection> {
         if !(-1..=1).contains(&acks) {
             return Err(ErrorCode::INVALID_REQUIRED_ACKS.into());
         }
+
+        // Check the ISR before the append. Afterward, the records would stay in the log despite the error.
         let partition = self.leader_partition(tp)?;
         if acks == -1 && partition.is_under_min_isr() {
             partition.log_not_enough_replicas(tp, serving.ctx);
             return Err(ErrorCode::NOT_ENOUGH_REPLICAS.into());
         }
-        let (leader_epoch, id) = (partition.metadata.leader_epoch, partition.log);
+
+        let leader_epoch = partition.metadata.leader_epoch;
+        let id = partition.log;
         let log = serving.disk.get(id).expect("a leader has a log");
         let now_ms = serving.ctx.wall_clock_ms();
         let (header, batch) = validate((&sent, &batch), tp, &partition.config, log.log_start_offset(), now_ms)?;
+
         if !serving.ctx.is_mutant(Mutant::LeaderIgnoresSequences)
             && let Some(duplicate) = log.check_producer(&header, &batch, Origin::Client)?
         {
             // This is a duplicate whose acknowledgment was lost, so return the original result.
-            return Ok((duplicate, log.log_start_offset()));
+            return Ok(Appended { info: duplicate, log_start_offset: log.log_start_offset() });
         }
         if self.verifications.overtakes_first_batch(tp, &header, log) {
             return Err(ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER.into());
         }
+
         let appended = self.append_as_leader((tp, id), &header, &batch, leader_epoch, serving)?;
         if header.crc != sent.crc {
             serving.ctx.fact(Fact::Rewritten {
                 partition: tp.clone(),
-                base_offset: appended.0.base_offset,
+                base_offset: appended.info.base_offset,
                 base_timestamp_ms: header.base_timestamp_ms,
                 sent_crc: sent.crc,
                 crc: header.crc,
             });
         }
+
         Ok(appended)
     }
 
@@ -229,18 +276,22 @@ impl Broker {
             partition.log_not_enough_replicas(tp, serving.ctx);
             return Err(ErrorCode::NOT_ENOUGH_REPLICAS);
         }
+
         let header = records::header(batch).expect("the batch was just built");
         if header.size > partition.config.max_message_bytes {
             return Err(ErrorCode::MESSAGE_TOO_LARGE);
         }
-        let (leader_epoch, id) = (partition.metadata.leader_epoch, partition.log);
+
+        let leader_epoch = partition.metadata.leader_epoch;
+        let id = partition.log;
         let log = serving.disk.get(id).expect("a leader has a log");
         log.check_producer(&header, batch, Origin::Coordinator)?;
-        let (info, _) = self.append_as_leader((tp, id), &header, batch, leader_epoch, serving)?;
-        Ok(info.last_offset + 1)
+
+        let appended = self.append_as_leader((tp, id), &header, batch, leader_epoch, serving)?;
+        Ok(appended.info.last_offset + 1)
     }
 
-    /// Appends a validated batch to the leader's log. Returns the append result and the log start offset.
+    /// Appends a validated batch to the leader's log, and wakes the fetches that are waiting for it.
     fn append_as_leader(
         &mut self,
         (tp, id): (&TopicPartition, LogId),
@@ -248,16 +299,18 @@ impl Broker {
         batch: &Bytes,
         leader_epoch: i32,
         serving: &mut Serving<'_, '_>,
-    ) -> Result<(AppendInfo, i64), ErrorCode> {
+    ) -> Result<Appended, ErrorCode> {
         if !serving.disk.try_write(serving.disk.dir_of(tp), batch.len()) {
             return Err(ErrorCode::KAFKA_STORAGE_ERROR);
         }
+
         let log = serving.disk.get_mut(id).expect("a leader has a log");
         if serving.ctx.is_mutant(Mutant::AppendReusesOffset) && log.log_end_offset() % 10 == 9 {
             log.truncate_to(log.log_end_offset() - 1);
         }
         let info = log.append_as_leader(header, batch, leader_epoch);
         let log_start_offset = log.log_start_offset();
+
         serving.disk.record_work(&info.work);
         self.verifications.on_appended(tp, header);
         self.wake_cleaner_after_roll(id, &info.work, serving);
@@ -269,10 +322,14 @@ impl Broker {
             crc: info.crc,
             size: info.size as u32,
         });
+
         // Followers are waiting for new records, even if the high watermark doesn't move.
         self.wake_delayed_requests(tp, NEW_RECORDS);
+
+        // If the leader is alone in the ISR, this append can be enough to commit the batch.
         self.advance_leader_high_watermark((tp, id), serving);
-        Ok((info, log_start_offset))
+
+        Ok(Appended { info, log_start_offset })
     }
 
     /// Returns the partition if this broker leads it, or else the error for the client.
@@ -310,6 +367,8 @@ impl Broker {
         if produce.waiting.is_empty() {
             return Served::Now(self.finish_produce_response(pending, produce.response));
         }
+
+        // The wait is limited by the request's timeout, which the Java producer takes from `request.timeout.ms`.
         let deadline = serving.ctx.after(SimDuration::from_millis(request.timeout_ms.max(0) as u64));
         let request = DelayedOperation::Produce(Box::new(produce));
         self.purgatory.park(Parked { pending: pending.clone(), request, deadline });
@@ -334,10 +393,13 @@ impl Broker {
         required_offset: i64,
         serving: &Serving<'_, '_>,
     ) -> Option<ErrorCode> {
+        // A former leader can't tell whether its records will survive, so the producer has to retry with the new one.
         let partition = match self.leader_partition_with_hint(tp, log) {
             Ok(partition) => partition,
             Err(error) => return Some(error),
         };
+
+        // The ISR can shrink after the append, so `min.insync.replicas` is checked a second time.
         let log = serving.disk.get(partition.log).expect("a leader has a log");
         let has_passed = log.high_watermark() >= required_offset;
         has_passed.then(|| match partition.is_under_min_isr() {
@@ -372,6 +434,7 @@ impl Broker {
                     false => self.metadata.topics().by_name(&topic.name),
                 };
                 let Some(info) = info else { continue };
+
                 for partition_response in topic
                     .partition_responses
                     .iter_mut()
@@ -384,6 +447,8 @@ impl Broker {
                     leaders.push(partition.leader);
                 }
             }
+
+            // With the leaders' addresses, the producer can retry without waiting for a Metadata response.
             response.node_endpoints = self.node_endpoints(pending.conn, leaders, |id, host, port, rack| {
                 NodeEndpoint::default().with_node_id(id).with_host(host).with_port(port).with_rack(rack)
             });
@@ -400,6 +465,7 @@ impl Broker {
     ) -> Vec<T> {
         leaders.order();
         leaders.dedup();
+
         let brokers = self.metadata.brokers();
         let endpoint = |leader: i32| {
             let broker = brokers.registration(leader).filter(|broker| !broker.fenced)?;
@@ -432,12 +498,13 @@ fn verification_rejection(error: ErrorCode, version: i16) -> BatchRejection {
         }
         error => return error.into(),
     };
+
     BatchRejection { message: Some(message), ..error.into() }
 }
 
 /// Turns a partition's successful response into an error.
-fn set_partition_error(response: &mut ProduceResponse, (topic, partition): (usize, usize), error: ErrorCode) {
-    let partition_response = &mut response.responses[topic].partition_responses[partition];
+fn set_partition_error(response: &mut ProduceResponse, index: ResponseIndex, error: ErrorCode) {
+    let partition_response = &mut response.responses[index.topic].partition_responses[index.partition];
     partition_response.error_code = error.0;
     if error != ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND {
         partition_response.base_offset = -1;
@@ -464,10 +531,10 @@ fn record_error((index, message): (i32, String)) -> BatchIndexAndErrorMessage {
         .with_batch_index_error_message(Some(str_bytes(&message)))
 }
 
-fn partition_response(index: i32, result: Result<(AppendInfo, i64), BatchRejection>) -> PartitionProduceResponse {
+fn partition_response(index: i32, result: Result<Appended, BatchRejection>) -> PartitionProduceResponse {
     let response = PartitionProduceResponse::default().with_index(index).with_log_append_time_ms(-1);
     match result {
-        Ok((info, log_start_offset)) => response
+        Ok(Appended { info, log_start_offset }) => response
             .with_base_offset(info.base_offset)
             .with_log_append_time_ms(info.append_time_ms)
             .with_log_start_offset(log_start_offset),

@@ -2,6 +2,19 @@
 //!
 //! Every change arrives here as a metadata record. In KRaft mode, the records come from the metadata log
 //! (`metadata_log`). In ZooKeeper mode, the broker builds them from the controller's requests (`controller_requests`).
+//! The broker replays the records, collects what they touch in a [`MetadataDelta`], and then acts on the result.
+//!
+//! This is where an election takes effect. For each partition that changed, the broker does one of three things:
+//!
+//! - If it's the leader, it stops fetching and starts the new leader epoch at its log end offset. It keeps its whole
+//!   log, including the records that aren't committed yet.
+//! - If it's a follower, it fails the requests that were waiting on it as the leader, and fetches from the new leader.
+//!   It doesn't truncate until that leader tells it where their logs diverge (see `fetcher`).
+//! - If it's no longer a replica, it deletes its log.
+//!
+//! Each broker gets the change at a different time, so two brokers can both act as a partition's leader for a while.
+//! If the new leader came from the ISR, the old one can't commit anything new, because it's waiting for a
+//! replica that has stopped fetching from it.
 
 use super::config::{BrokerConfig, ConfigLayers, TopicConfig};
 use super::partition::Partition;
@@ -100,6 +113,7 @@ impl Broker {
                 truncated_bytes: recovery.logs.iter().map(|(_, log)| log.truncated_bytes as u64).sum(),
             });
         }
+
         self.published = true;
         self.in_service_since = serving.ctx.now();
         self.apply_broker_configs(serving);
@@ -115,6 +129,7 @@ impl Broker {
         if !self.published {
             return;
         }
+
         if delta.broker_configs {
             self.apply_broker_configs(serving);
         }
@@ -125,27 +140,34 @@ impl Broker {
             self.update_transaction_version(serving);
             self.on_share_version_changed(serving);
         }
+
         if !delta.skips_replicas {
             self.apply_partitions(delta, serving);
         }
+
         self.apply_configs(delta, serving);
         if delta.broker_configs || !delta.configs.is_empty() {
             self.wake_cleaner_if_needed(serving);
         }
+
         let deleted: Vec<TopicPartition> = delta.deleted.values().flatten().cloned().collect();
         if !deleted.is_empty() {
             self.delete_group_offsets(&deleted, serving);
         }
+
         self.complete_delayed_requests(serving);
     }
 
     fn apply_partitions(&mut self, delta: &MetadataDelta, serving: &mut Serving<'_, '_>) {
+        // Deletions come first, because the same delta can create a new topic with the same name.
         for (topic_id, partitions) in &delta.deleted {
             self.delete_topic(*topic_id, partitions, serving);
         }
+
         for (topic_id, index) in &delta.partitions {
             let Some(topic) = self.metadata.topics().by_id(*topic_id) else { continue };
-            let (name, registration) = (topic.name.clone(), topic.partitions[index].clone());
+            let name = topic.name.clone();
+            let registration = topic.partitions[index].clone();
             self.apply_partition(TopicPartition::new(name, *index), *topic_id, registration, serving);
         }
     }
@@ -167,6 +189,7 @@ impl Broker {
         if !is_replica {
             return;
         }
+
         let is_new = self.partitions.log(&tp).is_none();
         if is_new {
             if !self.open_replica(&tp, topic_id, &registration, serving.disk) {
@@ -176,6 +199,7 @@ impl Broker {
             // An AlterPartition response already delivered a newer state.
             return;
         }
+
         let stays_leader = serving.ctx.is_mutant(Mutant::DeposedLeaderStays) && self.partitions[&tp].leader().is_some();
         if registration.leader == self.id || stays_leader {
             self.become_leader(&tp, topic_id, registration, is_new, serving);
@@ -197,12 +221,15 @@ impl Broker {
         let id = disk.create_with(tp.clone(), &config.log);
         let log = disk.get_mut(id).expect("the log was just created");
         log.assign_topic_id(topic_id);
+
         // The topic's configs may have changed while the broker was down.
         log.set_config(config.log.clone());
+
         if !is_stored {
             self.place_log(tp, disk);
         }
         self.report_dir(tp, registration.directory(self.id), disk);
+
         let is_online = !disk.is_offline(disk.dir_of(tp));
         if is_online {
             self.partitions.insert(tp.clone(), Partition::new(topic_id, registration.clone(), config, id));
@@ -221,13 +248,16 @@ impl Broker {
     ) {
         self.stop_fetching(topic_id, tp.partition);
         self.alter_partitions.cancel(tp);
+
         let key = (topic_id, tp.partition);
         if serving.disk.stalled.get(&key).is_some_and(|since| registration.leader_epoch > *since) {
             serving.disk.stalled.remove(&key);
         }
+
         // Parked requests keep waiting unless the high watermark moves, even if their leader epoch has ended
         // (`Partition.makeLeader`).
         self.wake_partition(tp);
+
         let now = serving.ctx.now();
         let log = serving.disk.log_mut(tp).expect("a replica has a log");
         let partition = self.partitions.get_mut(tp).expect("the partition exists");
@@ -238,6 +268,8 @@ impl Broker {
             let start_offset = log.log_end_offset();
             serving.ctx.fact(Fact::BecameLeader { partition: tp.clone(), leader_epoch, start_offset });
         }
+
+        // The new ISR may be smaller, so records that were waiting for a removed replica may now be committed.
         self.advance_high_watermark(tp, serving);
         self.on_coordinator_election(tp, leader_epoch, serving);
     }
@@ -254,7 +286,9 @@ impl Broker {
         self.alter_partitions.cancel(tp);
         self.verifications.remove_partition(tp);
         self.wake_delayed_requests(tp, LEADER_CHANGED);
-        let (leader, leader_epoch) = (registration.leader, registration.leader_epoch);
+
+        let leader = registration.leader;
+        let leader_epoch = registration.leader_epoch;
         let partition = self.partitions.get_mut(tp).expect("the partition exists");
         let in_isr = registration.isr.contains(&self.id);
         let is_new_epoch = partition.make_follower(registration, is_new);
@@ -263,18 +297,23 @@ impl Broker {
             partition.log_new_epoch(tp, log, Some((leader, leader_epoch)), serving.ctx);
         }
         self.on_coordinator_resignation(tp, serving);
+
         // A broker in controlled shutdown would only get in the leader's way (`isInControlledShutdown`).
         if self.lifecycle.state() == BrokerProcess::PendingControlledShutdown && (leader < 0 || !in_isr) {
             return self.stop_fetching(topic_id, tp.partition);
         }
+
         if !is_new_epoch {
             return;
         }
+
         if serving.ctx.is_mutant(Mutant::FollowerTruncatesToHighWatermark)
             && let Some((end, high_watermark)) = serving.disk.log(tp).map(|l| (l.log_end_offset(), l.high_watermark()))
         {
             self.truncate_log(tp, end, high_watermark, serving);
         }
+
+        // Restart even if the leader is the same broker, because it rejects fetches that carry the old epoch.
         self.stop_fetching(topic_id, tp.partition);
         if leader >= 0 {
             self.start_fetching(tp, topic_id, leader, leader_epoch);
@@ -314,6 +353,7 @@ impl Broker {
         if let Some(config) = self.topic_configs.get(topic) {
             return config.clone();
         }
+
         let config = Arc::new(TopicConfig::new(&self.metadata, topic));
         self.topic_configs.insert(topic.clone(), config.clone());
         config
@@ -327,7 +367,9 @@ impl Broker {
         for topic in &delta.configs {
             self.topic_configs.remove(topic);
         }
+
         let affected: Vec<TopicPartition> = match delta.broker_configs {
+            // Broker configs are the defaults for topic configs, so any partition can be affected.
             true => self.partitions.iter().map(|(tp, _)| tp.clone()).collect(),
             false => delta.configs.iter().flat_map(|topic| self.partitions.of_topic(topic)).cloned().collect(),
         };
@@ -336,10 +378,12 @@ impl Broker {
             if self.partitions[&tp].config == config {
                 continue;
             }
+
             if let Some(log) = serving.disk.log_mut(&tp) {
                 log.set_config(config.log.clone());
             }
             self.partitions.get_mut(&tp).expect("the partition exists").config = config;
+
             // Lowering `min.insync.replicas` may let the high watermark advance.
             self.advance_high_watermark(&tp, serving);
         }
