@@ -1,5 +1,8 @@
 //! Handles AlterPartition, which a leader sends to change a partition's ISR (KIP-497, KIP-841, KIP-903).
 //!
+//! The leader decides which followers are in sync (see `broker::isr`). The controller checks that the leader's view is
+//! current, and writes the change to the metadata log as a PartitionChangeRecord, which bumps the partition epoch.
+//!
 //! The request is a compare-and-set. It carries the leader epoch and partition epoch that the leader knows, plus the
 //! proposed ISR with each member's broker epoch. An epoch newer than the controller's means this node is no longer the
 //! active controller. An older epoch means the leader's metadata is stale. A broker can't join the ISR if it's fenced,
@@ -15,6 +18,13 @@ use crate::wire::messages::alter_partition_response::{PartitionData as Partition
 use crate::wire::messages::{AlterPartitionRequest, AlterPartitionResponse, BrokerId};
 use crate::wire::{ErrorCode, MetadataRecord, VersionedRecord};
 
+/// A member of a proposed ISR.
+struct IsrMember {
+    id: i32,
+    /// The broker epoch that the leader knows for this member, or -1 to skip the check.
+    broker_epoch: i64,
+}
+
 impl Controller {
     /// Handles AlterPartition v2 and v3.
     ///
@@ -25,6 +35,7 @@ impl Controller {
         request: &AlterPartitionRequest,
     ) -> Result<Outcome<AlterPartitionResponse>, ApiError> {
         self.brokers.check_epoch(request.broker_id.0, request.broker_epoch)?;
+
         let mut records = Vec::new();
         let topics = request.topics.iter().map(|requested| {
             let topic = self.topics.by_id(requested.topic_id);
@@ -34,6 +45,7 @@ impl Controller {
             });
             TopicResponse::default().with_topic_id(requested.topic_id).with_partitions(partitions.collect())
         });
+
         let response = AlterPartitionResponse::default().with_topics(topics.collect());
         Ok(Outcome { records, response })
     }
@@ -49,41 +61,53 @@ impl Controller {
         let Some(partition) = topic.partitions.get(&requested.partition_index) else {
             return error_response(requested, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
         };
+
         let new_isr = new_isr(requested);
         let recovery = match self.validate_alter_partition(broker, partition, requested, &new_isr) {
             Ok(recovery) => recovery,
             Err(error) => return error_response(requested, error),
         };
+
+        // Use the builder, because a new ISR can also complete a reassignment or change the eligible leader replicas.
         let mut builder = self.partition_change_builder(topic, partition, |replica| self.brokers.is_active(replica));
         if self.unclean_election_enabled(&topic.name) {
             builder.election = Election::Unclean;
         }
-        builder.target_isr = new_isr.iter().map(|(id, _)| *id).collect();
+        builder.target_isr = new_isr.iter().map(|member| member.id).collect();
         builder.target_recovery_state = recovery;
         let record = builder.build(topic.id, requested.partition_index, |id| self.brokers.default_directory(id));
         let Some(record) = record else { return success_response(requested, partition) };
+
         let MetadataRecord::PartitionChange(change) = &record.record else {
             unreachable!("the builder returns a PartitionChangeRecord")
         };
-        let (changed, leader) = (partition.merge(change), change.leader);
+        let changed = partition.merge(change);
+        let leader = change.leader;
         debug_assert!(changed.isr.iter().all(|id| changed.replicas.contains(id)), "an ISR member isn't a replica");
         records.push(record);
+
+        // Completing a reassignment can replace the leader. The record stands, and the error tells the sender.
         if leader != broker && leader != LEADER_NO_CHANGE {
             return error_response(requested, ErrorCode::NEW_LEADER_ELECTED);
         }
         success_response(requested, &changed)
     }
 
+    /// Checks a proposed ISR against the partition's current state. Returns the requested leader recovery state.
     fn validate_alter_partition(
         &self,
         broker: i32,
         partition: &PartitionRegistration,
         requested: &PartitionData,
-        new_isr: &[(i32, i64)],
+        new_isr: &[IsrMember],
     ) -> Result<LeaderRecoveryState, ErrorCode> {
+        // Only a controller creates epochs, so a later one means that the leader has heard from a newer controller.
         if requested.leader_epoch > partition.leader_epoch || requested.partition_epoch > partition.partition_epoch {
             return Err(ErrorCode::NOT_CONTROLLER);
         }
+
+        // Only the current leader can change the ISR, and only from the current state. Otherwise, a delayed request
+        // could undo a later change.
         if requested.leader_epoch < partition.leader_epoch {
             return Err(ErrorCode::FENCED_LEADER_EPOCH);
         }
@@ -93,19 +117,26 @@ impl Controller {
         if requested.partition_epoch < partition.partition_epoch {
             return Err(ErrorCode::INVALID_UPDATE_VERSION);
         }
-        let is_duplicate = |index: usize| new_isr[..index].iter().any(|other| other.0 == new_isr[index].0);
+
+        // The ISR must be a set of the partition's replicas that includes the leader.
+        let is_duplicate = |index: usize| new_isr[..index].iter().any(|other| other.id == new_isr[index].id);
         let is_valid =
-            (0..new_isr.len()).all(|index| !is_duplicate(index) && partition.replicas.contains(&new_isr[index].0));
-        if !is_valid || !new_isr.iter().any(|(id, _)| *id == partition.leader) {
+            (0..new_isr.len()).all(|index| !is_duplicate(index) && partition.replicas.contains(&new_isr[index].id));
+        if !is_valid || !new_isr.iter().any(|member| member.id == partition.leader) {
             return Err(ErrorCode::INVALID_REQUEST);
         }
+
+        // After an unclean election, the leader is alone in the ISR until it has recovered. Only an election can put a
+        // partition into that state (KIP-704).
         let recovery =
             LeaderRecoveryState::from_value(requested.leader_recovery_state).ok_or(ErrorCode::INVALID_REQUEST)?;
         let is_recovering = recovery == LeaderRecoveryState::Recovering;
         if is_recovering && (new_isr.len() > 1 || partition.leader_recovery_state == LeaderRecoveryState::Recovered) {
             return Err(ErrorCode::INVALID_REQUEST);
         }
-        if new_isr.iter().all(|(id, epoch)| self.is_eligible_for_isr(*id, *epoch)) {
+
+        // A broker that restarted after its last fetch may have lost the records that it reported then (KIP-903).
+        if new_isr.iter().all(|member| self.is_eligible_for_isr(member.id, member.broker_epoch)) {
             return Ok(recovery);
         }
         Err(ErrorCode::INELIGIBLE_REPLICA)
@@ -118,10 +149,10 @@ impl Controller {
     }
 }
 
-/// Returns the proposed ISR as broker IDs and epochs. Version 2 has no epochs, so they're -1.
-fn new_isr(requested: &PartitionData) -> Vec<(i32, i64)> {
-    let without_epochs = requested.new_isr.iter().map(|id| (id.0, -1));
-    let with_epochs = |state: &BrokerState| (state.broker_id.0, state.broker_epoch);
+/// Returns the proposed ISR. Version 2 has no broker epochs, so they're -1.
+fn new_isr(requested: &PartitionData) -> Vec<IsrMember> {
+    let without_epochs = requested.new_isr.iter().map(|id| IsrMember { id: id.0, broker_epoch: -1 });
+    let with_epochs = |state: &BrokerState| IsrMember { id: state.broker_id.0, broker_epoch: state.broker_epoch };
     without_epochs.chain(requested.new_isr_with_epochs.iter().map(with_epochs)).collect()
 }
 

@@ -1,6 +1,14 @@
 //! Handles ElectLeaders (KIP-460) and the controller's automatic elections.
 //!
-//! There are two periodic tasks:
+//! A partition's replicas don't vote. The controller picks the leader (see `partition_change`) and writes its choice to
+//! the metadata log. When a broker fails, `fencing` starts the election. This module starts the two other kinds:
+//!
+//! - A *preferred* election moves leadership back to the first replica in the assignment, if it's in sync. Without it,
+//!   a restarted broker would stay a follower, and leadership would pile up on the other brokers.
+//! - An *unclean* election gives a leaderless partition a leader that may be missing committed records. It trades those
+//!   records for availability.
+//!
+//! An admin can request either kind. There are also two periodic tasks:
 //!
 //! - If `auto.leader.rebalance.enable` is set, leadership moves back to each eligible preferred replica every
 //!   `leader.imbalance.check.interval.seconds`.
@@ -31,12 +39,14 @@ impl Controller {
                 return Err(ApiError::new(ErrorCode::INVALID_REQUEST, message));
             }
         };
+
         let mut records = Vec::new();
         let mut results = Vec::new();
         let mut push_result = |topic: &str, partitions: Vec<PartitionResult>| {
             let name = TopicName(str_bytes(topic));
             results.push(ReplicaElectionResult::default().with_topic(name).with_partition_result(partitions));
         };
+
         match &request.topic_partitions {
             Some(topics) => {
                 for requested in topics {
@@ -54,6 +64,7 @@ impl Controller {
                 }
             }
         }
+
         let response = ElectLeadersResponse::default().with_replica_election_results(results);
         Ok(Outcome { records, response })
     }
@@ -81,6 +92,7 @@ impl Controller {
         let topic = self.topics.by_name(name).ok_or_else(|| unknown(format!("No such topic as {name}")))?;
         let partition = topic.partitions.get(&index);
         let partition = partition.ok_or_else(|| unknown(format!("No such partition as {name}-{index}")))?;
+
         let with_default_message = |error: ErrorCode| ApiError::new(error, error.message());
         let (not_needed, unavailable) = match election {
             Election::Preferred => (partition.has_preferred_leader(), ErrorCode::PREFERRED_LEADER_NOT_AVAILABLE),
@@ -89,6 +101,8 @@ impl Controller {
         if not_needed {
             return Err(with_default_message(ErrorCode::ELECTION_NOT_NEEDED));
         }
+
+        // An admin's request overrides the topic's `unclean.leader.election.enable`, so it isn't checked here.
         self.election_record(topic, index, election).ok_or_else(|| with_default_message(unavailable))
     }
 

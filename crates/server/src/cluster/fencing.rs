@@ -1,8 +1,17 @@
 //! Updates partitions when a broker is fenced, unfenced, shut down, or unregistered, and handles heartbeats.
 //!
-//! One function, `leader_and_isr_update`, picks the new ISR and leader in all of these cases. A departing broker leaves
-//! the ISR and loses its leaderships. An unfenced broker can take over leaderless partitions. A broker that returns
-//! from an unclean shutdown is also removed from the eligible leader replicas, because it may have lost unflushed data.
+//! This is where failover starts. When a broker's session expires (see `heartbeats`), the controller *fences* it: the
+//! broker is hidden from clients, and can't lead or join an ISR until it's unfenced. The controller doesn't notify
+//! anyone directly. It writes records to the metadata log, and each broker acts on them when it fetches them.
+//!
+//! One function, `leader_and_isr_update`, picks the new ISR and leader in all of these cases:
+//!
+//! - A departing broker leaves the ISR and loses its leaderships. In a controlled shutdown, this happens while the
+//!   broker is still running, so its partitions don't have to wait for its session to expire.
+//! - An unfenced broker can take over leaderless partitions. It only rejoins the other ISRs when it has caught up and
+//!   their leaders ask for it.
+//! - A broker that returns from an unclean shutdown is also removed from the eligible leader replicas, because it may
+//!   have lost unflushed data (KIP-966).
 //!
 //! Partitions are processed in order of topic ID and index. (Kafka uses hash table order.)
 
@@ -53,14 +62,19 @@ impl Controller {
         heartbeats: &mut Heartbeats,
         now: SimTime,
     ) -> Result<Outcome<HeartbeatReply>, ApiError> {
-        let (id, epoch) = (request.broker_id.0, request.broker_epoch);
+        // The epoch check keeps an earlier incarnation of the broker from acting for the current one.
+        let id = request.broker_id.0;
+        let epoch = request.broker_epoch;
         let register_offset = self.brokers.check_epoch(id, epoch)?.register_offset;
+
         let intent = HeartbeatIntent {
             metadata_offset: request.current_metadata_offset,
             fence: request.want_fence,
             shut_down: request.want_shut_down,
         };
         let (current, next) = heartbeats.next_state(id, intent, register_offset, || self.topics.leads_any(id));
+
+        // Only changes are written to the metadata log. A routine heartbeat just extends the session, in memory.
         let mut records = Vec::new();
         if current != next {
             match next {
@@ -70,9 +84,11 @@ impl Controller {
             }
         }
         heartbeats.touch(id, epoch, next.is_fenced(), intent.metadata_offset, now);
+
         if self.features.metadata_version().has_directories() {
             self.handle_directories_offline(id, &request.offline_log_dirs, &mut records);
         }
+
         let response = HeartbeatReply {
             is_caught_up: intent.metadata_offset >= register_offset,
             is_fenced: next.is_fenced(),
@@ -83,12 +99,16 @@ impl Controller {
     }
 
     /// Fences the broker whose session expired first, if any. The response is `true` if there may be more.
+    ///
+    /// It fences one broker at a time, so that the next broker's elections start from the result of this one's.
     pub fn maybe_fence_stale_broker(&self, heartbeats: &mut Heartbeats, now: SimTime) -> Outcome<bool> {
         let Some((id, epoch)) = heartbeats.remove_expired(now) else { return Outcome::unchanged(false) };
+
         // The session may belong to an earlier incarnation or an unregistered broker.
         if self.brokers.registration(id).is_none_or(|broker| broker.epoch != epoch) {
             return Outcome::unchanged(true);
         }
+
         let mut records = Vec::new();
         self.handle_broker_fenced(id, &mut records);
         heartbeats.fence(id);
@@ -103,6 +123,7 @@ impl Controller {
             |partition| partition.isr.contains(&id),
             records,
         );
+
         let record =
             BrokerRegistrationChangeRecord { broker_id: id, broker_epoch: epoch, fenced: 1, ..Default::default() };
         let has_change_record = self.features.metadata_version().registration_change_record_version() > 0;
@@ -115,6 +136,8 @@ impl Controller {
             BrokerRegistrationChangeRecord { broker_id: id, broker_epoch: epoch, fenced: -1, ..Default::default() };
         let has_change_record = self.features.metadata_version().registration_change_record_version() > 0;
         records.push(if has_change_record { v0(record) } else { v0(UnfenceBrokerRecord { id, epoch }) });
+
+        // The record above hasn't been applied yet, so the transition has to name this broker as a possible leader.
         self.generate_leader_and_isr_updates(
             BrokerTransition { add: id, ..NO_TRANSITION },
             |partition| !partition.has_leader(),
@@ -124,6 +147,8 @@ impl Controller {
 
     /// Starts a broker's controlled shutdown: moves its leaderships to other replicas and removes it from the ISRs.
     fn handle_controlled_shutdown(&self, id: i32, epoch: i64, records: &mut Vec<VersionedRecord>) {
+        // The recorded state keeps the broker from being elected or added back to an ISR while it's still running
+        // (KIP-841).
         let is_already_recorded = self.brokers.registration(id).is_some_and(|broker| broker.in_controlled_shutdown);
         if self.features.metadata_version().has_controlled_shutdown_state() && !is_already_recorded {
             let record = BrokerRegistrationChangeRecord {
@@ -134,6 +159,7 @@ impl Controller {
             };
             records.push(VersionedRecord::new(record, 1));
         }
+
         self.generate_leader_and_isr_updates(
             BrokerTransition { remove: id, ..NO_TRANSITION },
             |partition| partition.isr.contains(&id),
@@ -191,14 +217,17 @@ impl Controller {
             let is_remaining = replica != transition.remove && replica != transition.unclean_shutdown;
             is_remaining && (replica == transition.add || self.brokers.is_active(replica))
         };
+
         let mut builder = self.partition_change_builder(topic, partition, may_lead);
         if self.unclean_election_enabled(&topic.name) {
             builder.election = Election::Unclean;
         }
+
         builder.target_isr.retain(|replica| *replica != transition.remove && *replica != transition.unclean_shutdown);
         if transition.unclean_shutdown != LEADER_NONE {
             builder.unclean_shutdown_replicas = vec![transition.unclean_shutdown];
         }
+
         builder.build(topic.id, index, |id| self.brokers.default_directory(id))
     }
 
@@ -215,8 +244,11 @@ impl Controller {
             partition.directory(replica).is_none_or(|dir| broker.is_none_or(|broker| broker.has_online_directory(dir)))
         };
         let acceptable = move |replica| may_lead(replica) && directory_is_online(replica);
+
+        // Without the cap, a topic with fewer replicas than `min.insync.replicas` would always be below its minimum.
         let replication_factor = topic.partitions.get(&0).map_or(usize::MAX, |first| first.replicas.len());
         let min_isr = self.min_isr(&topic.name).min(replication_factor);
+
         let version = self.features.metadata_version();
         let mut builder = PartitionChangeBuilder::new(partition, acceptable, version, min_isr);
         builder.elr_enabled = self.features.elr_enabled();

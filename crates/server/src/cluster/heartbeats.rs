@@ -1,9 +1,14 @@
 //! Tracks broker liveness (Kafka's `BrokerHeartbeatManager`, KIP-631): each broker's last heartbeat, metadata offset,
 //! and next state.
 //!
-//! This is the only controller state that isn't in the metadata log, and only the active controller has it. A newly
-//! active controller treats every unfenced broker as having just sent a heartbeat, so a failover gives a dead broker
-//! another full session.
+//! Every `broker.heartbeat.interval.ms`, a broker sends the active controller a BrokerHeartbeat. It says how far the
+//! broker has replayed the metadata log, and whether it wants to be fenced or to shut down. A broker normally goes
+//! through the [`BrokerState`]s in order: it registers as fenced, is unfenced once it has caught up, hands over its
+//! leaderships in a controlled shutdown, and exits. `fencing` turns these transitions into metadata records.
+//!
+//! Heartbeats are the only controller state that isn't in the metadata log, and only the active controller has them. A
+//! newly active controller treats every unfenced broker as having just sent a heartbeat, so a failover gives a dead
+//! broker another full session.
 //!
 //! A broker is only considered dead when its session (`broker.session.timeout.ms`) expires. A dropped connection
 //! doesn't count. Until then, no other process can register with its ID, not even the same broker after a restart.
@@ -81,6 +86,7 @@ impl Heartbeats {
             }
             _ => return,
         };
+
         if let Some(registration) = brokers.registration(id) {
             self.register(id, registration.fenced);
         }
@@ -141,6 +147,7 @@ impl Heartbeats {
         if now <= *last_heartbeat + self.session_timeout {
             return None;
         }
+
         self.last_heartbeats.remove(&broker);
         Some(broker)
     }
@@ -148,6 +155,7 @@ impl Heartbeats {
     /// Returns the time when the next session expires if no heartbeat arrives.
     pub fn next_deadline(&self) -> Option<SimTime> {
         let first = self.last_heartbeats.values().min()?;
+        // A session is still valid at exactly its timeout.
         Some(*first + self.session_timeout + SimDuration::from_micros(1))
     }
 
@@ -173,19 +181,25 @@ impl Heartbeats {
             Heartbeat { fenced: true, .. } => BrokerState::Fenced,
             _ => BrokerState::Unfenced,
         };
+
         let next = match current {
+            // A fenced broker leads nothing, so it has nothing to hand over.
             BrokerState::Fenced if intent.shut_down => BrokerState::ShutdownNow,
+            // A broker that is still catching up would serve clients from stale metadata.
             BrokerState::Fenced if intent.fence || intent.metadata_offset < register_offset => BrokerState::Fenced,
             BrokerState::Unfenced if intent.fence && intent.shut_down => BrokerState::ShutdownNow,
             BrokerState::Unfenced if intent.fence => BrokerState::Fenced,
             BrokerState::Unfenced if intent.shut_down && has_leaderships() => BrokerState::ControlledShutdown,
             BrokerState::Unfenced if intent.shut_down => BrokerState::ShutdownNow,
             BrokerState::Fenced | BrokerState::Unfenced => BrokerState::Unfenced,
+            // A broker in controlled shutdown waits until every active broker has replayed its leader changes. Until
+            // then, they could still send clients to it.
             _ if has_leaderships() || broker.shutdown_offset > self.lowest_active_offset() => {
                 BrokerState::ControlledShutdown
             }
             _ => BrokerState::ShutdownNow,
         };
+
         (current, next)
     }
 

@@ -110,18 +110,27 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
         let clean = |node| ElectionResult { node, unclean: false };
         let preferred = self.target_replicas.first().filter(|_| self.election == Election::Preferred);
         let may_lead = |replica: &i32| self.is_valid_leader(*replica);
+
         if let Some(&replica) = preferred.filter(|replica| may_lead(replica)) {
             return clean(replica);
         }
+
+        // Keep a working leader, because every change interrupts the partition's clients.
         if self.is_valid_leader(self.partition.leader) {
             return clean(self.partition.leader);
         }
+
+        // Every valid replica has all of the committed records, so there's no need to compare their logs.
         if let Some(&replica) = self.target_replicas.iter().find(|replica| may_lead(replica)) {
             return clean(replica);
         }
+
+        // No available replica is known to have every committed record, so the remaining choices are unclean. If
+        // neither applies, the partition goes offline.
         if let Some(node) = self.last_known_leader() {
             return ElectionResult { node, unclean: true };
         }
+
         let mut alive = self.target_replicas.iter().filter(|replica| (self.is_acceptable_leader)(**replica));
         match alive.next() {
             Some(&node) if self.election == Election::Unclean => ElectionResult { node, unclean: true },
@@ -139,22 +148,28 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
     ) -> Option<VersionedRecord> {
         let mut record = PartitionChangeRecord { topic_id, partition_id, ..Default::default() };
         let unchanged = record.clone();
+
+        // Each step builds on the one before it: a completed reassignment changes the ISR, the ISR determines the ELR,
+        // and the election chooses from both.
         self.complete_reassignment();
         self.populate_target_elr();
         self.try_election(&mut record);
         self.update_record_elr(&mut record);
+
         // Without ELR, the last member never leaves the ISR, so the controller knows which replica can safely lead
         // again.
         let isr_may_be_set = !self.target_isr.is_empty() || self.elr_enabled;
         if record.isr.is_none() && isr_may_be_set && self.target_isr != self.partition.isr {
             record.isr = Some(self.target_isr.clone());
         }
+
         self.maybe_bump_leader_epoch(&mut record);
         self.update_last_known_leader(&mut record);
         self.set_assignment_changes(&mut record, default_directory);
         if self.target_recovery_state != self.partition.leader_recovery_state {
             record.leader_recovery_state = self.target_recovery_state.value();
         }
+
         if cfg!(debug_assertions) {
             self.debug_assert_valid(&self.partition.merge(&record));
         }
@@ -167,6 +182,7 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
         let before = self.partition;
         let has_new_leader = after.has_leader() && after.leader != before.leader;
         let is_unclean = has_new_leader && !self.target_isr.contains(&after.leader);
+
         debug_assert!(!has_new_leader || after.isr.contains(&after.leader), "the new leader isn't in the ISR");
         debug_assert!(
             !is_unclean || (after.isr.len() == 1 && after.elr.is_empty()),
@@ -215,12 +231,14 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
         if self.target_removing.is_empty() && self.target_adding.is_empty() {
             return;
         }
+
         let is_kept = |replica: &i32| !self.target_removing.contains(replica);
         let isr: Vec<i32> = self.target_isr.iter().copied().filter(is_kept).collect();
         let replicas: Vec<i32> = self.target_replicas.iter().copied().filter(is_kept).collect();
         if isr.is_empty() || !replicas.iter().all(|replica| isr.contains(replica)) {
             return;
         }
+
         self.target_isr = isr;
         self.target_replicas = replicas;
         self.target_removing = Vec::new();
@@ -232,17 +250,22 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
         if !self.elr_enabled {
             return;
         }
+
+        // With enough replicas in the ISR, the high watermark can advance, so those outside it can miss committed
+        // records.
         if self.target_isr.len() >= self.min_isr {
             self.target_elr = Vec::new();
             self.target_last_known_elr = Vec::new();
             return;
         }
+
         // These replicas are safe because nothing has been committed since the ISR fell below the minimum.
         let mut candidates = java_hash_set_order(self.target_elr.iter().chain(&self.partition.isr));
         let is_trusted = |replica: &i32| !self.unclean_shutdown_replicas.contains(replica);
         let is_outside_isr = |replica: &i32| !self.target_isr.contains(replica);
         self.target_elr =
             candidates.iter().copied().filter(|replica| is_outside_isr(replica) && is_trusted(replica)).collect();
+
         candidates = java_hash_set_order(candidates.iter().chain(&self.partition.last_known_elr));
         candidates.retain(|replica| is_outside_isr(replica) && !self.target_elr.contains(replica));
         self.target_last_known_elr = candidates;
@@ -264,9 +287,11 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
             !unclean || !self.target_replicas.iter().any(|replica| self.is_valid_leader(*replica)),
             "an election was unclean although a clean one was possible"
         );
+
         if node == self.partition.leader {
             return;
         }
+
         record.leader = node;
         if unclean {
             // The new leader's log is now the source of truth.
@@ -276,20 +301,25 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
                 record.leader_recovery_state = LeaderRecoveryState::Recovering.value();
             }
         } else if self.target_elr.contains(&node) {
+            // An eligible replica is only elected when the ISR is empty, so it becomes the only member.
             self.target_isr = vec![node];
             self.target_elr.retain(|replica| *replica != node);
         }
     }
 
     fn update_record_elr(&mut self, record: &mut PartitionChangeRecord) {
+        // At this point, only an unclean election has set the record's ISR. The other replicas may disagree with the
+        // new leader's log, so none of them stays eligible.
         let was_unclean = record.isr.is_some();
         if was_unclean || !self.elr_enabled {
             self.target_elr = Vec::new();
             self.target_last_known_elr = Vec::new();
         }
+
         if self.target_elr != self.partition.elr {
             record.eligible_leader_replicas = Some(self.target_elr.clone());
         }
+
         // With `use_last_known_leader`, this field stores the last leader instead. See `update_last_known_leader`.
         if !self.use_last_known_leader && self.target_last_known_elr != self.partition.last_known_elr {
             record.last_known_elr = Some(self.target_last_known_elr.clone());
@@ -300,6 +330,7 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
         if !self.use_last_known_leader || !self.elr_enabled {
             return;
         }
+
         let has_last_known_leader = !self.partition.last_known_elr.is_empty();
         if record.leader == LEADER_NONE && !has_last_known_leader {
             record.last_known_elr = Some(vec![self.partition.leader]);
@@ -313,6 +344,7 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
         if record.leader != LEADER_NO_CHANGE {
             return;
         }
+
         let has_lost_member = |new: &[i32], old: &[i32]| old.iter().any(|replica| !new.contains(replica));
         let replica_removed = has_lost_member(&self.target_replicas, &self.partition.replicas);
         let isr_shrinks = record.isr.as_ref().is_some_and(|isr| has_lost_member(isr, &self.partition.isr));
@@ -336,6 +368,7 @@ impl<'a, L: Fn(i32) -> bool> PartitionChangeBuilder<'a, L> {
                 record.replicas = Some(self.target_replicas.clone());
             }
         }
+
         if self.target_removing != partition.removing_replicas {
             record.removing_replicas = Some(self.target_removing.clone());
         }
@@ -354,6 +387,7 @@ fn java_hash_set_order<'a>(replicas: impl Iterator<Item = &'a i32>) -> Vec<i32> 
             unique.push(*replica);
         }
     }
+
     let buckets = java_capacity(unique.len());
     unique.order_by_key(|replica| *replica as usize & (buckets - 1));
     unique
