@@ -1,8 +1,11 @@
 //! Appends to a log as the leader or a follower, and rolls and flushes segments.
 //!
-//! The leader assigns offsets, and followers keep the leader's. Kafka rarely calls fsync: when a segment rolls, it
-//! flushes the old segment and advances the recovery point, but it leaves the active segment to the operating system.
-//! Records are protected by replication, not by the local disk.
+//! The leader stamps each batch with its offsets and the leader epoch, and followers store the batch unchanged. So
+//! every replica can derive the same state from its own log: where each leader epoch starts, and each producer's
+//! sequence numbers and transactions. That's how a follower can detect duplicates as soon as it becomes the leader.
+//!
+//! Kafka rarely calls fsync: when a segment rolls, it flushes the old segment and advances the recovery point, but it
+//! leaves the active segment to the operating system. Records are protected by replication, not by the local disk.
 
 use super::config::IoWork;
 use super::log::Log;
@@ -109,13 +112,17 @@ impl Log {
     ///
     /// `header` must be the batch's header, and the caller must have verified the checksum.
     pub fn append_as_leader(&mut self, header: &BatchHeader, batch: &Bytes, leader_epoch: i32) -> AppendInfo {
+        // The CRC doesn't cover the base offset or the leader epoch, so the batch's checksum stays valid.
         let base_offset = self.log_end_offset;
         let bytes = records::stamp(batch, base_offset, leader_epoch);
         let header = BatchHeader { base_offset, leader_epoch, ..*header };
+
         let mut work = self.maybe_roll(bytes.len(), base_offset, header.last_offset(), header.max_timestamp_ms);
         self.push(&header, bytes, &mut work);
         work += self.maybe_flush_by_count();
-        let (last_offset, append_time_ms) = (header.last_offset(), header.append_time_ms().unwrap_or(-1));
+
+        let last_offset = header.last_offset();
+        let append_time_ms = header.append_time_ms().unwrap_or(-1);
         AppendInfo { base_offset, last_offset, crc: header.crc, size: header.size, append_time_ms, work }
     }
 
@@ -132,7 +139,10 @@ impl Log {
     ) -> Result<Option<FollowerAppend>, AppendError> {
         let batches = validate_follower_batches(records, leader_epoch)?;
         let (Some((first, _)), Some((last, _))) = (batches.first(), batches.last()) else { return Ok(None) };
-        let (first_offset, last_offset) = (first.base_offset, last.last_offset());
+        let first_offset = first.base_offset;
+        let last_offset = last.last_offset();
+
+        // The batches must not overlap the log. A gap before them is fine, because compaction removes offsets.
         let mut work = IoWork::default();
         if first_offset < self.log_end_offset {
             // The leader's log start offset can be in the middle of a batch. An empty log that starts there accepts the
@@ -144,9 +154,11 @@ impl Log {
             }
             work += self.truncate_fully_and_start_at(first_offset);
         }
+
         let bytes: usize = batches.iter().map(|(header, _)| header.size).sum();
         let max_timestamp_ms = batches.iter().map(|(header, _)| header.max_timestamp_ms).max().unwrap_or(-1);
         work += self.maybe_roll(bytes, first_offset, last_offset, max_timestamp_ms);
+
         let count = batches.len();
         for (header, batch) in batches {
             // A slice would keep the response's partial last batch in memory for as long as this one.
@@ -157,15 +169,18 @@ impl Log {
             // `Log::read` only copies when it has to join batches.
             self.active_segment_mut().shared_bytes += bytes;
         }
+
         work += self.maybe_flush_by_count();
         Ok(Some(FollowerAppend { first_offset, last_offset, batches: count, left_out: records.len() - bytes, work }))
     }
 
     /// Appends a batch to the active segment. It already has its offsets and has been validated.
     fn push(&mut self, header: &BatchHeader, bytes: Bytes, work: &mut IoWork) {
+        // A new epoch costs an fsync, for `leader-epoch-checkpoint`.
         if header.leader_epoch >= 0 && self.epochs.assign(header.leader_epoch, header.base_offset) {
             work.syncs += 1;
         }
+
         work.written += bytes.len();
         let aborted = self.producers.apply_batch(header, &bytes, self.high_watermark);
         let active = self.segments.back_mut().expect("a log should have an active segment");
@@ -173,6 +188,7 @@ impl Log {
         if let Some(aborted) = aborted {
             work.written += self.active_segment_mut().update_txn_index(aborted);
         }
+
         self.log_end_offset = header.next_offset();
         self.producers.set_end_offset(self.log_end_offset);
         self.debug_assert_consistent();
@@ -194,9 +210,13 @@ impl Log {
         if self.active_segment().size() == 0 && self.active_segment().base_offset() == base_offset {
             return IoWork::default();
         }
+
         debug_assert!(base_offset > self.active_segment().base_offset(), "segments' base offsets must increase");
         self.active_segment_mut().index_max_timestamp();
         self.segments.push_back(Arc::new(Segment::new(base_offset, self.clock)));
+
+        // With a snapshot at the segment boundary, recovery can rebuild the producer state without reading the earlier
+        // segments.
         self.producers.set_end_offset(base_offset);
         let mut work = IoWork { written: self.producers.take_snapshot().unwrap_or(0), ..IoWork::default() };
         work += self.flush_up_to(base_offset);
@@ -214,6 +234,7 @@ impl Log {
         if offset <= self.recovery_point {
             return work;
         }
+
         for index in self.segment_index(self.recovery_point)..self.segments.len() {
             if self.segments[index].base_offset() < offset {
                 work += Arc::make_mut(&mut self.segments[index]).flush();
@@ -221,6 +242,7 @@ impl Log {
         }
         let (files, bytes) = self.producers.flush();
         work += IoWork { syncs: files, synced: bytes, ..IoWork::default() };
+
         self.recovery_point = offset;
         self.last_flushed = self.clock;
         work
@@ -247,6 +269,7 @@ fn validate_follower_batches(records: &Bytes, leader_epoch: i32) -> Result<Vec<(
     let mut batches = records::split(records.clone()).map_err(AppendError::Corrupt)?;
     let first_later_epoch = batches.iter().position(|(header, _)| header.leader_epoch > leader_epoch);
     batches.truncate(first_later_epoch.unwrap_or(batches.len()));
+
     let mut after = -1;
     for (header, bytes) in &batches {
         records::check_crc(bytes).map_err(AppendError::Corrupt)?;

@@ -1,7 +1,11 @@
 //! The leader epoch cache, which maps each leader epoch to its start offset (KIP-101, KIP-279).
 //!
-//! Replication uses it to find where an epoch ends in the leader's log. If a follower has records past that offset in
-//! the same epoch, the leader never had them, and the follower truncates them.
+//! The controller bumps a partition's leader epoch at every election, and the leader stamps it on each batch. An offset
+//! alone doesn't identify a record, because two leaders can write different records at the same offset. An offset and
+//! an epoch together do, because each epoch has only one leader.
+//!
+//! Replication uses the cache to find where an epoch ends in the leader's log. If a follower has records past that
+//! offset in the same epoch, the leader never had them, and the follower truncates them (see `truncate`).
 //!
 //! Kafka fsyncs `leader-epoch-checkpoint` on every change, before the records reach the disk. After a power loss, the
 //! file can therefore list epochs that the log has lost, and recovery removes them. (After a truncation, Kafka writes
@@ -74,10 +78,15 @@ impl LeaderEpochs {
             epoch >= 0 && start_offset >= 0,
             "invalid epoch {epoch} or start offset {start_offset}: expected non-negative values"
         );
+
+        // Every append calls this, and most batches continue the latest epoch.
         if self.entries.last().is_some_and(|last| last.epoch == epoch && last.start_offset <= start_offset) {
             return false;
         }
+
+        // Keep epochs and offsets strictly increasing. For example, this drops an epoch whose leader wrote nothing.
         self.entries.retain(|entry| entry.epoch < epoch && entry.start_offset < start_offset);
+
         // Most logs only ever have one leader.
         self.entries.reserve_exact(usize::from(self.entries.is_empty()));
         self.entries.push(EpochEntry { epoch, start_offset });
@@ -92,8 +101,11 @@ impl LeaderEpochs {
         if self.latest() == Some(epoch) {
             return EpochEnd { epoch, end_offset: log_end_offset };
         }
+
         let next_index = self.entries.partition_point(|entry| entry.epoch <= epoch);
         let Some(next) = self.entries.get(next_index) else { return EpochEnd::UNDEFINED };
+
+        // An epoch from before the first entry ends where the known ones start.
         let floor = next_index.checked_sub(1).map_or(epoch, |at| self.entries[at].epoch);
         EpochEnd { epoch: floor, end_offset: next.start_offset }
     }
@@ -115,6 +127,7 @@ impl LeaderEpochs {
         if prefix_len == 0 || (prefix_len == 1 && self.entries[0].start_offset == start_offset) {
             return false;
         }
+
         self.entries.drain(..prefix_len - 1);
         self.entries[0].start_offset = start_offset;
         true

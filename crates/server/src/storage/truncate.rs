@@ -1,10 +1,24 @@
 //! Truncates a log, and decides where a follower should truncate.
 //!
+//! After an election, a follower can have records that the new leader never got. The leader will reuse their offsets,
+//! so the follower must remove them. After a clean election, none of them were committed.
+//!
 //! A follower doesn't truncate to its high watermark, which lags by one fetch and so can be below committed records. It
 //! compares leader epochs instead (KIP-101). The leader returns its largest epoch that is at most the follower's last
 //! epoch, with that epoch's end offset. The follower truncates to that offset, or to where the epoch ends in its own
 //! log if that's earlier. If the follower doesn't have the epoch, it truncates to the end of the closest earlier one
 //! and asks again (KIP-279).
+//!
+//! For example, these are the leader epochs of the records in two logs:
+//!
+//! ```text
+//! offset    0  1  2  3  4
+//! leader    1  1  1  2  2
+//! follower  1  1  1  1
+//! ```
+//!
+//! The follower fetches from offset 4, with 1 as its last epoch. The leader responds that epoch 1 ends at offset 3, so
+//! the follower removes its record at offset 3 and fetches from there.
 
 use super::config::IoWork;
 use super::epochs::EpochEnd;
@@ -30,12 +44,17 @@ impl Log {
             // The leader has no epoch information, so fall back to what is known to be committed.
             return Truncation { offset: self.high_watermark, completed: true };
         }
+
         let local = if leader.epoch < 0 { EpochEnd::UNDEFINED } else { self.end_offset_for_epoch(leader.epoch) };
         match local {
+            // This log can't say where that epoch ends, so the leader's offset is all there is to go by.
             EpochEnd { end_offset: -1, .. } => Truncation { offset: leader.end_offset.min(end), completed: true },
+            // This log skips the leader's epoch. Remove the epochs after it, which the leader doesn't have, and then
+            // ask about the one before it, which may diverge too.
             EpochEnd { epoch, end_offset } if epoch != leader.epoch => {
                 Truncation { offset: end_offset.min(end), completed: false }
             }
+            // Both logs have the epoch, and a single leader wrote it, so they match up to the earlier of its two ends.
             EpochEnd { end_offset, .. } => {
                 Truncation { offset: end_offset.min(leader.end_offset).min(end), completed: true }
             }
@@ -49,6 +68,7 @@ impl Log {
     /// it.
     pub fn truncate_to(&mut self, offset: i64) -> bool {
         assert!(offset >= 0, "cannot truncate to negative offset {offset}");
+
         if offset >= self.log_end_offset {
             // The leader may never have had an epoch that started here and wrote nothing.
             self.epochs.truncate_from_end(self.log_end_offset);
@@ -58,12 +78,17 @@ impl Log {
             self.truncate_fully_and_start_at(offset);
             return true;
         }
+
         let removed_offsets: Vec<i64> =
             self.segments().map(Segment::base_offset).filter(|base| *base > offset).collect();
         self.segments.truncate(self.segments.len() - removed_offsets.len());
         self.producers.remove_snapshots(|snapshot| removed_offsets.contains(&snapshot));
-        let (config, now) = (self.config.clone(), self.clock);
+        let config = self.config.clone();
+        let now = self.clock;
         self.active_segment_mut().truncate_to(offset, &config, now);
+
+        // Nothing may refer to the removed records. In particular, stale producer state would make a retry of a removed
+        // batch look like a duplicate.
         self.log_end_offset = offset;
         self.recovery_point = self.recovery_point.min(offset);
         self.truncate_cleaner_checkpoint();
@@ -71,6 +96,7 @@ impl Log {
         self.log_start_offset = self.log_start_offset.min(offset);
         self.rebuild_producers(offset, false);
         self.high_watermark = self.high_watermark.clamp(self.log_start_offset, offset);
+
         self.checkpoint_recovery_point();
         self.debug_assert_consistent();
         true
@@ -82,6 +108,7 @@ impl Log {
         self.segments = Vector::unit(Arc::new(Segment::new(offset, self.clock)));
         self.epochs.clear();
         self.producers.clear(offset);
+
         self.log_start_offset = offset;
         self.log_end_offset = offset;
         self.high_watermark = offset;
