@@ -1,4 +1,11 @@
-//! Runs a replica's timers and sends the requests that its current state requires.
+//! Runs a replica's timers and sends the requests that its current state requires (`KafkaRaftClient.poll`).
+//!
+//! Timeouts drive every election. A follower that stops hearing from its leader becomes Prospective, and sends Vote
+//! requests until it has a result or times out. A leader announces itself with BeginQuorumEpoch, and resigns if a
+//! majority stops fetching. A resigned leader sends EndQuorumEpoch until the voters acknowledge it.
+//!
+//! Requests aren't queued for a retry. Each poll works out what the current state still needs, and sends it to every
+//! node that has no request in flight and isn't in backoff.
 
 use super::effect::{Effect, Turn};
 use super::messages::version_of;
@@ -26,6 +33,7 @@ impl Replica {
     pub fn poll(&mut self, turn: &mut Turn<'_>) {
         self.expire_parked_fetches(turn);
         let change_deadline = self.expire_voter_change(turn).unwrap_or(NEVER);
+
         self.wake_at = None;
         while !self.stopped {
             if self.is_shutdown_done(turn.now) {
@@ -33,6 +41,7 @@ impl Replica {
                 turn.push(Effect::Stopped);
                 return;
             }
+
             let next = match self.role() {
                 Role::Unattached => self.poll_unattached(turn),
                 Role::Prospective | Role::Candidate => self.poll_election(turn),
@@ -40,6 +49,7 @@ impl Replica {
                 Role::Resigned => self.poll_resigned(turn),
                 Role::Follower => self.poll_follower(turn),
             };
+
             match next {
                 PollOutcome::Again => {}
                 PollOutcome::At(at) if at < NEVER => {
@@ -89,6 +99,7 @@ impl Replica {
         if let Err(until) = self.connections.ready(node, turn.now) {
             return until;
         }
+
         let body = body(self);
         let (correlation_id, until) = self.connections.on_request_sent(node, turn.now);
         turn.push(Effect::Send { to: node, correlation_id, version: version_of(api), body });
@@ -99,17 +110,21 @@ impl Replica {
         let State::Unattached { election_deadline, .. } = self.state else {
             unreachable!("expected the Unattached state")
         };
+
+        // An observer can't start an election, so all it can do is look for the leader.
         if !self.is_voter() {
             return PollOutcome::At(self.fetch_from_any(turn));
         }
         if let Some(until) = self.shutdown_deadline {
             return PollOutcome::At(until);
         }
+
         let deadline = election_deadline.unwrap_or(NEVER);
         if deadline <= turn.now {
             self.become_prospective(turn);
             return PollOutcome::Again;
         }
+
         // Keep fetching in case there's a leader whose BeginQuorumEpoch hasn't arrived.
         PollOutcome::At(self.fetch_from_any(turn).min(deadline))
     }
@@ -123,6 +138,8 @@ impl Replica {
         };
         let deadline = *election_deadline;
         let pre_vote = self.role() == Role::Prospective;
+
+        // A candidate that times out goes back to a pre-vote, so it can't keep raising the epoch without a majority.
         if deadline <= turn.now && self.shutdown_deadline.is_none() {
             if pre_vote {
                 self.abandon_pre_vote(turn);
@@ -131,6 +148,7 @@ impl Replica {
             }
             return PollOutcome::Again;
         }
+
         let undecided_voters = if tally.is_lost() { Vec::new() } else { tally.unrecorded_voters() };
         let mut wake_at = self.shutdown_deadline.unwrap_or(deadline);
         for voter in undecided_voters {
@@ -147,17 +165,21 @@ impl Replica {
     /// Writes the Raft leader's batches, or resigns if a majority has stopped fetching (check quorum).
     fn poll_leader(&mut self, turn: &mut Turn<'_>) -> PollOutcome {
         let State::Leader(leader) = &mut self.state else { unreachable!("expected the Leader state") };
+
+        // If a majority has stopped fetching, it may have elected a new leader that this one can't hear from.
         let check_quorum = leader.check_quorum_deadline().unwrap_or(NEVER);
         if self.shutdown_deadline.is_some() || leader.resign_requested || check_quorum <= turn.now {
             self.become_resigned(turn);
             return PollOutcome::Again;
         }
+
         let mut wake_at = check_quorum;
         match leader.accumulator.drain_at() {
             Some(at) if at <= turn.now => self.write_accumulated_batches(turn),
             Some(at) => wake_at = wake_at.min(at),
             None => {}
         }
+
         PollOutcome::At(wake_at.min(self.maybe_send_begin_quorum_epoch(turn)))
     }
 
@@ -168,13 +190,18 @@ impl Replica {
         for batch in leader.accumulator.drain(turn.now) {
             self.log.append_as_leader(&batch, self.epoch);
         }
+
+        // A new voter set takes effect when it's appended, not when it's committed.
         if let Some(voters) = self.log.voters().filter(|_| self.log.voters_offset() != voters_before) {
             leader.set_voters(voters, &self.config, turn.now);
         }
+
         let end = self.log.end_offset();
         debug_assert!(end == leader.accumulator.next_offset(), "records didn't get the offsets they were promised");
         debug_assert!(self.log.last_epoch() == self.epoch, "the leader's log doesn't end in its own epoch");
         leader.set_local_end_offset(end);
+
+        // The leader's own log counts toward the majority. For a sole voter, that's enough to commit.
         self.advance_high_watermark(turn);
         self.complete_parked_fetches(|offset| offset < end, turn);
     }
@@ -186,6 +213,7 @@ impl Replica {
         if leader.next_begin_epoch > turn.now {
             return leader.next_begin_epoch;
         }
+
         let next = turn.now + self.config.begin_epoch_interval();
         leader.next_begin_epoch = next;
         for voter in self.remote_voters() {
@@ -202,11 +230,13 @@ impl Replica {
         let State::Resigned { unacknowledged, successors, election_deadline } = &self.state else {
             unreachable!("expected the Resigned state")
         };
+
         let deadline = self.shutdown_deadline.unwrap_or(*election_deadline);
         if deadline <= turn.now {
             self.become_unattached(self.epoch + 1, None, turn);
             return PollOutcome::Again;
         }
+
         let mut wake_at = deadline;
         let request = self.config.end_quorum_epoch_request(self.epoch, successors);
         for voter in unacknowledged.iter().copied().collect::<Vec<_>>() {
@@ -221,6 +251,7 @@ impl Replica {
         let State::Follower { leader, fetch_deadline, update_voter_at, .. } = self.state else {
             unreachable!("expected the Follower state")
         };
+
         let has_fetch_timed_out = fetch_deadline <= turn.now;
         if has_fetch_timed_out && !self.is_voter() {
             return PollOutcome::At(self.fetch_from_any(turn));
@@ -229,6 +260,7 @@ impl Replica {
             self.become_prospective(turn);
             return PollOutcome::Again;
         }
+
         let update_voter_at = update_voter_at.unwrap_or(NEVER);
         let wake_at = match update_voter_at <= turn.now {
             true => self.send_update_voter(leader, turn),
@@ -246,6 +278,7 @@ impl Replica {
         if self.connections.is_backing_off(leader, turn.now) {
             return self.fetch_from_any(turn);
         }
+
         match self.connections.in_flight_deadline(turn.now) {
             Some(until) => until,
             None => self.send_fetch(leader, turn),
@@ -266,7 +299,9 @@ impl Replica {
         let State::Follower { download: Some(download), .. } = &self.state else {
             return self.send(leader, ApiKey::Fetch, Self::build_fetch_request, turn);
         };
-        let (id, position) = (download.id, download.received.len() as i64);
+
+        let id = download.id;
+        let position = download.received.len() as i64;
         let body = |replica: &Self| {
             RequestKind::FetchSnapshot(replica.config.fetch_snapshot_request(replica.epoch, id, position))
         };

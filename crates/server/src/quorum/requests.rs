@@ -1,4 +1,13 @@
 //! Dispatches incoming Raft requests, and handles Vote, BeginQuorumEpoch, and EndQuorumEpoch.
+//!
+//! - **Vote** asks for a vote or a pre-vote. It carries the end of the sender's log, for the voter to compare with its
+//!   own (see `State::can_grant_vote`).
+//! - **BeginQuorumEpoch** announces the winner, so that the voters know where to fetch from.
+//! - **EndQuorumEpoch** says that the leader has resigned, so that the voters don't wait for their fetch timeouts.
+//!
+//! All three carry the sender's epoch. A replica rejects an older epoch with FENCED_LEADER_EPOCH, and moves to a newer
+//! one before it acts on the request. Its response names its own epoch and leader, which is how a stale sender catches
+//! up.
 
 use super::config::ReplicaKey;
 use super::effect::{Effect, RequestToken, Turn};
@@ -27,6 +36,7 @@ impl Replica {
         if self.stopped {
             return true;
         }
+
         self.wake_at = Some(turn.now);
         let response = match body {
             RequestKind::Vote(body) => ResponseKind::Vote(self.handle_vote(version, body, turn)),
@@ -59,6 +69,7 @@ impl Replica {
             },
             _ => return false,
         };
+
         if !self.stopped {
             turn.push(Effect::Respond { request, body: response });
         }
@@ -107,10 +118,12 @@ impl Replica {
         if !self.is_own_topic(&topic.topic_name, topic.partitions.iter().map(|p| &p.partition_index)) {
             return invalid_vote_response();
         }
+
         let partition = &topic.partitions[0];
         let candidate = ReplicaKey::new(partition.replica_id.0, partition.replica_directory_id);
         let voter = ReplicaKey::new(request.voter_id.0, partition.voter_directory_id);
         let end = OffsetAndEpoch { offset: partition.last_offset, epoch: partition.last_offset_epoch };
+
         let decision = self.decide_vote(candidate, voter, partition.replica_epoch, end, partition.pre_vote, turn);
         let (error, granted) = match decision {
             Ok(granted) => (ErrorCode::NONE, granted),
@@ -137,12 +150,15 @@ impl Replica {
         if let Some(error) = self.voter_error(candidate.id, epoch) {
             return Err(error);
         }
+
+        // A later epoch ends this replica's current role, even if it goes on to reject the candidate.
         if epoch > self.epoch {
             self.become_unattached(epoch, None, turn);
         }
         if !self.is_addressed_to_self(voter) {
             return Err(ErrorCode::INVALID_VOTER_KEY);
         }
+
         let granted = self.state.can_grant_vote(&candidate, end >= self.log_end(), pre_vote)
             || turn.is_mutant(Mutant::VoteGrantedTwice);
         if granted && !pre_vote {
@@ -165,10 +181,12 @@ impl Replica {
         if !self.is_own_topic(&topic.topic_name, topic.partitions.iter().map(|p| &p.partition_index)) {
             return reject(ErrorCode::INVALID_REQUEST);
         }
+
         let partition = &topic.partitions[0];
         if let Some(listener) = request.leader_endpoints.first() {
             self.learn_address(partition.leader_id.0, &listener.host, listener.port);
         }
+
         let error = match self.voter_error(partition.leader_id.0, partition.leader_epoch) {
             Some(error) => error,
             None => {
@@ -194,10 +212,12 @@ impl Replica {
         if !self.is_own_topic(&topic.topic_name, topic.partitions.iter().map(|p| &p.partition_index)) {
             return reject(ErrorCode::INVALID_REQUEST);
         }
+
         let partition = &topic.partitions[0];
         let error = self.voter_error(partition.leader_id.0, partition.leader_epoch);
         if error.is_none() {
             self.maybe_transition(Some(partition.leader_id.0), partition.leader_epoch, turn);
+
             // Version 0 identifies the successors by node ID only.
             let candidates = partition
                 .preferred_candidates
@@ -208,6 +228,7 @@ impl Replica {
                 if partition.preferred_candidates.is_empty() { ids.collect() } else { candidates.collect() };
             self.schedule_election(partition.leader_id.0, &successors, turn.now);
         }
+
         self.config.end_quorum_epoch_response(&self.leader_info(), version, error.unwrap_or(ErrorCode::NONE))
     }
 
@@ -216,6 +237,8 @@ impl Replica {
         let own_key = self.config.own_key();
         let position = successors.iter().position(|key| key.matches(&own_key)).unwrap_or(successors.len());
         let wait = successor_backoff(self.config.election_backoff_max, position, successors.len());
+
+        // A follower starts an election when its fetch timeout expires. Different waits make a split vote less likely.
         if let State::Follower { leader, fetch_deadline, .. } = &mut self.state
             && *leader == resigned
         {
@@ -226,12 +249,14 @@ impl Replica {
     /// Applies an epoch and leader that a peer reported.
     pub(super) fn maybe_transition(&mut self, leader: Option<i32>, epoch: i32, turn: &mut Turn<'_>) {
         if !self.has_consistent_leader(leader, epoch) {
-            let (own_epoch, known_leader) = (self.epoch, self.leader());
+            let own_epoch = self.epoch;
+            let known_leader = self.leader();
             let reason = format!(
                 "told of leader {leader:?} of epoch {epoch}, but knows {known_leader:?} as leader of {own_epoch}"
             );
             return self.fail(reason, turn);
         }
+
         match leader {
             Some(leader) if epoch > self.epoch => self.become_follower(epoch, leader, turn),
             None if epoch > self.epoch => self.become_unattached(epoch, None, turn),
@@ -266,6 +291,7 @@ fn successor_backoff(max: SimDuration, position: usize, count: usize) -> SimDura
     if position >= count {
         return max;
     }
+
     let base = max.as_millis() >> (count - 1).min(63);
     SimDuration::from_millis((base << (position - 1).min(63)).min(max.as_millis()))
 }

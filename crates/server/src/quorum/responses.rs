@@ -1,4 +1,13 @@
 //! Handles the responses to a replica's requests.
+//!
+//! Vote and fetch responses name the responder's epoch and leader, and the replica checks those first. It ignores a
+//! response from an older epoch, and moves to a newer one. Only a response from the current epoch goes any further:
+//!
+//! - A Vote response is counted, and a majority wins the pre-vote or the election.
+//! - A Fetch response has records to append, an offset to truncate to, or a snapshot to download. It also shows that
+//!   the leader is alive, which restarts the fetch timeout.
+//!
+//! If a response contradicts Raft's guarantees, such as by truncating committed records, the replica fails.
 
 use super::effect::{Effect, Turn};
 use super::log::OffsetAndEpoch;
@@ -33,7 +42,9 @@ macro_rules! partition_or_return {
             return BackOff;
         }
         let partition = &topic.partitions[0];
-        let (error, leader) = (ErrorCode(partition.error_code), partition.leader_id.0);
+
+        let error = ErrorCode(partition.error_code);
+        let leader = partition.leader_id.0;
         if let Some(outcome) = $replica.maybe_handle_common_response(error, leader, partition.leader_epoch, $turn) {
             return outcome;
         }
@@ -47,6 +58,7 @@ impl Replica {
         if self.stopped || !self.connections.is_response_expected(from, correlation_id) {
             return;
         }
+
         self.wake_at = Some(turn.now);
         self.learn_addresses(body);
         let outcome = match body {
@@ -59,6 +71,7 @@ impl Replica {
             ResponseKind::ApiVersions(body) => self.handle_api_versions_response(from, body, turn),
             _ => BackOff,
         };
+
         self.connections.on_response(from, correlation_id, outcome == Handled, turn.now);
     }
 
@@ -68,6 +81,7 @@ impl Replica {
         if self.stopped || !self.connections.is_response_expected(from, correlation_id) {
             return;
         }
+
         self.wake_at = Some(turn.now);
         let outcome = self.handle_top_level_error(error, turn);
         self.connections.on_response(from, correlation_id, outcome == Handled, turn.now);
@@ -96,14 +110,18 @@ impl Replica {
         turn: &mut Turn<'_>,
     ) -> Option<ResponseOutcome> {
         let leader = (leader >= 0).then_some(leader);
+
+        // The responder is behind, or the response is from before this replica's last epoch change.
         if epoch < self.epoch || error == ErrorCode::UNKNOWN_LEADER_EPOCH {
             return Some(Handled);
         }
+
         let is_newer = epoch > self.epoch;
         if is_newer || error == ErrorCode::FENCED_LEADER_EPOCH || error == ErrorCode::NOT_LEADER_OR_FOLLOWER {
             self.maybe_transition(leader, epoch, turn);
             return Some(Handled);
         }
+
         // In a dynamic quorum, a replica can learn the leader's ID before its endpoint.
         let is_dynamic = self.is_dynamic() || self.config.voters.is_empty();
         let awaits_endpoint = is_dynamic && self.role() == Role::Unattached && leader != Some(self.config.node_id);
@@ -112,6 +130,7 @@ impl Replica {
             let is_follower = self.role() == Role::Follower && !self.stopped;
             return (!is_follower || error != ErrorCode::NONE).then_some(Handled);
         }
+
         match error {
             ErrorCode::BROKER_NOT_AVAILABLE => Some(BackOff),
             ErrorCode::INVALID_VOTER_KEY => Some(Handled),
@@ -129,6 +148,7 @@ impl Replica {
         if error != ErrorCode::NONE {
             return BackOff;
         }
+
         match &mut self.state {
             State::Prospective { tally, .. } => {
                 tally.record(from, partition.vote_granted);
@@ -192,7 +212,9 @@ impl Replica {
         if topic.topic_id != self.config.topic_id || partition.partition_index != 0 {
             return BackOff;
         }
-        let (error, leader) = (ErrorCode(partition.error_code), &partition.current_leader);
+
+        let error = ErrorCode(partition.error_code);
+        let leader = &partition.current_leader;
         if let Some(outcome) = self.maybe_handle_common_response(error, leader.leader_id.0, leader.leader_epoch, turn) {
             return outcome;
         }
@@ -203,6 +225,7 @@ impl Replica {
         if error != ErrorCode::NONE {
             return BackOff;
         }
+
         let outcome = self.apply_fetch_response(partition, turn);
         if outcome == Handled {
             self.reset_fetch_timeout(turn);
@@ -212,11 +235,14 @@ impl Replica {
 
     /// Applies the leader's fetch response by truncating the log, starting a snapshot download, or appending.
     fn apply_fetch_response(&mut self, partition: &PartitionData, turn: &mut Turn<'_>) -> ResponseOutcome {
-        let (diverging, snapshot) = (&partition.diverging_epoch, &partition.snapshot_id);
+        let diverging = &partition.diverging_epoch;
         if diverging.epoch >= 0 {
             let end = OffsetAndEpoch { offset: diverging.end_offset, epoch: diverging.epoch };
             return self.truncate(end, turn);
         }
+
+        // A snapshot ID means that the leader no longer has the records that this replica needs next.
+        let snapshot = &partition.snapshot_id;
         if snapshot.epoch >= 0 || snapshot.end_offset >= 0 {
             if snapshot.epoch < 0 || snapshot.end_offset < 0 {
                 return BackOff;
@@ -229,24 +255,31 @@ impl Replica {
             }
             return Handled;
         }
+
         if !self.log.append_as_follower(partition.records.clone().unwrap_or_default(), self.epoch) {
             self.fail("the leader's records do not go on where this log ends", turn);
             return BackOff;
         }
+
+        // A voter's next fetch counts toward committing these records, so they must be on disk before it's sent.
         if self.is_voter() {
             self.log.flush();
         }
+
         self.follow_high_watermark(partition.high_watermark, turn)
     }
 
     /// Truncates the metadata log to where it diverges from the Raft leader's. `end` is the leader's diverging epoch
     /// and its end offset.
     fn truncate(&mut self, end: OffsetAndEpoch, turn: &mut Turn<'_>) -> ResponseOutcome {
-        let (offset, committed) = (self.log.truncation_offset(end), self.log.high_watermark());
+        // Every leader has all of the committed records, so a correct one never asks for them to be removed.
+        let offset = self.log.truncation_offset(end);
+        let committed = self.log.high_watermark();
         if offset < committed {
             self.fail(format!("the leader's log parts at {offset}, but {committed} is committed"), turn);
             return BackOff;
         }
+
         self.log.truncate(offset);
         turn.push(Effect::Truncated(offset));
         Handled
@@ -287,7 +320,9 @@ impl Replica {
             return BackOff;
         }
         let partition = &topic.partitions[0];
-        let (error, leader) = (ErrorCode(partition.error_code), &partition.current_leader);
+
+        let error = ErrorCode(partition.error_code);
+        let leader = &partition.current_leader;
         if let Some(outcome) = self.maybe_handle_common_response(error, leader.leader_id.0, leader.leader_epoch, turn) {
             return outcome;
         }
@@ -295,6 +330,8 @@ impl Replica {
             self.fail(format!("a piece of a snapshot came to a {}", self.role()), turn);
             return BackOff;
         };
+
+        // If the snapshot is gone, go back to Fetch, whose response names the leader's current one.
         let id = OffsetAndEpoch { offset: partition.snapshot_id.end_offset, epoch: partition.snapshot_id.epoch };
         if error == ErrorCode::SNAPSHOT_NOT_FOUND || id.offset < 0 || id.epoch < 0 {
             *download = None;
@@ -304,11 +341,13 @@ impl Replica {
         if error != ErrorCode::NONE {
             return BackOff;
         }
+
         let expected = download.as_ref().map(|d| (d.id, d.received.len() as i64));
         if expected != Some((id, partition.position)) {
             self.fail(format!("a piece at {} of snapshot {id:?} came unasked", partition.position), turn);
             return BackOff;
         }
+
         let in_progress = download.as_mut().expect("the download was checked above");
         in_progress.received.extend_from_slice(&partition.unaligned_records);
         if in_progress.received.len() as i64 == partition.size {
@@ -317,6 +356,7 @@ impl Replica {
             turn.push(Effect::SnapshotTaken(id.offset));
             self.set_high_watermark(self.log.high_watermark(), turn);
         }
+
         self.reset_fetch_timeout(turn);
         Handled
     }

@@ -1,4 +1,9 @@
 //! A replica's states, and the election state that it persists.
+//!
+//! A voter grants at most one vote per epoch, and only to a candidate whose log is at least as up to date as its own.
+//! The first rule allows at most one leader per epoch, because any two majorities share a voter. The second gives that
+//! leader every committed record, because a majority has each of them. The vote is part of [`ElectionState`], so that a
+//! voter can't vote again after a restart.
 
 use super::config::ReplicaKey;
 use super::leader::LeaderState;
@@ -118,13 +123,17 @@ impl State {
     pub(super) fn can_grant_vote(&self, candidate: &ReplicaKey, up_to_date: bool, pre_vote: bool) -> bool {
         match self {
             Self::Unattached { leader, voted, .. } | Self::Prospective { leader, voted, .. } => match (voted, leader) {
+                // A pre-vote isn't binding, so a voter can grant any number of them.
                 _ if pre_vote => up_to_date,
+                // The same candidate can ask again if the response was lost.
                 (Some(voted), _) => voted.matches(candidate),
+                // This epoch already has a leader.
                 (None, Some(_)) => false,
                 (None, None) => up_to_date,
             },
             // A follower that has fetched successfully from its leader sees no need for an election.
             Self::Follower { has_fetched, .. } => pre_vote && up_to_date && !has_fetched,
+            // These replicas have already voted for themselves in this epoch.
             Self::Candidate { .. } | Self::Resigned { .. } => pre_vote && up_to_date,
             Self::Leader(_) => false,
         }
