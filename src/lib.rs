@@ -16,3 +16,8 @@ pub mod lesson;
 
 pub use compat::*;
 pub use exports::*;
+
+/// Tests the examples in the manual's guide to this library.
+#[cfg(all(doctest, feature = "cli"))]
+#[doc = include_str!("../docs/guides/rust.md")]
+struct RustGuide;
