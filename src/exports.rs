@@ -2,7 +2,8 @@
 //!
 //! Everything listed here is a promise, including its fields, variants, and public methods. An item that is `pub` in an
 //! engine crate but isn't listed is internal, and the CLI and the tests import it from that crate. Never re-export a
-//! whole module or use a glob. ARCHITECTURE.md explains how to add a feature without changing a released type.
+//! whole module or use a glob. "The API boundary" in docs/internals/extending.md explains how to add a feature without
+//! changing a released type.
 
 #![expect(deprecated, reason = "released names stay exported after a rename")]
 

@@ -1,7 +1,7 @@
 //! Keeps released methods working under their old names. Live code doesn't call them.
 //!
 //! An inherent method must be in the crate that defines its type, so these can't move to the root package.
-//! "The API boundary" in ARCHITECTURE.md has the rules for released code.
+//! "The API boundary" in docs/internals/extending.md has the rules for released code.
 
 use crate::broker::transaction::TransactionState;
 use crate::broker::{Broker, ConfigLayers, Delegated, Serving};

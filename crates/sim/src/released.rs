@@ -1,7 +1,7 @@
 //! The released types and methods that live code has replaced. They convert their arguments, and call the live code.
 //!
 //! An inherent method must be in the crate that defines its type, so these can't move to the root package.
-//! "The API boundary" in ARCHITECTURE.md has the rules for released code.
+//! "The API boundary" in docs/internals/extending.md has the rules for released code.
 
 /// Converts between a released enum and its live version, given the variants that they share and the other match arms.
 macro_rules! conversions {
