@@ -1,5 +1,12 @@
 //! Tracks a classic group's members, state, and valid state transitions (Kafka's `ClassicGroup`).
 //!
+//! The [parent module](super) describes the protocol. This file has the decisions that need only the group's state:
+//!
+//! - **Who can join.** A new member must support a protocol that every existing member supports, so there's always a
+//!   protocol to select.
+//! - **Which protocol the group uses.** The members vote at the start of each generation.
+//! - **Who leads.** The first member to join is the leader until it's removed or misses a rebalance.
+//!
 //! The group never sets timers or sends responses. The coordinator does both.
 
 use super::member::{ClassicMember, ParkedRequest, Protocol};
@@ -116,9 +123,12 @@ impl ClassicGroup {
         group.protocol_type = (!value.protocol_type.is_empty()).then(|| value.protocol_type.clone());
         group.protocol_name = value.protocol.clone();
         group.leader = value.leader.clone();
+
+        // Members are only recorded along with their assignments, so a new coordinator needs no rebalance.
         if !value.members.is_empty() {
             group.state = ClassicState::Stable;
         }
+
         let protocol = value.protocol.clone().unwrap_or_default();
         for member in &value.members {
             group.insert(ClassicMember::from_record(member, &protocol));
@@ -138,6 +148,7 @@ impl ClassicGroup {
         group.state = ClassicState::Stable;
         group.generation = generation;
         group.protocol_type = Some(StrBytes::from_static_str(CONSUMER));
+
         for member in members {
             group.insert(member);
         }
@@ -272,6 +283,7 @@ impl ClassicGroup {
             self.group_id,
             self.state
         );
+
         self.previous_state = Some(self.state);
         self.state = state;
         self.state_timestamp_ms = Some(now_ms);
@@ -285,12 +297,14 @@ impl ClassicGroup {
         if self.members.is_empty() {
             self.protocol_type = Some(protocol_type.clone());
         }
+
         assert_eq!(
             self.protocol_type.as_ref(),
             Some(protocol_type),
             "all members of a group must use the same protocol type"
         );
         assert!(self.supports(protocol_type, &member.protocols), "the group supports none of the member's protocols");
+
         self.insert(member);
     }
 
@@ -299,6 +313,7 @@ impl ClassicGroup {
             let before = self.static_members.insert(instance.clone(), member.member_id.clone());
             assert!(before.is_none(), "static member {instance} is already in the group");
         }
+
         self.leader.get_or_insert_with(|| member.member_id.clone());
         self.count_protocols(&member.protocols, 1);
         self.awaiting_join += usize::from(member.is_awaiting_join());
@@ -322,9 +337,11 @@ impl ClassicGroup {
                 self.static_members.remove(instance);
             }
         }
+
         if self.is_leader(member_id) {
             self.leader = self.first_member(|_| true);
         }
+
         self.pending_join.remove(member_id);
         self.pending_sync.remove(member_id);
     }
@@ -360,6 +377,7 @@ impl ClassicGroup {
         self.count_protocols(&settings.protocols, 1);
         self.awaiting_join -= usize::from(member.is_awaiting_join());
         self.awaiting_join += usize::from(awaiting_join.is_some());
+
         let member = self.member_mut(member_id).expect("the member is in the group");
         member.awaiting_join = awaiting_join;
         JoinSettings {
@@ -388,13 +406,15 @@ impl ClassicGroup {
         instance: &StrBytes,
         old_id: &StrBytes,
         new_id: &StrBytes,
-    ) -> (Option<ParkedRequest>, Option<ParkedRequest>) {
-        let parked = (self.take_join(old_id), self.take_sync(old_id));
+    ) -> ParkedRequests {
+        let parked = ParkedRequests { join: self.take_join(old_id), sync: self.take_sync(old_id) };
+
         let mut member = self.members.remove(old_id).expect("the static member is in the group");
         let changed = Arc::make_mut(&mut member);
         changed.member_id = new_id.clone();
         changed.is_new = false;
         self.store_member(member);
+
         if self.is_leader(old_id) {
             self.leader = Some(new_id.clone());
         }
@@ -409,6 +429,8 @@ impl ClassicGroup {
         if self.members.get(leader).is_some_and(|leader| leader.is_awaiting_join()) {
             return true;
         }
+
+        // The leader gets the member list in its JoinGroup response, so it must have a request to respond to.
         let joined = self.first_member(ClassicMember::is_awaiting_join);
         let elected = joined.is_some();
         if elected {
@@ -428,6 +450,7 @@ impl ClassicGroup {
                 || self.members().any(|member| self.is_leader(&member.member_id) && member.is_awaiting_join()),
             "a generation's leader has rejoined"
         );
+
         self.generation += 1;
         let state = if self.members.is_empty() {
             self.protocol_name = None;
@@ -437,6 +460,7 @@ impl ClassicGroup {
             ClassicState::CompletingRebalance
         };
         self.subscribed_topics = self.compute_subscribed_topics();
+
         self.transition_to(state, now_ms);
         self.pending_sync.clear();
     }
@@ -451,10 +475,12 @@ impl ClassicGroup {
         let candidates =
             self.supported_protocols.iter().filter(|(_, count)| **count == member_count).map(|(name, _)| name.clone());
         let candidates = candidates.collect();
+
         let mut votes = SortedMap::<&StrBytes, usize>::new();
         for member in self.members.values() {
             *votes.entry(member.vote(&candidates)).or_default() += 1;
         }
+
         let max_votes = votes.values().max().copied();
         let winners = votes.iter().filter(|(_, count)| Some(**count) == max_votes).map(|(name, _)| *name);
         winners.min_by_key(|name| java_bucket(name, votes.len())).expect("the group has members").clone()
@@ -465,6 +491,7 @@ impl ClassicGroup {
         if self.state == ClassicState::Empty {
             return !protocol_type.is_empty() && !protocols.is_empty();
         }
+
         let member_count = self.members.len();
         let is_supported_by_all =
             |protocol: &Protocol| self.supported_protocols.get(&protocol.name).copied().unwrap_or(0) == member_count;
@@ -473,12 +500,14 @@ impl ClassicGroup {
 
     /// Returns the topics that the members subscribe to, or `None` if the coordinator can't tell.
     fn compute_subscribed_topics(&self) -> Option<OrdSet<StrBytes>> {
+        // Other protocol types, such as Kafka Connect's, have their own metadata formats.
         if !self.uses_consumer_protocol() {
             return None;
         }
         if self.members.is_empty() {
             return Some(OrdSet::new());
         }
+
         let protocol = self.protocol_name.as_ref()?;
         let topics = self.members.values().map(|member| subscribed_topics(&member.metadata(protocol)));
         topics.collect::<Option<Vec<_>>>().map(|topics| topics.into_iter().flatten().collect())
@@ -500,12 +529,14 @@ impl ClassicGroup {
     /// # Errors
     /// UNKNOWN_MEMBER_ID or FENCED_INSTANCE_ID.
     pub(super) fn validate_member(&self, member_id: &StrBytes, instance: Option<&StrBytes>) -> Result<(), ErrorCode> {
+        // If two processes use the same `group.instance.id`, the one that joined last has the current member ID.
         if let Some(instance) = instance {
             let existing = self.static_members.get(instance).ok_or(ErrorCode::UNKNOWN_MEMBER_ID)?;
             if existing != member_id {
                 return Err(ErrorCode::FENCED_INSTANCE_ID);
             }
         }
+
         if self.members.contains_key(member_id) { Ok(()) } else { Err(ErrorCode::UNKNOWN_MEMBER_ID) }
     }
 
@@ -514,6 +545,12 @@ impl ClassicGroup {
         let protocol = self.protocol_name.as_ref().expect("a group with members has a protocol");
         self.members.values().map(|member| member.to_join_response_member(protocol)).collect()
     }
+}
+
+/// The requests that were parked under one member ID.
+pub(super) struct ParkedRequests {
+    pub(super) join: Option<ParkedRequest>,
+    pub(super) sync: Option<ParkedRequest>,
 }
 
 /// The protocols and timeouts that a member sends in JoinGroup.
@@ -526,10 +563,12 @@ pub(super) struct JoinSettings {
 
 /// Returns the bucket for `text` in a Java `HashMap` with `entries` entries. Java iterates in bucket order.
 pub(super) fn java_bucket(text: &str, entries: usize) -> u32 {
+    // The table starts with 16 buckets, and doubles when it's more than three quarters full.
     let mut buckets = 16;
     while entries > buckets as usize * 3 / 4 {
         buckets *= 2;
     }
+
     let hash = java_hash(text) as u32;
     (hash ^ hash >> 16) & (buckets - 1)
 }

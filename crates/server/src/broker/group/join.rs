@@ -1,4 +1,18 @@
-//! Handles JoinGroup for new members, rejoining members, and members that missed a response.
+//! Handles JoinGroup, the first phase of a classic group's rebalance.
+//!
+//! What happens depends on who sends the request:
+//!
+//! | Sender | Result |
+//! |---|---|
+//! | A new dynamic member | It gets an ID with MEMBER_ID_REQUIRED, and is added when it retries with it (KIP-394). |
+//! | A new static member | It's added immediately, because its instance ID already identifies a retry (KIP-345). |
+//! | A restarted static member | It takes over its old membership under a new ID, usually without a rebalance. |
+//! | An existing member, during PreparingRebalance | It waits for the others. |
+//! | An existing member with changed protocols, or a stable group's leader | The group rebalances. |
+//! | Any other existing member | It gets the current generation again, because it may have missed the response. |
+//!
+//! Adding a member always starts a rebalance, unless one is already waiting for members. The request then stays parked
+//! until the next generation starts (`rebalance.rs`).
 
 use super::classic::{ClassicGroup, ClassicState, JoinSettings};
 use super::effect::{Effect, GroupEvent, RequestContext, Turn};
@@ -55,6 +69,7 @@ impl JoinAttempt<'_> {
         format!("{reason}; client reason: {client}")
     }
 
+    /// Generates a member ID: the instance ID or `client.id`, followed by a random UUID.
     fn new_member_id(&self, turn: &mut Turn<'_>) -> StrBytes {
         let prefix = self.instance().unwrap_or(&self.context.client_id);
         StrBytes::from_string(format!("{prefix}-{}", turn.random.member_uuid()))
@@ -95,6 +110,7 @@ impl GroupShard {
     pub fn join_group(&mut self, turn: &mut Turn<'_>, context: &RequestContext, request: &JoinGroupRequest) {
         let parked = ParkedRequest { token: context.token, api_version: context.api_version };
         self.parked_requests.insert(context.token);
+
         let timeouts = self.config.min_session_timeout_ms..=self.config.max_session_timeout_ms;
         let error = match request {
             _ if request.group_id.is_empty() => ErrorCode::INVALID_GROUP_ID,
@@ -110,9 +126,12 @@ impl GroupShard {
         self.respond_to_join(turn, Some(parked), error_response(&request.member_id, error));
     }
 
+    /// Finds or creates the group, and handles the request as a new or an existing member's.
     fn join_classic_group(&mut self, turn: &mut Turn<'_>, attempt: &JoinAttempt<'_>) {
-        let (group_id, member_id) = (&attempt.request.group_id.0, &attempt.request.member_id);
-        // An empty consumer group is replaced by a classic group.
+        let group_id = &attempt.request.group_id.0;
+        let member_id = &attempt.request.member_id;
+
+        // A consumer group with members serves classic clients itself. An empty one is replaced by a classic group.
         let mut records = Vec::new();
         if let Some(group) = self.timeline.current().consumer_group(group_id).cloned() {
             if group.members().len() != 0 {
@@ -123,6 +142,7 @@ impl GroupShard {
                 self.timeline.remove_consumer_group(group_id);
             }
         }
+
         let existing = self.timeline.current().group(group_id);
         // Only a first-time join (empty member ID) can create a group.
         let group = match existing {
@@ -135,6 +155,7 @@ impl GroupShard {
                 return self.respond_to_join(turn, Some(attempt.parked), response);
             }
         };
+
         let write = if !self.has_room_for(group, member_id) {
             self.timeline.group_mut(group).remove(member_id);
             self.respond_now(turn, attempt, error_response("", ErrorCode::GROUP_MAX_SIZE_REACHED))
@@ -143,6 +164,7 @@ impl GroupShard {
         } else {
             self.join_existing_member(turn, group, attempt)
         };
+
         // A new group must be written to the log before anything that depends on it.
         let new_group = || {
             records.push(self.timeline.group(group).to_empty_record());
@@ -184,16 +206,22 @@ impl GroupShard {
         if !self.timeline.group(group).supports(&attempt.request.protocol_type, &attempt.protocols) {
             return self.respond_now(turn, attempt, error_response("", ErrorCode::INCONSISTENT_GROUP_PROTOCOL));
         }
+
+        // A static member needs no second request. If it retries, its instance ID finds the same membership.
         let member_id = attempt.new_member_id(turn);
         if let Some(instance) = attempt.instance() {
             return match self.timeline.group(group).static_member_id(instance).cloned() {
-                Some(old_id) => self.rejoin_static_member(turn, group, attempt, (old_id, member_id)),
+                Some(old_id) => self.rejoin_static_member(turn, group, attempt, old_id, member_id),
                 None => self.add_member(turn, group, attempt, member_id),
             };
         }
+
         if attempt.parked.api_version < FIRST_VERSION_REQUIRING_MEMBER_ID {
             return self.add_member(turn, group, attempt, member_id);
         }
+
+        // Hand out the ID before parking anything. Otherwise, a client that timed out and retried would add another
+        // member each time. The ID expires if the client doesn't use it within its session timeout.
         let group = self.timeline.group_mut(group);
         group.pending_join.insert(member_id.clone());
         let key = TimerKey::Heartbeat(group.group_id().clone(), member_id.clone());
@@ -201,6 +229,7 @@ impl GroupShard {
         self.respond_now(turn, attempt, error_response(&member_id, ErrorCode::MEMBER_ID_REQUIRED))
     }
 
+    /// Handles a JoinGroup with a member ID, which is either a pending member's or an existing member's.
     fn join_existing_member(
         &mut self,
         turn: &mut Turn<'_>,
@@ -212,6 +241,7 @@ impl GroupShard {
         if !classic.supports(&attempt.request.protocol_type, &attempt.protocols) {
             return self.respond_now(turn, attempt, error_response(member_id, ErrorCode::INCONSISTENT_GROUP_PROTOCOL));
         }
+
         if classic.pending_join.contains(member_id) {
             // Only dynamic members are issued pending IDs.
             return match attempt.instance() {
@@ -219,6 +249,7 @@ impl GroupShard {
                 None => self.add_member(turn, group, attempt, member_id.clone()),
             };
         }
+
         if let Err(error) = classic.validate_member(member_id, attempt.instance()) {
             return self.respond_now(turn, attempt, error_response(member_id, error).with_protocol_name(None));
         }
@@ -233,6 +264,7 @@ impl GroupShard {
         let is_leader = classic.is_leader(member_id);
         let is_unchanged = classic.member(member_id).is_some_and(|member| member.protocols == attempt.protocols);
         let state = classic.state().name();
+
         let reason = match classic.state() {
             ClassicState::PreparingRebalance => format!("Member {member_id} is joining group during {state}"),
             // The member may have missed the response. If it's the leader, it needs the member list again.
@@ -241,7 +273,8 @@ impl GroupShard {
                 let response = generation_response(classic, member_id).with_members(members);
                 return self.respond_now(turn, attempt, response);
             }
-            // The assignment depends on more than the membership, so the leader can always trigger a rebalance.
+            // The assignment also depends on topic metadata, such as partition counts, which the leader watches. So the
+            // leader can always trigger a rebalance.
             ClassicState::Stable if is_leader => format!("Leader {member_id} re-joining group during {state}"),
             ClassicState::Stable if is_unchanged => {
                 let response = generation_response(classic, member_id);
@@ -252,6 +285,7 @@ impl GroupShard {
             }
             ClassicState::Empty => unreachable!("an empty group has no members"),
         };
+
         self.timeline.group_mut(group).update_member(member_id, attempt.settings(), Some(attempt.parked));
         self.prepare_rebalance_or_complete_join(turn, group, attempt.reason(&reason))
     }
@@ -279,18 +313,24 @@ impl GroupShard {
             is_new: true,
             insertion_order: 0,
         };
+
+        // A member that arrives during the initial delay extends it, because more may be starting (KIP-134).
         let classic = self.timeline.group_mut(group);
         if classic.state == ClassicState::PreparingRebalance && classic.previous_state == Some(ClassicState::Empty) {
             classic.new_member_added = true;
         }
+
         classic.add(member, &attempt.request.protocol_type);
         turn.push(Effect::Event(GroupEvent::Joined {
             group: classic.group_id().clone(),
             member_id: member_id.clone(),
             instance: attempt.instance().cloned(),
         }));
+
+        // The member can't send heartbeats until it has joined, so its session timeout doesn't apply yet.
         let key = TimerKey::Heartbeat(classic.group_id().clone(), member_id.clone());
         self.timers.schedule(key, turn.now, NEW_MEMBER_JOIN_TIMEOUT_MS, TimerTask::Plain);
+
         let instance = attempt.instance().map_or("null", |instance| instance);
         let reason = format!("Adding new member {member_id} with group instance id {instance}");
         self.prepare_rebalance_or_complete_join(turn, group, attempt.reason(&reason))
@@ -303,17 +343,23 @@ impl GroupShard {
         turn: &mut Turn<'_>,
         group: Incarnation,
         attempt: &JoinAttempt<'_>,
-        (old_id, new_id): (StrBytes, StrBytes),
+        old_id: StrBytes,
+        new_id: StrBytes,
     ) -> Option<Write> {
         let instance = attempt.instance().expect("the member is static").clone();
         let leader = self.timeline.group(group).leader().cloned().expect("a group with members has a leader");
+
         self.replace_static_member(turn, group, &instance, &old_id, &new_id);
         let classic = self.timeline.group_mut(group);
         let old_settings = classic.update_member(&new_id, attempt.settings(), Some(attempt.parked));
+
         let reason = match classic.state() {
+            // Write the new ID to the log before responding. Otherwise, the next coordinator would load the old ID and
+            // fence this member.
             ClassicState::Stable if classic.protocol_name == Some(classic.select_protocol()) => {
                 let records = vec![classic.to_record(|member| member.assignment.clone())];
-                let (generation, parked) = (classic.generation(), attempt.parked);
+                let generation = classic.generation();
+                let parked = attempt.parked;
                 let rejoin = StaticRejoin { group, generation, instance, old_id, new_id, old_settings, leader, parked };
                 return Some(Write { records, completion: Completion::StaticRejoin(Box::new(rejoin)) });
             }
@@ -352,16 +398,20 @@ impl GroupShard {
             classic.state().name(),
             old_id
         );
-        let (join, sync) = classic.replace_static_member(instance, old_id, new_id);
+
+        let parked = classic.replace_static_member(instance, old_id, new_id);
         turn.push(Effect::Event(GroupEvent::Replaced {
             group: classic.group_id().clone(),
             instance: instance.clone(),
             old_id: old_id.clone(),
             member_id: new_id.clone(),
         }));
+
+        // The old process may still be running. FENCED_INSTANCE_ID is fatal, so it won't take the instance ID back.
         let fenced = ErrorCode::FENCED_INSTANCE_ID;
-        self.respond_to_join(turn, join, error_response(old_id, fenced).with_protocol_name(None));
-        self.respond_to_sync(turn, sync, super::sync::error_response(fenced));
+        self.respond_to_join(turn, parked.join, error_response(old_id, fenced).with_protocol_name(None));
+        self.respond_to_sync(turn, parked.sync, super::sync::error_response(fenced));
+
         self.schedule_heartbeat(turn, group, new_id);
     }
 
@@ -378,6 +428,7 @@ impl GroupShard {
         }
     }
 
+    /// Sends a static member its new ID and the current generation. It then gets its old assignment with SyncGroup.
     fn confirm_static_rejoin(&mut self, turn: &mut Turn<'_>, rejoin: StaticRejoin) {
         let StaticRejoin { group, new_id, leader, parked, .. } = rejoin;
         let classic = self.timeline.group_mut(group);
@@ -386,6 +437,7 @@ impl GroupShard {
             // There is no generation to report, so the member waits for the next one with the others.
             return;
         }
+
         // The member may have been replaced again, left, or already received a response from a rebalance.
         let Some(parked_join) = classic.take_join(&new_id) else { return };
         let response = generation_response(classic, &new_id);
@@ -409,6 +461,7 @@ impl GroupShard {
         if !is_current || classic.member(&new_id).is_none() {
             return self.fail_join(turn, parked, error);
         }
+
         let response = generation_response(classic, &StrBytes::new()).with_leader(leader);
         classic.update_member(&new_id, old_settings, None);
         self.replace_static_member(turn, group, &instance, &new_id, &old_id);

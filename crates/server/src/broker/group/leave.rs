@@ -1,4 +1,8 @@
 //! Handles LeaveGroup, which members send to leave and admin clients send to remove members by instance ID.
+//!
+//! Leaving starts a rebalance immediately. A consumer that crashes instead keeps its partitions until its session
+//! expires. A static member deliberately doesn't send LeaveGroup when it closes, so that it can restart without a
+//! rebalance (KIP-345).
 
 use super::classic::ClassicState;
 use super::effect::{Effect, GroupEvent, GroupResponse, Removal, RequestContext, Turn};
@@ -31,12 +35,14 @@ impl GroupShard {
                 _ => response.with_members(members),
             })
         };
+
         if let Some(group) = self.timeline.current().consumer_group(&request.group_id).cloned() {
             let to_response = |results: Vec<_>| {
                 respond(members.iter().zip(results).map(|(member, result)| member_response(member, result)).collect())
             };
             return self.leave_consumer_group_classic(turn, context, members, to_response, &group);
         }
+
         let Some(group) = self.timeline.current().group(&request.group_id) else {
             let unknown = |member| member_response(member, Err(ErrorCode::UNKNOWN_MEMBER_ID));
             let response = match request.group_id.is_empty() {
@@ -47,14 +53,18 @@ impl GroupShard {
             };
             return turn.push(Effect::Respond { request: context.token, response });
         };
+
+        // Remove all the members first, so that they cause only one rebalance.
         let results: Vec<MemberResponse> =
             members.iter().map(|member| member_response(member, self.remove_member(turn, group, member))).collect();
         let write = self.rebalance_without(turn, group, &results);
+
         let records = write.map(|Write { records, .. }| records).unwrap_or_default();
         let completion = Completion::Respond(context.token, respond(results));
         self.append_records(turn, records, Replay::Skip, true, completion);
     }
 
+    /// Removes one member or pending member, without starting a rebalance.
     fn remove_member(
         &mut self,
         turn: &mut Turn<'_>,
@@ -72,8 +82,10 @@ impl GroupShard {
             _ => classic.validate_member(&leaving.member_id, instance).map(|()| &leaving.member_id)?,
         };
         let member_id = member_id.clone();
+
         let classic = self.timeline.group_mut(group);
         self.timers.cancel(&TimerKey::Heartbeat(classic.group_id().clone(), member_id.clone()));
+
         // Fail any parked JoinGroup. If the client is still alive, it will retry.
         let parked = classic.take_join(&member_id);
         if classic.member(&member_id).is_some() {
@@ -87,14 +99,18 @@ impl GroupShard {
                 member_id,
                 reason
             );
-            let (group, member_id, removal) = (classic.group_id().clone(), member_id.clone(), Removal::Left);
-            turn.push(Effect::Event(GroupEvent::Removed { group, member_id, why: removal }));
+            turn.push(Effect::Event(GroupEvent::Removed {
+                group: classic.group_id().clone(),
+                member_id: member_id.clone(),
+                why: Removal::Left,
+            }));
         }
         classic.remove(&member_id);
         self.respond_to_join(turn, parked, join::error_response("", ErrorCode::UNKNOWN_MEMBER_ID));
         Ok(())
     }
 
+    /// Rebalances the group if any member in `results` was removed.
     fn rebalance_without(
         &mut self,
         turn: &mut Turn<'_>,
@@ -103,12 +119,14 @@ impl GroupShard {
     ) -> Option<Write> {
         let removed = results.iter().filter(|member| member.error_code == 0).map(|member| member.member_id.clone());
         let removed: Vec<StrBytes> = removed.collect();
+
         match self.timeline.group(group).state() {
             _ if removed.is_empty() => None,
             ClassicState::Stable | ClassicState::CompletingRebalance => {
                 let reason = format!("explicit `LeaveGroup` request for ({}) members.", format_member_ids(&removed));
                 self.prepare_rebalance_or_complete_join(turn, group, reason)
             }
+            // The rebalance may have been waiting only for the members that left.
             ClassicState::PreparingRebalance => self.complete_join_if_all_joined(turn, group),
             ClassicState::Empty => None,
         }

@@ -1,4 +1,6 @@
 //! Tracks one member of a classic group (Kafka's `ClassicGroupMember`).
+//!
+//! A member is *static* if it has a `group.instance.id`, which outlives its process (KIP-345), and *dynamic* otherwise.
 
 use super::effect::RequestToken;
 use crate::base::{OrdSet, SortedSet};
@@ -54,6 +56,7 @@ pub struct ClassicMember {
 impl ClassicMember {
     /// Restores a member from the group's record, which only stores the selected protocol.
     pub(super) fn from_record(record: &MemberMetadata, protocol: &StrBytes) -> Self {
+        // Version 0 of the record has no rebalance timeout.
         let rebalance_timeout_ms =
             if record.rebalance_timeout == -1 { record.session_timeout } else { record.rebalance_timeout };
         Self {

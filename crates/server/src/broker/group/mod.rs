@@ -9,7 +9,23 @@
 //! There are three group types. In a classic group, a member computes the assignment. In a consumer group
 //! ([`consumer`]) or a share group ([`share`]), the coordinator does.
 //!
-//! # Classic group rebalances
+//! # The classic protocol
+//!
+//! A group's members divide their topics' partitions among themselves, so that each partition has one owner. Whenever
+//! the membership changes, they agree on a new assignment in a *rebalance*. Each member sends these requests:
+//!
+//! 1. **JoinGroup** (`join.rs`) lists the protocols that the member supports. For a consumer, these are its assignors,
+//!    each with its subscription. The coordinator *parks* the request, which means that it holds back the response,
+//!    until all members have joined. It then starts a new *generation* (`rebalance.rs`), and responds to all of them.
+//!    One member is the group leader, and its response includes every member's subscription.
+//! 2. **SyncGroup** (`sync.rs`) asks for the member's assignment. The leader's request carries the assignment for the
+//!    whole group. Once that's committed to the log, the coordinator sends each member its part.
+//! 3. **Heartbeat** (`heartbeat.rs`) keeps the member's session alive. If the response is REBALANCE_IN_PROGRESS, the
+//!    member goes back to step 1.
+//! 4. **OffsetCommit** (`offset_commit.rs`) stores the member's progress, so a partition's next owner can resume there.
+//! 5. **LeaveGroup** (`leave.rs`) starts a rebalance without waiting for the member's session to expire.
+//!
+//! ## States
 //!
 //! | State | What happens | Ends when |
 //! |---|---|---|
@@ -18,12 +34,37 @@
 //! | CompletingRebalance | The leader has the member list. SyncGroups are parked. | the assignment is in the log |
 //! | Stable | SyncGroups return immediately. | a member joins, leaves, times out, or changes its protocols |
 //!
+//! PreparingRebalance leads to Empty if no members are left. A membership change during CompletingRebalance sends the
+//! group back to PreparingRebalance.
+//!
+//! ## Generations
+//!
+//! The generation ID increases by one each time the group leaves PreparingRebalance. Members send it with SyncGroup,
+//! Heartbeat, and OffsetCommit. The coordinator rejects any other generation with ILLEGAL_GENERATION, and a member that
+//! it has removed with UNKNOWN_MEMBER_ID. A consumer that stalls through a rebalance therefore can't overwrite the
+//! offsets that the new owner commits. It can still process records until it finds out, because Fetch doesn't check
+//! group membership.
+//!
+//! ## Timeouts
+//!
+//! | Timer | Length (default) | On expiry |
+//! |---|---|---|
+//! | Session | the member's `session.timeout.ms` (45 s) | The member is removed, and the group rebalances. |
+//! | Initial delay | `group.initial.rebalance.delay.ms` (3 s) | A group that was empty starts its generation. |
+//! | Join | the rebalance timeout (5 min) | Dynamic members that haven't rejoined are removed. The rest continue. |
+//! | Sync | the rebalance timeout (5 min) | Members that haven't synced are removed, and the group rebalances. |
+//!
+//! Members choose their own timeouts, and the defaults are the Java consumer's. It sends `max.poll.interval.ms` as its
+//! rebalance timeout, because it only rejoins from inside `poll`. The group uses the longest one among its members.
+//!
+//! ## Rules
+//!
 //! - **The coordinator never contacts a member.** A member learns of a rebalance from its next Heartbeat response.
 //! - **The coordinator doesn't assign partitions.** The members vote for a protocol that they all support, and the
 //!   group leader uses it to compute the assignment. The coordinator only stores and forwards the assignment as opaque
 //!   bytes.
-//! - **The first rebalance is delayed** by `group.initial.rebalance.delay.ms`. The delay is extended while new members
-//!   keep arriving, up to the rebalance timeout (KIP-134).
+//! - **The first rebalance is delayed**, so that consumers that start together can join the same generation. The delay
+//!   is extended while new members keep arriving, up to the rebalance timeout (KIP-134).
 //! - **A new member must rejoin with the ID it's given** (KIP-394), so a retried request doesn't create a second
 //!   member.
 //! - **Static members** (KIP-345) keep their assignment if they return before their session expires. They get a new ID,

@@ -1,7 +1,14 @@
 //! Handles OffsetCommit and TxnOffsetCommit.
 //!
-//! Members can commit offsets, and so can any other client while the group is empty. Offsets from a TxnOffsetCommit
-//! only take effect when the transaction commits.
+//! A committed offset is where a partition's next owner starts reading. Each one is a record in `__consumer_offsets`,
+//! keyed by group, topic, and partition, and the response waits until that record is replicated.
+//!
+//! Members can commit offsets, and so can any other client while the group is empty. The coordinator checks a member's
+//! generation or member epoch, which fences a consumer that missed a rebalance. It doesn't check that the member owns
+//! the partitions, or that the offsets move forward.
+//!
+//! Offsets from a TxnOffsetCommit only take effect when the transaction commits. The producer passes on its consumer's
+//! member ID and generation, so the same check fences it too (KIP-447).
 
 use super::classic::{ClassicGroup, ClassicState};
 use super::effect::{Effect, GroupResponse, RequestContext, Turn};
@@ -28,6 +35,7 @@ impl GroupShard {
                 return turn.push(Effect::Respond { request: context.token, response });
             }
         };
+
         // In a classic group, an offset commit also counts as a heartbeat.
         let tracks_heartbeats = |group: &Incarnation| {
             matches!(self.timeline.group(*group).state(), ClassicState::Stable | ClassicState::PreparingRebalance)
@@ -35,6 +43,7 @@ impl GroupShard {
         if let Some(group) = group.filter(tracks_heartbeats) {
             self.schedule_heartbeat(turn, group, &request.member_id);
         }
+
         self.append_offsets(turn, context, request, Replay::Now);
     }
 
@@ -65,10 +74,13 @@ impl GroupShard {
         replay: Replay,
     ) {
         let now_ms = turn.now_ms();
+        // Only versions 2 to 4 can set a retention time. Otherwise, `offsets.retention.minutes` applies (KIP-211).
         let expire_timestamp = match request.retention_time_ms {
             -1 => -1,
             retention_ms => now_ms.saturating_add(retention_ms),
         };
+
+        // Oversized metadata fails only its own partition.
         let mut records = Vec::new();
         for topic in &request.topics {
             for partition in topic.partitions.iter().filter(|partition| self.metadata_fits(partition)) {
@@ -83,6 +95,7 @@ impl GroupShard {
                 records.push(offset_record(&request.group_id, &topic.name, partition.partition_index, value));
             }
         }
+
         let error = |partition: &OffsetCommitRequestPartition| match self.metadata_fits(partition) {
             true => ErrorCode::NONE,
             false => ErrorCode::OFFSET_METADATA_TOO_LARGE,
@@ -109,8 +122,10 @@ impl GroupShard {
             let epoch = request.generation_id_or_member_epoch;
             return group.validate_offset_commit(&request.member_id, epoch, context.api_version).map(|()| None);
         }
+
         let group = match self.timeline.current().group(&request.group_id) {
             Some(group) => group,
+            // The ID belongs to a share group, which has no committed offsets.
             None if self.timeline.current().has_group(&request.group_id) => return Err(ErrorCode::GROUP_ID_NOT_FOUND),
             None if request.generation_id_or_member_epoch < 0 => self.create_simple_group(turn, &request.group_id),
             None if context.api_version >= FIRST_VERSION_WITH_GROUP_ID_NOT_FOUND => {
@@ -118,6 +133,7 @@ impl GroupShard {
             }
             None => return Err(ErrorCode::ILLEGAL_GENERATION),
         };
+
         self.timeline.group(group).validate_offset_commit(request, false)?;
         Ok(Some(group))
     }
@@ -129,7 +145,9 @@ impl GroupShard {
         turn: &Turn<'_>,
         request: &OffsetCommitRequest,
     ) -> Result<(), ErrorCode> {
-        let (generation, member_id) = (request.generation_id_or_member_epoch, &request.member_id);
+        let generation = request.generation_id_or_member_epoch;
+        let member_id = &request.member_id;
+
         if let Some(group) = self.timeline.current().consumer_group(&request.group_id) {
             if generation == -1 && member_id.is_empty() && request.group_instance_id.is_none() {
                 return Ok(());
@@ -139,12 +157,14 @@ impl GroupShard {
                 error => error,
             });
         }
+
         let group = match self.timeline.current().group(&request.group_id) {
             Some(group) => group,
             None if self.timeline.current().has_group(&request.group_id) => return Err(ErrorCode::GROUP_ID_NOT_FOUND),
             None if generation < 0 => self.create_simple_group(turn, &request.group_id),
             None => return Err(ErrorCode::ILLEGAL_GENERATION),
         };
+
         self.timeline.group(group).validate_offset_commit(request, true)
     }
 
@@ -157,8 +177,11 @@ impl GroupShard {
 impl ClassicGroup {
     /// Rejects an offset commit from an unknown member, from another generation, or while assignments are pending.
     fn validate_offset_commit(&self, request: &OffsetCommitRequest, in_transaction: bool) -> Result<(), ErrorCode> {
-        let (member_id, instance) = (&request.member_id, request.group_instance_id.as_ref());
+        let member_id = &request.member_id;
+        let instance = request.group_instance_id.as_ref();
         let generation = request.generation_id_or_member_epoch;
+
+        // Admin clients and consumers that assign their own partitions have no generation.
         if generation < 0 && self.state() == ClassicState::Empty {
             return Ok(());
         }
@@ -166,11 +189,14 @@ impl ClassicGroup {
             // Outside a transaction, only members can commit to a non-empty group.
             return if in_transaction { Ok(()) } else { Err(ErrorCode::UNKNOWN_MEMBER_ID) };
         }
+
         self.validate_member(member_id, instance)?;
         if generation != self.generation() {
             return Err(ErrorCode::ILLEGAL_GENERATION);
         }
-        // In CompletingRebalance, a member knows the new generation but not its new assignment.
+
+        // In CompletingRebalance, a member knows the new generation but not its new assignment. PreparingRebalance is
+        // still the old generation, so members can commit their progress before they rejoin.
         match self.state() {
             ClassicState::CompletingRebalance if !in_transaction => Err(ErrorCode::REBALANCE_IN_PROGRESS),
             _ => Ok(()),
@@ -188,6 +214,7 @@ fn commit_response(
             .with_partition_index(partition.partition_index)
             .with_error_code(error(partition).0)
     };
+
     let topics = request.topics.iter().map(|topic| {
         OffsetCommitResponseTopic::default()
             .with_name(topic.name.clone())

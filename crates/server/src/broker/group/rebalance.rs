@@ -1,4 +1,16 @@
-//! Runs a classic group's rebalance: waits for members to join, starts the next generation, and waits for them to sync.
+//! Runs a classic group's rebalance, and handles its timeouts.
+//!
+//! 1. `prepare_rebalance` moves the group to PreparingRebalance and starts the join timer. Members find out from their
+//!    next heartbeat, and send JoinGroup.
+//! 2. `complete_join` runs when the last member has joined or the timer expires. It starts the next generation,
+//!    responds to the parked requests, and starts the sync timer.
+//! 3. The leader's SyncGroup makes the group Stable (`sync.rs`). If a member never syncs, `expire_sync` removes it and
+//!    starts over.
+//!
+//! The join phase is a barrier. A consumer revokes partitions before it rejoins, so once all members have rejoined, the
+//! leader can reassign those partitions safely. With an eager assignor, consumers revoke everything. With a cooperative
+//! one, they keep their partitions, revoke only those that the leader takes away, and rebalance again to hand them over
+//! (KIP-429). The coordinator does the same in both cases, and one slow member delays the whole group.
 
 use super::classic::ClassicState;
 use super::effect::{Effect, GroupEvent, Removal, Turn};
@@ -35,14 +47,18 @@ impl GroupShard {
         group: Incarnation,
         reason: String,
     ) -> Option<Write> {
+        // The assignment that members are waiting for is already out of date, so tell them to rejoin.
         let state = self.timeline.group(group).state();
         if state == ClassicState::CompletingRebalance {
             self.propagate_error(turn, group, ErrorCode::REBALANCE_IN_PROGRESS);
         }
+
         let classic = self.timeline.group_mut(group);
         classic.pending_sync.clear();
         classic.transition_to(ClassicState::PreparingRebalance, turn.now_ms());
-        let (group_id, generation) = (classic.group_id().clone(), classic.generation());
+
+        let group_id = classic.group_id().clone();
+        let generation = classic.generation();
         let timeout_ms = i64::from(classic.rebalance_timeout_ms());
         let all_joined = classic.has_all_members_joined();
         log!(
@@ -55,6 +71,7 @@ impl GroupShard {
             reason
         );
         turn.push(Effect::Event(GroupEvent::PreparingRebalance { group: group_id.clone(), generation, reason }));
+
         self.timers.cancel(&TimerKey::Sync(group_id.clone()));
         let (delay_ms, task) = match state {
             ClassicState::Empty => {
@@ -72,6 +89,8 @@ impl GroupShard {
     /// Completes the join phase if all members have joined. Never cuts the initial delay short.
     pub(super) fn complete_join_if_all_joined(&mut self, turn: &mut Turn<'_>, group: Incarnation) -> Option<Write> {
         let classic = self.timeline.group(group);
+        // A group that was empty doesn't know who else is coming, so it keeps waiting even if all its members have
+        // joined.
         let is_waiting =
             classic.state() == ClassicState::PreparingRebalance && classic.previous_state != Some(ClassicState::Empty);
         if is_waiting && classic.has_all_members_joined() { self.complete_join(turn, group) } else { None }
@@ -85,6 +104,7 @@ impl GroupShard {
             // This timer belongs to an earlier group with the same ID, whose first write failed.
             return;
         }
+
         if let TimerTask::InitialDelay { delay_ms, remaining_ms } = task {
             let classic = self.timeline.group_mut(group);
             if classic.new_member_added && remaining_ms != 0 {
@@ -95,6 +115,7 @@ impl GroupShard {
                 return self.timers.schedule(TimerKey::Join(group_id.clone()), turn.now, next_ms, task);
             }
         }
+
         let write = self.complete_join(turn, group);
         self.append(turn, write);
     }
@@ -105,6 +126,8 @@ impl GroupShard {
         let classic = self.timeline.group(group);
         let group_id = classic.group_id().clone();
         self.timers.cancel(&TimerKey::Join(group_id.clone()));
+
+        // A static member may just be restarting, so it stays and is included in the assignment (KIP-345).
         let is_absent = |member: &&ClassicMember| !member.is_awaiting_join() && member.group_instance_id().is_none();
         let absent: Vec<StrBytes> =
             classic.members().filter(is_absent).map(|member| member.member_id().clone()).collect();
@@ -121,9 +144,10 @@ impl GroupShard {
         for member_id in absent {
             self.timeline.group_mut(group).remove(&member_id);
             self.timers.cancel(&TimerKey::Heartbeat(group_id.clone(), member_id.clone()));
-            let (group, removal) = (group_id.clone(), Removal::DidNotJoin);
-            turn.push(Effect::Event(GroupEvent::Removed { group, member_id, why: removal }));
+            let group = group_id.clone();
+            turn.push(Effect::Event(GroupEvent::Removed { group, member_id, why: Removal::DidNotJoin }));
         }
+
         let classic = self.timeline.group_mut(group);
         if !classic.elect_joined_leader() && classic.members().len() != 0 {
             // Only static members remain and none has rejoined, so wait another rebalance timeout or until their
@@ -132,14 +156,19 @@ impl GroupShard {
             self.timers.schedule(TimerKey::Join(group_id), turn.now, timeout_ms, TimerTask::Plain);
             return None;
         }
+
         classic.init_next_generation(turn.now_ms());
         let generation = classic.generation();
+
+        // No SyncGroup will follow, so write the record now, or the next coordinator would load the old members.
         if classic.state() == ClassicState::Empty {
             let records = vec![classic.to_record(|_| Bytes::new())];
             log!(turn, Info, GROUP_METADATA, "Group {} with generation {} is now empty.", group_id, generation);
             turn.push(Effect::Event(GroupEvent::Emptied { group: group_id, generation }));
             return Some(Write { records, completion: Completion::Nothing });
         }
+
+        // Nothing is written yet. This generation reaches the log along with the leader's assignment.
         log!(
             turn,
             Info,
@@ -169,11 +198,15 @@ impl GroupShard {
             let parked = classic.take_join(&member_id);
             classic.member_mut(&member_id).expect("the member is in the group").is_new = false;
             classic.pending_sync.insert(member_id.clone());
+
             self.respond_to_join(turn, parked, response);
             self.schedule_heartbeat(turn, group, &member_id);
         }
+
+        // Without this timer, a leader that sends heartbeats but never an assignment would block the group forever.
         let classic = self.timeline.group(group);
-        let (key, timeout_ms) = (TimerKey::Sync(classic.group_id().clone()), classic.rebalance_timeout_ms().into());
+        let key = TimerKey::Sync(classic.group_id().clone());
+        let timeout_ms = classic.rebalance_timeout_ms().into();
         self.timers.schedule(key, turn.now, timeout_ms, TimerTask::Generation(classic.generation()));
     }
 
@@ -185,13 +218,18 @@ impl GroupShard {
         if task != TimerTask::Generation(classic.generation()) || !has_generation || classic.pending_sync.is_empty() {
             return;
         }
+
         let unsynced: Vec<StrBytes> = classic.pending_sync_members().cloned().collect();
         for member_id in &unsynced {
             self.timeline.group_mut(group).remove(member_id);
             self.timers.cancel(&TimerKey::Heartbeat(group_id.clone(), member_id.clone()));
-            let (group, member_id, removal) = (group_id.clone(), member_id.clone(), Removal::DidNotSync);
-            turn.push(Effect::Event(GroupEvent::Removed { group, member_id, why: removal }));
+            turn.push(Effect::Event(GroupEvent::Removed {
+                group: group_id.clone(),
+                member_id: member_id.clone(),
+                why: Removal::DidNotSync,
+            }));
         }
+
         let reason = format!("Removing [{}] on pending sync request expiration", format_member_ids(&unsynced));
         let write = self.prepare_rebalance(turn, group, reason);
         self.append(turn, write);
@@ -202,12 +240,15 @@ impl GroupShard {
     pub(super) fn expire_member_session(&mut self, turn: &mut Turn<'_>, group_id: &StrBytes, member_id: &StrBytes) {
         let Some(group) = self.timeline.current().group(group_id) else { return };
         let classic = self.timeline.group_mut(group);
+
         let write = match classic.member(member_id) {
+            // The join phase waits for pending members too, so removing one may complete it.
             None if classic.pending_join.contains(member_id) => {
                 classic.remove(member_id);
                 self.try_complete_join(turn, group)
             }
             None => None,
+            // The member is waiting for the coordinator. Its session restarts with the response.
             Some(member) if member.has_satisfied_heartbeat() => None,
             Some(_) => {
                 log!(
@@ -223,11 +264,13 @@ impl GroupShard {
                     member_id: member_id.clone(),
                     why: Removal::SessionExpired,
                 }));
+
                 // Fail any parked JoinGroup. If the new member is still alive, it will retry.
                 let parked = classic.take_join(member_id);
                 classic.remove(member_id);
                 let state = classic.state();
                 self.respond_to_join(turn, parked, join::error_response("", ErrorCode::UNKNOWN_MEMBER_ID));
+
                 let reason = format!("removing member {member_id} on heartbeat expiration.");
                 match state {
                     ClassicState::Stable | ClassicState::CompletingRebalance => {

@@ -1,4 +1,11 @@
-//! Handles SyncGroup, which the leader uses to submit the assignment and all members use to get their share.
+//! Handles SyncGroup, the second phase of a classic group's rebalance.
+//!
+//! Every member sends SyncGroup after its JoinGroup response, and only the leader's request has an assignment. The
+//! coordinator parks the requests and writes that assignment to `__consumer_offsets`. Once the write is committed, each
+//! member gets its part and the group is Stable. A member that syncs after that gets its part immediately.
+//!
+//! No member sees the assignment before it's committed, so the next coordinator knows every assignment that's in use.
+//! If the write fails, or another rebalance starts first, the parked requests fail and the members rejoin.
 
 use super::classic::ClassicState;
 use super::effect::{Effect, GroupEvent, RequestContext, Turn};
@@ -40,9 +47,11 @@ impl GroupShard {
     pub fn sync_group(&mut self, turn: &mut Turn<'_>, context: &RequestContext, request: &SyncGroupRequest) {
         let parked = ParkedRequest { token: context.token, api_version: context.api_version };
         self.parked_requests.insert(context.token);
+
         if let Some(group) = self.timeline.current().consumer_group(&request.group_id).cloned() {
             return self.sync_consumer_group(turn, parked, request, &group);
         }
+
         let has_protocol_fields = request.protocol_type.is_some() && request.protocol_name.is_some();
         let group = match self.validate_sync(request) {
             _ if context.api_version >= FIRST_SYNC_WITH_PROTOCOLS && !has_protocol_fields => {
@@ -66,11 +75,14 @@ impl GroupShard {
     ) {
         let member_id = &request.member_id;
         let classic = self.timeline.group_mut(group);
+
         match classic.state() {
             ClassicState::Empty => unreachable!("an empty group has no members"),
+            // Another rebalance has started, so the member must rejoin.
             ClassicState::PreparingRebalance => {
                 self.respond_to_sync(turn, Some(parked), error_response(ErrorCode::REBALANCE_IN_PROGRESS));
             }
+            // The leader's request is parked too, because its assignment isn't in the log yet.
             ClassicState::CompletingRebalance => {
                 classic.member_mut(member_id).expect("the member was validated").awaiting_sync = Some(parked);
                 let is_leader = classic.is_leader(member_id);
@@ -88,10 +100,12 @@ impl GroupShard {
                         classic.members().filter(|member| member.group_instance_id().is_some()).count()
                     );
                 }
+
                 self.mark_synced(group, member_id);
                 let write = is_leader.then(|| self.assignment_write(group, parked, request));
                 self.append(turn, write);
             }
+            // The member is syncing after the leader, or it missed the response.
             ClassicState::Stable => {
                 let response = SyncGroupResponse::default()
                     .with_protocol_type(classic.protocol_type().cloned())
@@ -108,12 +122,15 @@ impl GroupShard {
         if request.group_id.is_empty() {
             return Err(ErrorCode::INVALID_GROUP_ID);
         }
+
         let group = self.timeline.current().group(&request.group_id).ok_or(ErrorCode::UNKNOWN_MEMBER_ID)?;
         let classic = self.timeline.group(group);
         classic.validate_member(&request.member_id, request.group_instance_id.as_ref())?;
         if request.generation_id != classic.generation() {
             return Err(ErrorCode::ILLEGAL_GENERATION);
         }
+
+        // A member that expects another protocol would misread the assignment (KIP-559).
         let differs = |requested: &Option<StrBytes>, actual: Option<&StrBytes>| {
             requested.as_ref().zip(actual).is_some_and(|(requested, actual)| requested != actual)
         };
@@ -122,6 +139,7 @@ impl GroupShard {
         {
             return Err(ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
         }
+
         Ok(group)
     }
 
@@ -138,8 +156,11 @@ impl GroupShard {
     fn assignment_write(&self, group: Incarnation, parked: ParkedRequest, request: &SyncGroupRequest) -> Write {
         let assigned = request.assignments.iter().map(|entry| (entry.member_id.clone(), entry.assignment.clone()));
         let by_member: SortedMap<StrBytes, Bytes> = assigned.collect();
+
+        // The assignment goes into the record only. The members get it when the write is committed.
         let classic = self.timeline.group(group);
         let record = classic.to_record(|member| by_member.get(member.member_id()).cloned().unwrap_or_default());
+
         let completion = Completion::Assign(PendingAssignment {
             group,
             generation: classic.generation(),
@@ -159,6 +180,8 @@ impl GroupShard {
     ) {
         let PendingAssignment { group, generation, leader, parked, by_member } = assignment;
         let classic = self.timeline.group_mut(group);
+
+        // Another rebalance may have started while the write was in flight.
         let is_current = classic.state() == ClassicState::CompletingRebalance && classic.generation() == generation;
         match result {
             Ok(()) if is_current => {
@@ -175,9 +198,11 @@ impl GroupShard {
                         .map(|member| (member.member_id().clone(), member.assignment().clone()))
                         .collect(),
                 }));
+
                 self.propagate_assignment(turn, group);
                 self.timeline.group_mut(group).transition_to(ClassicState::Stable, turn.now_ms());
             }
+            // That rebalance has already failed the parked requests.
             Ok(()) => {}
             Err(error) => {
                 let error = response_error(error);
@@ -207,9 +232,11 @@ impl GroupShard {
         for member_id in classic.member_ids() {
             classic.member_mut(&member_id).expect("the member is in the group").assignment = Bytes::new();
         }
+
         self.send_sync_responses(turn, group, &error_response(error));
     }
 
+    /// Responds to each parked SyncGroup with `response` plus the member's assignment, and restarts its session.
     fn send_sync_responses(&mut self, turn: &mut Turn<'_>, group: Incarnation, response: &SyncGroupResponse) {
         for member_id in self.timeline.group(group).member_ids() {
             let classic = self.timeline.group_mut(group);
