@@ -1,7 +1,16 @@
 //! Serves classic-protocol members of a consumer group during a rolling client upgrade (KIP-848).
 //!
-//! These members get their server-side assignment through JoinGroup and SyncGroup. A Heartbeat response tells them to
-//! rejoin when it changes.
+//! The coordinator reconciles these members like any other, and translates their requests:
+//!
+//! | Request | Meaning in a consumer group |
+//! |---|---|
+//! | JoinGroup | Reports the subscription and owned partitions, and takes one reconciliation step. |
+//! | SyncGroup | Returns the member's current assignment, which a JoinGroup response has no field for. |
+//! | Heartbeat | Extends the session. Returns REBALANCE_IN_PROGRESS when the member needs another step. |
+//!
+//! The generation ID is the member epoch. No member is the group leader, because the coordinator computes the
+//! assignment, and no request waits for other members. A member that doesn't rejoin or sync within its rebalance
+//! timeout is removed.
 
 use super::draft::Draft;
 use super::group::ConsumerGroup;
@@ -61,6 +70,7 @@ impl GroupShard {
         }
     }
 
+    /// Takes a classic member through the same steps as a ConsumerGroupHeartbeat.
     fn try_join(
         &mut self,
         turn: &mut Turn<'_>,
@@ -74,30 +84,39 @@ impl GroupShard {
             true => StrBytes::from_string(uuid_text(turn.random.member_uuid())),
             false => request.member_id.clone(),
         };
+
         self.check_group_size(group, &member_id)?;
+        // The classic members need a common protocol in case the group is downgraded.
         if !group.supports(&request.protocol_type, request.protocols.iter().map(|protocol| &protocol.name)) {
             let message = format!("Member {member_id}'s protocols are not supported.");
             return Err(GroupRejection::new(ErrorCode::INCONSISTENT_GROUP_PROTOCOL, message));
         }
+
+        // The ID isn't stored as pending, because a dynamic member can join a consumer group with any ID.
         let instance = request.group_instance_id.as_ref();
         if is_new && instance.is_none() && context.api_version >= join::FIRST_VERSION_REQUIRING_MEMBER_ID {
             let response = join::error_response(&member_id, ErrorCode::MEMBER_ID_REQUIRED);
             self.respond_to_join(turn, Some(parked), response);
             return Ok(());
         }
+
         let mut draft = Draft::new(ConsumerGroup::clone(group));
         let join_event = join_event(group, &member_id, context, instance);
         let member = match instance {
             None => dynamic_member(group, &member_id, true)?,
             Some(instance) => static_member(&mut draft, &member_id, instance, is_new, true)?,
         };
+
+        // If this member replaces the last one that uses the consumer protocol, the group can become classic again.
         let replaced = instance.and_then(|instance| group.static_member(instance));
         let downgrades = replaced.is_some_and(|old| {
             !old.is_classic() && self.should_downgrade(group, std::slice::from_ref(&old.member_id), 1)
         });
+
         let (updated, subscription) = updated_member(&member, context, request)?;
         let bump_epoch = self.update_subscription(turn, &mut draft, &member, &updated)?;
         self.maybe_bump_group_epoch(turn, &mut draft, bump_epoch);
+
         let owned = self.owned_by_topic_id(&subscription.owned_partitions);
         let mut target_event = None;
         let updated = if downgrades {
@@ -112,11 +131,15 @@ impl GroupShard {
         for event in join_event.into_iter().chain(target_event) {
             turn.push(Effect::Event(event));
         }
+
+        // The response names no leader, so the client sends SyncGroup without computing an assignment.
         let response = JoinGroupResponse::default()
             .with_member_id(updated.member_id.clone())
             .with_generation_id(updated.epoch)
             .with_protocol_type(Some(StrBytes::from_static_str(CONSUMER)))
             .with_protocol_name(request.protocols.first().map(|protocol| protocol.name.clone()));
+
+        // A downgrade has already replaced the group, so the draft must not be stored.
         let (records, replay) = draft.finish();
         let replay = if downgrades { Replay::Skip } else { replay };
         let pending = PendingClassicResponse {
@@ -142,6 +165,7 @@ impl GroupShard {
             Ok(member) => member,
             Err(rejection) => return self.respond_to_sync(turn, Some(parked), sync::error_response(rejection.error)),
         };
+
         let classic = member.classic.as_ref().expect("the member uses the classic protocol");
         // Encode the assignment with the same version as the member's subscription.
         let version =
@@ -150,6 +174,7 @@ impl GroupShard {
             .with_protocol_type(request.protocol_type.clone())
             .with_protocol_name(request.protocol_name.clone())
             .with_assignment(self.classic_assignment(&member.assigned).encode(version));
+
         let pending = PendingClassicResponse {
             parked,
             group_id: group.group_id.clone(),
@@ -166,6 +191,8 @@ impl GroupShard {
         Assignment { partitions: partitions.each().filter_map(with_topic_name).collect(), user_data: None }
     }
 
+    /// Validates a SyncGroup and returns its member. Tells the member to rejoin if the group has moved on since it
+    /// joined.
     fn check_sync(
         &mut self,
         turn: &Turn<'_>,
@@ -177,6 +204,7 @@ impl GroupShard {
         if member.epoch != request.generation_id {
             return reject(ErrorCode::ILLEGAL_GENERATION);
         }
+
         let protocol = member.classic.iter().flat_map(|classic| &classic.supported_protocols).next();
         let is_other_type = request.protocol_type.as_deref().is_some_and(|requested| requested != CONSUMER);
         let is_other_name = request
@@ -186,6 +214,7 @@ impl GroupShard {
         if is_other_type || is_other_name {
             return reject(ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
         }
+
         // A member with partitions to revoke has already rejoined for this rebalance.
         if group.epoch > member.epoch && member.state != MemberState::UnrevokedPartitions {
             self.schedule_join_timeout(turn, &group.group_id, member);
@@ -202,7 +231,8 @@ impl GroupShard {
         result: Result<(), ErrorCode>,
     ) {
         let PendingClassicResponse { parked, group_id, member, is_consumer_group, response } = pending;
-        let id = (group_id.clone(), member.member_id.clone());
+        let member_id = &member.member_id;
+
         match (response, result) {
             (JoinOrSync::Join(_), Err(error)) => self.fail_join(turn, parked, error),
             (JoinOrSync::Sync(_), Err(error)) => {
@@ -210,16 +240,16 @@ impl GroupShard {
                 self.respond_to_sync(turn, Some(parked), sync::error_response(error));
             }
             (JoinOrSync::Join(response), Ok(())) => {
-                self.timers.cancel(&TimerKey::ClassicJoin(id.0.clone(), id.1.clone()));
+                self.timers.cancel(&TimerKey::ClassicJoin(group_id.clone(), member_id.clone()));
                 if is_consumer_group {
                     self.schedule_session(turn, &group_id, &member);
-                    let (key, timeout_ms) = (TimerKey::ClassicSync(id.0, id.1), member.rebalance_timeout_ms.into());
-                    self.timers.schedule(key, turn.now, timeout_ms, TimerTask::Plain);
+                    let key = TimerKey::ClassicSync(group_id.clone(), member_id.clone());
+                    self.timers.schedule(key, turn.now, member.rebalance_timeout_ms.into(), TimerTask::Plain);
                 }
                 self.respond_to_join(turn, Some(parked), response);
             }
             (JoinOrSync::Sync(response), Ok(())) => {
-                self.timers.cancel(&TimerKey::ClassicSync(id.0, id.1));
+                self.timers.cancel(&TimerKey::ClassicSync(group_id.clone(), member_id.clone()));
                 self.schedule_session(turn, &group_id, &member);
                 self.respond_to_sync(turn, Some(parked), response);
             }
@@ -239,13 +269,16 @@ impl GroupShard {
         if member.epoch != request.generation_id {
             return Err(ErrorCode::ILLEGAL_GENERATION);
         }
+
         self.schedule_session(turn, &group.group_id, member);
+
         let must_rejoin = member.epoch < group.epoch
             || member.state == MemberState::UnrevokedPartitions
             || member.state == MemberState::UnreleasedPartitions && !group.is_waiting_for_release(member);
         if !must_rejoin {
             return Ok(ErrorCode::NONE);
         }
+
         self.schedule_join_timeout(turn, &group.group_id, member);
         Ok(ErrorCode::REBALANCE_IN_PROGRESS)
     }
@@ -290,6 +323,7 @@ impl GroupShard {
                 Err(rejection) => Err(rejection.error),
             });
         }
+
         let completion = Completion::Respond(context.token, respond(results));
         let removed: Vec<StrBytes> = removed.into_iter().collect();
         self.fence_members(turn, group, &removed, Removal::Left, completion);
@@ -337,13 +371,16 @@ fn updated_member(
         let message = "Malformed embedded consumer protocol in subscription deserialization.";
         GroupRejection::new(ErrorCode::UNKNOWN_SERVER_ERROR, message)
     })?;
+
     let text = |text: &Arc<str>| StrBytes::from_string(text.to_string());
     let protocols = request
         .protocols
         .iter()
         .map(|protocol| ClassicProtocol { name: protocol.name.clone(), metadata: protocol.metadata.clone() });
+
     // JoinGroup v0 has no rebalance timeout, so the session timeout is used for both.
     let timeout_ms = if context.api_version == 0 { request.session_timeout_ms } else { request.rebalance_timeout_ms };
+
     let updated = ConsumerMember {
         instance: request.group_instance_id.clone().or_else(|| member.instance.clone()),
         rack: subscription.rack_id.as_ref().map(text).or_else(|| member.rack.clone()),

@@ -26,11 +26,13 @@ impl Draft {
         (self.records, Replay::Done(Arc::new(self.group)))
     }
 
+    /// Stages a record and applies it to the copy, so the request's later steps see its effect.
     pub(super) fn write(&mut self, record: GroupRecord) {
         self.group.replay(&record);
         self.records.push(record);
     }
 
+    /// Stages the next group epoch, which makes the target assignment out of date.
     pub(super) fn bump_epoch(&mut self, metadata_hash: i64) {
         self.write(epoch_record(&self.group.group_id, self.group.epoch + 1, metadata_hash));
     }
@@ -49,6 +51,8 @@ impl Draft {
         let old = self.group.member(old_id).expect("the replaced member is in the group");
         let new = ConsumerMember { member_id: new_id, epoch: 0, previous_epoch: 0, ..old.clone() };
         let target = self.group.target(old_id);
+
+        // The target and current assignments carry over, so the replacement itself moves no partitions.
         self.remove(old_id);
         let group_id = self.group.group_id.clone();
         self.write(new.metadata_record(&group_id));
@@ -94,7 +98,8 @@ pub(super) fn partition_metadata_tombstone(group_id: &StrBytes) -> GroupRecord {
 
 /// Returns the tombstones for a member's current assignment, target assignment, and metadata.
 fn member_tombstones(group_id: &StrBytes, member_id: &StrBytes) -> [GroupRecord; 3] {
-    let (group_id, member_id) = (group_id.clone(), member_id.clone());
+    let group_id = group_id.clone();
+    let member_id = member_id.clone();
     let current = ConsumerGroupCurrentMemberAssignmentKey { group_id: group_id.clone(), member_id: member_id.clone() };
     let target = ConsumerGroupTargetAssignmentMemberKey { group_id: group_id.clone(), member_id: member_id.clone() };
     [
@@ -111,6 +116,8 @@ impl ConsumerGroup {
         let member_records: Vec<[GroupRecord; 3]> =
             self.members().map(|member| member_tombstones(group_id, &member.member_id)).collect();
         let nth = |n: usize| member_records.iter().map(move |records| records[n].clone());
+
+        // Kafka's replay requires this order: assignments before their members, and the group itself last.
         let mut records: Vec<GroupRecord> = nth(0).chain(nth(1)).collect();
         records.push(target_epoch_record(group_id, None));
         records.extend(nth(2));

@@ -1,4 +1,8 @@
 //! Removes members that leave a consumer group or time out.
+//!
+//! Kafka calls this *fencing*. The member's partitions are free immediately, without a revocation, and the group epoch
+//! is bumped so that the next heartbeat computes a new target assignment. If the member is still running, its
+//! heartbeats and offset commits fail with UNKNOWN_MEMBER_ID until it rejoins.
 
 use super::draft::Draft;
 use super::group::ConsumerGroup;
@@ -26,25 +30,32 @@ impl GroupShard {
         if members.is_empty() {
             return self.append_records(turn, Vec::new(), Replay::Now, true, completion);
         }
+
         for member_id in members {
             let member_id = group.member(member_id).map_or_else(|| member_id.clone(), ConsumerMember::label);
             turn.push(Effect::Event(GroupEvent::Removed { group: group.group_id.clone(), member_id, why: removal }));
         }
+
         if self.should_downgrade(group, members, 0) {
             let records = self.downgrade_without(turn, group, members);
             return self.append_records(turn, records, Replay::Skip, true, completion);
         }
+
         let mut draft = Draft::new(ConsumerGroup::clone(group));
         for member_id in members {
             draft.remove(member_id);
         }
+
         let is_unused = |regex: &&StrBytes| draft.group.regex_subscriber_count(regex) == 0;
         let unused: Vec<StrBytes> = group.regexes().filter(is_unused).cloned().collect();
         for regex in &unused {
             draft.remove_regex(regex);
         }
+
+        // The target assignment is now behind the group epoch. The next member to send a heartbeat updates it.
         let hash = self.image.cached_metadata_hash(draft.group.subscribed_topics(), &mut self.topic_hashes);
         draft.bump_epoch(hash);
+
         for member_id in members {
             self.cancel_timers(&group.group_id, member_id);
         }
@@ -70,10 +81,12 @@ impl GroupShard {
     ) {
         let Some(group) = self.timeline.current().consumer_group(group_id).cloned() else { return };
         let Some(member) = group.member(member_id) else { return };
+
         // The member has moved to another epoch since the timer was set.
         if matches!(task, TimerTask::Generation(epoch) if epoch != member.epoch) {
             return;
         }
+
         let reason = match removal {
             Removal::DidNotRevoke => Value::of(
                 "it failed to transition from epoch {} within {}ms",
@@ -92,10 +105,12 @@ impl GroupShard {
             member_id,
             reason
         );
+
         self.fence_members(turn, &group, std::slice::from_ref(member_id), removal, Completion::Nothing);
     }
 
-    /// Starts the member timers for a group that was just loaded from the log.
+    /// Starts the member timers for a group that was just loaded from the log. Deadlines aren't stored, so each member
+    /// gets its full timeout again.
     pub(in crate::broker::group) fn start_member_timers(&mut self, turn: &Turn<'_>, group: &ConsumerGroup) {
         for member in group.members() {
             // On load, Kafka uses the consumer protocol's session timeout even for classic members.

@@ -1,6 +1,11 @@
 //! Tracks a consumer group's members, subscriptions, and current and target assignments (Kafka's `ConsumerGroup`).
 //!
-//! A group must only change by replaying log records, so that it can be rolled back when a write fails.
+//! The *target* assignment is where the assignor wants each partition to be. A member's *current* assignment is what
+//! it has been given so far. The two differ while the group is reconciling.
+//!
+//! A group must only change by replaying log records, so that it can be rolled back when a write fails. A new
+//! coordinator replays the same records, so it can continue in the middle of a reconciliation. The subscription counts
+//! and the set of owned partitions aren't in the log, but are updated with each record.
 
 use super::member::{ConsumerMember, MemberState};
 use super::partitions::Partitions;
@@ -64,11 +69,14 @@ pub struct ConsumerGroup {
     pub(super) epoch: i32,
     /// The epoch of the target assignment, or -1 after its record is deleted.
     pub(super) assignment_epoch: i32,
+    /// A hash of the subscribed topics' metadata as of this epoch. It detects changes such as added partitions.
     pub(super) metadata_hash: i64,
     /// Whether the log contains a partition metadata record for the group, as written by Kafka 4.0.
     pub(super) has_partition_metadata: bool,
     members: OrdMap<StrBytes, Arc<ConsumerMember>>,
+    /// Member IDs by instance ID.
     static_members: OrdMap<StrBytes, StrBytes>,
+    /// The target assignment by member ID.
     target: OrdMap<StrBytes, Partitions>,
     /// Partitions that are assigned to a member or are still pending revocation.
     owned_partitions: OrdSet<(Uuid, i32)>,
@@ -114,6 +122,7 @@ impl ConsumerGroup {
         self.assignment_epoch
     }
 
+    /// Returns the group's state, which is derived from its epochs and members rather than stored.
     pub fn state(&self) -> ConsumerGroupState {
         if self.members.is_empty() {
             ConsumerGroupState::Empty
@@ -244,19 +253,23 @@ impl ConsumerGroup {
             }
             GroupRecord::OffsetCommit(..) | GroupRecord::GroupMetadata(..) | GroupRecord::Share(..) => {}
         }
+
         debug_assert!(self.classic_members <= self.members.len(), "`classic_members` only counts current members");
         true
     }
 
+    /// Applies `change` to a member, creating the member if needed, and updates everything derived from it.
     fn update_member(&mut self, member_id: &StrBytes, change: impl FnOnce(&mut ConsumerMember)) {
         let before = self.members.get(member_id).cloned();
         let mut member = before.as_deref().cloned().unwrap_or_else(|| ConsumerMember::new(member_id.clone()));
         change(&mut member);
+
         self.update_owned_partitions(before.as_deref(), Some(&member));
         if let Some(before) = &before {
             self.update_counts(before, &member, -1);
         }
         self.update_counts(&member, before.as_deref().unwrap_or(&ConsumerMember::new(StrBytes::new())), 1);
+
         if let Some(instance) = &member.instance {
             self.static_members.insert(instance.clone(), member_id.clone());
         }
@@ -267,6 +280,7 @@ impl ConsumerGroup {
         let Some(member) = self.members.remove(member_id) else { return };
         self.update_owned_partitions(Some(&member), None);
         self.update_counts(&member, &ConsumerMember::new(StrBytes::new()), -1);
+
         // The instance ID may already belong to this member's replacement.
         let instance = member.instance.as_ref();
         if let Some(instance) = instance.filter(|instance| self.static_members.get(*instance) == Some(member_id)) {
@@ -276,6 +290,7 @@ impl ConsumerGroup {
 
     /// Updates `owned_partitions` with the partitions that a member gained or lost.
     fn update_owned_partitions(&mut self, before: Option<&ConsumerMember>, after: Option<&ConsumerMember>) {
+        // A partition that's pending revocation is still owned, because the member may still be consuming it.
         let owns = |member: Option<&ConsumerMember>, (topic, index)| {
             member.is_some_and(|it| it.assigned.contains(topic, index) || it.revoking.contains(topic, index))
         };
@@ -285,6 +300,7 @@ impl ConsumerGroup {
         {
             return;
         }
+
         if let Some(before) = before {
             let partitions =
                 before.assigned.each().chain(before.revoking.each()).filter(|partition| !owns(after, *partition));
@@ -292,6 +308,7 @@ impl ConsumerGroup {
                 self.owned_partitions.remove(&partition);
             }
         }
+
         if let Some(after) = after {
             let partitions =
                 after.assigned.each().chain(after.revoking.each()).filter(|partition| !owns(before, *partition));
@@ -308,14 +325,17 @@ impl ConsumerGroup {
                 self.update_subscribers(topic, |topic| topic.by_name = topic.by_name.saturating_add_signed(delta));
             }
         }
+
         if member.regex != other.regex && !member.regex.is_empty() {
             adjust_count(&mut self.regexes, &member.regex, delta);
         }
+
         if member.assignor != other.assignor
             && let Some(assignor) = &member.assignor
         {
             adjust_count(&mut self.assignors, assignor, delta);
         }
+
         if member.classic != other.classic {
             let protocols = member.classic.iter().flat_map(|classic| &classic.supported_protocols);
             for protocol in protocols {
@@ -337,15 +357,18 @@ impl ConsumerGroup {
         }
     }
 
+    /// Replaces the topics that a regular expression matches. `None` removes the expression.
     fn update_resolved_regex(&mut self, regex: &StrBytes, value: Option<&ConsumerGroupRegularExpressionValue>) {
         for topic in self.resolved_regexes.remove(regex).iter().flat_map(|before| &*before.topics) {
             self.update_subscribers(topic, |topic| topic.by_regex = topic.by_regex.saturating_sub(1));
         }
+
         let Some(value) = value else { return };
         let topics: SortedSet<StrBytes> = value.topics.iter().cloned().collect();
         for topic in topics.iter() {
             self.update_subscribers(topic, |topic| topic.by_regex += 1);
         }
+
         let resolved =
             ResolvedRegex { topics: Arc::new(topics), version: value.version, timestamp_ms: value.timestamp };
         self.resolved_regexes.insert(regex.clone(), resolved);

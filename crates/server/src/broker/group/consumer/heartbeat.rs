@@ -1,5 +1,17 @@
 //! Handles ConsumerGroupHeartbeat, which members use to join, stay in, and leave a group and to get their assignment
 //! (KIP-848).
+//!
+//! Unless the member is leaving, each heartbeat goes through the same steps (Kafka's
+//! `GroupMetadataManager.consumerGroupHeartbeat`):
+//!
+//! 1. Find or create the member, and check its epoch.
+//! 2. Update its subscription, and bump the group epoch if the group's subscriptions or topics changed.
+//! 3. Compute a new target assignment if the current one is behind the group epoch.
+//! 4. Move this member, and no other, one step toward its target.
+//! 5. Append the records from these steps, and respond once they're committed.
+//!
+//! In a stable group, steps 2 to 4 change nothing, so a heartbeat only restarts the session timer. Both sides omit
+//! what hasn't changed: a null field in a request keeps its value, and a null assignment in a response does too.
 
 use super::draft::Draft;
 use super::group::ConsumerGroup;
@@ -45,6 +57,7 @@ impl GroupShard {
             LEAVE_GROUP_EPOCH | STATIC_LEAVE_EPOCH => self.leave_consumer_group(turn, context, request),
             _ => self.join_or_heartbeat(turn, context, request),
         });
+
         if let Err(rejection) = result {
             let response = GroupResponse::ConsumerHeartbeat(error_response(rejection.error, rejection.message()));
             turn.push(Effect::Respond { request: context.token, response });
@@ -56,6 +69,7 @@ impl GroupShard {
         let invalid = |message: &str| Err(GroupRejection::new(ErrorCode::INVALID_REQUEST, message));
         let is_blank = |text: &str| text.trim().is_empty();
         let epoch = request.member_epoch;
+
         let needs_id = version >= FIRST_VERSION_WITH_CLIENT_GENERATED_ID || epoch > 0 || epoch == LEAVE_GROUP_EPOCH;
         if needs_id && is_blank(&request.member_id) {
             return invalid("MemberId can't be empty.");
@@ -69,6 +83,8 @@ impl GroupShard {
         if request.rack_id.as_deref().is_some_and(is_blank) {
             return invalid("RackId can't be empty.");
         }
+
+        // A joining member has no earlier values to fall back on, and it can't own any partitions yet.
         match epoch {
             0 if request.rebalance_timeout_ms == -1 => {
                 return invalid("RebalanceTimeoutMs must be provided in first request.");
@@ -84,6 +100,7 @@ impl GroupShard {
             ..STATIC_LEAVE_EPOCH => return invalid("MemberEpoch is invalid."),
             _ => {}
         }
+
         let assignors = &self.config.consumer.assignors;
         match &request.server_assignor {
             Some(requested) if !assignors.iter().any(|assignor| assignor.name == &**requested) => {
@@ -106,6 +123,9 @@ impl GroupShard {
         let is_joining = request.member_epoch == 0;
         let mut draft = self.start_draft(turn, &request.group_id, is_joining)?;
         self.check_group_size(&draft.group, &request.member_id)?;
+
+        // Only a version 0 client can join without an ID. Later clients generate their own, so a retried join doesn't
+        // create a second member (KIP-1082).
         let member_id = match request.member_id.is_empty() {
             true => StrBytes::from_string(uuid_text(turn.random.member_uuid())),
             false => request.member_id.clone(),
@@ -117,11 +137,16 @@ impl GroupShard {
             Some(instance) => static_member(&mut draft, &member_id, instance, is_joining, false)?,
         };
         check_epoch(&member, request.member_epoch, owned)?;
+
+        // A change moves through the group epoch, the target assignment, and this member's assignment. The other
+        // members catch up in their own heartbeats.
         let updated = updated_member(&member, context, request);
         let bump_epoch = self.update_subscription(turn, &mut draft, &member, &updated)?;
         self.maybe_bump_group_epoch(turn, &mut draft, bump_epoch);
         let target_event = self.update_target_assignment(&mut draft)?;
         let updated = self.reconcile(turn, &mut draft, &updated, owned)?;
+
+        // Report and start the session only now that the request can no longer be rejected.
         if let Some(GroupEvent::Joined { group, instance: None, .. }) = &joined_event {
             log!(
                 turn,
@@ -146,8 +171,12 @@ impl GroupShard {
         for event in joined_event.into_iter().chain(target_event) {
             turn.push(Effect::Event(event));
         }
+
         let group_id = draft.group.group_id.clone();
         self.schedule_session(turn, &group_id, &updated);
+
+        // A client sends every field after an error or a timeout. It may have missed a response, so resend its
+        // assignment even if nothing changed.
         let is_full_request = request.rebalance_timeout_ms != -1
             && (request.subscribed_topic_names.is_some() || request.subscribed_topic_regex.is_some())
             && request.topic_partitions.is_some();
@@ -157,6 +186,8 @@ impl GroupShard {
             .with_member_epoch(updated.epoch)
             .with_heartbeat_interval_ms(self.heartbeat_interval_ms(&group_id))
             .with_assignment(sends_assignment.then(|| to_assignment(&updated.assigned)));
+
+        // The response waits for the commit, so the member never acts on an assignment that a failover could lose.
         let (records, replay) = draft.finish();
         let completion = Completion::Respond(context.token, GroupResponse::ConsumerHeartbeat(response));
         self.append_records(turn, records, replay, true, completion);
@@ -172,10 +203,12 @@ impl GroupShard {
     ) -> Result<(), GroupRejection> {
         let group = self.require_consumer_group(&request.group_id)?;
         let member = require_identified_member(&group, &request.member_id, request.instance_id.as_ref())?;
+
         let response = ConsumerGroupHeartbeatResponse::default()
             .with_member_id(Some(member.member_id.clone()))
             .with_member_epoch(request.member_epoch);
         let response = GroupResponse::ConsumerHeartbeat(response);
+
         if request.instance_id.is_some() && request.member_epoch == STATIC_LEAVE_EPOCH {
             // Keep the session running, so a member with the same instance ID can take over before it expires.
             let departed =
@@ -184,7 +217,9 @@ impl GroupShard {
             self.append_and_respond(turn, records, context.token, response);
             return Ok(());
         }
-        let (members, completion) = (vec![member.member_id.clone()], Completion::Respond(context.token, response));
+
+        let members = vec![member.member_id.clone()];
+        let completion = Completion::Respond(context.token, response);
         log!(turn, Info, GROUP_METADATA, "[GroupId {}] Member {} left the consumer group.", group.group_id, members[0]);
         self.fence_members(turn, &group, &members, Removal::Left, completion);
         Ok(())
@@ -215,6 +250,7 @@ impl GroupShard {
         if let Some(group) = snapshot.consumer_group(group_id) {
             return Ok(Draft::new(ConsumerGroup::clone(group)));
         }
+
         match snapshot.group(group_id) {
             Some(classic) if is_joining => self.upgrade_to_consumer_group(turn, classic),
             None if is_joining && !snapshot.has_group(group_id) => Ok(Draft::new(ConsumerGroup::new(group_id.clone()))),
@@ -235,12 +271,14 @@ impl GroupShard {
         if (group.members().len() as i64) < i64::from(max_size) || group.member(member_id).is_some() {
             return Ok(());
         }
+
         let message = format!("The consumer group has reached its maximum capacity of {max_size} members.");
         Err(GroupRejection::new(ErrorCode::GROUP_MAX_SIZE_REACHED, message))
     }
 
     /// Restarts a member's session timer.
     pub(super) fn schedule_session(&mut self, turn: &Turn<'_>, group_id: &StrBytes, member: &ConsumerMember) {
+        // A classic member chooses its own timeout. For the others, the group's config overrides the broker's.
         let group_override = self.image.group_config(group_id, "consumer.session.timeout.ms");
         let timeout_ms =
             member.classic_session_timeout_ms().or(group_override).unwrap_or(self.config.consumer.session_timeout_ms);
@@ -248,6 +286,7 @@ impl GroupShard {
         self.timers.schedule(key, turn.now, timeout_ms.into(), TimerTask::Plain);
     }
 
+    /// Returns how often the group's members should send a heartbeat.
     fn heartbeat_interval_ms(&self, group_id: &StrBytes) -> i32 {
         let group_override = self.image.group_config(group_id, "consumer.heartbeat.interval.ms");
         group_override.unwrap_or(self.config.consumer.heartbeat_interval_ms)
@@ -264,6 +303,7 @@ pub(super) fn join_event(
     if group.member(member_id).is_some() {
         return None;
     }
+
     let group_id = group.group_id.clone();
     let member_id = StrBytes::from_string(member_name::of(&context.client_id, member_id));
     let replaced = instance.and_then(|instance| Some((instance.clone(), group.static_member(instance)?)));
@@ -300,10 +340,14 @@ pub(super) fn static_member(
             false => Err(unknown_instance(instance)),
         };
     };
+
     if !is_joining {
         check_instance(existing, member_id, instance)?;
         return Ok(existing.clone());
     }
+
+    // A member that hasn't left may still be consuming its partitions, so the newcomer is rejected. A classic group
+    // fences the old member instead.
     let old_id = existing.member_id.clone();
     if !is_classic && !existing.is_classic() && existing.epoch != STATIC_LEAVE_EPOCH {
         let message = format!(
@@ -312,9 +356,11 @@ pub(super) fn static_member(
         );
         return Err(GroupRejection::new(ErrorCode::UNRELEASED_INSTANCE_ID, message));
     }
+
     Ok(draft.replace(&old_id, member_id.clone()))
 }
 
+/// Looks up a member, or fails with UNKNOWN_MEMBER_ID.
 pub(super) fn require_member<'a>(
     group: &'a ConsumerGroup,
     member_id: &StrBytes,
@@ -348,6 +394,7 @@ pub(super) fn check_instance(
     if existing.member_id == *member_id {
         return Ok(());
     }
+
     let other = &existing.member_id;
     let message = format!("Static member {member_id} with instance id {instance} was fenced by member {other}.");
     Err(GroupRejection::new(ErrorCode::FENCED_INSTANCE_ID, message))
@@ -363,10 +410,12 @@ fn check_epoch(member: &ConsumerMember, epoch: i32, owned: Option<&[Owned]>) -> 
     if epoch == member.epoch || missed_response {
         return Ok(());
     }
-    let (comparison, current_epoch) = (if epoch > member.epoch { "greater" } else { "smaller" }, member.epoch);
+
+    let comparison = if epoch > member.epoch { "greater" } else { "smaller" };
+    let current_epoch = member.epoch;
     let message = format!(
-        "The consumer group member has a {comparison} member epoch ({epoch}) than the one known by the group coordinator \
-         ({current_epoch}). The member must abandon all its partitions and rejoin."
+        "The consumer group member has a {comparison} member epoch ({epoch}) than the one known by the group \
+         coordinator ({current_epoch}). The member must abandon all its partitions and rejoin."
     );
     Err(GroupRejection::new(ErrorCode::FENCED_MEMBER_EPOCH, message))
 }

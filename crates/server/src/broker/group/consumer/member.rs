@@ -1,4 +1,7 @@
 //! Tracks one member of a consumer group (Kafka's `ConsumerGroupMember`).
+//!
+//! A member is stored as two records: its metadata, which includes its subscription, and its current assignment. A
+//! reconciliation step rewrites only the second.
 
 use super::partitions::Partitions;
 use crate::base::{SortedSet, member_name};
@@ -164,8 +167,8 @@ impl ConsumerMember {
             assigned_partitions: self.assigned.to_record(),
             partitions_pending_revocation: self.revoking.to_record(),
         };
-        let (group_id, member_id) = (group_id.clone(), self.member_id.clone());
-        let key = ConsumerGroupCurrentMemberAssignmentKey { group_id, member_id };
+        let key =
+            ConsumerGroupCurrentMemberAssignmentKey { group_id: group_id.clone(), member_id: self.member_id.clone() };
         GroupRecord::ConsumerGroupCurrentMemberAssignment(key, Some(value))
     }
 }

@@ -1,6 +1,10 @@
 //! Converts between classic groups and consumer groups, as allowed by `group.consumer.migration.policy`.
 //!
 //! A classic group is upgraded when the first consumer-protocol member joins, and downgraded when the last one leaves.
+//! This lets an application switch protocols one instance at a time (KIP-848).
+//!
+//! Either way, one atomic write deletes the old group's records and adds the new group's. The generation becomes the
+//! group epoch, or the reverse. Committed offsets are separate records, so they aren't affected.
 
 use super::classic_members::subscription_version;
 use super::draft::{Draft, epoch_record, target_epoch_record, target_record};
@@ -29,19 +33,25 @@ impl GroupShard {
     ) -> Result<Draft, GroupRejection> {
         let classic_group = self.timeline.group(classic).clone();
         let mut draft = Draft::new(ConsumerGroup::new(classic_group.group_id().clone()));
+
+        // An empty group has nothing to convert, so it's replaced regardless of the migration policy.
         if classic_group.state() == ClassicState::Empty {
             draft.write(classic_group.tombstone());
             return Ok(draft);
         }
+
         self.check_upgrade(&classic_group)?;
+
         // Tell members with parked requests to rejoin, which brings them into the consumer group.
         for member_id in classic_group.member_ids() {
             let group = self.timeline.group_mut(classic);
-            let (parked_join, parked_sync) = (group.take_join(&member_id), group.take_sync(&member_id));
+            let parked_join = group.take_join(&member_id);
+            let parked_sync = group.take_sync(&member_id);
             let error = ErrorCode::REBALANCE_IN_PROGRESS;
             self.respond_to_join(turn, parked_join, join::error_response(&member_id, error));
             self.respond_to_sync(turn, parked_sync, sync::error_response(error));
         }
+
         draft.write(classic_group.tombstone());
         let group_id = classic_group.group_id();
         let members: Result<Vec<ConsumerMember>, GroupRejection> =
@@ -50,6 +60,9 @@ impl GroupShard {
         for member in &members {
             draft.write(member.metadata_record(group_id));
         }
+
+        // Every epoch starts at the generation, and each member's target is what it already has. The upgrade itself
+        // moves no partitions, and the members' generation stays valid.
         let hash = self.image.cached_metadata_hash(draft.group.subscribed_topics(), &mut self.topic_hashes);
         draft.write(epoch_record(group_id, classic_group.generation(), hash));
         for member in &members {
@@ -63,6 +76,7 @@ impl GroupShard {
         Ok(draft)
     }
 
+    /// Checks that a non-empty classic group can be upgraded.
     fn check_upgrade(&self, group: &ClassicGroup) -> Result<(), GroupRejection> {
         let reason = match () {
             () if !self.config.consumer.migration_policy.allows_upgrade() => "online upgrade is disabled",
@@ -82,6 +96,7 @@ impl GroupShard {
         member: &ClassicMember,
     ) -> Result<ConsumerMember, GroupRejection> {
         let malformed = |_| cannot_upgrade(group, "the embedded consumer protocol is malformed");
+
         // A group has no protocol until its first rebalance completes. Kafka also fails in this case.
         let protocol = group.protocol_name().ok_or_else(|| GroupRejection::new(ErrorCode::UNKNOWN_SERVER_ERROR, ""))?;
         let subscription = Subscription::decode(&member.metadata(protocol)).map_err(malformed)?;
@@ -89,16 +104,21 @@ impl GroupShard {
             true => Assignment::default(),
             false => Assignment::decode(member.assignment()).map_err(malformed)?,
         };
+
+        // The coordinator's assignors can't preserve a custom assignor's data.
         if assigned.user_data.is_some_and(|data| !data.is_empty()) {
             let reason = "an unsupported custom assignor is in use. Please refer to the documentation or switch to a \
                            default assignor before re-attempting the upgrade";
             return Err(cannot_upgrade(group, reason));
         }
+
+        // Classic assignments use topic names, but consumer groups use IDs. Topics that no longer exist are dropped.
         let mut topics = SortedMap::<_, SortedSet<i32>>::new();
         for tp in &assigned.partitions {
             let Some(topic) = self.image.topic(&tp.topic) else { continue };
             topics.entry(topic.id).or_default().insert(tp.partition);
         }
+
         let text = |text: &Arc<str>| StrBytes::from_string(text.to_string());
         let protocols = member.protocols().iter();
         let protocols = protocols
@@ -128,6 +148,7 @@ impl GroupShard {
         let is_classic = |id: &&StrBytes| group.member(id).is_some_and(ConsumerMember::is_classic);
         let remaining_classic = group.classic_members() - leaving.iter().filter(is_classic).count();
         let size = remaining + joining;
+
         remaining_classic == remaining
             && size > 0
             && self.config.consumer.migration_policy.allows_downgrade()
@@ -169,14 +190,17 @@ impl GroupShard {
             group.group_id.clone(),
             group.epoch,
             turn.now_ms(),
-            members.clone().map(|it| it.0),
+            members.clone().map(|(member, _)| member),
         );
+
+        // Do the group leader's job: encode each assignment in the version that its member understands.
         let protocol = classic.protocol_name().cloned().expect("a stable group has a protocol");
         for (member, target) in members {
             let version = subscription_version(&member.metadata(&protocol));
             let assignment = self.classic_assignment(&target).encode(version);
             classic.member_mut(member.member_id()).expect("the member was just added").assignment = assignment;
         }
+
         let record = classic.to_record(|member| member.assignment().clone());
         let member_ids = classic.member_ids();
         self.timeline.remove_consumer_group(&group.group_id);
@@ -184,6 +208,7 @@ impl GroupShard {
         for member_id in &member_ids {
             self.schedule_heartbeat(turn, incarnation, member_id);
         }
+
         if let Some(rebalance_cause) = rebalance_cause {
             let reason = format!("Downgrade group {} from consumer to classic for {rebalance_cause}.", group.group_id);
             let write = self.prepare_rebalance(turn, incarnation, reason);

@@ -1,4 +1,7 @@
 //! Validates offset commits and fetches for consumer groups, and decides when their offsets expire.
+//!
+//! The member epoch does the job of a classic group's generation. A member keeps its epoch while it revokes partitions,
+//! so it can still commit their offsets. Once it moves on, commits from the old epoch are rejected.
 
 use super::group::ConsumerGroup;
 use super::member::ConsumerMember;
@@ -19,7 +22,9 @@ impl ConsumerGroup {
         if epoch < 0 && self.members().len() == 0 {
             return Ok(());
         }
+
         let member = self.member(member_id).ok_or(ErrorCode::UNKNOWN_MEMBER_ID)?;
+        // Older versions have no STALE_MEMBER_EPOCH error.
         if !member.is_classic() && version < FIRST_COMMIT_WITH_MEMBER_EPOCH {
             return Err(ErrorCode::UNSUPPORTED_VERSION);
         }
@@ -53,6 +58,8 @@ impl ConsumerGroup {
 }
 
 impl ConsumerMember {
+    /// Requires the member's current epoch. STALE_MEMBER_EPOCH doesn't mean that the member was fenced: a heartbeat may
+    /// have advanced its epoch while the request was in flight, and it can retry with the new one.
     fn check_epoch(&self, epoch: i32) -> Result<(), ErrorCode> {
         match self.is_classic() {
             _ if epoch == self.epoch => Ok(()),

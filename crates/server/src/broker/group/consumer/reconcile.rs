@@ -2,6 +2,16 @@
 //!
 //! The member first revokes the partitions it's losing, while still in its old epoch. It then moves to the new epoch
 //! and gets the partitions that are free. It gets the rest as other members release them.
+//!
+//! ```text
+//! Stable --> UnrevokedPartitions --> UnreleasedPartitions --> Stable
+//!            (waits for itself)      (waits for other members)
+//! ```
+//!
+//! A member skips any state in which it has nothing to wait for, and a new target can send it back to revoking.
+//!
+//! Two rules make this work. A partition is only assigned when no member owns it, so it never has two owners. And a
+//! member revokes before it waits for others, so two members that swap partitions can't deadlock.
 
 use super::member::{ConsumerMember, MemberState};
 use super::partitions::Partitions;
@@ -31,8 +41,11 @@ impl Target<'_> {
     pub(super) fn reconcile(&self, member: &ConsumerMember) -> Result<ConsumerMember, GroupRejection> {
         match member.state {
             MemberState::Stable if member.epoch == self.epoch => Ok(member.clone()),
+            // A member acknowledges a revocation by sending a heartbeat that no longer lists those partitions.
             MemberState::UnrevokedPartitions if self.still_owns(&member.revoking) => Ok(member.clone()),
+            // That completes an epoch, even if a newer target has more for the member to revoke.
             MemberState::UnrevokedPartitions => Ok(self.next_assignment(member, member.epoch + 1)),
+            // There's a new target, or other members may have released partitions since the last heartbeat.
             MemberState::Stable | MemberState::UnreleasedPartitions => Ok(self.next_assignment(member, member.epoch)),
             MemberState::Unknown if self.owned.is_none_or(|owned| !owned.is_empty()) => Err(GroupRejection::new(
                 ErrorCode::FENCED_MEMBER_EPOCH,
@@ -50,11 +63,15 @@ impl Target<'_> {
     }
 
     /// Makes a member revoke the partitions it's losing, or else assigns it the target partitions that are free.
+    /// `epoch` is the member's epoch while it revokes. With nothing to revoke, it moves straight to the target's.
     fn next_assignment(&self, member: &ConsumerMember, epoch: i32) -> ConsumerMember {
         let kept = member.assigned.filter(|topic, index| self.partitions.contains(topic, index));
         let revoked = member.assigned.filter(|topic, index| !self.partitions.contains(topic, index));
         let mut next = member.clone();
         next.previous_epoch = member.epoch;
+
+        // The response lists only the kept partitions, which is how the member learns what to revoke. The others still
+        // count as owned until it acknowledges.
         if !revoked.is_empty() && self.still_owns(&revoked) {
             next.epoch = epoch;
             next.state = MemberState::UnrevokedPartitions;
@@ -62,6 +79,8 @@ impl Target<'_> {
             next.revoking = revoked;
             return next;
         }
+
+        // Assign what's free now, so one slow owner doesn't hold up the member's other partitions.
         let mut has_unreleased = false;
         let can_assign = |topic, index| {
             let is_free = kept.contains(topic, index) || !(self.is_owned)(topic, index);

@@ -1,7 +1,12 @@
 //! Tracks a consumer group's subscriptions and keeps its target assignment up to date.
 //!
 //! A change to a subscription or a subscribed topic bumps the group epoch, and each new epoch needs a new target
-//! assignment.
+//! assignment. A heartbeat calls these in order:
+//!
+//! 1. `update_subscription` stores what the member subscribes to.
+//! 2. `maybe_bump_group_epoch` also checks the topics' metadata, so new partitions are noticed here, not by clients.
+//! 3. `update_target_assignment` runs the assignor for the whole group.
+//! 4. `reconcile` moves the member that sent the heartbeat toward its part of the target.
 
 use super::assignor::{MemberSpec, ServerAssignor};
 use super::draft::{Draft, target_epoch_record, target_record};
@@ -34,10 +39,13 @@ impl GroupShard {
         // A new group always advances past epoch 0.
         let mut bump_epoch = draft.group.epoch == 0;
         let before = draft.group.clone();
+
+        // Every change is stored, but only a change to the subscription needs a new assignment.
         if updated != member {
             draft.write(updated.metadata_record(&before.group_id));
             bump_epoch |= updated.topics != member.topics;
         }
+
         bump_epoch |= self.subscribe_to_regex(turn, draft, &before, member, updated)?;
         Ok(bump_epoch)
     }
@@ -46,16 +54,21 @@ impl GroupShard {
     pub(super) fn maybe_bump_group_epoch(&mut self, turn: &Turn<'_>, draft: &mut Draft, bump_epoch: bool) {
         let now_ms = turn.now_ms();
         let group_id = draft.group.group_id.clone();
-        // Ignore a deadline that was set for an epoch that never made it into the log.
+
+        // Skip the hash while the metadata is fresh. A change to a subscribed topic clears the deadline. Ignore a
+        // deadline that was set for an epoch that never made it into the log.
         let is_fresh = |(until_ms, epoch): &(i64, i32)| now_ms < *until_ms && draft.group.epoch >= *epoch;
         if !bump_epoch && self.metadata_refresh_deadlines.get(&group_id).is_some_and(is_fresh) {
             return;
         }
+
         let hash = self.image.cached_metadata_hash(draft.group.subscribed_topics(), &mut self.topic_hashes);
         if bump_epoch || hash != draft.group.metadata_hash {
             draft.bump_epoch(hash);
         }
         self.metadata_refresh_deadlines.insert(group_id.clone(), (now_ms + REFRESH_INTERVAL_MS, draft.group.epoch));
+
+        // The hash replaces the record in which Kafka 4.0 stored the topics' metadata (KIP-1101).
         if draft.group.has_partition_metadata {
             draft.write(super::draft::partition_metadata_tombstone(&group_id));
         }
@@ -67,11 +80,14 @@ impl GroupShard {
         if epoch <= draft.group.assignment_epoch {
             return Ok(None);
         }
+
         let assignor = self.assignor_of(&draft.group);
         let assigned = assign(&draft.group, &self.image, assignor).map_err(|reason| {
             let message = format!("Failed to compute a new target assignment for epoch {epoch}: {reason}");
             GroupRejection::new(ErrorCode::UNKNOWN_SERVER_ERROR, message)
         })?;
+
+        // Write only the targets that changed, so a small change to a large group takes few records.
         let group_id = draft.group.group_id.clone();
         let members: Vec<StrBytes> = draft.group.members().map(|member| member.member_id.clone()).collect();
         for (member_id, partitions) in members.iter().zip(&assigned) {
@@ -80,6 +96,7 @@ impl GroupShard {
             }
         }
         draft.write(target_epoch_record(&group_id, Some(epoch)));
+
         let topics = draft.group.subscribed_topics().filter_map(|name| self.image.topic(name));
         let topics = topics.map(|topic| (topic.id, topic.name.clone())).collect();
         let label =
@@ -109,12 +126,14 @@ impl GroupShard {
         if member.is_reconciled_to(epoch) {
             return Ok(member.clone());
         }
+
         let partitions = &draft.group.target(&member.member_id);
         let is_owned = &|topic, index| draft.group.is_owned(topic, index);
         let next = Target { epoch, partitions, owned, is_owned }.reconcile(member)?;
         if next == *member {
             return Ok(next);
         }
+
         debug_assert!(
             next.assigned.each().all(|(topic, index)| partitions.contains(topic, index)),
             "a member is only assigned partitions from its target"
@@ -125,8 +144,11 @@ impl GroupShard {
                 .all(|(topic, index)| member.assigned.contains(topic, index) || !draft.group.is_owned(topic, index)),
             "a partition only moves after its owner has released it"
         );
+
         let group_id = draft.group.group_id.clone();
         draft.write(next.assignment_record(&group_id));
+
+        // A classic member revokes by rejoining, so its join and sync timers apply instead.
         if !next.is_classic() {
             self.schedule_revocation(turn, &group_id, &next);
         }
@@ -135,10 +157,11 @@ impl GroupShard {
 
     /// Starts the revocation timer if the member has partitions to revoke, and cancels it otherwise.
     pub(super) fn schedule_revocation(&mut self, turn: &Turn<'_>, group_id: &StrBytes, member: &ConsumerMember) {
+        // Without this timer, a member that sends heartbeats but never revokes would block the new owner forever.
         let key = TimerKey::Revocation(group_id.clone(), member.member_id.clone());
         if member.state == MemberState::UnrevokedPartitions {
-            let (timeout_ms, task) = (member.rebalance_timeout_ms.into(), TimerTask::Generation(member.epoch));
-            self.timers.schedule(key, turn.now, timeout_ms, task);
+            let timeout_ms = member.rebalance_timeout_ms.into();
+            self.timers.schedule(key, turn.now, timeout_ms, TimerTask::Generation(member.epoch));
         } else {
             self.timers.cancel(&key);
         }
@@ -158,6 +181,7 @@ fn assign(
     image: &ClusterImage,
     assignor: ServerAssignor,
 ) -> Result<Vec<super::partitions::Partitions>, String> {
+    // If all members have the same subscription, look its topics up only once.
     let is_homogeneous = group.is_homogeneous();
     let mut shared_topics = None;
     let members = group.members().map(|member| {
@@ -166,9 +190,12 @@ fn assign(
             _ => subscribed_topic_ids(group, image, member),
         };
         shared_topics.get_or_insert_with(|| topics.clone());
+
+        // The assignor starts from the previous target, not from what members own so far.
         let assigned = group.target(&member.member_id);
         MemberSpec { member_id: &member.member_id, instance: member.instance.as_ref(), topics, assigned }
     });
+
     let members: Vec<MemberSpec<'_>> = members.collect();
     (assignor.assign)(&members, is_homogeneous, &|topic| image.partition_count(topic))
 }
