@@ -4,6 +4,28 @@
 //! elect a leader for each epoch, and only the leader appends. A record is committed once a majority of the voters has
 //! it. The state machines on top (controllers and brokers) apply committed records in order.
 //!
+//! # Elections
+//!
+//! An *epoch* is what the Raft paper calls a term. When the leader fails, the voters replace it like this:
+//!
+//! 1. A follower's fetch timeout expires (`poll.rs`). It becomes Prospective, and sends the other voters a Vote request
+//!    marked as a pre-vote. Granting a pre-vote doesn't use up a voter's vote.
+//! 2. If a majority agrees (`tally.rs`), it becomes a Candidate in the next epoch, votes for itself, and sends Vote
+//!    again. Each voter decides in `requests.rs`, using `State::can_grant_vote`.
+//! 3. With a majority of the votes, it becomes the Leader (`replica.rs`). It appends a LeaderChange record and sends
+//!    BeginQuorumEpoch, and the other voters start fetching from it.
+//!
+//! Three rules keep this safe:
+//!
+//! - **One vote per epoch.** A voter writes its vote to disk before it responds. Any two majorities share a voter, so
+//!   an epoch has at most one leader.
+//! - **No vote for an outdated log.** The candidate's log must end in a later epoch than the voter's, or in the same
+//!   epoch and be at least as long. A majority has every committed record, so the winner does too (Raft, section
+//!   5.4.1).
+//! - **The later epoch wins.** Voters reject Vote, BeginQuorumEpoch, and Fetch requests from an earlier epoch with
+//!   FENCED_LEADER_EPOCH, and the response tells the sender the current one. Voters that have moved on no longer fetch
+//!   from the old leader, so it can't get a majority for new records.
+//!
 //! # Differences from textbook Raft
 //!
 //! - **Followers fetch.** There is no AppendEntries. A follower sends its log end offset and the epoch of its last

@@ -1,4 +1,12 @@
-//! A metadata log replica and its state transitions.
+//! A metadata log replica and its state transitions (Kafka's `KafkaRaftClient` and `QuorumState`).
+//!
+//! The [parent module](super) describes the protocol. Timers (`poll.rs`), requests (`requests.rs`), and responses
+//! (`responses.rs`) decide when to change state, and call the `become_*` methods here. A voter that wins an election
+//! goes through `become_prospective`, `become_candidate`, and `become_leader`. The others end in `become_follower`.
+//!
+//! Every transition goes through `transition_to`, which persists the epoch, the leader, and the vote. The epoch never
+//! decreases, and a vote never changes within an epoch, even across a restart. Most transitions also forget the
+//! requests in flight, so that a late pre-vote response, for example, isn't counted as a vote.
 
 use super::change_voters::VoterChange;
 use super::config::{QuorumConfig, ReplicaKey};
@@ -92,8 +100,11 @@ impl Replica {
             election,
             config,
         };
+
+        // Resume from the stored election state, so that a restart doesn't allow a second vote in the same epoch.
         let deadline = replica.random_election_deadline(turn);
         let state = if election.epoch < replica.log.last_epoch() {
+            // The stored leader and vote belong to an epoch that the log has already passed.
             State::Unattached { leader: None, voted: None, election_deadline: Some(deadline) }
         } else if election.leader == Some(own_key.id) {
             replica.resigned_state(Vec::new(), deadline)
@@ -104,11 +115,13 @@ impl Replica {
         } else {
             State::Unattached { leader: election.leader, voted: election.voted, election_deadline: Some(deadline) }
         };
+
         replica.transition_to(state, turn);
         replica.elect_if_only_voter(turn);
         replica
     }
 
+    /// Elects a sole voter immediately, because its own vote is a majority.
     fn elect_if_only_voter(&mut self, turn: &mut Turn<'_>) {
         if let State::Candidate { tally, .. } = &self.state {
             if tally.is_won() {
@@ -211,6 +224,7 @@ impl Replica {
     pub fn append(&mut self, epoch: i32, records: Vec<Record>, turn: &mut Turn<'_>) -> Result<i64, AppendError> {
         let linger = self.config.append_linger;
         let bytes: usize = records.iter().map(crate::wire::records::size_upper_bound).sum();
+
         let State::Leader(leader) = &mut self.state else { return Err(AppendError::NotLeader) };
         if epoch != self.epoch || self.stopped {
             return Err(AppendError::NotLeader);
@@ -218,6 +232,7 @@ impl Replica {
         if records.is_empty() || bytes > MAX_BATCH_BYTES {
             return Err(AppendError::BadSize);
         }
+
         self.wake_at = Some(turn.now);
         Ok(leader.accumulator.append(records, turn.now, linger))
     }
@@ -260,7 +275,8 @@ impl Replica {
         turn.push(Effect::Failed(reason.into()));
     }
 
-    /// Returns a random deadline between one and two times `controller.quorum.election.timeout.ms` from now.
+    /// Returns a random deadline between one and two times `controller.quorum.election.timeout.ms` from now. Voters
+    /// that time out together could split the vote again and again, so each picks its own deadline.
     pub(super) fn random_election_deadline(&self, turn: &mut Turn<'_>) -> SimTime {
         // With a zero timeout, elections would repeat forever without advancing the clock.
         let timeout = self.config.election_timeout.max(SimDuration::from_millis(1));
@@ -287,6 +303,7 @@ impl Replica {
     /// Switches to `state`, persists the election state if it changed, and notifies the owner.
     fn transition_to(&mut self, state: State, turn: &mut Turn<'_>) {
         self.state = state;
+
         let election =
             ElectionState { epoch: self.epoch, leader: self.leader(), voted: self.state.voted(self.config.own_key()) };
         debug_assert!(election.epoch >= self.election.epoch, "the epoch decreased");
@@ -296,10 +313,13 @@ impl Replica {
                 || election.voted.zip(self.election.voted).is_none_or(|(new, old)| new.id == old.id),
             "the replica changed its vote within an epoch"
         );
+
+        // Effects run in order, so this reaches the disk before any request or response that depends on it is sent.
         if election != self.election {
             self.election = election;
             turn.push(Effect::Persist(election));
         }
+
         self.wake_at = Some(turn.now);
         if self.role() != Role::Leader {
             self.complete_voter_change(ErrorCode::NOT_LEADER_OR_FOLLOWER, None, turn);
@@ -316,6 +336,9 @@ impl Replica {
             self.role(),
             self.epoch
         );
+
+        // A later epoch doesn't restart a running election timer. Otherwise, candidates that this voter rejects could
+        // keep postponing its own election.
         let election_deadline = match &self.state {
             _ if !self.is_voter() => None,
             State::Unattached { election_deadline, .. } => *election_deadline,
@@ -325,6 +348,8 @@ impl Replica {
             State::Prospective { tally, election_deadline, .. } if !tally.is_lost() => Some(*election_deadline),
             _ => Some(self.random_election_deadline(turn)),
         };
+
+        // A vote only applies to the epoch in which it was cast.
         let voted = if epoch == self.epoch { self.voted() } else { None };
         self.epoch = epoch;
         self.transition_to(State::Unattached { leader, voted, election_deadline }, turn);
@@ -334,6 +359,8 @@ impl Replica {
     /// Records a vote for `candidate` in the current epoch.
     pub(super) fn add_vote(&mut self, candidate: ReplicaKey, turn: &mut Turn<'_>) {
         assert_ne!(candidate.id, self.config.node_id, "a candidate should not send a Vote request to itself");
+
+        // The candidate's log is at least as up to date as this one, so give it a full timeout to win.
         let deadline = self.random_election_deadline(turn);
         let state = match &self.state {
             State::Unattached { leader, voted: None, .. } => {
@@ -351,18 +378,22 @@ impl Replica {
         self.transition_to(state, turn);
     }
 
+    /// Transitions to Follower of `leader` in `epoch`, if the leader's endpoint is known.
     pub(super) fn become_follower(&mut self, epoch: i32, leader: i32, turn: &mut Turn<'_>) {
         // In a dynamic quorum, this log may not have the record that makes the leader a voter yet.
         let is_static_quorum = !self.config.voters.is_empty() && !self.is_dynamic();
         if leader == self.config.node_id || (is_static_quorum && !self.voters().contains_key(&leader)) {
             return self.fail(format!("cannot follow {leader} in epoch {epoch}: it is no other voter"), turn);
         }
+
+        // The replica can't fetch without an endpoint, but it must still move to the later epoch.
         if self.endpoint(leader).is_none() {
             if epoch > self.epoch {
                 self.become_unattached(epoch, Some(leader), turn);
             }
             return;
         }
+
         let has_leader = matches!(self.role(), Role::Follower | Role::Leader);
         assert!(
             epoch > self.epoch || (epoch == self.epoch && !has_leader),
@@ -370,6 +401,7 @@ impl Replica {
             self.role(),
             self.epoch
         );
+
         let voted = if epoch == self.epoch { self.voted() } else { None };
         self.epoch = epoch;
         self.transition_to(self.follower_state(leader, voted, turn.now), turn);
@@ -385,10 +417,17 @@ impl Replica {
             "invalid transition from {} to Prospective",
             self.role()
         );
+
         let tally = self.new_tally();
         let has_won = tally.is_won();
-        let (leader, voted, election_deadline) = (self.leader(), self.voted(), self.random_election_deadline(turn));
+
+        // Remember the leader, to follow it again if the pre-vote fails. The vote stays too, as the epoch is the same.
+        let leader = self.leader();
+        let voted = self.voted();
+        let election_deadline = self.random_election_deadline(turn);
         self.transition_to(State::Prospective { leader, voted, tally, election_deadline }, turn);
+
+        // A sole voter wins with its own vote.
         if has_won {
             self.become_candidate(turn);
         } else {
@@ -399,11 +438,13 @@ impl Replica {
     /// Transitions to Candidate after winning the pre-vote. The replica starts a new epoch and votes for itself.
     pub(super) fn become_candidate(&mut self, turn: &mut Turn<'_>) {
         assert_eq!(self.role(), Role::Prospective, "only a Prospective voter can become a Candidate");
+
         self.epoch += 1;
         let tally = self.new_tally();
         let has_won = tally.is_won();
         let election_deadline = self.random_election_deadline(turn);
         self.transition_to(State::Candidate { tally, election_deadline }, turn);
+
         if has_won {
             self.become_leader(turn);
         } else {
@@ -418,11 +459,16 @@ impl Replica {
             panic!("invalid transition from {} to Leader", self.role());
         };
         assert!(tally.is_won(), "cannot become Leader without a majority of the votes");
+
         let granting_voters = tally.granting_voters();
         let mut leader =
             LeaderState::new(&self.config, self.voters(), self.log.end_offset(), granting_voters, turn.now);
+
+        // A leader can only commit earlier epochs' records along with one of its own (Raft, section 5.4.2). Appending
+        // one now means that they don't have to wait for the next metadata change.
         let (batch, record_count) = self.leader_change_batch(&leader.granting_voters, turn);
         leader.accumulator.append_control(batch, record_count, turn.now);
+
         self.log.begin_epoch(self.epoch);
         self.high_watermark = None;
         self.transition_to(State::Leader(Box::new(leader)), turn);
@@ -433,6 +479,8 @@ impl Replica {
     fn leader_change_batch(&self, granting_voters: &[i32], turn: &Turn<'_>) -> (Bytes, i64) {
         let voters = self.voters();
         let ids: Vec<i32> = voters.keys().copied().collect();
+
+        // The first leader of a dynamic quorum adds two records: `kraft.version`, and the voters it was formatted with.
         let formatted = (self.log.voters_offset() == Some(BOOTSTRAP_VOTERS_OFFSET)).then(|| to_record(voters));
         let now_ms = turn.wall_clock_ms(turn.now);
         let batch = control::leader_change(now_ms, self.config.node_id, &ids, granting_voters, formatted.as_ref());
@@ -442,6 +490,7 @@ impl Replica {
     /// Transitions to Resigned and asks the voters to elect a new leader, preferring those with the longest logs.
     pub(super) fn become_resigned(&mut self, turn: &mut Turn<'_>) {
         self.reject_parked_fetches(turn);
+
         let successors = self.leader_state().expect("only the leader can resign").successors();
         let deadline = self.random_election_deadline(turn);
         self.high_watermark = None;

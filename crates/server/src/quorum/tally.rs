@@ -1,4 +1,7 @@
-//! Counts the votes in one election.
+//! Counts the votes in one election or pre-vote (Kafka's `EpochElection`).
+//!
+//! Winning takes a majority of all the voters, not just of those that respond. That's why three controllers can elect a
+//! leader with one of them down, and why only one side of a network partition can.
 
 use super::voters::majority;
 use crate::base::SortedMap;
