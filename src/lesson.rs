@@ -1,7 +1,7 @@
 //! Lessons: the learner predicts what the cluster will do, and a run decides which prediction was right.
 //!
 //! This module parses the course's lessons, and gathers the lesson types of the `model`, `watch`, and `course` crates.
-//! docs/teach/writing-lessons.md describes the file format.
+//! docs/reference/lesson-format.md describes the file format.
 
 use std::sync::LazyLock;
 

@@ -172,7 +172,10 @@ mod tests {
     fn showing_an_unknown_lesson_names_the_program() {
         let (mut out, mut err) = (Vec::<u8>::new(), Vec::<u8>::new());
         let arguments = LessonArguments::Show { what: "no-such-lesson".into(), seed: 1 };
-        assert_eq!(run(&arguments, &mut Console::new(&mut out, &mut err)), Status::Wrong);
+        assert_eq!(
+            run(&arguments, &mut Console::new(&mut out, &mut err, super::super::Screen::default())),
+            Status::Wrong
+        );
         let err = String::from_utf8_lossy(&err);
         assert!(err.starts_with("terrarium: `no-such-lesson` isn't a lesson"), "{err}");
     }

@@ -137,9 +137,13 @@ impl Component for App {
                     _ => Html::default(),
                 } }
                 // A cluster has its own cards, with live values.
-                if !screen.has_cluster() && !route.detour { <TermCards has_letter_shortcuts={self.preferences.letter_shortcuts} /> }
+                if !screen.has_cluster() && !route.detour {
+                    <TermCards has_letter_shortcuts={self.preferences.letter_shortcuts} />
+                }
                 // The number of children must not change, or Yew would mount the views again.
-                if let Some(notice) = &self.toast { { toast(notice, ctx.link().callback(|()| Msg::Shell(ShellAction::Dismiss))) } }
+                if let Some(notice) = &self.toast {
+                    { toast(notice, ctx.link().callback(|()| Msg::Shell(ShellAction::Dismiss))) }
+                }
             </div>
         }
     }
@@ -227,7 +231,9 @@ fn toast(toast: &Toast, dismiss: Callback<()>) -> Html {
     html! {
         <div class="toast" role={if toast.is_error { "alert" } else { "status" }}>
             { icon(if toast.is_error { "warn" } else { "check" }, 18) }<p>{ &toast.text }</p>{ button }
-            <button class="tbtn" aria-label="Dismiss this notice" onclick={dismiss.reform(drop)}>{ icon("x", 14) }</button>
+            <button class="tbtn" aria-label="Dismiss this notice" onclick={dismiss.reform(drop)}>
+                { icon("x", 14) }
+            </button>
         </div>
     }
 }

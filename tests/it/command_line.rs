@@ -152,7 +152,7 @@ fn a_failed_test_gets_its_episodes_and_its_recording_keeps_the_message() {
     let mut session = Session::start(FAILOVER, 1).unwrap();
     while !session.run_lines(1_000) {}
     let file = test_dir("failed-test").join("test.save");
-    fs::write(&file, session.save()).unwrap();
+    fs::write(&file, session.to_save()).unwrap();
 
     let text = terrarium(&["explain-failure", file.to_str().unwrap()], "test_orders: 3 != 4").out;
     let [episode, wait] = Vec::from_iter(text.lines())[..] else { panic!("{text}") };

@@ -4,7 +4,7 @@
 //! tracks each learner's progress.
 
 #[path = "../../crates/course/src/scorm.rs"]
-#[expect(dead_code, reason = "only the page imports packages")]
+#[cfg_attr(not(test), expect(dead_code, reason = "only the page imports packages"))]
 mod package;
 
 use crate::one_file;

@@ -1,4 +1,4 @@
-//! Parses a module's summary, `www/lessons/module-N.summary`. docs/teach/writing-lessons.md describes the format.
+//! Parses a module's summary, `www/lessons/module-N.summary`. docs/reference/lesson-format.md describes the format.
 
 /// A module's summary.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

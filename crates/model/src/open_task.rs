@@ -1,4 +1,4 @@
-//! The open task at the end of a module. `docs/teach/writing-lessons.md` describes its file.
+//! The open task at the end of a module. `docs/reference/lesson-format.md` describes its file.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,5 +1,5 @@
-//! Routes what the user drops on the page, pastes outside a field, or passes to `terrarium open` to the part of the page
-//! that opens it.
+//! Routes what the user drops on the page, pastes outside a field, or passes to `terrarium open` to the part of the
+//! page that opens it.
 
 use crate::base::syntax::FileKind;
 use crate::base::syntax::is_describe_output;
@@ -103,8 +103,9 @@ fn is_error_view_open() -> bool {
 }
 
 fn reject(name: &str, shell: &Shell) {
-    let expected = "a script (.terra), a session (.save), a lesson (.lesson), an incident (.incident), a class (.class.json), \
-        a log (.log), a config (.yml or .properties), or the output of kafka-topics.sh --describe (.txt)";
+    let expected = "a script (.terra), a session (.save), a lesson (.lesson), an incident (.incident), \
+        a class (.class.json), a log (.log), a config (.yml or .properties), \
+        or the output of kafka-topics.sh --describe (.txt)";
     shell.show_error(format!("Cannot open {name}: expected {expected}."));
 }
 

@@ -1,6 +1,6 @@
 //! Requests from a page that embeds this one.
 //!
-//! They must not do anything that this page's own controls can't. docs/teach/embedding.md lists them.
+//! They must not do anything that this page's own controls can't. docs/reference/page.md lists them.
 
 use crate::widgets::cluster::embedding::{NAME, parent};
 use crate::widgets::cluster::{Action, OpenRequest};

@@ -17,13 +17,8 @@ pub(crate) fn session_link() -> Option<String> {
 
 /// Returns the path of the file that `terrarium open` is serving, if the page's URL has one.
 pub(crate) fn served_file() -> Option<String> {
-    let (token, name) = window()
-        .location()
-        .hash()
-        .ok()?
-        .strip_prefix("#file=")?
-        .split_once('/')
-        .map(|(a, b)| (a.to_owned(), b.to_owned()))?;
+    let fragment = window().location().hash().ok()?;
+    let (token, name) = fragment.strip_prefix("#file=")?.split_once('/')?;
     let is_plain = token.chars().all(|c| c.is_ascii_hexdigit()) && !name.contains(['/', '\\', '%']);
     is_plain.then(|| format!("file/{token}/{name}"))
 }

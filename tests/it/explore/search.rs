@@ -1,4 +1,4 @@
-//! Tests the search for faults that break a setup. docs/guides/finding-faults.md lists the known failures.
+//! Tests the search for faults that break a setup. docs/reference/experiments.md lists the known failures.
 
 use kafka_terrarium::base::SimTime;
 use kafka_terrarium::explore::{Counterexample, FaultKind, Options, Outcome, Search, suggested_goals};

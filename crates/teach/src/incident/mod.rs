@@ -1,7 +1,7 @@
 //! Incidents: a cluster that goes wrong, an alert, and a player who has only an operator's tools.
 //!
 //! A file says what breaks and which metric matters. It never says whether a player's fix worked: that's measured, by
-//! comparing runs. docs/teach/writing-incidents.md describes the format.
+//! comparing runs. docs/reference/incident-format.md describes the format.
 
 mod causes;
 mod chart;

@@ -12,7 +12,7 @@
 //! **No option is a straw man.** Each false option comes with a script change (`with … for …`) that makes it true. The
 //! learner gets to see it, because a belief is rarely wrong in every setup.
 //!
-//! The page's side of lessons is in the `model` crate, and the course itself is in the `course` crate. docs/teach/writing-lessons.md
+//! The page's side of lessons is in the `model` crate, and the course itself is in the `course` crate. docs/reference/lesson-format.md
 //! explains how to write a lesson.
 
 mod challenge;

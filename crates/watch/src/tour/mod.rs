@@ -1,7 +1,7 @@
 //! Turns a run into a [`Tour`](terrarium_model::tour::Tour): its cast, its steps, and their pace.
 //!
 //! A [`Plan`] is what the author declared in `cast` and `step` lines. A [`Recorder`] follows the run turn by turn, finds the
-//! event that each step is anchored to, and derives whatever the plan leaves out. docs/teach/writing-lessons.md describes the lines.
+//! event that each step is anchored to, and derives whatever the plan leaves out. docs/reference/lesson-format.md describes the lines.
 
 mod commands;
 mod derived_cast;

@@ -1,6 +1,6 @@
 //! The events that a cluster sends to a page that embeds this one.
 //!
-//! They must contain nothing private. docs/teach/embedding.md lists them.
+//! They must contain nothing private. docs/reference/page.md lists them.
 
 use super::LessonStatus;
 use crate::browser::dom::find;
