@@ -27,7 +27,7 @@ Examples:
 
 Exit status:
   0  success
-  1  an expectation failed, a guarantee was violated, or `check` or `explore` found a problem
+  1  an expectation failed, a guarantee was broken, or `check` or `explore` found a problem
   2  invalid script or command line
   3  internal error";
 
@@ -174,7 +174,7 @@ The last two lines summarize the run. The same script and seed always produce th
 were lost, an earlier line gives the count and the cause (`lost` and `losses` in the JSON).
 
 A saved session is replayed up to the point where it was saved. If its history has changed in this version, the line \
-before the summary says when it diverges.
+before the summary says when it first differs.
 
 Examples:
   terrarium run failover.terra --seed 7
@@ -251,8 +251,8 @@ Exit status:
             repeatable(option("never", "CONDITION", "What must never be true, or the ID of a guarantee")),
             option("faults", "KINDS", "Any of stop,slow,crash,client,pause,cut,power-loss,disk (default: all)")
                 .value_parser(kinds),
-            number("max-faults", "The most faults in a try, from 1 to 8 (default: 3)"),
-            number("tries", "The most tries (default: 1000)"),
+            number("max-faults", "The maximum number of faults in a try, from 1 to 8 (default: 3)"),
+            number("tries", "The maximum number of tries (default: 1000)"),
             number("seed", "The first of the four seeds to try (default: 1)"),
         ])
         .next_help_heading("Without a file")
@@ -323,7 +323,7 @@ Examples:
   terrarium incident list
   terrarium incident play 2
   terrarium incident check my.incident";
-    command("incident", "List, play, or check the incidents of On call", details).args([
+    command("incident", "List, play, or check On call incidents", details).args([
         Arg::new("action").value_name("ACTION").value_parser(["list", "play", "check"]).required(true),
         Arg::new("what").value_name("FILE|ID").value_hint(ValueHint::FilePath).help("An incident's file or its ID"),
         switch("all", "Check every incident").conflicts_with("what"),
@@ -405,7 +405,10 @@ Examples:
         repeatable(option("rack", "NAME=IDS", "A rack or zone, and its brokers (repeatable)")),
         repeatable(option("stop", "ID|RACK", stop)),
         json(),
-        switch("script", "Print a script for `terrarium sh` with this cluster and its racks, ending with any --stop"),
+        switch(
+            "script",
+            "Print a script for `terrarium sh` with this cluster and its racks, ending with the --stop outage, if any",
+        ),
     ])
 }
 
@@ -433,7 +436,7 @@ Examples:
 
 Exit status:
   0  success
-  1  an expectation failed or a guarantee was violated
+  1  an expectation failed or a guarantee was broken
   2  invalid script or command line, or a port is in use
   3  internal error"#;
     command("gateway", "Serve a simulated cluster on TCP ports, for any Kafka client or tool", details).args([
@@ -450,7 +453,7 @@ Exit status:
         client(),
         address(
             "listen",
-            "The first broker's address (default: 127.0.0.1:9092). The other brokers use the following ports, unless \
+            "The first broker's address (default: 127.0.0.1:9092). The other brokers use the next ports, unless \
              the script has `broker N --port P`. Port 0 picks any free ports",
         ),
         option(
@@ -493,8 +496,8 @@ Exit status:
 
 fn export() -> Command {
     let details = "\
-`docker` writes a Compose file for the Apache Kafka image, and a shell script of Kafka commands. A language gets a \
-script for `terrarium gateway`, and a test that injects the session's faults. Anything that can't be exported is kept as \
+`docker` writes a Compose file for the Apache Kafka image, and a shell script of Kafka commands. The other formats \
+write a script for `terrarium gateway`, and a test that injects the session's faults. Anything that can't be exported is kept as \
 a comment.
 
 Examples:

@@ -9,7 +9,7 @@ use super::{commands, experiment, incident, open, risk};
 use crate::explore::Options;
 use crate::session::{MemberChange, Trial};
 use clap::builder::StyledStr;
-use clap::error::ErrorKind;
+use clap::error::{ContextKind, ErrorKind};
 use clap::{ArgMatches, Command};
 use std::ffi::OsString;
 use std::num::NonZeroU64;
@@ -45,7 +45,11 @@ pub(super) fn parse(mut words: Vec<OsString>) -> Result<Invocation, clap::Error>
     let mut terrarium = commands::terrarium();
     let matches = match terrarium.try_get_matches_from_mut(&words) {
         Ok(matches) => matches,
-        Err(error) if error.use_stderr() => return Err(error),
+        Err(mut error) if error.use_stderr() => {
+            // That tip says how to use an unknown flag as a file's name, which is never what the user meant.
+            error.remove(ContextKind::Suggested);
+            return Err(error);
+        }
         Err(help) => return Ok(Invocation::Print(experiment::question_help(&words).unwrap_or_else(|| help.render()))),
     };
 

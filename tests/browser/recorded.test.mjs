@@ -1,9 +1,9 @@
-// Tests that a gateway run recorded with `--record` opens in the page and can be scrubbed.
+// Tests that a gateway run recorded with `--record` opens in the page and can be scrubbed, and tests `terrarium open`.
 
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { copyFile, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,7 +12,8 @@ import { test } from "node:test";
 import { withPage } from "./harness.mjs";
 import { opened, openTab, paused, state, until } from "./terrarium.mjs";
 
-const program = process.env.TERRARIUM_BIN;
+const { TERRARIUM_BIN: program, TERRARIUM_BUILT: built } = process.env;
+const withProgram = { skip: !(program && built) && "no terrarium" };
 
 /** Builds a length-prefixed ApiVersions v0 request, the first thing that a client sends on a socket. */
 function apiVersions(client) {
@@ -75,4 +76,36 @@ test("a recorded gateway run can be opened and scrubbed", { skip: !program && "n
   } finally {
     await rm(folder, { recursive: true });
   }
+});
+
+/** Runs `check` in the page that `terrarium open` serves for the file that `write` creates. */
+async function withOpenedFile(name, write, check) {
+  const folder = await mkdtemp(join(tmpdir(), "terrarium-"));
+  const file = join(folder, name);
+  await write(file);
+  const server = spawn(program, ["open", file, "--no-browser"], { env: { ...process.env, TERRARIUM_PAGE: built } });
+  try {
+    const [line] = await once(createInterface({ input: server.stdout }), "line");
+    await withPage(check, { path: /http:\S+/.exec(line)[0], viewport: { width: 1440, height: 900 }, reducedMotion: "reduce" });
+  } finally {
+    server.kill();
+    await rm(folder, { recursive: true });
+  }
+}
+
+test("a failed test's recording opens with its message, and marks the duplicate", withProgram, () => {
+  const write = async (file) => {
+    await copyFile(new URL("lost-ack.save", import.meta.url), file);
+    execFileSync(program, ["explain-failure", file], { input: "test_retry: assert 2 == 1" });
+  };
+  return withOpenedFile("test_retry.save", write, async (page) => {
+    await page.getByText("The test failed: test_retry: assert 2 == 1").first().waitFor();
+    await page.getByRole("button", { name: "Legend" }).click();
+    await page.getByRole("list", { name: "Legend" }).getByText(/duplicate/i).first().waitFor();
+  });
+});
+
+test("a script opens in the sandbox", withProgram, () => {
+  const write = (file) => writeFile(file, "cluster --brokers 2\nkafka-topics.sh --create --topic opened\n");
+  return withOpenedFile("shop.terra", write, (page) => until(page, (it) => it.scene.topics.join() === "opened"));
 });

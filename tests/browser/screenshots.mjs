@@ -1,6 +1,8 @@
-// Takes the screenshots in the manual: `cargo xtask screenshots`. The argument is the folder to write them to.
+// Takes the manual's screenshots and the README's animation: `cargo xtask screenshots`. The argument is the folder to write them to.
 
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import UPNG from "upng-js";
 import { withPage } from "./harness.mjs";
 import { opened, openTab, pausedAfter, shown, toExplanation } from "./terrarium.mjs";
 
@@ -71,3 +73,46 @@ for (const [name, [options, prepare]] of Object.entries(SHOTS)) {
     await page.screenshot({ path: join(folder, `${name}.png`) });
   }, { viewport, reducedMotion: "reduce", ...options });
 }
+
+const MAX_ANIMATION_BYTES = 2_000_000;
+
+/** Records a leader's crash, its bar, and a rerun with the suggested setting, as an animated PNG. */
+async function recordFailover(page) {
+  const frames = [];
+  const delays = [];
+  const show = async (milliseconds) => {
+    await shown(page);
+    frames.push(UPNG.toRGBA8(UPNG.decode(await page.screenshot()))[0]);
+    delays.push(milliseconds);
+  };
+  const play = async (count, seconds) => {
+    for (let frame = 0; frame < count; frame += 1) {
+      await page.evaluate((span) => window.terrarium.advance(span), seconds);
+      await show(200);
+    }
+  };
+  const click = async (button) => {
+    await button.hover();
+    await show(900);
+    await button.click();
+    await page.mouse.move(0, 0);
+  };
+
+  await opened(page);
+  await play(8, 0.15);
+  await click(page.getByRole("button", { name: "Crash broker 2" }));
+  await page.locator(".drawer").waitFor();
+  await play(20, 0.6);
+  await page.getByText("took over orders-0").first().waitFor();
+  await show(3_000);
+
+  await click(page.locator(".drawer").getByRole("button", { name: /^Try \d/ }).first());
+  await page.getByText("Trade-off:").waitFor();
+  await show(5_000);
+
+  const image = Buffer.from(UPNG.encode(frames, viewport.width, viewport.height, 256, delays));
+  if (image.length > MAX_ANIMATION_BYTES) throw new Error(`the animation is too large: ${image.length} bytes`);
+  await writeFile(join(folder, "failover.png"), image);
+}
+
+await withPage(recordFailover, { path: "?sandbox&seed=1", detail: "Simple", viewport, reducedMotion: "reduce" });

@@ -395,30 +395,19 @@ fn unsupported_features_are_rejected_by_name() {
 #[test]
 fn invalid_arguments_exit_with_2() {
     for (arguments, error) in [
-        (&[][..], "missing command: try `terrarium run FILE` to run a script, or `terrarium --help`"),
-        (
-            &["fly"],
-            "unknown command `fly`: expected `run`, `check`, `sh`, `lesson`, `experiment`, `risk`, `compare`, `explore`, `sick`, `gateway`, `explain`, `incident`, `export`, `tool`, `serve`, or `help`",
-        ),
-        (
-            &["help", "fly"],
-            "unexpected argument \"fly\": help is available for `run`, `check`, `sh`, `lesson`, \
-             `experiment`, `risk`, `compare`, `explore`, `sick`, `gateway`, `explain`, `incident`, `export`, `tool`, and `serve`",
-        ),
-        (&["check"], "missing script: use `terrarium run FILE`, or `terrarium run -` to read from stdin"),
-        (&["explore", "--seeds", "x"], "invalid number `x`: expected a whole number, 0 or greater"),
-        (&["run"], "missing script: use `terrarium run FILE`, or `terrarium run -` to read from stdin"),
-        (&["run", "a", "b"], "unexpected argument `b`: `run` takes only one script"),
-        (&["run", "-", "--seed", "x"], "invalid seed `x`: expected a whole number, such as `--seed 1`"),
-        (&["run", "-", "--seed"], "missing argument for option '--seed'"),
+        (&["fly"][..], "unrecognized subcommand 'fly'"),
+        (&["help", "fly"], "unrecognized subcommand 'fly'"),
+        (&["check"], "the following required arguments were not provided:\n  <FILE>"),
+        (&["explore", "--seeds", "x"], "invalid value 'x' for '--seeds <N>': expected a whole number"),
+        (&["run"], "the following required arguments were not provided:\n  <FILE>"),
+        (&["run", "a", "b"], "unexpected argument 'b' found"),
+        (&["run", "-", "--seed", "x"], "invalid value 'x' for '--seed <N>': expected a whole number"),
+        (&["run", "-", "--seed"], "a value is required for '--seed <N>' but none was supplied"),
         (
             &["run", "-", "--until", "9"],
-            "invalid time `9` for `--until`: expected a number and a unit (us, ms, s, m, h, or d), such as `250ms` or `1.5s`",
+            "invalid value '9' for '--until <TIME>': expected a number and a unit (us, ms, s, m, h, or d), such as `250ms` or `1.5s`",
         ),
-        (
-            &["run", "-", "--fast"],
-            "invalid option '--fast': `run` takes --seed, --until, --show, --client, --trace, --wire, and --json",
-        ),
+        (&["run", "-", "--fast"], "unexpected argument '--fast' found"),
         (&["run", "no such file"], "cannot read no such file: No such file or directory (os error 2)"),
         (
             &["run", "-", "--trace", "no/such/folder"],
@@ -426,11 +415,8 @@ fn invalid_arguments_exit_with_2() {
         ),
     ] {
         let result = terrarium(arguments, "");
-        assert_eq!(
-            (result.err.as_str(), result.status),
-            (format!("terrarium: {error}\n").as_str(), 2),
-            "{arguments:?}"
-        );
+        let first_paragraph = result.err.trim_end().split("\n\n").next().unwrap();
+        assert_eq!((first_paragraph, result.status), (format!("terrarium: {error}").as_str(), 2), "{arguments:?}");
         assert_eq!(result.out, "", "{arguments:?}");
     }
 }

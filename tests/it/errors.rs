@@ -357,8 +357,8 @@ fn a_consumer_logs_its_deserializers_and_then_the_record_that_it_cannot_read() {
 fn the_command_says_why_it_cannot_read_a_log() {
     let huge = "x".repeat(MAX_BYTES + 1);
     for (arguments, input, problem) in [
-        (&["explain"][..], "", "missing file"),
-        (&["explain", "a", "b"], "", "takes one file"),
+        (&["explain"][..], "", "required arguments were not provided:\n  <FILE>"),
+        (&["explain", "a", "b"], "", "unexpected argument 'b'"),
         (&["explain", "missing.log"], "", "cannot read missing.log"),
         (&["explain", "-"], "", "the log is empty"),
         (&["explain", "-"], &huge, "larger than 100 MB"),

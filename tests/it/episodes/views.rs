@@ -269,7 +269,7 @@ fn a_headline_and_a_comparison_only_count_the_long_wait() {
     let (knob, _) =
         suggestions(&branches, &view).into_iter().find(|(knob, _)| knob.name == "session.timeout.ms").unwrap();
     assert_eq!(what_if(&mut branches, knob.choices[knob.suggestion.unwrap()].what_if.as_ref().unwrap()), None);
-    let sentence = crate::branches::compare(&branches).1.comparison.sentence.clone();
+    let sentence = crate::branches::compare(&branches).1.comparison.sentence.replace('\u{a0}', " ");
     assert!(sentence.contains(&format!("stalled for {}", outage.length_text())), "{sentence}: {}", outage.headline);
 }
 

@@ -156,11 +156,11 @@ fn startup_errors_exit_with_2() {
         (&["--listen", &bootstrap], &taken),
         (
             &["--listen", "9092"],
-            "terrarium: invalid address `9092` for `--listen`: expected an IP address and a port, such as ",
+            "terrarium: invalid value '9092' for '--listen <ADDRESS>': expected an IP address and a port, such as ",
         ),
         (&["--listen", "0.0.0.0:0"], "terrarium: cannot advertise 0.0.0.0, because clients can't connect to it"),
-        (&["--brokers", "3"], "terrarium: invalid option '--brokers': `gateway` takes --seed, --listen, "),
-        (&["a", "b"], "terrarium: unexpected argument `b`: `gateway` takes only one script\n"),
+        (&["--brokers", "3"], "terrarium: unexpected argument '--brokers' found"),
+        (&["a", "b"], "terrarium: unexpected argument 'b' found\n"),
         (&["-", "--until-eof"], "terrarium: cannot use `--until-eof` with a script from stdin"),
     ] {
         let (last, status, err) = GatewayProcess::start(arguments).finish();

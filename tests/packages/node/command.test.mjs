@@ -21,6 +21,21 @@ test("serve serves the page", async (t) => {
   assert.deepEqual([second.status, /already in use.*--port/.test(second.stderr)], [2, true]);
 });
 
+test("open serves one file, and rejects one that the page can't read", async (t) => {
+  const script = "kafka-topics.sh --create --topic orders\n";
+  writeFileSync("shop.terra", script);
+  const [, url, file] = /(http:\S+)\?sandbox#file=(\S+)/.exec(await start(t, COMMAND, ["open", "shop.terra", "--no-browser"]).line());
+  assert.equal(await (await fetch(`${url}file/${file}`)).text(), script);
+  assert.equal((await fetch(`${url}shop.terra`)).status, 404);
+
+  writeFileSync("cut.save", "KTERRASV");
+  writeFileSync("typo.terra", "statsu\n");
+  for (const name of ["missing.save", "cut.save", "typo.terra"]) {
+    const { status, stderr } = await start(t, COMMAND, ["open", name, "--no-browser"]).exited();
+    assert.deepEqual([status, stderr.includes(`cannot open ${name}: `)], [2, true], stderr);
+  }
+});
+
 test("gateway takes commands from stdin and the control port, and records the run", async (t) => {
   writeFileSync("orders.terra", "kafka-topics.sh --create --topic orders --replication-factor 3\n");
   const { ready, child, line, exited } = await gateway(t, "orders.terra", "--record", "run.save", "--seed=7");

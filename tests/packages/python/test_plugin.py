@@ -53,9 +53,34 @@ def test_a_failed_test_prints_the_path_of_a_recording(pytester, monkeypatch, ter
     result.assert_outcomes(passed=2, failed=4, errors=1)
     output = str(result.stdout)
     assert "unknown key `broker` in `pytest.mark.kafka`: expected one of brokers, controllers" in output
-    assert "run `terrarium serve --open`" in output
+    assert "No client stalled, and no record was lost or repeated." in output
     paths = sorted(re.findall(r"Kafka recording: (\S+)", output), key=lambda path: Path(path).name)
     assert [Path(path).name for path in paths] == ["test_fixture.save", "test_shared.save", "test_stopped.save"]
     for path in paths:
+        assert re.search(rf"To watch it, run: \S*terrarium\S* open {re.escape(path)}", output)
         replay = subprocess.run([terrarium, "run", path], capture_output=True, text=True, check=True)
         assert "laws hold" in replay.stdout and not replay.stderr
+
+
+STALLED = """
+import pytest
+from confluent_kafka import Producer
+
+@pytest.mark.kafka(topics={"orders": {}})
+def test_retry(kafka):
+    config = {"bootstrap.servers": kafka.bootstrap_servers, "client.id": "shop", "request.timeout.ms": 500}
+    producer = Producer({**config, "socket.timeout.ms": 500})
+    kafka.command("drop next Produce --response")
+    producer.produce("orders", "tea")
+    assert producer.flush(60) == 0
+    assert len(kafka.records("orders")) == 1
+"""
+
+
+def test_a_failed_test_says_what_happened_in_the_cluster(pytester, monkeypatch):
+    monkeypatch.setenv("TERRARIUM_RECORDINGS", str(pytester.path / "recordings"))
+    pytester.makepyfile(STALLED)
+    result = pytester.runpytest_subprocess()
+    result.assert_outcomes(failed=1)
+    assert "Retries left 1 duplicate record in orders." in str(result.stdout)
+    assert b"test_retry: " in next(pytester.path.glob("recordings/*/test_retry.save")).read_bytes()

@@ -1,5 +1,6 @@
 """Waiting in real time, canceling a skip, signals, forks, and faults that never fired."""
 
+import asyncio
 import signal
 import subprocess
 import sys
@@ -7,7 +8,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from confluent_kafka import Producer
+from confluent_kafka import Consumer, Producer
 from kafka_terrarium import TerrariumError, UnfiredFaultWarning, start_kafka
 
 unix = pytest.mark.skipif(sys.platform == "win32", reason="it needs Unix signals or fork")
@@ -45,6 +46,34 @@ def test_wait_until_lets_a_real_producer_work(kafka):
     with pytest.raises(TerrariumError, match=r"waited 50ms .* acked\(shop\) is 1"):
         kafka.wait_until("acked(shop) = 2", timeout=0.05)
     assert producer.flush(30) == 0
+
+
+@pytest.mark.kafka(topics={"orders": {}})
+def test_async_waits_let_a_consumer_run_on_the_same_event_loop(kafka):
+    config = {"bootstrap.servers": kafka.bootstrap_servers, "group.id": "billing", "auto.offset.reset": "earliest"}
+    consumer = Consumer(config)
+
+    async def consume():
+        consumer.subscribe(["orders"])
+        while True:
+            if consumer.poll(0):
+                consumer.commit(asynchronous=False)
+            await asyncio.sleep(0.01)
+
+    async def check():
+        task = asyncio.create_task(consume())
+        await kafka.wait_until_async("state(billing) = Stable and members(billing) = 1")
+        kafka.produce("orders", ["tea"])
+        await kafka.wait_for_group_async("billing")
+        assert kafka.command("show committed(billing, orders-0)").value == 1
+        with pytest.raises(TerrariumError, match=r"members\(billing\) is 1"):
+            await kafka.wait_until_async("members(billing) = 2", timeout=0.05)
+        with pytest.raises(TerrariumError, match="group `shipping` didn't catch up"):
+            await kafka.wait_for_group_async("shipping", timeout=0.05)
+        task.cancel()
+
+    asyncio.run(check())
+    consumer.close()
 
 
 @unix

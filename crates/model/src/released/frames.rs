@@ -17,7 +17,9 @@ fn details_client(details: &StageDetails) -> ClientKnowledge {
 /// Returns a scene in its released form.
 pub fn with_details_client(scene: &Scene, details: &StageDetails) -> Scene {
     let mut scene = scene.clone();
-    scene.clients.insert(DETAILS_HOST, details_client(details));
+    if !details.is_recording {
+        scene.clients.insert(DETAILS_HOST, details_client(details));
+    }
     scene
 }
 
@@ -36,6 +38,7 @@ impl StageDetails {
 
 impl From<StageFrame> for Frame {
     fn from(StageFrame { mut base, details, .. }: StageFrame) -> Self {
+        let details = details.filter(|details| !details.is_recording);
         base.delta.clients.set.extend(details.map(|details| (DETAILS_HOST, details_client(&details))));
         base
     }

@@ -14,6 +14,8 @@ pub struct StageDetails {
     pub rejected: Vec<i64>,
     /// The newest records that a group has skipped, each with the group.
     pub skipped: Vec<(Arc<str>, TopicPartition, i64)>,
+    /// Whether these are a recording's details instead of a lesson's. Released scenes leave those out.
+    pub is_recording: bool,
     /// In a recording, the newest records that a group's real consumers have fetched more than once.
     pub refetched: Vec<(TopicPartition, i64)>,
     /// In a recording, the partitions in which a repeated record may be from a producer's retry.

@@ -2,17 +2,18 @@
 //!
 //! The request names an offset for each partition. How far the sender can read depends on who it is:
 //!
-//! - A follower reads up to the log end offset, because records can't be committed until it has them.
+//! - A follower reads up to the log end offset, because records can't be committed until the ISR has them.
 //! - A consumer reads up to the high watermark, so it never sees a record that a clean election could remove.
-//! - A `read_committed` consumer stops at the last stable offset, which is before any open transaction.
+//! - A `read_committed` consumer stops at the last stable offset: the start of the oldest open transaction, or the high
+//!   watermark if that's earlier.
 //!
 //! A follower's fetch is also its acknowledgment: the fetch offset says that it has everything before that offset. The
 //! leader uses this to expand the ISR and advance the high watermark. Two checks come first, so that it only counts a
 //! follower whose log matches its own:
 //!
 //! - The request's *current leader epoch* must be the broker's. Otherwise, one of them has stale metadata (KIP-320).
-//! - The request's *last fetched epoch* must reach the fetch offset in the leader's log too. Otherwise, the logs have
-//!   diverged, and the response tells the follower where to truncate (KIP-595).
+//! - The request's *last fetched epoch* must be in the leader's log, and must not end before the fetch offset.
+//!   Otherwise, the logs have diverged, and the response tells the follower where to truncate (KIP-595).
 //!
 //! If fewer than `fetch.min.bytes` are available, the request waits in the purgatory (Kafka's `DelayedFetch`) for up to
 //! `fetch.max.wait.ms`. For followers, the settings are `replica.fetch.min.bytes` and `replica.fetch.wait.max.ms`.

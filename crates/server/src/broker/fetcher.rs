@@ -5,8 +5,9 @@
 //! its last fetched epoch (KIP-595), so the leader can detect where the logs diverge. The follower acts on the
 //! response:
 //!
-//! - **Records:** it appends them unchanged, and adopts the leader's high watermark. The leader can't commit these
-//!   records until the next fetch acknowledges them, so the follower's high watermark lags by one fetch.
+//! - **Records:** it appends them unchanged, and adopts the leader's high watermark. If this follower is in the ISR,
+//!   the leader can't commit these records until the next fetch acknowledges them, so the follower's high watermark
+//!   lags by one fetch.
 //! - **A diverging epoch:** it has records that the leader doesn't. It truncates its log and fetches again.
 //! - **OFFSET_OUT_OF_RANGE:** it asks for the leader's end and start offsets with ListOffsets. If its log is longer
 //!   than the leader's, it truncates. If its log ends before the leader's starts, it starts over from there.

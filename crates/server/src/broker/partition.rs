@@ -341,8 +341,9 @@ impl Partition {
     pub fn new_high_watermark(&self, log: &Log, context: &LeaderContext<'_>) -> Option<i64> {
         let leader = self.leader()?;
 
-        // Nothing is committed below the minimum, not even `acks=1` writes. A replica that drops out of the ISR then
-        // keeps every committed record, so the controller can still elect it as an eligible leader replica.
+        // While the ISR is below the minimum, nothing is committed, not even `acks=1` writes. So a replica that leaves
+        // the ISR at that point has every committed record, and the controller can elect it as an eligible leader
+        // replica.
         if self.is_under_min_isr() {
             return None;
         }

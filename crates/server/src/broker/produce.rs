@@ -399,7 +399,9 @@ impl Broker {
             Err(error) => return Some(error),
         };
 
-        // The ISR can shrink after the append, so `min.insync.replicas` is checked a second time.
+        // The ISR can shrink after the append, so `min.insync.replicas` is checked a second time. But the high
+        // watermark stops below that minimum, so a request that's still waiting for it times out unless the ISR
+        // recovers.
         let log = serving.disk.get(partition.log).expect("a leader has a log");
         let has_passed = log.high_watermark() >= required_offset;
         has_passed.then(|| match partition.is_under_min_isr() {

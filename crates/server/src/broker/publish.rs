@@ -6,8 +6,8 @@
 //!
 //! This is where an election takes effect. For each partition that changed, the broker does one of three things:
 //!
-//! - If it's the leader, it stops fetching and starts the new leader epoch at its log end offset. It keeps its whole
-//!   log, including the records that aren't committed yet.
+//! - If it's the leader, it stops fetching. If the leader epoch is new, that epoch starts at its log end offset. It
+//!   keeps its whole log, including the records that aren't committed yet.
 //! - If it's a follower, it fails the requests that were waiting on it as the leader, and fetches from the new leader.
 //!   It doesn't truncate until that leader tells it where their logs diverge (see `fetcher`).
 //! - If it's no longer a replica, it deletes its log.

@@ -86,7 +86,7 @@ impl Controller {
         debug_assert!(changed.isr.iter().all(|id| changed.replicas.contains(id)), "an ISR member isn't a replica");
         records.push(record);
 
-        // Completing a reassignment can replace the leader. The record stands, and the error tells the sender.
+        // Completing a reassignment can replace the leader. The change still applies, and the error tells the sender.
         if leader != broker && leader != LEADER_NO_CHANGE {
             return error_response(requested, ErrorCode::NEW_LEADER_ELECTED);
         }
@@ -118,7 +118,6 @@ impl Controller {
             return Err(ErrorCode::INVALID_UPDATE_VERSION);
         }
 
-        // The ISR must be a set of the partition's replicas that includes the leader.
         let is_duplicate = |index: usize| new_isr[..index].iter().any(|other| other.id == new_isr[index].id);
         let is_valid =
             (0..new_isr.len()).all(|index| !is_duplicate(index) && partition.replicas.contains(&new_isr[index].id));

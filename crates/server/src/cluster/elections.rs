@@ -1,7 +1,8 @@
 //! Handles ElectLeaders (KIP-460) and the controller's automatic elections.
 //!
 //! A partition's replicas don't vote. The controller picks the leader (see `partition_change`) and writes its choice to
-//! the metadata log. When a broker fails, `fencing` starts the election. This module starts the two other kinds:
+//! the metadata log. When a broker fails, `fencing` starts the election, which can be unclean if the topic allows it.
+//! This module starts two kinds of election without waiting for a broker's state to change:
 //!
 //! - A *preferred* election moves leadership back to the first replica in the assignment, if it's in sync. Without it,
 //!   a restarted broker would stay a follower, and leadership would pile up on the other brokers.

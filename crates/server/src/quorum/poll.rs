@@ -1,8 +1,9 @@
 //! Runs a replica's timers and sends the requests that its current state requires (`KafkaRaftClient.poll`).
 //!
-//! Timeouts drive every election. A follower that stops hearing from its leader becomes Prospective, and sends Vote
-//! requests until it has a result or times out. A leader announces itself with BeginQuorumEpoch, and resigns if a
-//! majority stops fetching. A resigned leader sends EndQuorumEpoch until the voters acknowledge it.
+//! Timeouts drive elections. A voter that stops hearing from its leader becomes Prospective, and sends Vote requests
+//! until it has a result or times out. A leader announces itself with BeginQuorumEpoch, and resigns if the voters that
+//! are still fetching no longer give it a majority. A resigned leader sends EndQuorumEpoch until the voters acknowledge
+//! it.
 //!
 //! Requests aren't queued for a retry. Each poll works out what the current state still needs, and sends it to every
 //! node that has no request in flight and isn't in backoff.

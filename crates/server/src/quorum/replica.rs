@@ -427,7 +427,6 @@ impl Replica {
         let election_deadline = self.random_election_deadline(turn);
         self.transition_to(State::Prospective { leader, voted, tally, election_deadline }, turn);
 
-        // A sole voter wins with its own vote.
         if has_won {
             self.become_candidate(turn);
         } else {

@@ -47,7 +47,7 @@ impl Log {
 
         let local = if leader.epoch < 0 { EpochEnd::UNDEFINED } else { self.end_offset_for_epoch(leader.epoch) };
         match local {
-            // This log can't say where that epoch ends, so the leader's offset is all there is to go by.
+            // This log has no end offset for that epoch, so use the leader's.
             EpochEnd { end_offset: -1, .. } => Truncation { offset: leader.end_offset.min(end), completed: true },
             // This log skips the leader's epoch. Remove the epochs after it, which the leader doesn't have, and then
             // ask about the one before it, which may diverge too.

@@ -273,7 +273,10 @@ impl<'a> Evaluator<'a> {
                 let key = found.and_then(|(_, record)| record.key.as_ref());
                 key.map_or(Value::None, |key| Value::Name(String::from_utf8_lossy(key).into()))
             }),
-            ExtendedQuery::MemberCount(group) => self.group(group, at, |_, info| count(info.members.len() as u64)),
+            ExtendedQuery::MemberCount(group) => match self.world.group(group) {
+                Some(info) => count(info.members.len() as u64),
+                None => self.report_missing(at, no_such_group(self.world, group)),
+            },
             ExtendedQuery::Keyed(topic) => self.records(topic, at, |records| {
                 count(records.iter().filter(|(_, record)| record.key.is_some()).count() as u64)
             }),

@@ -211,10 +211,8 @@ impl Observer {
     /// Updates the details, and returns them if they changed. Call this last, because it reads the scene.
     pub(super) fn update_details(&mut self, world: &World, has_new_settings: bool) -> Option<Box<StageDetails>> {
         let Some(wanted) = self.digest.details.wanted.clone() else {
-            // Only a lesson has details from the start.
-            let details = self.recording_details(world);
-            let is_needed = self.details.is_some() || details != StageDetails::default();
-            return is_needed.then(|| self.set_details(details)).flatten();
+            let has_real_clients = self.digest.traffic.outside.is_some();
+            return has_real_clients.then(|| self.set_details(self.recording_details(world))).flatten();
         };
         self.released_scene.take();
         if has_new_settings {
@@ -268,9 +266,8 @@ impl Observer {
 
     /// Returns the marks for what real clients have written or fetched twice.
     fn recording_details(&self, world: &World) -> StageDetails {
-        let mut details = StageDetails::default();
-        let has_real_clients = self.digest.traffic.outside.is_some();
-        for tp in self.scene.partitions.keys().take_while(|_| has_real_clients) {
+        let mut details = StageDetails { is_recording: true, ..StageDetails::default() };
+        for tp in self.scene.partitions.keys() {
             let end = self.scene.log_end_offset(tp);
             let refetched = refetched_among(world, tp, end - TAIL as i64..end);
             details.refetched.extend(refetched.into_iter().map(|offset| (tp.clone(), offset)));

@@ -75,7 +75,7 @@ pub(super) struct ClassicMember {
     pub(super) assignment_generation: Generation,
     pub(super) rejoin_needed: bool,
     pub(super) rejoin_reason: String,
-    /// It has yet to commit and revoke partitions for the next join.
+    /// Whether the member still has to commit offsets and revoke partitions before its next join.
     pub(super) needs_join_prepare: bool,
     pub(super) join_prepare_deadline: Option<SimTime>,
     pub(super) join: JoinState,
@@ -178,7 +178,7 @@ impl Consumer {
         let member = self.classic();
         let has_joined = member.state != MemberState::Unjoined && !member.generation.member_id.is_empty();
 
-        // A static member keeps its place until its session expires, so that it can restart without a rebalance
+        // A static member stays in the group until its session expires, so it can restart without a rebalance
         // (KIP-345).
         if !is_static
             && has_joined

@@ -1,7 +1,8 @@
 //! A group member that uses the consumer protocol (KIP-848, `AbstractMembershipManager`).
 //!
-//! The coordinator computes the assignment, and sends each member its target in a heartbeat response. The member then
-//! *reconciles* what it owns with that target:
+//! The coordinator computes the assignment. A heartbeat response lists the partitions that the member can have now,
+//! leaving out any that another member still owns. The member calls this its *target*, and *reconciles* what it owns
+//! with it:
 //!
 //! 1. Resolve the target's topic IDs to names, and stop returning records from the partitions that aren't in it.
 //! 2. Commit offsets if auto-commit is on, so that the next owner starts where this member stopped.
@@ -199,7 +200,6 @@ impl ConsumerMember {
     /// Updates the state once a heartbeat has reported the current assignment.
     pub(super) fn on_heartbeat_sent(&mut self, ctx: &mut Ctx<'_>) {
         if self.state == MemberState::Acknowledging {
-            // If part of the target is still unresolved, the member goes back to reconciling.
             self.transition_to(if self.is_reconciled() { MemberState::Stable } else { MemberState::Reconciling }, ctx);
         }
     }

@@ -268,7 +268,6 @@ impl Consumer {
         }
         self.update_member_epoch(response.member_epoch, ctx);
 
-        // A response without an assignment leaves the target as it is.
         if let Some(assignment) = &response.assignment {
             let topic = |topic: &crate::wire::messages::consumer_group_heartbeat_response::TopicPartitions| {
                 (topic.topic_id, topic.partitions.iter().copied().collect())

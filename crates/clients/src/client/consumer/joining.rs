@@ -14,9 +14,8 @@
 //! in different ways:
 //!
 //! - Eager: every member revokes all of its partitions in step 1, so the whole group stops consuming.
-//! - Cooperative (KIP-429): members keep their partitions, and list them in JoinGroup. The leader assigns a partition
-//!   that has to move to no member at first. Its owner revokes it in step 5 and rejoins, and a second rebalance assigns
-//!   it.
+//! - Cooperative (KIP-429): members keep their partitions, and list them in JoinGroup. If a partition has to move, the
+//!   leader first leaves it unassigned. Its owner revokes it in step 5 and rejoins, and a second rebalance assigns it.
 //!
 //! A member rejoins when a heartbeat tells it to (`heartbeat`), or when its subscription changes. The leader also
 //! rejoins when the topic metadata that it assigned from changes.
@@ -156,7 +155,7 @@ impl Consumer {
 
             let Some(node) = self.ensure_coordinator_ready(ctx) else { return false };
 
-            // A join can take several polls, and they must not each commit and revoke again.
+            // A join can take several polls, but the member only commits and revokes once.
             if self.classic().needs_join_prepare && !self.prepare_to_join(ctx) {
                 return false;
             }

@@ -617,7 +617,7 @@ impl Consumer {
             return self.continue_closing(ctx);
         }
 
-        // Heartbeats continue while the application is busy, but only polling holds off `max.poll.interval.ms`.
+        // Heartbeats continue while the application is busy, but only polling resets the `max.poll.interval.ms` timer.
         if let Some(member) = self.membership.as_mut().filter(|_| self.application.is_polling()) {
             member.polled_at = ctx.now();
         }

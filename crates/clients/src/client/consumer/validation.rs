@@ -144,7 +144,7 @@ impl Consumer {
             let context = ConsumerRequestContext::Validation { positions: positions.clone() };
             self.net.send(leader, ApiKey::OffsetForLeaderEpoch, Some(context), ctx, |version| {
                 let request = OffsetForLeaderEpochRequest::default().with_topics(topics);
-                // A replica ID of -1 means a consumer. Followers use the same API.
+                // A replica ID of -1 means a consumer.
                 let request = if version >= 3 { request.with_replica_id(BrokerId(-1)) } else { request };
                 RequestKind::OffsetForLeaderEpoch(request)
             });

@@ -12,7 +12,7 @@
 //! a slow broker eventually blocks `send`.
 //!
 //! Only the first batch in a queue can be sent, and a retry goes back in ahead of the batches that were never sent.
-//! That alone doesn't preserve ordering, because a later batch may already be in flight. Ordering also takes either
+//! That alone doesn't preserve ordering, because a later batch may already be in flight. The producer also needs either
 //! idempotence (`sequences`) or `max.in.flight.requests.per.connection=1`, which mutes a partition while it has a batch
 //! in flight.
 

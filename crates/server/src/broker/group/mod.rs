@@ -54,8 +54,9 @@
 //! | Join | the rebalance timeout (5 min) | Dynamic members that haven't rejoined are removed. The rest continue. |
 //! | Sync | the rebalance timeout (5 min) | Members that haven't synced are removed, and the group rebalances. |
 //!
-//! Members choose their own timeouts, and the defaults are the Java consumer's. It sends `max.poll.interval.ms` as its
-//! rebalance timeout, because it only rejoins from inside `poll`. The group uses the longest one among its members.
+//! The initial delay is a broker config. Members choose the other timeouts, and those defaults are the Java consumer's.
+//! It sends `max.poll.interval.ms` as its rebalance timeout, because it only rejoins from inside `poll`. The group uses
+//! the longest rebalance timeout among its members.
 //!
 //! ## Rules
 //!

@@ -78,7 +78,6 @@ impl GroupShard {
 
         match classic.state() {
             ClassicState::Empty => unreachable!("an empty group has no members"),
-            // Another rebalance has started, so the member must rejoin.
             ClassicState::PreparingRebalance => {
                 self.respond_to_sync(turn, Some(parked), error_response(ErrorCode::REBALANCE_IN_PROGRESS));
             }
@@ -157,7 +156,7 @@ impl GroupShard {
         let assigned = request.assignments.iter().map(|entry| (entry.member_id.clone(), entry.assignment.clone()));
         let by_member: SortedMap<StrBytes, Bytes> = assigned.collect();
 
-        // The assignment goes into the record only. The members get it when the write is committed.
+        // For now, only the record has the assignment. The members get it when the write is committed.
         let classic = self.timeline.group(group);
         let record = classic.to_record(|member| by_member.get(member.member_id()).cloned().unwrap_or_default());
 

@@ -52,7 +52,6 @@ impl GroupShard {
             draft.remove_regex(regex);
         }
 
-        // The target assignment is now behind the group epoch. The next member to send a heartbeat updates it.
         let hash = self.image.cached_metadata_hash(draft.group.subscribed_topics(), &mut self.topic_hashes);
         draft.bump_epoch(hash);
 

@@ -138,15 +138,13 @@ impl GroupShard {
         };
         check_epoch(&member, request.member_epoch, owned)?;
 
-        // A change moves through the group epoch, the target assignment, and this member's assignment. The other
-        // members catch up in their own heartbeats.
         let updated = updated_member(&member, context, request);
         let bump_epoch = self.update_subscription(turn, &mut draft, &member, &updated)?;
         self.maybe_bump_group_epoch(turn, &mut draft, bump_epoch);
         let target_event = self.update_target_assignment(&mut draft)?;
         let updated = self.reconcile(turn, &mut draft, &updated, owned)?;
 
-        // Report and start the session only now that the request can no longer be rejected.
+        // The request can no longer be rejected, so it's safe to log the join and restart the session timer.
         if let Some(GroupEvent::Joined { group, instance: None, .. }) = &joined_event {
             log!(
                 turn,

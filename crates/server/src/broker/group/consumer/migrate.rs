@@ -61,7 +61,7 @@ impl GroupShard {
             draft.write(member.metadata_record(group_id));
         }
 
-        // Every epoch starts at the generation, and each member's target is what it already has. The upgrade itself
+        // All three epochs start at the generation, and each member's target is what it already has. The upgrade itself
         // moves no partitions, and the members' generation stays valid.
         let hash = self.image.cached_metadata_hash(draft.group.subscribed_topics(), &mut self.topic_hashes);
         draft.write(epoch_record(group_id, classic_group.generation(), hash));

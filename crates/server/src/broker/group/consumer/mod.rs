@@ -48,7 +48,8 @@
 //! - **A partition moves in two steps.** The old owner revokes it and reports that. Only then does the new owner get
 //!   it.
 //! - **The member epoch fences stale members.** A heartbeat with the wrong epoch gets FENCED_MEMBER_EPOCH, and the
-//!   member must abandon its partitions and rejoin. An offset commit with the wrong epoch gets STALE_MEMBER_EPOCH.
+//!   member must abandon its partitions and rejoin. The previous epoch is accepted if the member only missed a
+//!   response. An offset commit with the wrong epoch gets STALE_MEMBER_EPOCH.
 //! - **All state is in the log**: member metadata, the target assignment, and current assignments. A group changes only
 //!   through appended records, and is rolled back if they fail.
 //! - **A group can mix both protocols** during a client upgrade. A classic group becomes a consumer group when the

@@ -43,7 +43,7 @@ impl Target<'_> {
             MemberState::Stable if member.epoch == self.epoch => Ok(member.clone()),
             // A member acknowledges a revocation by sending a heartbeat that no longer lists those partitions.
             MemberState::UnrevokedPartitions if self.still_owns(&member.revoking) => Ok(member.clone()),
-            // That completes an epoch, even if a newer target has more for the member to revoke.
+            // The member has acknowledged, so its epoch advances even if a newer target has more for it to revoke.
             MemberState::UnrevokedPartitions => Ok(self.next_assignment(member, member.epoch + 1)),
             // There's a new target, or other members may have released partitions since the last heartbeat.
             MemberState::Stable | MemberState::UnreleasedPartitions => Ok(self.next_assignment(member, member.epoch)),
