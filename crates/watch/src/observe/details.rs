@@ -210,11 +210,11 @@ fn row_text(cell: &Cell) -> String {
 impl Observer {
     /// Updates the details, and returns them if they changed. Call this last, because it reads the scene.
     pub(super) fn update_details(&mut self, world: &World, has_new_settings: bool) -> Option<Box<StageDetails>> {
+        self.released_scene.take();
         let Some(wanted) = self.digest.details.wanted.clone() else {
             let has_real_clients = self.digest.traffic.outside.is_some();
             return has_real_clients.then(|| self.set_details(self.recording_details(world))).flatten();
         };
-        self.released_scene.take();
         if has_new_settings {
             self.settings = self.setting_readouts(world, &wanted);
         }
@@ -281,7 +281,6 @@ impl Observer {
         if self.details.as_deref() == Some(&details) {
             return None;
         }
-        self.released_scene.take();
         self.details = Some(Box::new(details));
         self.details.clone()
     }
