@@ -9,9 +9,13 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
     std::panic::set_hook(Box::new(report_panic));
+    // Don't lock these, because the gateway's threads print too.
+    let (mut out, mut err) = (std::io::stdout(), std::io::stderr());
     #[expect(clippy::disallowed_methods, reason = "the entry point reads the command line")]
     let arguments = std::env::args_os().skip(1);
-    ExitCode::from(cli::main_of_process(arguments.collect()) as u8)
+    // This is `cli::OWN_STREAMS`, which turns on colors and wrapping in a terminal.
+    let arguments = std::iter::once("\0own streams".into()).chain(arguments);
+    ExitCode::from(cli::main(arguments, &mut out, &mut err) as u8)
 }
 
 /// Reports a panic as an internal error: prints one line asking for a bug report, and exits with a dedicated status.

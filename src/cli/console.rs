@@ -134,9 +134,9 @@ mod tests {
     fn a_wrapped_line_keeps_its_column() {
         let screen = Screen { has_colored_out: true, width: Some(26), ..Screen::default() };
         let text =
-            format!("- one two three four five six\n\n  {}  seven eight nine ten eleven\n", screen.paint(BAD, "9 s"));
+            format!("- one two three four five six\n\n  {}  seven eight nine ten eleven\n", screen.paint(BAD, "███"));
         let wrapped = anstream::adapter::strip_str(&screen.wrap(&text)).to_string();
-        assert_eq!(wrapped, "- one two three four five\n  six\n\n  9 s  seven eight nine\n       ten eleven\n");
+        assert_eq!(wrapped, "- one two three four five\n  six\n\n  ███  seven eight nine\n       ten eleven\n");
         assert_eq!(Screen::default().wrap(&text), text);
     }
 }

@@ -45,6 +45,10 @@ use parsing::Invocation;
 use std::ffi::OsString;
 use std::io::Write;
 
+/// The binary passes this first, to say that `out` and `err` are the process's own streams, which may be a terminal.
+/// [`main`] is released, so it can't get another parameter, and no real argument can contain a NUL.
+const OWN_STREAMS: &str = "\0own streams";
+
 /// The process's exit status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
@@ -63,19 +67,11 @@ pub enum Status {
 /// `out` and `err` are stdout and stderr. If their reader goes away, the run still continues, and the exit status still
 /// reports its result.
 pub fn main(arguments: impl IntoIterator<Item = OsString>, out: &mut dyn Write, err: &mut dyn Write) -> Status {
-    run_line(arguments.into_iter().collect(), Console::new(out, err, Screen::default()))
-}
+    let mut arguments = arguments.into_iter().peekable();
+    let has_own_streams = arguments.next_if(|first| first == OWN_STREAMS).is_some();
+    let mut console = Console::new(out, err, if has_own_streams { Screen::of_process() } else { Screen::default() });
 
-/// Like [`main`], with the process's own stdout and stderr, which may be a terminal. It's only for the binary.
-#[doc(hidden)]
-pub fn main_of_process(arguments: Vec<OsString>) -> Status {
-    // Don't lock these, because the gateway's threads print too.
-    let (mut out, mut err) = (std::io::stdout(), std::io::stderr());
-    run_line(arguments, Console::new(&mut out, &mut err, Screen::of_process()))
-}
-
-fn run_line(arguments: Vec<OsString>, mut console: Console<'_>) -> Status {
-    let status = match parsing::parse(arguments) {
+    let status = match parsing::parse(arguments.collect()) {
         Ok(invocation) => invoke(invocation, &mut console).unwrap_or_else(|message| console.reject(&message)),
         Err(error) => console.reject_arguments(&error),
     };

@@ -74,6 +74,8 @@ for (const [name, [options, prepare]] of Object.entries(SHOTS)) {
   }, { viewport, reducedMotion: "reduce", ...options });
 }
 
+// It's outside the manual, because every release file contains that.
+const ANIMATION = new URL("../../.github/failover.png", import.meta.url);
 const MAX_ANIMATION_BYTES = 2_000_000;
 
 /** Records a leader's crash, its bar, and a rerun with the suggested setting, as an animated PNG. */
@@ -112,7 +114,7 @@ async function recordFailover(page) {
 
   const image = Buffer.from(UPNG.encode(frames, viewport.width, viewport.height, 256, delays));
   if (image.length > MAX_ANIMATION_BYTES) throw new Error(`the animation is too large: ${image.length} bytes`);
-  await writeFile(join(folder, "failover.png"), image);
+  await writeFile(ANIMATION, image);
 }
 
 await withPage(recordFailover, { path: "?sandbox&seed=1", detail: "Simple", viewport, reducedMotion: "reduce" });

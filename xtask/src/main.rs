@@ -85,7 +85,7 @@ Usage: cargo xtask COMMAND
   bench                                   run the native and WebAssembly benchmarks, and print the page's sizes
   sheets [NAME…]                          draw every step of every lesson and scenario, or the named ones, to target/sheets/
   manual                                  build the manual into target/manual/
-  screenshots                             retake the screenshots in docs/images/
+  screenshots                             retake the screenshots in docs/images/, and the README's animation
   records                                 generate the records in crates/protocol/src/wire from Kafka's schemas
   help                                    show this help
 ";

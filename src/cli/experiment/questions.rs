@@ -46,14 +46,16 @@ fn describe(parameter: &Parameter, experiment: &Experiment) -> String {
         "s" | "ms" => format!("{value}{}", parameter.unit),
         unit => format!("{value} {unit}"),
     };
+    let choices = Vec::from_iter(parameter.choices.iter().map(|(value, _)| &**value));
     let default = match experiment.vary.iter().find(|(name, _)| *name == parameter.name) {
-        Some((_, values)) => format!("varies: {}", Vec::from_iter(values.iter().map(with_unit)).join(", ")),
+        Some((_, values)) if *values == choices => "tries each".into(),
+        Some((_, values)) => format!("tries {}", Vec::from_iter(values.iter().map(with_unit)).join(", ")),
         None => format!("default: {}", with_unit(&parameter.value)),
     };
 
-    let choices = Vec::from_iter(parameter.choices.iter().map(|(value, _)| &**value));
+    let label = if parameter.label == parameter.name { "The Kafka setting" } else { &parameter.label };
     let choices = if choices.is_empty() { String::new() } else { format!(": {}", choices.join(", ")) };
-    format!("{}{choices} ({default})", parameter.label)
+    format!("{label}{choices} ({default})")
 }
 
 /// Converts a value such as `25s` or `25%` to the plain number that a parameter takes. Any other value stays as it is.
