@@ -102,6 +102,7 @@ fn episode_json(episode: &Episode, world: &World) -> Value {
         "skipped": episode.harm.skipped,
         "duplicates": episode.harm.duplicates,
         "duplicate_writes": episode.harm.duplicate_writes,
+        "refetched": episode.harm.refetched,
         "details": Vec::from_iter(episode.details.iter().map(|text| plain_text(text))),
         "causes": causes_json(&episode.causes),
         "workloads": Vec::from_iter(episode.workloads.iter().map(|text| plain_text(text))),

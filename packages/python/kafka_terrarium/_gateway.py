@@ -48,7 +48,7 @@ def program() -> Path:
         paths = [Path(str(file.locate())) for file in files if file.name == name] + paths
     for path in paths:
         if path.is_file():
-            return path
+            return Path(os.path.normpath(path))
     raise TerrariumError(f"cannot find the `{name}` binary: reinstall the kafka-terrarium wheel")
 
 

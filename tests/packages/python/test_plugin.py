@@ -53,7 +53,7 @@ def test_a_failed_test_prints_the_path_of_a_recording(pytester, monkeypatch, ter
     result.assert_outcomes(passed=2, failed=4, errors=1)
     output = str(result.stdout)
     assert "unknown key `broker` in `pytest.mark.kafka`: expected one of brokers, controllers" in output
-    assert "No client stalled, and no record was lost or repeated." in output
+    assert "no client stalled, and no record was lost or repeated." in output
     paths = sorted(re.findall(r"Kafka recording: (\S+)", output), key=lambda path: Path(path).name)
     assert [Path(path).name for path in paths] == ["test_fixture.save", "test_shared.save", "test_stopped.save"]
     for path in paths:
@@ -82,5 +82,5 @@ def test_a_failed_test_says_what_happened_in_the_cluster(pytester, monkeypatch):
     pytester.makepyfile(STALLED)
     result = pytester.runpytest_subprocess()
     result.assert_outcomes(failed=1)
-    assert "Retries left 1 duplicate record in orders." in str(result.stdout)
+    assert "after `drop next Produce --response`: 1 record was written twice." in str(result.stdout)
     assert b"test_retry: " in next(pytester.path.glob("recordings/*/test_retry.save")).read_bytes()

@@ -77,6 +77,8 @@ pub struct Harm {
     pub duplicates: u64,
     /// A producer's retry stored them a second time.
     pub duplicate_writes: u64,
+    /// A group's real consumers were sent them again, and may have processed them again.
+    pub refetched: u64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -289,6 +291,7 @@ impl std::ops::AddAssign for Harm {
         self.skipped += other.skipped;
         self.duplicates += other.duplicates;
         self.duplicate_writes += other.duplicate_writes;
+        self.refetched += other.refetched;
     }
 }
 

@@ -113,12 +113,13 @@ pub struct DivergedLogs {
 
 /// Returns the sentences about an episode's records. It always says whether any were lost.
 pub fn facts(episode: &Episode) -> Vec<String> {
-    let Harm { lost, failed, skipped, duplicates, duplicate_writes } = episode.harm;
+    let Harm { lost, failed, skipped, duplicates, duplicate_writes, refetched } = episode.harm;
     let fates = [
         (failed, "failed to send"),
         (skipped, "were skipped"),
         (duplicates, "were processed again"),
         (duplicate_writes, "were written twice"),
+        (refetched, "were fetched again"),
     ];
     let sentence = |(number, fate): (u64, &str)| match number {
         0 => None,

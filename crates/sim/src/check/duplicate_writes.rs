@@ -130,6 +130,12 @@ pub fn may_have_duplicate_writes(guarantees: &Guarantees, tp: &TopicPartition) -
     guarantees.partitions.get(tp).is_some_and(|check| !check.in_doubt.is_empty())
 }
 
+/// Returns the base offset of a partition's newest batch that's committed, but that its producer may not know about.
+pub fn last_unconfirmed_offset(guarantees: &Guarantees, tp: &TopicPartition) -> Option<i64> {
+    let check = guarantees.partitions.get(tp)?;
+    check.in_doubt.batches.keys().map(|(offset, _)| *offset).take_while(|offset| *offset < check.committed_end()).last()
+}
+
 /// Counts the extra records in a topic, given the leader's log of each partition.
 fn count_duplicates(partitions: &[(&BatchesInDoubt, &Log)], has_acks_zero: bool) -> Result<u64, &'static str> {
     let mut contents: SortedMap<u64, IdenticalRecords> = SortedMap::new();

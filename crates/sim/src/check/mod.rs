@@ -67,7 +67,7 @@ mod window;
 use crate::machine::reasons::Rebalance;
 pub use compaction::newest_committed;
 pub use connectors::CONNECT_GUARANTEE;
-pub use duplicate_writes::may_have_duplicate_writes;
+pub use duplicate_writes::{last_unconfirmed_offset, may_have_duplicate_writes};
 pub use evidence::Evidence;
 pub use groups::skipped_among;
 pub use loss::{Allowance, Loss};

@@ -3,7 +3,6 @@
 use super::save::Save;
 use super::{External, ExternalInput, LoadError, limits};
 use crate::base::SimTime;
-use crate::base::format::count;
 use crate::script::brief_why_text;
 use crate::sim::{World, episodes};
 use crate::wire::ApiKey;
@@ -52,17 +51,10 @@ fn teardown_time(save: &Save) -> Option<SimTime> {
 }
 
 fn explanation(world: &World) -> String {
-    let mut text = brief_why_text(&episodes(world));
-    for topic in world.guarantee_state().topic_names() {
-        if let Ok(extra @ 1..) = world.guarantee_state().duplicate_writes(topic, world) {
-            text += &format!("Retries left {} in {topic}.\n", count(extra as i64, "duplicate record"));
-        }
+    let text = brief_why_text(&episodes(world));
+    if text.is_empty() {
+        "As far as the brokers can see, no client stalled, and no record was lost or repeated.\n".into()
+    } else {
+        text
     }
-    for group in world.groups() {
-        if let Ok(again @ 1..) = world.refetched(&group.id) {
-            text += &format!("{} fetched {} again.\n", group.id, count(again as i64, "record"));
-        }
-    }
-
-    if text.is_empty() { "No client stalled, and no record was lost or repeated.\n".into() } else { text }
 }

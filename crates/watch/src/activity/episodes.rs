@@ -308,6 +308,7 @@ impl<'a> Reader<'a> {
             Some(_) if starts_idle => ("Idle", Tone::Warn),
             Some(_) => (self.name(episode, end), Tone::Warn),
             None if idle.is_some() => ("Idle", Tone::Plain),
+            None if episode.harm.duplicate_writes + episode.harm.refetched > 0 => ("Duplicates", Tone::Warn),
             None => ("No stall", Tone::Plain),
         };
         let idle = idle.filter(|_| episode.harm == Default::default());

@@ -48,7 +48,7 @@ const tests = (header) => ({ "failing.test.js": header + FAILING, "passing.test.
 function assertRecordings(name, { status, output }) {
   assert.match(output, /Tests:? +5 failed.*2 passed/);
   assert.match(output, /To watch it, run: npx kafka-terrarium open \S+wrong-value.save/);
-  assert.match(output, /No client stalled/);
+  assert.match(output, /no client stalled/);
   const paths = [...new Set(output.match(/(?<=Kafka recording: )\S+/g))];
   assert.deepEqual(
     paths.map((path) => basename(path)),

@@ -27,7 +27,7 @@ pub fn why_text(report: &EpisodeReport) -> String {
     why_text_with_bars(report, &|_, _| String::new())
 }
 
-/// Returns a few lines about the last episodes that affected a client: each one's causes and its longest wait.
+/// Returns a few lines about the last episodes that affected a client: each one's causes, longest wait, and details.
 pub(crate) fn brief_why_text(report: &EpisodeReport) -> String {
     let has_effect = |episode: &&Episode| !episode.stalls.is_empty() || episode.harm != Harm::default();
     let episodes = Vec::from_iter(report.episodes.iter().filter(|it| has_effect(it) || !it.causes.is_empty()));
@@ -42,6 +42,9 @@ pub(crate) fn brief_why_text(report: &EpisodeReport) -> String {
         let waits = episode.stalls.iter().flat_map(|stall| &stall.waits);
         if let Some(wait) = waits.max_by_key(|wait| wait.length(report.time)) {
             let _ = writeln!(text, "  {}: {}", seconds(wait.length(report.time).0), wait_text(wait, report.time));
+        }
+        for detail in episode.details.iter().take(MAX_LISTED) {
+            let _ = writeln!(text, "  {}", plain_text(detail));
         }
     }
     text

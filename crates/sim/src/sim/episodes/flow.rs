@@ -317,6 +317,11 @@ impl Flow {
         Some((waits, at.max(start)))
     }
 
+    /// Ends a stall at the time that its partition became usable, if it has.
+    pub(super) fn end_if_usable(&mut self) -> Option<(Waits, SimTime)> {
+        self.end(self.stall.as_ref()?.usable_since?)
+    }
+
     /// Starts a stall if nothing can get through, or if records have waited too long.
     fn start_stall(&mut self, obstacle: Obstacle, since: SimTime, now: SimTime) {
         let delay = self.delay.take();

@@ -21,8 +21,8 @@ const RESUMED_AT_COMMIT: &str =
 #[derive(Clone, Debug, Default)]
 pub(super) struct Jump {
     /// `None` if a rebalance or a command for the group set it.
-    causes: Option<Causes>,
-    detail: Option<String>,
+    pub(super) causes: Option<Causes>,
+    pub(super) detail: Option<String>,
 }
 
 impl World {
@@ -222,17 +222,33 @@ impl Episodes {
     pub(super) fn count_duplicate_writes(&mut self, world: &World) {
         let due = self.retried.iter().filter(|(_, (at, _))| world.now().since(*at) >= MIN_RECORD_WAIT);
         for topic in Vec::from_iter(due.map(|(topic, _)| topic.clone())) {
-            let (at, causes) = self.retried.remove(&topic).expect("the topic was just listed");
-            let Ok(total) = world.guarantee_state().duplicate_writes(&topic, world) else { continue };
-
-            let counted = self.history.counted_writes.insert(topic, total).unwrap_or(0);
-            if total > counted {
-                let harm = Harm { duplicate_writes: (total - counted) * world.traffic_scale(), ..Harm::default() };
-                let detail =
-                    "A non-idempotent producer (see `enable.idempotence`) resent records that were already stored.";
-                self.history.add_harm(StoredHarm::new(at, causes, harm, Some(detail.into())));
+            if let Ok(total) = world.guarantee_state().duplicate_writes(&topic, world) {
+                if let Some(harm) = self.uncounted_writes(world, &topic, total) {
+                    self.history.add_harm(harm);
+                }
+                self.history.counted_writes.insert(topic.clone(), total);
             }
+            self.retried.remove(&topic);
         }
+    }
+
+    /// Returns the harm if any of a retried topic's `total` duplicate writes are new.
+    pub(super) fn uncounted_writes(&self, world: &World, topic: &Arc<str>, total: u64) -> Option<StoredHarm> {
+        let (at, causes) = self.retried.get(topic)?.clone();
+        let counted = self.history.counted_writes.get(topic).copied().unwrap_or(0);
+        if total <= counted {
+            return None;
+        }
+
+        // A real application can also send a record again itself.
+        let detail = match world.real_clients.written_topics().any(|written| written == topic) {
+            true => {
+                "A producer resent records that were already stored. `enable.idempotence` discards the client's retries."
+            }
+            false => "A non-idempotent producer (see `enable.idempotence`) resent records that were already stored.",
+        };
+        let harm = Harm { duplicate_writes: (total - counted) * world.traffic_scale(), ..Harm::default() };
+        Some(StoredHarm::new(at, causes, harm, Some(detail.into())))
     }
 
     /// Blames new duplicates and skipped records on whatever set their group's position.

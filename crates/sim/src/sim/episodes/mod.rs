@@ -38,6 +38,7 @@ mod origins;
 mod partition_waits;
 mod questions;
 mod quorum_waits;
+mod real_clients;
 mod report;
 mod review;
 mod roster;
@@ -49,6 +50,7 @@ pub(super) use origins::Origin;
 pub use questions::{
     change_count, grounds, keep_only_stalls, member_program, partition_wait, replica_wait, situation, state_grounds,
 };
+pub(super) use real_clients::Caller;
 pub use report::{episodes, episodes_in_past_tense};
 
 use super::host::Node;
@@ -91,6 +93,7 @@ pub(super) struct Episodes {
     failed_commits: OrdSet<HostId>,
     /// The topics whose duplicate writes are about to be counted, and what made a producer retry.
     retried: OrdMap<Arc<str>, (SimTime, Causes)>,
+    last_real_acks: OrdMap<TopicPartition, real_clients::LastAck>,
     /// Each process's latest error, and its time.
     errors: OrdMap<HostId, (SimTime, Arc<str>)>,
     history: History,
@@ -135,7 +138,7 @@ struct ClientState {
     jump: Option<harms::Jump>,
     /// Whether its latest position came from its committed offset.
     has_resumed_at_commit: bool,
-    /// What last made a share group's records available again.
+    /// What last made a share group's records available again, or made real consumers fetch theirs again.
     redelivery: harms::Jump,
     /// When a review first found it.
     found_at: Option<SimTime>,

@@ -44,8 +44,14 @@ fn report(world: &World, is_over: bool) -> EpisodeReport {
         (now, draft)
     });
     let stalls = finished.chain(unfinished);
-    let harms =
-        state.history.harms.iter().cloned().map(|StoredHarm { at, latest_at, causes, harm, detail, broken }| {
+
+    // A test's recording can end right after a retry, before a review has counted its duplicates.
+    let retried = world.real_clients.written_topics().filter(|topic| state.retried.contains_key(*topic));
+    let uncounted = retried.filter_map(|topic| {
+        state.uncounted_writes(world, topic, world.guarantee_state().duplicate_writes(topic, world).ok()?)
+    });
+    let harms = state.history.harms.iter().cloned().chain(uncounted).map(
+        |StoredHarm { at, latest_at, causes, harm, detail, broken }| {
             (
                 latest_at,
                 Draft {
@@ -57,7 +63,8 @@ fn report(world: &World, is_over: bool) -> EpisodeReport {
                     ..Draft::default()
                 },
             )
-        });
+        },
+    );
 
     let mut parts = Vec::from_iter(stalls.chain(harms));
     parts.order_by_key(|(_, part)| part.start);
@@ -235,6 +242,7 @@ impl Draft {
             records(self.harm.skipped, "record", "were skipped"),
             records(self.harm.duplicates, "record", "were processed again"),
             records(self.harm.duplicate_writes, "record", "were written twice"),
+            records(self.harm.refetched, "record", "were fetched again"),
         ];
         let mut sentences = Vec::from_iter(sentences.into_iter().flatten());
         sentences.extend(self.broken.iter().map(|title| format!("A guarantee was broken: “{title}.”")));

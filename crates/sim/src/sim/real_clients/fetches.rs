@@ -145,13 +145,22 @@ impl World {
                 let Some(batches) = data.records.as_deref().filter(|bytes| !bytes.is_empty()) else { continue };
                 let tp = TopicPartition::new(topic.clone(), data.partition_index);
                 let Some(fetch) = state.fetches.get_mut(&tp) else { continue };
-                if fetch.groups.is_empty() {
+                let is_first = fetch.groups.is_empty();
+                if is_first {
                     fetch.groups = self.groups_fetching(peers, &tp);
                     let client = self.real_clients.clients.entry(peers.client.clone()).or_default();
                     client.fetched_without_group |= fetch.groups.is_empty();
                 }
                 for group in &fetch.groups {
-                    self.real_clients.groups.entry(group.clone()).or_default().add((&tp, id), fetch.offset, batches);
+                    let real = self.real_clients.groups.entry(group.clone()).or_default();
+                    let before = real.refetched;
+                    real.add((&tp, id), fetch.offset, batches);
+
+                    // With several possible groups, the count is only an upper bound, which is no basis for an episode.
+                    let again = real.refetched - before;
+                    if again > 0 && fetch.groups.len() == 1 {
+                        self.note_refetch(&peers.client.1, group, is_first.then_some((&tp, fetch.offset)), again);
+                    }
                 }
             }
         }

@@ -11,6 +11,7 @@ pub use by_id::{has_external_consumers, real_client_host};
 pub use fetches::refetched_among;
 
 use super::World;
+use super::episodes::Caller;
 use crate::base::{ConnId, EventId, HostId, OrdMap, OrdSet, SimTime, SortedMap, SortedSet, TopicPartition};
 use crate::machine::qualified;
 use crate::wire::{ApiKey, Message, Request, RequestKind, ResponseKind, request_head, subjects};
@@ -90,6 +91,12 @@ struct Peers {
     broker: HostId,
 }
 
+impl Peers {
+    fn caller(&self) -> Caller<'_> {
+        Caller { host: self.client.0, client_id: &self.client.1, broker: self.broker }
+    }
+}
+
 impl RealClients {
     /// Returns whether a real client has tried to commit or abort a transaction.
     pub(crate) fn has_ended_transaction(&self) -> bool {
@@ -147,7 +154,8 @@ impl World {
             match &request.body {
                 RequestKind::Produce(body) if body.acks == 0 => world.observe_write_without_acks(peers, body),
                 RequestKind::Produce(body) => {
-                    world.observe_write_attempt(peers, body);
+                    let faults = world.connections.get(conn).and_then(|connection| connection.faults.as_ref());
+                    world.observe_write_attempt(peers, body, faults.is_some_and(|faults| faults.is_withholding()));
                     state.pending.push_back((request, world.now()));
                 }
                 RequestKind::Fetch(_) | RequestKind::Metadata(_) => state.pending.push_back((request, world.now())),

@@ -79,6 +79,7 @@ impl World {
                 if is_late && !header.is_transactional() {
                     self.guarantee_state_mut().record_late_ack(&partition, result.base_offset, crc);
                 }
+                self.note_real_ack(&peers.caller(), &partition);
             }
         }
     }
@@ -93,9 +94,12 @@ impl World {
     }
 
     /// Remembers a request's topics, because retries can leave duplicates even if no attempt is acknowledged.
-    pub(super) fn observe_write_attempt(&mut self, peers: &Peers, request: &ProduceRequest) {
+    pub(super) fn observe_write_attempt(&mut self, peers: &Peers, request: &ProduceRequest, is_withheld: bool) {
         for sent in &request.topic_data {
             if let Some((topic, _)) = self.resolve_topic(peers.broker, &sent.name, sent.topic_id) {
+                for data in &sent.partition_data {
+                    self.note_real_write(&peers.caller(), &TopicPartition::new(topic.clone(), data.index), is_withheld);
+                }
                 self.real_clients.acknowledged.entry(topic).or_default();
             }
         }
