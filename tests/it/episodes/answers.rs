@@ -52,6 +52,30 @@ fn a_restarted_consumer_waits_for_its_old_session() {
 }
 
 #[test]
+fn a_slow_consumer_falls_behind_without_stalling() {
+    let commands = format!("{GROUP}\ntune consumer c1 --work 5s\nrun 40s");
+    check_traffic(&commands, &["--work 5s", "c1 has fallen behind.", "unprocessed records, and each takes 5 s."]);
+    check_traffic(&commands.replace("--work 5s", "--work 5ms"), &["--work 5ms", "No client has stalled", "!behind"]);
+}
+
+#[test]
+fn a_record_that_outlasts_the_poll_interval_stalls_its_partition() {
+    let group = GROUP.replace("--group g", "--group g --command-property max.poll.interval.ms=10000");
+    let phrases = ["--work 30s", "10.0 s  The group waited for c1, which was too busy to poll. max.poll.interval.ms"];
+    check_traffic(&format!("{group}\ntune consumer c1 --work 30s\nrun 20s"), &phrases);
+}
+
+#[test]
+fn a_poll_timeout_names_the_processing_time_that_applied() {
+    let group = GROUP.replace("--group g", "--group g --command-property max.poll.interval.ms=10000");
+    let commands = format!("{group}\ntune consumer c1 --work 30s\ntune consumer c1 --work 5s\nrun 40s");
+    check_traffic(&commands, &["--work 30s\n  No client has stalled", "--work 5s\n  Cause: c1 took longer"]);
+
+    let later = commands.replace("--work 30s", "--work 6s\nrun 1s");
+    check_traffic(&later, &["--work 6s\n  Cause at", "--work 5s\n  Cause: c1 took longer"]);
+}
+
+#[test]
 fn a_rebalance_waits_for_its_busiest_member() {
     let commands = format!("{GROUP}\nbusy c1 40s\nconsumer c3 --topic t --group g\nrun 20s\nexpect leader(t-0) = 1");
     let mut runner = Script::parse(&format!("{CLUSTER}{TRAFFIC}\n{commands}")).unwrap().into_runner(1);
@@ -230,7 +254,7 @@ fn a_member_for_another_topic_interrupts_the_group() {
     let commands = "kafka-topics.sh --create --topic u\nconsumer c --topic t --group g\nconsumer u1 --topic u --group g
 run 12s\nbusy u1 20s\nconsumer u2 --topic u --group g\nrun 30s";
     let phrases =
-        ["consumer u2 --topic u", "reading t-0 and t-1", "The rebalance waited for u1", "2 members for 1 partition"];
+        ["consumer u2 --topic u", "reading t-0 and t-1", "The group waited for u1", "2 members for 1 partition"];
     check_traffic(commands, &phrases);
 }
 
@@ -496,7 +520,7 @@ run 10s"
     );
     let phrases = ["Kafka Connect can't write", "crash worker w1", "only what the brokers can see", "w1 isn't running"];
     check(&format!("{script}\ncrash worker w1\nrun 5s"), &phrases);
-    check(&format!("{script}\ncrash controller 101\nrun 5s"), &["has been affected, as far as the brokers can see"]);
+    check(&format!("{script}\ncrash controller 101\nrun 5s"), &["has stalled, as far as the brokers can see"]);
 }
 
 #[test]

@@ -151,6 +151,8 @@ fn overlapping_faults_share_the_blame() {
         140403, // A consumer restarts a moment before its partition's only replica stops.
         140443, // A follower stops fetching to shut down, but its leader doesn't know that it has left the ISR.
         140468, // A consumer exits because its coordinator lost the group in a power loss.
+        160020, // A consumer crashes three times, and each crash leaves its own member behind.
+        160072, // A consumer's second crash would have stalled the same partition.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }

@@ -33,6 +33,10 @@ fn status(gateway: &Gateway) -> String {
     gateway.command("status").expect("a response").out.expect("the status")
 }
 
+fn why(gateway: &Gateway) -> String {
+    gateway.command("why").expect("a response").out.expect("the episodes")
+}
+
 /// Waits in real time until the gateway has read a request that gets no response.
 fn wait_for(gateway: &Gateway, condition: &str) {
     run(gateway, &[&format!("wait until {condition} within 60s")]);
@@ -137,6 +141,8 @@ fn a_retry_is_a_duplicate_write_but_a_repeated_value_is_not() {
     write(&mut client, "abc", 6);
     write(&mut client, "cc", 7);
     run(&gateway, &["expect duplicate-writes(orders) = 2"]);
+    let text = why(&gateway);
+    assert!(text.starts_with("2 records were written twice.\n") && text.contains("cut broker 1 outside"), "{text}");
     assert!(error(&gateway, "show duplicate-writes(order)").contains("there is no topic order"));
     assert_eq!(stop(gateway).1, ["duplicate: 2"]);
 }
@@ -343,6 +349,7 @@ fn refetched_counts_from_the_fetch_offset() {
         run(&gateway, &[&format!("expect refetched(billing) = {refetched}")]);
     }
     assert!(status(&gateway).contains("group billing · real consumers · 7 refetched · processing unknown"));
+    assert!(why(&gateway).contains("7 records were fetched again."), "{}", why(&gateway));
     run(&gateway, &["kafka-topics.sh --delete --topic orders", "kafka-topics.sh --create --topic orders", "run 1s"]);
     client.produce("new");
     assert_eq!(client.fetch(0, 0), ["new"]);

@@ -210,6 +210,8 @@ pub enum NoticeKind {
     Unaware,
     /// A consumer won't finish its records before its poll deadline.
     Overworked,
+    /// A consumer needs a long time for the records that are waiting for it.
+    Lagging,
     /// A consumer can't use its coordinator.
     Uncoordinated,
     /// A producer can't send its records, or its latest ones have failed.

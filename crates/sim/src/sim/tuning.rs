@@ -2,7 +2,6 @@
 //! restart.
 
 use super::command::CommandError;
-use super::episodes::Origin;
 use super::host::Node;
 use super::{CommandLine, World};
 use crate::base::{HostId, SimDuration};
@@ -31,10 +30,8 @@ impl World {
         let cause = self.record_command(line);
 
         for host in hosts {
-            if let (Tuning::Work { work, .. }, Some(consumer)) = (tuning, self.consumer_on(host))
-                && *work > consumer.config().application.work
-            {
-                self.blame(Origin::Workload(host));
+            if let (Tuning::Work { work, .. }, Some(consumer)) = (tuning, self.consumer_on(host)) {
+                self.blame_processing_time(host, work.cmp(&consumer.config().application.work));
             }
 
             self.with_host(host, Some(cause), |host, ctx| match (&mut host.node, tuning) {

@@ -8,7 +8,7 @@ use crate::widgets::shell::Shell;
 use gloo::file::File;
 use terrarium_model::link::SaveStatus;
 use terrarium_model::link::requests::{ParseLesson, ParseScript};
-use terrarium_model::route::{Dialog, Route, View};
+use terrarium_model::route::{Dialog, Route, Tab, View};
 use terrarium_model::scenarios::{STORY_SEED, Scenario};
 use yew::prelude::*;
 
@@ -104,8 +104,10 @@ impl Cluster {
             OpenRequest::Recording(bytes) => {
                 self.show_sandbox(None);
                 let shell = self.shell.clone();
-                self.session
-                    .open_recording(bytes, move |message| shell.show_error(format!("The test failed: {message}")));
+                self.session.open_recording(bytes, move |message| {
+                    shell.show_error(format!("The test failed: {message}"));
+                    shell.inboxes.sandbox.send(Action::Tab(Tab::Episodes));
+                });
             }
             OpenRequest::LessonFile(file) => self.open_lesson(file),
             OpenRequest::Detour(title, bytes) => self.save_detour(title, bytes),

@@ -17,7 +17,7 @@ pub(super) fn detail(cluster: &Cluster, list: &EpisodeList, view: &EpisodeView) 
     let others = list::unfinished(cluster, list, view.entry.key);
     let is_harmless = view.outages.is_empty() && view.harm == Harm::default();
     let headline = match others {
-        Some(_) if is_harmless => "This change hasn’t affected any client.".into(),
+        Some(_) if is_harmless => "This change hasn’t stalled any client.".into(),
         _ => headline(view, outage),
     };
 

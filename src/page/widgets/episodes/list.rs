@@ -91,7 +91,7 @@ pub(super) fn unfinished(cluster: &Cluster, list: &EpisodeList, open: EpisodeKey
 /// Renders what an unfinished stall's own waits don't say, such as that a consumer can't commit.
 pub(super) fn side_effects(list: &EpisodeList) -> Html {
     let is_listed = |it: &&Notice| {
-        matches!(it.kind, NoticeKind::Uncoordinated | NoticeKind::Overworked | NoticeKind::Exited)
+        matches!(it.kind, NoticeKind::Uncoordinated | NoticeKind::Overworked | NoticeKind::Lagging | NoticeKind::Exited)
             || matches!(it.subject, EpisodeSubject::Group(_))
     };
     let items = Vec::from_iter(

@@ -28,6 +28,8 @@ pub(super) struct Action {
     pub(super) line: String,
     /// The hosts whose roles decide what it does.
     pub(super) targets: Vec<String>,
+    /// Whether it hits an earlier action's target again, whatever role that has left it with.
+    pub(super) is_repeat: bool,
     /// For a request fault, the API and the client that it waits for.
     pub(super) request: Option<(ApiKey, &'static str)>,
     repair: Option<(SimTime, String)>,
@@ -92,7 +94,7 @@ impl Case {
         let mut actions: Vec<Action> = Vec::new();
         let (wanted, mut at) = (1 + rng.below(3) as usize, SETTLED_AT + SimDuration::from_millis(rng.below(5_000)));
 
-        // These two need some preparation.
+        // These need some preparation, or come as a series.
         let extra = &mut Rng::stream(seed, "prepared actions");
         match extra.below(16) {
             0 => {
@@ -109,6 +111,30 @@ impl Case {
                 consumer += " --command-property isolation.level=read_committed";
                 let begin = Action::new("transaction", at, "begin tx".into());
                 actions.push(Action { sequel: Some("send tx value=a partition=0"), ..begin });
+            }
+            2 if !consumer.contains("--share") => {
+                consumer += " --command-property max.poll.interval.ms=20000";
+                let tune = Action::new("stuck consumer", at, "tune consumer c1 --work 1h".into());
+                actions.push(Action { targets: vec!["consumer c1".into()], ..tune });
+            }
+            3 => {
+                if !consumer.contains("--share") && !consumer.contains("group.protocol") {
+                    consumer += pick(extra, &["", " --command-property session.timeout.ms=10000"]);
+                }
+
+                // In ZooKeeper mode, a broker exits if it's back before its old session has expired.
+                let targets = [("consumer c1", "restart"), ("broker 1", "start")];
+                let (target, repair) = pick(extra, &targets[..if has_zookeeper { 1 } else { 2 }]);
+                for _ in 0..wanted.max(2) {
+                    let repaired_at = at + SimDuration::from_millis(1 + extra.below(5_000));
+                    actions.push(Action {
+                        targets: vec![target.into()],
+                        is_repeat: !actions.is_empty(),
+                        repair: Some((repaired_at, format!("{repair} {target}"))),
+                        ..Action::new("crash loop", at, format!("crash {target}"))
+                    });
+                    at = repaired_at + SimDuration::from_millis(1_000 + extra.below(10_000));
+                }
             }
             _ => {}
         }
@@ -167,7 +193,7 @@ impl Case {
 
 impl Action {
     fn new(kind: &'static str, at: SimTime, line: String) -> Self {
-        Self { kind, at, line, targets: Vec::new(), request: None, repair: None, sequel: None }
+        Self { kind, at, line, targets: Vec::new(), is_repeat: false, request: None, repair: None, sequel: None }
     }
 
     fn generate(rng: &mut Rng, shape: &Shape, consumer_line: &str, at: SimTime) -> Self {

@@ -62,7 +62,8 @@ pub(super) fn run(case: &Case, subset: usize, setting: Option<&Setting>) -> Opti
                 }
             }
         }
-        for (index, action) in case.actions.iter().enumerate().filter(|(_, action)| action.at.0 - 1 == time.0) {
+        let due = case.actions.iter().enumerate().filter(|(_, action)| action.at.0 - 1 == time.0);
+        for (index, action) in due.filter(|(_, action)| !action.is_repeat) {
             roles[index] = action.targets.iter().map(|target| role(runner.world(), target)).collect();
         }
     }

@@ -260,6 +260,8 @@ pub(super) struct Application {
     /// The total numbers of records received and processed.
     received_count: u64,
     processed_count: u64,
+    /// How long its current record takes, or its last one took.
+    pub(super) record_time: SimDuration,
     /// When the rebalance listener returns, or last returned.
     pub(super) listener_until: SimTime,
 }
@@ -276,6 +278,7 @@ impl Application {
             exit: None,
             received_count: 0,
             processed_count: 0,
+            record_time: SimDuration::ZERO,
             listener_until: SimTime::ZERO,
         }
     }
@@ -285,11 +288,11 @@ impl Application {
         matches!(self.activity, ApplicationActivity::Polling(_))
     }
 
-    /// Returns whether it polls manually and has nothing to do.
     pub(super) fn is_on_record(&self) -> bool {
         matches!(self.activity, ApplicationActivity::Working { on_record: true, .. })
     }
 
+    /// Returns whether it polls manually and has nothing to do.
     pub(super) fn is_idle(&self) -> bool {
         self.activity == ApplicationActivity::Idle && self.calls.is_empty()
     }
@@ -585,7 +588,8 @@ impl Consumer {
             return self.forward(record, ctx);
         }
         if !self.application.pending_records.is_empty() {
-            let until = ctx.now() + self.config.application.sample_processing_time(ctx);
+            self.application.record_time = self.config.application.sample_processing_time(ctx);
+            let until = ctx.now() + self.application.record_time;
             self.application.activity = ApplicationActivity::Working { until, on_record: true };
             return;
         }

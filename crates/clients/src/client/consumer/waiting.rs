@@ -4,7 +4,7 @@ use super::coordinator::COORDINATOR_BASE;
 use super::failures::OnFailure;
 use super::membership::Protocol;
 use super::subscription::FetchState;
-use super::{Consumer, ConsumerRequestContext};
+use super::{Consumer, ConsumerRequestContext, Reads};
 use crate::base::{SimDuration, SimTime, TopicPartition};
 use crate::client::waits::{Activity, Addresses, BrokerWait, ClientWait};
 
@@ -18,11 +18,9 @@ impl<'a> WaitingReads<'a> {
         let consumer = self.0;
         let position = consumer.subscription.get(tp)?;
 
+        let has_records = || consumer.application.unfinished().any(|it| it.partition == *tp);
         match self.activity(now) {
-            // The application already has records from this partition.
-            Some(Activity::Processing { .. }) if consumer.application.unfinished().any(|it| it.partition == *tp) => {
-                return Some(ClientWait::Nothing);
-            }
+            Some(Activity::Processing { .. }) if has_records() && !self.is_stuck() => return Some(ClientWait::Nothing),
             Some(activity) => return Some(ClientWait::Application(activity)),
             None => {}
         }
@@ -62,6 +60,23 @@ impl<'a> WaitingReads<'a> {
             Some(until) => Some(Activity::OtherWork { until }),
             None => self.0.is_closing().then_some(Activity::Closing),
         }
+    }
+
+    /// Returns whether a member's current record alone takes longer than `max.poll.interval.ms`, so that it can't be
+    /// committed.
+    pub fn is_stuck(self) -> bool {
+        let (application, config) = (&self.0.application, &self.0.config);
+        let is_subscribed =
+            self.0.membership.is_some() && !matches!(self.0.reads(), Reads::All(_) | Reads::Partitions(_));
+        is_subscribed
+            && !self.0.is_share()
+            && application.is_on_record()
+            && application.record_time > config.max_poll_interval
+    }
+
+    /// Returns the number of polled records that the application hasn't finished.
+    pub fn unfinished(self) -> usize {
+        self.0.application.backlog()
     }
 
     /// Returns the partition and the offset of a record that the application can't get past.

@@ -210,7 +210,8 @@ impl Inquiry<'_> {
                 let reason = Reason::Processing { client, max_poll_records, per_record };
                 let slow = self.world.host(client).slow_cpu > 1;
                 let origin = if slow { Origin::SlowCpu(client) } else { Origin::Workload(client) };
-                Obstacle::possible(reason, self.origin(origin)).until(until)
+                let obstacle = Obstacle::possible(reason, self.origin(origin)).until(until);
+                Obstacle { is_certain: WaitingReads(consumer).is_stuck(), ..obstacle }
             }
             Activity::OtherWork { until } => Obstacle::certain(Reason::OtherWork { client }, told()).until(until),
             Activity::Retrying => {

@@ -107,7 +107,8 @@ impl Inquiry<'_> {
         };
 
         // One owner that can read is enough, even if the group has already given up on it.
-        let working = readers.consumers.iter().filter(|(host, _)| self.world.is_working(*host));
+        let is_out = |consumer: &Consumer| WaitingReads(consumer).is_stuck() && consumer.membership().is_none();
+        let working = readers.consumers.iter().filter(|(host, it)| self.world.is_working(*host) && !is_out(it));
         let owners = working.filter_map(|(host, it)| Some((*host, *it, WaitingReads(it).partition(&local, self.now)?)));
         let mut blocked = Vec::new();
         for (host, consumer, wait) in owners {
@@ -455,6 +456,11 @@ impl Inquiry<'_> {
         let is_replaced = waiting.member_id() != &*member.id && !is_leaving;
         if is_replaced && self.world.is_working(host) && member.instance.is_some() {
             return Some(self.joining_obstacle(host, consumer));
+        }
+        let exit = self.origin(Origin::Abandoned(member.id.clone()));
+        if is_replaced && member.instance.is_none() && !exit.is_empty() {
+            // Without that exit, a later one would have left this member behind.
+            return Some(session(exit).also_blaming(&self.origin(Origin::LaterExits(member.id.clone()))));
         }
         let abandoned = is_replaced.then(|| self.origin(Origin::Membership(host)));
         let coordinator = offsets.as_ref().and_then(|tp| self.leader(tp));

@@ -7,7 +7,7 @@ use super::origins::{Causes, Origin};
 use super::roster::Roster;
 use super::wording::describe;
 use super::{Client, MIN_RECORD_WAIT};
-use crate::base::format::count;
+use crate::base::format::{count, format_config_duration};
 use crate::base::reports::{EpisodeSubject, Notice, NoticeKind, Setting, SettingOwner};
 use crate::base::{HostId, SimDuration, SimTime, SortedMap, TopicPartition};
 use crate::broker::{Broker, BrokerProcess};
@@ -22,6 +22,9 @@ const MAX_PARTITIONS: usize = 8;
 
 /// With fewer records in a topic, a partition can be empty just because of batching.
 const MIN_SKEWED_RECORDS: i64 = 500;
+
+/// A consumer is only lagging if its waiting records will take this long.
+const MIN_BACKLOG_TIME: SimDuration = SimDuration::from_secs(10);
 
 /// A notice without its subject, and the commands that are to blame.
 struct Explanation {
@@ -276,7 +279,7 @@ impl Inquiry<'_> {
         } else if !consumer.is_settled(self.now) {
             return None;
         } else if !consumer.assigned().is_empty() {
-            return self.starved_consumer(host, consumer);
+            return self.starved_consumer(host, consumer).or_else(|| self.lagging_consumer(host, consumer));
         }
         let group = group?;
         let info = self.world.group(&group).filter(|info| info.state == "Stable")?;
@@ -329,6 +332,31 @@ impl Inquiry<'_> {
         let text = "It missed its poll deadline and left the group. It will rejoin once it finishes its records.";
         (has_left && causes.overlaps(&self.origin(Origin::Workload(host))))
             .then(|| Explanation { causes, ..overworked(text) })
+    }
+
+    /// Explains a consumer that isn't stalled, but needs a long time for the records that are waiting for it.
+    fn lagging_consumer(&self, host: HostId, consumer: &Consumer) -> Option<Explanation> {
+        let prefix = self.world.prefix(self.world.cluster_of(host));
+        let unpolled = consumer.assigned().into_iter().filter_map(|local| {
+            let tp = qualified_partition(prefix, &local);
+            let log = self.world.replica(self.registration(&tp)?.leader, &tp)?;
+            u64::try_from(log.high_watermark() - consumer.position(&local)?).ok()
+        });
+        let records = unpolled.sum::<u64>() + WaitingReads(consumer).unfinished() as u64;
+
+        let work = consumer.config().application.work;
+        let text = format!(
+            "It has {}, and each takes {}.",
+            count((records * self.world.traffic_scale()) as i64, "unprocessed record"),
+            format_config_duration(SimDuration(work.0 / self.world.traffic_scale()))
+        );
+        let remedy = Some("Speed up its processing, or spread its partitions over more members.".into());
+        let causes = self.origin(Origin::Workload(host));
+        (records > 1 && work * records >= MIN_BACKLOG_TIME).then(|| Explanation {
+            causes,
+            remedy,
+            ..plain(NoticeKind::Lagging, text)
+        })
     }
 
     /// Explains a consumer whose partitions are empty, although plenty of records have gone to the others.

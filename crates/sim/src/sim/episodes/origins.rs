@@ -119,6 +119,8 @@ pub(in crate::sim) enum Origin {
     Application(HostId),
     /// The consumer's records took so long to process that it left its group.
     Workload(HostId),
+    /// The consumer's processing time was lowered, and hasn't been raised since.
+    Speedup(HostId),
     /// Something other than a rebalance has set this group's position.
     Rewind(Arc<str>),
     /// A request of this client was dropped, delayed, or failed.
@@ -129,6 +131,10 @@ pub(in crate::sim) enum Origin {
     Fencing(HostId),
     /// The consumer joined or left its group.
     Membership(HostId),
+    /// The process that joined as this member has exited.
+    Abandoned(Arc<str>),
+    /// That process was restarted, and has exited again.
+    LaterExits(Arc<str>),
     /// The active controller of the cluster with this index was lost.
     Controller(usize),
     Leader(TopicPartition),
@@ -197,6 +203,10 @@ impl Origins {
         if self.causes.get(&origin) != Some(&causes) {
             self.causes.insert(origin, causes);
         }
+    }
+
+    pub(super) fn take(&mut self, origin: &Origin) -> Option<Causes> {
+        self.causes.remove(origin)
     }
 
     /// Returns the causes of the first of these that has any.

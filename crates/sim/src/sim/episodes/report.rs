@@ -6,7 +6,9 @@ use super::origins::Causes;
 use super::wording::{client_name, describe, describe_workload};
 use super::{Client, MAX_BRIEF_WAIT};
 use crate::base::format::{count, format_seconds, plural};
-use crate::base::reports::{Episode, EpisodeCause, EpisodeReport, EpisodeSubject, Harm, Stall, StallKind, StallWait};
+use crate::base::reports::{
+    Episode, EpisodeCause, EpisodeReport, EpisodeSubject, Harm, NoticeKind, Stall, StallKind, StallWait,
+};
 use crate::base::{EventId, HostId, SimTime, Sort, SortedMap};
 use crate::sim::World;
 
@@ -72,11 +74,18 @@ fn report(world: &World, is_over: bool) -> EpisodeReport {
         drafts.add(part, end);
     }
 
+    // A consumer can fall behind without ever stalling.
+    let notices = super::notices::find(world);
+    for (notice, causes) in notices.iter().filter(|(it, causes)| it.kind == NoticeKind::Lagging && !causes.is_empty()) {
+        let lagging = vec![notice.name.to_string()];
+        drafts.add(Draft { start: now, causes: causes.clone(), lagging, ..Draft::default() }, now);
+    }
+
     let is_partial = world.has_opaque_clients();
     let mut episodes: Vec<Episode> =
         drafts.all.into_iter().flatten().map(|draft| draft.finish(now, is_partial)).collect();
     episodes.order_by_key(|episode| episode.start);
-    let notices = super::notices::find(world).into_iter().map(|(notice, _)| notice).collect();
+    let notices = notices.into_iter().map(|(notice, _)| notice).collect();
     let dropped_before = state.history.dropped_before.max(state.milestones.dropped_before);
     EpisodeReport { time: now, episodes, notices, dropped_before }
 }
@@ -181,6 +190,8 @@ struct Draft {
     harm: Harm,
     /// The titles of the guarantees that it broke.
     broken: Vec<&'static str>,
+    /// The consumers that are far behind now.
+    lagging: Vec<String>,
     details: Vec<String>,
 }
 
@@ -213,6 +224,7 @@ impl Drafts {
             merged.causes.add(&other.causes);
             merged.workloads.extend(other.workloads);
             merged.broken.extend(other.broken);
+            merged.lagging.extend(other.lagging);
             merged.stalls.extend(other.stalls);
             merged.harm += other.harm;
             merged.details.extend(other.details);
@@ -222,7 +234,7 @@ impl Drafts {
 }
 
 impl Draft {
-    /// `is_partial` says whether some clients could have been affected without the brokers noticing.
+    /// `is_partial` says whether some clients could have stalled without the brokers noticing.
     fn finish(mut self, now: SimTime, is_partial: bool) -> Episode {
         self.stalls.order_by_key(|stall| (stall.kind, stall.client.clone(), stall.start));
 
@@ -246,9 +258,14 @@ impl Draft {
         ];
         let mut sentences = Vec::from_iter(sentences.into_iter().flatten());
         sentences.extend(self.broken.iter().map(|title| format!("A guarantee was broken: “{title}.”")));
+        sentences.extend(match &self.lagging[..] {
+            [] => None,
+            [name] => Some(format!("{} has fallen behind.", name.trim_start_matches("consumer "))),
+            names => Some(format!("{} consumers have fallen behind.", names.len())),
+        });
         if sentences.is_empty() {
             let qualifier = if is_partial { ", as far as the brokers can see" } else { "" };
-            sentences.push(format!("No client has been affected{qualifier}."));
+            sentences.push(format!("No client has stalled{qualifier}."));
             self.details
                 .extend(self.causes.iter().filter_map(|action| Some(action.why_harmless.as_deref()?.to_owned())));
         }

@@ -314,11 +314,15 @@ impl Episodes {
         let members: Vec<_> = members.collect();
         state.protocol = Some(readers.kind(info));
 
+        self.blame_abandoned_members(world, &members);
+
         let left = state.members.iter().filter(|it| find(&members, &it.id).is_none());
         let changed = left.chain(members.iter().filter(|it| find(&state.members, &it.id).is_none()));
-        let causes: Vec<Causes> = changed
-            .map(|member| member.host.map(|it| self.origins.get(&Origin::Membership(it))).unwrap_or_default())
-            .collect();
+        let causes = Vec::from_iter(changed.map(|member| {
+            self.origins.take(&Origin::LaterExits(member.id.clone()));
+            let abandoned = self.origins.take(&Origin::Abandoned(member.id.clone()));
+            abandoned.or_else(|| Some(self.origins.get(&Origin::Membership(member.host?)))).unwrap_or_default()
+        }));
 
         let joined = members.iter().filter(|it| find(&state.members, &it.id).is_none());
         for host in
@@ -363,6 +367,22 @@ impl Episodes {
         }
         state.is_settled = is_settled;
         state.members = members;
+    }
+
+    /// A consumer that keeps crashing leaves a member behind each time, and each of them has its own cause.
+    fn blame_abandoned_members(&mut self, world: &World, members: &[Member]) {
+        for member in members {
+            let Some(host) = member.host.filter(|host| !world.is_running(*host)) else { continue };
+            let Some(consumer) = world.host(host).node.consumer() else { continue };
+            let exit = Inquiry::new(world, &self.origins).why_stopped(host);
+
+            if WaitingReads(consumer).member_id() == &*member.id {
+                self.origins.set(Origin::Abandoned(member.id.clone()), exit);
+            } else {
+                let origin = Origin::LaterExits(member.id.clone());
+                self.origins.set(origin.clone(), Causes::from_iter([self.origins.get(&origin), exit]));
+            }
+        }
     }
 }
 

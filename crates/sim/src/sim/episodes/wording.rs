@@ -398,7 +398,7 @@ impl Sentences<'_> {
             ),
             Reason::BusyMember { member, .. } => (
                 "Waiting for a busy member",
-                format!("The rebalance {waited} for {}, which {was} too busy to poll.", name(member)),
+                format!("The group {waited} for {}, which {was} too busy to poll.", name(member)),
             ),
             Reason::PollTimeout { client, .. } => {
                 ("Busy consumer", format!("{} {was} too busy to poll.", name(client)))

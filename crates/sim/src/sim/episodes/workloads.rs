@@ -9,9 +9,24 @@ use crate::machine::qualified;
 use crate::sim::World;
 use crate::sim::host::Node;
 use crate::wire::ErrorCode;
+use std::cmp::Ordering;
 use std::sync::Arc;
 
 impl World {
+    /// Records a command that changes a consumer's processing time.
+    pub(in crate::sim) fn blame_processing_time(&mut self, host: HostId, change: Ordering) {
+        // A value that is replaced at once never applies to a record.
+        let is_replacement = self.episodes.origins.get(&Origin::Workload(host)).iter().any(|it| it.at == self.now());
+        match change {
+            Ordering::Equal => {}
+            Ordering::Less if !is_replacement => self.blame_if_it_stalls(Origin::Speedup(host)),
+            Ordering::Less | Ordering::Greater => {
+                self.episodes.origins.take(&Origin::Speedup(host));
+                self.blame(Origin::Workload(host));
+            }
+        }
+    }
+
     /// Blames a consumer's workload for its poll timeout, unless a command has kept it from polling.
     pub(super) fn blame_poll_timeout(&mut self, host: HostId, event: EventId) {
         let origins = &self.episodes.origins;
@@ -20,8 +35,14 @@ impl World {
             return;
         }
 
-        // A command may have made its records take this long.
-        let earlier = origins.get(&Origin::Workload(host));
+        // A command may have made its records take this long, and a later one may have set a time that's still too long.
+        let mut earlier = origins.get(&Origin::Workload(host));
+        let speedup = origins.get(&Origin::Speedup(host));
+        let interval = self.consumer_on(host).map(|it| it.config().max_poll_interval).unwrap_or_default();
+        if speedup.iter().any(|action| action.at + interval <= self.now()) {
+            earlier.add(&speedup);
+        }
+
         let text = "took longer than `max.poll.interval.ms` to process one poll's records, so it left the group";
         let causes = Causes::from_iter([earlier, self.own_action(Origin::Workload(host), host, event, text)]);
         self.episodes.origins.set(Origin::Workload(host), causes.clone());
