@@ -271,7 +271,7 @@ test("dragging a consumer's position makes it seek", () =>
 test("a lesson about a wait ends with its bar, and Try reruns it with another value", () =>
   withPage(async (page) => {
     await toExplanation(page);
-    await page.getByRole("button", { name: /^Try / }).first().click();
+    await page.getByRole("button", { name: /^Try \d/ }).first().click();
     await heading(page, /checkout waited [\d.]+ s instead of/).waitFor({ timeout: 60_000 });
   }, { path: "?lesson=6.1", detail: null, reducedMotion: "reduce" }));
 

@@ -101,6 +101,7 @@ test("a failed test's recording opens with its message, and marks the duplicate"
   return withOpenedFile("test_retry.save", write, async (page) => {
     await page.getByText("The test failed: test_retry: assert 2 == 1").first().waitFor();
     await page.getByText(/1 record was written twice/).first().waitFor();
+    await page.getByRole("button", { name: "Dismiss this notice" }).last().click();
     await page.getByRole("button", { name: "Legend" }).click();
     await page.getByRole("list", { name: "Legend" }).getByText(/duplicate/i).first().waitFor();
   });

@@ -256,7 +256,11 @@ impl World {
                     Node::Server(_) | Node::Registry(_) | Node::Application(_) | Node::Program(_) | Node::ZooKeeper(_)
                 ) =>
             {
-                reject(format!("{} is not a cluster node: it has no disk, and you use `close` to stop it", name(host)))
+                let hint = match fault {
+                    Fault::Start(_) => "use `restart` to start it again",
+                    _ => "it has no disk, and you use `close` to stop it",
+                };
+                reject(format!("{} is not a cluster node: {hint}", name(host)))
             }
             Fault::Crash(host) | Fault::Pause(host) | Fault::Skew(host, _) | Fault::SlowCpu(host, _)
                 if self.outside == Some(host) =>

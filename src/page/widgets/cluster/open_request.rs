@@ -4,11 +4,12 @@ use super::{Action, Cluster};
 use crate::browser::{files, url};
 use crate::store::custom_lessons;
 use crate::widgets::dialog::{self, script::ScriptSource};
+use crate::widgets::episodes::EpisodeAction;
 use crate::widgets::shell::Shell;
 use gloo::file::File;
 use terrarium_model::link::SaveStatus;
 use terrarium_model::link::requests::{ParseLesson, ParseScript};
-use terrarium_model::route::{Dialog, Route, Tab, View};
+use terrarium_model::route::{Dialog, Route, View};
 use terrarium_model::scenarios::{STORY_SEED, Scenario};
 use yew::prelude::*;
 
@@ -106,7 +107,7 @@ impl Cluster {
                 let shell = self.shell.clone();
                 self.session.open_recording(bytes, move |message| {
                     shell.show_error(format!("The test failed: {message}"));
-                    shell.inboxes.sandbox.send(Action::Tab(Tab::Episodes));
+                    shell.inboxes.sandbox.send(EpisodeAction::ShowList.into());
                 });
             }
             OpenRequest::LessonFile(file) => self.open_lesson(file),
