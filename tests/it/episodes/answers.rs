@@ -42,6 +42,31 @@ fn a_new_group_waits_for_more_members() {
 }
 
 #[test]
+fn a_crash_right_after_a_group_starts_is_a_new_stall() {
+    // The group has had its empty partition for less than a second when the leader crashes.
+    let script = "cluster --brokers 3
+kafka-topics.sh --create --topic t --partitions 3 --replication-factor 3
+producer p --topic t --rate 20/s
+consumer c1 --topic t --group g
+run 5s
+crash leader(t-0)
+run 20s";
+    check(
+        script,
+        &["g couldn't read for 4.3 s", "Cause at 8.5 s: crash leader(t-0)", "g, reading t-0: 10.8 s, from 8.5 s"],
+    );
+}
+
+#[test]
+fn a_shared_instance_id_fences_the_older_consumer() {
+    let consumer = |name| format!("consumer {name} --topic t --group g --command-property group.instance.id=pod");
+    check_traffic(
+        &format!("{}\nrun 22s\n{}\nrun 20s", consumer("old"), consumer("new")),
+        &["new joined with the same group.instance.id as old, so the coordinator fenced old.", "!new was removed"],
+    );
+}
+
+#[test]
 fn a_restarted_consumer_waits_for_its_old_session() {
     let commands = format!("{GROUP}\ncrash consumer c1\nrun 1s\nrestart consumer c1\nrun 55s");
     check_traffic(

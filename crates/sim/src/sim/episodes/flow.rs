@@ -353,6 +353,14 @@ impl Flow {
             return None;
         };
 
+        // A command that came after the partition was usable again starts a new stall.
+        let is_after = |at: SimTime| !obstacle.causes.is_empty() && obstacle.causes.iter().all(|it| it.at > at);
+        if let Some(at) = stall.usable_since.filter(|at| is_certain && is_after(*at)) {
+            let ended = self.end(at);
+            self.start_stall(obstacle, since, now);
+            return ended;
+        }
+
         let is_idle = !is_certain && self.waiting_since.is_none();
         stall.usable_since = is_idle.then(|| stall.usable_since.unwrap_or(since));
         match (stall.delivered_at.take(), stall.usable_since) {

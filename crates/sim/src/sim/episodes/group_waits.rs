@@ -40,12 +40,14 @@ impl<'a> Readers<'a> {
     /// Returns the consumer that joined as this member. Its process may have been replaced since.
     pub(super) fn consumer_of(&self, member: &MemberInfo) -> Option<(HostId, &'a Consumer)> {
         let find = |is_match: &dyn Fn(&Consumer) -> bool| self.consumers.iter().copied().find(|(_, it)| is_match(it));
+        let has_instance = |it: &Consumer| {
+            member.instance.is_some() && it.config().group_instance_id.as_deref() == member.instance.as_deref()
+        };
+
+        // If two consumers share an instance ID, an unclaimed member belongs to the one that is still joining.
         find(&|it| WaitingReads(it).member_id() == &*member.id)
-            .or_else(|| {
-                find(&|it| {
-                    member.instance.is_some() && it.config().group_instance_id.as_deref() == member.instance.as_deref()
-                })
-            })
+            .or_else(|| find(&|it| has_instance(it) && WaitingReads(it).member_id().is_empty()))
+            .or_else(|| find(&has_instance))
             .or_else(|| find(&|it| it.config().common.client_id.as_deref().unwrap_or(it.name()) == &*member.client))
     }
 

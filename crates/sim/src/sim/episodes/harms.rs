@@ -5,7 +5,7 @@ use super::inquiry::Inquiry;
 use super::obstacle::GroupKind;
 use super::origins::{Causes, Origin, Origins};
 use super::wording::marked_name;
-use super::{Client, ClientState, Episodes, MIN_RECORD_WAIT};
+use super::{Client, ClientState, Episodes, MIN_RECORD_WAIT, Member};
 use crate::base::reports::{Harm, Loss};
 use crate::base::{HostId, TopicPartition, member_name};
 use crate::check::{GUARANTEES, Guarantee, skipped_at_start, skipped_uncommitted};
@@ -189,6 +189,22 @@ impl Episodes {
         {
             self.history.add_harm(StoredHarm::new(world.now(), causes, Harm::default(), Some(detail)));
         }
+    }
+
+    /// Explains a consumer that has taken the place of one of the `previous` members, whose process is still running.
+    pub(super) fn note_shared_instance_id(&mut self, world: &World, host: HostId, previous: &[Member]) {
+        let instance = |host: HostId| world.consumer_on(host)?.config().group_instance_id.as_deref();
+        let Some(id) = instance(host) else { return };
+        let mut others = previous.iter().filter_map(|member| member.host).filter(|other| *other != host);
+        let Some(fenced) = others.find(|other| world.is_running(*other) && instance(*other) == Some(id)) else {
+            return;
+        };
+
+        let [new, old] = [host, fenced].map(|host| marked_name(world, host));
+        let detail =
+            format!("{new} joined with the same `group.instance.id` as {old}, so the coordinator fenced {old}.");
+        let causes = self.origins.get(&Origin::Membership(host));
+        self.history.add_harm(StoredHarm::new(world.now(), causes, Harm::default(), Some(detail)));
     }
 
     /// Blames new losses on whatever changed their partitions' leaders.

@@ -324,11 +324,12 @@ impl Episodes {
             abandoned.or_else(|| Some(self.origins.get(&Origin::Membership(member.host?)))).unwrap_or_default()
         }));
 
-        let joined = members.iter().filter(|it| find(&state.members, &it.id).is_none());
-        for host in
-            joined.filter_map(|it| it.host.filter(|_| members.iter().any(|old| old.id != it.id && old.host == it.host)))
-        {
-            self.note_second_membership(world, host);
+        for joined in members.iter().filter(|it| find(&state.members, &it.id).is_none()) {
+            let Some(host) = joined.host else { continue };
+            if members.iter().any(|old| old.id != joined.id && old.host == joined.host) {
+                self.note_second_membership(world, host);
+            }
+            self.note_shared_instance_id(world, host, &state.members);
         }
 
         let working = || readers.consumers.iter().filter(|(host, _)| world.is_working(*host));
