@@ -67,6 +67,9 @@ impl Worker {
             None => Err(not_ready()),
         };
         if let Ok((_, Some(events))) = outcome {
+            if let Some(run) = self.run.borrow_mut().as_mut().filter(|_| request.is_detour) {
+                run.cancel_script_again(&mut frames);
+            }
             self.send_branches();
             self.notify(Notification::Branched { events });
         }

@@ -13,6 +13,7 @@ use terrarium_model::playback::{Goal, Position, SeekResult, StageFrame, ToolOutp
 use terrarium_model::scenarios::BuiltIn;
 use terrarium_model::timeline::TimelineDelta;
 use terrarium_watch::branches::{Branches, BranchesExt, BranchesLoader};
+use terrarium_watch::detour;
 use terrarium_watch::history::{HistoryAnalyzer, Watch, WatchExt, watch_within};
 use terrarium_watch::narrate::confirm;
 
@@ -253,6 +254,12 @@ impl Run {
             }
         };
         Ok((outcome, shared_events))
+    }
+
+    /// Keeps a detour's script from running in the branch that a command has just started.
+    pub(super) fn cancel_script_again(&mut self, frames: &mut Vec<StageFrame>) {
+        let frame = detour::cancel_script_again(&mut self.branches);
+        self.record_frame(frame, frames);
     }
 
     /// Returns what typed tool commands have printed since the last call, with their IDs. Output from a recomputed

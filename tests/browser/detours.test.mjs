@@ -67,6 +67,20 @@ test("the button, Escape, and Back all return from a lesson's detour, which surv
     await until(page, (it) => it.scene.brokers.length === 4);
   }, { ...still, path: "?lesson=6.1&step=bet" }));
 
+test("the lesson's crash doesn't happen in a branch that starts before it", () =>
+  withPage(async (page) => {
+    await page.getByRole("radio").nth(1).click();
+    await page.locator(".lesson-foot .primary").click();
+    await turnTo(page, 2);
+    await useTool(page, "Try it here");
+    assert.deepEqual(down(await inDetour(page)), [1]);
+
+    await page.evaluate(() => window.terrarium.seek(9));
+    await page.evaluate(() => window.terrarium.command("crash broker 3", true));
+    await advance(page, 5);
+    assert.deepEqual(down(await state(page)), [3]);
+  }, { ...still, path: "?lesson=6.1&step=bet" }));
+
 test("a detour that another one replaces can be brought back, even from a presented challenge", () =>
   withPage(async (page) => {
     const addConsumers = async (count) => {

@@ -1,10 +1,11 @@
 //! Tests the copy of a session that a detour starts with.
 
+use crate::branches::{play, seek_to};
 use kafka_terrarium::base::{SimDuration, SimTime};
 use kafka_terrarium::session::{Session, link_of, save_of_link};
-use kafka_terrarium::view::{Goal, Watch};
+use kafka_terrarium::view::{BranchesLoader, Goal, Watch};
 use terrarium_teach::lesson::{Lesson, lesson_of};
-use terrarium_watch::detour::fork;
+use terrarium_watch::detour::{cancel_script_again, fork};
 
 const SCRIPT: &str = "\
 cluster --brokers 3 --controllers 1 --network datacenter
@@ -39,6 +40,21 @@ fn a_copy_has_the_same_past_and_nothing_scripted_in_its_future() {
     copy.command("run 60s").unwrap();
     copy.command("start broker 1").expect("the script didn't start it");
     copy.command("crash broker 3").expect("the script didn't crash it");
+}
+
+#[test]
+fn a_branch_in_a_copys_past_has_nothing_scripted_either() {
+    let mut loader = BranchesLoader::new(&copy_after_the_crash().to_save()).unwrap();
+    let mut branches = std::iter::repeat_with(|| loader.advance(u64::MAX).unwrap()).flatten().next().unwrap();
+    seek_to(&mut branches, Goal::Time(SimTime(2_000_000)));
+    branches.command("pause broker 2", true).unwrap();
+    cancel_script_again(&mut branches);
+    assert!(branches.undoable().undo.unwrap().starts_with("the branch"));
+
+    play(&mut branches, SimTime(60_000_000));
+    for line in ["crash broker 1", "crash broker 3"] {
+        branches.command(line, false).expect("the script didn't crash it");
+    }
 }
 
 #[test]

@@ -208,7 +208,10 @@ impl Session {
         let reply = move |session: &Self, result| session.on_command_result(id, result);
         match kind {
             CommandKind::Break => self.request(ChangeBreakpoints { line: line.into() }, reply),
-            _ => self.request(RunCommand { entry: id, line: line.into(), starts_branch }, reply),
+            _ => {
+                let command = RunCommand { entry: id, line: line.into(), starts_branch, is_detour: self.is_fork() };
+                self.request(command, reply);
+            }
         }
         self.emit(&Event::Changed);
         id

@@ -261,7 +261,7 @@ mod tests {
 
     #[test]
     fn a_command_waits_for_the_session_and_is_journaled_but_parsing_is_not() {
-        let command = requests::RunCommand { entry: 7, line: "heal".into(), starts_branch: true };
+        let command = requests::RunCommand { entry: 7, line: "heal".into(), starts_branch: true, is_detour: false };
         let command = PageMessage::Request { id: 1, request: command.into() };
         assert!(command.needs_session());
         assert_eq!(command.journal_action(), Some(JournalAction::Line("heal".into())));

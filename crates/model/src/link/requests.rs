@@ -64,7 +64,7 @@ requests! {
     needs_session = true {
         /// Runs a script line. If the playhead is in the past, `starts_branch` must be set.
         /// A tool's later output is labeled with `entry`.
-        RunCommand { entry: u32, line: String, starts_branch: bool } -> CommandResponse;
+        RunCommand { entry: u32, line: String, starts_branch: bool, is_detour: bool } -> CommandResponse;
         /// Runs a command on a copy of the lesson's cluster at the moment of the prediction.
         RunPreviewCommand { line: String } -> CommandResponse;
         /// Runs a `break` command, which isn't part of the history.
