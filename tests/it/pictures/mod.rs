@@ -314,6 +314,26 @@ fn any_size_gives_a_picture_with_finite_shapes() {
 }
 
 #[test]
+fn a_paused_picture_puts_the_high_watermark_where_its_label_says() {
+    let mut watch = Watch::start(Session::start(HOME.script, STORY_SEED).unwrap()).0;
+    let end = watch.position().at;
+    let tp = TopicPartition::new("orders", 0);
+    let scene = seek(&mut watch, end).scene().clone();
+    let (leader, _) = scene.leader_replica(&tp).unwrap();
+    let moved_at = scene.beliefs[&(tp.clone(), leader)].watermark.unwrap().at;
+
+    let player = seek(&mut watch, moved_at);
+    let setup = Setup { width: 864.0, height: 514.0, cast: Cast::around(&Subject::Partition(tp)), ..Setup::default() };
+    let label = |setup: Setup| {
+        let labels = draw(Moment::of(&player), &setup).labels;
+        labels.into_iter().find(|label| label.text.starts_with("High watermark: ")).unwrap().area
+    };
+    let settled = label(Setup { has_reduced_motion: true, ..setup.clone() });
+    assert_eq!(label(setup.clone()), settled);
+    assert_ne!(label(Setup { is_moving: true, ..setup }), settled);
+}
+
+#[test]
 fn the_home_pages_first_frame_is_current() {
     let mut watch = Watch::start(Session::start(HOME.script, STORY_SEED).unwrap()).0;
     let end = watch.position().at;

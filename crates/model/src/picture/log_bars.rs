@@ -26,9 +26,9 @@ pub(super) fn has_full_names(view: &View) -> bool {
     has_topic_names(view) || !view.is_single_partition && view.setup.width > 1_100.0
 }
 
-/// A value on its way from the previous one.
+/// A value on its way from the previous one. A paused picture shows the value itself, as its labels do.
 pub(super) fn eased(view: &View, value: i64, change: Option<Change>, seconds: f64) -> f64 {
-    let change = change.filter(|change| change.from < value);
+    let change = change.filter(|change| view.setup.is_moving && change.from < value);
     change.map_or(value as f64, |it| lerp(it.from as f64, value as f64, view.ease(Some(it.at), seconds)))
 }
 

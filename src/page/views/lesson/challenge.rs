@@ -184,7 +184,7 @@ pub(super) fn goal_state(attempt: &Attempt, n: usize, goal: &Goal) -> (&'static 
         _ if attempt.solved || attempt.done.iter().any(|(done, _)| *done == n) => ("done", "Done"),
         // The first broken goal ends the attempt, so the others may be broken too.
         None if attempt.broken.is_some() => ("open", "Not checked"),
-        None => ("kept", "True so far"),
+        None => ("kept", "Not failed so far"),
         Some(_) => ("open", "To do"),
     }
 }
@@ -194,7 +194,7 @@ pub(super) fn goals<'a>(states: impl Iterator<Item = (&'a Goal, (&'static str, &
     let goal_item = |(goal, (class, label)): (&Goal, (&'static str, &'static str))| {
         html! {
             <li {class}>
-                <i>if class != "open" { { icon(if class == "missed" { "x" } else { "check" }, 13) } }</i>
+                <i>if matches!(class, "done" | "missed") { { icon(if class == "missed" { "x" } else { "check" }, 13) } }</i>
                 <span>{ plain_prose(&goal.text) }<span class="vh">{ format!(" ({label})") }</span></span>
             </li>
         }

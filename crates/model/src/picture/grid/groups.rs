@@ -23,6 +23,9 @@ const FOOTER_HEIGHT: f64 = 8.0;
 
 const MAX_ROWS: usize = 48;
 
+/// If there's only one group, and it's this small, it's never folded. That would hide every assignment to save little.
+const MAX_LONE_ROWS: usize = 6;
+
 /// The lag that fills a bar, unless a partition has more. Otherwise, a healthy group's bars would look alarming.
 const FULL_LAG: i64 = 50;
 
@@ -76,7 +79,8 @@ pub(super) fn sections<'v>(view: &'v View, room: f64) -> Vec<Section<'v>> {
     }
 
     let mut excess = sections.iter().map(|it| it.frame_height() + it.rows as f64 * MIN_ROW).sum::<f64>() - room;
-    for section in sections.iter_mut().rev().filter(|section| section.is_quiet(view)) {
+    let keeps_rows = matches!(&sections[..], [only] if only.rows <= MAX_LONE_ROWS);
+    for section in sections.iter_mut().rev().filter(|section| !keeps_rows && section.is_quiet(view)) {
         if excess > 0.0 {
             excess -= std::mem::take(&mut section.rows) as f64 * MIN_ROW;
         }
