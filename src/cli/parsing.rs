@@ -9,11 +9,12 @@ use super::{commands, experiment, incident, open, risk};
 use crate::explore::Options;
 use crate::session::{MemberChange, Trial};
 use clap::builder::StyledStr;
-use clap::error::{ContextKind, ErrorKind};
+use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgMatches, Command};
 use std::ffi::OsString;
 use std::num::NonZeroU64;
 use std::path::{Path, PathBuf};
+use terrarium_base::nearest;
 use terrarium_model::link::Format;
 
 /// A parsed command line. [`Call`] is released, so newer commands and options have their own variants.
@@ -48,6 +49,13 @@ pub(super) fn parse(mut words: Vec<OsString>) -> Result<Invocation, clap::Error>
         Err(mut error) if error.use_stderr() => {
             // That tip says how to use an unknown flag as a file's name, which is never what the user meant.
             error.remove(ContextKind::Suggested);
+
+            // clap misses typos in short names, such as `rnu`.
+            if let Some(ContextValue::String(typo)) = error.get(ContextKind::InvalidSubcommand)
+                && let Some(name) = nearest(typo, &Vec::from_iter(terrarium.get_subcommands().map(Command::get_name)))
+            {
+                error.insert(ContextKind::SuggestedSubcommand, ContextValue::String(name.into()));
+            }
             return Err(error);
         }
         Err(help) => return Ok(Invocation::Print(experiment::question_help(&words).unwrap_or_else(|| help.render()))),

@@ -46,7 +46,8 @@ fn without_a_command_it_prints_the_help_and_exits_with_2() {
 
 #[test]
 fn a_typo_gets_a_suggestion() {
-    for (arguments, suggestion) in [(&["experimnt"][..], "'experiment'"), (&["why", "-", "--untl", "5s"], "'--until'")]
+    for (arguments, suggestion) in
+        [(&["experimnt"][..], "'experiment'"), (&["rnu"], "'run'"), (&["why", "-", "--untl", "5s"], "'--until'")]
     {
         let result = terrarium(arguments, "");
         assert!(result.status == 2 && result.err.contains(suggestion), "{}", result.err);

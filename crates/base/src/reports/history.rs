@@ -66,8 +66,12 @@ impl fmt::Display for HistoryAnalysis {
         for key in &self.out_of_reach {
             writeln!(f, "cannot check {key} for lost records: it is currently unreadable")?;
         }
-        let verdict = if self.is_good() { "no anomalies" } else { "anomalies" };
-        writeln!(f, "{verdict} that violate Kafka's guarantees")
+
+        // An anomaly can come from a client's settings, so it doesn't have to break one of the run's guarantees.
+        match self.is_good() {
+            true => writeln!(f, "no anomalies that violate Kafka's guarantees"),
+            false => writeln!(f, "the check failed, because the history has anomalies"),
+        }
     }
 }
 
