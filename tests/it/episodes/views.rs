@@ -6,6 +6,7 @@ use kafka_terrarium::session::Session;
 use kafka_terrarium::view::{Branches, Goal, Watch};
 use terrarium_model::episode::{EpisodeView, Knob, KnobChoice, Outage, ProtocolComparison, RerunResult, RowKind};
 use terrarium_model::scenarios::{STORY_SEED, Scenario};
+use terrarium_watch::activity::activity;
 use terrarium_watch::activity::episodes::{compare, diverged_logs, list};
 use terrarium_watch::branches::BranchesLoader;
 use terrarium_watch::history::WatchExt;
@@ -188,9 +189,9 @@ fn every_try_on_the_starters_gives_a_shorter_wait() {
             // A timer that was about to expire anyway can't get much shorter.
             let original = result.original.outages.iter().find(|it| it.is_same_client(outage)).unwrap();
             let is_shorter = result.counterpart(original).map_or(0, wait) < wait(original).max(11);
-            if result.role_change.is_some() || !is_shorter {
+            if result.mismatch.is_some() || !is_shorter {
                 let headline = result.headline(Some(original));
-                failures.push(format!("{name}, {line}, {}: {headline} {:?}", knob.name, result.role_change));
+                failures.push(format!("{name}, {line}, {}: {headline} {:?}", knob.name, result.mismatch));
             }
             tries += 1;
         }
@@ -209,7 +210,7 @@ fn a_join_can_be_rerun_with_every_other_protocol() {
     for choice in &knob.choices[1..] {
         let result = rerun(&mut branches, &view, choice);
         let moved = result.counterpart(&view.outages[0]).map(|outage| outage.partitions.len());
-        assert_eq!((result.role_change, moved), (None, Some("P0".len())), "{}", choice.label);
+        assert_eq!((result.mismatch, moved), (None, Some("P0".len())), "{}", choice.label);
 
         // Only the partition that goes to the new member pauses.
         let [original, run] = result.group.unwrap();
@@ -334,8 +335,49 @@ run 2s",
 
     let expected =
         "`crash broker 1` hit a broker that led `t-0` in the original, but a broker that led nothing in the rerun.";
-    assert_eq!(result.role_change.as_deref(), Some(expected));
+    assert_eq!(result.mismatch.as_deref(), Some(expected));
     assert_eq!(result.headline(view.outages.first()), "These runs *can’t be compared*.");
+}
+
+#[test]
+fn a_rerun_whose_value_stops_a_client_says_why() {
+    let (mut branches, view) = after("first", "crash consumer bill-2", 50);
+    let (knob, _) = suggestions(&branches, &view).into_iter().find(|(it, _)| it.name == "session.timeout.ms").unwrap();
+    let result = rerun(&mut branches, &view, &knob.parse_choice("5 s").unwrap());
+
+    assert_eq!(result.headline(view.outages.first()), "These runs *can’t be compared*.");
+    let reason = result.mismatch.unwrap();
+    assert!(reason.contains("bill-1 stopped running") && reason.contains("session timeout"), "{reason}");
+}
+
+#[test]
+fn a_headline_only_names_the_partitions_that_waited_that_long() {
+    let mut branches = starter("first");
+    for _ in 0..2 {
+        act(&mut branches, "crash consumer bill-2", 3);
+        act(&mut branches, "restart consumer bill-2", 3);
+    }
+    act(&mut branches, "crash consumer bill-2", 3);
+    act(&mut branches, "restart consumer bill-2", 100);
+
+    let view = latest(&branches);
+    let outage = &view.outages[0];
+    assert!(outage.headline.starts_with("`billing` couldn’t read P2 for *9"), "{outage:?}");
+    assert!(
+        outage.notes.iter().any(|note| note.starts_with("Its other partitions paused for at most 4")),
+        "{outage:?}"
+    );
+}
+
+#[test]
+fn a_consumer_that_replaces_a_static_member_is_not_still_joining() {
+    let consumer = |name| format!("consumer {name} --topic t --group g --command-property group.instance.id=pod");
+    let mut branches =
+        start(&format!("cluster --brokers 3\nkafka-topics.sh --create --topic t\n{}\nrun 9s", consumer("old")));
+    act(&mut branches, &consumer("new"), 5);
+
+    let answer = activity(branches.open(), branches.open().end()).rebalance.unwrap();
+    assert_eq!(answer.text, "`new` took a static member’s place without a rebalance, and got `t-0`.");
 }
 
 #[test]

@@ -21,6 +21,9 @@ const MAX_OUTAGES: usize = 12;
 /// If a partition stalls this many times in a row, some records are getting through.
 const MIN_REPEATS: usize = 3;
 
+/// Partitions share a headline unless their stalls differ by this much, and by a fifth.
+const MIN_LENGTH_DIFFERENCE: SimDuration = SimDuration::from_millis(500);
+
 /// A longer wait without a timer is a problem, and not a step toward the end.
 const MAX_STEP: SimDuration = SimDuration::from_secs(3);
 
@@ -214,13 +217,15 @@ fn outage(episode: &Episode, mut run: &[Stall], now: SimTime, names: &dyn Names)
     // While it lasts, it's only about the partitions that haven't recovered.
     let mut affected = Vec::from_iter(run.iter().filter(|stall| last.end.is_some() || stall.end.is_none()).cloned());
 
-    // The headline's length isn't true of partitions that only paused, as in the rebalance at the end of a long wait.
+    // The headline's length isn't true of partitions that waited less, as in the rebalance at the end of a long wait.
     let longest = affected.iter().map(|stall| stall.length(now)).max().unwrap_or_default();
-    let paused = Vec::from_iter(affected.extract_if(.., |stall| stall.length(now) * 4 < longest));
+    let margin = MIN_LENGTH_DIFFERENCE.max(SimDuration(longest.0 / 5));
+    let paused = Vec::from_iter(affected.extract_if(.., |stall| stall.length(now) + margin < longest));
     let is_named = |stall: &Stall| stall.partitions.iter().all(|tp| partitions(&affected).contains(&tp));
     if let Some(pause) = paused.iter().filter(|stall| !is_named(stall)).map(|stall| stall.length(now)).max() {
         let pause = format_seconds(pause.0.next_multiple_of(100_000), 1);
-        notes.push(format!("Its other partitions paused for at most {pause}."));
+        let paused = if last.end.is_some() { "paused" } else { "have been paused" };
+        notes.push(format!("Its other partitions {paused} for at most {pause}."));
     }
 
     // A group's other members keep reading, and without other clients, there's no tile to name the partitions.

@@ -13,8 +13,8 @@ pub struct RerunResult {
     pub original: EpisodeView,
     /// `None` if nothing went wrong in the rerun.
     pub rerun: Option<EpisodeView>,
-    /// Why the runs can't be compared, if a fault hit a broker or a controller that had another role.
-    pub role_change: Option<String>,
+    /// Why the runs can't be compared: a process exited only in the rerun, or a fault hit one that had another role.
+    pub mismatch: Option<String>,
     /// How it went for the group that was asked about, in the original and in the rerun.
     pub group: Option<[GroupRun; 2]>,
 }
@@ -31,7 +31,7 @@ impl RerunResult {
 
     /// Returns the answer for one of the original's outages, or else for its losses.
     pub fn headline(&self, original: Option<&Outage>) -> String {
-        if self.role_change.is_some() {
+        if self.mismatch.is_some() {
             return "These runs *can’t be compared*.".into();
         }
         let Some(original) = original else {

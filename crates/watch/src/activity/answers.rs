@@ -174,7 +174,8 @@ pub(super) fn rebalance(
         return (None, None);
     }
     let answer = |text| Some(Answer { since: at, text });
-    if let Some(text) = describe_pauses(track, report, name, group, at, now) {
+    let described = describe_pauses(track, report, name, group, at, now);
+    if let Some(text) = described.or_else(|| describe_replacement(track, name, group, at, now)) {
         return (answer(text), None);
     }
     let scene = track.watch.stage_scene();
@@ -184,6 +185,23 @@ pub(super) fn rebalance(
     } else {
         (answer(format!("`{name}` stopped before it finished joining `{group}`.")), None)
     }
+}
+
+/// Describes how a consumer got its partitions without a rebalance, by taking a static member's place.
+fn describe_replacement(track: &Track, name: &str, group: &str, at: SimTime, now: SimTime) -> Option<String> {
+    let is_since = |time: SimTime| at < time && time <= now;
+    if track.chronicle.assignments_of(group).iter().any(|it| it.assigned.is_some() && is_since(it.at)) {
+        return None;
+    }
+
+    let scene = track.watch.stage_scene();
+    let mut changes = track.watch.whole_digest().rebalances.ownership_changes(group);
+    let owned = changes.find_map(|(time, host, fact)| match &**fact {
+        Fact::PartitionsAssigned { owned, .. } if is_since(*time) && &*scene.host_name(host.0) == name => Some(owned),
+        _ => None,
+    })?;
+    let received = if owned.is_empty() { "no partitions".into() } else { name_or_count(owned, "partition") };
+    Some(format!("`{name}` took a static member’s place without a rebalance, and got {received}."))
 }
 
 /// Describes the rebalance that added a consumer, once every partition is being read again.

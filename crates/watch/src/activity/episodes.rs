@@ -99,6 +99,11 @@ pub fn compare(branches: &Branches, original: EpisodeKey, group: Option<&str>) -
     };
     let counterpart = reports[1].episodes.iter().filter(is_same).min_by_key(distance);
 
+    // A value that Kafka rejects can stop a client altogether, which leaves no wait to compare.
+    let exits = |side: usize| reports[side].notices.iter().filter(|notice| notice.kind == NoticeKind::Exited);
+    let new_exit = exits(1).find(|exit| exits(0).all(|known| known.name != exit.name));
+    let new_exit = new_exit.map(|exit| format!("In the rerun, {} stopped running. {}", exit.name, exit.text));
+
     let role_change = |cause: &EpisodeCause| {
         let again = counterpart?.causes.iter().find(|it| it.command == cause.command)?;
         let (before, after) = (role(parent, cause)?, role(rerun, again)?);
@@ -114,7 +119,7 @@ pub fn compare(branches: &Branches, original: EpisodeKey, group: Option<&str>) -
         group: group.map(runs),
         original: Reader::new(parent, sessions[0].world(), &reports[0]).view(original),
         rerun: counterpart.map(|episode| Reader::new(rerun, sessions[1].world(), &reports[1]).view(episode)),
-        role_change: original.causes.iter().find_map(role_change),
+        mismatch: new_exit.or_else(|| original.causes.iter().find_map(role_change)),
     })
 }
 

@@ -61,7 +61,7 @@ pub(super) fn comparison(cluster: &Cluster, protocols: &Protocols, original: &st
     let card = |(index, (name, run)): (usize, &(&str, &GroupRun))| {
         let rerun = index.checked_sub(1).and_then(|index| reruns().nth(index));
         let (branch, is_open) = (rerun.map(|it| it.branch), rerun.is_some_and(|it| it.branch == open));
-        let role_change = rerun.and_then(|it| it.result.role_change.as_ref());
+        let mismatch = rerun.and_then(|it| it.result.mismatch.as_ref());
 
         let playhead = is_open.then(|| fraction(period, SimTime(cluster.session.playhead() as u64)));
         let lanes = partitions.iter().map(|tp| lane(tp, run, period, playhead, has_one_topic(&partitions)));
@@ -72,7 +72,7 @@ pub(super) fn comparison(cluster: &Cluster, protocols: &Protocols, original: &st
             <p class="requests" aria-hidden="true">{ for comparison.markers(run).into_iter().map(marker) }</p>
         };
 
-        let view = rerun.filter(|_| is_open && role_change.is_none()).and_then(|it| it.result.rerun.as_ref());
+        let view = rerun.filter(|_| is_open && mismatch.is_none()).and_then(|it| it.result.rerun.as_ref());
         let subject = EpisodeSubject::Group(protocols.group.clone());
         let waits = view
             .and_then(|view| Some(waits::waits(cluster, view, view.outages.iter().find(|it| it.subject == subject)?)));
@@ -91,9 +91,9 @@ pub(super) fn comparison(cluster: &Cluster, protocols: &Protocols, original: &st
                     } else {
                         <small>{ if is_open { "On the stage" } else { "Original" } }</small>
                     }
-                    if role_change.is_none() { <p>{ render_caption(&run.summary()) }</p> }
+                    if mismatch.is_none() { <p>{ render_caption(&run.summary()) }</p> }
                 </header>
-                if let Some(text) = role_change {
+                if let Some(text) = mismatch {
                     <p>{ plain_prose(text) }</p>
                 } else {
                     <div class="pauses">{ markers }{ for lanes }</div>
@@ -104,7 +104,7 @@ pub(super) fn comparison(cluster: &Cluster, protocols: &Protocols, original: &st
     };
 
     let hidden = first[0].lanes.len() - partitions.len();
-    let is_comparable = reruns().all(|it| it.result.role_change.is_none());
+    let is_comparable = reruns().all(|it| it.result.mismatch.is_none());
     let static_label = Knob::static_membership(&protocols.group).label;
     let add_static = cluster.sender.callback(|_| EpisodeAction::AddStaticMembership);
     Some(html! {

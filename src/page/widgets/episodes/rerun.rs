@@ -59,14 +59,14 @@ pub(super) fn summary(cluster: &Cluster, rerun: &Rerun) -> Html {
 fn comparison(cluster: &Cluster, result: &RerunResult) -> Html {
     let original = detail::chosen_outage(cluster, &result.original);
     let counterpart = original.and_then(|original| result.counterpart(original));
-    let facts = result.role_change.clone().unwrap_or_else(|| result.records_text());
+    let facts = result.mismatch.clone().unwrap_or_else(|| result.records_text());
 
     let remark = |outage: &Outage| format!("→ {}", length_text(result.counterpart(outage)));
     html! {
         <>
             <h2 class="rerun-tone">{ render_caption(&result.headline(original)) }</h2>
             <p class="facts">{ plain_prose(&facts) }</p>
-            if result.role_change.is_none() {
+            if result.mismatch.is_none() {
                 { detail::tiles(cluster, &result.original, original, &remark) }
                 { original.map(|original| bars(cluster, original, counterpart)) }
             }
