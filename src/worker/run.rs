@@ -258,8 +258,9 @@ impl Run {
 
     /// Keeps a detour's script from running in the branch that a command has just started.
     pub(super) fn cancel_script_again(&mut self, frames: &mut Vec<StageFrame>) {
-        let frame = detour::cancel_script_again(&mut self.branches);
-        self.record_frame(frame, frames);
+        for frame in detour::cancel_script_again(&mut self.branches) {
+            self.record_frame(Some(frame), frames);
+        }
     }
 
     /// Returns what typed tool commands have printed since the last call, with their IDs. Output from a recomputed

@@ -7,6 +7,7 @@ import { goTo, makeMoves, openBranchMenu, opened, openEpisodeList, pausedAfter, 
 
 const still = { viewport: { width: 1280, height: 720 }, reducedMotion: "reduce", detail: "Simple" };
 const button = (page, name) => page.getByRole("button", { name, exact: true });
+const showMore = (page) => page.locator(".helps").getByRole("button", { name: "More" }).click();
 const advance = (page, seconds) => page.evaluate((span) => window.terrarium.advance(span), seconds);
 const down = (it) => it.scene.brokers.filter(({ process }) => process === "down").map(({ id }) => id);
 
@@ -253,6 +254,7 @@ fullTier("a reload repeats a challenge's typed commands at their times, except f
       await button(page, "Pause").click();
     };
     await makeMoves(page, SOLVES_1_1[0]);
+    await showMore(page);
     await type("send checkout key=bob value=tea");
     const kept = await commands();
     await type("crash producer checkout");
@@ -272,6 +274,7 @@ fullTier("a reload repeats a challenge's typed commands at their times, except f
 fullTier("a challenge keeps a half-typed command, and has its terminal and Start over when it's presented", () =>
   withPage(async (page) => {
     await makeMoves(page, SOLVES_1_1[0]);
+    await showMore(page);
     await page.locator("#line").fill("send checkout");
     await page.setViewportSize({ width: 390, height: 664 });
     await page.locator(".stage-turn").waitFor();

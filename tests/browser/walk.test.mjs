@@ -317,7 +317,7 @@ async function drawn(page) {
     if (now && isDeepStrictEqual(now, before)) return now;
     before = now;
   }
-  return assert.fail(`the stage is blank or keeps changing at ${page.url()}: ${(await page.locator("body").innerText()).slice(0, 400)}`);
+  return assert.fail(`the stage is blank or keeps changing at ${page.url()}: ${(await page.locator("body").innerText()).slice(-600)}`);
 }
 
 /** Notices and hints take room from the stage, and a reload doesn't bring them back. */

@@ -58,6 +58,28 @@ fn a_branch_in_a_copys_past_has_nothing_scripted_either() {
 }
 
 #[test]
+fn a_branch_in_a_copys_past_still_sends_the_scripts_records() {
+    let script = "cluster --brokers 3 --controllers 1 --network datacenter
+kafka-topics.sh --create --topic orders --replica-assignment 1:2:3
+producer shop --topic orders
+at 5s crash broker 1
+run 6s
+send shop key=dave value=rice
+run 20s";
+    let copy = copy_at(&mut Watch::start(Session::start(script, 1).unwrap()).0, SimTime(20_000_000));
+    let mut loader = BranchesLoader::new(&copy.to_save()).unwrap();
+    let mut branches = std::iter::repeat_with(|| loader.advance(u64::MAX).unwrap()).flatten().next().unwrap();
+
+    seek_to(&mut branches, Goal::Time(SimTime(4_000_000)));
+    branches.command("stop broker 1", true).unwrap();
+    cancel_script_again(&mut branches);
+    assert!(branches.undoable().undo.unwrap().starts_with("the branch"));
+
+    play(&mut branches, SimTime(10_000_000));
+    assert_eq!(branches.open().watch.session().world().producer("shop").unwrap().acked(), 1);
+}
+
+#[test]
 fn canceling_a_script_keeps_what_the_user_scheduled() {
     let mut copy = copy_after_the_crash();
     for line in ["at 20s crash broker 2", "cancel script", "run 15s", "start broker 2"] {

@@ -167,9 +167,11 @@ impl Cluster {
         if self.session.is_for_lessons() { Rc::default() } else { self.session.episodes(self.episodes.chosen) }
     }
 
-    /// Returns the start and the end of the episode that's on screen.
+    /// Returns the period of the moves that belong to the episode on screen.
     pub(crate) fn episode_period(&self) -> Option<(SimTime, SimTime)> {
-        (self.route.tab == Tab::Episodes && !self.episodes.shows_list).then(|| self.open_episode_period())?
+        let is_shown = self.route.tab == Tab::Episodes && !self.episodes.shows_list;
+        let (_, end) = is_shown.then(|| self.open_episode_period())??;
+        Some((self.episode_list().open.as_ref()?.moves_from, end))
     }
 
     /// Returns the start and the end of the chosen episode, or else of the one at the playhead.

@@ -370,6 +370,27 @@ fn a_headline_only_names_the_partitions_that_waited_that_long() {
 }
 
 #[test]
+fn only_the_moves_of_the_outage_on_screen_are_marked() {
+    // The fourth consumer starts before the third one's rebalance is over, so they share an episode.
+    let mut branches = start(
+        "cluster --brokers 1 --controllers 1 --network teaching --set offsets.topic.num.partitions=1
+kafka-topics.sh --create --topic t --partitions 6
+consumer c1 --topic t --group g
+consumer c2 --topic t --group g
+producer p --topic t --rate 2/s --keys uniform:20
+run 20s
+consumer c3 --topic t --group g
+run until assigned(c3) != {} within 20s",
+    );
+    let started_at = branches.open().end();
+    act(&mut branches, "clone consumer c3 c4", 10);
+
+    let view = latest(&branches);
+    assert!(view.entry.key.start < started_at && started_at < view.outages[0].start, "{view:?}");
+    assert_eq!(view.moves_from, started_at);
+}
+
+#[test]
 fn a_consumer_that_replaces_a_static_member_is_not_still_joining() {
     let consumer = |name| format!("consumer {name} --topic t --group g --command-property group.instance.id=pod");
     let mut branches =

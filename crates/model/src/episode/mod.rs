@@ -81,6 +81,8 @@ pub struct EpisodeView {
     pub harm: Harm,
     /// The most important first.
     pub outages: Vec<Outage>,
+    /// The last cause before its first outage began. Any moves before that belong to an earlier stall.
+    pub moves_from: SimTime,
     /// The event that reports its first loss.
     pub loss: Option<EventId>,
     /// The producers that lost records without waiting for all replicas, and their `acks`.

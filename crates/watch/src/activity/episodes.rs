@@ -382,7 +382,11 @@ impl<'a> Reader<'a> {
         let index = if idle.first().is_some_and(|idle| comes_first(idle, episode)) { 0 } else { outages.len() };
         outages.splice(index..index, idle);
 
+        let first_start = outages.iter().map(|outage| outage.start).min();
+        let triggers = episode.causes.iter().map(|cause| cause.at).filter(|at| Some(*at) <= first_start);
+
         EpisodeView {
+            moves_from: triggers.max().unwrap_or(episode.start),
             entry: self.entry(episode),
             facts: facts(episode).iter().map(|fact| curl_apostrophes(fact)).collect(),
             harm: episode.harm,

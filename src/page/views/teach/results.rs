@@ -79,7 +79,7 @@ impl Teach {
         let form = [
             paragraph("", "Paste result codes here"),
             note("Collect them in your class chat or a form, then paste the whole thread. Nothing is uploaded."),
-            self.field(Field::Codes, "Paste result codes here", "KT1-…", &self.codes),
+            self.field(Field::Codes, "Paste result codes here", "KT3-…", &self.codes),
             group("t-jumps", &buttons),
             html! {
                 <div class="t-remarks" role="status" tabindex="-1">
