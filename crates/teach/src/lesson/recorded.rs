@@ -5,7 +5,7 @@
 //! commands, and the script's notes and expectations are left out.
 
 use crate::base::{SimDuration, SimTime};
-use crate::script::{Continuation, Fault, Origin, Statement, TypedLine};
+use crate::script::{CommandResult, Continuation, Fault, Origin, Output, Statement, TypedLine};
 use crate::session::{Session, SessionExt};
 use crate::tools::ToolInput;
 use terrarium_model::lesson::{Draft, Field, Phase};
@@ -44,6 +44,8 @@ struct RecordedCommand {
     is_wait: bool,
     is_typed: bool,
     is_disruptive: bool,
+    /// The line that has to follow it in a script, if it's a tool that failed.
+    expectation: Option<String>,
 }
 
 impl Recorded {
@@ -80,6 +82,7 @@ impl Recorded {
                 act = Some(recorded.lines.len());
             }
             recorded.lines.push(command.text.clone());
+            recorded.lines.extend(command.expectation.clone());
             now = now.max(command.at) + command.finished_at.since(command.at);
         }
         recorded.push_wait(&mut now, session.world().now());
@@ -140,6 +143,7 @@ fn recorded_commands(original: &Session, with_checks: bool) -> Vec<RecordedComma
     let (mut commands, mut script_index, mut typed_index): (Vec<RecordedCommand>, usize, usize) = (Vec::new(), 0, 0);
     // The script line that's currently running.
     let mut running: Option<usize> = None;
+    let expectation = |output: &Output| expected_error(output).filter(|_| !with_checks);
     loop {
         let arrived = session.advance_within(end, 1);
         let now = session.world().now();
@@ -170,8 +174,10 @@ fn recorded_commands(original: &Session, with_checks: bool) -> Vec<RecordedComma
                 continue;
             }
             if let Some(command) = record_command(&line.kind, &text, now, false, with_checks) {
+                let mut results =
+                    original.outputs().iter().filter(|it| (it.origin, it.at) == (Origin::Script, line.at));
                 running = Some(commands.len());
-                commands.push(command);
+                commands.push(RecordedCommand { expectation: results.find_map(expectation), ..command });
             }
         }
         script_index = session.next_line();
@@ -187,7 +193,8 @@ fn recorded_commands(original: &Session, with_checks: bool) -> Vec<RecordedComma
                     commands.extend(record_command(kind, &line.line, line.at, true, with_checks).map(|command| {
                         let origin = Origin::Typed(typed_index as u32 - 1);
                         let result = original.outputs().iter().find(|output| output.origin == origin);
-                        RecordedCommand { finished_at: result.map_or(command.at, |result| result.time), ..command }
+                        let finished_at = result.map_or(command.at, |result| result.time);
+                        RecordedCommand { finished_at, expectation: result.and_then(expectation), ..command }
                     }))
                 }
                 None => {}
@@ -197,6 +204,14 @@ fn recorded_commands(original: &Session, with_checks: bool) -> Vec<RecordedComma
             return commands;
         }
     }
+}
+
+/// Returns the `expect error` line for a tool that failed. It only quotes the first words, which need no escaping.
+fn expected_error(output: &Output) -> Option<String> {
+    let CommandResult::Tool(tool) = &output.said else { return None };
+    let mut phrases = tool.reason().split(|c: char| !c.is_alphabetic() && c != ' ').map(str::trim);
+    let phrase = phrases.find(|phrase| !phrase.is_empty()).filter(|_| tool.exit != 0)?;
+    Some(format!("expect error \"{phrase}\""))
 }
 
 /// Returns a command as written, including its continuation lines.
@@ -244,6 +259,7 @@ fn record_command(
         is_wait,
         is_typed,
         is_disruptive,
+        expectation: None,
     })
 }
 
@@ -317,6 +333,17 @@ mod tests {
             let run = run.unwrap_or_else(|error| panic!("{}: {error}\n{text}", scenario.name)).session;
             assert_eq!(run.world().consumers().count(), session.world().consumers().count(), "{}", scenario.name);
         }
+    }
+
+    #[test]
+    fn a_tool_that_failed_is_expected_to_fail_again() {
+        let create = "kafka-topics.sh --create --topic orders";
+        let session = session(&format!("{SCRIPT}{create}\nexpect error \"already exists\"\n"), &[(100, create)]);
+        let text = lesson_of(&session, None).expect("the session converts to a lesson");
+        assert_eq!(text.matches(&format!("{create}\nexpect error ")).count(), 2, "{text}");
+
+        let run = Lesson::parse(&text).and_then(|lesson| lesson.run_to_end(7)).expect("the lesson runs").session;
+        assert!(!run.outputs().iter().any(|output| matches!(output.said, CommandResult::Failed(_))), "{text}");
     }
 
     #[test]
