@@ -257,14 +257,18 @@ fullTier("a reload repeats a challenge's typed commands at their times, except f
     await showMore(page);
     await type("send checkout key=bob value=tea");
     const kept = await commands();
+    await shown(page);
+    const time = await page.getByRole("timer").textContent();
     await type("crash producer checkout");
     await page.keyboard.press("Control+z");
+    await becomes(commands, kept);
+    await page.getByRole("timer").filter({ hasText: time }).waitFor();
     await page.waitForTimeout(1_000);
-    const time = await page.getByRole("timer").textContent();
     // The second reload checks that repeating the commands logs them again.
     for (let reloads = 0; reloads < 2; reloads += 1) {
       await page.reload();
       await page.getByRole("timer").filter({ hasText: time }).waitFor();
+      await showMore(page);
       await becomes(commands, kept);
     }
     await makeMoves(page, SOLVES_1_1[2]);
