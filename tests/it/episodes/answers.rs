@@ -58,6 +58,17 @@ run 20s";
 }
 
 #[test]
+fn a_lower_timeout_does_not_shorten_the_rest_of_a_second_session() {
+    check_traffic(
+        "run 5s\ncrash broker 1\nrun 3s\ncrash broker 2\nrun 15s",
+        &[
+            "broker 1's heartbeat. broker.session.timeout.ms is 9000. Lowering it to 4000",
+            "broker 2's heartbeat. broker.session.timeout.ms is 9000.\n",
+        ],
+    );
+}
+
+#[test]
 fn a_shared_instance_id_fences_the_older_consumer() {
     let consumer = |name| format!("consumer {name} --topic t --group g --command-property group.instance.id=pod");
     check_traffic(

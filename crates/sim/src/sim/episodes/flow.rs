@@ -14,7 +14,7 @@ const IN_FLIGHT_TIME: SimDuration = SimDuration::from_millis(400);
 const MAX_WAITS: usize = 200;
 
 /// After a timer expires, a client needs about this long to get going again.
-const RECOVERY_TIME: SimDuration = SimDuration::from_millis(500);
+pub(super) const RECOVERY_TIME: SimDuration = SimDuration::from_millis(500);
 
 /// A slow disk or link only holds records up for a few seconds at a time, so it can't account for half of a longer stall.
 const MAX_SLOWED_STALL: SimDuration = SimDuration::from_secs(8);
