@@ -192,9 +192,10 @@ pub(super) fn goal_state(attempt: &Attempt, n: usize, goal: &Goal) -> (&'static 
 /// A checklist. Each goal comes with its class, and with its state in words.
 pub(super) fn goals<'a>(states: impl Iterator<Item = (&'a Goal, (&'static str, &'static str))>) -> Html {
     let goal_item = |(goal, (class, label)): (&Goal, (&'static str, &'static str))| {
+        let is_decided = matches!(class, "done" | "missed");
         html! {
             <li {class}>
-                <i>if matches!(class, "done" | "missed") { { icon(if class == "missed" { "x" } else { "check" }, 13) } }</i>
+                <i>if is_decided { { icon(if class == "missed" { "x" } else { "check" }, 13) } }</i>
                 <span>{ plain_prose(&goal.text) }<span class="vh">{ format!(" ({label})") }</span></span>
             </li>
         }
