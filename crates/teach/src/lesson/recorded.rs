@@ -33,6 +33,9 @@ pub struct Recorded {
 /// Shorter waits are dropped.
 const MIN_WAIT: SimDuration = SimDuration::from_millis(50);
 
+/// How long to wait for the result of a tool that a session's end cut short.
+const TOOL_GRACE: SimDuration = SimDuration::from_secs(5);
+
 /// A command and when it ran.
 struct RecordedCommand {
     at: SimTime,
@@ -143,7 +146,16 @@ fn recorded_commands(original: &Session, with_checks: bool) -> Vec<RecordedComma
     let (mut commands, mut script_index, mut typed_index): (Vec<RecordedCommand>, usize, usize) = (Vec::new(), 0, 0);
     // The script line that's currently running.
     let mut running: Option<usize> = None;
-    let expectation = |output: &Output| expected_error(output).filter(|_| !with_checks);
+
+    // A tool that's still running when the session ends can fail too.
+    let mut later = original.clone();
+    if !with_checks {
+        later.advance_to(end + TOOL_GRACE);
+    }
+    let expectation = |is_its: &dyn Fn(&Output) -> bool| {
+        later.outputs().iter().filter(|output| !with_checks && is_its(output)).find_map(expected_error)
+    };
+
     loop {
         let arrived = session.advance_within(end, 1);
         let now = session.world().now();
@@ -174,10 +186,9 @@ fn recorded_commands(original: &Session, with_checks: bool) -> Vec<RecordedComma
                 continue;
             }
             if let Some(command) = record_command(&line.kind, &text, now, false, with_checks) {
-                let mut results =
-                    original.outputs().iter().filter(|it| (it.origin, it.at) == (Origin::Script, line.at));
+                let expectation = expectation(&|it| (it.origin, it.at) == (Origin::Script, line.at));
                 running = Some(commands.len());
-                commands.push(RecordedCommand { expectation: results.find_map(expectation), ..command });
+                commands.push(RecordedCommand { expectation, ..command });
             }
         }
         script_index = session.next_line();
@@ -194,7 +205,7 @@ fn recorded_commands(original: &Session, with_checks: bool) -> Vec<RecordedComma
                         let origin = Origin::Typed(typed_index as u32 - 1);
                         let result = original.outputs().iter().find(|output| output.origin == origin);
                         let finished_at = result.map_or(command.at, |result| result.time);
-                        RecordedCommand { finished_at, expectation: result.and_then(expectation), ..command }
+                        RecordedCommand { finished_at, expectation: expectation(&|it| it.origin == origin), ..command }
                     }))
                 }
                 None => {}
@@ -344,6 +355,14 @@ mod tests {
 
         let run = Lesson::parse(&text).and_then(|lesson| lesson.run_to_end(7)).expect("the lesson runs").session;
         assert!(!run.outputs().iter().any(|output| matches!(output.said, CommandResult::Failed(_))), "{text}");
+    }
+
+    #[test]
+    fn a_tool_that_is_about_to_fail_is_expected_to() {
+        let mut session = session(SCRIPT, &[]);
+        session.command("kafka-topics.sh --create --topic orders").expect("the tool starts");
+        let text = lesson_of(&session, None).expect("the session converts to a lesson");
+        assert!(text.contains("--create --topic orders\nexpect error "), "{text}");
     }
 
     #[test]
