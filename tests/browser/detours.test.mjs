@@ -3,11 +3,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { becomes, fullTier, withPage } from "./harness.mjs";
-import { goTo, makeMoves, openBranchMenu, opened, openEpisodeList, pausedAfter, shown, SOLVES_1_1, state, toExplanation, until, useTool } from "./terrarium.mjs";
+import { goTo, makeMoves, openBranchMenu, opened, openEpisodeList, pausedAfter, showMore, shown, SOLVES_1_1, state, toExplanation, until, useTool } from "./terrarium.mjs";
 
 const still = { viewport: { width: 1280, height: 720 }, reducedMotion: "reduce", detail: "Simple" };
 const button = (page, name) => page.getByRole("button", { name, exact: true });
-const showMore = (page) => page.locator(".helps").getByRole("button", { name: "More" }).click();
 const advance = (page, seconds) => page.evaluate((span) => window.terrarium.advance(span), seconds);
 const down = (it) => it.scene.brokers.filter(({ process }) => process === "down").map(({ id }) => id);
 

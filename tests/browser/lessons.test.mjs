@@ -4,12 +4,11 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { LESSON_IDS, becomes, fullTier, withPage } from "./harness.mjs";
-import { goTo, makeMoves, movePlayed, select, showAllActions, showHints, skipRun, SOLVES_1_1, toExplanation } from "./terrarium.mjs";
+import { goTo, makeMoves, movePlayed, select, showAllActions, showHints, showMore, skipRun, SOLVES_1_1, toExplanation } from "./terrarium.mjs";
 
 const button = (page, name) => page.getByRole("button", { name }).filter({ visible: true });
 const heading = (page, name) => page.getByRole("heading", { name });
 const inState = (page, state) => page.locator(`.lesson[data-state=${state}]`).waitFor();
-const showMore = (page) => page.locator(".helps").getByRole("button", { name: "More" }).click();
 const isTooWide = (page) => page.evaluate(() => document.documentElement.scrollWidth > innerWidth);
 
 for (const [device, viewport] of [["a laptop", { width: 1280, height: 720 }], ["a phone", { width: 390, height: 664 }]]) {

@@ -337,3 +337,6 @@ export async function runTests(page) {
   await status.getByText(/^Test (3 of 3 passed|\d of 3 failed)$/).waitFor({ timeout: 400_000 });
   return (await status.innerText()).replaceAll(/\s+/g, " ");
 }
+
+/** Opens the rest of a challenge's controls, including its terminal. */
+export const showMore = (page) => page.locator(".helps").getByRole("button", { name: "More" }).click();

@@ -3,7 +3,7 @@
 use crate::branches::{play, seek_to};
 use kafka_terrarium::base::{SimDuration, SimTime};
 use kafka_terrarium::session::{Session, link_of, save_of_link};
-use kafka_terrarium::view::{BranchesLoader, Goal, Watch};
+use kafka_terrarium::view::{Branches, BranchesLoader, Goal, Watch};
 use terrarium_teach::lesson::{Lesson, lesson_of};
 use terrarium_watch::detour::{cancel_script_again, fork};
 
@@ -42,14 +42,21 @@ fn a_copy_has_the_same_past_and_nothing_scripted_in_its_future() {
     copy.command("crash broker 3").expect("the script didn't crash it");
 }
 
-#[test]
-fn a_branch_in_a_copys_past_has_nothing_scripted_either() {
-    let mut loader = BranchesLoader::new(&copy_after_the_crash().to_save()).unwrap();
+/// Runs a command in a copy's past, as a detour does, and checks that one undo would remove the new branch.
+fn branch_in_past(copy: &Session, at: SimTime, line: &str) -> Branches {
+    let mut loader = BranchesLoader::new(&copy.to_save()).unwrap();
     let mut branches = std::iter::repeat_with(|| loader.advance(u64::MAX).unwrap()).flatten().next().unwrap();
-    seek_to(&mut branches, Goal::Time(SimTime(2_000_000)));
-    branches.command("pause broker 2", true).unwrap();
+
+    seek_to(&mut branches, Goal::Time(at));
+    branches.command(line, true).unwrap();
     cancel_script_again(&mut branches);
     assert!(branches.undoable().undo.unwrap().starts_with("the branch"));
+    branches
+}
+
+#[test]
+fn a_branch_in_a_copys_past_has_nothing_scripted_either() {
+    let mut branches = branch_in_past(&copy_after_the_crash(), SimTime(2_000_000), "pause broker 2");
 
     play(&mut branches, SimTime(60_000_000));
     for line in ["crash broker 1", "crash broker 3"] {
@@ -67,13 +74,7 @@ run 6s
 send shop key=dave value=rice
 run 20s";
     let copy = copy_at(&mut Watch::start(Session::start(script, 1).unwrap()).0, SimTime(20_000_000));
-    let mut loader = BranchesLoader::new(&copy.to_save()).unwrap();
-    let mut branches = std::iter::repeat_with(|| loader.advance(u64::MAX).unwrap()).flatten().next().unwrap();
-
-    seek_to(&mut branches, Goal::Time(SimTime(4_000_000)));
-    branches.command("stop broker 1", true).unwrap();
-    cancel_script_again(&mut branches);
-    assert!(branches.undoable().undo.unwrap().starts_with("the branch"));
+    let mut branches = branch_in_past(&copy, SimTime(4_000_000), "stop broker 1");
 
     play(&mut branches, SimTime(10_000_000));
     assert_eq!(branches.open().watch.session().world().producer("shop").unwrap().acked(), 1);
