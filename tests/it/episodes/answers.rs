@@ -601,6 +601,15 @@ fn a_request_timeout_has_a_suggestion() {
 }
 
 #[test]
+fn a_suggested_request_timeout_is_shorter_than_the_wait() {
+    // The failover takes about 22 s, so a timeout of 10 s would also expire at 30 s.
+    let script = "cluster --brokers 3 --zookeeper 1 --set zookeeper.session.timeout.ms=25000
+kafka-topics.sh --create --topic t --replica-assignment 2:3\nproducer p --topic t --rate 50/s
+run 5s\npause broker 2\nrun 35s";
+    check(script, &["request.timeout.ms is 30000. Lowering it to 5000 would shorten this wait."]);
+}
+
+#[test]
 fn a_transaction_needs_its_coordinator() {
     let traffic = "kafka-topics.sh --create --topic u --replica-assignment 1
 producer tx --topic u --command-property transactional.id=tx\nrun 2s";

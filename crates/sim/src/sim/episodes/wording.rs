@@ -54,7 +54,7 @@ pub(super) fn describe(world: &World, obstacle: &Obstacle, start: SimTime, end: 
     }
 
     // A busy member usually finishes long before its timer expires, and then only a much lower value helps.
-    let mut setting = setting(world, &obstacle.reason);
+    let mut setting = setting(world, &obstacle.reason, end.map(|end| end.since(start)));
     if let (Reason::BusyMember { .. }, Some(setting), Some(until)) = (&obstacle.reason, &mut setting, obstacle.until) {
         setting.suggestion = setting.suggestion.filter(|lower| (*lower as u64) < until.since(start).as_millis());
     }
@@ -436,7 +436,8 @@ fn brokers(ids: &[i32], needs_all: bool) -> String {
     }
 }
 
-fn setting(world: &World, reason: &Reason) -> Option<Setting> {
+/// Returns the setting that controls a wait. `length` is `None` until the wait has ended.
+fn setting(world: &World, reason: &Reason, length: Option<SimDuration>) -> Option<Setting> {
     use SettingOwner::{Cluster, Consumer, Producer, Topic};
 
     // The suggestion is the first common value that's clearly lower.
@@ -486,7 +487,10 @@ fn setting(world: &World, reason: &Reason) -> Option<Setting> {
             timer("transaction.abort.timed.out.transaction.cleanup.interval.ms", Cluster, interval, &[1_000])
         }
         Reason::RequestTimeout { client, timeout, .. } => {
-            timer("request.timeout.ms", owner(client), timeout, &[10_000, 5_000])
+            // Each retry restarts this timer, so up to a whole timeout can remain when the earlier waits end.
+            let is_shorter = |millis: &i64| length.is_none_or(|it| SimDuration::from_millis(*millis as u64) < it);
+            let common = Vec::from_iter([10_000, 5_000].into_iter().filter(is_shorter));
+            timer("request.timeout.ms", owner(client), timeout, &common)
         }
         Reason::ConnectTimeout { client, .. } => {
             number("socket.connection.setup.timeout.ms", owner(client), 10_000, &[])
