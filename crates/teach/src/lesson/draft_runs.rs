@@ -26,7 +26,8 @@ impl DraftRuns {
         let draft = Draft::read(text).filled();
         let started = Lesson::parse(&draft.text()).and_then(|lesson| {
             let mut history = HistoryCollector::from(lesson.recorder());
-            let run = lesson.run(1, |session, events| history.record_turn(session, events))?;
+            let run =
+                lesson.run(super::recorded::DRAFT_SEED, |session, events| history.record_turn(session, events))?;
             run.failure().map_or(Ok(()), Err)?;
             let watched = Watch::after(run.session.clone(), history);
             Ok((Self { lesson, runs: vec![run] }, watched))

@@ -4,8 +4,8 @@
 //! script lines, and the time between them becomes `run` lines. Read-only commands (`show`, `status`), rejected
 //! commands, and the script's notes and expectations are left out.
 
-use crate::base::{SimDuration, SimTime};
-use crate::script::{CommandResult, Continuation, Fault, Origin, Output, Statement, TypedLine};
+use crate::base::{SimDuration, SimTime, Sort};
+use crate::script::{CommandResult, Continuation, Fault, Line, Origin, Output, Statement, TypedLine};
 use crate::session::{Session, SessionExt};
 use crate::tools::ToolInput;
 use terrarium_model::lesson::{Draft, Field, Phase};
@@ -33,8 +33,8 @@ pub struct Recorded {
 /// Shorter waits are dropped.
 const MIN_WAIT: SimDuration = SimDuration::from_millis(50);
 
-/// How long to wait for the result of a tool that a session's end cut short.
-const TOOL_GRACE: SimDuration = SimDuration::from_secs(5);
+/// The seed that a draft runs with first.
+pub(super) const DRAFT_SEED: u64 = 1;
 
 /// A command and when it ran.
 struct RecordedCommand {
@@ -47,8 +47,8 @@ struct RecordedCommand {
     is_wait: bool,
     is_typed: bool,
     is_disruptive: bool,
-    /// The line that has to follow it in a script, if it's a tool that failed.
-    expectation: Option<String>,
+    /// Whether it describes the cluster, which has to come first in a script.
+    is_setup: bool,
 }
 
 impl Recorded {
@@ -62,7 +62,12 @@ impl Recorded {
                 "External clients connected to this session, but a lesson can only use simulated clients.".into()
             );
         }
-        Ok(Self::from_commands(session, &recorded_commands(session, false)))
+
+        // A script waits for each tool and stops at a rejected command, unlike a user. Only a run shows what that
+        // changes. Each rerun follows the removal of a line, so this ends.
+        let mut recorded = Self::from_commands(session, &recorded_commands(session, false));
+        while recorded.repair(session.world().now()) {}
+        Ok(recorded)
     }
 
     /// Records a session including its read-only commands and expectations. External clients are ignored.
@@ -85,7 +90,6 @@ impl Recorded {
                 act = Some(recorded.lines.len());
             }
             recorded.lines.push(command.text.clone());
-            recorded.lines.extend(command.expectation.clone());
             now = now.max(command.at) + command.finished_at.since(command.at);
         }
         recorded.push_wait(&mut now, session.world().now());
@@ -93,6 +97,49 @@ impl Recorded {
         let last = || commands.iter().rposition(|command| !command.is_wait).unwrap_or_default();
         recorded.marks.act = act.unwrap_or_else(last).min(recorded.lines.len());
         recorded
+    }
+
+    /// Runs the lines at least until `end`, and rewrites those that fail. Returns `true` if they stopped early.
+    fn repair(&mut self, end: SimTime) -> bool {
+        let Ok(mut run) = Session::start(&self.lines.join("\n"), DRAFT_SEED) else { return false };
+        while !run.run_lines(4_096) {
+            run.take_trace();
+        }
+        run.advance_to(end.max(run.world().now()));
+
+        let failures = run.outputs().iter().filter(|output| matches!(output.said, CommandResult::Failed(_)));
+        let mut failed = Vec::from_iter(failures.map(|output| output.at.line).chain(run.stopped().map(|it| it.line)));
+        failed.order();
+        failed.dedup();
+
+        // Going backward keeps the earlier lines' numbers valid.
+        for line in failed.into_iter().rev() {
+            let Some(index) = self.index_of(line) else { return false };
+            let text = self.lines[index].clone();
+            let mut outputs = run.outputs().iter().filter(|it| (it.origin, it.at.line) == (Origin::Script, line));
+            let is_rejected = run.stopped().is_some_and(|error| error.line == line);
+
+            let replacement = match (Line::parse(&text).map(|line| line.kind), outputs.find_map(expected_error)) {
+                _ if is_rejected => Vec::new(),
+                (Ok(Statement::RunUntil { within, .. }), _) => vec![format!("run {within}")],
+                (_, Some(expectation)) => vec![text, expectation],
+                (_, None) => Vec::new(),
+            };
+            if index < self.marks.act {
+                self.marks.act = self.marks.act + replacement.len() - 1;
+            }
+            self.lines.splice(index..=index, replacement);
+        }
+        run.stopped().is_some()
+    }
+
+    /// Returns the index of the command that includes a line of the script. Line numbers start at 1.
+    fn index_of(&self, line: u32) -> Option<usize> {
+        let mut last_line = 0;
+        self.lines.iter().position(|text| {
+            last_line += text.lines().count() as u32;
+            line <= last_line
+        })
     }
 
     /// Adds a `run` line that reaches `until`, rounded up to a tenth of a second, or to a second for long waits.
@@ -147,15 +194,6 @@ fn recorded_commands(original: &Session, with_checks: bool) -> Vec<RecordedComma
     // The script line that's currently running.
     let mut running: Option<usize> = None;
 
-    // A tool that's still running when the session ends can fail too.
-    let mut later = original.clone();
-    if !with_checks {
-        later.advance_to(end + TOOL_GRACE);
-    }
-    let expectation = |is_its: &dyn Fn(&Output) -> bool| {
-        later.outputs().iter().filter(|output| !with_checks && is_its(output)).find_map(expected_error)
-    };
-
     loop {
         let arrived = session.advance_within(end, 1);
         let now = session.world().now();
@@ -186,9 +224,8 @@ fn recorded_commands(original: &Session, with_checks: bool) -> Vec<RecordedComma
                 continue;
             }
             if let Some(command) = record_command(&line.kind, &text, now, false, with_checks) {
-                let expectation = expectation(&|it| (it.origin, it.at) == (Origin::Script, line.at));
                 running = Some(commands.len());
-                commands.push(RecordedCommand { expectation, ..command });
+                commands.push(command);
             }
         }
         script_index = session.next_line();
@@ -205,13 +242,20 @@ fn recorded_commands(original: &Session, with_checks: bool) -> Vec<RecordedComma
                         let origin = Origin::Typed(typed_index as u32 - 1);
                         let result = original.outputs().iter().find(|output| output.origin == origin);
                         let finished_at = result.map_or(command.at, |result| result.time);
-                        RecordedCommand { finished_at, expectation: expectation(&|it| it.origin == origin), ..command }
+                        RecordedCommand { finished_at, ..command }
                     }))
                 }
                 None => {}
             }
         }
         if arrived {
+            // Anything that was typed since the script's current line started has interrupted it.
+            if let Some(n) = running {
+                commands[n].finished_at = end + SimDuration(1);
+            }
+
+            // A user can type while the cluster is still starting.
+            commands.order_by_key(|command| !command.is_setup);
             return commands;
         }
     }
@@ -270,7 +314,7 @@ fn record_command(
         is_wait,
         is_typed,
         is_disruptive,
-        expectation: None,
+        is_setup: matches!(kind, Statement::SetUp { .. }),
     })
 }
 
@@ -286,6 +330,7 @@ fn append_tool_input(commands: &mut [RecordedCommand], input: ToolInput) {
 
 #[cfg(test)]
 mod tests {
+    use super::super::DraftRuns;
     use super::super::parts::Lesson;
     use super::*;
     use crate::base::Rng;
@@ -343,6 +388,32 @@ mod tests {
             let run = Lesson::parse(&text).and_then(|lesson| lesson.run_to_end(7));
             let run = run.unwrap_or_else(|error| panic!("{}: {error}\n{text}", scenario.name)).session;
             assert_eq!(run.world().consumers().count(), session.world().consumers().count(), "{}", scenario.name);
+        }
+    }
+
+    #[test]
+    #[ignore = "CI tier"]
+    fn a_scenario_that_was_interrupted_anywhere_becomes_a_lesson_that_runs() {
+        const LINES: [&str; 5] = [
+            "kafka-leader-election.sh --election-type preferred --all-topic-partitions",
+            "kafka-configs.sh --alter --topic orders --add-config min.insync.replicas=3",
+            "crash broker 2",
+            "start all",
+            "cancel script",
+        ];
+        let mut random = Rng::stream(7, "interrupted scenarios");
+        let scenario = SCENARIOS.iter().find(|it| it.name == "leader-crash").expect("the scenario exists");
+        for _ in 0..40 {
+            let mut session = Session::start(scenario.script, 1).expect("a script");
+            session.advance_to(SimTime::ZERO + SimDuration::from_millis(random.below(20_000)));
+            for _ in 0..=random.below(3) {
+                let _ = session.command(LINES[random.below(5) as usize]);
+                let pause = SimDuration::from_millis([0, 30, 2_000][random.below(3) as usize]);
+                session.advance_to(session.world().now() + pause);
+            }
+
+            let text = lesson_of(&session, None).expect("the session converts to a lesson");
+            assert_eq!(DraftRuns::run(&text).err().map(|problem| problem.message), None, "{text}");
         }
     }
 
