@@ -48,7 +48,7 @@ fn suggestions<'a>(branches: &Branches, view: &'a EpisodeView) -> Vec<(Knob, &'a
     let (mut found, scene) = (Vec::<(Knob, &Outage)>::new(), branches.open().watch.stage_scene());
     for outage in &view.outages {
         for setting in outage.segments.iter().filter_map(|segment| segment.wait.setting.as_ref()) {
-            let knob = Knob::of(setting, outage, view.entry.key.start, scene);
+            let knob = Knob::of(setting, outage, view, scene);
             assert!(knob.is_some() || setting.suggestion.is_none(), "`{}` has no trade-off", setting.name);
 
             let is_new = |knob: &Knob| knob.suggestion.is_some() && found.iter().all(|(other, _)| other != knob);
@@ -337,6 +337,23 @@ run 2s",
         "`crash broker 1` hit a broker that led `t-0` in the original, but a broker that led nothing in the rerun.";
     assert_eq!(result.mismatch.as_deref(), Some(expected));
     assert_eq!(result.headline(view.outages.first()), "These runs *can’t be compared*.");
+}
+
+#[test]
+fn a_rerun_changes_a_topic_setting_after_the_command_that_set_it() {
+    let raise = "kafka-configs.sh --alter --topic orders --add-config min.insync.replicas=3";
+    for lines in [[raise, "stop broker 2"], ["stop broker 2", raise]] {
+        let mut branches = starter("first");
+        act(&mut branches, lines[0], 5);
+        act(&mut branches, lines[1], 15);
+
+        let view = latest(&branches);
+        let (knob, outage) = &suggestions(&branches, &view)[0];
+        assert_eq!(knob.name, "min.insync.replicas");
+        let result = rerun(&mut branches, &view, &knob.choices[knob.suggestion.unwrap()]);
+        assert_eq!(result.mismatch, None);
+        assert!(result.counterpart(outage).is_none_or(|it| it.length < SimDuration::from_secs(2)), "{lines:?}");
+    }
 }
 
 #[test]

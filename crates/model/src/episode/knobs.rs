@@ -1,6 +1,6 @@
 //! The settings that a session can be rerun with: their usual values, and what a change costs.
 
-use super::Outage;
+use super::{EpisodeView, Outage};
 use crate::activity::STARTUP_PREFIX;
 use crate::base::reports::{EpisodeSubject, Setting, SettingOwner};
 use crate::base::{SimDuration, SimTime, Sort};
@@ -10,7 +10,7 @@ use crate::scene::{Role, Scene, acks_label};
 use crate::stage::cards::Protocol;
 use std::sync::Arc;
 
-/// A topic's config changes this long before an episode, so that it has reached the brokers.
+/// A change to a topic's config has reached the brokers after this long.
 const TOPIC_LEAD: SimDuration = SimDuration::from_secs(1);
 
 const SHORT_SESSION: &str = "A shorter session detects a crash sooner, but a healthy process that freezes for that long, as in a GC pause, is removed too.";
@@ -122,8 +122,13 @@ pub struct KnobChoice {
 }
 
 impl Knob {
-    /// Returns the knob for an outage's setting, if a rerun can change it. `start` is the start of its episode.
-    pub fn of(setting: &Setting, outage: &Outage, start: SimTime, scene: &Scene) -> Option<Self> {
+    /// Returns the knob for an outage's setting, if a rerun can change it.
+    pub fn of(setting: &Setting, outage: &Outage, episode: &EpisodeView, scene: &Scene) -> Option<Self> {
+        // A topic's config changes before the episode, unless one of the episode's own commands would overwrite it.
+        let before = SimTime(episode.entry.key.start.0.saturating_sub(TOPIC_LEAD.0).max(1));
+        let overwrites = episode.commands.iter().rfind(|it| it.command.contains(&*setting.name));
+        let change_at = overwrites.map_or(before, |it| it.at + TOPIC_LEAD);
+
         let &(_, default, trade_off) = TRADE_OFFS.iter().find(|(name, ..)| setting.name.ends_with(name))?;
         let topic = outage.sample.first().map(|tp| &*tp.topic);
         let mut knob = Self {
@@ -132,7 +137,7 @@ impl Knob {
             choices: Vec::new(),
             suggestion: None,
             trade_off,
-            number: Some((setting.clone(), owner(setting.owner, &outage.subject, topic, scene)?, start)),
+            number: Some((setting.clone(), owner(setting.owner, &outage.subject, topic, scene)?, change_at)),
         };
 
         let mut values = Vec::from_iter(setting.suggestion.into_iter().chain([setting.value, default]));
@@ -214,7 +219,7 @@ impl Knob {
     }
 
     fn number_choice(&self, value: i64, default: i64) -> Option<KnobChoice> {
-        let (setting, owner, start) = self.number.as_ref()?;
+        let (setting, owner, change_at) = self.number.as_ref()?;
         let hint = match (value == setting.value, value == default) {
             (true, true) => "The default, used in this run",
             (true, false) => "Used in this run",
@@ -226,7 +231,7 @@ impl Knob {
         let text = value.to_string();
         let what_if = |at| WhatIf::setting(at, owner.clone(), &setting.name, &text);
         let what_if = match owner {
-            Owner::Topic(_) => what_if(SimTime(start.0.saturating_sub(TOPIC_LEAD.0).max(1))),
+            Owner::Topic(_) => what_if(*change_at),
             Owner::Brokers => {
                 let names = [&setting.name].into_iter().chain(setting.minimum.iter().filter(|_| value < setting.value));
                 let settings = Vec::from_iter(names.map(|name| format!("{name}={value}")));

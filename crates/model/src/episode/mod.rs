@@ -18,7 +18,7 @@ pub use protocols::{GroupRun, Lane, Owners, ProtocolComparison};
 pub use rerun::RerunResult;
 pub use spans::{Span, spans};
 
-use crate::base::reports::{Episode, Harm, Notice};
+use crate::base::reports::{Episode, EpisodeCause, Harm, Notice};
 use crate::base::{EventId, SimTime, TopicPartition};
 use crate::scene::Tone;
 use serde::{Deserialize, Serialize};
@@ -76,6 +76,8 @@ pub struct EpisodeEntry {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct EpisodeView {
     pub entry: EpisodeEntry,
+    /// The commands that caused it, in order.
+    pub commands: Vec<EpisodeCause>,
     /// Sentences about its records and its workloads.
     pub facts: Vec<String>,
     pub harm: Harm,

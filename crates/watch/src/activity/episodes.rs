@@ -388,6 +388,7 @@ impl<'a> Reader<'a> {
         EpisodeView {
             moves_from: triggers.max().unwrap_or(episode.start),
             entry: self.entry(episode),
+            commands: episode.causes.clone(),
             facts: facts(episode).iter().map(|fact| curl_apostrophes(fact)).collect(),
             harm: episode.harm,
             outages,

@@ -71,7 +71,7 @@ pub(super) fn waits(cluster: &Cluster, view: &EpisodeView, outage: &Outage) -> H
 /// Renders the setting that controls a wait, if one does.
 pub(super) fn setting(cluster: &Cluster, view: &EpisodeView, outage: &Outage, segment: &Segment) -> Option<Html> {
     let setting = segment.wait.setting.as_ref()?;
-    let found = cluster.session.with_player(|it| Knob::of(setting, outage, view.entry.key.start, it.scene()));
+    let found = cluster.session.with_player(|it| Knob::of(setting, outage, view, it.scene()));
     Some(match found.flatten() {
         Some(it) => knob(cluster, it, Html::default()),
         None => html! { <div class="knob"><code>{ &setting.name }</code><b>{ setting.value_text() }</b></div> },
