@@ -119,10 +119,6 @@ impl Rerun {
 }
 
 impl State {
-    pub(crate) fn shows_list(&self) -> bool {
-        self.shows_list
-    }
-
     pub(crate) fn is_opening(&self) -> bool {
         js_sys::Date::now() - self.opened_at_ms < OPENING_MS
     }
@@ -167,9 +163,14 @@ impl Cluster {
         if self.session.is_for_lessons() { Rc::default() } else { self.session.episodes(self.episodes.chosen) }
     }
 
+    /// A presentation has no room for the list, so it always shows one episode.
+    pub(crate) fn shows_episode_list(&self) -> bool {
+        self.episodes.shows_list && !self.route.present
+    }
+
     /// Returns the period of the moves that belong to the episode on screen.
     pub(crate) fn episode_period(&self) -> Option<(SimTime, SimTime)> {
-        let is_shown = self.route.tab == Tab::Episodes && !self.episodes.shows_list;
+        let is_shown = self.route.tab == Tab::Episodes && !self.shows_episode_list();
         let (_, end) = is_shown.then(|| self.open_episode_period())??;
         Some((self.episode_list().open.as_ref()?.moves_from, end))
     }
@@ -192,7 +193,7 @@ impl Cluster {
     /// picture.
     pub(crate) fn spotlight(&self) -> Option<Spotlight> {
         let is_cramped = (self.route.present || self.canvas.width < PHONE_WIDTH) && !self.route.detour;
-        let is_open = self.section() == Some(Section::WhatHappened) && !self.episodes.shows_list;
+        let is_open = self.section() == Some(Section::WhatHappened) && !self.shows_episode_list();
         let list = (is_cramped && is_open).then(|| self.episode_list())?;
 
         let view = list.open.as_ref()?;

@@ -302,7 +302,7 @@ impl Cluster {
             self.session.send_query(Question::Metrics);
         }
         let lists_episodes =
-            self.route.tab == Tab::Episodes && (self.episodes.shows_list() || self.episode_list().open.is_none());
+            self.route.tab == Tab::Episodes && (self.shows_episode_list() || self.episode_list().open.is_none());
         if let Some(group) = groups::selected_group(self).filter(|_| lists_episodes) {
             self.session.send_query(Question::Rebalances(group));
         }
