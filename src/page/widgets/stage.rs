@@ -72,6 +72,8 @@ pub(crate) fn stage(cluster: &Cluster) -> Html {
     let options = listing(cluster, selected.as_ref());
     let active = selected.as_ref().map(Selection::id);
     let is_grid = cluster.canvas.screen.with(|screen| screen.picture().is_grid).unwrap_or(false);
+    let has_buttons = has_actions && !cluster.session.is_for_lessons();
+    let placed = if has_buttons { buttons::placed(cluster) } else { Vec::new() };
     html! {
         <section
             class={classes!(
@@ -102,10 +104,10 @@ pub(crate) fn stage(cluster: &Cluster) -> Html {
                 >
                     { options }
                 </canvas>
-                if has_actions && !cluster.session.is_for_lessons() { { buttons::buttons(cluster) } }
+                if has_buttons { { buttons::buttons(cluster, &placed) } }
                 if cluster.has_position_handles() { { positions::handles(cluster) } }
             </div>
-            if cluster.has_panels() || cluster.canvas.zoom > 0 { { zoom::buttons(cluster) } }
+            if cluster.has_panels() || cluster.canvas.zoom > 0 { { zoom::buttons(cluster, &placed) } }
         </section>
     }
 }

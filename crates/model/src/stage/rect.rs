@@ -57,4 +57,25 @@ impl Rect {
             || other.bottom() <= self.y + 0.01;
         !apart
     }
+
+    /// Returns this rectangle, moved up just far enough to overlap none of the obstacles.
+    pub fn raised_above(mut self, obstacles: &[Self]) -> Self {
+        while let Some(obstacle) = obstacles.iter().find(|it| it.overlaps(&self)) {
+            self.y = obstacle.y - self.h;
+        }
+        self
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Rect;
+
+    #[test]
+    fn a_rectangle_rises_to_the_first_gap_that_fits() {
+        let area = Rect::new(0.0, 100.0, 50.0, 20.0);
+        let obstacles = [10.0, 80.0, 105.0].map(|y| Rect::new(40.0, y, 20.0, 20.0));
+        assert_eq!(area.raised_above(&obstacles), Rect { y: 60.0, ..area });
+        assert_eq!(area.raised_above(&obstacles[..2]), area);
+    }
 }

@@ -7,16 +7,19 @@ use terrarium_model::stage::Rect;
 use terrarium_model::stage::controls::{self, Button, Command};
 use yew::prelude::*;
 
-pub(super) fn buttons(cluster: &Cluster) -> Html {
+/// Returns each button with its area, in CSS pixels.
+pub(super) fn placed(cluster: &Cluster) -> Vec<(Button, Rect)> {
     let selected = cluster.selected().filter(|it| cluster.selection.is_user_selection(it));
     let placed = cluster.canvas.screen.with(|screen| {
         let all = cluster.session.with_player(|it| controls::buttons(screen.picture(), it.scene(), selected.as_ref()));
         Vec::from_iter(all.into_iter().flatten().map(|(button, area)| (button, screen.to_pixels(area))))
     });
+    placed.unwrap_or_default()
+}
+
+pub(super) fn buttons(cluster: &Cluster, placed: &[(Button, Rect)]) -> Html {
     html! {
-        <div class="stage-buttons">
-            { for placed.into_iter().flatten().map(|(it, area)| button(cluster, it, area)) }
-        </div>
+        <div class="stage-buttons">{ for placed.iter().map(|(it, area)| button(cluster, it.clone(), *area)) }</div>
     }
 }
 

@@ -4,11 +4,16 @@
 
 use crate::browser::icons::icon;
 use crate::widgets::cluster::{Action, Cluster};
+use terrarium_model::stage::Rect;
+use terrarium_model::stage::controls::Button;
 use web_sys::WheelEvent;
 use yew::prelude::*;
 
 /// The stage's size as a multiple of its viewport.
 pub(crate) const LEVELS: [f64; 6] = [1.0, 1.25, 1.5, 2.0, 2.5, 3.0];
+
+/// The room that the buttons take in the stage's corner, with their margins, in CSS pixels.
+const CORNER_SIZE: (f64, f64) = (160.0, 40.0);
 
 /// A move between [`LEVELS`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,8 +35,16 @@ impl Zoom {
     }
 }
 
-/// Renders the legend's button and the zoom buttons in the stage's corner.
-pub(crate) fn buttons(cluster: &Cluster) -> Html {
+/// Renders the legend's button and the zoom buttons in the stage's corner, or above any stage buttons that are there.
+pub(crate) fn buttons(cluster: &Cluster, stage_buttons: &[(Button, Rect)]) -> Html {
+    let obstacles = Vec::from_iter(stage_buttons.iter().map(|(_, area)| *area));
+    let lift = cluster.canvas.screen.with(|screen| {
+        let stage = screen.to_pixels(Rect::new(0.0, 0.0, screen.picture().width, screen.picture().height));
+        let corner = Rect::new(stage.w - CORNER_SIZE.0, stage.h - CORNER_SIZE.1, CORNER_SIZE.0, CORNER_SIZE.1);
+        corner.y - corner.raised_above(&obstacles).y
+    });
+    let style = format!("margin-bottom: {:.0}px", lift.unwrap_or_default());
+
     let button = |zoom: Zoom, name: &'static str, label: &'static str, key: &'static str, is_disabled: bool| {
         let onclick = cluster.sender.callback(move |_| Action::Zoom(zoom));
         html! {
@@ -48,7 +61,7 @@ pub(crate) fn buttons(cluster: &Cluster) -> Html {
         }
     };
     html! {
-        <div class="zoom" role="group" aria-label="Zoom">
+        <div class="zoom" role="group" aria-label="Zoom" {style}>
             if cluster.has_panels() { { super::legend::button(cluster) } }
             { button(Zoom::In, "plus", "Zoom in", "+", cluster.canvas.zoom + 1 == LEVELS.len()) }
             { button(Zoom::Out, "minus", "Zoom out", "-", cluster.canvas.zoom == 0) }
