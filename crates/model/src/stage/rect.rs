@@ -58,12 +58,16 @@ impl Rect {
         !apart
     }
 
-    /// Returns this rectangle, moved up just far enough to overlap none of the obstacles.
-    pub fn raised_above(mut self, obstacles: &[Self]) -> Self {
-        while let Some(obstacle) = obstacles.iter().find(|it| it.overlaps(&self)) {
-            self.y = obstacle.y - self.h;
+    /// Returns this rectangle, moved up or left just far enough to overlap none of the obstacles.
+    pub fn moved_clear_of(&self, obstacles: &[Self]) -> Self {
+        let (mut up, mut left) = (*self, *self);
+        while let Some(obstacle) = obstacles.iter().find(|it| it.overlaps(&up)) {
+            up.y = obstacle.y - up.h;
         }
-        self
+        while let Some(obstacle) = obstacles.iter().find(|it| it.overlaps(&left)) {
+            left.x = obstacle.x - left.w;
+        }
+        if self.y - up.y <= self.x - left.x { up } else { left }
     }
 }
 
@@ -72,10 +76,11 @@ mod tests {
     use super::Rect;
 
     #[test]
-    fn a_rectangle_rises_to_the_first_gap_that_fits() {
-        let area = Rect::new(0.0, 100.0, 50.0, 20.0);
-        let obstacles = [10.0, 80.0, 105.0].map(|y| Rect::new(40.0, y, 20.0, 20.0));
-        assert_eq!(area.raised_above(&obstacles), Rect { y: 60.0, ..area });
-        assert_eq!(area.raised_above(&obstacles[..2]), area);
+    fn a_rectangle_takes_the_shorter_way_out() {
+        let area = Rect::new(100.0, 100.0, 50.0, 20.0);
+        let column = [10.0, 80.0, 105.0].map(|y| Rect::new(140.0, y, 20.0, 20.0));
+        assert_eq!(area.moved_clear_of(&column), Rect { x: 90.0, ..area });
+        assert_eq!(area.moved_clear_of(&column[..2]), area);
+        assert_eq!(area.moved_clear_of(&[Rect::new(90.0, 110.0, 80.0, 20.0)]), Rect { y: 90.0, ..area });
     }
 }

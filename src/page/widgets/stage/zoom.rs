@@ -35,15 +35,15 @@ impl Zoom {
     }
 }
 
-/// Renders the legend's button and the zoom buttons in the stage's corner, or above any stage buttons that are there.
+/// Renders the legend's button and the zoom buttons in the stage's corner, but clear of the stage's own buttons.
 pub(crate) fn buttons(cluster: &Cluster, stage_buttons: &[(Button, Rect)]) -> Html {
     let obstacles = Vec::from_iter(stage_buttons.iter().map(|(_, area)| *area));
-    let lift = cluster.canvas.screen.with(|screen| {
+    let style = cluster.canvas.screen.with(|screen| {
         let stage = screen.to_pixels(Rect::new(0.0, 0.0, screen.picture().width, screen.picture().height));
         let corner = Rect::new(stage.w - CORNER_SIZE.0, stage.h - CORNER_SIZE.1, CORNER_SIZE.0, CORNER_SIZE.1);
-        corner.y - corner.raised_above(&obstacles).y
+        let clear = corner.moved_clear_of(&obstacles);
+        format!("margin: 0 {:.0}px {:.0}px 0", corner.x - clear.x, corner.y - clear.y)
     });
-    let style = format!("margin-bottom: {:.0}px", lift.unwrap_or_default());
 
     let button = |zoom: Zoom, name: &'static str, label: &'static str, key: &'static str, is_disabled: bool| {
         let onclick = cluster.sender.callback(move |_| Action::Zoom(zoom));
