@@ -108,7 +108,6 @@ fn check_seeds(seeds: impl Iterator<Item = u64>) -> Tally {
         print!("{}", checked.exceptions);
         tally.merge(checked);
     }
-    println!("{}", tally.summary());
     tally
 }
 
@@ -153,6 +152,8 @@ fn overlapping_faults_share_the_blame() {
         140468, // A consumer exits because its coordinator lost the group in a power loss.
         160020, // A consumer crashes three times, and each crash leaves its own member behind.
         160072, // A consumer's second crash would have stalled the same partition.
+        200682, // A fenced leader keeps accepting writes with acks=1, over a slow link.
+        201236, // A broker crashes again just as it's about to rejoin the ISR.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }
@@ -184,6 +185,9 @@ fn a_fault_only_shares_the_blame_if_it_matters() {
 
     // No member of a share group could have read from the frozen leader, so the others' trouble makes no difference.
     assert_eq!(blamed(30724, "g", 1, 30), ["pause broker 4"]);
+
+    // A fenced share coordinator holds a write until it times out.
+    assert_eq!(blamed(201367, "g", 2, 32), ["cut broker 4 controller 101"]);
 }
 
 #[test]
@@ -215,7 +219,7 @@ mod full_tier {
     /// `EXPLANATION_SEEDS=1000..3000` chooses the seeds.
     #[test]
     #[ignore = "full tier"]
-    #[expect(clippy::disallowed_methods, reason = "an environment variable chooses the seeds")]
+    #[expect(clippy::disallowed_methods, reason = "an environment variable chooses the seeds, and threads share them")]
     fn the_rules_hold_on_many_seeds() {
         let seeds = std::env::var("EXPLANATION_SEEDS").unwrap_or("101..141".into());
         let (first, end) = seeds.split_once("..").unwrap();
@@ -223,6 +227,18 @@ mod full_tier {
 
         // In a short run, one exception would decide the rate of a rare kind of fault.
         let min_checks = if seeds.end - seeds.start >= 2_000 { 1 } else { 50 };
-        assert_eq!(super::check_seeds(seeds).broken(min_checks), []);
+
+        // The seeds are independent, so each core takes its share.
+        let cores = std::thread::available_parallelism().map_or(1, usize::from);
+        let mut tally = super::Tally::default();
+        std::thread::scope(|scope| {
+            let check = |core| {
+                let seeds = seeds.clone().skip(core).step_by(cores);
+                scope.spawn(|| super::check_seeds(seeds))
+            };
+            Vec::from_iter((0..cores).map(check)).into_iter().for_each(|it| tally.merge(it.join().unwrap()));
+        });
+        println!("{}", tally.summary());
+        assert_eq!(tally.broken(min_checks), []);
     }
 }

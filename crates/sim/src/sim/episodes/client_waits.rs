@@ -286,14 +286,14 @@ impl Inquiry<'_> {
             return Some(injected);
         }
         let is_sent = wait.is_some_and(|wait| matches!(wait.connection, ConnectionWait::Response { .. }));
-        let old = believed.filter(|old| is_sent && self.why_uninformed(*old).is_none());
+        let misled = || self.old_leader_obstacle(caller, wait?, believed?, tp);
+        let old = believed.filter(|old| is_sent && (self.why_uninformed(*old).is_none() || misled().is_none()));
         if let Some(slow) = old.and_then(|old| self.slowness(client, old)) {
             return Some(slow);
         }
 
         let moved = self.origin(Origin::Leader(tp.clone()));
         let lookup = || self.hang(caller, caller.lookup?);
-        let misled = || self.old_leader_obstacle(caller, wait?, believed?, tp);
         let slow = |wait: Option<BrokerWait>| {
             let path = self.broker_path(caller, wait?, self.world.host_of_node(wait?.broker)?);
             path.filter(|it| !it.reason.is_brief())

@@ -208,9 +208,15 @@ impl Inquiry<'_> {
     fn share_call_obstacle(&self, leader: HostId, tp: &TopicPartition, state: &TopicPartition) -> Option<Obstacle> {
         match ShareStateWait::of(self.world.broker_on(leader)?, &self.world.split_partition(tp).1)? {
             ShareStateWait::Coordinator(broker, connection) => {
-                let hang = self.dead_connection(leader, SimDuration::ZERO, BrokerWait { broker, connection })?;
                 let old = self.world.host_of_node(broker)?;
-                Some(Obstacle { reason: Reason::OldShareCoordinator { leader, old }, ..hang })
+                let reason = Reason::OldShareCoordinator { leader, old };
+                if let Some(hang) = self.dead_connection(leader, SimDuration::ZERO, BrokerWait { broker, connection }) {
+                    return Some(Obstacle { reason, ..hang });
+                }
+
+                // A coordinator that hasn't heard of its successor holds a write, because nobody replicates it.
+                let causes = self.why_uninformed(old).filter(|_| self.leader(state) != Some(old))?;
+                Some(Obstacle::possible(reason, causes).blaming(&self.origin(Origin::Leader(state.clone()))))
             }
             ShareStateWait::Backoff { until } => {
                 let replicas = self.registration(state)?.replicas.iter().map(|id| Origin::Isr(state.clone(), *id));

@@ -239,8 +239,12 @@ impl Inquiry<'_> {
             };
             return wait.is_behind.then_some(obstacle);
         };
+
+        // The high watermark also waits for a follower that was about to rejoin the ISR, but not once that's fenced.
         if wait.is_rejoining {
-            return None;
+            let is_awaited = wait.is_behind && self.origin(Origin::Fencing(follower)).is_empty();
+            let session = self.session_expiry(follower).filter(|_| is_awaited && self.silence(follower).is_some())?;
+            return Some(Obstacle { is_certain: false, ..session.blaming(&causes) });
         }
 
         // The leader's own timer needs the controller, so it can't help a leader that's about to be fenced.
