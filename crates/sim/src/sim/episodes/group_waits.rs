@@ -214,7 +214,7 @@ impl Inquiry<'_> {
                     return Some(Obstacle { reason, ..hang });
                 }
 
-                // A coordinator that hasn't heard of its successor holds a write, because nobody replicates it.
+                // A coordinator that hasn't heard of its successor holds a write, because no follower fetches it.
                 let causes = self.why_uninformed(old).filter(|_| self.leader(state) != Some(old))?;
                 Some(Obstacle::possible(reason, causes).blaming(&self.origin(Origin::Leader(state.clone()))))
             }
