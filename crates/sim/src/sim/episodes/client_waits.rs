@@ -223,15 +223,16 @@ impl Inquiry<'_> {
                 Obstacle::certain(Reason::Listener { client }, Causes::default()).until(until)
             }
             Activity::Closing => {
-                let commit = self.coordinator_path(client, consumer, true).filter(|it| it.is_certain);
-                let commit = commit.filter(|it| !it.reason.is_brief());
+                let path = self.coordinator_path(client, consumer, true).filter(|it| !it.reason.is_brief());
+                let slowing = path.as_ref().map(|it| it.causes.clone()).unwrap_or_default();
+                let commit = path.filter(|it| it.is_certain);
 
                 // It also waits for its last fetches.
                 let caller = Caller { host: client, config: &consumer.config().common, lookup: None };
                 let fetch = || last_of(WaitingReads(consumer).connections().map(|wait| self.hang(caller, wait)));
                 let told = self.why_stopped(client);
                 let held_up = commit.or_else(fetch).map(|it| it.only_aggravating().blaming(&told));
-                held_up.unwrap_or_else(|| Obstacle::certain(Reason::Closing { client }, told))
+                held_up.unwrap_or_else(|| Obstacle::certain(Reason::Closing { client }, told).prolonged_by(&slowing))
             }
             Activity::Paused => Obstacle::possible(Reason::PausedPartition { client }, told()),
             Activity::Failed => Obstacle::certain(Reason::FailedPartition { client }, Causes::default()),

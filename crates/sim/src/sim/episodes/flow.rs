@@ -100,6 +100,7 @@ impl Waits {
         let is_slow = |obstacle: &Obstacle| matches!(obstacle.reason, Reason::Slow { .. });
         for (start, until, obstacle) in self.spans() {
             let mut blamed = obstacle.causes.clone();
+            let wait = until.unwrap_or(end).since(start);
 
             // If another timer would have outlasted the stall, then nothing can have made the stall longer.
             // But if it ends as soon as a coordinator is back, the earlier timer must have been canceled.
@@ -107,7 +108,8 @@ impl Waits {
             let deadline = obstacle.blocked_anyway_until.max(earlier_deadline.filter(|_| !is_decisive));
             let is_outlasted = deadline.is_some_and(|deadline| recovery_start.since(deadline) <= RECOVERY_TIME)
                 || self.ends_before_hidden_timer(start, obstacle);
-            if is_outlasted || Some(start) < operator_wait {
+            let is_quick_close = matches!(obstacle.reason, Reason::Closing { .. }) && wait < MIN_RECORD_WAIT;
+            if is_outlasted || is_quick_close || Some(start) < operator_wait {
                 blamed.remove(&obstacle.aggravating);
             }
             if is_outlasted && start > self.start() && obstacle.needs(&first.causes) {
@@ -125,8 +127,12 @@ impl Waits {
             }
 
             // A short wait hardly changes a stall, unless it's what started it.
-            let min_blamed = if is_slow(obstacle) { MIN_RECORD_WAIT } else { min_blamed };
-            let wait = until.unwrap_or(end).since(start);
+            let min_blamed = match obstacle.reason {
+                Reason::Slow { .. } => MIN_RECORD_WAIT,
+                // Every rebalance has a few of these, whatever started it.
+                Reason::NextHeartbeat { .. } | Reason::Closing { .. } => SimDuration(length.0 / 4),
+                _ => min_blamed,
+            };
             let is_trigger = start == self.start() && obstacle.is_certain && !is_slow(obstacle);
             let is_trigger = is_trigger && (wait > RECOVERY_TIME || !self.is_overtaken(obstacle));
 
@@ -139,6 +145,12 @@ impl Waits {
 
         if causes.is_empty() && !(length < MIN_RECORD_WAIT && is_slow(first)) {
             causes = first.causes.clone();
+        }
+
+        // A client can report trouble a moment before its cause is known.
+        if causes.is_empty() && length >= MIN_RECORD_WAIT {
+            let mut known = self.all.iter().map(|(_, it)| &it.causes).filter(|it| !it.is_empty());
+            causes = known.next().cloned().unwrap_or_default();
         }
 
         // A redundant cause only matters if it would have made for much of the stall on its own.

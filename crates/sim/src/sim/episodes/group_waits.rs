@@ -5,6 +5,7 @@ use super::client_waits::Caller;
 use super::inquiry::{Inquiry, any_of};
 use super::obstacle::{GroupKind, OFFSETS, Obstacle, Reason, last_of};
 use super::origins::{Causes, Origin};
+use super::roster::is_steady;
 use super::{MAX_BRIEF_WAIT, Member};
 use crate::base::{HostId, SimDuration, TopicPartition, uuid_text};
 use crate::broker::ShareStateWait;
@@ -184,9 +185,16 @@ impl Inquiry<'_> {
         let has_uncommitted = log.log_end_offset() > log.high_watermark();
         let obstacle = self.replication_obstacle(tp).filter(|_| progress.next_offset >= log.high_watermark())?;
 
-        // Below the minimum ISR, the leader rejects most writes, so there may be nothing to read.
+        // If the leader is below the minimum ISR, or no producer can reach it, there may be nothing to read.
         let accepts_writes = !matches!(obstacle.reason, Reason::BelowMinIsr { .. });
-        (has_uncommitted || progress.has_traffic && accepts_writes).then_some(obstacle)
+        let expects_records = || progress.has_traffic && accepts_writes && !self.is_cut_from_producers(tp);
+        (has_uncommitted || expects_records()).then_some(obstacle)
+    }
+
+    fn is_cut_from_producers(&self, tp: &TopicPartition) -> bool {
+        let mut steady = self.world.producers().filter(|(_, producer)| is_steady(producer)).peekable();
+        let is_cut = |host| self.leader(tp).is_some_and(|leader| self.cut(host, leader).is_some());
+        steady.peek().is_some() && steady.all(|(host, _)| is_cut(host))
     }
 
     /// Returns what keeps a leader from storing a share group's progress.
@@ -269,14 +277,7 @@ impl Inquiry<'_> {
     fn assignment_obstacle(&self, readers: &Readers<'_>, tp: &TopicPartition, progress: Progress) -> Option<Obstacle> {
         let working = || readers.consumers.iter().copied().filter(|(host, _)| self.world.is_working(*host));
         if working().next().is_none() {
-            let causes = readers.consumers.iter().map(|(host, _)| self.why_stopped(*host)).collect();
-            let frozen = readers.consumers.iter().find(|(host, _)| self.world.is_paused(*host));
-            let reason = match (frozen, readers.group) {
-                (Some((client, _)), _) => Reason::Frozen { client: *client },
-                (None, None) => Reason::Down { client: readers.consumers.first()?.0 },
-                (None, Some(_)) => Reason::NoConsumers,
-            };
-            let obstacle = Obstacle { is_certain: progress.has_traffic, ..Obstacle::certain(reason, causes) };
+            let obstacle = Obstacle { is_certain: progress.has_traffic, ..self.stopped_readers(readers, tp)? };
 
             // They might not get anywhere even if they were running.
             let cuts = readers.consumers.iter().map(|(host, _)| self.cut(*host, self.leader(tp)?));
@@ -342,6 +343,29 @@ impl Inquiry<'_> {
             false => obstacle.blaming(&readers.rebalance_causes),
         };
         Some(Obstacle { is_certain: true, ..obstacle })
+    }
+
+    /// Returns the obstacle if every consumer is down or frozen.
+    fn stopped_readers(&self, readers: &Readers<'_>, tp: &TopicPartition) -> Option<Obstacle> {
+        let members = readers.info(self).into_iter().flat_map(|info| &info.members);
+        let owners = Vec::from_iter(members.filter(|member| member.assigned.contains(tp)));
+        let everyone = Vec::from_iter(readers.consumers.iter().map(|(host, _)| *host));
+        let mut awaited = Vec::from_iter(owners.iter().filter_map(|member| Some(readers.consumer_of(member)?.0)));
+        if awaited.is_empty() {
+            awaited.clone_from(&everyone);
+        }
+
+        let reason = match (awaited.iter().find(|host| self.world.is_paused(**host)), readers.group) {
+            (Some(client), _) => Reason::Frozen { client: *client },
+            (None, None) => Reason::Down { client: *awaited.first()? },
+            (None, Some(_)) => Reason::NoConsumers,
+        };
+
+        // No other consumer could have taken the partition over before its owner's session expires.
+        let why_stopped = |hosts: &[HostId]| hosts.iter().map(|host| self.why_stopped(*host)).collect();
+        let expires_at = owners.iter().filter_map(|member| Some(member.session?.until)).min();
+        let obstacle = Obstacle::certain(reason, why_stopped(&awaited));
+        Some(obstacle.prolonged_by(&why_stopped(&everyone)).blocked_anyway_until(expires_at))
     }
 
     /// Returns the command that added a partition, or else created its topic.

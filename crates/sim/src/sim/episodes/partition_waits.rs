@@ -12,6 +12,7 @@ use crate::cluster::PartitionRegistration;
 use crate::controller::ControllerWaits;
 use crate::machine::qualified;
 use crate::sim::{Cluster, is_stalled};
+use terrarium_protocol::network::ConnectionWait;
 
 impl Inquiry<'_> {
     /// Returns what keeps a partition from having a leader that serves requests.
@@ -205,10 +206,14 @@ impl Inquiry<'_> {
         let raised = self.raised_min_isr(tp, isr.len());
         let reason = Reason::BelowMinIsr { isr: isr.len(), min_isr, replicas: replicas.len() };
 
-        // If enough followers are fetching again, only the controller can hold them up.
+        // If enough followers are fetching again, only the controller can hold them up. But it rejects a fenced one.
         let hosts = missing().filter_map(|id| self.world.host_of_node(*id));
         let is_able = |host: &HostId| {
-            self.world.is_working(*host) && self.cut(leader, *host).is_none() && !self.world.is_log_offline(*host, tp)
+            let is_registered = self.world.broker_on(*host).is_some_and(|it| it.epoch().is_some());
+            self.world.is_working(*host)
+                && self.cut(leader, *host).is_none()
+                && !self.world.is_log_offline(*host, tp)
+                && !(is_registered && self.silence(*host).is_some())
         };
         let returning: Vec<HostId> = hosts.filter(is_able).collect();
         let no_controller = self.controller(self.world.cluster_of(leader)).err();
@@ -296,7 +301,19 @@ impl Inquiry<'_> {
     fn hung_isr_change(&self, leader: HostId) -> Option<Obstacle> {
         let broker = self.world.broker_on(leader)?;
         let (controller, connection) = isr_change_wait(broker)?;
-        self.dead_connection(leader, broker.config().request_timeout, BrokerWait { broker: controller, connection })
+        let timeout = broker.config().request_timeout;
+
+        // A controller that can't reach ZooKeeper doesn't know that it has been replaced, so it holds the request.
+        let held = || {
+            let ConnectionWait::Response { until, .. } = connection else { return None };
+            self.world.spec_of(self.world.cluster_of(leader)).has_zookeeper().then_some(())?;
+            let old = self.world.host_of_node(controller)?;
+            let reason = Reason::RequestTimeout { client: leader, broker: Some(old), timeout };
+            Some(Obstacle::certain(reason, self.silence(old)?).until(until))
+        };
+
+        let hang = self.dead_connection(leader, timeout, BrokerWait { broker: controller, connection });
+        hang.or_else(held).map(Obstacle::only_aggravating)
     }
 
     /// A broker that is shutting down stops fetching once the controller has removed it, whether or not the leader knows.
@@ -344,7 +361,12 @@ impl Inquiry<'_> {
         ]);
 
         let peer = leader.or_else(|| self.controller(self.world.cluster_of(host)).ok());
-        trouble.or_else(|| Some(self.slowness(host, peer?)?.causes)).unwrap_or_default()
+        let slow = || Some(self.slowness(host, peer?)?.causes);
+
+        // In ZooKeeper mode, a broker can be back before the controller has acted on its expired session.
+        let has_zookeeper = self.world.spec_of(self.world.cluster_of(host)).has_zookeeper();
+        let expired = || (has_zookeeper && self.session_expiry(host).is_none()).then(|| self.missed_heartbeats(host));
+        trouble.or_else(slow).or_else(expired).unwrap_or_default()
     }
 
     /// Returns what keeps a replica from rejoining the ISR.

@@ -1,6 +1,5 @@
 //! Groups the commands, stalls, losses, and duplicates into episodes.
 
-use super::flow::RECOVERY_TIME;
 use super::history::{SAME_EPISODE_GAP, StoredHarm, StoredStall};
 use super::obstacle::{Obstacle, Reason};
 use super::origins::Causes;
@@ -10,7 +9,7 @@ use crate::base::format::{count, format_seconds, plural};
 use crate::base::reports::{
     Episode, EpisodeCause, EpisodeReport, EpisodeSubject, Harm, NoticeKind, Stall, StallKind, StallWait,
 };
-use crate::base::{EventId, HostId, SimDuration, SimTime, Sort, SortedMap};
+use crate::base::{EventId, HostId, SimTime, Sort, SortedMap};
 use crate::sim::World;
 
 const OPEN_CONNECTION: &str =
@@ -132,13 +131,7 @@ pub(super) fn to_stall(world: &World, stall: &StoredStall, end: Option<SimTime>)
         let end = next.or(end);
         let is_overdue = obstacle.reason.is_brief() && end.unwrap_or(world.now()).since(start) > MAX_BRIEF_WAIT;
         let unexplained = Obstacle::possible(Reason::Unexplained, Causes::default());
-        let mut wait = describe(world, if is_overdue { &unexplained } else { obstacle }, start, end);
-        if waits.iter().any(|earlier| absorbs_suggestion(earlier, &wait) == Some(true))
-            && let Some(setting) = &mut wait.setting
-        {
-            setting.suggestion = None;
-        }
-        waits.push(wait);
+        waits.push(describe(world, if is_overdue { &unexplained } else { obstacle }, start, end));
     }
 
     let host = |kind, host: &HostId| (kind, client_name(world, *host).into(), EpisodeSubject::Host(*host));
@@ -162,19 +155,6 @@ pub(super) fn to_stall(world: &World, stall: &StoredStall, end: Option<SimTime>)
         milestones: Vec::new(),
         is_brokers_view: stall.is_opaque,
     }
-}
-
-/// Returns whether a wait is only the rest of a timer that ran alongside an earlier wait's, under the same setting. A
-/// lower value then takes all its time off the earlier wait, and this one just happens sooner.
-fn absorbs_suggestion(earlier: &StallWait, wait: &StallWait) -> Option<bool> {
-    let setting = wait.setting.as_ref().filter(|it| it.name.ends_with(".ms") && earlier.setting == wait.setting)?;
-    let millis = |value: i64| SimDuration::from_millis(value as u64);
-    let (expired_at, deadline) = (earlier.deadline?, wait.deadline?);
-
-    let has_just_expired = expired_at.0.abs_diff(wait.start.0) <= RECOVERY_TIME.0;
-    let was_running = deadline.since(wait.start) + RECOVERY_TIME < millis(setting.value);
-    let has_room = expired_at.since(earlier.start) >= millis(setting.value - setting.suggestion?);
-    Some(has_just_expired && was_running && has_room)
 }
 
 fn to_causes(causes: &Causes) -> Vec<EpisodeCause> {

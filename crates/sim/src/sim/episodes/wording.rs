@@ -54,22 +54,12 @@ pub(super) fn describe(world: &World, obstacle: &Obstacle, start: SimTime, end: 
     }
 
     // A busy member usually finishes long before its timer expires, and then only a much lower value helps.
-    let mut setting = setting(world, &obstacle.reason, end.map(|end| end.since(start)));
-    if let (Reason::BusyMember { .. }, Some(setting), Some(until)) = (&obstacle.reason, &mut setting, obstacle.until) {
-        setting.suggestion = setting.suggestion.filter(|lower| (*lower as u64) < until.since(start).as_millis());
-    }
+    let expected_end = obstacle.until.filter(|_| matches!(obstacle.reason, Reason::BusyMember { .. }));
+    let setting = setting(world, &obstacle.reason, end.or(expected_end).map(|end| end.since(start)));
 
     // A client often restarts an expired timer just before it recovers, so use the deadline that expired.
     let has_ended_wait = |expired_at: &SimTime| end.is_some_and(|end| end <= *expired_at + StallWait::SHORT);
     let deadline = obstacle.expired_at.filter(has_ended_wait).or(obstacle.until);
-
-    // If something else ended the wait, a shorter timer only helps if it would have expired first.
-    if let Some((setting, end)) = setting.as_mut().filter(|it| it.name.ends_with(".ms")).zip(end)
-        && deadline.is_none_or(|deadline| end + StallWait::SHORT < deadline)
-    {
-        let is_sooner = |lower: &i64| SimDuration::from_millis(*lower as u64) + StallWait::SHORT < end.since(start);
-        setting.suggestion = setting.suggestion.filter(is_sooner);
-    }
 
     StallWait {
         start,
@@ -436,7 +426,7 @@ fn brokers(ids: &[i32], needs_all: bool) -> String {
     }
 }
 
-/// Returns the setting that controls a wait. `length` is `None` until the wait has ended.
+/// Returns the setting that controls a wait. `length` is `None` until it's known.
 fn setting(world: &World, reason: &Reason, length: Option<SimDuration>) -> Option<Setting> {
     use SettingOwner::{Cluster, Consumer, Producer, Topic};
 
@@ -445,12 +435,19 @@ fn setting(world: &World, reason: &Reason, length: Option<SimDuration>) -> Optio
         let suggestion = common.iter().copied().find(|lower| lower * 3 <= value * 2 && *lower < value);
         Some(Setting { suggestion, ..Setting::new(name, owner, value) })
     };
-    let timer =
-        |name, owner, value: &SimDuration, common: &[i64]| number(name, owner, value.as_millis() as i64, common);
+
+    // A wait can be just the end of its timer. A lower value can move more of the timer into it, so only a value that's
+    // less than the wait is sure to shorten it.
+    let timer = |name: &str, owner, value: &SimDuration, common: &[i64]| {
+        let is_shorter = |millis: &i64| {
+            length.is_none_or(|length| SimDuration::from_millis(*millis as u64) + StallWait::SHORT < length)
+        };
+        number(name, owner, value.as_millis() as i64, &Vec::from_iter(common.iter().copied().filter(is_shorter)))
+    };
 
     // In the consumer and share protocols, each default equals its default minimum, so both have to be lowered.
     let group_timer = |protocol: &str, name: &str, value: &SimDuration, lower: i64| {
-        let setting = number(&format!("group.{protocol}.{name}"), Cluster, value.as_millis() as i64, &[lower])?;
+        let setting = timer(&format!("group.{protocol}.{name}"), Cluster, value, &[lower])?;
         Some(Setting { minimum: Some(format!("group.{protocol}.min.{name}")), ..setting })
     };
     let owner = |client: &HostId| match () {
@@ -487,10 +484,7 @@ fn setting(world: &World, reason: &Reason, length: Option<SimDuration>) -> Optio
             timer("transaction.abort.timed.out.transaction.cleanup.interval.ms", Cluster, interval, &[1_000])
         }
         Reason::RequestTimeout { client, timeout, .. } => {
-            // Each retry restarts this timer, so up to a whole timeout can remain when the earlier waits end.
-            let is_shorter = |millis: &i64| length.is_none_or(|it| SimDuration::from_millis(*millis as u64) < it);
-            let common = Vec::from_iter([10_000, 5_000].into_iter().filter(is_shorter));
-            timer("request.timeout.ms", owner(client), timeout, &common)
+            timer("request.timeout.ms", owner(client), timeout, &[10_000, 5_000])
         }
         Reason::ConnectTimeout { client, .. } => {
             number("socket.connection.setup.timeout.ms", owner(client), 10_000, &[])
