@@ -152,16 +152,16 @@ fn overlapping_faults_share_the_blame() {
         140468, // A consumer exits because its coordinator lost the group in a power loss.
         160020, // A consumer crashes three times, and each crash leaves its own member behind.
         160072, // A consumer's second crash would have stalled the same partition.
-        181075, // A frozen broker resumes just before ZooKeeper's new controller acts on its expired session.
+        181075, // In ZooKeeper mode, a frozen broker resumes just before a new controller handles its expired session.
         181154, // A share fetch waits for another partition's progress to be saved.
         181751, // A slow link holds up a closing consumer's commit.
         200682, // A fenced leader keeps accepting writes with acks=1, over a slow link.
-        201009, // A frozen member has the partition, so the other member's exit makes no difference.
+        201009, // A frozen member owns the partition, so the other member's exit makes no difference.
         201204, // A follower is cut off from a leader that no producer can reach.
         201222, // A share consumer closes because its coordinator has lost the group.
         201236, // A broker crashes again just as it's about to rejoin the ISR.
-        201765, // A restart only adds a heartbeat to the wait for a crashed member.
-        210073, // A leader has sent an ISR change to a controller that has lost ZooKeeper.
+        201765, // A restart only adds one heartbeat interval to the wait for a crashed member.
+        210073, // A leader has sent an ISR change to a controller that has lost its connection to ZooKeeper.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }

@@ -111,8 +111,8 @@ impl CallQueue {
         self.pending.iter().any(|call| call.owner == owner)
     }
 
-    /// Returns what a partition's oldest call to a share coordinator is waiting for. If it has none, another partition's
-    /// call can still hold it up, because a consumer fetches all of a broker's partitions in one request.
+    /// Returns what a partition's oldest call to a share coordinator is waiting for. If there's no such call, another
+    /// partition's call can still delay it, because a consumer fetches all of a broker's partitions in one request.
     pub(in crate::broker) fn oldest_wait(&self, tp: &TopicPartition) -> Option<ShareStateWait> {
         let calls = || self.pending.iter().filter(|call| call.client_index() == PERSISTER);
         let call = calls().find(|call| call.tp == *tp).or_else(|| calls().find(|call| call.tp.topic == tp.topic))?;

@@ -129,7 +129,7 @@ impl Waits {
             // A short wait hardly changes a stall, unless it's what started it.
             let min_blamed = match obstacle.reason {
                 Reason::Slow { .. } => MIN_RECORD_WAIT,
-                // Every rebalance has a few of these, whatever started it.
+                // Every rebalance includes a few of these waits, regardless of its cause.
                 Reason::NextHeartbeat { .. } | Reason::Closing { .. } => SimDuration(length.0 / 4),
                 _ => min_blamed,
             };
@@ -147,7 +147,7 @@ impl Waits {
             causes = first.causes.clone();
         }
 
-        // A client can report trouble a moment before its cause is known.
+        // A client can report trouble a moment before the cause is known.
         if causes.is_empty() && length >= MIN_RECORD_WAIT {
             let mut known = self.all.iter().map(|(_, it)| &it.causes).filter(|it| !it.is_empty());
             causes = known.next().cloned().unwrap_or_default();

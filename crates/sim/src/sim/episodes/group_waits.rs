@@ -361,7 +361,7 @@ impl Inquiry<'_> {
             (None, Some(_)) => Reason::NoConsumers,
         };
 
-        // No other consumer could have taken the partition over before its owner's session expires.
+        // No other consumer can take over the partition until its owner's session expires.
         let why_stopped = |hosts: &[HostId]| hosts.iter().map(|host| self.why_stopped(*host)).collect();
         let expires_at = owners.iter().filter_map(|member| Some(member.session?.until)).min();
         let obstacle = Obstacle::certain(reason, why_stopped(&awaited));

@@ -206,7 +206,7 @@ impl Inquiry<'_> {
         let raised = self.raised_min_isr(tp, isr.len());
         let reason = Reason::BelowMinIsr { isr: isr.len(), min_isr, replicas: replicas.len() };
 
-        // If enough followers are fetching again, only the controller can hold them up. But it rejects a fenced one.
+        // If enough followers are fetching again, only the controller can hold them up. A fenced follower can't rejoin.
         let hosts = missing().filter_map(|id| self.world.host_of_node(*id));
         let is_able = |host: &HostId| {
             let is_registered = self.world.broker_on(*host).is_some_and(|it| it.epoch().is_some());

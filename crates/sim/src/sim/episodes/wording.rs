@@ -436,8 +436,8 @@ fn setting(world: &World, reason: &Reason, length: Option<SimDuration>) -> Optio
         Some(Setting { suggestion, ..Setting::new(name, owner, value) })
     };
 
-    // A wait can be just the end of its timer. A lower value can move more of the timer into it, so only a value that's
-    // less than the wait is sure to shorten it.
+    // A timer may have started before its wait did. With a lower value, it may run in full during the wait, so only a
+    // value that's shorter than the wait is sure to help.
     let timer = |name: &str, owner, value: &SimDuration, common: &[i64]| {
         let is_shorter = |millis: &i64| {
             length.is_none_or(|length| SimDuration::from_millis(*millis as u64) + StallWait::SHORT < length)
