@@ -9,6 +9,7 @@ use crate::cli::terrarium;
 use serde_json::{Value, json};
 use swarm::{Mutant, Rule, Tally};
 use terrarium_base::SimTime;
+use terrarium_base::reports::Stall;
 use terrarium_sim::script::Script;
 use terrarium_sim::sim::episodes;
 
@@ -155,6 +156,7 @@ fn overlapping_faults_share_the_blame() {
         181075, // In ZooKeeper mode, a frozen broker resumes just before a new controller handles its expired session.
         181154, // A share fetch waits for another partition's progress to be saved.
         181751, // A slow link holds up a closing consumer's commit.
+        200450, // A follower's crash makes a producer with a hung request ask for metadata.
         200682, // A fenced leader keeps accepting writes with acks=1, over a slow link.
         201009, // A frozen member owns the partition, so the other member's exit makes no difference.
         201204, // A follower is cut off from a leader that no producer can reach.
@@ -162,12 +164,16 @@ fn overlapping_faults_share_the_blame() {
         201236, // A broker crashes again just as it's about to rejoin the ISR.
         201765, // A restart only adds one heartbeat interval to the wait for a crashed member.
         210073, // A leader has sent an ISR change to a controller that has lost its connection to ZooKeeper.
+        220487, // A broker resumes, but its heartbeat hangs until its session expires.
+        220908, // The high watermark waits for a follower that is out of the ISR and cut off from its leader.
+        221218, // Another partition's failover makes a producer with a hung request ask for metadata.
+        221278, // Even with a controller, the next leader couldn't commit its last records.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }
 
-/// Returns the commands that a seed's case blames for a client's stall in a partition, at a time in seconds.
-fn blamed(seed: u64, client: &str, partition: i32, seconds: u64) -> Vec<String> {
+/// Returns a client's stall in a partition of a seed's case, at a time in seconds.
+fn stall_at(seed: u64, client: &str, partition: i32, seconds: u64) -> Stall {
     let mut runner = Script::parse(&swarm::script(seed)).unwrap().into_runner(seed);
     runner.finish();
 
@@ -177,7 +183,20 @@ fn blamed(seed: u64, client: &str, partition: i32, seconds: u64) -> Vec<String> 
         let is_current = it.start <= at && it.end.is_none_or(|end| at < end);
         is_current && &*it.client == client && it.partitions.iter().any(|tp| tp.partition == partition)
     });
-    stall.unwrap().causes.iter().map(|cause| cause.command.to_string()).collect()
+    stall.unwrap()
+}
+
+fn blamed(seed: u64, client: &str, partition: i32, seconds: u64) -> Vec<String> {
+    stall_at(seed, client, partition, seconds).causes.iter().map(|cause| cause.command.to_string()).collect()
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn a_share_consumer_finds_no_new_leader_while_its_acknowledgments_are_held() {
+    assert_eq!(
+        stall_at(221196, "g", 2, 40).waits[0].text,
+        "The group needed `__share_group_state-0`. The ISR had 1 replica, but 2 were required."
+    );
 }
 
 #[test]

@@ -20,7 +20,7 @@ pub struct FollowerWait {
     pub is_behind: bool,
     /// Whether it's out of the ISR, but so close to rejoining that the leader already waits for it.
     pub is_rejoining: bool,
-    /// When the leader will ask the controller to remove it from the ISR, or `None` if it has already asked.
+    /// When the leader will give up on it, or `None` if it has already asked the controller to remove it from the ISR.
     pub removal_at: Option<SimTime>,
 }
 
@@ -42,17 +42,19 @@ impl LeaderWait {
         };
 
         let is_in_sync = |id: &i32| partition.maximal_isr().any(|it| it == *id);
-        let followers = leader.followers.iter();
-        let followers =
-            followers.filter(|(id, it)| is_in_sync(id) || it.is_caught_up(log_end_offset, now, lag_time_max));
+        let followers = leader.followers.iter().filter(|(id, state)| {
+            let is_eligible = || broker.with_leader_context(now, |it| (it.is_eligible)(**id, state.broker_epoch));
+            is_in_sync(id) || state.is_caught_up(log_end_offset, now, lag_time_max) && is_eligible()
+        });
         let waits = followers.map(|(id, state)| {
             let is_being_removed = leader.pending_isr.as_ref().is_some_and(|isr| !isr.contains(id));
             let expires_at = state.last_caught_up.map_or(now, |at| at + lag_time_max);
+            let removal_at = if is_in_sync(id) { first_check_after(expires_at) } else { expires_at };
             FollowerWait {
                 follower: *id,
                 is_behind: state.log_end_offset < log_end_offset,
                 is_rejoining: !is_in_sync(id),
-                removal_at: (!is_being_removed).then(|| first_check_after(expires_at)),
+                removal_at: (!is_being_removed).then_some(removal_at),
             }
         });
         Some(Self::Followers(waits.collect()))

@@ -110,9 +110,10 @@ impl World {
             | Reason::CutFromController { .. }
             | Reason::StaleMetadata { .. }
             | Reason::FailedDisk { .. } => Blocker::BrokerDown,
-            Reason::LaggingFollower { .. } | Reason::IsrChange { .. } | Reason::OutOfSync { .. } => {
-                Blocker::SlowFollower
-            }
+            Reason::LaggingFollower { .. }
+            | Reason::RejoiningFollower { .. }
+            | Reason::IsrChange { .. }
+            | Reason::OutOfSync { .. } => Blocker::SlowFollower,
             Reason::BusyFollower { .. } => Blocker::BusyFollower,
 
             Reason::RequestTimeout { .. } | Reason::ConnectTimeout { .. } | Reason::OldShareCoordinator { .. } => {

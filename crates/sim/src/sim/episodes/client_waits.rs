@@ -67,7 +67,8 @@ impl Inquiry<'_> {
                     let ClientWait::Leader(old) = waiting.partition(&local) else { return None };
                     let misled = || self.old_leader_obstacle(caller, old, self.world.host_of_node(old.broker)?, other);
                     let hang = self.hang(caller, old).or_else(misled).filter(|_| waiting.has_retry_queued(&local))?;
-                    Some(Obstacle { is_certain: false, ..hang.via(other) })
+                    let news = self.why_producer_refreshed(tp, &hang.causes);
+                    Some(Obstacle { is_certain: false, ..hang.blaming(&news).via(other) })
                 });
 
                 let is_retry = waiting.oldest_in(&local).is_some_and(|(_, is_retry)| is_retry);
@@ -108,6 +109,14 @@ impl Inquiry<'_> {
         })
     }
 
+    /// A producer with a hung request only hears of the new leader once another failover or a lost connection makes it ask.
+    fn why_producer_refreshed(&self, tp: &TopicPartition, hang: &Causes) -> Causes {
+        let brokers = self.world.servers_of(self.world.split_partition(tp).0);
+        let brokers = brokers.filter(|(host, it)| it.broker_listener().is_some() && !self.world.is_paused(*host));
+        let exits = brokers.map(|(host, _)| self.why_stopped(host).since(hang));
+        exits.chain([self.failovers_since(tp, hang)]).collect()
+    }
+
     /// Returns the other partitions for which a producer has batches in flight to a broker.
     fn neighbors(
         &self,
@@ -142,6 +151,19 @@ impl Inquiry<'_> {
         let ConnectionWait::Response { conn, .. } = wait.connection else { return false };
         let local = self.world.split_partition(tp).1;
         self.world.broker(wait.broker).is_some_and(|broker| is_holding_produce(broker, conn, &local))
+    }
+
+    /// Returns the timeout of a write that a partition's leader is holding.
+    pub(super) fn held_write(&self, tp: &TopicPartition, leader: HostId, causes: Causes) -> Option<Obstacle> {
+        let local = self.world.split_partition(tp).1;
+        self.world.producers().find_map(|(client, producer)| {
+            let ClientWait::Leader(wait) = WaitingWrites(producer).partition(&local) else { return None };
+            let ConnectionWait::Response { until, .. } = wait.connection else { return None };
+
+            let timeout = producer.config().common.request_timeout;
+            let reason = Reason::RequestTimeout { client, broker: Some(leader), timeout };
+            self.is_held(wait, tp).then(|| Obstacle::possible(reason, causes.clone()).until(until))
+        })
     }
 
     /// Combines a partition's obstacle with a client's.

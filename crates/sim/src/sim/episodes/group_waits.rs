@@ -87,7 +87,7 @@ impl Inquiry<'_> {
         let local = self.world.split_partition(tp).1;
         let reads_committed = readers.consumers.iter().any(|(_, it)| it.reads_committed());
         let share_state = self.share_state_obstacle(readers, tp);
-        let in_partition = self.leader_obstacle(tp).or_else(|| {
+        let in_partition = self.read_leader_obstacle(tp).or_else(|| {
             let transaction = reads_committed.then(|| self.transaction_obstacle(tp, progress.next_offset));
 
             // A leader keeps delivering until too much of a share group's progress is unsaved.
@@ -124,6 +124,14 @@ impl Inquiry<'_> {
                 let acknowledgment = share_state.clone().map(|it| Obstacle { is_certain: true, ..it });
                 own = acknowledgment.or(own.map(|it| self.closing_obstacle(it, host, tp)));
             }
+
+            // A broker holds acknowledgments until they're saved, and any news of a new leader waits behind them.
+            if let Some(saving) = &share_state
+                && let Some(finding) = own.as_mut().filter(|it| matches!(it.reason, Reason::FindingLeader { .. }))
+            {
+                *finding = Obstacle { is_certain: true, ..saving.clone().blaming(&finding.causes) };
+            }
+
             let obstacle = self.with_partition(in_partition.clone(), own, host, tp)?;
             if !obstacle.is_certain {
                 return Some(obstacle);
@@ -191,8 +199,15 @@ impl Inquiry<'_> {
         (has_uncommitted || expects_records()).then_some(obstacle)
     }
 
+    /// Returns the producers that keep writing to a partition's topic.
+    pub(super) fn steady_producers(&self, tp: &TopicPartition) -> impl Iterator<Item = (HostId, &Producer)> {
+        let (cluster, topic) = self.world.split_name(&tp.topic);
+        let steady = self.world.producers().filter(|(_, producer)| is_steady(producer));
+        steady.filter(move |(host, producer)| producer.topic() == topic && self.world.cluster_of(*host) == cluster)
+    }
+
     fn is_cut_from_producers(&self, tp: &TopicPartition) -> bool {
-        let mut steady = self.world.producers().filter(|(_, producer)| is_steady(producer)).peekable();
+        let mut steady = self.steady_producers(tp).peekable();
         let is_cut = |host| self.leader(tp).is_some_and(|leader| self.cut(host, leader).is_some());
         steady.peek().is_some() && steady.all(|(host, _)| is_cut(host))
     }

@@ -104,6 +104,12 @@ pub(super) enum Reason {
         follower: HostId,
         timeout: SimDuration,
     },
+    /// The follower is out of the ISR, but was caught up so recently that the high watermark waits for it.
+    RejoiningFollower {
+        leader: HostId,
+        follower: HostId,
+        timeout: SimDuration,
+    },
     IsrChange {
         leader: HostId,
     },

@@ -59,6 +59,22 @@ impl Inquiry<'_> {
         Some(self.if_irreplaceable(obstacle, tp, || self.min_isr(tp)))
     }
 
+    /// Returns what keeps a partition's readers from having a leader.
+    pub(super) fn read_leader_obstacle(&self, tp: &TopicPartition) -> Option<Obstacle> {
+        let obstacle = self.leader_obstacle(tp)?;
+        if obstacle.aggravating.is_empty() {
+            return Some(obstacle);
+        }
+
+        // If the next leader has uncommitted records, or will accept some, it needs enough followers to commit them.
+        let is_working = |id: &&i32| self.world.host_of_node(**id).is_some_and(|host| self.world.is_working(host));
+        let mut logs =
+            self.registration(tp)?.isr.iter().filter(is_working).filter_map(|id| self.world.replica(*id, tp));
+        let needs_followers = logs.any(|log| log.log_end_offset() > log.high_watermark())
+            || self.steady_producers(tp).any(|(_, producer)| producer.config().acks != -1);
+        Some(if needs_followers { self.if_irreplaceable(obstacle, tp, || self.min_isr(tp)) } else { obstacle })
+    }
+
     fn min_isr(&self, tp: &TopicPartition) -> usize {
         self.world.partition(tp).map_or(1, |partition| partition.min_insync_replicas.min(partition.replicas.len()))
     }
@@ -159,11 +175,16 @@ impl Inquiry<'_> {
             return Causes::default();
         }
 
+        self.failovers_since(tp, silence)
+    }
+
+    /// Returns why any partition of this one's topic has no leader, or has had a new one since an earlier fault.
+    pub(super) fn failovers_since(&self, tp: &TopicPartition, earlier: &Causes) -> Causes {
         let others = (0..self.partition_count(&tp.topic) as i32).map(|it| TopicPartition::new(tp.topic.clone(), it));
         let trouble = |other: TopicPartition| {
             let has_leader = self.leader(&other).is_some();
             let causes = self.origin(Origin::Leader(other));
-            if has_leader { causes.since(silence) } else { causes }
+            if has_leader { causes.since(earlier) } else { causes }
         };
         others.map(trouble).collect()
     }
@@ -193,10 +214,23 @@ impl Inquiry<'_> {
         match LeaderWait::of(self.world.broker_on(leader)?, &local, log_end_offset, self.now)? {
             LeaderWait::MinIsr { isr, min_isr } => Some(self.below_min_isr(tp, leader, &isr, min_isr)),
             LeaderWait::Followers(followers) => {
-                let obstacle = last_of(followers.iter().map(|it| self.follower_obstacle(tp, leader, it)))?;
+                let is_replicated = followers.iter().all(|it| !it.is_behind);
+                let obstacle = last_of(followers.iter().map(|it| self.follower_obstacle(tp, leader, it)))
+                    .or_else(|| is_replicated.then(|| self.outdated_high_watermark(tp, leader))?)?;
                 Some(self.if_irreplaceable(obstacle, tp, || self.min_isr(tp)))
             }
         }
+    }
+
+    /// A leader only recomputes its high watermark when a replica gets new records. So once it has given up on a follower
+    /// outside the ISR, it keeps holding the write that waited for that follower.
+    fn outdated_high_watermark(&self, tp: &TopicPartition, leader: HostId) -> Option<Obstacle> {
+        let registration = self.registration(tp)?;
+        self.world.replica(registration.leader, tp).filter(|log| log.high_watermark() < log.log_end_offset())?;
+
+        let missing = registration.replicas.iter().filter(|id| !registration.isr.contains(id));
+        let causes = missing.map(|id| self.why_out_of_sync(*id, Some(leader), tp)).collect();
+        self.held_write(tp, leader, causes)
     }
 
     fn below_min_isr(&self, tp: &TopicPartition, leader: HostId, isr: &[i32], min_isr: usize) -> Obstacle {
@@ -245,11 +279,13 @@ impl Inquiry<'_> {
             return wait.is_behind.then_some(obstacle);
         };
 
-        // The high watermark also waits for a follower that was about to rejoin the ISR, but not once that's fenced.
         if wait.is_rejoining {
-            let is_awaited = wait.is_behind && self.origin(Origin::Fencing(follower)).is_empty();
-            let session = self.session_expiry(follower).filter(|_| is_awaited && self.silence(follower).is_some())?;
-            return Some(Obstacle { is_certain: false, ..session.blaming(&causes) });
+            let obstacle = self.rejoining_obstacle(leader, follower, wait.removal_at).filter(|_| wait.is_behind)?;
+            let causes = match obstacle.reason {
+                Reason::RejoiningFollower { .. } => self.why_out_of_sync(wait.follower, Some(leader), tp),
+                _ => causes,
+            };
+            return Some(obstacle.blaming(&causes));
         }
 
         // The leader's own timer needs the controller, so it can't help a leader that's about to be fenced.
@@ -287,6 +323,16 @@ impl Inquiry<'_> {
             Some(fencing) => Obstacle { causes, aggravating: Causes::default(), ..fencing },
             None if by_leader.reason.awaits_controller() => by_leader.blocked_anyway_until(wait.removal_at),
             None => by_leader,
+        })
+    }
+
+    /// The high watermark also waits for a follower that was about to rejoin the ISR, until it's fenced or too far behind.
+    fn rejoining_obstacle(&self, leader: HostId, follower: HostId, until: Option<SimTime>) -> Option<Obstacle> {
+        let timeout = self.world.broker_on(leader)?.config().replica_lag_time_max;
+        Some(match self.silence(follower) {
+            Some(_) => Obstacle { is_certain: false, ..self.session_expiry(follower)? },
+            None => Obstacle::possible(Reason::RejoiningFollower { leader, follower, timeout }, Causes::default())
+                .until(until),
         })
     }
 

@@ -171,8 +171,13 @@ impl<'a> Inquiry<'a> {
         let cluster = self.world.cluster_of(broker);
         let peers = self.ensemble().into_iter().chain(self.controller(cluster).ok());
         let slow = || any_of(peers.map(|peer| Some(self.slowness(broker, peer)?.causes)));
-        let hung = || Some(self.hung_heartbeat(broker)?.causes);
-        self.silence(broker).or_else(slow).or_else(hung).unwrap_or_else(|| self.origin(Origin::Silence(broker)))
+
+        // A hung heartbeat times out before the session does, unless the broker had already been silent.
+        let earlier = || {
+            let hung = self.hung_heartbeat(broker).map(|it| it.causes).unwrap_or_default();
+            Causes::from_iter([self.origin(Origin::Silence(broker)), hung])
+        };
+        self.silence(broker).or_else(slow).unwrap_or_else(earlier)
     }
 
     /// Returns a broker's own timeout, if its heartbeats are stuck on a connection that a failed controller left behind.

@@ -180,6 +180,10 @@ impl Sentences<'_> {
                 "Waiting for a follower",
                 format!("{} {waited} for {}, which {was} still in the ISR.", node(leader), name(follower)),
             ),
+            Reason::RejoiningFollower { leader, follower, .. } => (
+                "Waiting for a follower",
+                format!("{} {waited} for {}, which {was} about to rejoin the ISR.", node(leader), name(follower)),
+            ),
             Reason::IsrChange { leader } => {
                 ("Shrinking the ISR", format!("{} {waited} for the controller to shrink the ISR.", node(leader)))
             }
@@ -473,7 +477,9 @@ fn setting(world: &World, reason: &Reason, length: Option<SimDuration>) -> Optio
         Reason::UncleanElection { interval } => {
             timer("unclean.leader.election.interval.ms", Cluster, interval, &[10_000])
         }
-        Reason::LaggingFollower { timeout, .. } => timer("replica.lag.time.max.ms", Cluster, timeout, &[10_000, 5_000]),
+        Reason::LaggingFollower { timeout, .. } | Reason::RejoiningFollower { timeout, .. } => {
+            timer("replica.lag.time.max.ms", Cluster, timeout, &[10_000, 5_000])
+        }
         Reason::BelowMinIsr { isr, min_isr, .. } => {
             number("min.insync.replicas", Topic, *min_isr as i64, &[*isr as i64])
         }
