@@ -168,6 +168,12 @@ fn overlapping_faults_share_the_blame() {
         220908, // The high watermark waits for a follower that is out of the ISR and cut off from its leader.
         221218, // Another partition's failover makes a producer with a hung request ask for metadata.
         221278, // Even with a controller, the next leader couldn't commit its last records.
+        223120, // A reassignment changes the epoch, and the leader rejects its follower because it hasn't heard of that.
+        224166, // A consumer can't check its position with a new leader until it has found its coordinator.
+        224228, // A partition falls below its minimum ISR long after a consumer's commit got stuck.
+        224446, // A producer is throttled by a broker that is no longer the leader.
+        224660, // A group's leader needs metadata for the assignment, and is connecting to a broker without power.
+        224908, // A consumer can't check its position with a new leader until a rebalance is over.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }

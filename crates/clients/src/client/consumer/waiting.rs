@@ -1,8 +1,10 @@
 //! What a consumer is waiting for.
 
+use super::classic_member::ClassicMember;
 use super::coordinator::COORDINATOR_BASE;
 use super::failures::OnFailure;
-use super::membership::Protocol;
+use super::joining::JoinState;
+use super::membership::{Membership, Protocol};
 use super::subscription::FetchState;
 use super::{Consumer, ConsumerRequestContext, Reads};
 use crate::base::{SimDuration, SimTime, TopicPartition};
@@ -46,6 +48,22 @@ impl<'a> WaitingReads<'a> {
             }
             FetchState::AwaitValidation | FetchState::Fetching => leader(position.leader),
         })
+    }
+
+    /// Returns whether it has to check its position in a partition, which `poll` only does once it's in its group.
+    pub fn must_join_to_read(self, tp: &TopicPartition) -> bool {
+        let consumer = self.0;
+        let is_outside =
+            |member: &ClassicMember| member.is_rebalancing() || consumer.last_known_coordinator().is_none();
+        consumer.subscription.has_auto_assigned_partitions()
+            && consumer.membership.as_ref().and_then(Membership::classic).is_some_and(is_outside)
+            && consumer.subscription.get(tp).is_some_and(|it| matches!(it.state, FetchState::AwaitValidation))
+    }
+
+    /// Returns whether it leads a classic group, and is waiting for metadata to compute the assignment.
+    pub fn is_about_to_assign(self) -> bool {
+        let member = self.0.membership.as_ref().and_then(Membership::classic);
+        member.is_some_and(|member| matches!(member.join, JoinState::Leading(..)))
     }
 
     /// Returns what keeps the application from polling.

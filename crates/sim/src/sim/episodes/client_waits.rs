@@ -304,9 +304,9 @@ impl Inquiry<'_> {
             return Some(hang);
         }
 
-        // An injected fault or a slow link holds up its request no matter who leads by now.
-        if let Some(injected) = wait.and_then(|wait| self.injected_fault(client, wait)) {
-            return Some(injected);
+        // An injected fault, a quota, or a slow link holds up its request no matter who leads by now.
+        if let Some(held) = wait.and_then(|wait| self.injected_fault(client, wait).or(self.throttling(caller, wait))) {
+            return Some(held);
         }
         let is_sent = wait.is_some_and(|wait| matches!(wait.connection, ConnectionWait::Response { .. }));
         let misled = || self.old_leader_obstacle(caller, wait?, believed?, tp);
@@ -332,14 +332,7 @@ impl Inquiry<'_> {
     /// A leader that hasn't heard of its new epoch rejects the fetches of a consumer that has (`UNKNOWN_LEADER_EPOCH`).
     fn outdated_leader(&self, client: HostId, leader: HostId, tp: &TopicPartition) -> Option<Obstacle> {
         self.world.consumer_on(client)?;
-        let replica = self.world.broker_on(leader)?.partition(&self.world.split_partition(tp).1)?;
-        let registration = self.registration(tp).filter(|it| replica.metadata.leader_epoch < it.leader_epoch)?;
-
-        // In ZooKeeper mode, the epoch also changes when the controller removes a follower.
-        let removals = registration.replicas.iter().filter(|id| !registration.isr.contains(id));
-        let removals: Causes = removals.map(|id| self.origin(Origin::Isr(tp.clone(), *id))).collect();
-        let obstacle = Obstacle::possible(Reason::CutFromController { broker: leader }, self.missing_metadata(leader)?);
-        Some(obstacle.blaming(&removals))
+        Some(Obstacle::possible(Reason::CutFromController { broker: leader }, self.missed_epoch(leader, tp)?))
     }
 
     /// Returns the obstacle if a client keeps getting its metadata from a broker that hasn't heard of an election.
@@ -431,19 +424,20 @@ impl Inquiry<'_> {
     /// Returns what slows a client down on its way to the right broker.
     pub(super) fn broker_path(&self, caller: Caller<'_>, wait: BrokerWait, broker: HostId) -> Option<Obstacle> {
         let client = caller.host;
-        let own = match wait.connection {
-            ConnectionWait::Throttle { until } => {
-                let client_id = self.client_id(caller);
-                let reason = Reason::Throttled { client, quota: self.origins.quotas.get(client_id).cloned() };
-                return Some(Obstacle::possible(reason, self.origins.quota(client_id)).until(until));
-            }
-            ConnectionWait::Backoff { .. } | ConnectionWait::Handshake { .. } => {
-                Some(Obstacle::possible(Reason::Reconnecting { client }, Causes::default()))
-            }
-            ConnectionWait::Response { .. } | ConnectionWait::Nothing { .. } => None,
-        };
-        let wrong_address = self.wrong_address(client, wait.broker, broker);
-        last_of([own, wrong_address, self.injected_fault(client, wait), self.slowness(client, broker)])
+        let is_connecting =
+            matches!(wait.connection, ConnectionWait::Backoff { .. } | ConnectionWait::Handshake { .. });
+        let own = is_connecting.then(|| Obstacle::possible(Reason::Reconnecting { client }, Causes::default()));
+        self.throttling(caller, wait).or_else(|| {
+            let wrong_address = self.wrong_address(client, wait.broker, broker);
+            last_of([own, wrong_address, self.injected_fault(client, wait), self.slowness(client, broker)])
+        })
+    }
+
+    fn throttling(&self, caller: Caller<'_>, wait: BrokerWait) -> Option<Obstacle> {
+        let ConnectionWait::Throttle { until } = wait.connection else { return None };
+        let client_id = self.client_id(caller);
+        let reason = Reason::Throttled { client: caller.host, quota: self.origins.quotas.get(client_id).cloned() };
+        Some(Obstacle::possible(reason, self.origins.quota(client_id)).until(until))
     }
 
     fn client_id<'c>(&'c self, caller: Caller<'c>) -> &'c str {

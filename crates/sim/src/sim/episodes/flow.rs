@@ -263,7 +263,11 @@ impl Waits {
             if last.expired_at.is_none() {
                 last.message = obstacle.message.or(last.message.take());
             }
-            last.blocked_anyway_until = obstacle.blocked_anyway_until;
+
+            // An obstacle that only appears behind this one later wouldn't have blocked the path in the meantime.
+            if last.blocked_anyway_until.is_some() || since.since(*start) <= MAX_BRIEF_WAIT {
+                last.blocked_anyway_until = obstacle.blocked_anyway_until;
+            }
             last.causes.add(&obstacle.causes);
             last.aggravating.add(&obstacle.aggravating);
             last.slowing.add(&obstacle.slowing);

@@ -271,7 +271,7 @@ impl Inquiry<'_> {
             ClientWait::Application(Activity::Listener { .. }) => {
                 self.fetch_obstacle(host, consumer, wait, tp).map(|it| it.blaming(&readers.rebalance_causes))
             }
-            _ => self.fetch_obstacle(host, consumer, wait, tp),
+            _ => last_of([self.fetch_obstacle(host, consumer, wait, tp), self.validation_obstacle(readers, host, tp)]),
         }?;
 
         // If the owner is about to lose its membership, another member takes over then.
@@ -286,6 +286,20 @@ impl Inquiry<'_> {
             Some(removal) => removal.blaming(&own.causes),
             None => own,
         })
+    }
+
+    /// After a leader change, a consumer can't read until it has checked its position, which it only does as a member.
+    fn validation_obstacle(&self, readers: &Readers<'_>, host: HostId, tp: &TopicPartition) -> Option<Obstacle> {
+        let consumer = self.world.consumer_on(host)?;
+        if !WaitingReads(consumer).must_join_to_read(&self.world.split_partition(tp).1) {
+            return None;
+        }
+
+        let rebalance = readers.info(self).and_then(|info| self.rebalance_obstacle(readers, info));
+        let rebalance = rebalance.filter(|_| consumer.is_rebalancing()).map(|it| it.blaming(&readers.rebalance_causes));
+        let obstacle = last_of([self.coordinator_path(host, consumer, false), rebalance])?;
+        let moved = self.origin(Origin::Leader(tp.clone()));
+        (!obstacle.reason.is_brief()).then(|| obstacle.only_aggravating().blaming(&moved))
     }
 
     /// Returns what it takes for a partition that no working consumer has to get one.
@@ -544,7 +558,9 @@ impl Inquiry<'_> {
                 Some(Obstacle::certain(reason, causes).until(waiting.poll_deadline().map(|at| at.min(until))))
             }
             Some(activity) => Some(self.activity_obstacle(host, consumer, activity)),
-            None if consumer.is_rebalancing() => self.coordinator_path(host, consumer, true),
+            None if consumer.is_rebalancing() => {
+                last_of([self.coordinator_path(host, consumer, true), self.hung_assignor(host, consumer)])
+            }
             None => {
                 let (due, interval) = waiting.next_heartbeat()?;
                 let reason = Reason::NextHeartbeat { member: host, interval, protocol };
@@ -559,6 +575,14 @@ impl Inquiry<'_> {
                 heartbeat.or_else(|| self.coordinator_path(host, consumer, false))
             }
         }
+    }
+
+    /// Returns a group leader's own timeout, if the metadata that it needs for the assignment will never come.
+    fn hung_assignor(&self, host: HostId, consumer: &Consumer) -> Option<Obstacle> {
+        let waiting = WaitingReads(consumer);
+        let lookup = waiting.is_about_to_assign().then(|| waiting.metadata_source())??;
+        let caller = Caller { host, config: &consumer.config().common, lookup: Some(lookup) };
+        self.hang(caller, lookup).map(Obstacle::only_aggravating)
     }
 
     /// Returns what keeps a consumer that isn't a member from joining.

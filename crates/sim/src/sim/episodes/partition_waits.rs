@@ -261,11 +261,13 @@ impl Inquiry<'_> {
 
     fn follower_obstacle(&self, tp: &TopicPartition, leader: HostId, wait: &FollowerWait) -> Option<Obstacle> {
         let follower = self.world.host_of_node(wait.follower)?;
-        let Some(causes) = self.follower_trouble(follower, leader, tp) else {
+        let rejected = || self.missed_epoch(leader, tp).filter(|_| !self.has_old_epoch(follower, tp));
+        let Some(causes) = self.follower_trouble(follower, leader, tp).or_else(rejected) else {
             // A follower that is catching up is what uses up a limited bandwidth.
             let is_running = self.world.broker_on(follower).is_some_and(|it| it.process() == BrokerProcess::Running);
             let is_busy = is_running && self.origins.is_catching_up(self.registration(tp)?.leader, wait.follower);
             let obstacle = match self.slowness(leader, follower) {
+                _ if let Some(slow) = self.slow_epoch(leader, tp).or_else(|| self.slow_epoch(follower, tp)) => slow,
                 Some(slow) if !is_busy || !matches!(slow.reason, Reason::Slow { part: SlowPart::Bandwidth, .. }) => {
                     slow
                 }
@@ -379,10 +381,9 @@ impl Inquiry<'_> {
         let is_missed = self.has_left_isr_to_stop(follower, tp) && self.missing_metadata(leader).is_some();
 
         // A follower that can't get metadata keeps fetching from the old leader.
-        let replica = broker.and_then(|it| it.partition(&self.world.split_partition(tp).1));
-        let registration = self.registration(tp);
-        let is_misled = replica.zip(registration).is_some_and(|(it, now)| it.metadata.leader_epoch < now.leader_epoch);
-        let is_held_back = registration.is_some_and(|it| !it.isr.contains(&id)) && is_stalled(self.world, tp, id);
+        let is_misled = self.has_old_epoch(follower, tp);
+        let is_held_back =
+            self.registration(tp).is_some_and(|it| !it.isr.contains(&id)) && is_stalled(self.world, tp, id);
 
         any_of([
             self.outage(follower),
@@ -392,6 +393,28 @@ impl Inquiry<'_> {
             is_held_back.then(|| self.origin(Origin::Isr(tp.clone(), id))),
             is_misled.then(|| self.missing_metadata(follower)).flatten(),
         ])
+    }
+
+    fn has_old_epoch(&self, broker: HostId, tp: &TopicPartition) -> bool {
+        let replica = self.world.broker_on(broker).and_then(|it| it.partition(&self.world.split_partition(tp).1));
+        replica.zip(self.registration(tp)).is_some_and(|(it, now)| it.metadata.leader_epoch < now.leader_epoch)
+    }
+
+    /// Returns the causes if a leader can't hear of its new epoch. It rejects the fetches of anyone who has.
+    pub(super) fn missed_epoch(&self, leader: HostId, tp: &TopicPartition) -> Option<Causes> {
+        let registration = self.registration(tp).filter(|_| self.has_old_epoch(leader, tp))?;
+
+        // In ZooKeeper mode, the epoch also changes when the controller adds or removes a follower.
+        let removed = registration.replicas.iter().filter(|id| !registration.isr.contains(id));
+        let changes = removed.map(|id| Origin::Isr(tp.clone(), *id)).chain([Origin::Reassignment(tp.clone())]);
+        Some(changes.map(|origin| self.origin(origin)).chain([self.missing_metadata(leader)?]).collect())
+    }
+
+    /// Returns what is slowing down the news of a partition's epoch on its way to a replica.
+    fn slow_epoch(&self, broker: HostId, tp: &TopicPartition) -> Option<Obstacle> {
+        let controller = self.controller(self.world.cluster_of(broker)).ok()?;
+        let slow = self.has_old_epoch(broker, tp).then(|| self.slowness(broker, controller))??;
+        Some(slow.blaming(&self.origin(Origin::Leader(tp.clone()))))
     }
 
     /// Returns everything that's wrong with a replica now, at the moment when it loses its role.
