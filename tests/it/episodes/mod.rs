@@ -174,6 +174,7 @@ fn overlapping_faults_share_the_blame() {
         224446, // A producer is throttled by a broker that is no longer the leader.
         224660, // A group's leader needs metadata for the assignment, and is connecting to a broker without power.
         224908, // A consumer can't check its position with a new leader until a rebalance is over.
+        225071, // A share consumer's metadata request is stuck behind its acknowledgments for another partition.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }

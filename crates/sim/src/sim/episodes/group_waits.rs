@@ -125,11 +125,11 @@ impl Inquiry<'_> {
                 own = acknowledgment.or(own.map(|it| self.closing_obstacle(it, host, tp)));
             }
 
-            // A broker holds acknowledgments until they're saved, and any news of a new leader waits behind them.
-            if let Some(saving) = &share_state
-                && let Some(finding) = own.as_mut().filter(|it| matches!(it.reason, Reason::FindingLeader { .. }))
+            if let Some(finding) = own.as_mut().filter(|it| matches!(it.reason, Reason::FindingLeader { .. }))
+                && let Some(saving) = share_state.clone().or_else(|| self.held_share_lookup(readers, consumer, tp))
             {
-                *finding = Obstacle { is_certain: true, ..saving.clone().blaming(&finding.causes) };
+                // A broker holds acknowledgments until they're saved, and any news of a new leader waits behind them.
+                *finding = Obstacle { is_certain: true, ..saving.blaming(&finding.causes) };
             }
 
             let obstacle = self.with_partition(in_partition.clone(), own, host, tp)?;
@@ -225,6 +225,15 @@ impl Inquiry<'_> {
             cut.or_else(|| self.share_call_obstacle(leader, tp, &state)).or_else(|| self.slowness(leader, coordinator))
         });
         obstacle.map(|obstacle| obstacle.via(&state))
+    }
+
+    /// Returns what keeps the broker that has a share consumer's metadata request from storing any of its progress.
+    fn held_share_lookup(&self, readers: &Readers<'_>, consumer: &Consumer, tp: &TopicPartition) -> Option<Obstacle> {
+        let lookup = consumer.is_share().then(|| WaitingReads(consumer).metadata_source())??;
+        let others = (0..self.partition_count(&tp.topic) as i32).map(|it| TopicPartition::new(tp.topic.clone(), it));
+        let mut neighbors =
+            others.filter(|other| self.registration(other).is_some_and(|it| it.leader == lookup.broker));
+        neighbors.find_map(|other| self.share_state_obstacle(readers, &other))
     }
 
     /// Returns what keeps a leader from reaching the share coordinator that has taken over a `state` partition.
