@@ -169,12 +169,15 @@ fn overlapping_faults_share_the_blame() {
         221218, // Another partition's failover makes a producer with a hung request ask for metadata.
         221278, // Even with a controller, the next leader couldn't commit its last records.
         223120, // A reassignment changes the epoch, and the leader rejects its follower because it hasn't heard of that.
+        224038, // A controller resumes, and its elections make a producer with a hung request ask for metadata.
         224166, // A consumer can't check its position with a new leader until it has found its coordinator.
         224228, // A partition falls below its minimum ISR long after a consumer's commit got stuck.
         224446, // A producer is throttled by a broker that is no longer the leader.
         224660, // A group's leader needs metadata for the assignment, and is connecting to a broker without power.
+        224849, // A follower has left the ISR, but the news is slow to reach its leader.
         224908, // A consumer can't check its position with a new leader until a rebalance is over.
         225071, // A share consumer's metadata request is stuck behind its acknowledgments for another partition.
+        226265, // A former leader holds a share consumer's acknowledgments, because their coordinator is frozen.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }
@@ -204,6 +207,26 @@ fn a_share_consumer_finds_no_new_leader_while_its_acknowledgments_are_held() {
         stall_at(221196, "g", 2, 40).waits[0].text,
         "The group needed `__share_group_state-0`. The ISR had 1 replica, but 2 were required."
     );
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn a_stall_behind_a_retry_blames_what_made_the_producer_ask_for_metadata() {
+    // Its write to broker 3 timed out, because that broker couldn't replicate it.
+    assert_eq!(blamed(223088, "p", 2, 55), ["cut broker 1 controller 101", "cut broker 3 broker 4"]);
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn a_wait_for_metadata_says_what_holds_it_up() {
+    let text_at = |stall: Stall, seconds: u64| {
+        stall.waits.into_iter().rfind(|wait| wait.start <= SimTime(seconds * 1_000_000)).unwrap().text
+    };
+    assert_eq!(
+        text_at(stall_at(226027, "p", 1, 70), 70),
+        "Records for `t-2` were in the way. `p` waited for its request to broker 2 to time out."
+    );
+    assert_eq!(text_at(stall_at(226698, "g", 0, 30), 30), "The link between broker 2 and broker 1 was slow.");
 }
 
 #[test]

@@ -5,6 +5,7 @@
 //! `ProducerMetadata`).
 
 use super::assignor::{PartitionsPerTopic, ReplicaRacks};
+use super::waits::RefreshTrigger;
 use crate::base::{Endpoint, SimDuration, SimTime, SortedMap, SortedSet, TopicPartition};
 use crate::wire::messages::MetadataResponse;
 use crate::wire::messages::metadata_response::{MetadataResponseBroker, MetadataResponseTopic};
@@ -31,6 +32,10 @@ pub(super) struct Metadata {
     /// The time of the last full refresh.
     refreshed_at: Option<SimTime>,
     needs_full_update: bool,
+    /// The first trigger of the outstanding refresh.
+    trigger: Option<RefreshTrigger>,
+    /// For each partition, the trigger of the refresh that revealed its new leader. Only set for producers.
+    leader_triggers: SortedMap<TopicPartition, RefreshTrigger>,
     /// Whether some wanted topics have never been requested.
     needs_partial_update: bool,
     /// Incremented when a topic is added, so that a response to an earlier request doesn't count as complete.
@@ -232,6 +237,17 @@ impl Metadata {
         self.needs_full_update = true;
     }
 
+    /// Like [`Self::request_refresh`], and remembers why.
+    pub(super) fn request_refresh_after(&mut self, trigger: RefreshTrigger) {
+        self.trigger.get_or_insert(trigger);
+        self.request_refresh();
+    }
+
+    /// Returns the trigger of the refresh that told a producer of a partition's new leader.
+    pub(super) fn leader_trigger(&self, tp: &TopicPartition) -> Option<&RefreshTrigger> {
+        self.leader_triggers.get(tp)
+    }
+
     /// Returns whether a requested refresh is still outstanding.
     pub(super) fn is_refresh_requested(&self) -> bool {
         self.needs_full_update || self.needs_partial_update
@@ -254,7 +270,9 @@ impl Metadata {
     pub(super) fn update(&mut self, response: &MetadataResponse, tag: MetadataRequestTag, now: SimTime) -> bool {
         self.updates += 1;
         self.needs_partial_update = tag.version < self.request_version;
+        let mut trigger = None;
         if !tag.is_partial {
+            trigger = self.trigger.take();
             self.needs_full_update = false;
             self.refreshed_at = Some(now);
         }
@@ -272,7 +290,7 @@ impl Metadata {
             errors.remove(&name);
             let before = known.remove(&name);
             if self.retain_topic(&name, now) {
-                has_progress |= self.update_topic(name.clone(), topic, before);
+                has_progress |= self.update_topic(name.clone(), topic, before, trigger.as_ref());
             }
             if let Some(usage) = &mut self.topic_usage {
                 usage.new_topics.remove(&name);
@@ -306,12 +324,16 @@ impl Metadata {
     }
 
     /// Applies one topic's metadata. A leader with an older epoch than the cached one is ignored as stale.
-    fn update_topic(&mut self, name: Arc<str>, topic: &MetadataResponseTopic, before: Option<KnownTopic>) -> bool {
-        let mut refresh_on_error = |error: i16| {
-            // Errors such as a missing leader trigger another refresh (`handleMetadataResponse`).
-            self.needs_full_update |= ErrorCode(error).treatment() == ErrorHandling::RefreshAndRetry;
-        };
-        refresh_on_error(topic.error_code);
+    fn update_topic(
+        &mut self,
+        name: Arc<str>,
+        topic: &MetadataResponseTopic,
+        before: Option<KnownTopic>,
+        trigger: Option<&RefreshTrigger>,
+    ) -> bool {
+        // Errors such as a missing leader trigger another refresh (`handleMetadataResponse`).
+        let needs_refresh = |error: i16| ErrorCode(error).treatment() == ErrorHandling::RefreshAndRetry;
+        self.needs_full_update |= needs_refresh(topic.error_code);
         if topic.error_code != 0 {
             self.errors.insert(name, ErrorCode(topic.error_code));
             return false;
@@ -321,13 +343,24 @@ impl Metadata {
         let mut replicas = vec![Vec::new(); topic.partitions.len()];
         let mut has_progress = false;
         for partition in &topic.partitions {
-            refresh_on_error(partition.error_code);
+            let tp = || TopicPartition::new(name.clone(), partition.partition_index);
+            if needs_refresh(partition.error_code) {
+                self.request_refresh_after(RefreshTrigger::PartitionError(tp()));
+            }
+
             let index = partition.partition_index as usize;
             let Some(slot) = partitions.get_mut(index) else { continue };
             replicas[index] = partition.replica_nodes.iter().map(|node| node.0).collect();
             let (before, reported) = (before.partitions.get(index), (partition.leader_id.0, partition.leader_epoch));
             *slot = before.copied().filter(|(_, epoch)| *epoch > reported.1).unwrap_or(reported);
             has_progress |= before.is_none_or(|(_, epoch)| reported.1 > *epoch);
+
+            if self.topic_usage.is_some() && before.is_some_and(|(leader, _)| *leader != slot.0) {
+                match trigger {
+                    Some(trigger) => self.leader_triggers.insert(tp(), trigger.clone()),
+                    None => self.leader_triggers.remove(&tp()),
+                };
+            }
         }
         let (id, is_internal) = (topic.topic_id, topic.is_internal);
         self.topics.insert(name, KnownTopic { id, is_internal, partitions, replicas, available: Arc::default() });
@@ -346,6 +379,7 @@ impl Metadata {
             let slot = topic.and_then(|topic| topic.partitions.get_mut(usize::try_from(hint.partition).ok()?));
             if let Some(slot) = slot.filter(|(_, epoch)| hint.epoch > *epoch) {
                 *slot = (hint.leader, hint.epoch);
+                self.leader_triggers.remove(&TopicPartition::new(hint.topic, hint.partition));
                 self.updates += 1;
             }
         }

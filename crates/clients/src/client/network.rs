@@ -6,7 +6,7 @@
 
 use super::exponential_backoff;
 use super::metadata::{LeaderHint, Metadata, MetadataQuery, MetadataRequestTag, RequestedTopics};
-use super::waits::{Addresses, BrokerWait};
+use super::waits::{Addresses, BrokerWait, RefreshTrigger};
 use crate::base::{ConnId, Endpoint, SimDuration, SimTime, SortedMap, earlier};
 use crate::machine::logging::{Logger, Value, WithLogger, log};
 use crate::machine::{Ctx, Input};
@@ -286,7 +286,7 @@ impl<T: Clone> NetworkClient<T> {
                     let endpoint = &self.config.bootstrap[(-1 - node) as usize];
                     log!(ctx, Warn, logger, "Bootstrap broker {} disconnected", Value::node(node, endpoint, None));
                 }
-                self.metadata.request_refresh();
+                self.metadata.request_refresh_after(RefreshTrigger::Disconnect(node));
                 None
             }
         };

@@ -54,6 +54,15 @@ pub struct BrokerWait {
     pub connection: ConnectionWait,
 }
 
+/// What made a client refresh its metadata before `metadata.max.age.ms` was up.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum RefreshTrigger {
+    /// Its connection to this broker closed or timed out.
+    Disconnect(i32),
+    /// A response had an error for this partition.
+    PartitionError(TopicPartition),
+}
+
 /// The addresses that a client connects to.
 #[derive(Clone, Copy, Debug)]
 pub enum Addresses<'a> {

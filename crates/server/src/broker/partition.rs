@@ -351,18 +351,25 @@ impl Partition {
         let end = log.log_end_offset();
         let mut high_watermark = end;
         for (replica, follower) in leader.followers.iter() {
-            // Also wait for a caught-up follower outside the ISR. It has to reach the high watermark to join, which
-            // might never happen if the high watermark kept moving ahead of it.
-            let must_wait = || {
-                self.maximal_isr().any(|in_sync| in_sync == *replica)
-                    || (follower.is_caught_up(end, context.now, context.lag_time_max)
-                        && (context.is_eligible)(*replica, follower.broker_epoch))
-            };
-            if follower.log_end_offset < high_watermark && must_wait() {
+            if follower.log_end_offset < high_watermark && self.must_wait_for(*replica, follower, end, context) {
                 high_watermark = follower.log_end_offset;
             }
         }
 
         (high_watermark > log.high_watermark()).then_some(high_watermark)
+    }
+
+    /// Returns whether the high watermark waits for a follower. That includes a caught-up follower outside the ISR. It has
+    /// to reach the high watermark to join, which might never happen if the high watermark kept moving ahead of it.
+    pub(super) fn must_wait_for(
+        &self,
+        replica: i32,
+        follower: &FollowerState,
+        log_end_offset: i64,
+        context: &LeaderContext<'_>,
+    ) -> bool {
+        self.maximal_isr().any(|in_sync| in_sync == replica)
+            || (follower.is_caught_up(log_end_offset, context.now, context.lag_time_max)
+                && (context.is_eligible)(replica, follower.broker_epoch))
     }
 }

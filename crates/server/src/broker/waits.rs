@@ -43,8 +43,7 @@ impl LeaderWait {
 
         let is_in_sync = |id: &i32| partition.maximal_isr().any(|it| it == *id);
         let followers = leader.followers.iter().filter(|(id, state)| {
-            let is_eligible = || broker.with_leader_context(now, |it| (it.is_eligible)(**id, state.broker_epoch));
-            is_in_sync(id) || state.is_caught_up(log_end_offset, now, lag_time_max) && is_eligible()
+            broker.with_leader_context(now, |context| partition.must_wait_for(**id, state, log_end_offset, context))
         });
         let waits = followers.map(|(id, state)| {
             let is_being_removed = leader.pending_isr.as_ref().is_some_and(|isr| !isr.contains(id));

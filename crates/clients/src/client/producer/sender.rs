@@ -27,6 +27,7 @@ use crate::base::{Endpoint, SimDuration, SimTime, SortedMap, TopicPartition, ear
 use crate::client::admin::Throwable;
 use crate::client::exceptions;
 use crate::client::metadata::LeaderHint;
+use crate::client::waits::RefreshTrigger;
 use crate::machine::logging::loggers::SENDER;
 use crate::machine::logging::{ToValue, Value, log};
 use crate::machine::{Ctx, Fact, Measurement};
@@ -322,7 +323,7 @@ impl Producer {
             // The leader may have moved, so refresh the metadata whether or not this batch is retried.
             if error.treatment() == ErrorHandling::RefreshAndRetry {
                 log_invalid_metadata(sent, response, ctx);
-                self.net.metadata_mut().request_refresh();
+                self.net.metadata_mut().request_refresh_after(RefreshTrigger::PartitionError(sent.partition.clone()));
             }
         }
 

@@ -3,7 +3,7 @@
 use super::txn_sender::TxnRequestState;
 use super::{Producer, ProducerRequestContext};
 use crate::base::{SimDuration, SimTime, TopicPartition};
-use crate::client::waits::{Addresses, BrokerWait, ClientWait};
+use crate::client::waits::{Addresses, BrokerWait, ClientWait, RefreshTrigger};
 use terrarium_protocol::network::ConnectionWait;
 
 /// A view of a producer's unfinished records.
@@ -87,6 +87,11 @@ impl<'a> WaitingWrites<'a> {
     /// Returns the broker that sent its latest metadata.
     pub fn informant(self) -> Option<i32> {
         self.0.net.informant()
+    }
+
+    /// Returns what made it ask for the metadata that named a partition's new leader.
+    pub fn leader_trigger(self, tp: &TopicPartition) -> Option<&'a RefreshTrigger> {
+        self.0.net.metadata().leader_trigger(tp)
     }
 
     /// Returns the broker that it's asking for metadata.

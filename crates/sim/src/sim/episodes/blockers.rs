@@ -48,9 +48,7 @@ impl World {
     pub(crate) fn topic_blocker(&self, host: HostId, producer: &Producer) -> Option<Blocker> {
         let inquiry = Inquiry::new(self, &self.episodes.origins);
         let topic = qualified(self.prefix(self.cluster_of(host)), producer.topic());
-        let partitions =
-            (0..inquiry.partition_count(&topic) as i32).map(|index| TopicPartition::new(topic.clone(), index));
-        let obstacles = partitions.filter_map(|tp| inquiry.write_obstacle(host, producer, &tp));
+        let obstacles = inquiry.partitions(topic).filter_map(|tp| inquiry.write_obstacle(host, producer, &tp));
         obstacles.filter(|obstacle| obstacle.is_certain).find_map(|obstacle| self.classify(&obstacle))
     }
 

@@ -5,11 +5,13 @@ use super::obstacle::{Obstacle, Reason, last_of};
 use super::origins::{Causes, Origin};
 use crate::base::{HostId, SimDuration, TopicPartition};
 use crate::broker::is_holding_produce;
-use crate::client::waits::{Activity, Addresses, BrokerWait, ClientWait};
+use crate::client::waits::{Activity, Addresses, BrokerWait, ClientWait, RefreshTrigger};
 use crate::client::{CommonClientConfigs, Consumer, Producer, WaitingReads, WaitingWrites};
+use crate::cluster::PartitionRegistration;
 use crate::machine::qualified_partition;
 use crate::sim::net::Side;
 use crate::wire::ErrorHandling;
+use std::sync::Arc;
 use terrarium_protocol::network::ConnectionWait;
 
 /// After an injected error, a client needs about this long to back off and try again.
@@ -43,7 +45,14 @@ impl Inquiry<'_> {
         let held_lookup = |known: Option<BrokerWait>| {
             let is_current = known.is_some_and(|it| self.registration(tp).is_some_and(|now| now.leader == it.broker));
             let lookup = caller.lookup.filter(|_| !is_current)?;
-            let obstacle = self.held_request(producer, lookup, &self.neighbors(host, producer, lookup, tp))?;
+            let by_old_leader = || {
+                let mut held =
+                    waiting.in_flight().map(qualify).filter(|other| other != tp && self.is_held(lookup, other));
+                let old = self.world.host_of_node(lookup.broker)?;
+                held.find_map(|other| Some(self.old_leader_obstacle(caller, lookup, old, &other)?.via(&other)))
+            };
+            let neighbors = self.neighbors(host, producer, lookup, tp);
+            let obstacle = self.held_request(producer, lookup, &neighbors).or_else(by_old_leader)?;
             self.leader(tp)
                 .map(|_| Obstacle { is_certain: false, ..obstacle.blaming(&self.origin(Origin::Leader(tp.clone()))) })
         };
@@ -67,7 +76,8 @@ impl Inquiry<'_> {
                     let ClientWait::Leader(old) = waiting.partition(&local) else { return None };
                     let misled = || self.old_leader_obstacle(caller, old, self.world.host_of_node(old.broker)?, other);
                     let hang = self.hang(caller, old).or_else(misled).filter(|_| waiting.has_retry_queued(&local))?;
-                    let news = self.why_producer_refreshed(tp, &hang.causes);
+                    let trigger = waiting.leader_trigger(&local);
+                    let news = trigger.map(|it| self.why_refreshed(host, &other.topic, it)).unwrap_or_default();
                     Some(Obstacle { is_certain: false, ..hang.blaming(&news).via(other) })
                 });
 
@@ -109,12 +119,25 @@ impl Inquiry<'_> {
         })
     }
 
-    /// A producer with a hung request only hears of the new leader once another failover or a lost connection makes it ask.
-    fn why_producer_refreshed(&self, tp: &TopicPartition, hang: &Causes) -> Causes {
-        let brokers = self.world.servers_of(self.world.split_partition(tp).0);
-        let brokers = brokers.filter(|(host, it)| it.broker_listener().is_some() && !self.world.is_paused(*host));
-        let exits = brokers.map(|(host, _)| self.why_stopped(host).since(hang));
-        exits.chain([self.failovers_since(tp, hang)]).collect()
+    /// Returns what made a producer ask for metadata. While its request hangs, nothing else tells it of a new leader.
+    fn why_refreshed(&self, client: HostId, topic: &Arc<str>, trigger: &RefreshTrigger) -> Causes {
+        match trigger {
+            RefreshTrigger::Disconnect(id) => {
+                let Some(broker) = self.world.host_of_node(*id) else { return Causes::default() };
+
+                // A write also times out if the broker can't replicate it.
+                let led = self.partitions(topic.clone()).filter(|tp| self.leader(tp) == Some(broker));
+                let held = led.filter_map(|tp| self.replication_obstacle(&tp)).filter(|it| it.is_certain);
+                let troubles = [self.outage(broker), self.cut(client, broker)];
+                any_of(troubles)
+                    .or_else(|| any_of(held.map(|it| Some(it.causes))))
+                    .unwrap_or_else(|| self.why_stopped(broker))
+            }
+            RefreshTrigger::PartitionError(local) => {
+                let tp = qualified_partition(self.world.prefix(self.world.cluster_of(client)), local);
+                self.origin(Origin::Leader(tp))
+            }
+        }
     }
 
     /// Returns the other partitions for which a producer has batches in flight to a broker.
@@ -295,7 +318,7 @@ impl Inquiry<'_> {
             return Some(obstacle);
         }
         if let Some(wait) = wait.filter(|_| believed == Some(leader)) {
-            let path = || last_of([self.broker_path(caller, wait, leader), self.outdated_leader(client, leader, tp)]);
+            let path = || last_of([self.broker_path(caller, wait, leader), self.epoch_mismatch(client, leader, tp)]);
             return self.hang(caller, wait).or_else(path);
         }
 
@@ -329,10 +352,24 @@ impl Inquiry<'_> {
         Some(obstacle.unwrap_or(finding).blaming(&moved))
     }
 
-    /// A leader that hasn't heard of its new epoch rejects the fetches of a consumer that has (`UNKNOWN_LEADER_EPOCH`).
-    fn outdated_leader(&self, client: HostId, leader: HostId, tp: &TopicPartition) -> Option<Obstacle> {
-        self.world.consumer_on(client)?;
-        Some(Obstacle::possible(Reason::CutFromController { broker: leader }, self.missed_epoch(leader, tp)?))
+    /// A leader rejects a consumer's fetches while only one of them has heard of the partition's new epoch.
+    fn epoch_mismatch(&self, client: HostId, leader: HostId, tp: &TopicPartition) -> Option<Obstacle> {
+        let consumer = self.world.consumer_on(client)?;
+        if let Some(causes) = self.missed_epoch(leader, tp) {
+            return Some(Obstacle::possible(Reason::CutFromController { broker: leader }, causes));
+        }
+
+        let informant = self.world.host_of_node(WaitingReads(consumer).informant()?)?;
+        let slow = self.slowness(informant, self.controller(self.world.cluster_of(informant)).ok()?)?;
+        let is_stale = self.cached_registration(informant, tp)?.leader_epoch < self.registration(tp)?.leader_epoch;
+        is_stale.then(|| slow.blaming(&self.why_epoch_changed(tp)))
+    }
+
+    /// Returns a partition as a broker describes it in its Metadata responses.
+    fn cached_registration(&self, broker: HostId, tp: &TopicPartition) -> Option<&PartitionRegistration> {
+        let local = self.world.split_partition(tp).1;
+        let topic = self.world.broker_on(broker)?.metadata_image().topics().by_name(&local.topic)?;
+        topic.partitions.get(&tp.partition).map(|partition| &**partition)
     }
 
     /// Returns the obstacle if a client keeps getting its metadata from a broker that hasn't heard of an election.
@@ -342,9 +379,7 @@ impl Inquiry<'_> {
         let broker = self.world.host_of_node(informant).filter(|host| self.world.is_working(*host))?;
         let causes = self.why_uninformed(broker)?;
 
-        let local = self.world.split_partition(tp).1;
-        let topic = self.world.broker_on(broker)?.metadata_image().topics().by_name(&local.topic)?;
-        let is_stale = topic.partitions.get(&tp.partition)?.leader != self.registration(tp)?.leader;
+        let is_stale = self.cached_registration(broker, tp)?.leader != self.registration(tp)?.leader;
         let is_consumer = self.world.consumer_on(client).is_some();
         let obstacle = Obstacle::possible(Reason::StaleMetadata { client, broker }, causes);
         is_stale.then_some(Obstacle { is_certain: is_consumer, ..obstacle })

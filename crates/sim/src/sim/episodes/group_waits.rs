@@ -126,7 +126,8 @@ impl Inquiry<'_> {
             }
 
             if let Some(finding) = own.as_mut().filter(|it| matches!(it.reason, Reason::FindingLeader { .. }))
-                && let Some(saving) = share_state.clone().or_else(|| self.held_share_lookup(readers, consumer, tp))
+                && let Some(saving) =
+                    share_state.clone().or_else(|| self.held_share_request(readers, consumer, &wait, tp))
             {
                 // A broker holds acknowledgments until they're saved, and any news of a new leader waits behind them.
                 *finding = Obstacle { is_certain: true, ..saving.blaming(&finding.causes) };
@@ -212,13 +213,17 @@ impl Inquiry<'_> {
         steady.peek().is_some() && steady.all(|(host, _)| is_cut(host))
     }
 
-    /// Returns what keeps a leader from storing a share group's progress.
-    fn share_state_obstacle(&self, readers: &Readers<'_>, tp: &TopicPartition) -> Option<Obstacle> {
+    /// Returns the partition that stores a share group's progress in `tp`.
+    fn share_state_partition(&self, readers: &Readers<'_>, tp: &TopicPartition) -> Option<TopicPartition> {
         let group = readers.group.filter(|_| readers.consumers.first().is_some_and(|(_, it)| it.is_share()))?;
         let (cluster, name) = self.world.split_name(group);
         let key = format!("{name}:{}:{}", uuid_text(self.world.guarantee_state().topic_id(&tp.topic)?), tp.partition);
-        let state = self.coordinator_partition(cluster, "__share_group_state", &key)?;
+        self.coordinator_partition(cluster, "__share_group_state", &key)
+    }
 
+    /// Returns what keeps a leader from storing a share group's progress.
+    fn share_state_obstacle(&self, readers: &Readers<'_>, tp: &TopicPartition) -> Option<Obstacle> {
+        let state = self.share_state_partition(readers, tp)?;
         let obstacle = self.commit_obstacle(&state).filter(|it| !it.reason.is_brief()).or_else(|| {
             let (leader, coordinator) = (self.leader(tp)?, self.leader(&state)?);
             let cut = self.unreachable(leader, coordinator);
@@ -227,10 +232,24 @@ impl Inquiry<'_> {
         obstacle.map(|obstacle| obstacle.via(&state))
     }
 
-    /// Returns what keeps the broker that has a share consumer's metadata request from storing any of its progress.
-    fn held_share_lookup(&self, readers: &Readers<'_>, consumer: &Consumer, tp: &TopicPartition) -> Option<Obstacle> {
-        let lookup = consumer.is_share().then(|| WaitingReads(consumer).metadata_source())??;
-        let others = (0..self.partition_count(&tp.topic) as i32).map(|it| TopicPartition::new(tp.topic.clone(), it));
+    /// Returns what keeps a broker from storing a share consumer's progress, if the consumer needs that broker to find
+    /// a partition's new leader. It's either the old leader, or the broker that has its metadata request.
+    fn held_share_request(
+        &self,
+        readers: &Readers<'_>,
+        consumer: &Consumer,
+        wait: &ClientWait,
+        tp: &TopicPartition,
+    ) -> Option<Obstacle> {
+        let state = self.share_state_partition(readers, tp)?;
+        if let ClientWait::Leader(BrokerWait { broker, connection: ConnectionWait::Response { .. } }) = wait
+            && let Some(obstacle) = self.share_call_obstacle(self.world.host_of_node(*broker)?, tp, &state)
+        {
+            return Some(obstacle.via(&state));
+        }
+
+        let lookup = WaitingReads(consumer).metadata_source()?;
+        let others = self.partitions(tp.topic.clone());
         let mut neighbors =
             others.filter(|other| self.registration(other).is_some_and(|it| it.leader == lookup.broker));
         neighbors.find_map(|other| self.share_state_obstacle(readers, &other))
@@ -280,7 +299,10 @@ impl Inquiry<'_> {
             ClientWait::Application(Activity::Listener { .. }) => {
                 self.fetch_obstacle(host, consumer, wait, tp).map(|it| it.blaming(&readers.rebalance_causes))
             }
-            _ => last_of([self.fetch_obstacle(host, consumer, wait, tp), self.validation_obstacle(readers, host, tp)]),
+            _ => last_of([
+                self.fetch_obstacle(host, consumer, wait, tp),
+                self.validation_obstacle(readers, (host, consumer), tp),
+            ]),
         }?;
 
         // If the owner is about to lose its membership, another member takes over then.
@@ -298,8 +320,12 @@ impl Inquiry<'_> {
     }
 
     /// After a leader change, a consumer can't read until it has checked its position, which it only does as a member.
-    fn validation_obstacle(&self, readers: &Readers<'_>, host: HostId, tp: &TopicPartition) -> Option<Obstacle> {
-        let consumer = self.world.consumer_on(host)?;
+    fn validation_obstacle(
+        &self,
+        readers: &Readers<'_>,
+        (host, consumer): (HostId, &Consumer),
+        tp: &TopicPartition,
+    ) -> Option<Obstacle> {
         if !WaitingReads(consumer).must_join_to_read(&self.world.split_partition(tp).1) {
             return None;
         }

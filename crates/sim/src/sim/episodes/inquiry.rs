@@ -7,6 +7,7 @@ use crate::base::{ConnId, HostId, SimTime, SortedMap, TopicPartition};
 use crate::cluster::{Controller, PartitionRegistration};
 use crate::sim::World;
 use std::cell::{OnceCell, RefCell};
+use std::sync::Arc;
 
 /// A smaller slowdown only adds a fraction of a millisecond to each request.
 const MIN_CPU_SLOWDOWN: u32 = 10;
@@ -43,6 +44,10 @@ impl<'a> Inquiry<'a> {
     pub(super) fn partition_count(&self, topic: &str) -> usize {
         let topic = self.metadata_for(topic).and_then(|(metadata, name)| metadata.topics().by_name(name));
         topic.map_or(0, |topic| topic.partitions.len())
+    }
+
+    pub(super) fn partitions(&self, topic: Arc<str>) -> impl Iterator<Item = TopicPartition> + use<> {
+        (0..self.partition_count(&topic) as i32).map(move |index| TopicPartition::new(topic.clone(), index))
     }
 
     /// Returns a partition as the controller has committed it.

@@ -368,8 +368,7 @@ impl Inquiry<'_> {
         }
 
         let topic = qualified(prefix, &consumer.assigned().first()?.topic);
-        let partitions = (0..self.partition_count(&topic) as i32).map(|it| TopicPartition::new(topic.clone(), it));
-        let records: i64 = partitions.filter_map(|tp| end(&tp)).sum();
+        let records: i64 = self.partitions(topic.clone()).filter_map(|tp| end(&tp)).sum();
         let text = format!(
             "Its partitions are empty, because producers have sent every record in `{topic}` to other partitions."
         );

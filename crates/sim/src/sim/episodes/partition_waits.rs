@@ -175,18 +175,12 @@ impl Inquiry<'_> {
             return Causes::default();
         }
 
-        self.failovers_since(tp, silence)
-    }
-
-    /// Returns why any partition of this one's topic has no leader, or has had a new one since an earlier fault.
-    pub(super) fn failovers_since(&self, tp: &TopicPartition, earlier: &Causes) -> Causes {
-        let others = (0..self.partition_count(&tp.topic) as i32).map(|it| TopicPartition::new(tp.topic.clone(), it));
         let trouble = |other: TopicPartition| {
             let has_leader = self.leader(&other).is_some();
             let causes = self.origin(Origin::Leader(other));
-            if has_leader { causes.since(earlier) } else { causes }
+            if has_leader { causes.since(silence) } else { causes }
         };
-        others.map(trouble).collect()
+        self.partitions(tp.topic.clone()).map(trouble).collect()
     }
 
     fn next_unclean_election(&self, replica: HostId, tp: &TopicPartition) -> Option<(SimTime, SimDuration)> {
@@ -228,20 +222,23 @@ impl Inquiry<'_> {
         let registration = self.registration(tp)?;
         self.world.replica(registration.leader, tp).filter(|log| log.high_watermark() < log.log_end_offset())?;
 
-        let missing = registration.replicas.iter().filter(|id| !registration.isr.contains(id));
-        let causes = missing.map(|id| self.why_out_of_sync(*id, Some(leader), tp)).collect();
-        self.held_write(tp, leader, causes)
+        self.held_write(tp, leader, self.why_isr_shrank(tp, leader, &registration.isr))
+    }
+
+    /// Returns why the replicas outside an ISR are out of sync.
+    fn why_isr_shrank(&self, tp: &TopicPartition, leader: HostId, isr: &[i32]) -> Causes {
+        let replicas = self.registration(tp).into_iter().flat_map(|registration| &registration.replicas);
+        replicas.filter(|id| !isr.contains(id)).map(|id| self.why_out_of_sync(*id, Some(leader), tp)).collect()
     }
 
     fn below_min_isr(&self, tp: &TopicPartition, leader: HostId, isr: &[i32], min_isr: usize) -> Obstacle {
         let replicas = self.registration(tp).map_or(&[][..], |registration| &registration.replicas);
-        let missing = || replicas.iter().filter(|id| !isr.contains(id));
-        let causes: Causes = missing().map(|id| self.why_out_of_sync(*id, Some(leader), tp)).collect();
+        let causes = self.why_isr_shrank(tp, leader, isr);
         let raised = self.raised_min_isr(tp, isr.len());
         let reason = Reason::BelowMinIsr { isr: isr.len(), min_isr, replicas: replicas.len() };
 
         // If enough followers are fetching again, only the controller can hold them up. A fenced follower can't rejoin.
-        let hosts = missing().filter_map(|id| self.world.host_of_node(*id));
+        let hosts = replicas.iter().filter(|id| !isr.contains(id)).filter_map(|id| self.world.host_of_node(*id));
         let is_able = |host: &HostId| {
             let is_registered = self.world.broker_on(*host).is_some_and(|it| it.epoch().is_some());
             self.world.is_working(*host)
@@ -282,12 +279,7 @@ impl Inquiry<'_> {
         };
 
         if wait.is_rejoining {
-            let obstacle = self.rejoining_obstacle(leader, follower, wait.removal_at).filter(|_| wait.is_behind)?;
-            let causes = match obstacle.reason {
-                Reason::RejoiningFollower { .. } => self.why_out_of_sync(wait.follower, Some(leader), tp),
-                _ => causes,
-            };
-            return Some(obstacle.blaming(&causes));
+            return self.rejoining_obstacle(tp, leader, wait, &causes).filter(|_| wait.is_behind);
         }
 
         // The leader's own timer needs the controller, so it can't help a leader that's about to be fenced.
@@ -320,6 +312,12 @@ impl Inquiry<'_> {
             (_, removed_at) => removed_at.is_none() || fencing.reason.is_brief(),
         };
         Some(match self.fencing(follower).filter(is_sooner) {
+            Some(fencing)
+                if fencing.reason.is_brief()
+                    && let Some(slow) = self.slow_epoch(leader, tp) =>
+            {
+                Obstacle { is_certain: true, ..slow.blaming(&causes) }
+            }
             Some(fencing) if fencing.causes.overlaps(&causes) => fencing.blaming(&causes),
             // Whatever else keeps its heartbeats from the controller only makes the wait shorter.
             Some(fencing) => Obstacle { causes, aggravating: Causes::default(), ..fencing },
@@ -329,13 +327,21 @@ impl Inquiry<'_> {
     }
 
     /// The high watermark also waits for a follower that was about to rejoin the ISR, until it's fenced or too far behind.
-    fn rejoining_obstacle(&self, leader: HostId, follower: HostId, until: Option<SimTime>) -> Option<Obstacle> {
+    fn rejoining_obstacle(
+        &self,
+        tp: &TopicPartition,
+        leader: HostId,
+        wait: &FollowerWait,
+        trouble: &Causes,
+    ) -> Option<Obstacle> {
+        let follower = self.world.host_of_node(wait.follower)?;
+        if self.silence(follower).is_some() {
+            return Some(Obstacle { is_certain: false, ..self.session_expiry(follower)?.blaming(trouble) });
+        }
+
         let timeout = self.world.broker_on(leader)?.config().replica_lag_time_max;
-        Some(match self.silence(follower) {
-            Some(_) => Obstacle { is_certain: false, ..self.session_expiry(follower)? },
-            None => Obstacle::possible(Reason::RejoiningFollower { leader, follower, timeout }, Causes::default())
-                .until(until),
-        })
+        let causes = self.why_out_of_sync(wait.follower, Some(leader), tp);
+        Some(Obstacle::possible(Reason::RejoiningFollower { leader, follower, timeout }, causes).until(wait.removal_at))
     }
 
     /// A broker that is shutting down may have stopped fetching, but only a controller can remove it from the ISRs.
@@ -402,19 +408,26 @@ impl Inquiry<'_> {
 
     /// Returns the causes if a leader can't hear of its new epoch. It rejects the fetches of anyone who has.
     pub(super) fn missed_epoch(&self, leader: HostId, tp: &TopicPartition) -> Option<Causes> {
-        let registration = self.registration(tp).filter(|_| self.has_old_epoch(leader, tp))?;
+        let uninformed = self.has_old_epoch(leader, tp).then(|| self.missing_metadata(leader))??;
+        Some(Causes::from_iter([self.why_epoch_changed(tp), uninformed]))
+    }
 
-        // In ZooKeeper mode, the epoch also changes when the controller adds or removes a follower.
-        let removed = registration.replicas.iter().filter(|id| !registration.isr.contains(id));
+    /// In ZooKeeper mode, a partition's epoch also changes when the controller adds or removes a follower.
+    pub(super) fn why_epoch_changed(&self, tp: &TopicPartition) -> Causes {
+        let removed =
+            self.registration(tp).into_iter().flat_map(|it| it.replicas.iter().filter(|id| !it.isr.contains(id)));
         let changes = removed.map(|id| Origin::Isr(tp.clone(), *id)).chain([Origin::Reassignment(tp.clone())]);
-        Some(changes.map(|origin| self.origin(origin)).chain([self.missing_metadata(leader)?]).collect())
+        changes.map(|origin| self.origin(origin)).collect()
     }
 
     /// Returns what is slowing down the news of a partition's epoch on its way to a replica.
     fn slow_epoch(&self, broker: HostId, tp: &TopicPartition) -> Option<Obstacle> {
         let controller = self.controller(self.world.cluster_of(broker)).ok()?;
         let slow = self.has_old_epoch(broker, tp).then(|| self.slowness(broker, controller))??;
-        Some(slow.blaming(&self.origin(Origin::Leader(tp.clone()))))
+
+        let is_moving = self.origins.partitions.get(tp).is_some_and(|roles| roles.is_moving);
+        let change = if is_moving { Origin::Reassignment(tp.clone()) } else { Origin::Leader(tp.clone()) };
+        Some(slow.blaming(&self.origin(change)))
     }
 
     /// Returns everything that's wrong with a replica now, at the moment when it loses its role.

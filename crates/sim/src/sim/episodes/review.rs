@@ -461,9 +461,7 @@ impl Inquiry<'_> {
 
     /// Returns the partitions that a client uses now.
     fn partitions_of(&self, client: &Client, readers: &Readers<'_>, state: &ClientState) -> SortedSet<TopicPartition> {
-        let all_of = |topic: Arc<str>| {
-            (0..self.partition_count(&topic) as i32).map(move |it| TopicPartition::new(topic.clone(), it))
-        };
+        let all_of = |topic: Arc<str>| self.partitions(topic);
         let prefix = |host: HostId| self.world.prefix(self.world.cluster_of(host));
 
         match client {
