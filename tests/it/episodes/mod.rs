@@ -59,6 +59,31 @@ fn an_unfinished_stall_says_what_would_end_it() {
 }
 
 #[test]
+fn stalls_last_through_an_outage_of_the_whole_cluster() {
+    for (cluster, stop, wait) in [
+        ("--brokers 1 --controllers combined", "crash broker 1", "The controller quorum had no majority"),
+        ("--brokers 1 --controllers 1", "stop broker 1\nrun 1s\nstop controller 101", "no other broker could lead"),
+        ("--brokers 2 --zookeeper 1", "power-loss broker 1\npower-loss broker 2", "No broker was running"),
+    ] {
+        let script = format!(
+            "cluster {cluster}\nkafka-topics.sh --create --topic t\nconsumer c --topic t --group g
+            producer p --topic t --rate 20/s\nrun until time() >= 20s\n{stop}\nrun 30s\nstart all\nrun 60s"
+        );
+        let mut runner = Script::parse(&script).unwrap().into_runner(1);
+        runner.finish();
+        let report = episodes(runner.world());
+
+        let text = terrarium_sim::script::why_text(&report);
+        assert!(text.contains(wait) && !text.contains("didn't exist") && !text.contains("Unexplained"), "{text}");
+        for client in ["p", "g"] {
+            let mut stalls = report.episodes.iter().flat_map(|episode| &episode.stalls);
+            let spans_outage = |it: &Stall| it.start < SimTime(21_000_000) && it.end > Some(SimTime(50_000_000));
+            assert!(stalls.any(|it| it.client == client && spans_outage(it)), "{client}: {text}");
+        }
+    }
+}
+
+#[test]
 fn a_script_prints_the_same_text_as_the_command() {
     let text = terrarium(&["why", "-"], LEADER_CRASH).out;
     assert!(
@@ -178,6 +203,7 @@ fn overlapping_faults_share_the_blame() {
         224908, // A consumer can't check its position with a new leader until a rebalance is over.
         225071, // A share consumer's metadata request is stuck behind its acknowledgments for another partition.
         226265, // A former leader holds a share consumer's acknowledgments, because their coordinator is frozen.
+        228754, // In ZooKeeper mode, every broker is down, so no process has the cluster's metadata.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }
@@ -227,6 +253,10 @@ fn a_wait_for_metadata_says_what_holds_it_up() {
         "Records for `t-2` were in the way. `p` waited for its request to broker 2 to time out."
     );
     assert_eq!(text_at(stall_at(226698, "g", 0, 30), 30), "The link between broker 2 and broker 1 was slow.");
+    assert_eq!(
+        text_at(stall_at(228283, "p", 0, 80), 80),
+        "Broker 2 waited for its attempt to connect to controller 101 to time out."
+    );
 }
 
 #[test]

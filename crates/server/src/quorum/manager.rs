@@ -6,7 +6,7 @@ use super::{DurableRaftState, Effect, QuorumConfig, Replica, RequestToken, Role,
 use crate::base::{ConnId, Endpoint, SimDuration, SimTime, SortedMap, earlier};
 use crate::machine::{Ctx, Fact, Input};
 use crate::network::controller_channel::ActiveController;
-use crate::network::{NetEvent, NetworkClient, NetworkConfig, Pending};
+use crate::network::{ConnectionWait, NetEvent, NetworkClient, NetworkConfig, Pending};
 use crate::wire::{ErrorCode, Request, RequestKind, ResponseKind, api_name};
 use std::sync::Arc;
 
@@ -47,6 +47,11 @@ pub struct RaftManager {
     unsent: Vec<UnsentRequest>,
     waiting: SortedMap<RequestToken, Pending>,
     next_token: u64,
+}
+
+/// Returns the state of a replica's connection to a voter.
+pub fn quorum_connection_wait(raft: &RaftManager, voter: i32) -> ConnectionWait {
+    ConnectionWait::of(&raft.net, voter)
 }
 
 impl RaftManager {

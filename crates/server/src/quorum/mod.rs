@@ -100,7 +100,7 @@ pub use config::{METADATA_TOPIC, METADATA_TOPIC_ID, QuorumConfig, ReplicaKey, Vo
 pub use effect::{Effect, RequestToken, Turn};
 pub use leader::Progress;
 pub use log::{LogBatch, MetadataLog, OffsetAndEpoch, Validity};
-pub use manager::{RaftEvent, RaftManager};
+pub use manager::{RaftEvent, RaftManager, quorum_connection_wait};
 pub(crate) use messages::LISTENER_NAME;
 pub use replica::{AppendError, DurableRaftState, Replica};
 pub use state::{ElectionState, Role};

@@ -22,7 +22,7 @@ impl Inquiry<'_> {
 
     fn harmless_broker(&self, id: i32, is_graceful: bool) -> Option<String> {
         let roles = || self.origins.partitions.values();
-        if !roles().any(|it| it.isr.contains(&id)) {
+        if !roles().any(|it| it.isr().contains(&id)) {
             return Some(format!("Broker {id} wasn't a leader or an in-sync replica of any partition."));
         }
         is_graceful.then(|| format!("In a controlled shutdown, broker {id} hands its partitions over before it exits."))

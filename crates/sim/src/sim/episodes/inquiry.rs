@@ -4,7 +4,7 @@ use super::obstacle::{Obstacle, Reason, SlowPart, last_of};
 use super::origins::{Causes, Origin, Origins};
 use crate::base::reports::Exchange;
 use crate::base::{ConnId, HostId, SimTime, SortedMap, TopicPartition};
-use crate::cluster::{Controller, PartitionRegistration};
+use crate::cluster::{Controller, PartitionRegistration, TopicInfo};
 use crate::sim::World;
 use std::cell::{OnceCell, RefCell};
 use std::sync::Arc;
@@ -36,14 +36,16 @@ impl<'a> Inquiry<'a> {
         self.origins.get(&origin)
     }
 
-    fn metadata_for<'n>(&self, name: &'n str) -> Option<(&'a Controller, &'n str)> {
+    /// Returns a topic from a running server's metadata. No server may have it while they're all down or starting.
+    fn topic(&self, name: &str) -> Option<&'a TopicInfo> {
         let (cluster, name) = self.world.split_name(name);
-        Some(((*self.metadata[cluster as usize].get_or_init(|| self.world.metadata_of(cluster)))?, name))
+        let metadata = (*self.metadata[cluster as usize].get_or_init(|| self.world.metadata_of(cluster)))?;
+        metadata.topics().by_name(name)
     }
 
     pub(super) fn partition_count(&self, topic: &str) -> usize {
-        let topic = self.metadata_for(topic).and_then(|(metadata, name)| metadata.topics().by_name(name));
-        topic.map_or(0, |topic| topic.partitions.len())
+        let is_known = |index: &i32| self.origins.partitions.contains_key(&TopicPartition::new(topic, *index));
+        self.topic(topic).map_or_else(|| (0..i32::MAX).take_while(is_known).count(), |topic| topic.partitions.len())
     }
 
     pub(super) fn partitions(&self, topic: Arc<str>) -> impl Iterator<Item = TopicPartition> + use<> {
@@ -52,8 +54,10 @@ impl<'a> Inquiry<'a> {
 
     /// Returns a partition as the controller has committed it.
     pub(super) fn registration(&self, tp: &TopicPartition) -> Option<&'a PartitionRegistration> {
-        let (metadata, topic) = self.metadata_for(&tp.topic)?;
-        metadata.topics().by_name(topic)?.partitions.get(&tp.partition).map(|partition| &**partition)
+        match self.topic(&tp.topic) {
+            Some(topic) => topic.partitions.get(&tp.partition).map(|partition| &**partition),
+            None => self.origins.partitions.get(tp).map(|roles| &roles.registration),
+        }
     }
 
     pub(super) fn leader(&self, tp: &TopicPartition) -> Option<HostId> {

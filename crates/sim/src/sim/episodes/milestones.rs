@@ -117,7 +117,7 @@ impl Milestones {
                 if old.leader != *leader {
                     let text = leader.map_or("Finds no leader".into(), |leader| format!("Elects broker {leader}"));
                     add(Concern::Leader(partition.clone()), text, None);
-                } else if old.isr != *isr {
+                } else if old.isr() != isr {
                     add(Concern::Isr(partition.clone()), format!("Sets the ISR to {isr:?}"), None);
                 }
             }

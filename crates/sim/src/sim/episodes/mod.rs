@@ -262,9 +262,7 @@ impl World {
                 self.note_jump(host, partition, *offset, *from);
                 self.episodes.request_review(now);
             }
-            Fact::PartitionChanged { partition, leader, isr, replicas, adding, removing, .. } => {
-                let is_moving = !adding.is_empty() || !removing.is_empty();
-                let roles = Roles { leader: *leader, isr: isr.clone(), replicas: replicas.clone(), is_moving };
+            Fact::PartitionChanged { partition, .. } if let Some(roles) = Roles::of(fact) => {
                 self.blame_partition_change(event, partition, roles);
                 self.episodes.request_review(now);
             }

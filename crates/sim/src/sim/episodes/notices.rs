@@ -130,11 +130,11 @@ fn duties(world: &World) -> SortedMap<i32, Duties> {
     let mut duties: SortedMap<i32, Duties> = SortedMap::new();
     let partitions = world.episodes.origins.partitions.iter().enumerate();
     for (index, (_, roles)) in partitions.filter(|(_, (tp, _))| !is_internal(world, tp)) {
-        for (rank, id) in roles.replicas.iter().enumerate() {
+        for (rank, id) in roles.replicas().iter().enumerate() {
             let broker = duties.entry(*id).or_default();
             broker.leads |= roles.leader == Some(*id);
             broker.is_preferred |= rank == 0;
-            broker.could_lead |= rank == 0 && roles.isr.contains(id);
+            broker.could_lead |= rank == 0 && roles.isr().contains(id);
             broker.example = broker.example.or((rank == 0).then_some(index));
         }
     }

@@ -61,6 +61,8 @@ pub(super) enum Reason {
     },
     NoQuorum,
     NoEnsemble,
+    /// In ZooKeeper mode, only a broker can be the controller.
+    NoBrokers,
     ElectionCommit,
     NoLeader {
         candidates: Vec<i32>,
@@ -388,6 +390,7 @@ impl Reason {
                 | Self::ZooKeeperConnection { .. }
                 | Self::NoQuorum
                 | Self::NoEnsemble
+                | Self::NoBrokers
         )
     }
 

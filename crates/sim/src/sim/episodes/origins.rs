@@ -8,8 +8,8 @@ use super::obstacle::{Quota, Reason};
 use super::{Client, MAX_BRIEF_WAIT};
 use crate::base::reports::ElectionTrigger;
 use crate::base::{ConnId, Countdown, EventId, HostId, OrdMap, SimDuration, SimTime, TopicPartition};
-use crate::cluster::ResourceType;
-use crate::machine::qualified;
+use crate::cluster::{LEADER_NONE, PartitionRegistration, ResourceType};
+use crate::machine::{Fact, qualified};
 use crate::sim::{Fault, World, election_reason};
 use crate::wire::{ErrorCode, Message, RequestKind};
 use std::sync::Arc;
@@ -162,14 +162,36 @@ pub(in crate::sim) enum Origin {
 #[derive(Clone, Debug)]
 pub(super) struct Roles {
     pub(super) leader: Option<i32>,
-    pub(super) isr: Vec<i32>,
-    pub(super) replicas: Vec<i32>,
     pub(super) is_moving: bool,
+    pub(super) registration: PartitionRegistration,
 }
 
 impl Roles {
+    /// Returns the new roles if the fact is a partition's change.
+    pub(super) fn of(fact: &Fact) -> Option<Self> {
+        let Fact::PartitionChanged { replicas, leader, leader_epoch, isr, elr, adding, removing, .. } = fact else {
+            return None;
+        };
+        let registration = PartitionRegistration {
+            leader: leader.unwrap_or(LEADER_NONE),
+            leader_epoch: *leader_epoch,
+            isr: isr.clone(),
+            elr: elr.clone(),
+            ..PartitionRegistration::new(replicas.clone(), Vec::new(), replicas.clone())
+        };
+        Some(Self { leader: *leader, is_moving: !adding.is_empty() || !removing.is_empty(), registration })
+    }
+
+    pub(super) fn isr(&self) -> &[i32] {
+        &self.registration.isr
+    }
+
+    pub(super) fn replicas(&self) -> &[i32] {
+        &self.registration.replicas
+    }
+
     pub(super) fn out_of_sync(&self) -> impl Iterator<Item = i32> {
-        self.replicas.iter().copied().filter(|id| !self.isr.contains(id))
+        self.replicas().iter().copied().filter(|id| !self.isr().contains(id))
     }
 }
 
@@ -563,7 +585,7 @@ impl World {
         let is_requested = self.is_requested_election(event);
         let roles = Arc::new(roles);
         let Some(old) = self.episodes.origins.set_roles(tp, Some(roles.clone())) else { return };
-        let (old_leader, old_isr, leader, isr) = (old.leader, &old.isr, roles.leader, &roles.isr);
+        let (old_leader, old_isr, leader, isr) = (old.leader, old.isr(), roles.leader, roles.isr());
         let inquiry = Inquiry::new(self, &self.episodes.origins);
         let old_host = old_leader.and_then(|id| self.host_of_node(id));
 
@@ -571,7 +593,7 @@ impl World {
         if let Some(host) = old_host.filter(|_| old_leader != leader) {
             changes.push((Origin::Leader(tp.clone()), inquiry.replica_trouble(host, None, tp)));
 
-            let followers = old.replicas.iter().filter_map(|id| self.host_of_node(*id)).filter(|it| *it != host);
+            let followers = old.replicas().iter().filter_map(|id| self.host_of_node(*id)).filter(|it| *it != host);
             let cut_off = followers.map(|follower| inquiry.replica_trouble(follower, Some(host), tp));
             unreplicated = Some(cut_off.collect());
         }

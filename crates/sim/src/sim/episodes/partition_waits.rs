@@ -112,6 +112,11 @@ impl Inquiry<'_> {
                 Some(cut) => Obstacle::certain(Reason::CutFromController { broker }, cut),
                 None => match self.slowness(broker, controller) {
                     Some(slow) => Obstacle { is_certain: true, ..slow },
+                    None if matches!(step, Reason::LeaderMetadata { .. })
+                        && let Some(hang) = self.hung_metadata_fetch(broker) =>
+                    {
+                        hang
+                    }
                     None => Obstacle::certain(step, Causes::default()),
                 },
             },

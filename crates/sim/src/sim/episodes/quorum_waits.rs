@@ -8,8 +8,10 @@ use crate::base::{HostId, SimDuration, SimTime};
 use crate::broker::{ConfigLayers, heartbeat_wait};
 use crate::client::waits::BrokerWait;
 use crate::controller::{ControllerWaits, QuorumController, is_shutting_down};
+use crate::quorum::quorum_connection_wait;
 use crate::server::zookeeper_wait;
 use crate::sim::Cluster;
+use terrarium_protocol::network::ConnectionWait;
 
 impl<'a> Inquiry<'a> {
     /// Returns the controller that can change a cluster's metadata now, or else what it takes to get one.
@@ -109,7 +111,9 @@ impl<'a> Inquiry<'a> {
         let causes = self.origin(Origin::Controller(cluster as usize));
         let znode = self.world.znodes().and_then(|tree| tree.get("/controller"));
         let session = znode.and_then(|znode| self.zookeeper_session(|id| id == znode.stat.ephemeral_owner));
+        let is_any_running = self.world.servers_of(cluster).any(|(host, _)| self.world.is_running(host));
         Err(match session {
+            _ if !is_any_running => Obstacle::certain(Reason::NoBrokers, causes),
             Some((broker, until, timeout)) if let Some(silence) = self.silence(broker) => {
                 Obstacle::certain(Reason::ControllerSession { broker, timeout }, silence).until(until)
             }
@@ -194,6 +198,16 @@ impl<'a> Inquiry<'a> {
             }
             _ => hang,
         })
+    }
+
+    /// Returns a broker's own timeout, if it gets no metadata because it's still connecting to a controller that was down.
+    pub(super) fn hung_metadata_fetch(&self, broker: HostId) -> Option<Obstacle> {
+        let controller = self.world.server_on(self.controller(self.world.cluster_of(broker)).ok()?)?.id();
+        let connection = quorum_connection_wait(self.world.server_on(broker)?.raft()?, controller);
+        let is_connecting = matches!(connection, ConnectionWait::Handshake { .. });
+
+        let hang = self.dead_connection(broker, SimDuration::ZERO, BrokerWait { broker: controller, connection });
+        hang.filter(|_| is_connecting).map(Obstacle::only_aggravating)
     }
 
     /// Returns what is wrong with any of a cluster's controllers or ZooKeeper servers.

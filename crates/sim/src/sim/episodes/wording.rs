@@ -119,6 +119,9 @@ impl Sentences<'_> {
                     tense("could", "can")
                 ),
             ),
+            Reason::NoBrokers => {
+                ("No brokers", format!("No broker {} running, so the cluster {had} no controller.", tense("was", "is")))
+            }
             Reason::NoEnsemble => (
                 "No quorum",
                 format!("ZooKeeper {had} no majority, so no leader or ISR {} change.", tense("could", "can")),
@@ -533,6 +536,7 @@ fn remedy(world: &World, reason: &Reason) -> Option<String> {
     Some(match reason {
         Reason::NoQuorum => "Bring back a majority of the controllers.".into(),
         Reason::NoEnsemble => "Bring back a majority of the ZooKeeper servers.".into(),
+        Reason::NoBrokers => "Bring back the brokers.".into(),
         Reason::OnlyReplica { broker } => format!("Bring back broker {broker}."),
         Reason::NoEligibleReplica => "Bring back a replica and run an unclean election, which can lose records.".into(),
         Reason::NoLeader { candidates, needs_all } => {

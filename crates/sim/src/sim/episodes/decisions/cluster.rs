@@ -73,10 +73,8 @@ impl Recorder<'_> {
                 let brokers = world.servers_of(world.cluster_of(host));
                 Basis::of(brokers.filter_map(|(broker, _)| self.state(State::OutOfService(broker))))
             }
-            Fact::PartitionChanged { partition, leader, isr, replicas, adding, removing, .. } => {
-                let is_moving = !adding.is_empty() || !removing.is_empty();
-                let roles = Roles { leader: *leader, isr: isr.clone(), replicas: replicas.clone(), is_moving };
-                self.partition_change(decision, partition, &roles)
+            Fact::PartitionChanged { partition, .. } => {
+                self.partition_change(decision, partition, &Roles::of(&decision.fact)?)
             }
 
             Fact::LogDirFailed { .. } => {
@@ -241,9 +239,9 @@ impl Recorder<'_> {
             false => self.decisions.states.insert(State::Leader(tp.clone()), event),
         };
         let was_out = Vec::from_iter(old.out_of_sync().filter_map(|id| self.state(State::OutOfSync(tp.clone(), id))));
-        let left = Vec::from_iter(old.isr.iter().copied().filter(|id| !new.isr.contains(id)));
+        let left = Vec::from_iter(old.isr().iter().copied().filter(|id| !new.isr().contains(id)));
         let mut basis = Basis::default();
-        for id in new.isr.iter().filter(|id| !old.isr.contains(id)) {
+        for id in new.isr().iter().filter(|id| !old.isr().contains(id)) {
             let removal = self.decisions.states.remove(&State::OutOfSync(tp.clone(), *id));
             let broker = world.host_of_node(*id).filter(|_| removal.is_some());
             basis.events.extend(broker.and_then(|it| {
@@ -259,13 +257,13 @@ impl Recorder<'_> {
         }
         if world.is_requested_election(event) {
             basis.events.extend(self.commands(Origin::Election(tp.clone())));
-        } else if old.is_moving != new.is_moving || old.replicas != new.replicas {
+        } else if old.is_moving != new.is_moving || old.replicas() != new.replicas() {
             basis.events.extend(self.commands(Origin::Reassignment(tp.clone())));
         }
 
         // Whoever lost a role, and whoever came back to take one.
         let deposed = old.leader.filter(|id| new.leader != Some(*id) && !left.contains(id));
-        for id in left.iter().copied().chain(deposed).filter(|id| new.replicas.contains(id)) {
+        for id in left.iter().copied().chain(deposed).filter(|id| new.replicas().contains(id)) {
             self.add_replica_trouble(&mut basis, tp, id, old.leader);
         }
         if old.leader.is_none() {
@@ -281,8 +279,8 @@ impl Recorder<'_> {
         basis.events.extend(takeover.filter(|_| latest.is_some() && takeover > latest));
 
         // With too few replicas left, it also matters why the others were already gone.
-        let min_isr = world.partition(tp).map_or(1, |it| it.min_insync_replicas).min(new.replicas.len());
-        if new.leader.is_none() || new.isr.len() < min_isr && !left.is_empty() {
+        let min_isr = world.partition(tp).map_or(1, |it| it.min_insync_replicas).min(new.replicas().len());
+        if new.leader.is_none() || new.isr().len() < min_isr && !left.is_empty() {
             basis.events.extend(was_out);
         }
         if old.leader.is_some() && old.leader != new.leader {
