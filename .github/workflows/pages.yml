@@ -20,7 +20,10 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
-      - run: rustup default 1.95
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 26
+      - run: rustup default 1.100
       - id: pages
         uses: actions/configure-pages@v5
       - run: cargo xtask build --release --url "$SITE_URL"

@@ -18,7 +18,13 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - run: rustup default 1.95
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 26
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
+      - run: rustup default 1.100
       # The `install` and `packages` parts write the same files as `cargo xtask dist`, and check them.
       - run: .ci/run --full
       - uses: actions/upload-artifact@v4
@@ -31,11 +37,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - { os: ubuntu-24.04-arm, node: 20, python: "3.9" }
-          - { os: macos-15, node: 24, python: "3.13" }
-          - { os: macos-15-intel, node: 22, python: "3.11" }
-          - { os: windows-2025, node: 22, python: "3.13" }
+        os: [ubuntu-24.04-arm, macos-15, macos-15-intel, windows-2025]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 180
     steps:
@@ -44,11 +46,11 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
       - uses: actions/setup-python@v6
         with:
-          python-version: ${{ matrix.python }}
-      - run: rustup default 1.95
+          python-version-file: .python-version
+      - run: rustup default 1.100
       - run: cargo xtask dist
       - run: cargo xtask packages --quick
       # The site and the npm package work everywhere, so they come from the `linux` job.

@@ -52,7 +52,7 @@ function bundle(names, format) {
     bundle: true,
     format,
     platform: "node",
-    target: "node20",
+    target: "node26",
     alias: { "gateway-wasm": resolve(WASM, "gateway.js") },
     external: ["vitest"],
     define: {

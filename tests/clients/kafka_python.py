@@ -177,7 +177,7 @@ def writing(topic, is_idempotent=False):
 
 
 def finish_joining(consumer):
-    """Works around a bug in kafka-python 3.0.12.
+    """Works around a bug in kafka-python 3.0.13.
 
     New metadata makes a member rejoin. If `poll` times out meanwhile, the join finishes in the background, and the next
     `poll` sees no reason to join. The member then never takes its assignment or sends another heartbeat.
@@ -216,7 +216,7 @@ def send_values(topic, values):
 
 
 def keep_refused_requests(ours):
-    """Works around a bug in kafka-python 3.0.12.
+    """Works around a bug in kafka-python 3.0.13.
 
     Its sender expects `await_ready` to return False for a dead coordinator, and would then retry. But `await_ready`
     raises, so the sender drops the request that it was about to send, and the application's call waits forever.

@@ -6,8 +6,6 @@ TERRARIUM is the binary, and the languages default to all three. Python blocks r
 confluent-kafka. Java blocks need the jars in KAFKA_JARS, and Node.js blocks need the node_modules folder in KAFKAJS.
 """
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import json

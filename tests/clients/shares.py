@@ -37,7 +37,8 @@ def read_together(fault, member, writing):
         if fault:
             fault(Control())
         counts = [len(it.values) for it in members]
-        wait_until(lambda: all(len(it.values) > count for it, count in zip(members, counts)), "a member is stuck")
+        before = list(zip(members, counts, strict=True))
+        wait_until(lambda: all(len(it.values) > count for it, count in before), "a member is stuck")
         time.sleep(1)
     wait_for(f"lag({GROUP}) = 0")
     for it in members:

@@ -106,9 +106,7 @@ fn check_git_install(project: &Project) -> Result<()> {
     // The page's build is nested inside the binary's build, which holds the lock on the target directory.
     let target = checkout.with_file_name("target");
     for built in ["debug", "web-dev", "wasm32-unknown-unknown/web-dev"] {
-        for part in ["deps", "build", ".fingerprint"] {
-            copy_artifacts(&project.target.join(built).join(part), &target.join(built).join(part))?;
-        }
+        copy_artifacts(&project.target.join(built).join("build"), &target.join(built).join("build"))?;
     }
     let program = install(project, checkout, &target)?;
     // The wasm is recompiled, which also changes the version in other files, so only compare the static ones.
@@ -125,7 +123,7 @@ fn copy_artifacts(from: &Path, to: &Path) -> Result<()> {
     for entry in fs::read_dir(from).with_context(|| format!("reading {}", from.display()))? {
         let (entry, name) = entry.map(|entry| (entry.path(), entry.file_name()))?;
         let text = name.to_string_lossy();
-        if ["terrarium", "xtask"].iter().any(|own_package| text.contains(own_package)) || text == "incremental" {
+        if ["terrarium", "xtask"].iter().any(|own_package| text.contains(own_package)) {
             continue;
         }
         let to = to.join(&name);

@@ -12,7 +12,7 @@ use anyhow::{Result, ensure};
 use std::process::Command;
 
 /// The Python linter and type checker, and pytest for its types. The JavaScript tools are pinned in package.json.
-const PYTHON_TOOLS: [&str; 3] = ["ruff==0.17.8", "ty==1.5.0", "pytest==8.4.2"];
+const PYTHON_TOOLS: [&str; 3] = ["ruff==0.17.9", "ty==1.6.0", "pytest==9.2.0"];
 
 /// Runs all four tools even if one fails, so that a single run shows every finding.
 pub fn test_part(project: &Project) -> Result<Outcome> {
@@ -20,7 +20,7 @@ pub fn test_part(project: &Project) -> Result<Outcome> {
         return Ok(skipped);
     }
     if python().is_err() {
-        return Ok(Outcome::Skipped("install Python 3.9 or later (Debian: python3 and python3-venv)".into()));
+        return Ok(Outcome::Skipped("install Python 3.14 or later, with venv".into()));
     }
     setup::npm_packages(project)?;
     let venv_python = setup::python_tools(project, "lint", &PYTHON_TOOLS)?;

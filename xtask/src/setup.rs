@@ -43,7 +43,7 @@ pub fn npm_packages_in(project: &Project, folder: &str) -> Result<()> {
         return Ok(());
     }
     if !succeeds(project.npm(&["--version"]).env_remove("npm_config_cache")) {
-        bail!("npm is not on the PATH: install Node.js 20 or later (Debian: nodejs and npm)");
+        bail!("npm is not on the PATH: install Node.js 26 or later");
     }
     step("npm ci", || run(project.npm(&["ci", "--no-audit", "--no-fund"]).current_dir(&folder)))?;
     fs::write(&stamp, lock).with_context(|| format!("writing {}", stamp.display()))

@@ -216,7 +216,7 @@ pub fn passed() -> Outcome {
 /// Returns a skip with installation instructions if Node.js is missing.
 pub fn skip_without_node(project: &Project) -> Option<Outcome> {
     let missing = !succeeds(project.command("node").arg("--version"));
-    missing.then(|| Outcome::Skipped("install Node.js 20 or later (Debian: nodejs and npm)".into()))
+    missing.then(|| Outcome::Skipped("install Node.js 26 or later".into()))
 }
 
 /// Returns a skip with installation instructions if a rustup component is missing.

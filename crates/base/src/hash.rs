@@ -280,7 +280,7 @@ mod tests {
         for sample in &samples {
             let mut bytes = Vec::new();
             let Ok(()) = sample.serialize(&mut PostcardWriter(&mut bytes));
-            assert_eq!(bytes, postcard::to_stdvec(sample).expect("plain data"));
+            assert_eq!(bytes, postcard::to_vec(sample).expect("plain data"));
         }
     }
 
@@ -289,7 +289,7 @@ mod tests {
         let (mut hasher, mut unbuffered) = (TraceHasher::new(), Xxh3::new());
         for n in 0..3_000_u64 {
             hasher.update(&(n, "event"));
-            unbuffered.update(&postcard::to_stdvec(&(n, "event")).expect("plain data"));
+            unbuffered.update(&postcard::to_vec(&(n, "event")).expect("plain data"));
             if n % 100 == 0 {
                 assert_eq!(hasher.value(), unbuffered.digest());
             }

@@ -1,14 +1,12 @@
 """Validates arguments."""
 
-from __future__ import annotations
-
 import re
 import reprlib
 from collections.abc import Mapping, Sequence
 from datetime import timedelta
-from typing import Any, Union
+from typing import Any
 
-Duration = Union[str, float, timedelta]
+Duration = str | float | timedelta
 """A number and a unit (us, ms, s, m, h, or d), such as "10s", a number of seconds, or a timedelta."""
 
 _SECONDS = {"us": 1e-6, "ms": 1e-3, "s": 1, "m": 60, "h": 3_600, "d": 86_400}

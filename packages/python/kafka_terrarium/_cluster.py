@@ -1,7 +1,5 @@
 """`start_kafka`, and the cluster that it returns."""
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 import json
@@ -16,7 +14,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from threading import Event
 from time import monotonic
-from typing import Any, Literal, NoReturn, overload
+from typing import Any, Literal, Never, Self, overload
 
 from ._check import Duration, TerrariumError, flag, invalid, is_explained, mapping, seconds, text, whole_number
 from ._gateway import Gateway
@@ -71,7 +69,7 @@ def start_kafka(
     script: str = "",
     seed: int = 1,
     record: bool = True,
-    **unknown: NoReturn,
+    **unknown: Never,
 ) -> KafkaCluster:
     """Starts a simulated Kafka cluster on free loopback ports. It can't outlive this process.
 
@@ -125,7 +123,7 @@ class KafkaCluster:
     def __repr__(self) -> str:
         return f"<KafkaCluster {self.bootstrap_servers}>"
 
-    def __enter__(self) -> KafkaCluster:  # noqa: PYI034 (`Self` needs Python 3.11)
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -1,7 +1,5 @@
 """Runs `terrarium gateway` as a child process, and talks to its control port."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import importlib.metadata

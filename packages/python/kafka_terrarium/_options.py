@@ -1,17 +1,15 @@
 """Turns the options of `start_kafka` into a script. packages/node/src/options.ts does the same for Node.js."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Mapping
-from typing import TypedDict, Union
+from typing import TypedDict
 
 from ._check import TerrariumError, flag, invalid, is_explained, mapping, text, whole_number
 
 __tracebackhide__ = is_explained
 
-Config = Mapping[str, Union[str, int, float, bool]]
+Config = Mapping[str, str | int | float | bool]
 """Kafka configs by name, such as {"min.insync.replicas": 2}."""
 
 # Kafka waits three seconds for more members before a new group's first rebalance, which would slow every test.

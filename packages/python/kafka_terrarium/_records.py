@@ -1,19 +1,16 @@
 """Converts records to and from the control port's JSON, where bytes are in base64."""
 
-from __future__ import annotations
-
 import json
 from base64 import b64decode, b64encode
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, Generic, NamedTuple, TypedDict, TypeVar, Union
+from typing import Any, NamedTuple, TypedDict
 
 from ._check import TerrariumError, invalid, is_explained, mapping, text, whole_number
 
 __tracebackhide__ = is_explained
 
-Data = Union[str, bytes, None]
-T = TypeVar("T", str, bytes)
+Data = str | bytes | None
 
 # The control port accepts lines of up to 1 MiB. This leaves room for the rest of the request.
 _MAX_CHUNK = 1_040_000
@@ -41,7 +38,7 @@ class RecordPosition(NamedTuple):
 
 
 @dataclass(frozen=True)
-class StoredRecord(Generic[T]):
+class StoredRecord[T: (str, bytes)]:
     partition: int
     offset: int
     timestamp: int

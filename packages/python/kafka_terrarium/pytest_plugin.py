@@ -1,7 +1,5 @@
 """The `kafka` fixture, and recordings of failed tests. pytest loads this module automatically."""
 
-from __future__ import annotations
-
 import os
 import re
 import shlex
@@ -69,7 +67,7 @@ def pytest_runtest_teardown() -> None:
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any, None]:
+def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any]:
     report = (yield).get_result()
     if not report.failed:
         return
@@ -95,13 +93,14 @@ def _save(clusters: list[KafkaCluster], test: str, reason: str) -> str:
         folder = Path(tempfile.mkdtemp(prefix="kafka-terrarium-", dir=parent))
         stem = re.sub(r"[^\w.]+", "-", test).strip("-.")[:80] or "test"
         names = [f"{stem}.save", *(f"{stem}-{number}.save" for number in range(2, len(clusters) + 1))]
-        paths = [cluster.save(folder / name) for cluster, name in zip(clusters, names)]
+        paths = [cluster.save(folder / name) for cluster, name in zip(clusters, names, strict=True)]
         episodes = [explain_failure(path, f"{test}: {reason}") for path in paths]
     except (OSError, TerrariumError) as error:
         return f"Cannot save the Kafka recording: {error}"
 
     reports = [
-        f"{text}Kafka recording: {path}\nTo watch it, run: {_open_command(path)}" for text, path in zip(episodes, paths)
+        f"{text}Kafka recording: {path}\nTo watch it, run: {_open_command(path)}"
+        for text, path in zip(episodes, paths, strict=True)
     ]
     return "\n\n".join(reports)
 

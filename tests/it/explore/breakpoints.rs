@@ -53,7 +53,7 @@ fn each_kind_of_breakpoint_triggers_without_changing_the_run() {
         let is_match = hits.iter().zip(expected).all(|(hit, phrase)| hit.sentence.contains(phrase));
         assert!(is_match && hits.len() == expected.len(), "{text}: {hits:#?}");
         assert_eq!(session.to_save(), unwatched.to_save());
-        assert_eq!(postcard::from_bytes(&postcard::to_stdvec(&hits).expect("bytes")), Ok(hits));
+        assert_eq!(postcard::from_bytes(&postcard::to_vec(&hits).expect("bytes")), Ok(hits));
     }
 }
 

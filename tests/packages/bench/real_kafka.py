@@ -52,7 +52,7 @@ def main(stack, count):
     nodes = [stack.enter_context(subprocess.Popen([*JAVA, "kafka.Kafka", file], **QUIET)) for file in files]
     for process in nodes:
         stack.callback(process.kill)
-    for port, process in zip(brokers, nodes):
+    for port, process in zip(brokers, nodes, strict=True):
         wait_for(port, process)
 
     bootstrap = ",".join(f"127.0.0.1:{port}" for port in brokers)

@@ -81,7 +81,7 @@ def test_a_producer_survives_its_leaders_crash(kafka):
 
 def test_a_consumer_group_catches_up_with_seeded_records(kafka):
     keys = [f"customer-{n}" for n in range(20)]
-    seeded = dict(zip(keys, kafka.produce("orders", ({"key": key} for key in keys))))
+    seeded = dict(zip(keys, kafka.produce("orders", ({"key": key} for key in keys)), strict=True))
     producer = Producer({"bootstrap.servers": kafka.bootstrap_servers, "partitioner": "murmur2_random"})
     for key in keys:
         producer.produce("orders", "sent", key)

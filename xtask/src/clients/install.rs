@@ -64,7 +64,7 @@ pub fn kafka_python(project: &Project) -> Result<Installed> {
 
 pub fn kafkajs(project: &Project) -> Result<Installed> {
     if !succeeds(project.command("node").arg("--version")) {
-        bail!("install Node.js 20 or later (Debian: nodejs and npm)");
+        bail!("install Node.js 26 or later");
     }
     let folder = clients_dir(project).join("kafkajs");
     install_once(&folder, KAFKAJS, || {
@@ -92,7 +92,7 @@ pub fn java(project: &Project) -> Result<Installed> {
 /// Installs one release of Kafka's Java clients and tools from Maven Central.
 pub fn java_release(project: &Project, version: &str) -> Result<Installed> {
     if !succeeds(project.command("java").arg("-version")) || !succeeds(project.command("mvn").arg("--version")) {
-        bail!("install Java 17 or later and Maven (Debian: default-jre-headless and maven)");
+        bail!("install Java 25 or later and Maven 3.10 or later");
     }
     let (pom, jars) =
         (project.root.join(PROGRAMS).join("pom.xml"), clients_dir(project).join(format!("java-{version}")));
@@ -110,7 +110,7 @@ pub fn java_release(project: &Project, version: &str) -> Result<Installed> {
 /// Builds franz-go's fake broker, which the gateway is benchmarked against.
 pub fn kfake(project: &Project) -> Result<PathBuf> {
     if !succeeds(project.command("go").arg("version")) {
-        bail!("install Go 1.26 or later");
+        bail!("install Go 1.27 or later");
     }
     let program = clients_dir(project).join(format!("kfake{}", std::env::consts::EXE_SUFFIX));
     let mut build = project.command("go");
@@ -126,9 +126,11 @@ fn program(project: &Project, name: &str) -> Vec<PathBuf> {
     vec![project.root.join(PROGRAMS).join(name)]
 }
 
+/// Prefers the version in `.python-version`, because the lz4 package that kafka-python needs has no build for a later one.
 pub fn python() -> Result<PathBuf> {
-    let is_python = |name: &&&str| succeeds(std::process::Command::new(name).arg("--version"));
-    ["python3", "python"].iter().find(is_python).map(|name| PathBuf::from(*name)).context("install Python 3.9 or later")
+    let pinned = format!("python{}", include_str!("../../../.python-version").trim());
+    let is_python = |name: &&str| succeeds(std::process::Command::new(name).arg("--version"));
+    [&*pinned, "python3", "python"].into_iter().find(is_python).map(PathBuf::from).context("install Python 3.14")
 }
 
 /// Returns the path of a virtual environment's Python.

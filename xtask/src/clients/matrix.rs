@@ -128,14 +128,14 @@ pub const CLIENTS: [Client; 7] = [
     },
     Client {
         name: "confluent-kafka",
-        version: "confluent-kafka 2.16.1 on librdkafka (PyPI)",
+        version: "confluent-kafka 2.16.2 on librdkafka (PyPI)",
         install: install::confluent,
         is_quick: true,
         unsupported: &[("share-admin", NO_ADMIN)],
     },
     Client {
         name: "kafka-python",
-        version: "kafka-python 3.0.12 (PyPI)",
+        version: "kafka-python 3.0.13 (PyPI)",
         install: install::kafka_python,
         is_quick: true,
         unsupported: &[("consumer-rebalance", ONLY_CLASSIC), ("consumer-coordinator-crash", ONLY_CLASSIC), NO_SHARES],
@@ -231,7 +231,7 @@ pub const SUITES: [Suite; 3] = [
     },
     Suite {
         name: "kafka-python",
-        version: "the tests in the source distribution of kafka-python 3.0.12",
+        version: "the tests in the source distribution of kafka-python 3.0.13",
         script: "cluster --brokers 1 --controllers combined --first-id 0 --set num.partitions=4 \
                  --set group.min.session.timeout.ms=3000 --set group.initial.rebalance.delay.ms=0 \
                  --set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer \
@@ -374,8 +374,8 @@ mod tests {
         let read = |name: &str| fs::read_to_string(folder.join(name)).expect("cannot read a file in tests/clients");
         let (python, rust) = (read("requirements.txt"), read("rskafka/Cargo.toml"));
         for (name, pinned) in [
-            ("confluent-kafka", python.contains("confluent-kafka==2.16.1")),
-            ("kafka-python", python.contains("kafka-python==3.0.12")),
+            ("confluent-kafka", python.contains("confluent-kafka==2.16.2")),
+            ("kafka-python", python.contains("kafka-python==3.0.13")),
             ("KafkaJS", install::KAFKAJS == "kafkajs@2.2.4"),
             ("rskafka", rust.contains("rskafka = { version = \"=0.6.0\"")),
             ("Java 4.1", install::KAFKA_RELEASES[0] == "4.1.1"),

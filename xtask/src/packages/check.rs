@@ -86,7 +86,7 @@ pub fn bench(project: &Project, packages: &Packages) -> Result<()> {
         run(build.current_dir(project.root.join("tests/clients/kfake")))?;
         bench.env("KFAKE", folder.join("kfake"));
     } else {
-        println!("skipping kfake: install Go 1.26 or later");
+        println!("skipping kfake: install Go 1.27 or later");
     }
     match clients::java(project) {
         Ok(java) => drop(bench.envs(java.environment)),

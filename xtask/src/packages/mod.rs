@@ -19,7 +19,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-const MATURIN: &str = "maturin==1.17.1";
+const MATURIN: &str = "maturin==1.17.3";
 
 /// Zig can link against an older glibc than the build machine's.
 const ZIG: &str = "ziglang==0.17.1";
@@ -70,7 +70,7 @@ pub fn test_part(project: &Project, tier: Tier) -> Result<Outcome> {
         return Ok(skipped);
     }
     if clients::python().is_err() {
-        return Ok(Outcome::Skipped("install Python 3.9 or later (Debian: python3 and python3-venv)".into()));
+        return Ok(Outcome::Skipped("install Python 3.14 or later, with venv".into()));
     }
     if !cfg!(unix) {
         return Ok(Outcome::Skipped("run `cargo xtask dist` and `cargo xtask packages --quick` instead".into()));

@@ -428,8 +428,8 @@ mod tests {
     fn serializes_like_a_btree_map_and_deserializes_in_any_order() {
         let entries = [(3, "c"), (1, "a")];
         let (map, tree) = (SortedMap::from(entries), BTreeMap::from(entries));
-        let bytes = postcard::to_stdvec(&tree).expect("plain data");
-        assert_eq!(postcard::to_stdvec(&map).expect("plain data"), bytes);
+        let bytes = postcard::to_vec(&tree).expect("plain data");
+        assert_eq!(postcard::to_vec(&map).expect("plain data"), bytes);
         assert_eq!(postcard::from_bytes::<SortedMap<i32, &str>>(&bytes), Ok(map.clone()));
         assert_eq!(postcard::from_bytes::<SortedMap<i32, &str>>(b"\x02\x06\x01c\x02\x01a"), Ok(map));
     }

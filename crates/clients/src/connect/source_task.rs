@@ -145,7 +145,7 @@ impl SourceTask {
                 if !is_paused && self.producer.pending() == 0 && self.poll_at <= ctx.now() {
                     self.poll(systems, ctx)?;
                 }
-                self.wake_at = Some(self.poll_at).filter(|_| !is_paused && self.producer.pending() == 0);
+                self.wake_at = (!is_paused && self.producer.pending() == 0).then_some(self.poll_at);
             }
             _ => {}
         }

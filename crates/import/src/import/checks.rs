@@ -294,7 +294,7 @@ fn check_quorum(node: &Node, described: &DescribedCluster, report: &mut Report) 
         let host = &*address.host;
         let is_local = is_loopback(host) || host == "0.0.0.0";
         let local_node =
-            Some(node).filter(|_| is_local && node.is_controller() && id.is_none_or(|id| node.id() == Some(id)));
+            (is_local && node.is_controller() && id.is_none_or(|id| node.id() == Some(id))).then_some(node);
         let Some(target) = local_node.or_else(|| described.nodes.iter().find(|other| has_name(other.names(), host)))
         else {
             if is_local

@@ -238,7 +238,7 @@ pub enum Notice {
 
 /// Encodes a message with postcard.
 pub fn encode<T: Serialize>(message: &T) -> Vec<u8> {
-    postcard::to_stdvec(message).expect("messages between the page and the worker are always serializable")
+    postcard::to_vec(message).expect("messages between the page and the worker are always serializable")
 }
 
 /// Decodes a message, or returns `None` if the bytes are invalid.

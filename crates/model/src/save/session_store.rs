@@ -110,7 +110,7 @@ impl<S: Store> SessionStore<S> {
             aside.is_some() || found.is_none_or(|stamp| stamp.writer == writer || Some(stamp.writer) == loaded_writer)
         };
         let condition = Condition { key: STAMP_KEY, allows: &may_be_replaced };
-        let stamp = postcard::to_stdvec(&Stamp { writer, mark }).expect("numbers always encode");
+        let stamp = postcard::to_vec(&Stamp { writer, mark }).expect("numbers always encode");
         let mut changes: Vec<Change> = aside.map(|stem| Change::Move(CURRENT.into(), stem)).into_iter().collect();
         changes.extend(extra_changes);
         changes.extend([Change::Put(CURRENT.into(), save), Change::Put(STAMP_KEY.into(), stamp)]);

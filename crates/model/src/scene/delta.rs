@@ -272,7 +272,7 @@ mod tests {
             let (a, b) = (random_scene(&mut rng), random_scene(&mut rng));
             let mut out = a.clone();
             let delta = Delta::between(&a, &b);
-            let bytes = postcard::to_stdvec(&delta).expect("deltas encode");
+            let bytes = postcard::to_vec(&delta).expect("deltas encode");
             let read: Delta = postcard::from_bytes(&bytes).expect("an encoded delta decodes");
             read.apply(&mut out);
             assert_eq!(out, b);

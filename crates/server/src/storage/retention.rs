@@ -88,8 +88,8 @@ impl Log {
     fn deletion_rules(&self) -> impl Iterator<Item = SegmentDeletion> + use<> {
         let (retention_ms, retention_bytes) = (self.config.retention_ms, self.config.retention_bytes);
         let by_retention = [
-            Some(SegmentDeletion::RetentionBytes(retention_bytes)).filter(|_| retention_bytes >= 0),
-            Some(SegmentDeletion::RetentionMs(retention_ms)).filter(|_| retention_ms >= 0),
+            (retention_bytes >= 0).then_some(SegmentDeletion::RetentionBytes(retention_bytes)),
+            (retention_ms >= 0).then_some(SegmentDeletion::RetentionMs(retention_ms)),
         ];
         let deletes = self.config.deletes;
         let by_retention = by_retention.into_iter().flatten().filter(move |_| deletes);

@@ -153,9 +153,9 @@ pub fn retitled(bytes: &[u8], title: &str) -> Result<Vec<u8>, LoadError> {
 
 impl Save {
     pub(super) fn to_bytes(&self) -> Vec<u8> {
-        let mut body = postcard::to_allocvec(self).expect("serializing to memory cannot fail");
+        let mut body = postcard::to_vec(self).expect("serializing to memory cannot fail");
         if let Some(failed) = &self.failed {
-            body = postcard::to_extend(&(failed, self.shown), body).expect("serializing to memory cannot fail");
+            postcard::to_extend(&(failed, self.shown), &mut body).expect("serializing to memory cannot fail");
             body = self.tree.append(body);
         }
         body.extend_from_slice(&self.later);

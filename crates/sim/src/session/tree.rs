@@ -45,7 +45,8 @@ impl Tree {
             return body;
         }
         body.extend_from_slice(TAG);
-        postcard::to_extend(self, body).expect("serializing to memory cannot fail")
+        postcard::to_extend(self, &mut body).expect("serializing to memory cannot fail");
+        body
     }
 
     /// Checks that exactly one branch is open, IDs increase, and every branch except the first has an older parent.

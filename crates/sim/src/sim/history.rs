@@ -268,7 +268,7 @@ impl History {
         let acknowledged: SortedSet<&String> = values.iter().collect();
         self.unacknowledged.retain(|(sender, _), (value, _)| *sender != process || !acknowledged.contains(value));
         let send = |(value, offset): (&String, i64)| {
-            let offset = Some(offset).filter(|_| base_offset >= 0);
+            let offset = (base_offset >= 0).then_some(offset);
             Action::Send { key: key.clone(), value: value.clone(), offset }
         };
         let sends = values.iter().zip(base_offset..).map(send).collect();

@@ -306,9 +306,7 @@ fn choices(ctx: &Context<LessonView>, lesson: &ResolvedLesson, learner: &Learner
         let is_chosen = if is_check { learner.check_answer } else { learner.prediction } == Some(n);
         let (answer, reason) = match is_check {
             true => (&lesson.check.answers[n].0, None),
-            false => {
-                (&lesson.choices[n].answer, Some(&lesson.choices[n].reason).filter(|_| case_seed(&lesson.id).is_none()))
-            }
+            false => (&lesson.choices[n].answer, case_seed(&lesson.id).is_none().then(|| &lesson.choices[n].reason)),
         };
         choice(ctx, position, answer, reason.map(String::as_str), is_chosen, is_locked)
     };

@@ -452,7 +452,7 @@ impl Accumulator {
 
     /// Makes all the current batches ready, full or not.
     pub(super) fn flush(&mut self) {
-        self.flushing = Some(self.batches.next_id()).filter(|_| !self.batches.is_empty());
+        self.flushing = (!self.batches.is_empty()).then(|| self.batches.next_id());
     }
 
     /// Removes a batch and frees its memory.

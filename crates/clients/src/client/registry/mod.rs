@@ -287,7 +287,7 @@ impl Registry {
         if !self.is_caught_up && ctx.now() >= write.deadline {
             return Err(WriteFailure::TimedOut);
         }
-        self.pending_write = Some(write).filter(|_| !self.is_caught_up);
+        self.pending_write = (!self.is_caught_up).then_some(write);
         Ok(())
     }
 }

@@ -77,7 +77,7 @@ impl Table {
             "COORDINATOR" if titles.any(|title| title == "ASSIGNMENT-STRATEGY" || title == "#MEMBERS") => Kind::State,
             _ => return None,
         };
-        Some(Self { kind, header: header.to_owned(), last_group: None }).filter(|_| header.len() < 4_096)
+        (header.len() < 4_096).then(|| Self { kind, header: header.to_owned(), last_group: None })
     }
 
     fn has_column(&self, title: &str) -> bool {

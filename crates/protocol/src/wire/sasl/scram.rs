@@ -9,7 +9,7 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit, Mac};
 use sha2::{Digest, Sha256, Sha512};
 
 /// Kafka's minimum and default iteration count.
@@ -65,8 +65,8 @@ impl Scram {
     }
 
     fn hmac(self, key: &[u8], text: &str) -> Vec<u8> {
-        fn compute<M: Mac + hmac::digest::KeyInit>(key: &[u8], text: &str) -> Vec<u8> {
-            let mac = <M as Mac>::new_from_slice(key).expect("HMAC takes keys of any length");
+        fn compute<M: Mac + KeyInit>(key: &[u8], text: &str) -> Vec<u8> {
+            let mac = M::new_from_slice(key).expect("HMAC takes keys of any length");
             mac.chain_update(text).finalize().into_bytes().to_vec()
         }
         match self {

@@ -182,7 +182,7 @@ pub fn analyze_history(
         match analysis.kinds.iter_mut().find(is_same_group) {
             Some(group) => {
                 group.count += 1;
-                group.examples.extend(Some(example).filter(|_| group.count <= MAX_EXAMPLES));
+                group.examples.extend((group.count <= MAX_EXAMPLES).then_some(example));
             }
             None => analysis.kinds.push(AnomalyGroup {
                 name: title.into(),

@@ -35,7 +35,7 @@ pub(crate) fn brief_why_text(report: &EpisodeReport) -> String {
     let mut text = String::new();
     for episode in &episodes[episodes.len().saturating_sub(MAX_BRIEF_EPISODES)..] {
         let causes = episode.causes.iter().take(MAX_LISTED).map(|cause| format!("`{}`", cause.command));
-        let causes = Some(serial_list(Vec::from_iter(causes), "and")).filter(|_| !episode.causes.is_empty());
+        let causes = (!episode.causes.is_empty()).then(|| serial_list(Vec::from_iter(causes), "and"));
         let after = causes.map(|causes| format!(", after {causes}")).unwrap_or_default();
         let _ = writeln!(text, "At {}{after}: {}", seconds(episode.start.0), plain_text(&episode.summary));
 

@@ -107,7 +107,7 @@ impl Transcript {
     }
 
     pub(super) fn push(&mut self, turn: &Turn) {
-        let bytes = postcard::to_stdvec(turn).expect("turns can always be encoded");
+        let bytes = postcard::to_vec(turn).expect("turns can always be encoded");
         let before = self.turns.last().map_or_else(|| xxh3_64_with_seed(self.source.as_bytes(), 0), |last| last.1);
         let digest = xxh3_64_with_seed(&bytes, before);
         self.turns.push_back((bytes.into(), digest));
