@@ -82,7 +82,9 @@ write("index.d.mts", `export * from "./types/index.js";\n`);
 write("vitest.d.mts", "export {};\n");
 const declarations = ["--declaration", "--emitDeclarationOnly", "--stripInternal", "--noCheck", "--strict"];
 const language = ["--target", "es2023", "--module", "preserve", "--lib", "es2023,esnext.disposable", "--types", "node"];
-const tsc = [require.resolve("typescript/bin/tsc"), ...declarations, ...language, "--outDir", resolve(OUT, "types")];
+const folders = ["--rootDir", "src", "--outDir", resolve(OUT, "types")];
+const compiler = resolve(require.resolve("typescript/package.json"), "../bin/tsc");
+const tsc = [compiler, "--ignoreConfig", ...declarations, ...language, ...folders];
 execFileSync(process.execPath, [...tsc, "src/index.ts", "src/jest.ts"], { cwd: HERE, stdio: "inherit" });
 
 const { name, ...manifest } = JSON.parse(readFileSync(join(HERE, "package.json"), "utf8"));
