@@ -1,7 +1,6 @@
 """`start_kafka`, and the cluster that it returns."""
 
 import asyncio
-import inspect
 import json
 import os
 import sys
@@ -97,7 +96,7 @@ def start_kafka(
     return cluster
 
 
-OPTIONS = inspect.getfullargspec(start_kafka).kwonlyargs
+OPTIONS = list(start_kafka.__kwdefaults__ or {})
 
 
 class KafkaCluster:
