@@ -116,6 +116,8 @@ async function throttlingProxy(link) {
   };
   const prepare = (path) => packed.get(path) ?? packed.set(path, pack(path)).get(path);
   const proxy = createServer(async (request, response) => {
+    // A page from `cargo xtask serve` reloads as soon as this request gets a response.
+    if (request.url.startsWith("/-/changed")) return;
     const [status, type, bytes] = await prepare(request.url.split("?")[0]);
     if (link.mbits) await sleep(150);
     response.writeHead(status, { "Content-Type": type, "Content-Encoding": "br" });

@@ -20,7 +20,7 @@ from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
 RECORDS = int(os.environ.get("RECORDS", 2_000_000))
-ROUNDS = int(os.environ.get("ROUNDS", 3))
+ROUNDS = int(os.environ.get("ROUNDS", 9))
 VALUE = b"x" * 100
 ONE = "cluster --brokers 1 --controllers combined\n"
 THREE = "cluster --brokers 3\n"

@@ -18,7 +18,7 @@ from urllib.parse import urlsplit
 
 from confluent_kafka import Producer
 
-ROUNDS = int(os.environ.get("ROUNDS", "7"))
+ROUNDS = int(os.environ.get("ROUNDS", "9"))
 SCRIPT = """cluster --set log.retention.bytes=16777216 --set log.segment.bytes=4194304 \\
   --set log.retention.check.interval.ms=5000
 kafka-topics.sh --create --topic orders --partitions 3 --replication-factor 3
