@@ -777,3 +777,39 @@ start controller 101
 run 30s";
     check(script, &["power-loss controller 101", "attempt to connect to controller 101"]);
 }
+
+#[test]
+fn a_slow_consumer_that_closes_is_blamed_for_closing() {
+    check_traffic(
+        &format!("{GROUP}\ntune consumer c1 --work 300ms\nrun 20s\nclose c1\nrun 10s"),
+        &["--work 300ms\n  No client has stalled.", "g couldn't read", "close c1\n  g, reading t-0"],
+    );
+}
+
+#[test]
+fn a_fenced_leader_that_keeps_serving_stalls_no_client() {
+    let setup = "cluster --brokers 3 --controllers 1 --network datacenter --set offsets.topic.num.partitions=1
+        kafka-topics.sh --create --topic t --replica-assignment 2
+        producer p --topic t --rate 1/s\nconsumer c --topic t --group g";
+    check(
+        &format!("{setup}\nrun 10s\ncut broker 2 controller 101\nrun 60s"),
+        &["cut broker 2 controller 101\n  No client has stalled.", "t-0: Broker 2 can't reach the controller."],
+    );
+}
+
+#[test]
+fn a_removed_members_duplicates_are_not_blamed_on_a_later_rebalance() {
+    let setup = "cluster --brokers 3 --controllers 3
+        kafka-topics.sh --create --topic t --replica-assignment 1:2:3,2:3:1,3:1:2
+        producer p --topic t --rate 10/s --keys uniform:20\nconsumer c --count 2 --topic t --group g\nrun 20s";
+    check(
+        &format!("{setup}\ncut consumer c-1 broker 1\nrun 60s\nconsumer c3 --topic t --group g\nrun 20s"),
+        &["processed again.\n  Cause at 23.5 s: cut consumer c-1", "consumer c3", "!again.\n  Cause at 83.5 s"],
+    );
+}
+
+#[test]
+fn a_request_that_a_repair_ends_does_not_need_a_timeout() {
+    check_traffic("run 5s\npause broker 1\nrun 15s\nresume broker 1\nrun 5s", &["to time out", "!only a timeout"]);
+    check_traffic("run 5s\npause broker 1\nrun 40s", &["only a timeout could end the request", "to time out"]);
+}

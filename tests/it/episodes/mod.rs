@@ -279,11 +279,87 @@ fn a_fault_only_shares_the_blame_if_it_matters() {
 
 #[test]
 #[ignore = "CI tier"]
+fn a_command_that_exposes_a_partition_to_an_earlier_fault_shares_the_blame() {
+    // A graceful shutdown hands the partition to a broker that has crashed.
+    assert_eq!(blamed(230477, "p", 0, 28), ["crash broker 1", "stop broker 3"]);
+
+    // So does a reassignment, to a rack without power.
+    let reassign = "kafka-reassign-partitions.sh --execute --reassignment-json-file plan.json";
+    assert_eq!(blamed(230091, "p", 0, 30), [reassign, "power-loss rack c"]);
+    assert_eq!(
+        blamed(226698, "p", 0, 60),
+        [reassign, "slow link broker 1 broker 2 --latency 2s", "cut broker 1 broker 4"]
+    );
+
+    // A shutdown changes the epoch, and a follower that's cut off from the controller keeps using the old one.
+    assert_eq!(blamed(230394, "p", 2, 35), ["cut broker 1 broker 4", "stop broker 2"]);
+
+    // A reset forces a new connection over a slow link.
+    assert_eq!(blamed(230608, "p", 1, 30), ["slow link broker 3 producer p --latency 2s", "reset producer p broker 3"]);
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn a_wait_is_only_blamed_if_nothing_else_was_in_the_way() {
+    // The partition's only replica was frozen throughout the rebalance.
+    assert_eq!(blamed(227385, "g", 0, 40), ["pause broker 3"]);
+
+    // The consumer's request was already hanging while the controller was down.
+    assert_eq!(blamed(229627, "g", 1, 30), ["power-loss broker 3", "restart consumer c2"]);
+
+    // So was the producer's, while it couldn't reach the new leader.
+    assert_eq!(blamed(229249, "p", 0, 35), ["power-loss broker 3"]);
+
+    // Broker 2's metadata was only stale until the link was healed, so the session really did prolong the stall.
+    assert_eq!(blamed(229471, "g", 1, 50), ["crash consumer c1", "cut broker 2 controller 101"]);
+
+    // The leader's timer was running all along, but a controller would have fenced the follower much sooner.
+    assert_eq!(blamed(229908, "p", 0, 55), ["crash broker 2", "crash controller 101"]);
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn a_groups_stall_blames_whatever_took_the_partition_from_its_member() {
+    // A member leaves, and its partition waits for another member's session to expire.
+    assert_eq!(blamed(229637, "g", 2, 40), ["crash consumer c2", "close c3"]);
+
+    // A frozen member returns, and only needs a moment to find the coordinator that took over in the meantime.
+    assert_eq!(blamed(229456, "g", 1, 88), ["pause consumer c2"]);
+
+    // A member freezes while its group has no coordinator.
+    assert_eq!(blamed(230416, "g", 0, 40), ["fail disk broker 3", "pause consumer c1"]);
+
+    // A member can't leave before it restarts, so its old session has to expire.
+    assert_eq!(blamed(229216, "g", 0, 60), ["crash broker 3", "restart consumer c1", "pause controller 101"]);
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn a_zookeeper_cluster_needs_a_working_broker_to_elect_a_controller() {
+    let stall = stall_at(229135, "p", 0, 50);
+    let text = "Every broker was down, frozen, or cut off from ZooKeeper, so the cluster had no controller.";
+    assert!(stall.waits.iter().any(|wait| wait.text == text), "{stall:?}");
+    assert_eq!(stall.causes.len(), 3);
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn a_short_stall_ends_with_its_first_record() {
+    // The partitions are revoked at 27.167 s. The new member gets its first record from t-3 at 27.518 s.
+    let mut runner = Script::parse(&swarm::script(229096)).unwrap().into_runner(229096);
+    runner.advance_to(SimTime(30_000_000));
+    let stall = episodes(runner.world()).episodes.pop().unwrap().stalls.pop().unwrap();
+    assert_eq!((stall.start.0 / 1_000, stall.end.unwrap().0 / 1_000), (27_167, 27_518));
+}
+
+#[test]
+#[ignore = "CI tier"]
 fn the_swarm_catches_wrong_explanations() {
     for (mutant, rule) in [
         (Mutant::BlameLatest, Rule::GoneWithoutBlamed),
         (Mutant::BlameAll, Rule::IrrelevantNotBlamed),
         (Mutant::WrongSetting, Rule::SettingShortens),
+        (Mutant::EndlessStall, Rule::Real),
     ] {
         let broken = swarm::check(MUTANT_SEED, Some(mutant)).broken(u64::MAX);
         assert!(broken.contains(&(rule, "all")), "{mutant:?}: {broken:?}\n{}", swarm::script(MUTANT_SEED));

@@ -15,9 +15,13 @@ pub(super) const LONG: SimDuration = SimDuration::from_secs(2);
 pub(super) struct Run {
     pub(super) report: EpisodeReport,
     pub(super) measured: Vec<Gap>,
+    pub(super) deliveries: Deliveries,
     /// The roles of each action's targets, just before the action's time.
     pub(super) roles: Vec<String>,
 }
+
+/// The times at which each partition acknowledged or delivered a record.
+pub(super) type Deliveries = BTreeMap<(StallKind, TopicPartition), Vec<SimTime>>;
 
 /// A long time without an acknowledgment or a delivery, although records were waiting.
 #[derive(Debug)]
@@ -68,8 +72,9 @@ pub(super) fn run(case: &Case, subset: usize, setting: Option<&Setting>) -> Opti
         }
     }
 
+    let deliveries = meter.deliveries.clone();
     let measured = meter.finish(end);
-    runner.stopped().is_none().then(|| Run { report: episodes(runner.world()), measured, roles })
+    runner.stopped().is_none().then(|| Run { report: episodes(runner.world()), measured, deliveries, roles })
 }
 
 fn role(world: &World, target: &str) -> String {
@@ -92,8 +97,7 @@ fn role(world: &World, target: &str) -> String {
 
 #[derive(Default)]
 struct Meter {
-    /// When each partition last acknowledged or delivered a record.
-    latest: BTreeMap<(StallKind, TopicPartition), SimTime>,
+    deliveries: Deliveries,
     /// When each batch was appended, by its last offset. A later leader's batch replaces a lost one.
     appended: BTreeMap<(TopicPartition, i64), SimTime>,
     next_offsets: BTreeMap<TopicPartition, i64>,
@@ -118,6 +122,15 @@ impl Meter {
                 if host.starts_with("consumer") =>
             {
                 self.end_gap(StallKind::Reads, partition, now);
+
+                // A share group gets some records again, after later ones.
+                let next = self.next_offsets.entry(partition.clone()).or_default();
+                *next =
+                    if matches!(fact, Fact::Polled { .. }) { last_offset + 1 } else { (last_offset + 1).max(*next) };
+            }
+            // A transaction's marker isn't a record to wait for.
+            Fact::PassedOver { partition, last_offset, .. } if host.starts_with("consumer") => {
+                self.end_gap(StallKind::Reads, partition, now);
                 self.next_offsets.insert(partition.clone(), last_offset + 1);
             }
             _ => {}
@@ -125,7 +138,9 @@ impl Meter {
     }
 
     fn end_gap(&mut self, kind: StallKind, partition: &TopicPartition, now: SimTime) {
-        let Some(previous) = self.latest.insert((kind, partition.clone()), now) else { return };
+        let deliveries = self.deliveries.entry((kind, partition.clone())).or_default();
+        deliveries.push(now);
+        let [.., previous, _] = deliveries[..] else { return };
 
         // A reader only waits once there's something to read.
         let next = self.next_offsets.get(partition).copied().unwrap_or(0);
@@ -143,7 +158,7 @@ impl Meter {
     }
 
     fn finish(mut self, end: SimTime) -> Vec<Gap> {
-        for (kind, partition) in Vec::from_iter(self.latest.keys().cloned()) {
+        for (kind, partition) in Vec::from_iter(self.deliveries.keys().cloned()) {
             self.end_gap(kind, &partition, end);
         }
         self.gaps

@@ -9,7 +9,7 @@ use measure::{LONG, Run};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use terrarium_base::reports::{EpisodeCause, EpisodeReport, Setting, SettingOwner, Stall, StallWait};
-use terrarium_base::{EventId, SimDuration, SimTime};
+use terrarium_base::{EventId, SimDuration, SimTime, TopicPartition};
 
 const MARGIN: SimDuration = SimDuration::from_millis(500);
 
@@ -18,6 +18,8 @@ pub(super) enum Rule {
     QuietWithoutFaults,
     WaitsAddUp,
     Reported,
+    /// A reported stall really happened. This one applies to short stalls too.
+    Real,
     GoneWithoutBlamed,
     ThereWithOnlyBlamed,
     IrrelevantNotBlamed,
@@ -30,7 +32,7 @@ impl Rule {
     pub(super) fn percent(self) -> u64 {
         match self {
             Self::QuietWithoutFaults | Self::WaitsAddUp => 100,
-            Self::Reported | Self::IrrelevantNotBlamed => 99,
+            Self::Reported | Self::Real | Self::IrrelevantNotBlamed => 99,
             Self::Explained => 98,
             Self::GoneWithoutBlamed | Self::ThereWithOnlyBlamed | Self::SettingShortens => 95,
         }
@@ -43,6 +45,7 @@ pub(super) enum Mutant {
     BlameLatest,
     BlameAll,
     WrongSetting,
+    EndlessStall,
 }
 
 #[derive(Default)]
@@ -101,12 +104,16 @@ pub(super) fn check(seed: u64, mutant: Option<Mutant>) -> Tally {
     checker.check_measured();
     for stall in stalls(&original.report) {
         checker.check_sum(stall);
+
+        // This producer's only record is sent by an action, so a replay without that action has nothing to stall.
+        let is_steady = stall.client != "tx";
+        if stall.start >= SETTLED_AT && is_steady {
+            checker.check_real(stall);
+        }
         if stall.start >= SETTLED_AT && stall.length(case.end) > LONG {
             checker.check_explained(stall);
             checker.check_settings(stall);
-
-            // This producer's only record is sent by an action, so a replay without that action has nothing to stall.
-            if stall.client != "tx" {
+            if is_steady {
                 checker.check_blame(stall);
             }
         }
@@ -136,6 +143,7 @@ fn mutate(report: &mut EpisodeReport, case: &Case, mutant: Mutant) {
         match mutant {
             Mutant::BlameLatest => stall.causes = all().rfind(|cause| cause.at <= stall.start).into_iter().collect(),
             Mutant::BlameAll => stall.causes = all().collect(),
+            Mutant::EndlessStall => stall.end = None,
             Mutant::WrongSetting => {
                 for setting in stall.waits.iter_mut().filter_map(|wait| wait.setting.as_mut()) {
                     let backoff = Setting::new("retry.backoff.ms", SettingOwner::Producer, 100);
@@ -250,6 +258,18 @@ impl Checker<'_> {
             };
             self.check(Rule::Reported, self.all, overlapping.iter().any(agrees), exception);
         }
+    }
+
+    /// Checks that no record got through for at least half of a stall, however short. A few can already be in flight.
+    fn check_real(&mut self, stall: &Stall) {
+        let (start, end) = (stall.start, stall.end.unwrap_or(self.case.end));
+        let has_stopped = |tp: &TopicPartition| {
+            let deliveries = self.original.deliveries.get(&(stall.kind, tp.clone())).into_iter().flatten();
+            let times = deliveries.copied().filter(|at| (start..end).contains(at));
+            let times = Vec::from_iter([start].into_iter().chain(times).chain([end]));
+            times.windows(2).any(|pair| pair[1].since(pair[0]) * 2 >= end.since(start))
+        };
+        self.check(Rule::Real, self.all, stall.partitions.iter().all(has_stopped), || describe(stall));
     }
 
     fn check_explained(&mut self, stall: &Stall) {

@@ -292,6 +292,10 @@ impl Application {
         matches!(self.activity, ApplicationActivity::Working { on_record: true, .. })
     }
 
+    pub(super) fn is_shutting_down(&self) -> bool {
+        matches!(self.exit, Some(Exit::Shutdown))
+    }
+
     /// Returns whether it polls manually and has nothing to do.
     pub(super) fn is_idle(&self) -> bool {
         self.activity == ApplicationActivity::Idle && self.calls.is_empty()

@@ -92,6 +92,11 @@ impl<'a> WaitingReads<'a> {
             && application.record_time > config.max_poll_interval
     }
 
+    /// Returns whether it has been told to shut down, and will close once it has finished its records.
+    pub fn is_finishing(self) -> bool {
+        self.0.application.is_shutting_down()
+    }
+
     /// Returns the number of polled records that the application hasn't finished.
     pub fn unfinished(self) -> usize {
         self.0.application.backlog()
@@ -133,6 +138,11 @@ impl<'a> WaitingReads<'a> {
     /// Returns the broker that sent its latest metadata.
     pub fn informant(self) -> Option<i32> {
         self.0.net.informant()
+    }
+
+    /// Returns a partition's leader, according to its metadata.
+    pub fn known_leader(self, tp: &TopicPartition) -> Option<i32> {
+        self.0.net.metadata().leader(&tp.topic, tp.partition).map(|(leader, _)| leader)
     }
 
     /// Returns the broker that it's asking for metadata.

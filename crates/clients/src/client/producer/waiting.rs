@@ -68,7 +68,7 @@ impl<'a> WaitingWrites<'a> {
             ProducerRequestContext::Produce(batches) => batches.iter().any(|batch| batch.partition == *tp),
             ProducerRequestContext::Transactional(_) => false,
         };
-        let leader = producer.net.metadata().leader(&tp.topic, tp.partition).map(|(leader, _)| leader);
+        let leader = self.known_leader(tp);
         let in_flight = producer.net.node_with(has_batch).filter(|_| producer.manager.is_some() || leader.is_none());
         match in_flight.or(leader) {
             Some(broker) => ClientWait::Leader(producer.net.broker_wait(broker)),
@@ -87,6 +87,11 @@ impl<'a> WaitingWrites<'a> {
     /// Returns the broker that sent its latest metadata.
     pub fn informant(self) -> Option<i32> {
         self.0.net.informant()
+    }
+
+    /// Returns a partition's leader, according to its metadata.
+    pub fn known_leader(self, tp: &TopicPartition) -> Option<i32> {
+        self.0.net.metadata().leader(&tp.topic, tp.partition).map(|(leader, _)| leader)
     }
 
     /// Returns what made it ask for the metadata that named a partition's new leader.

@@ -97,7 +97,7 @@ impl World {
             | Reason::ZooKeeperSession { .. }
             | Reason::ControllerSession { .. }
             | Reason::ControllerElection { .. }
-            | Reason::NoBrokers
+            | Reason::NoBrokers { .. }
             | Reason::ZooKeeperElection
             | Reason::ZooKeeperConnection { .. }
             | Reason::ElectionCommit

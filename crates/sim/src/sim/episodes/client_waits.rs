@@ -4,7 +4,7 @@ use super::inquiry::{Inquiry, any_of};
 use super::obstacle::{Obstacle, Reason, last_of};
 use super::origins::{Causes, Origin};
 use crate::base::{HostId, SimDuration, TopicPartition};
-use crate::broker::is_holding_produce;
+use crate::broker::{LeaderWait, is_holding_produce};
 use crate::client::waits::{Activity, Addresses, BrokerWait, ClientWait, RefreshTrigger};
 use crate::client::{CommonClientConfigs, Consumer, Producer, WaitingReads, WaitingWrites};
 use crate::cluster::PartitionRegistration;
@@ -197,7 +197,8 @@ impl Inquiry<'_> {
         client: HostId,
         tp: &TopicPartition,
     ) -> Option<Obstacle> {
-        let is_blocked = in_partition.as_ref().is_some_and(|it| it.is_certain);
+        let is_blocked = in_partition.as_ref().is_some_and(|it| it.is_certain) && !self.is_still_served(client, tp);
+        let in_partition = in_partition.map(|it| Obstacle { is_certain: is_blocked, ..it });
         let obstacle = match (in_partition, own) {
             (Some(blocked), Some(own)) if is_blocked && own.reason.is_clients_own() => {
                 match blocked.needs(&own.causes) {
@@ -207,8 +208,45 @@ impl Inquiry<'_> {
             }
             (in_partition, own) => last_of([in_partition, own])?,
         };
-        let cut = self.leader(tp).and_then(|leader| self.cut(client, leader));
+
+        let cut = self.leader(tp).and_then(|broker| {
+            let cut = Obstacle::certain(Reason::Cut { client, broker }, self.cut(client, broker)?);
+            Some(self.only_if_exposed(cut, tp).sufficient_causes())
+        });
         Some(obstacle.also_blaming(&cut.unwrap_or_default()))
+    }
+
+    /// Returns whether a partition's former leader keeps serving a client, because it can't hear that it was replaced.
+    fn is_still_served(&self, client: HostId, tp: &TopicPartition) -> bool {
+        let local = self.world.split_partition(tp).1;
+        let producer = self.world.producer_on(client);
+        let known_leader = match producer {
+            Some(producer) => WaitingWrites(producer).known_leader(&local),
+            None => self.world.consumer_on(client).and_then(|consumer| WaitingReads(consumer).known_leader(&local)),
+        };
+        let Some((id, old)) = known_leader.and_then(|id| Some((id, self.world.host_of_node(id)?))) else {
+            return false;
+        };
+
+        let is_unaware = |broker: HostId, peer: HostId| {
+            self.world.is_working(broker)
+                && self.cut(broker, peer).is_none()
+                && self.has_old_epoch(broker, tp)
+                && (self.missing_metadata(broker).is_some() || self.hung_metadata_fetch(broker).is_some())
+        };
+        if !is_unaware(old, client) {
+            return false;
+        }
+
+        // It can only commit records while its followers haven't heard either.
+        let log_end_offset = self.world.replica(id, tp).map_or(0, |log| log.log_end_offset());
+        match self.world.broker_on(old).and_then(|broker| LeaderWait::of(broker, &local, log_end_offset, self.now)) {
+            Some(_) if producer.is_some_and(|producer| producer.config().acks != -1) => true,
+            Some(LeaderWait::Followers(waits)) => {
+                waits.iter().filter_map(|wait| self.world.host_of_node(wait.follower)).all(|it| is_unaware(it, old))
+            }
+            Some(LeaderWait::MinIsr { .. }) | None => false,
+        }
     }
 
     /// Returns what keeps a consumer from reading a partition that's assigned to it, apart from the partition itself.
@@ -311,10 +349,13 @@ impl Inquiry<'_> {
     fn leader_path(&self, caller: Caller<'_>, wait: Option<BrokerWait>, tp: &TopicPartition) -> Option<Obstacle> {
         let client = caller.host;
         let finding = Obstacle::possible(Reason::FindingLeader { client }, Causes::default());
-        let Some(leader) = self.leader(tp) else { return Some(finding) };
+        let Some(leader) = self.leader(tp) else {
+            return wait.and_then(|wait| self.hang(caller, wait)).or(Some(finding));
+        };
         let believed = wait.and_then(|wait| self.world.host_of_node(wait.broker));
 
-        if let Some(obstacle) = self.unreachable(client, leader).or_else(|| self.bootstrap_obstacle(client)) {
+        let cut = self.unreachable(client, leader).map(|cut| self.only_if_exposed(cut, tp));
+        if let Some(obstacle) = cut.or_else(|| self.bootstrap_obstacle(client)) {
             return Some(obstacle);
         }
         if let Some(wait) = wait.filter(|_| believed == Some(leader)) {
@@ -339,7 +380,7 @@ impl Inquiry<'_> {
         }
 
         let moved = self.origin(Origin::Leader(tp.clone()));
-        let lookup = || self.hang(caller, caller.lookup?);
+        let lookup = || self.hang(caller, caller.lookup?).map(Obstacle::only_aggravating);
         let slow = |wait: Option<BrokerWait>| {
             let path = self.broker_path(caller, wait?, self.world.host_of_node(wait?.broker)?);
             path.filter(|it| !it.reason.is_brief())
@@ -362,7 +403,8 @@ impl Inquiry<'_> {
         let informant = self.world.host_of_node(WaitingReads(consumer).informant()?)?;
         let slow = self.slowness(informant, self.controller(self.world.cluster_of(informant)).ok()?)?;
         let is_stale = self.cached_registration(informant, tp)?.leader_epoch < self.registration(tp)?.leader_epoch;
-        is_stale.then(|| slow.blaming(&self.why_epoch_changed(tp)))
+        let change = is_stale.then(|| self.why_epoch_changed(tp, &slow.causes))?;
+        Some(slow.blaming(&change))
     }
 
     /// Returns a partition as a broker describes it in its Metadata responses.

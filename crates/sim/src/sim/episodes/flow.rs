@@ -1,6 +1,6 @@
 //! The records of one client in one partition, and the stall that they're in.
 
-use super::obstacle::{NEVER, Obstacle, Reason};
+use super::obstacle::{Obstacle, Reason};
 use super::origins::{Action, Causes};
 use super::review::SLOW_TICK;
 use super::{MAX_BRIEF_WAIT, MIN_RECORD_WAIT};
@@ -15,9 +15,6 @@ const MAX_WAITS: usize = 200;
 
 /// After a timer expires, a client needs about this long to get going again.
 pub(super) const RECOVERY_TIME: SimDuration = SimDuration::from_millis(500);
-
-/// A slow disk or link only holds records up for a few seconds at a time, so it can't account for half of a longer stall.
-const MAX_SLOWED_STALL: SimDuration = SimDuration::from_secs(8);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Flow {
@@ -51,18 +48,18 @@ struct OpenStall {
 #[derive(Clone, Debug)]
 pub(super) struct Waits {
     pub(super) all: Vec<(SimTime, Obstacle)>,
-    redundant: Vec<RedundantCause>,
+    pub(super) redundant: Vec<RedundantCause>,
 }
 
 /// Something that would have blocked the same path, behind the wait that did.
 #[derive(Clone, Debug)]
-struct RedundantCause {
-    action: Arc<Action>,
+pub(super) struct RedundantCause {
+    pub(super) action: Arc<Action>,
     /// The first and the last review that found it in the way.
-    first: SimTime,
-    last: SimTime,
+    pub(super) first: SimTime,
+    pub(super) last: SimTime,
     /// How long it was going to stay there, as of the last one.
-    until: Option<SimTime>,
+    pub(super) until: Option<SimTime>,
 }
 
 /// What a review found out about a flow.
@@ -70,10 +67,6 @@ pub(super) struct Finding {
     pub(super) obstacle: Option<Obstacle>,
     /// When it changed, as precisely as that's known.
     pub(super) since: SimTime,
-}
-
-fn is_much_of(part: SimDuration, whole: SimDuration) -> bool {
-    part.0 >= whole.0 * 2 / 5
 }
 
 impl Waits {
@@ -85,138 +78,6 @@ impl Waits {
     pub(super) fn spans(&self) -> impl Iterator<Item = (SimTime, Option<SimTime>, &Obstacle)> {
         let ends = self.all.iter().skip(1).map(|(start, _)| Some(*start)).chain([None]);
         self.all.iter().zip(ends).map(|((start, obstacle), end)| (*start, end, obstacle))
-    }
-
-    pub(super) fn causes(&self, end: SimTime) -> Causes {
-        let mut causes = Causes::default();
-        let mut earlier_deadline = None;
-        let first = &self.all[0].1;
-        let min_blamed = MIN_RECORD_WAIT.min(SimDuration(end.since(self.start()).0 / 4));
-        let (operator_wait, length) = (self.last_wait_for_operator(end), end.since(self.start()));
-
-        let recovery_start = self.last_long_wait(end).map_or(end, |(_, until, _)| until);
-
-        // A slow part is only noticeable once it has held records up for longer than a healthy one might.
-        let is_slow = |obstacle: &Obstacle| matches!(obstacle.reason, Reason::Slow { .. });
-        for (start, until, obstacle) in self.spans() {
-            let mut blamed = obstacle.causes.clone();
-            let wait = until.unwrap_or(end).since(start);
-
-            // If another timer would have outlasted the stall, then nothing can have made the stall longer.
-            // But if it ends as soon as a coordinator is back, the earlier timer must have been canceled.
-            let is_decisive = obstacle.via.is_some() && end.since(until.unwrap_or(end)) <= MAX_BRIEF_WAIT;
-            let deadline = obstacle.blocked_anyway_until.max(earlier_deadline.filter(|_| !is_decisive));
-            let is_outlasted = deadline.is_some_and(|deadline| recovery_start.since(deadline) <= RECOVERY_TIME)
-                || self.ends_before_hidden_timer(start, obstacle);
-            let is_quick_close = matches!(obstacle.reason, Reason::Closing { .. }) && wait < MIN_RECORD_WAIT;
-            if is_outlasted || is_quick_close || Some(start) < operator_wait {
-                blamed.remove(&obstacle.aggravating);
-            }
-            if is_outlasted && start > self.start() && obstacle.needs(&first.causes) {
-                blamed = first.causes.clone();
-            }
-            if let Some(hung) = self.hung_request_during((start, until.unwrap_or(end)), obstacle, length) {
-                blamed = hung.clone();
-            }
-            if length <= MAX_SLOWED_STALL {
-                blamed.add(&obstacle.slowing);
-            }
-            if obstacle.aggravating.is_empty() && obstacle.is_certain {
-                let hidden_timer = obstacle.blocked_anyway_until.filter(|until| *until < NEVER);
-                earlier_deadline = earlier_deadline.max(obstacle.until).max(hidden_timer);
-            }
-
-            // A short wait hardly changes a stall, unless it's what started it.
-            let min_blamed = match obstacle.reason {
-                Reason::Slow { .. } => MIN_RECORD_WAIT,
-                // Every rebalance includes a few of these waits, regardless of its cause.
-                Reason::NextHeartbeat { .. } | Reason::Closing { .. } => SimDuration(length.0 / 4),
-                _ => min_blamed,
-            };
-            let is_trigger = start == self.start() && obstacle.is_certain && !is_slow(obstacle);
-            let is_trigger = is_trigger && (wait > RECOVERY_TIME || !self.is_overtaken(obstacle));
-
-            // Neither does a moment's wait in the middle of one that only an operator ended.
-            let is_absorbed = Some(start) < operator_wait && wait <= MAX_BRIEF_WAIT;
-            if is_trigger || wait >= min_blamed && !is_absorbed {
-                causes.add(&blamed);
-            }
-        }
-
-        if causes.is_empty() && !(length < MIN_RECORD_WAIT && is_slow(first)) {
-            causes = first.causes.clone();
-        }
-
-        // A client can report trouble a moment before the cause is known.
-        if causes.is_empty() && length >= MIN_RECORD_WAIT {
-            let mut known = self.all.iter().map(|(_, it)| &it.causes).filter(|it| !it.is_empty());
-            causes = known.next().cloned().unwrap_or_default();
-        }
-
-        // A redundant cause only matters if it would have made for much of the stall on its own.
-        let is_lasting = |cause: &&RedundantCause| {
-            let is_still_there = end.since(cause.last) <= SLOW_TICK;
-            let until = cause.until.filter(|_| is_still_there).unwrap_or_default().max(cause.last);
-            is_much_of(until.since(cause.first), length)
-        };
-        self.redundant.iter().filter(is_lasting).map(|it| Causes::of(it.action.clone())).chain([causes]).collect()
-    }
-
-    /// Returns whether a later wait is for the timer that was running behind this one, which therefore took no time.
-    fn ends_before_hidden_timer(&self, start: SimTime, obstacle: &Obstacle) -> bool {
-        let mut later = self.all.iter().filter(|(since, it)| *since > start && it.aggravating.is_empty());
-        obstacle.blocked_anyway_until.is_some_and(|at| later.any(|(_, it)| it.expired_at.or(it.until) == Some(at)))
-    }
-
-    /// Returns whether a wait that soon follows would have started a stall without the causes of the `first`.
-    fn is_overtaken(&self, first: &Obstacle) -> bool {
-        let mut following = self.all.iter().skip(1).take_while(|(since, _)| since.since(self.start()) <= RECOVERY_TIME);
-        let is_needed = self.all.iter().any(|(_, later)| later.needs(&first.causes));
-        !is_needed
-            && following.any(|(_, next)| {
-                let mut sufficient = next.causes.clone();
-                sufficient.remove(&next.aggravating);
-                (next.is_certain || !next.reason.is_brief())
-                    && !sufficient.is_empty()
-                    && !sufficient.overlaps(&first.causes)
-            })
-    }
-
-    /// Returns the last wait that's more than a step of the recovery, with its start and its end.
-    fn last_long_wait(&self, end: SimTime) -> Option<(SimTime, SimTime, &Obstacle)> {
-        let spans = self.spans().map(|(start, next, obstacle)| (start, next.unwrap_or(end), obstacle));
-        spans.filter(|(start, end, obstacle)| !obstacle.reason.is_brief() && end.since(*start) > RECOVERY_TIME).last()
-    }
-
-    /// Returns the causes of the request that the client waited for last, if it was already hanging during an earlier wait.
-    /// That wait didn't make the stall longer, so its own causes only count if they alone would have caused much of it.
-    fn hung_request_during(
-        &self,
-        (start, end): (SimTime, SimTime),
-        wait: &Obstacle,
-        length: SimDuration,
-    ) -> Option<&Causes> {
-        let (last_start, _, last) = self.last_long_wait(self.start() + length)?;
-        let Reason::RequestTimeout { timeout, .. } = last.reason else { return None };
-        let was_hanging = start < last_start && last.until? <= start + timeout + RECOVERY_TIME;
-
-        let is_short_anyway = matches!(wait.reason, Reason::BelowMinIsr { isr, min_isr, .. } if isr + 1 < min_isr);
-        let needs_both = wait.causes.overlaps(&last.causes) && !is_short_anyway;
-        (was_hanging && (needs_both || !is_much_of(end.since(start), length))).then_some(&last.causes)
-    }
-
-    /// Returns the start of the last wait that no timer ended. It would have ended at the same time, however long the
-    /// earlier waits took.
-    fn last_wait_for_operator(&self, end: SimTime) -> Option<SimTime> {
-        let is_for_operator = |(start, next, obstacle): &(SimTime, Option<SimTime>, &Obstacle)| {
-            let is_cut_short = |deadline| next.is_some() && end + RECOVERY_TIME < deadline;
-            obstacle.is_certain
-                && obstacle.aggravating.is_empty()
-                && !obstacle.reason.is_brief()
-                && next.unwrap_or(end).since(*start) > MAX_BRIEF_WAIT
-                && obstacle.expired_at.or(obstacle.until).is_none_or(is_cut_short)
-        };
-        self.spans().filter(is_for_operator).last().map(|(start, ..)| start)
     }
 
     pub(super) fn new(start: SimTime, obstacle: Obstacle) -> Self {
@@ -264,10 +125,11 @@ impl Waits {
                 last.message = obstacle.message.or(last.message.take());
             }
 
-            // An obstacle that only appears behind this one later wouldn't have blocked the path in the meantime.
-            if last.blocked_anyway_until.is_some() || since.since(*start) <= MAX_BRIEF_WAIT {
-                last.blocked_anyway_until = obstacle.blocked_anyway_until;
-            }
+            // Whatever appears behind this obstacle later wouldn't have blocked the path in the meantime.
+            last.blocked_anyway_until = match obstacle.blocked_anyway_until {
+                Some(until) if since.since(*start) <= MAX_BRIEF_WAIT => Some(until),
+                until => last.blocked_anyway_until.map(|known| known.min(until.unwrap_or(since))),
+            };
             last.causes.add(&obstacle.causes);
             last.aggravating.add(&obstacle.aggravating);
             last.slowing.add(&obstacle.slowing);
@@ -323,7 +185,10 @@ impl Flow {
             stall.delivered_at.get_or_insert(now);
             return None;
         }
-        self.end(now)
+
+        // Records may have been flowing again since before a review could see it.
+        let resumed_at = stall.delivered_at.filter(|at| now.since(*at) < IN_FLIGHT_TIME);
+        self.end(resumed_at.unwrap_or(now))
     }
 
     pub(super) fn end(&mut self, at: SimTime) -> Option<(Waits, SimTime)> {

@@ -2,6 +2,7 @@
 //! waits for.
 
 use super::client_waits::Caller;
+use super::flow::RECOVERY_TIME;
 use super::inquiry::{Inquiry, any_of};
 use super::obstacle::{GroupKind, OFFSETS, Obstacle, Reason, last_of};
 use super::origins::{Causes, Origin};
@@ -102,8 +103,11 @@ impl Inquiry<'_> {
         }
 
         // A rebalance only takes a moment, so it adds nothing to a fault that blocks both the coordinator and the partition.
+        let followers = || if progress.has_traffic { self.isr_outages(tp) } else { Causes::default() };
+        let is_shared =
+            |faults: &Causes, blocked: &Obstacle| faults.overlaps(&blocked.causes) || faults.overlaps(&followers());
         let absorb = |obstacle: Obstacle| match &in_partition {
-            Some(blocked) if obstacle.via.is_some() && obstacle.aggravating.overlaps(&blocked.causes) => {
+            Some(blocked) if obstacle.via.is_some() && is_shared(&obstacle.aggravating, blocked) => {
                 Obstacle { aggravating: obstacle.causes.clone(), ..obstacle }
             }
             _ => obstacle,
@@ -147,7 +151,7 @@ impl Inquiry<'_> {
             let unowned = self.assignment_obstacle(readers, tp, progress);
             let is_blocked = in_partition.as_ref().is_some_and(|it| it.is_certain);
             let unowned = unowned.filter(|it| !(is_blocked && it.reason.is_clients_own() && it.via.is_none()));
-            last_of([in_partition.clone(), unowned.map(absorb)])
+            Some(last_of([in_partition.clone(), unowned.map(absorb)])?.also_blaming(&self.absent_member(readers)))
         })?;
 
         if !obstacle.is_certain {
@@ -157,19 +161,34 @@ impl Inquiry<'_> {
         // Consumers that were caught up would be waiting for these instead.
         let caught_up = Progress { next_offset: i64::MAX, ..progress };
         let hidden = [self.high_watermark_obstacle(tp, caught_up), share_state].into_iter().flatten();
-        let hidden = Vec::from_iter(hidden.filter(|it| it.reason != obstacle.reason));
+        let obstacle = hidden.fold(obstacle, |obstacle, hidden| match hidden.reason == obstacle.reason {
+            true => obstacle.also_blaming(&hidden.redundant),
+            false => obstacle.hiding(&hidden),
+        });
         let transactions = if reads_committed { self.open_transactions(tp) } else { Causes::default() };
-        Some(hidden.iter().fold(obstacle, Obstacle::hiding).also_blaming(&transactions))
+        Some(obstacle.also_blaming(&followers()).also_blaming(&transactions))
     }
 
-    /// A consumer's last fetch from a partition's failed leader would be hanging even if it weren't closing.
+    /// A consumer's last fetch from a partition's leader would be hanging even if it weren't closing.
     fn closing_obstacle(&self, mut obstacle: Obstacle, host: HostId, tp: &TopicPartition) -> Obstacle {
         let failure = self.leader_obstacle(tp).map_or_else(|| self.origin(Origin::Leader(tp.clone())), |it| it.causes);
-        if obstacle.reason.is_clients_own() && obstacle.causes.overlaps(&failure) {
+        let is_own_fetch = self.leader(tp).is_some_and(|leader| obstacle.reason.involves(leader));
+        if obstacle.reason.is_clients_own() && (is_own_fetch || obstacle.causes.overlaps(&failure)) {
             obstacle.causes.remove(&self.why_stopped(host));
             obstacle.aggravating = Causes::default();
         }
         obstacle
+    }
+
+    /// Returns what stopped any member that caused this rebalance without leaving the group. Its session keeps the others
+    /// from taking over, even once the group has a coordinator again.
+    fn absent_member(&self, readers: &Readers<'_>) -> Causes {
+        let is_still_member = |(host, consumer): &&(HostId, &Consumer)| {
+            let is_static = consumer.config().group_instance_id.is_some();
+            is_static || self.world.is_paused(*host) || self.world.host(*host).has_crashed
+        };
+        let outages = readers.consumers.iter().filter(is_still_member).filter_map(|(host, _)| self.outage(*host));
+        outages.filter(|causes| causes.overlaps(&readers.rebalance_causes)).collect()
     }
 
     fn stopped_share_owners(&self, readers: &Readers<'_>, tp: &TopicPartition) -> Causes {
@@ -367,7 +386,16 @@ impl Inquiry<'_> {
         let storing = storing.filter(|it| it.is_certain || matches!(it.reason, Reason::Slow { .. }));
         let joining = || {
             let paths = working().map(|(host, consumer)| self.joining_obstacle(host, consumer));
-            paths.min_by_key(|it| (it.is_certain, it.until))
+            let obstacle = paths.min_by_key(|it| (it.is_certain, it.until))?;
+
+            if obstacle.reason.is_brief() || obstacle.causes.is_empty() {
+                return Some(obstacle);
+            }
+
+            // Any of the consumers that have stopped since then could have taken over.
+            let stopped: Causes = readers.consumers.iter().filter_map(|(host, _)| self.outage(*host)).collect();
+            let stopped = stopped.since(&obstacle.causes);
+            Some(obstacle.prolonged_by(&stopped))
         };
         let in_group = match readers.info(self).filter(|info| !info.members.is_empty()) {
             None => joining(),
@@ -401,7 +429,9 @@ impl Inquiry<'_> {
         };
         let obstacle = match obstacle.causes.is_empty() {
             true => obstacle.blaming(&readers.rebalance_causes),
-            false if owners.next().map_or(matches!(obstacle.reason, Reason::MemberSession { .. }), is_gone) => obstacle,
+            false if let Some((host, consumer)) = owners.next().filter(|owner| is_gone(*owner)) => {
+                if consumer.is_closing() { self.closing_obstacle(obstacle, host, tp) } else { obstacle }
+            }
             // On its own, a rebalance would have been over in a moment.
             false if obstacle.aggravating.is_empty() => obstacle.prolonged_by(&readers.rebalance_causes),
             false => obstacle.blaming(&readers.rebalance_causes),
@@ -474,15 +504,32 @@ impl Inquiry<'_> {
 
         match info.state {
             "PreparingRebalance" | "CompletingRebalance" => {
-                // Without this rebalance, a member that doesn't have the partition couldn't hold it up.
                 let mut obstacle = self.rebalance_obstacle(readers, info)?;
+
+                // Of sessions that expire together, the owner's is the one that this partition would need anyway.
+                let expiry = |it: &Obstacle| it.until.filter(|_| matches!(it.reason, Reason::MemberSession { .. }));
+                if let Some(last) = expiry(&obstacle)
+                    && let Some(owner) = waiting_for(&|it| it.assigned.contains(tp))
+                    && expiry(&owner).is_some_and(|own| last.since(own) <= RECOVERY_TIME)
+                {
+                    return Some(owner);
+                }
+
+                // Without this rebalance, a member that doesn't have the partition couldn't hold it up.
                 let others = info.members.iter().filter(|member| !member.assigned.contains(tp));
                 for (host, _) in others.filter_map(|member| readers.consumer_of(member)) {
                     obstacle.redundant.remove(&self.origin(Origin::Membership(host)));
                 }
                 Some(obstacle)
             }
-            _ if info.members.iter().any(|it| it.assigned.contains(tp)) => waiting_for(&|it| it.assigned.contains(tp)),
+            _ if info.members.iter().any(|it| it.assigned.contains(tp)) => {
+                // Several members of a share group can have it, and then one that a restart left behind doesn't matter.
+                let is_current = |member: &MemberInfo| {
+                    readers.consumer_of(member).is_some_and(|(_, it)| WaitingReads(it).member_id() == &*member.id)
+                };
+                let has_current = info.members.iter().any(|it| it.assigned.contains(tp) && is_current(it));
+                waiting_for(&|it| it.assigned.contains(tp) && (is_current(it) || !has_current))
+            }
 
             // A member that hasn't reached the group's epoch may still have to release the partition.
             _ if info.members.iter().any(is_target) => waiting_for(&|member| {
@@ -544,7 +591,10 @@ impl Inquiry<'_> {
                 is_static: member.instance.is_some(),
                 is_restarted: !moved.is_empty(),
             };
-            Obstacle::certain(reason, causes).prolonged_by(&moved).until(member.session.map(|it| it.until))
+            let first_deadline =
+                causes.latest().filter(|_| !moved.is_empty()).map(|silent_since| silent_since + timeout);
+            let obstacle = Obstacle::certain(reason, causes).until(member.session.map(|it| it.until));
+            obstacle.prolonged_by(&moved).blocked_anyway_until(first_deadline)
         };
 
         // A static member's new process takes the old one's place. Any other has to wait for the old session to expire.
@@ -679,8 +729,11 @@ impl Inquiry<'_> {
     }
 
     /// Returns what has kept a consumer's heartbeats from its coordinator, or has made it leave.
-    pub(super) fn membership_trouble(&self, host: HostId, consumer: &Consumer) -> Option<Causes> {
-        let activity = WaitingReads(consumer).activity(self.now).map(|it| self.activity_obstacle(host, consumer, it));
+    pub(super) fn membership_trouble(&self, host: HostId, consumer: &Consumer) -> Option<Obstacle> {
+        // However long its last records take, a consumer that was told to close leaves because of that.
+        let is_finishing = WaitingReads(consumer).is_finishing() && !WaitingReads(consumer).is_stuck();
+        let activity = if is_finishing { Some(Activity::Closing) } else { WaitingReads(consumer).activity(self.now) };
+        let activity = activity.map(|it| self.activity_obstacle(host, consumer, it));
         let own = activity.filter(|it| !matches!(it.reason, Reason::Listener { .. }) && !it.causes.is_empty());
 
         // A closing consumer leaves its group even if its last fetch hangs.
@@ -689,16 +742,23 @@ impl Inquiry<'_> {
             false => it,
         });
         let path = || self.coordinator_path(host, consumer, false).filter(|it| !it.causes.is_empty());
-        self.outage(host).or_else(|| Some(last_of([own, path()])?.causes))
+        self.stopped_member(host).or_else(|| last_of([own, path()]))
+    }
+
+    pub(super) fn stopped_member(&self, host: HostId) -> Option<Obstacle> {
+        Some(Obstacle::certain(Reason::Down { client: host }, self.outage(host)?))
     }
 
     /// If something has kept a new consumer from joining for long, it shares the blame for the rebalance that follows.
-    pub(super) fn delayed_join(&self, host: HostId, consumer: &Consumer) -> Option<Causes> {
+    pub(super) fn delayed_join(&self, host: HostId, consumer: &Consumer) -> Option<Obstacle> {
         let started = self.origin(Origin::Membership(host));
-        started.iter().next().filter(|it| self.world.is_working(host) && self.now.since(it.at) > MAX_BRIEF_WAIT)?;
+        let is_late = self.world.is_working(host) && self.now.since(self.world.host(host).state_since) > MAX_BRIEF_WAIT;
+        if started.is_empty() || !is_late {
+            return None;
+        }
 
         let path = self.coordinator_path(host, consumer, true).filter(|it| it.is_certain && !it.reason.is_brief())?;
-        Some(Causes::from_iter([started, path.causes]))
+        Some(path.blaming(&started))
     }
 
     /// Returns the wait for a member that isn't a simulated consumer, if it has a partition and its heartbeats have stopped.

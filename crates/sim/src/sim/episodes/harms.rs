@@ -111,7 +111,8 @@ impl World {
     pub(super) fn note_redelivery(&mut self, group: &Arc<str>, tp: &TopicPartition, event: &SharePartitionEvent) {
         let trouble = |member: &str| {
             let host = self.episodes.decisions.host_of_member(member)?;
-            Inquiry::new(self, &self.episodes.origins).membership_trouble(host, self.consumer_on(host)?)
+            let trouble = Inquiry::new(self, &self.episodes.origins).membership_trouble(host, self.consumer_on(host)?);
+            trouble.map(|obstacle| obstacle.causes)
         };
         let (causes, detail) = match event {
             SharePartitionEvent::Records { event: ShareRecordEvent::LockExpired { member }, .. } => {
@@ -292,16 +293,21 @@ impl Episodes {
             let is_share = state.protocol == Some(GroupKind::Share);
             let jump = if is_share { Some(state.redelivery.clone()) } else { jump.filter(|_| harm.skipped > 0) };
             let Jump { causes, detail } = jump.unwrap_or_default();
-            let causes = causes.or_else(|| (!is_share).then(|| self.origins.position_causes(group, state)));
-            let causes = causes.unwrap_or_default();
 
             let is_zombie = |host: &HostId| {
                 let has_partitions = world.consumer_on(*host).is_some_and(|it| !it.assigned().is_empty());
                 has_partitions && world.is_working(*host) && state.members.iter().all(|it| it.host != Some(*host))
             };
-            let zombie = || self.readers.iter().filter(|(_, it)| *it == client).map(|(host, _)| *host).find(is_zombie);
+            let consumers = self.readers.iter().filter(|(_, it)| *it == client && harm.duplicates > 0);
+            let zombie = consumers.map(|(host, _)| *host).find(is_zombie);
+
+            // A removed member keeps repeating records, however often the others rebalance.
+            let removal = zombie.map(|host| self.origins.get(&Origin::Membership(host))).filter(|it| !it.is_empty());
+            let position = || removal.unwrap_or_else(|| self.origins.position_causes(group, state));
+            let causes = causes.or_else(|| (!is_share).then(position)).unwrap_or_default();
+
             let detail = detail.or_else(|| {
-                let name = marked_name(world, zombie().filter(|_| harm.duplicates > 0)?);
+                let name = marked_name(world, zombie?);
                 Some(format!("{name} was removed from the group, but kept processing its old partitions."))
             });
             let is_uncommitted = harm.duplicates > 0 && state.has_resumed_at_commit && !is_share;

@@ -8,9 +8,11 @@
 //! |---|---|
 //! | `origins`, `workloads` | Record which commands and processes are to blame for what |
 //! | `inquiry`, `*_waits` | Follow one chain of waits to its `obstacle` |
+//! | `exposure` | Finds the command that put a partition in the way of an earlier fault |
 //! | `applications` | Follows Streams, Connect, and MirrorMaker, as far as the brokers can see them |
 //! | `review` | Decides whom to ask, and when |
 //! | `flow` | Turns one client's obstacles in one partition into stalls |
+//! | `blame` | Decides which of the causes of a stall's waits are to blame for it |
 //! | `harms` | Finds the causes of lost, failed, skipped, and duplicated records |
 //! | `harmless` | Says why a fault didn't affect any client |
 //! | `history` | Keeps the finished stalls, in bounded memory |
@@ -21,9 +23,11 @@
 //! | `questions`, `blockers` | Answer questions about one event or subject, and about an experiment's stuck records |
 
 mod applications;
+mod blame;
 mod blockers;
 mod client_waits;
 mod decisions;
+mod exposure;
 mod flow;
 mod group_waits;
 mod harmless;
@@ -56,7 +60,7 @@ pub use report::{episodes, episodes_in_past_tense};
 use super::host::Node;
 use super::{Annotation, World};
 use crate::base::reports::{Harm, StallKind};
-use crate::base::{EventId, HostId, OrdMap, OrdSet, SimDuration, SimTime, TopicPartition};
+use crate::base::{EventId, HostId, OrdMap, OrdSet, SimDuration, SimTime, SortedSet, TopicPartition};
 use crate::client::ApplicationKind;
 use crate::machine::reasons::POLL_TIMEOUT;
 use crate::machine::{Fact, SharePartitionEvent};
@@ -119,6 +123,8 @@ struct ClientState {
     flows: OrdMap<TopicPartition, Flow>,
     /// A group's members at the last review, sorted by ID.
     members: Vec<Member>,
+    /// The members that were definitely blocked at the last review.
+    blocked_members: SortedSet<HostId>,
     protocol: Option<GroupKind>,
     /// What the coordinator waited for in the group's latest rebalance, and when that ended.
     rebalance_waits: Option<(Waits, Option<SimTime>)>,

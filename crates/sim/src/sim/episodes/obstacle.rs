@@ -62,7 +62,9 @@ pub(super) enum Reason {
     NoQuorum,
     NoEnsemble,
     /// In ZooKeeper mode, only a broker can be the controller.
-    NoBrokers,
+    NoBrokers {
+        is_any_running: bool,
+    },
     ElectionCommit,
     NoLeader {
         candidates: Vec<i32>,
@@ -381,6 +383,33 @@ impl Reason {
         }
     }
 
+    /// Returns whether this is a problem with a broker, or with one of its links.
+    pub(super) fn involves(&self, id: HostId) -> bool {
+        match *self {
+            Self::BrokerSession { broker, .. }
+            | Self::ZooKeeperSession { broker, .. }
+            | Self::CutFromController { broker }
+            | Self::Cut { broker, .. }
+            | Self::RequestTimeout { broker: Some(broker), .. }
+            | Self::LaggingFollower { leader: broker, .. } => broker == id,
+            Self::Slow { part, host } => host == id || part == SlowPart::Link(id),
+            _ => false,
+        }
+    }
+
+    /// Returns the length of this wait's timer, if it keeps running during other waits and no other timer can preempt it.
+    pub(super) fn timeout(&self) -> Option<SimDuration> {
+        match *self {
+            Self::BrokerSession { timeout, .. }
+            | Self::ZooKeeperSession { timeout, .. }
+            | Self::ControllerSession { timeout, .. }
+            | Self::OldSession { timeout, .. }
+            | Self::RequestTimeout { timeout, .. }
+            | Self::MemberSession { timeout, .. } => Some(timeout),
+            _ => None,
+        }
+    }
+
     pub(super) fn awaits_controller(&self) -> bool {
         matches!(
             self,
@@ -390,7 +419,7 @@ impl Reason {
                 | Self::ZooKeeperConnection { .. }
                 | Self::NoQuorum
                 | Self::NoEnsemble
-                | Self::NoBrokers
+                | Self::NoBrokers { .. }
         )
     }
 
@@ -469,6 +498,17 @@ impl Obstacle {
         Self { aggravating: self.causes.clone(), redundant: Causes::default(), ..self }
     }
 
+    pub(super) fn is_slow(&self) -> bool {
+        matches!(self.reason, Reason::Slow { .. })
+    }
+
+    /// Returns those of its causes that would stall a client without the aggravating ones.
+    pub(super) fn sufficient_causes(&self) -> Causes {
+        let mut causes = self.causes.clone();
+        causes.remove(&self.aggravating);
+        causes
+    }
+
     /// Returns whether it takes several missing replicas, one of which is missing because of these causes.
     pub(super) fn needs(&self, causes: &Causes) -> bool {
         let needs_each_replica = match self.reason {
@@ -504,7 +544,7 @@ impl Obstacle {
     pub(super) fn hiding(mut self, other: &Self) -> Self {
         self.slowing.add(&other.slowing);
         if !other.is_certain {
-            if matches!(other.reason, Reason::Slow { .. }) {
+            if other.is_slow() {
                 self.slowing.add(&other.causes);
             }
             return self;
@@ -521,9 +561,7 @@ impl Obstacle {
             self = self.blocked_anyway_until(other.until.or(Some(NEVER)));
         }
 
-        let mut redundant = other.causes.clone();
-        redundant.remove(&other.aggravating);
-        self.also_blaming(&redundant).also_blaming(&other.redundant)
+        self.also_blaming(&other.sufficient_causes()).also_blaming(&other.redundant)
     }
 
     pub(super) fn also_blaming(mut self, causes: &Causes) -> Self {
@@ -538,7 +576,7 @@ impl Obstacle {
     /// Of two obstacles that both have to end, returns the one that ends last.
     pub(super) fn and(self, other: Self) -> Self {
         // Two followers can lead to the same wait. If fewer faults are enough for one of them, the rest change nothing.
-        if self.reason == other.reason && self.rank() == other.rank() {
+        if self.is_certain && self.reason == other.reason && self.rank() == other.rank() {
             if self.causes.is_part_of(&other.causes) {
                 return self;
             } else if other.causes.is_part_of(&self.causes) {
@@ -546,7 +584,9 @@ impl Obstacle {
             }
         }
 
-        let (last, first) = if other.rank() > self.rank() { (other, self) } else { (self, other) };
+        let (mut last, first) = if other.rank() > self.rank() { (other, self) } else { (self, other) };
+
+        last.slowing.add(&first.slowing);
 
         // Delays add up, but a few round trips add nothing to a long one.
         match (last.is_certain, first.reason.is_brief() && !last.reason.is_brief()) {

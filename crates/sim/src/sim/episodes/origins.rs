@@ -84,6 +84,10 @@ impl Causes {
         self
     }
 
+    pub(super) fn latest(&self) -> Option<SimTime> {
+        self.0.iter().map(|action| action.at).max()
+    }
+
     /// Returns the events of the commands.
     pub(super) fn events(&self) -> impl Iterator<Item = EventId> {
         self.0.iter().filter(|action| action.is_command).map(|action| action.event)
@@ -111,6 +115,7 @@ pub(in crate::sim) enum Origin {
     /// These are ordered pairs.
     Cut(HostId, HostId),
     SlowLink(HostId, HostId),
+    Reset(HostId, HostId),
     Bandwidth(HostId),
     SlowCpu(HostId),
     SlowDisk(HostId),
@@ -145,6 +150,8 @@ pub(in crate::sim) enum Origin {
     /// An operator asked for an election.
     Election(TopicPartition),
     Reassignment(TopicPartition),
+    /// A reassignment gave this broker a replica of the partition.
+    Replica(TopicPartition, i32),
     /// The topic was created or deleted.
     Topic(Arc<str>),
     PartitionCount(Arc<str>),
@@ -212,6 +219,8 @@ pub(super) struct Origins {
     pub(super) connections: OrdMap<ConnId, Causes>,
     /// Each partition's current roles, to compare with its next change.
     pub(super) partitions: OrdMap<TopicPartition, Arc<Roles>>,
+    /// When a command last gave each partition a different leader.
+    pub(super) moved_at: OrdMap<TopicPartition, SimTime>,
     /// For a leader and a follower, the number of partitions in which that follower is out of sync.
     out_of_sync: OrdMap<(i32, i32), usize>,
 }
@@ -296,6 +305,7 @@ impl Origins {
     pub(super) fn forget_topic(&mut self, topic: &str) {
         for tp in Vec::from_iter(self.partitions.keys().filter(|tp| &*tp.topic == topic).cloned()) {
             self.set_roles(&tp, None);
+            self.moved_at.remove(&tp);
         }
     }
 }
@@ -374,8 +384,10 @@ impl World {
                 }
             }
 
-            // These leave nothing behind that a client could wait for, but they still get an episode.
-            Fault::Reset(..) | Fault::Skew(..) => self.keep_action(),
+            Fault::Reset(a, b) => self.blame(Origin::Reset(a.min(b), a.max(b))),
+
+            // This leaves nothing behind that a client could wait for, but it still gets an episode.
+            Fault::Skew(..) => self.keep_action(),
 
             Fault::Resume(_) | Fault::Heal(_) => self.remember_silence(),
             Fault::Start(_)
@@ -606,6 +618,9 @@ impl World {
             let origins = [outage, election, Some(Origin::Reassignment(tp.clone()))].into_iter().flatten();
             changes.insert(0, (Origin::Leader(tp.clone()), origins.map(|origin| inquiry.origin(origin)).collect()));
         }
+        for id in roles.replicas().iter().filter(|id| !old.replicas().contains(id)) {
+            changes.push((Origin::Replica(tp.clone(), *id), inquiry.origin(Origin::Reassignment(tp.clone()))));
+        }
         for id in old_isr.iter().filter(|id| !isr.contains(id)) {
             let trouble = self.host_of_node(*id).map(|host| inquiry.replica_trouble(host, old_host, tp));
             changes.push((Origin::Isr(tp.clone(), *id), trouble.unwrap_or_default()));
@@ -613,6 +628,10 @@ impl World {
 
         // A change with no cause only undoes an earlier failover, so that failover keeps the blame.
         for (origin, causes) in changes.into_iter().filter(|(_, causes)| !causes.is_empty()) {
+            if let Origin::Leader(_) = origin {
+                let now = self.now();
+                self.episodes.origins.moved_at.insert(tp.clone(), now);
+            }
             self.episodes.origins.set(origin, causes);
         }
         if let Some(causes) = unreplicated {

@@ -1,7 +1,7 @@
 //! What keeps a partition from serving any client: its leader, its followers, or an open transaction.
 
 use super::inquiry::{Inquiry, any_of};
-use super::obstacle::{FollowerState, InternalTopic, NEVER, Obstacle, Reason, SlowPart, TRANSACTION_STATE, last_of};
+use super::obstacle::{FollowerState, InternalTopic, Obstacle, Reason, SlowPart, TRANSACTION_STATE, last_of};
 use super::origins::{Causes, MIN_ISR, Origin};
 use crate::base::{HostId, SimDuration, SimTime, Sort, TopicPartition};
 use crate::broker::group::coordinator_partition;
@@ -52,11 +52,13 @@ impl Inquiry<'_> {
     pub(super) fn commit_obstacle(&self, tp: &TopicPartition) -> Option<Obstacle> {
         let Some(obstacle) = self.leader_obstacle(tp) else { return self.replication_obstacle(tp) };
 
-        // The next leader will have to wait for these too.
-        let registration = self.registration(tp)?;
-        let followers = registration.isr.iter().filter_map(|id| self.world.host_of_node(*id));
-        let obstacle = obstacle.also_blaming(&followers.filter_map(|host| self.outage(host)).collect());
-        Some(self.if_irreplaceable(obstacle, tp, || self.min_isr(tp)))
+        Some(self.if_irreplaceable(obstacle.also_blaming(&self.isr_outages(tp)), tp, || self.min_isr(tp)))
+    }
+
+    /// Returns what has stopped any of a partition's in-sync replicas. Whichever broker leads has to wait for them.
+    pub(super) fn isr_outages(&self, tp: &TopicPartition) -> Causes {
+        let isr = self.registration(tp).into_iter().flat_map(|registration| &registration.isr);
+        isr.filter_map(|id| self.outage(self.world.host_of_node(*id)?)).collect()
     }
 
     /// Returns what keeps a partition's readers from having a leader.
@@ -89,13 +91,16 @@ impl Inquiry<'_> {
         let is_usable = |host: &HostId| {
             self.world.is_working(*host) && leader.is_none_or(|leader| self.cut(leader, *host).is_none())
         };
-        let usable = registration.replicas.iter().filter_map(|id| self.world.host_of_node(*id)).filter(is_usable);
-        match usable.count() {
-            usable if usable < needed() => {
-                obstacle.blocked_anyway_until(Some(NEVER)).also_blaming(&self.raised_min_isr(tp, usable))
-            }
-            _ => obstacle,
+        let replicas = || registration.replicas.iter().filter_map(|id| self.world.host_of_node(*id));
+        let (usable, needed) = (replicas().filter(is_usable).count(), needed());
+        if usable >= needed {
+            return obstacle;
         }
+
+        // If one more replica would be enough, blame each stopped replica instead of the controller.
+        let missing = replicas().filter(|_| usable + 1 == needed).filter_map(|host| self.outage(host));
+        let obstacle = Obstacle { causes: obstacle.sufficient_causes(), aggravating: Causes::default(), ..obstacle };
+        obstacle.prolonged_by(&missing.collect()).also_blaming(&self.raised_min_isr(tp, usable))
     }
 
     /// Returns the command that raised a topic's minimum ISR, if this many replicas would have met the earlier one.
@@ -268,6 +273,7 @@ impl Inquiry<'_> {
             // A follower that is catching up is what uses up a limited bandwidth.
             let is_running = self.world.broker_on(follower).is_some_and(|it| it.process() == BrokerProcess::Running);
             let is_busy = is_running && self.origins.is_catching_up(self.registration(tp)?.leader, wait.follower);
+            let replication = || Obstacle::possible(Reason::Replication { leader, follower }, Causes::default());
             let obstacle = match self.slowness(leader, follower) {
                 _ if let Some(slow) = self.slow_epoch(leader, tp).or_else(|| self.slow_epoch(follower, tp)) => slow,
                 Some(slow) if !is_busy || !matches!(slow.reason, Reason::Slow { part: SlowPart::Bandwidth, .. }) => {
@@ -278,9 +284,14 @@ impl Inquiry<'_> {
                         .blaming(&slow.map(|it| it.causes).unwrap_or_default())
                 }
                 _ if let Some(obstacle) = self.unfinished_shutdown(follower) => obstacle,
-                _ => Obstacle::possible(Reason::Replication { leader, follower }, Causes::default()),
+                _ => replication(),
             };
-            return wait.is_behind.then_some(obstacle);
+
+            // A slow follower that's caught up would hold up the next record.
+            return match wait.is_behind {
+                true => Some(obstacle),
+                false => obstacle.is_slow().then(|| replication().hiding(&obstacle)),
+            };
         };
 
         if wait.is_rejoining {
@@ -301,9 +312,8 @@ impl Inquiry<'_> {
         let by_leader = match wait.removal_at.filter(is_controller_ready) {
             Some(at) => {
                 let timeout = self.world.broker_on(leader)?.config().replica_lag_time_max;
-                let mut causes = removal.causes;
-                causes.remove(&removal.aggravating);
-                Obstacle::certain(Reason::LaggingFollower { leader, follower, timeout }, causes).until(at)
+                let reason = Reason::LaggingFollower { leader, follower, timeout };
+                Obstacle::certain(reason, removal.sufficient_causes()).until(at)
             }
             None if matches!(removal.reason, Reason::IsrChange { .. }) => {
                 self.hung_isr_change(leader).map_or(removal, |hang| hang.blaming(&causes))
@@ -391,8 +401,6 @@ impl Inquiry<'_> {
 
         let is_missed = self.has_left_isr_to_stop(follower, tp) && self.missing_metadata(leader).is_some();
 
-        // A follower that can't get metadata keeps fetching from the old leader.
-        let is_misled = self.has_old_epoch(follower, tp);
         let is_held_back =
             self.registration(tp).is_some_and(|it| !it.isr.contains(&id)) && is_stalled(self.world, tp, id);
 
@@ -402,27 +410,32 @@ impl Inquiry<'_> {
             self.cut(leader, follower),
             self.world.is_log_offline(follower, tp).then(|| self.origin(Origin::BrokenDisk(follower))),
             is_held_back.then(|| self.origin(Origin::Isr(tp.clone(), id))),
-            is_misled.then(|| self.missing_metadata(follower)).flatten(),
+            // A follower that can't get metadata keeps fetching with the old epoch.
+            self.missed_epoch(follower, tp),
         ])
     }
 
-    fn has_old_epoch(&self, broker: HostId, tp: &TopicPartition) -> bool {
+    pub(super) fn has_old_epoch(&self, broker: HostId, tp: &TopicPartition) -> bool {
         let replica = self.world.broker_on(broker).and_then(|it| it.partition(&self.world.split_partition(tp).1));
         replica.zip(self.registration(tp)).is_some_and(|(it, now)| it.metadata.leader_epoch < now.leader_epoch)
     }
 
-    /// Returns the causes if a leader can't hear of its new epoch. It rejects the fetches of anyone who has.
-    pub(super) fn missed_epoch(&self, leader: HostId, tp: &TopicPartition) -> Option<Causes> {
-        let uninformed = self.has_old_epoch(leader, tp).then(|| self.missing_metadata(leader))??;
-        Some(Causes::from_iter([self.why_epoch_changed(tp), uninformed]))
+    /// Returns the causes if a replica can't hear of a new epoch. A leader rejects any fetch with a different epoch.
+    pub(super) fn missed_epoch(&self, broker: HostId, tp: &TopicPartition) -> Option<Causes> {
+        let uninformed = self.has_old_epoch(broker, tp).then(|| self.missing_metadata(broker))??;
+        Some(Causes::from_iter([self.why_epoch_changed(tp, &uninformed), uninformed]))
     }
 
-    /// In ZooKeeper mode, a partition's epoch also changes when the controller adds or removes a follower.
-    pub(super) fn why_epoch_changed(&self, tp: &TopicPartition) -> Causes {
+    /// Returns what has changed a partition's epoch, while a `fault` kept a broker from hearing of it. In ZooKeeper mode,
+    /// the epoch also changes when the controller adds or removes a follower.
+    pub(super) fn why_epoch_changed(&self, tp: &TopicPartition, fault: &Causes) -> Causes {
         let removed =
             self.registration(tp).into_iter().flat_map(|it| it.replicas.iter().filter(|id| !it.isr.contains(id)));
-        let changes = removed.map(|id| Origin::Isr(tp.clone(), *id)).chain([Origin::Reassignment(tp.clone())]);
-        changes.map(|origin| self.origin(origin)).collect()
+        let removals = removed.map(|id| self.origin(Origin::Isr(tp.clone(), *id)));
+
+        let reassignment = self.origin(Origin::Reassignment(tp.clone()));
+        let is_moving = self.origins.partitions.get(tp).is_some_and(|roles| roles.is_moving);
+        removals.chain([if is_moving { reassignment } else { reassignment.since(fault) }]).collect()
     }
 
     /// Returns what is slowing down the news of a partition's epoch on its way to a replica.

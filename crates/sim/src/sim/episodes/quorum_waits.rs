@@ -113,12 +113,28 @@ impl<'a> Inquiry<'a> {
         let session = znode.and_then(|znode| self.zookeeper_session(|id| id == znode.stat.ephemeral_owner));
         let is_any_running = self.world.servers_of(cluster).any(|(host, _)| self.world.is_running(host));
         Err(match session {
-            _ if !is_any_running => Obstacle::certain(Reason::NoBrokers, causes),
+            _ if !is_any_running => Obstacle::certain(Reason::NoBrokers { is_any_running }, causes),
             Some((broker, until, timeout)) if let Some(silence) = self.silence(broker) => {
                 Obstacle::certain(Reason::ControllerSession { broker, timeout }, silence).until(until)
             }
-            _ => Obstacle::certain(Reason::ControllerElection { timeout: None }, causes),
+            _ => match self.world.servers_of(cluster).map(|(host, _)| self.why_unelectable(host)).collect() {
+                Some(causes) => Obstacle::certain(Reason::NoBrokers { is_any_running }, causes),
+                None => Obstacle::certain(Reason::ControllerElection { timeout: None }, causes),
+            },
         })
+    }
+
+    /// Returns the causes if a broker can't become the controller. One that has yet to register still can.
+    fn why_unelectable(&self, broker: HostId) -> Option<Causes> {
+        self.outage(broker).or_else(|| self.cut_from_ensemble(broker))
+    }
+
+    /// Returns the causes if a broker can't reach ZooKeeper. A server in the minority can't renew a session.
+    fn cut_from_ensemble(&self, broker: HostId) -> Option<Causes> {
+        let ensemble = self.ensemble();
+        let servers = ensemble.iter().filter(|server| self.has_majority(**server, &ensemble));
+        let cuts: Vec<Causes> = servers.map(|server| self.cut(broker, *server)).collect::<Option<_>>()?;
+        any_of(cuts.into_iter().map(Some))
     }
 
     /// Returns a broker's own timeout, if it's connected to a ZooKeeper server that will never respond.
@@ -147,11 +163,7 @@ impl<'a> Inquiry<'a> {
 
         let cluster = self.world.cluster_of(broker);
         let cut = if self.world.spec_of(cluster).has_zookeeper() {
-            // A server in the minority can't renew a session.
-            let ensemble = self.ensemble();
-            let servers = ensemble.iter().filter(|server| self.has_majority(**server, &ensemble));
-            let cuts: Option<Vec<Causes>> = servers.map(|server| self.cut(broker, *server)).collect();
-            cuts.and_then(|cuts| any_of(cuts.into_iter().map(Some)))
+            self.cut_from_ensemble(broker)
         } else {
             // A cut to a standby controller is harmless until a failover makes that one active.
             let cut = self.controller(cluster).ok().and_then(|controller| self.cut(broker, controller));

@@ -1,5 +1,6 @@
 //! Groups the commands, stalls, losses, and duplicates into episodes.
 
+use super::flow::RECOVERY_TIME;
 use super::history::{SAME_EPISODE_GAP, StoredHarm, StoredStall};
 use super::obstacle::{Obstacle, Reason};
 use super::origins::Causes;
@@ -98,9 +99,13 @@ fn stall_draft(world: &World, stored: &StoredStall, end: Option<SimTime>) -> (Si
     let workloads = obstacles.filter_map(|(_, obstacle)| describe_workload(world, &obstacle.reason)).collect();
     let causes = stored.causes.clone();
 
+    // A repair can also end such a request.
     let has_hung = stored.waits.spans().any(|(start, next, obstacle)| {
+        let wait_end = next.unwrap_or(stored.end);
+        let has_expired = obstacle.expired_at.or(obstacle.until).is_some_and(|at| at <= wait_end + RECOVERY_TIME);
         matches!(obstacle.reason, Reason::RequestTimeout { .. })
-            && next.unwrap_or(stored.end).since(start) > MAX_BRIEF_WAIT
+            && wait_end.since(start) > MAX_BRIEF_WAIT
+            && (has_expired || next.or(end).is_none())
     });
     let details = Vec::from_iter(has_hung.then(|| OPEN_CONNECTION.to_owned()));
     (stored.end, Draft { start: stall.start, causes, workloads, details, stalls: vec![stall], ..Draft::default() })

@@ -3,7 +3,7 @@
 use super::flow::{Finding, Flow, Waits};
 use super::group_waits::{Progress, Readers};
 use super::inquiry::Inquiry;
-use super::obstacle::{GroupKind, Obstacle, Reason};
+use super::obstacle::{GroupKind, Obstacle, Reason, last_of};
 use super::origins::{Causes, Origin};
 use super::roster::{Roster, is_steady};
 use super::{Client, ClientState, Episodes, MAX_BRIEF_WAIT, Member};
@@ -217,9 +217,11 @@ impl Episodes {
             let inquiry = Inquiry::new(world, &self.origins);
             let rebalance = readers.info(&inquiry).and_then(|info| inquiry.rebalance_obstacle(&readers, info));
             if let Some(group) = readers.group {
-                let outage = (!state.is_settled).then(|| inquiry.offsets_obstacle(group, true)).flatten();
-                let mut holdups = outage.iter().chain(&rebalance).filter(|it| it.is_certain && !it.causes.is_empty());
-                state.follow_holdup(holdups.next().map(|it| it.causes.clone()), now);
+                let is_rebalancing = !state.is_settled && (rebalance.is_some() || readers.info(&inquiry).is_none());
+                let outage = is_rebalancing.then(|| inquiry.offsets_obstacle(group, true)).flatten();
+                let holdups =
+                    [outage, rebalance.clone()].map(|it| it.filter(|it| it.is_certain && !it.causes.is_empty()));
+                state.follow_holdup(last_of(holdups).map(|it| it.causes), now);
                 state.follow_revocations(&inquiry);
             }
             state.follow_rebalance(rebalance, self.schedule.changed_at.unwrap_or(now));
@@ -245,8 +247,9 @@ impl Episodes {
                 readers.rebalance_causes = flow.revoked_by.clone();
                 let has_traffic = roster.busy_topics.contains(&tp.topic);
                 let obstacle = inquiry.obstacle(&client, &readers, tp, flow, has_traffic);
+                let obstacle = obstacle.map(|it| inquiry.with_exposure(it, tp, flow));
                 let obstacle = obstacle.map(|it| match it.reason {
-                    Reason::Processing { .. } => it.blaming(&backlog),
+                    Reason::Processing { .. } if !it.is_certain => it.blaming(&backlog),
                     _ if world.is_lean => it,
                     _ => inquiry.with_last_contact(it),
                 });
@@ -283,22 +286,8 @@ impl Episodes {
 
     /// Blames a group's rebalance on whatever made its members come or go.
     fn follow_members(&mut self, world: &World, readers: &Readers<'_>, state: &mut ClientState) {
-        // By the time that a member is removed, its trouble may be over, so it's recorded now.
-        let inquiry = Inquiry::new(world, &self.origins);
-        let info = readers.info(&inquiry);
-        let members = readers.consumers.iter().filter(|(_, consumer)| consumer.membership().is_some());
-        let troubles =
-            members.filter_map(|(host, consumer)| Some((*host, inquiry.membership_trouble(*host, consumer)?)));
-        let others = state.members.iter().filter(|_| state.is_opaque).filter_map(|member| member.host);
-        let troubles = troubles.chain(others.filter_map(|host| Some((host, inquiry.outage(host)?))));
-        let joining = readers.consumers.iter().filter(|(_, consumer)| consumer.membership().is_none());
-        let troubles = troubles.chain(joining.filter_map(|(host, it)| Some((*host, inquiry.delayed_join(*host, it)?))));
-        let mut troubled = SortedSet::new();
-        for (host, causes) in troubles.collect::<Vec<_>>() {
-            troubled.insert(host);
-            self.origins.set(Origin::Membership(host), causes);
-        }
-
+        let mut troubled = self.follow_troubles(world, readers, state);
+        let info = readers.info(&Inquiry::new(world, &self.origins));
         let Some(info) = info else { return };
         let find = |members: &[Member], id: &str| members.binary_search_by(|known| (*known.id).cmp(id)).ok();
         let members = info.members.iter().map(|member| {
@@ -370,6 +359,46 @@ impl Episodes {
         state.members = members;
     }
 
+    /// Records each member's trouble now, because it may be over by the time that the member is removed. Returns the
+    /// members that have any.
+    fn follow_troubles(&mut self, world: &World, readers: &Readers<'_>, state: &mut ClientState) -> SortedSet<HostId> {
+        let inquiry = Inquiry::new(world, &self.origins);
+        let simulated = readers.consumers.iter().map(|(host, consumer)| match consumer.membership() {
+            Some(_) => (*host, inquiry.membership_trouble(*host, consumer)),
+            None => (*host, inquiry.delayed_join(*host, consumer)),
+        });
+        let others = state.members.iter().filter(|_| state.is_opaque).filter_map(|member| member.host);
+        let troubles = simulated.chain(others.map(|host| (host, inquiry.stopped_member(host))));
+        let troubles = Vec::from_iter(troubles.filter_map(|(host, trouble)| Some((host, trouble?))));
+
+        let previously_blocked = std::mem::take(&mut state.blocked_members);
+        for (host, trouble) in &troubles {
+            let earlier = self.origins.get(&Origin::Membership(*host));
+
+            // Once a member has been removed, a new fault can't be why.
+            let is_member = state.members.iter().any(|member| member.host == Some(*host));
+            let is_same_trouble = is_member || trouble.causes.is_part_of(&earlier);
+            let was_blocked = is_same_trouble && previously_blocked.contains(host) && world.is_working(*host);
+            let is_brief = trouble.reason.is_brief();
+
+            let causes = if is_brief && !earlier.is_empty() {
+                // Finding a new coordinator only takes a moment, so it doesn't replace whatever happened before.
+                earlier
+            } else if was_blocked {
+                // When one obstacle follows another, it may take both to outlast a session.
+                Causes::from_iter([earlier, trouble.causes.clone()])
+            } else {
+                trouble.causes.clone()
+            };
+            self.origins.set(Origin::Membership(*host), causes);
+
+            if trouble.is_certain || is_brief && was_blocked {
+                state.blocked_members.insert(*host);
+            }
+        }
+        troubles.into_iter().map(|(host, _)| host).collect()
+    }
+
     /// A consumer that keeps crashing leaves a member behind each time, and each of them has its own cause.
     fn blame_abandoned_members(&mut self, world: &World, members: &[Member]) {
         for member in members {
@@ -407,7 +436,9 @@ impl ClientState {
     /// Whatever holds up a rebalance for long is why the rest of it happens when it does.
     fn follow_holdup(&mut self, holdup: Option<Causes>, now: SimTime) {
         match (holdup, self.holdup.take()) {
-            (Some(causes), known) => self.holdup = known.or(Some((now, causes))),
+            (Some(causes), known) => {
+                self.holdup = known.filter(|(_, known)| known.overlaps(&causes)).or(Some((now, causes)));
+            }
             (None, Some((since, causes))) if !self.is_settled && now.since(since) > MAX_BRIEF_WAIT => {
                 self.rebalance_causes.add(&causes);
             }
@@ -427,9 +458,13 @@ impl ClientState {
             if self.is_settled {
                 flow.revoked_by = Causes::default();
                 flow.process = flow.process.filter(|host| self.members.iter().any(|it| it.host == Some(*host)));
-            } else if flow.waits().is_none() || flow.revoked_by.is_empty() {
+            }
+
+            // A group can look settled without its member, such as while it has no coordinator.
+            if flow.waits().is_none() || flow.revoked_by.is_empty() {
                 let own = flow.process.filter(has_left).map(|host| inquiry.origin(Origin::Membership(host)));
-                flow.revoked_by = own.filter(|it| !it.is_empty()).unwrap_or_else(|| self.rebalance_causes.clone());
+                let rebalance = || (!self.is_settled).then(|| self.rebalance_causes.clone());
+                flow.revoked_by = own.filter(|it| !it.is_empty()).or_else(rebalance).unwrap_or_default();
             }
         }
     }

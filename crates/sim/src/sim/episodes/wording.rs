@@ -119,7 +119,13 @@ impl Sentences<'_> {
                     tense("could", "can")
                 ),
             ),
-            Reason::NoBrokers => {
+            Reason::NoBrokers { is_any_running: true } => (
+                "No brokers",
+                format!(
+                    "Every broker {was} down, frozen, or cut off from ZooKeeper, so the cluster {had} no controller."
+                ),
+            ),
+            Reason::NoBrokers { is_any_running: false } => {
                 ("No brokers", format!("No broker {} running, so the cluster {had} no controller.", tense("was", "is")))
             }
             Reason::NoEnsemble => (
@@ -536,7 +542,7 @@ fn remedy(world: &World, reason: &Reason) -> Option<String> {
     Some(match reason {
         Reason::NoQuorum => "Bring back a majority of the controllers.".into(),
         Reason::NoEnsemble => "Bring back a majority of the ZooKeeper servers.".into(),
-        Reason::NoBrokers => "Bring back the brokers.".into(),
+        Reason::NoBrokers { .. } => "Bring back the brokers.".into(),
         Reason::OnlyReplica { broker } => format!("Bring back broker {broker}."),
         Reason::NoEligibleReplica => "Bring back a replica and run an unclean election, which can lose records.".into(),
         Reason::NoLeader { candidates, needs_all } => {

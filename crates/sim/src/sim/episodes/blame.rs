@@ -1,0 +1,174 @@
+//! Decides which of the causes of a stall's waits are to blame for the stall.
+//!
+//! A cause is to blame if it started the stall, if it made the stall longer, or if it would have accounted for much of the
+//! stall on its own. A wait doesn't make a stall longer while another obstacle is already in the way.
+
+use super::flow::{RECOVERY_TIME, RedundantCause, Waits};
+use super::obstacle::{Obstacle, Reason};
+use super::origins::Causes;
+use super::review::SLOW_TICK;
+use super::{MAX_BRIEF_WAIT, MIN_RECORD_WAIT};
+use crate::base::{SimDuration, SimTime};
+
+/// A slow disk or link only holds records up for a few seconds at a time, so it can't account for much of a longer stall.
+const MAX_SLOWED_STALL: SimDuration = SimDuration::from_secs(8);
+
+#[derive(Clone, Copy)]
+struct Wait<'a> {
+    start: SimTime,
+    end: SimTime,
+    obstacle: &'a Obstacle,
+}
+
+/// A later wait's obstacle, and since when it has been in the way.
+#[derive(Clone, Copy)]
+struct Cover<'a> {
+    since: SimTime,
+    obstacle: &'a Obstacle,
+}
+
+fn is_much_of(part: SimDuration, whole: SimDuration) -> bool {
+    part.0 >= whole.0 * 2 / 5
+}
+
+impl Waits {
+    /// Returns what is to blame for a stall that lasts until `end`.
+    pub(super) fn causes(&self, end: SimTime) -> Causes {
+        let length = end.since(self.start());
+        let waits = self.spans().map(|(start, next, obstacle)| Wait { start, end: next.unwrap_or(end), obstacle });
+        let waits = Vec::from_iter(waits);
+        let mut causes = self.trigger(waits[0], length);
+
+        // Follow the critical path back from the end.
+        let mut cover: Option<Cover<'_>> = None;
+        for wait in waits.iter().rev() {
+            causes.add(&wait.blame(cover, length));
+
+            let since = wait.in_the_way_since(end);
+            if cover.is_none_or(|cover| since < cover.since) {
+                cover = Some(Cover { since, obstacle: wait.obstacle });
+            }
+        }
+
+        // If no wait stands out, take the first known cause. A client can report trouble a moment before that's known.
+        if causes.is_empty() {
+            let is_candidate =
+                |wait: &&Wait<'_>| length >= MIN_RECORD_WAIT || wait.start == self.start() && !wait.obstacle.is_slow();
+            let mut known = waits.iter().filter(is_candidate).map(|wait| &wait.obstacle.causes);
+            causes = known.find(|causes| !causes.is_empty()).cloned().unwrap_or_default();
+        }
+
+        let lasting = self.redundant.iter().filter(|cause| is_much_of(cause.time_in_the_way(end), length));
+        lasting.map(|cause| Causes::of(cause.action.clone())).chain([causes]).collect()
+    }
+
+    /// Returns the causes of the `first` wait, unless the stall would have started without them.
+    fn trigger(&self, first: Wait<'_>, stall: SimDuration) -> Causes {
+        let obstacle = first.obstacle;
+        let can_start_stall = !obstacle.is_slow() && (obstacle.is_certain || !obstacle.reason.is_brief());
+
+        // If another fault soon overtakes it, it would still have lasted until its deadline.
+        let deadline = obstacle.until.filter(|_| obstacle.is_certain).unwrap_or_default();
+        let is_substantial = first.length() > RECOVERY_TIME || is_much_of(deadline.since(first.start), stall);
+
+        match can_start_stall && (is_substantial || !self.is_overtaken(obstacle)) {
+            true => Causes::from_iter([obstacle.sufficient_causes(), first.slowing(stall)]),
+            false => Causes::default(),
+        }
+    }
+
+    /// Returns whether a wait that soon follows would have started a stall without the causes of the `first`.
+    fn is_overtaken(&self, first: &Obstacle) -> bool {
+        let mut following = self.all.iter().skip(1).take_while(|(since, _)| since.since(self.start()) <= RECOVERY_TIME);
+        let is_needed = self.all.iter().any(|(_, later)| later.needs(&first.causes));
+        !is_needed
+            && following.any(|(_, next)| {
+                let sufficient = next.sufficient_causes();
+                (next.is_certain || !next.reason.is_brief())
+                    && !sufficient.is_empty()
+                    && !sufficient.overlaps(&first.causes)
+            })
+    }
+}
+
+impl Wait<'_> {
+    fn length(self) -> SimDuration {
+        self.end.since(self.start)
+    }
+
+    /// Returns the causes that this wait adds to a stall of this length.
+    fn blame(self, cover: Option<Cover<'_>>, stall: SimDuration) -> Causes {
+        let (obstacle, min_blamed) = (self.obstacle, self.min_blamed(stall));
+        if self.length() < min_blamed {
+            return Causes::default();
+        }
+
+        // It only adds the time in which nothing else was in the way.
+        let cover = cover.filter(|cover| cover.since < self.end);
+        let hidden_until = obstacle.blocked_anyway_until.unwrap_or(self.start).clamp(self.start, self.end);
+        let added = cover.map_or(self.end, |cover| cover.since).since(hidden_until);
+        let is_quick_close = matches!(obstacle.reason, Reason::Closing { .. }) && self.length() < MIN_RECORD_WAIT;
+
+        // Otherwise, it depends on what its causes would have done on their own.
+        let is_enough = match cover {
+            Some(cover) if obstacle.needs(&cover.obstacle.causes) => false,
+            _ if !obstacle.aggravating.is_empty() => is_much_of(hidden_until.since(self.start), stall),
+            Some(_) => self.length() > MAX_BRIEF_WAIT || is_much_of(self.length(), stall),
+            None => true,
+        };
+
+        let mut causes = self.slowing(stall);
+        if added >= min_blamed && !is_quick_close {
+            causes.add(&obstacle.causes);
+        } else if is_enough {
+            causes.add(&obstacle.sufficient_causes());
+        }
+        causes
+    }
+
+    /// Returns how long this wait has to be to matter in a stall of this length.
+    fn min_blamed(self, stall: SimDuration) -> SimDuration {
+        let quarter = SimDuration(stall.0 / 4);
+        match self.obstacle.reason {
+            // A slow part is only noticeable once it has held records up for longer than a healthy one might.
+            Reason::Slow { .. } => MIN_RECORD_WAIT,
+            // Every rebalance includes a few of these waits, regardless of its cause.
+            Reason::NextHeartbeat { .. } | Reason::Closing { .. } => quarter,
+            _ => MIN_RECORD_WAIT.min(quarter),
+        }
+    }
+
+    /// Returns the causes of the slow parts on the same path, if they could account for a stall of this length.
+    fn slowing(self, stall: SimDuration) -> Causes {
+        if stall <= MAX_SLOWED_STALL { self.obstacle.slowing.clone() } else { Causes::default() }
+    }
+
+    /// Returns when this obstacle started blocking the path, which can be before its wait started.
+    fn in_the_way_since(self, stall_end: SimTime) -> SimTime {
+        let obstacle = self.obstacle;
+        let is_firm = obstacle.is_certain && !obstacle.reason.is_brief();
+        let Some(caused_at) = obstacle.causes.latest().filter(|_| is_firm) else { return self.start };
+
+        let is_long = self.length() > MAX_BRIEF_WAIT;
+        let is_outlasted = !obstacle.aggravating.is_empty() && obstacle.blocked_anyway_until >= Some(self.end);
+        let is_cut_short = |deadline: &SimTime| self.end < stall_end && stall_end + RECOVERY_TIME < *deadline;
+        let deadline = obstacle.expired_at.or(obstacle.until).filter(|deadline| !is_cut_short(deadline));
+
+        let since = match (deadline, obstacle.reason.timeout()) {
+            _ if is_long && is_outlasted => obstacle.sufficient_causes().latest().unwrap_or(self.start),
+            (Some(deadline), Some(timeout)) => caused_at.max(deadline - timeout),
+            // No timer ended it, so an operator did.
+            (None, _) if is_long => caused_at,
+            _ => self.start,
+        };
+        since.min(self.start)
+    }
+}
+
+impl RedundantCause {
+    /// Returns how long it would have blocked the path. If it was still there at the stall's `end`, that can be longer.
+    fn time_in_the_way(&self, end: SimTime) -> SimDuration {
+        let is_still_there = end.since(self.last) <= SLOW_TICK && self.last.since(self.first) > RECOVERY_TIME;
+        self.until.filter(|_| is_still_there).unwrap_or_default().max(self.last).since(self.first)
+    }
+}
