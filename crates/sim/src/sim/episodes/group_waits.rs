@@ -610,8 +610,10 @@ impl Inquiry<'_> {
         }
         let abandoned = is_replaced.then(|| self.origin(Origin::Membership(host)));
         let coordinator = offsets.as_ref().and_then(|tp| self.leader(tp));
-        if let Some(causes) = any_of([self.outage(host), abandoned, coordinator.and_then(|it| self.cut(host, it))]) {
-            return Some(session(causes));
+        match (any_of([self.outage(host), abandoned]), coordinator.and_then(|it| self.cut(host, it))) {
+            (Some(causes), cut) => return Some(session(causes).also_blaming(&cut.unwrap_or_default())),
+            (None, Some(cut)) => return Some(session(cut)),
+            (None, None) => {}
         }
 
         let path = self.coordinator_path(host, consumer, false);

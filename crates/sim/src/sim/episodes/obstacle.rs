@@ -509,14 +509,14 @@ impl Obstacle {
         causes
     }
 
-    /// Returns whether it takes several missing replicas, one of which is missing because of these causes.
+    /// Returns whether it takes several missing brokers, one of which is missing because of these causes.
     pub(super) fn needs(&self, causes: &Causes) -> bool {
-        let needs_each_replica = match self.reason {
+        let needs_each_broker = match self.reason {
             Reason::BelowMinIsr { isr, min_isr, .. } => isr + 1 == min_isr,
-            Reason::NoLeader { .. } | Reason::NoEligibleReplica => true,
+            Reason::NoLeader { .. } | Reason::NoEligibleReplica | Reason::Bootstrap { .. } => true,
             _ => false,
         };
-        needs_each_replica && self.causes.overlaps(causes)
+        needs_each_broker && self.causes.overlaps(causes)
     }
 
     /// Marks all of its other causes as only mattering together with these.
@@ -584,9 +584,7 @@ impl Obstacle {
             }
         }
 
-        let (mut last, first) = if other.rank() > self.rank() { (other, self) } else { (self, other) };
-
-        last.slowing.add(&first.slowing);
+        let (last, first) = if other.rank() > self.rank() { (other, self) } else { (self, other) };
 
         // Delays add up, but a few round trips add nothing to a long one.
         match (last.is_certain, first.reason.is_brief() && !last.reason.is_brief()) {

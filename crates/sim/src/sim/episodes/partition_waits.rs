@@ -273,7 +273,6 @@ impl Inquiry<'_> {
             // A follower that is catching up is what uses up a limited bandwidth.
             let is_running = self.world.broker_on(follower).is_some_and(|it| it.process() == BrokerProcess::Running);
             let is_busy = is_running && self.origins.is_catching_up(self.registration(tp)?.leader, wait.follower);
-            let replication = || Obstacle::possible(Reason::Replication { leader, follower }, Causes::default());
             let obstacle = match self.slowness(leader, follower) {
                 _ if let Some(slow) = self.slow_epoch(leader, tp).or_else(|| self.slow_epoch(follower, tp)) => slow,
                 Some(slow) if !is_busy || !matches!(slow.reason, Reason::Slow { part: SlowPart::Bandwidth, .. }) => {
@@ -284,14 +283,9 @@ impl Inquiry<'_> {
                         .blaming(&slow.map(|it| it.causes).unwrap_or_default())
                 }
                 _ if let Some(obstacle) = self.unfinished_shutdown(follower) => obstacle,
-                _ => replication(),
+                _ => Obstacle::possible(Reason::Replication { leader, follower }, Causes::default()),
             };
-
-            // A slow follower that's caught up would hold up the next record.
-            return match wait.is_behind {
-                true => Some(obstacle),
-                false => obstacle.is_slow().then(|| replication().hiding(&obstacle)),
-            };
+            return wait.is_behind.then_some(obstacle);
         };
 
         if wait.is_rejoining {
