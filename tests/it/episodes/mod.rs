@@ -240,6 +240,9 @@ fn a_share_consumer_finds_no_new_leader_while_its_acknowledgments_are_held() {
 fn a_stall_behind_a_retry_blames_what_made_the_producer_ask_for_metadata() {
     // Its write to broker 3 timed out, because that broker couldn't replicate it.
     assert_eq!(blamed(223088, "p", 2, 55), ["cut broker 1 controller 101", "cut broker 3 broker 4"]);
+
+    // Its connection to another broker was reset.
+    assert_eq!(blamed(233342, "p", 1, 45), ["pause broker 1", "reset producer p broker 2"]);
 }
 
 #[test]
@@ -315,6 +318,10 @@ fn a_wait_is_only_blamed_if_nothing_else_was_in_the_way() {
 
     // The leader's timer was running all along, but a controller would have fenced the follower much sooner.
     assert_eq!(blamed(229908, "p", 0, 55), ["crash broker 2", "crash controller 101"]);
+    assert_eq!(blamed(233233, "p", 2, 50), ["pause controller 101", "power-loss broker 4"]);
+
+    // The producer only retried on the frozen broker because the failover was late.
+    assert_eq!(blamed(233326, "p", 1, 60), ["pause broker 1", "crash controller 101"]);
 }
 
 #[test]

@@ -146,7 +146,7 @@ impl Wait<'_> {
     /// Returns when this obstacle started blocking the path, which can be before its wait started.
     fn in_the_way_since(self, stall_end: SimTime) -> SimTime {
         let obstacle = self.obstacle;
-        let is_firm = obstacle.is_certain && !obstacle.reason.is_brief();
+        let is_firm = obstacle.is_certain && !obstacle.reason.is_brief() && self.length() > RECOVERY_TIME;
         let Some(caused_at) = obstacle.causes.latest().filter(|_| is_firm) else { return self.start };
 
         let is_long = self.length() > MAX_BRIEF_WAIT;
@@ -156,7 +156,10 @@ impl Wait<'_> {
 
         let since = match (deadline, obstacle.reason.timeout()) {
             _ if is_long && is_outlasted => obstacle.sufficient_causes().latest().unwrap_or(self.start),
-            (Some(deadline), Some(timeout)) => caused_at.max(deadline - timeout),
+            // A timer that started later, such as for a retry, might not have started without the earlier waits.
+            (Some(deadline), Some(timeout)) if deadline - timeout <= caused_at + MAX_BRIEF_WAIT => {
+                caused_at.max(deadline - timeout)
+            }
             // No timer ended it, so an operator did.
             (None, _) if is_long => caused_at,
             _ => self.start,

@@ -131,13 +131,20 @@ impl Inquiry<'_> {
                 let troubles = [self.outage(broker), self.cut(client, broker)];
                 any_of(troubles)
                     .or_else(|| any_of(held.map(|it| Some(it.causes))))
-                    .unwrap_or_else(|| self.why_stopped(broker))
+                    .unwrap_or_else(|| self.why_disconnected(client, broker))
             }
             RefreshTrigger::PartitionError(local) => {
                 let tp = qualified_partition(self.world.prefix(self.world.cluster_of(client)), local);
                 self.origin(Origin::Leader(tp))
             }
         }
+    }
+
+    /// Returns the last fault that broke a client's connection to a broker, although nothing is wrong now.
+    fn why_disconnected(&self, client: HostId, broker: HostId) -> Causes {
+        let reset = Origin::Reset(client.min(broker), client.max(broker));
+        let links = [reset, Origin::Cut(client, broker), Origin::Cut(broker, client)].map(|origin| self.origin(origin));
+        links.into_iter().chain([self.why_stopped(broker)]).max_by_key(Causes::latest).unwrap_or_default()
     }
 
     /// Returns the other partitions for which a producer has batches in flight to a broker.

@@ -379,10 +379,10 @@ impl Episodes {
             let is_member = state.members.iter().any(|member| member.host == Some(*host));
             let is_same_trouble = is_member || trouble.causes.is_part_of(&earlier);
             let was_blocked = is_same_trouble && previously_blocked.contains(host) && world.is_working(*host);
-            let is_brief = trouble.reason.is_brief();
+            let is_brief = trouble.reason.is_brief() || trouble.is_slow();
 
             let causes = if is_brief && !earlier.is_empty() {
-                // Finding a new coordinator only takes a moment, so it doesn't replace whatever happened before.
+                // A delay, such as finding a new coordinator, doesn't replace whatever happened before.
                 earlier
             } else if was_blocked {
                 // When one obstacle follows another, it may take both to outlast a session.
