@@ -152,7 +152,7 @@ impl Wait<'_> {
         let is_long = self.length() > MAX_BRIEF_WAIT;
         let is_outlasted = !obstacle.aggravating.is_empty() && obstacle.blocked_anyway_until >= Some(self.end);
         let is_cut_short = |deadline: &SimTime| self.end < stall_end && stall_end + RECOVERY_TIME < *deadline;
-        let deadline = obstacle.expired_at.or(obstacle.until).filter(|deadline| !is_cut_short(deadline));
+        let deadline = obstacle.deadline().filter(|deadline| !is_cut_short(deadline));
 
         let since = match (deadline, obstacle.reason.timeout()) {
             _ if is_long && is_outlasted => obstacle.sufficient_causes().latest().unwrap_or(self.start),

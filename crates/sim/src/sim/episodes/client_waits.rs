@@ -142,7 +142,7 @@ impl Inquiry<'_> {
 
     /// Returns the last fault that broke a client's connection to a broker, although nothing is wrong now.
     fn why_disconnected(&self, client: HostId, broker: HostId) -> Causes {
-        let reset = Origin::Reset(client.min(broker), client.max(broker));
+        let reset = Origin::reset(client, broker);
         let links = [reset, Origin::Cut(client, broker), Origin::Cut(broker, client)].map(|origin| self.origin(origin));
         links.into_iter().chain([self.why_stopped(broker)]).max_by_key(Causes::latest).unwrap_or_default()
     }

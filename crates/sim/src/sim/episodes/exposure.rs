@@ -54,7 +54,7 @@ impl Inquiry<'_> {
 
         // After a reset, a new connection takes several round trips on the slow link.
         if let Reason::Slow { part: SlowPart::Link(other), host } = obstacle.reason {
-            let reset = self.origin(Origin::Reset(host.min(other), host.max(other)));
+            let reset = self.origin(Origin::reset(host, other));
             if reset.latest() >= Some(earliest) {
                 causes.add(&reset);
             }

@@ -6,7 +6,7 @@ use crate::base::{Endpoint, HostId, SimDuration, SimTime, TopicPartition};
 use crate::wire::ErrorCode;
 use std::sync::Arc;
 
-pub(super) const NEVER: SimTime = SimTime(u64::MAX);
+const NEVER: SimTime = SimTime(u64::MAX);
 
 #[derive(Clone, Debug)]
 pub(super) struct Obstacle {
@@ -496,6 +496,11 @@ impl Obstacle {
     /// Marks an obstacle that doesn't stall any client until something else goes wrong.
     pub(super) fn only_aggravating(self) -> Self {
         Self { aggravating: self.causes.clone(), redundant: Causes::default(), ..self }
+    }
+
+    /// Returns when its timer last expired, or else when it will.
+    pub(super) fn deadline(&self) -> Option<SimTime> {
+        self.expired_at.or(self.until)
     }
 
     pub(super) fn is_slow(&self) -> bool {

@@ -165,6 +165,13 @@ pub(in crate::sim) enum Origin {
     Quota(Option<Arc<str>>),
 }
 
+impl Origin {
+    /// A reset affects both directions, so the order of the hosts doesn't matter.
+    pub(super) fn reset(a: HostId, b: HostId) -> Self {
+        Self::Reset(a.min(b), a.max(b))
+    }
+}
+
 /// A partition's replicas, as the controller last changed them.
 #[derive(Clone, Debug)]
 pub(super) struct Roles {
@@ -268,6 +275,11 @@ impl Origins {
     /// Returns what set the quota that applies to a client ID.
     pub(super) fn quota(&self, client_id: &str) -> Causes {
         self.first_of([Origin::Quota(Some(client_id.into())), Origin::Quota(None)])
+    }
+
+    /// Returns whether a partition is being reassigned.
+    pub(super) fn is_moving(&self, tp: &TopicPartition) -> bool {
+        self.partitions.get(tp).is_some_and(|roles| roles.is_moving)
     }
 
     /// Returns whether a follower is out of sync in any of a leader's partitions. They all share its fetch requests.
@@ -384,7 +396,7 @@ impl World {
                 }
             }
 
-            Fault::Reset(a, b) => self.blame(Origin::Reset(a.min(b), a.max(b))),
+            Fault::Reset(a, b) => self.blame(Origin::reset(a, b)),
 
             // This leaves nothing behind that a client could wait for, but it still gets an episode.
             Fault::Skew(..) => self.keep_action(),

@@ -428,7 +428,7 @@ impl Inquiry<'_> {
         let removals = removed.map(|id| self.origin(Origin::Isr(tp.clone(), *id)));
 
         let reassignment = self.origin(Origin::Reassignment(tp.clone()));
-        let is_moving = self.origins.partitions.get(tp).is_some_and(|roles| roles.is_moving);
+        let is_moving = self.origins.is_moving(tp);
         removals.chain([if is_moving { reassignment } else { reassignment.since(fault) }]).collect()
     }
 
@@ -437,7 +437,7 @@ impl Inquiry<'_> {
         let controller = self.controller(self.world.cluster_of(broker)).ok()?;
         let slow = self.has_old_epoch(broker, tp).then(|| self.slowness(broker, controller))??;
 
-        let is_moving = self.origins.partitions.get(tp).is_some_and(|roles| roles.is_moving);
+        let is_moving = self.origins.is_moving(tp);
         let change = if is_moving { Origin::Reassignment(tp.clone()) } else { Origin::Leader(tp.clone()) };
         Some(slow.blaming(&self.origin(change)))
     }

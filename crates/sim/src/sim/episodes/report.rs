@@ -102,7 +102,7 @@ fn stall_draft(world: &World, stored: &StoredStall, end: Option<SimTime>) -> (Si
     // A repair can also end such a request.
     let has_hung = stored.waits.spans().any(|(start, next, obstacle)| {
         let wait_end = next.unwrap_or(stored.end);
-        let has_expired = obstacle.expired_at.or(obstacle.until).is_some_and(|at| at <= wait_end + RECOVERY_TIME);
+        let has_expired = obstacle.deadline().is_some_and(|at| at <= wait_end + RECOVERY_TIME);
         matches!(obstacle.reason, Reason::RequestTimeout { .. })
             && wait_end.since(start) > MAX_BRIEF_WAIT
             && (has_expired || next.or(end).is_none())

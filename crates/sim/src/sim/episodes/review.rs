@@ -287,8 +287,7 @@ impl Episodes {
     /// Blames a group's rebalance on whatever made its members come or go.
     fn follow_members(&mut self, world: &World, readers: &Readers<'_>, state: &mut ClientState) {
         let mut troubled = self.follow_troubles(world, readers, state);
-        let info = readers.info(&Inquiry::new(world, &self.origins));
-        let Some(info) = info else { return };
+        let Some(info) = readers.info(&Inquiry::new(world, &self.origins)) else { return };
         let find = |members: &[Member], id: &str| members.binary_search_by(|known| (*known.id).cmp(id)).ok();
         let members = info.members.iter().map(|member| {
             let known = find(&state.members, &member.id).map(|index| &state.members[index]);
