@@ -1,22 +1,21 @@
 //! Tests that `why` gives the known answers to common questions about rebalances and failovers.
 
-use terrarium_protocol::machine::Mutant;
 use terrarium_sim::script::{Script, why_text};
-use terrarium_sim::sim::{World, episodes};
+use terrarium_sim::sim::episodes;
 
-const CLUSTER: &str =
+pub(super) const CLUSTER: &str =
     "cluster --brokers 3 --controllers 3 --racks a,b,c --network datacenter --set offsets.topic.num.partitions=1";
 
 /// Broker 1 leads t-0, and broker 2 leads t-1.
-const TRAFFIC: &str = "
+pub(super) const TRAFFIC: &str = "
 kafka-topics.sh --create --topic t --replica-assignment 1:2:3,2:3:1 --config min.insync.replicas=2
 producer p --topic t --rate 10/s --keys uniform:100";
 
-const GROUP: &str = "consumer c1 --topic t --group g\nconsumer c2 --topic t --group g\nrun 12s";
+pub(super) const GROUP: &str = "consumer c1 --topic t --group g\nconsumer c2 --topic t --group g\nrun 12s";
 
 /// Checks that the explanation has these phrases in this order, and none of those that start with `!`.
 #[track_caller]
-fn check(script: &str, phrases: &[&str]) {
+pub(super) fn check(script: &str, phrases: &[&str]) {
     let mut runner = Script::parse(script).unwrap().into_runner(1);
     runner.finish();
     assert_eq!(runner.stopped(), None);
@@ -32,7 +31,7 @@ fn check(script: &str, phrases: &[&str]) {
 }
 
 #[track_caller]
-fn check_traffic(commands: &str, phrases: &[&str]) {
+pub(super) fn check_traffic(commands: &str, phrases: &[&str]) {
     check(&format!("{CLUSTER}{TRAFFIC}\n{commands}"), phrases);
 }
 
@@ -224,17 +223,6 @@ fn writes_stop_below_min_isr_and_without_a_quorum() {
 }
 
 #[test]
-fn a_lost_record_belongs_to_the_failover() {
-    let script = format!(
-        "{CLUSTER}{TRAFFIC} --command-property acks=1\nrun 5s\ncut broker 1 broker 2\ncut broker 1 broker 3\nrun 2s"
-    );
-    check(
-        &format!("{script}\ncrash broker 1\nrun 15s\nheal\nstart broker 1\nrun 15s"),
-        &["acknowledged records were lost", "crash broker 1"],
-    );
-}
-
-#[test]
 fn an_open_transaction_blocks_committed_reads() {
     let commands = "consumer c --topic t --command-property isolation.level=read_committed
 producer tx --topic t --command-property transactional.id=tx\nrun 3s\nbegin tx\nsend tx value=a partition=0\nrun 10s";
@@ -289,8 +277,13 @@ fn a_slow_consumer_is_one_episode_with_its_workload_as_the_cause() {
 fn a_member_for_another_topic_interrupts_the_group() {
     let commands = "kafka-topics.sh --create --topic u\nconsumer c --topic t --group g\nconsumer u1 --topic u --group g
 run 12s\nbusy u1 20s\nconsumer u2 --topic u --group g\nrun 30s";
-    let phrases =
-        ["consumer u2 --topic u", "reading t-0 and t-1", "The group waited for u1", "2 members for 1 partition"];
+    let phrases = [
+        "consumer u2 --topic u",
+        "doesn't read t, but it has the same group.id",
+        "reading t-0 and t-1",
+        "The group waited for u1",
+        "2 members for 1 partition",
+    ];
     check_traffic(commands, &phrases);
 }
 
@@ -342,26 +335,6 @@ fn a_consumer_can_be_stuck_on_a_stale_follower() {
 }
 
 #[test]
-fn duplicates_belong_to_whatever_moved_the_position() {
-    check_traffic(
-        &format!("{GROUP}\nseek c1 t-0 0\nseek c2 t-1 0\nrun 3s"),
-        &["processed again.\n  Cause at 14.0 s: seek"],
-    );
-
-    let phrases = ["processed again.\n  Cause at 14.0 s: consumer a", "consumer a: It assigns its own partitions"];
-    check_traffic(&format!("{GROUP}\nconsumer a --assign t-0 --group g\nrun 12s"), &phrases);
-}
-
-#[test]
-fn the_records_that_replace_truncated_ones_are_not_duplicates() {
-    let topic =
-        "kafka-topics.sh --create --topic t --replica-assignment 1:2 --config unclean.leader.election.enable=true";
-    let clients = "producer p --topic t --rate 10/s\nconsumer c --topic t --group g\nrun 10s";
-    let failover = "stop broker 2\nrun 10s\ncrash broker 1\nrun 12s\nstart broker 2\nrun 30s";
-    check(&format!("{CLUSTER}\n{topic}\n{clients}\n{failover}"), &["records were lost", "!processed again"]);
-}
-
-#[test]
 fn a_lost_controller_is_only_blamed_if_it_made_the_stall_longer() {
     let blamed = |verb: &str, repair: &str| {
         let faults = format!("{verb} broker 1\npause controller 101\npause controller 102\nrun 15s\n{repair} broker 1");
@@ -383,40 +356,6 @@ fn a_bare_name_can_ask_for_a_clients_state() {
     let script = format!("{CLUSTER}{TRAFFIC}\n{GROUP}\ncrash consumer c2\nexpect state(c2) = state(consumer c2)");
     let output = crate::cli::terrarium(&["run", "-"], &script);
     assert_eq!(output.status, 0, "{}", output.err);
-}
-
-#[test]
-fn failed_sends_belong_to_the_stall_that_outlasted_them() {
-    let producer = "producer q --topic t --rate 5/s --command-property delivery.timeout.ms=5000 \
-                    --command-property request.timeout.ms=2000";
-    let commands = format!("{producer}\nrun 3s\nstop broker 2\nstop broker 3\nrun 12s");
-    check_traffic(&commands, &["failed to send", "stop broker 3", "q ran out of time", "!no command"]);
-}
-
-#[test]
-fn an_acl_is_blamed_for_what_it_denies() {
-    let cluster = CLUSTER.replace("--controllers 3", "--controllers 1");
-    let cluster = format!(
-        "{cluster} --set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer \
-         --set allow.everyone.if.no.acl.found=true"
-    );
-    let acl = "kafka-acls.sh --add --allow-principal User:bob --operation All";
-    let script = format!("{cluster}{TRAFFIC}\nrun 3s\n{acl} --topic t\nrun 3s");
-    check(&script, &["failed to send", "All --topic t", "TOPIC_AUTHORIZATION_FAILED"]);
-
-    let script = format!("{cluster}{TRAFFIC}\n{GROUP}\n{acl} --group g\nrun 10s");
-    check(&script, &["g can't read", "All --group g", "exited after an error: Not authorized"]);
-}
-
-#[test]
-fn skipped_records_belong_to_the_deletion() {
-    let plan = r#"echo '{"version":1,"partitions":[{"topic":"t","partition":0,"offset":90}]}' > plan.json"#;
-    let deletion = format!("{plan}\nkafka-delete-records.sh --offset-json-file plan.json");
-    let commands = format!("{GROUP}\nclose c1\nclose c2\nrun 15s\n{deletion}\nconsumer c3 --topic t --group g\nrun 6s");
-    check_traffic(
-        &commands,
-        &["were skipped", "kafka-delete-records.sh", "used auto.offset.reset, because its next record"],
-    );
 }
 
 #[test]
@@ -478,13 +417,6 @@ fn a_share_group_does_not_wait_for_a_busy_member() {
 }
 
 #[test]
-fn records_that_are_too_large_belong_to_the_new_limit() {
-    let limit = "kafka-configs.sh --alter --entity-type topics --entity-name t --add-config max.message.bytes=500";
-    let script = format!("{CLUSTER}{TRAFFIC} --value-size 1000\nrun 3s\n{limit}\nrun 3s\ncrash broker 3\nrun 15s");
-    check(&script, &["failed to send", "max.message.bytes=500", "MESSAGE_TOO_LARGE", "!no command"]);
-}
-
-#[test]
 fn a_higher_min_isr_is_only_blamed_if_the_old_one_would_be_met() {
     let raise =
         "run 3s\nkafka-configs.sh --alter --entity-type topics --entity-name t --add-config min.insync.replicas=3";
@@ -498,29 +430,6 @@ fn a_higher_min_isr_is_only_blamed_if_the_old_one_would_be_met() {
 fn a_throttled_clients_stall_names_its_quota() {
     let quota = "kafka-configs.sh --alter --entity-type clients --entity-name p --add-config producer_byte_rate=100";
     check_traffic(&format!("run 3s\n{quota}\nrun 20s"), &["p can't write", "quota", "producer_byte_rate is 100"]);
-}
-
-#[test]
-fn a_retry_without_idempotence_writes_records_twice() {
-    let script = format!("{CLUSTER}{TRAFFIC} --command-property enable.idempotence=false");
-    let commands = "run 3s\ndrop next Produce --response --client p\nrun 35s";
-    check(&format!("{script}\n{commands}"), &["were written twice", "drop next Produce", "enable.idempotence"]);
-}
-
-#[test]
-fn a_running_group_skips_the_first_records_in_a_new_partition() {
-    let consumer = "consumer c --topic t --group g --command-property metadata.max.age.ms=30000\nrun 8s";
-    let commands =
-        "kafka-topics.sh --alter --topic t --partitions 3\nrun 1s\nproducer q --topic t --rate 10/s --keys uniform:100";
-    let phrases = ["were skipped", "--partitions 3", "auto.offset.reset", "metadata.max.age.ms"];
-    check_traffic(&format!("{consumer}\n{commands}\nrun 30s"), &phrases);
-}
-
-#[test]
-fn an_expired_lock_belongs_to_whatever_held_up_its_member() {
-    let group = GROUP.replace("--group g", "--group g --share --work 190ms");
-    let phrases = ["processed again", "busy c1 40s", "c1's lock expired (group.share.record.lock.duration.ms)"];
-    check_traffic(&format!("{group}\nbusy c1 40s\nrun 45s"), &phrases);
 }
 
 #[test]
@@ -568,23 +477,6 @@ fn a_static_members_new_topic_is_never_assigned() {
         member("c")
     );
     check_traffic(&commands, &["g, reading u-0", "The group's assignment doesn't include the partition"]);
-}
-
-#[test]
-fn a_broken_guarantee_belongs_to_the_failover() {
-    let setup = "cluster --brokers 3 --controllers 1 --network latency=20ms
-kafka-topics.sh --create --topic t --replica-assignment 1:2:3
-producer p --topic t --rate 50/s --command-property acks=0 --command-property batch.size=0\nrun 3s";
-    let faults = "cut broker 1 broker 2\ncut broker 1 broker 3\nrun 1s\ncrash broker 1\nheal\nrun 30s\nstart broker 1";
-    let script = Script::parse(&format!("{setup}\n{faults}\nrun 20s")).unwrap();
-    let world = World::new(script.spec.clone(), 1).with_mutant(Mutant::LeaderIgnoresDivergence);
-    let mut runner = script.into_runner(1);
-    *runner.world_mut() = world;
-    runner.finish();
-
-    let report = episodes(runner.world());
-    let broken = report.episodes.iter().find(|it| it.summary.contains("“Replicas match below the HW.”")).unwrap();
-    assert!(broken.causes.iter().any(|cause| cause.command == "crash broker 1"), "{broken:#?}");
 }
 
 #[test]
@@ -759,13 +651,6 @@ fn one_line_for_a_whole_group_has_one_episode() {
 }
 
 #[test]
-fn a_consumer_past_the_end_of_the_log_says_why_it_jumped() {
-    let phrases =
-        ["2 acknowledged records were lost", "audit was at offset 4", "ended at 2", "auto.offset.reset moved it to 0"];
-    check(include_str!("../../../www/scenarios/offset-jump.terra"), &phrases);
-}
-
-#[test]
 fn a_broker_that_is_fenced_after_a_controller_returns_says_why() {
     let script = "cluster --brokers 2 --controllers 1 --network datacenter
 kafka-topics.sh --create --topic t --replica-assignment 1,2
@@ -798,18 +683,89 @@ fn a_fenced_leader_that_keeps_serving_stalls_no_client() {
 }
 
 #[test]
-fn a_removed_members_duplicates_are_not_blamed_on_a_later_rebalance() {
-    let setup = "cluster --brokers 3 --controllers 3
-        kafka-topics.sh --create --topic t --replica-assignment 1:2:3,2:3:1,3:1:2
-        producer p --topic t --rate 10/s --keys uniform:20\nconsumer c --count 2 --topic t --group g\nrun 20s";
-    check(
-        &format!("{setup}\ncut consumer c-1 broker 1\nrun 60s\nconsumer c3 --topic t --group g\nrun 20s"),
-        &["processed again.\n  Cause at 23.5 s: cut consumer c-1", "consumer c3", "!again.\n  Cause at 83.5 s"],
+fn a_request_that_a_repair_ends_does_not_need_a_timeout() {
+    check_traffic("run 5s\npause broker 1\nrun 15s\nresume broker 1\nrun 5s", &["to time out", "!only a timeout"]);
+    check_traffic("run 5s\npause broker 1\nrun 40s", &["only a timeout could end the request", "to time out"]);
+}
+
+#[test]
+fn partitions_that_wait_for_different_brokers_have_their_own_stalls() {
+    let topic = "kafka-topics.sh --create --topic t --replica-assignment 1:2,4:2";
+    let clients = "producer p --topic t --rate 20/s --keys uniform:100 --command-property acks=1";
+    let cluster = CLUSTER.replace("--brokers 3", "--brokers 4");
+    let script = format!("{cluster}\n{topic}\n{clients}\nrun 5s\ncrash rack a\nrun 16s");
+
+    let mut runner = Script::parse(&script).unwrap().into_runner(1);
+    runner.finish();
+    let stalls = episodes(runner.world()).episodes.pop().unwrap().stalls;
+    for (partition, broker) in [(0, "broker 1's heartbeat"), (1, "broker 4's heartbeat")] {
+        let stall = stalls.iter().find(|it| it.partitions.iter().any(|tp| tp.partition == partition)).unwrap();
+        assert!(stall.waits.iter().any(|wait| wait.text.contains(broker)), "{stall:?}");
+    }
+}
+
+#[test]
+fn consumers_that_start_together_share_the_initial_delay() {
+    check_traffic(GROUP, &["g couldn't read", "consumer c1", "consumer c2", "!No client has stalled"]);
+}
+
+#[test]
+fn a_consumer_that_cannot_bootstrap_shares_the_brokers_episode() {
+    let consumer = "consumer c --topic t --group g --command-property bootstrap.servers=localhost:9094";
+    check_traffic(
+        &format!("crash broker 3\nrun 12s\n{consumer}\nrun 5s"),
+        &["crash broker 3", consumer, "can't reach any of its bootstrap.servers", "!No client has stalled"],
     );
 }
 
 #[test]
-fn a_request_that_a_repair_ends_does_not_need_a_timeout() {
-    check_traffic("run 5s\npause broker 1\nrun 15s\nresume broker 1\nrun 5s", &["to time out", "!only a timeout"]);
-    check_traffic("run 5s\npause broker 1\nrun 40s", &["only a timeout could end the request", "to time out"]);
+fn a_group_that_is_too_large_to_store_says_so() {
+    let limit = "kafka-configs.sh --alter --topic __consumer_offsets --add-config max.message.bytes=300";
+    let commands = format!("{GROUP}\n{limit}\nconsumer more --count 3 --topic t --group g\nrun 10s");
+    check_traffic(&commands, &[limit, "It exited after an error", "batch was larger than max.message.bytes"]);
+}
+
+#[test]
+fn a_paused_partition_does_not_wait_for_its_leader() {
+    let commands = "pause consumer c t-0\nrun 3s\ncrash broker 1\nrun 12s\nresume consumer c t-0\nrun 2s";
+    check_traffic(
+        &format!("consumer c --topic t --group g\nrun 8s\n{commands}"),
+        &["g, reading t-0: 15.0 s", "15.0 s  c's application had paused the partition"],
+    );
+}
+
+#[test]
+fn a_frozen_consumer_is_still_running() {
+    let commands = format!("{GROUP}\npause consumer c1\nrun 5s\nclose c2\nrun 10s");
+    check_traffic(&commands, &["c1 is frozen", "!None of the group's consumers"]);
+}
+
+#[test]
+fn a_consumer_does_not_need_its_coordinator_to_find_a_new_leader() {
+    let script = format!("{CLUSTER} --set offsets.topic.replication.factor=1{TRAFFIC}\n{GROUP}");
+    check(&format!("{script}\ncrash coordinator(g)\nrun 15s"), &["The group needs", "!The group needed"]);
+}
+
+#[test]
+fn a_failover_that_starts_a_session_over_is_a_cause() {
+    let commands = "run 5s\ncrash controller()\nrun 1s\ncrash broker 1\nrun 16s";
+    check_traffic(commands, &["p couldn't write", "crash controller()", "crash broker 1", "!No client has stalled"]);
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn a_leader_only_waits_for_a_follower_once_a_write_arrives() {
+    let topic = "kafka-topics.sh --create --topic t --replica-assignment 1:2:3,1:2:3";
+    let producer = "producer p --topic t --rate 5/s --keys uniform:20";
+    check(
+        &format!("{CLUSTER}\n{topic}\n{producer}\nrun 10s\ncut broker 1 broker 2\nrun 70s"),
+        &["were in the way. Broker 1 waited for broker 2", "s  Broker 1 waited for broker 2"],
+    );
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn the_headline_moves_on_to_a_stall_that_is_not_over() {
+    let commands = format!("{GROUP}\ncut broker 1 controller()\nrun 46s");
+    check_traffic(&commands, &["g can't read", "p, writing", "metadata is out of date", "!p couldn't write"]);
 }

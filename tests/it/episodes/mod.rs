@@ -1,6 +1,7 @@
 //! Tests episodes: the answers to known questions, the `why` command, and the swarm that checks explanations by replay.
 
 mod answers;
+mod harms;
 mod milestones;
 mod swarm;
 pub(crate) mod views;
@@ -338,6 +339,52 @@ fn a_groups_stall_blames_whatever_took_the_partition_from_its_member() {
 
     // A member can't leave before it restarts, so its old session has to expire.
     assert_eq!(blamed(229216, "g", 0, 60), ["crash broker 3", "restart consumer c1", "pause controller 101"]);
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn a_wait_that_needed_the_stalls_main_cause_adds_no_other() {
+    // The new leader couldn't reach a follower, but the request to the old one was hanging anyway.
+    assert_eq!(blamed(235169, "p", 1, 45), ["pause broker 3"]);
+
+    // The only consumer was slow to close, but nothing would have replaced it.
+    assert_eq!(blamed(235016, "g", 2, 40), ["close c1"]);
+
+    // A member restarts while a request is already hanging. That request determines when the stall ends.
+    assert_eq!(blamed(236550, "g", 1, 45), ["pause broker 3"]);
+
+    // A member closes while the others wait for their next metadata refresh.
+    assert_eq!(blamed(233016, "g", 1, 45), ["cut broker 1 controller 101"]);
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn a_fault_that_the_cluster_works_around_is_not_blamed() {
+    // A partition returns to the leader that its producer couldn't reach in the first place.
+    assert_eq!(blamed(235056, "p", 2, 45), ["cut producer p broker 1"]);
+
+    // A fenced leader would have kept serving the consumer that crashed. A fenced coordinator does keep serving.
+    assert_eq!(blamed(235861, "g", 2, 45), ["crash consumer c1"]);
+    assert_eq!(blamed(236925, "g", 0, 43), ["tune consumer c1 --work 1h", "crash broker 4"]);
+
+    // A coordinator outage doesn't change when a stuck static member loses its partition.
+    assert_eq!(blamed(235092, "g", 0, 50), ["tune consumer c1 --work 1h"]);
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn every_fault_that_a_stall_needed_or_that_was_enough_is_blamed() {
+    // A broker crashes again before its first session has expired.
+    assert_eq!(blamed(236174, "p", 0, 27), ["crash broker 1", "crash broker 1"]);
+
+    // A static member without partitions closes, and the rebalance comes when its session expires.
+    assert_eq!(blamed(237759, "g", 0, 66), ["close c3"]);
+
+    // A member's request to leave the group is lost when its coordinator stops.
+    assert_eq!(blamed(235834, "g", 0, 40), ["stop broker 2", "close c1"]);
+
+    // A member closes, and its partition goes to one whose request is hanging.
+    assert_eq!(blamed(237717, "g", 3, 40), ["pause broker 3", "close c3"]);
 }
 
 #[test]

@@ -15,6 +15,8 @@ pub enum MachineEvent {
     BrokerSessionExpired(i32, Countdown),
     /// A leader is asking to remove this follower from the ISR, because it didn't catch up in time.
     FollowerLagged(TopicPartition, i32, Countdown),
+    /// A group coordinator couldn't append to this partition, because the batch was larger than `max.message.bytes`.
+    GroupWriteTooLarge(TopicPartition),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

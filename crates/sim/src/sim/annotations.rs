@@ -97,6 +97,9 @@ impl World {
                 MachineEvent::FollowerLagged(tp, follower, timer) => {
                     self.blame_lagging_follower(host, &qualified_partition(prefix.as_deref(), &tp), follower, timer);
                 }
+                MachineEvent::GroupWriteTooLarge(tp) => {
+                    self.note_oversized_write(qualified_partition(prefix.as_deref(), &tp))
+                }
             }
         }
     }

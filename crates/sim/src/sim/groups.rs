@@ -62,7 +62,12 @@ fn classic_member(member: &ClassicMember, session: Option<Countdown>) -> MemberI
 impl World {
     /// Returns a group as its coordinator sees it.
     pub fn group(&self, group: &str) -> Option<GroupInfo> {
-        self.group_info(group, true)
+        self.group_on(self.coordinator(group)?, group)
+    }
+
+    /// Returns a group as one broker sees it.
+    pub(super) fn group_on(&self, broker: i32, group: &str) -> Option<GroupInfo> {
+        self.group_info(broker, group, true)
     }
 
     /// Returns a group's running consumers, in the order they were first started. Tools and copiers aren't included.
@@ -86,12 +91,12 @@ impl World {
     /// Like `group`, but without the members. `run until` calls this after every event, and listing a large group's
     /// members is slow.
     pub fn group_without_members(&self, group: &str) -> Option<GroupInfo> {
-        self.group_info(group, false)
+        self.group_info(self.coordinator(group)?, group, false)
     }
 
-    fn group_info(&self, group: &str, include_members: bool) -> Option<GroupInfo> {
-        let shard = self.group_shard(group)?;
+    fn group_info(&self, broker: i32, group: &str, include_members: bool) -> Option<GroupInfo> {
         let (cluster, local_name) = self.split_name(group);
+        let shard = self.broker(broker)?.group_shard(local_name)?;
         let id = StrBytes::from_string(local_name.to_owned());
         let offset = |(topic, partition, offset): (&StrBytes, i32, i64)| {
             (TopicPartition::new(topic.as_str(), partition), offset)

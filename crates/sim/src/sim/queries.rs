@@ -5,7 +5,7 @@ use super::host::{Host, Node};
 use super::world::World;
 use crate::base::{HostId, SimDuration, SimTime, Sort, SortedSet, TopicPartition};
 use crate::broker::Broker;
-use crate::broker::group::{GroupShard, coordinator_partition};
+use crate::broker::group::coordinator_partition;
 use crate::check::{
     Breach, CONNECT_GUARANTEE, Evidence, GuaranteeReport, Loss, METADATA_GUARANTEE, MIRROR_GUARANTEE,
     SHARE_GUARANTEE_PREFIX, STREAMS_GUARANTEE,
@@ -436,11 +436,6 @@ impl World {
         let topic = metadata.topics().by_name("__consumer_offsets")?;
         let partition = topic.partitions.get(&coordinator_partition(group, topic.partitions.len() as i32))?;
         partition.has_leader().then_some(partition.leader)
-    }
-
-    /// Returns a group's shard on its coordinator, once the coordinator has loaded it.
-    pub(super) fn group_shard(&self, group: &str) -> Option<&GroupShard> {
-        self.broker(self.coordinator(group)?)?.group_shard(self.split_name(group).1)
     }
 
     /// Returns the number of acknowledged records that have been lost.

@@ -53,8 +53,9 @@ impl<'a> WaitingReads<'a> {
     /// Returns whether it has to check its position in a partition, which `poll` only does once it's in its group.
     pub fn must_join_to_read(self, tp: &TopicPartition) -> bool {
         let consumer = self.0;
-        let is_outside =
-            |member: &ClassicMember| member.is_rebalancing() || consumer.last_known_coordinator().is_none();
+        let is_outside = |member: &ClassicMember| {
+            member.is_rebalancing() || member.rejoin_needed || consumer.is_waiting_for_coordinator()
+        };
         consumer.subscription.has_auto_assigned_partitions()
             && consumer.membership.as_ref().and_then(Membership::classic).is_some_and(is_outside)
             && consumer.subscription.get(tp).is_some_and(|it| matches!(it.state, FetchState::AwaitValidation))

@@ -24,6 +24,7 @@ use super::group::GroupShard;
 use super::transaction::TransactionShard;
 use super::{Broker, Serving};
 use crate::base::{OrdMap, OrdSet, SimDuration, SimTime, SortedSet, TopicPartition, earlier};
+use crate::machine::events::MachineEvent;
 use crate::machine::logging::log;
 use crate::machine::logging::loggers::COORDINATOR_RUNTIME;
 use crate::machine::{Ctx, Fact};
@@ -500,10 +501,13 @@ impl Broker {
                 self.complete_delayed_requests(serving);
             }
             Err(error) => {
-                // Kafka logs the exception's message. We only know that text for this error, where it's the default.
-                if S::TOPIC == GroupShard::TOPIC && self.zookeeper.is_none() && error == ErrorCode::MESSAGE_TOO_LARGE {
-                    let pattern = "Writing records to {} failed due to: {}.";
-                    log!(serving.ctx, Error, COORDINATOR_RUNTIME, pattern, tp, error.message());
+                if S::TOPIC == GroupShard::TOPIC && error == ErrorCode::MESSAGE_TOO_LARGE {
+                    // Kafka logs the exception's message. We only know it for this error, which uses the default.
+                    if self.zookeeper.is_none() {
+                        let pattern = "Writing records to {} failed due to: {}.";
+                        log!(serving.ctx, Error, COORDINATOR_RUNTIME, pattern, tp, error.message());
+                    }
+                    MachineEvent::GroupWriteTooLarge(tp).report(serving.ctx);
                 }
                 self.run_on_shard(partition, serving, |shard: &mut S, turn| shard.failed(turn, first, error));
             }

@@ -39,10 +39,15 @@ impl Waits {
         let waits = Vec::from_iter(waits);
         let mut causes = self.trigger(waits[0], length);
 
+        // A timer that expires as the stall ends was in the way all along, even if other waits interrupted it.
+        let decisive = waits.iter().find(|wait| wait.lasts_until(end));
+
         // Follow the critical path back from the end.
         let mut cover: Option<Cover<'_>> = None;
         for wait in waits.iter().rev() {
-            causes.add(&wait.blame(cover, length));
+            let timer = decisive.filter(|timer| timer.start < wait.start);
+            let timer = timer.map(|timer| Cover { since: timer.start, obstacle: timer.obstacle });
+            causes.add(&wait.blame(timer.or(cover), length));
 
             let since = wait.in_the_way_since(end);
             if cover.is_none_or(|cover| since < cover.since) {
@@ -83,10 +88,10 @@ impl Waits {
         let is_needed = self.all.iter().any(|(_, later)| later.needs(&first.causes));
         !is_needed
             && following.any(|(_, next)| {
+                // Only a recent fault counts, because an older one hasn't caused a stall on its own.
                 let sufficient = next.sufficient_causes();
-                (next.is_certain || !next.reason.is_brief())
-                    && !sufficient.is_empty()
-                    && !sufficient.overlaps(&first.causes)
+                let is_new = sufficient.latest().is_some_and(|at| self.start().since(at) <= MAX_BRIEF_WAIT);
+                (next.is_certain || !next.reason.is_brief()) && is_new && !sufficient.overlaps(&first.causes)
             })
     }
 }
@@ -96,11 +101,18 @@ impl Wait<'_> {
         self.end.since(self.start)
     }
 
+    /// Returns whether it has a long timer that expires just before `stall_end`.
+    fn lasts_until(self, stall_end: SimTime) -> bool {
+        let deadline = self.obstacle.until.filter(|deadline| deadline.since(self.start) > MAX_BRIEF_WAIT);
+        deadline.is_some_and(|deadline| deadline <= stall_end && stall_end.since(deadline) <= RECOVERY_TIME)
+    }
+
     /// Returns the causes that this wait adds to a stall of this length.
     fn blame(self, cover: Option<Cover<'_>>, stall: SimDuration) -> Causes {
         let (obstacle, min_blamed) = (self.obstacle, self.min_blamed(stall));
+        let mut causes = self.redundant_fault(stall);
         if self.length() < min_blamed {
-            return Causes::default();
+            return causes;
         }
 
         // It only adds the time in which nothing else was in the way.
@@ -111,19 +123,33 @@ impl Wait<'_> {
 
         // Otherwise, it depends on what its causes would have done on their own.
         let is_enough = match cover {
-            Some(cover) if obstacle.needs(&cover.obstacle.causes) => false,
             _ if !obstacle.aggravating.is_empty() => is_much_of(hidden_until.since(self.start), stall),
             Some(_) => self.length() > MAX_BRIEF_WAIT || is_much_of(self.length(), stall),
             None => true,
         };
 
-        let mut causes = self.slowing(stall);
+        causes.add(&self.slowing(stall));
         if added >= min_blamed && !is_quick_close {
             causes.add(&obstacle.causes);
         } else if is_enough {
-            causes.add(&obstacle.sufficient_causes());
+            // If it needed one of the covering obstacle's causes, its other causes made no difference.
+            let shared = cover.map(|cover| obstacle.sufficient_causes().among(&cover.obstacle.sufficient_causes()));
+            causes.add(&shared.filter(|it| !it.is_empty()).unwrap_or_else(|| obstacle.sufficient_causes()));
         }
         causes
+    }
+
+    /// Returns the fault that started this wait, if its timer alone would have lasted for much of a stall.
+    fn redundant_fault(self, stall: SimDuration) -> Causes {
+        let obstacle = self.obstacle;
+        let is_new = obstacle.causes.iter().all(|fault| self.start.since(fault.at) <= RECOVERY_TIME);
+
+        // A second crash doesn't restart the session timer, but on its own, it would have cost a full timeout.
+        let remaining = obstacle.until.map(|until| until.since(self.start));
+        let is_long = remaining.max(obstacle.reason.timeout()).is_some_and(|alone| is_much_of(alone, stall));
+
+        let is_enough = is_new && is_long && obstacle.is_certain && obstacle.aggravating.is_empty();
+        if is_enough { obstacle.causes.clone() } else { Causes::default() }
     }
 
     /// Returns how long this wait has to be to matter in a stall of this length.
@@ -146,7 +172,9 @@ impl Wait<'_> {
     /// Returns when this obstacle started blocking the path, which can be before its wait started.
     fn in_the_way_since(self, stall_end: SimTime) -> SimTime {
         let obstacle = self.obstacle;
-        let is_firm = obstacle.is_certain && !obstacle.reason.is_brief() && self.length() > RECOVERY_TIME;
+        let is_firm = (obstacle.is_certain || obstacle.until.is_some())
+            && !obstacle.reason.is_brief()
+            && self.length() > RECOVERY_TIME;
         let Some(caused_at) = obstacle.causes.latest().filter(|_| is_firm) else { return self.start };
 
         let is_long = self.length() > MAX_BRIEF_WAIT;

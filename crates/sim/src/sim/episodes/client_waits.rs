@@ -4,7 +4,7 @@ use super::inquiry::{Inquiry, any_of};
 use super::obstacle::{Obstacle, Reason, last_of};
 use super::origins::{Causes, Origin};
 use crate::base::{HostId, SimDuration, TopicPartition};
-use crate::broker::{LeaderWait, is_holding_produce};
+use crate::broker::{BrokerProcess, LeaderWait, is_holding_produce};
 use crate::client::waits::{Activity, Addresses, BrokerWait, ClientWait, RefreshTrigger};
 use crate::client::{CommonClientConfigs, Consumer, Producer, WaitingReads, WaitingWrites};
 use crate::cluster::PartitionRegistration;
@@ -111,6 +111,7 @@ impl Inquiry<'_> {
             Some(Obstacle { is_certain: obstacle.is_certain && waiting.blocking_call().is_some(), ..obstacle })
         });
         let obstacle = self.with_partition(in_partition(tp), last_of([own, rejected, coordinator]), host, tp)?;
+        let obstacle = self.behind_neighbor(obstacle, (host, producer), tp);
 
         // A quota that is throttling it on another broker would hold up this partition too.
         Some(match obstacle.is_certain && waiting.is_throttled() {
@@ -176,6 +177,30 @@ impl Inquiry<'_> {
         }))
     }
 
+    /// Attributes a wait for a lagging follower to the partition whose write is blocking the producer's connection. The
+    /// leader doesn't wait for `tp`'s follower until a write to `tp` arrives.
+    pub(super) fn behind_neighbor(
+        &self,
+        obstacle: Obstacle,
+        (host, producer): (HostId, &Producer),
+        tp: &TopicPartition,
+    ) -> Obstacle {
+        let neighbor = || {
+            let log = self.world.replica(self.registration(tp)?.leader, tp)?;
+            let ClientWait::Leader(wait) = WaitingWrites(producer).partition(&self.world.split_partition(tp).1) else {
+                return None;
+            };
+            let held = self.held_request(producer, wait, &self.neighbors(host, producer, wait, tp))?;
+            (held.reason == obstacle.reason && log.high_watermark() == log.log_end_offset()).then_some(held)
+        };
+
+        let is_own = matches!(obstacle.reason, Reason::LaggingFollower { .. }) && obstacle.via.is_none();
+        match is_own.then(neighbor).flatten() {
+            Some(held) => Obstacle { via: held.via, until: held.until, ..obstacle },
+            None => obstacle,
+        }
+    }
+
     /// Returns whether a broker is holding a producer's request until a partition's high watermark advances.
     fn is_held(&self, wait: BrokerWait, tp: &TopicPartition) -> bool {
         let ConnectionWait::Response { conn, .. } = wait.connection else { return false };
@@ -235,12 +260,7 @@ impl Inquiry<'_> {
             return false;
         };
 
-        let is_unaware = |broker: HostId, peer: HostId| {
-            self.world.is_working(broker)
-                && self.cut(broker, peer).is_none()
-                && self.has_old_epoch(broker, tp)
-                && (self.missing_metadata(broker).is_some() || self.hung_metadata_fetch(broker).is_some())
-        };
+        let is_unaware = |broker: HostId, peer: HostId| self.cut(broker, peer).is_none() && self.is_unaware(broker, tp);
         if !is_unaware(old, client) {
             return false;
         }
@@ -254,6 +274,16 @@ impl Inquiry<'_> {
             }
             Some(LeaderWait::MinIsr { .. }) | None => false,
         }
+    }
+
+    /// Returns whether a working broker has an old leader epoch for a partition, and either can't get the new one or is
+    /// still running while the partition has no leader.
+    pub(super) fn is_unaware(&self, broker: HostId, tp: &TopicPartition) -> bool {
+        let is_running = self.world.broker_on(broker).is_some_and(|it| it.process() == BrokerProcess::Running);
+        let is_cut_off = || self.missing_metadata(broker).is_some() || self.hung_metadata_fetch(broker).is_some();
+        self.world.is_working(broker)
+            && self.has_old_epoch(broker, tp)
+            && (is_running && self.leader(tp).is_none() || is_cut_off())
     }
 
     /// Returns what keeps a consumer from reading a partition that's assigned to it, apart from the partition itself.
@@ -361,7 +391,9 @@ impl Inquiry<'_> {
         };
         let believed = wait.and_then(|wait| self.world.host_of_node(wait.broker));
 
-        let cut = self.unreachable(client, leader).map(|cut| self.only_if_exposed(cut, tp));
+        let cut = self
+            .unreachable(client, leader)
+            .map(|cut| Obstacle { is_certain: !self.is_still_served(client, tp), ..self.only_if_exposed(cut, tp) });
         if let Some(obstacle) = cut.or_else(|| self.bootstrap_obstacle(client)) {
             return Some(obstacle);
         }

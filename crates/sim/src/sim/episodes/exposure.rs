@@ -8,13 +8,17 @@ use super::origins::{Causes, Origin};
 use crate::base::TopicPartition;
 
 impl Inquiry<'_> {
-    /// If an obstacle is starting a stall, adds whatever exposed the partition to it.
+    /// Adds whatever exposed a partition to an obstacle.
     pub(super) fn with_exposure(&self, obstacle: Obstacle, tp: &TopicPartition, flow: &Flow) -> Obstacle {
         // A delay only shows once the election that started the stall is over.
         let is_starting =
             flow.waits().is_none_or(|waits| !obstacle.is_certain && self.now.since(waits.start()) <= RECOVERY_TIME);
 
-        let exposure = if is_starting { self.exposure(&obstacle, tp) } else { Causes::default() };
+        // Once the stall has started, an exposure only counts if it's also a cause of the first wait.
+        let mut exposure = self.exposure(&obstacle, tp);
+        if let Some(waits) = flow.waits().filter(|_| !is_starting) {
+            exposure = exposure.among(&waits.all[0].1.causes);
+        }
         obstacle.blaming(&exposure)
     }
 
@@ -38,7 +42,8 @@ impl Inquiry<'_> {
 
         // An election can choose the faulty broker, or make two partitions share a producer's connection.
         let mut causes = Causes::default();
-        if neighbor.is_some() || is_involved(registration.leader) {
+        let was_exposed = obstacle.is_certain && self.origins.former_leader(tp, failed_at) == Some(registration.leader);
+        if neighbor.is_some() || is_involved(registration.leader) && !was_exposed {
             let has_moved = |tp: &&TopicPartition| self.origins.moved_at.get(*tp).is_some_and(|at| *at >= earliest);
             let moved = [tp].into_iter().chain(neighbor).filter(has_moved);
             causes = moved.map(|tp| self.origin(Origin::Leader(tp.clone()))).collect();

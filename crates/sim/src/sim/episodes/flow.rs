@@ -120,6 +120,7 @@ impl Waits {
                 .until
                 .filter(|until| *until <= since + RECOVERY_TIME && last.until != obstacle.until)
                 .or(last.expired_at);
+            let has_same_deadline = obstacle.until.is_some() && last.until == obstacle.until;
             last.until = obstacle.until;
             if last.expired_at.is_none() {
                 last.message = obstacle.message.or(last.message.take());
@@ -130,9 +131,15 @@ impl Waits {
                 Some(until) if since.since(*start) <= MAX_BRIEF_WAIT => Some(until),
                 until => last.blocked_anyway_until.map(|known| known.min(until.unwrap_or(since))),
             };
-            last.causes.add(&obstacle.causes);
-            last.aggravating.add(&obstacle.aggravating);
             last.slowing.add(&obstacle.slowing);
+
+            // A cause that comes later changes nothing if the timer was going to expire at the same time without it.
+            // But a request can be held by one fault, and then by another.
+            let is_late = since.since(*start) > RECOVERY_TIME && last.causes.is_part_of(&obstacle.causes);
+            if !(is_late && has_same_deadline) || matches!(last.reason, Reason::RequestTimeout { .. }) {
+                last.causes.add(&obstacle.causes);
+                last.aggravating.add(&obstacle.aggravating);
+            }
         } else if since <= *start {
             *last = obstacle;
         } else {

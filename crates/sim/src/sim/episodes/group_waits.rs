@@ -4,15 +4,13 @@
 use super::client_waits::Caller;
 use super::flow::RECOVERY_TIME;
 use super::inquiry::{Inquiry, any_of};
-use super::obstacle::{GroupKind, OFFSETS, Obstacle, Reason, last_of};
+use super::obstacle::{GroupKind, Obstacle, Reason, last_of};
 use super::origins::{Causes, Origin};
 use super::roster::is_steady;
 use super::{MAX_BRIEF_WAIT, Member};
-use crate::base::{HostId, SimDuration, TopicPartition, uuid_text};
-use crate::broker::ShareStateWait;
-use crate::client::waits::{Activity, BrokerWait, ClientWait};
+use crate::base::{HostId, SimDuration, TopicPartition};
+use crate::client::waits::{Activity, ClientWait};
 use crate::client::{Consumer, Producer, WaitingReads};
-use crate::machine::qualified;
 use crate::sim::{GroupInfo, MemberInfo};
 use std::cell::OnceCell;
 use terrarium_protocol::network::ConnectionWait;
@@ -36,7 +34,8 @@ pub(super) struct Readers<'a> {
 
 impl<'a> Readers<'a> {
     pub(super) fn info(&self, inquiry: &Inquiry<'_>) -> Option<&GroupInfo> {
-        self.info.get_or_init(|| inquiry.world.group(self.group?)).as_ref()
+        let on_fenced = |group| inquiry.world.group_on(inquiry.fenced_coordinator(group)?, group);
+        self.info.get_or_init(|| inquiry.world.group(self.group?).or_else(|| on_fenced(self.group?))).as_ref()
     }
 
     /// Returns the consumer that joined as this member. Its process may have been replaced since.
@@ -123,18 +122,23 @@ impl Inquiry<'_> {
                 return None;
             }
             let mut own = self.owner_obstacle(readers, (host, consumer), &wait, tp).map(absorb);
+            if wait == ClientWait::Application(Activity::Paused) {
+                // It isn't asking for the partition, so nothing else can be in its way.
+                return own;
+            }
             if wait == ClientWait::Application(Activity::Closing) {
                 // A share consumer waits for its last acknowledgments, like the members that stay.
                 let acknowledgment = share_state.clone().map(|it| Obstacle { is_certain: true, ..it });
                 own = acknowledgment.or(own.map(|it| self.closing_obstacle(it, host, tp)));
             }
 
+            // A broker holds acknowledgments until they're saved, and any news of a new leader waits behind them.
             if let Some(finding) = own.as_mut().filter(|it| matches!(it.reason, Reason::FindingLeader { .. }))
-                && let Some(saving) =
-                    share_state.clone().or_else(|| self.held_share_request(readers, consumer, &wait, tp))
+                && let Some(saving) = share_state
+                    .clone()
+                    .or_else(|| Some(self.held_share_request(readers, consumer, &wait, tp)?.blaming(&finding.causes)))
             {
-                // A broker holds acknowledgments until they're saved, and any news of a new leader waits behind them.
-                *finding = Obstacle { is_certain: true, ..saving.blaming(&finding.causes) };
+                *finding = Obstacle { is_certain: true, ..saving };
             }
 
             let obstacle = self.with_partition(in_partition.clone(), own, host, tp)?;
@@ -151,7 +155,19 @@ impl Inquiry<'_> {
             let unowned = self.assignment_obstacle(readers, tp, progress);
             let is_blocked = in_partition.as_ref().is_some_and(|it| it.is_certain);
             let unowned = unowned.filter(|it| !(is_blocked && it.reason.is_clients_own() && it.via.is_none()));
-            Some(last_of([in_partition.clone(), unowned.map(absorb)])?.also_blaming(&self.absent_member(readers)))
+
+            // A fenced leader would have kept serving the previous owner, but a new owner can't find that broker.
+            let would_serve = |broker| {
+                self.is_unaware(broker, tp)
+                    && readers.consumers.iter().all(|(host, _)| self.cut(*host, broker).is_none())
+            };
+            let in_partition = in_partition.clone().map(|it| match it.reason {
+                Reason::CutFromController { broker } if self.leader(tp).is_none() && would_serve(broker) => {
+                    it.only_aggravating().blaming(&readers.rebalance_causes)
+                }
+                _ => it,
+            });
+            Some(last_of([in_partition, unowned.map(absorb)])?.also_blaming(&self.absent_member(readers)))
         })?;
 
         if !obstacle.is_certain {
@@ -183,12 +199,14 @@ impl Inquiry<'_> {
     /// Returns what stopped any member that caused this rebalance without leaving the group. Its session keeps the others
     /// from taking over, even once the group has a coordinator again.
     fn absent_member(&self, readers: &Readers<'_>) -> Causes {
-        let is_still_member = |(host, consumer): &&(HostId, &Consumer)| {
-            let is_static = consumer.config().group_instance_id.is_some();
-            is_static || self.world.is_paused(*host) || self.world.host(*host).has_crashed
-        };
-        let outages = readers.consumers.iter().filter(is_still_member).filter_map(|(host, _)| self.outage(*host));
+        let members = readers.consumers.iter().filter(|(host, consumer)| self.stays_member(*host, consumer));
+        let outages = members.filter_map(|(host, _)| self.outage(*host));
         outages.filter(|causes| causes.overlaps(&readers.rebalance_causes)).collect()
+    }
+
+    /// Returns whether a consumer that has stopped did so without asking to leave its group.
+    fn stays_member(&self, host: HostId, consumer: &Consumer) -> bool {
+        consumer.config().group_instance_id.is_some() || self.world.is_paused(host) || self.world.host(host).has_crashed
     }
 
     fn stopped_share_owners(&self, readers: &Readers<'_>, tp: &TopicPartition) -> Causes {
@@ -216,7 +234,8 @@ impl Inquiry<'_> {
         // If the leader is below the minimum ISR, or no producer can reach it, there may be nothing to read.
         let accepts_writes = !matches!(obstacle.reason, Reason::BelowMinIsr { .. });
         let expects_records = || progress.has_traffic && accepts_writes && !self.is_cut_from_producers(tp);
-        (has_uncommitted || expects_records()).then_some(obstacle)
+        let obstacle = (has_uncommitted || expects_records()).then_some(obstacle)?;
+        Some(self.steady_producers(tp).fold(obstacle, |it, producer| self.behind_neighbor(it, producer, tp)))
     }
 
     /// Returns the producers that keep writing to a partition's topic.
@@ -230,70 +249,6 @@ impl Inquiry<'_> {
         let mut steady = self.steady_producers(tp).peekable();
         let is_cut = |host| self.leader(tp).is_some_and(|leader| self.cut(host, leader).is_some());
         steady.peek().is_some() && steady.all(|(host, _)| is_cut(host))
-    }
-
-    /// Returns the partition that stores a share group's progress in `tp`.
-    fn share_state_partition(&self, readers: &Readers<'_>, tp: &TopicPartition) -> Option<TopicPartition> {
-        let group = readers.group.filter(|_| readers.consumers.first().is_some_and(|(_, it)| it.is_share()))?;
-        let (cluster, name) = self.world.split_name(group);
-        let key = format!("{name}:{}:{}", uuid_text(self.world.guarantee_state().topic_id(&tp.topic)?), tp.partition);
-        self.coordinator_partition(cluster, "__share_group_state", &key)
-    }
-
-    /// Returns what keeps a leader from storing a share group's progress.
-    fn share_state_obstacle(&self, readers: &Readers<'_>, tp: &TopicPartition) -> Option<Obstacle> {
-        let state = self.share_state_partition(readers, tp)?;
-        let obstacle = self.commit_obstacle(&state).filter(|it| !it.reason.is_brief()).or_else(|| {
-            let (leader, coordinator) = (self.leader(tp)?, self.leader(&state)?);
-            let cut = self.unreachable(leader, coordinator);
-            cut.or_else(|| self.share_call_obstacle(leader, tp, &state)).or_else(|| self.slowness(leader, coordinator))
-        });
-        obstacle.map(|obstacle| obstacle.via(&state))
-    }
-
-    /// Returns what keeps a broker from storing a share consumer's progress, if the consumer needs that broker to find
-    /// a partition's new leader. It's either the old leader, or the broker that has its metadata request.
-    fn held_share_request(
-        &self,
-        readers: &Readers<'_>,
-        consumer: &Consumer,
-        wait: &ClientWait,
-        tp: &TopicPartition,
-    ) -> Option<Obstacle> {
-        let state = self.share_state_partition(readers, tp)?;
-        if let ClientWait::Leader(BrokerWait { broker, connection: ConnectionWait::Response { .. } }) = wait
-            && let Some(obstacle) = self.share_call_obstacle(self.world.host_of_node(*broker)?, tp, &state)
-        {
-            return Some(obstacle.via(&state));
-        }
-
-        let lookup = WaitingReads(consumer).metadata_source()?;
-        let others = self.partitions(tp.topic.clone());
-        let mut neighbors =
-            others.filter(|other| self.registration(other).is_some_and(|it| it.leader == lookup.broker));
-        neighbors.find_map(|other| self.share_state_obstacle(readers, &other))
-    }
-
-    /// Returns what keeps a leader from reaching the share coordinator that has taken over a `state` partition.
-    fn share_call_obstacle(&self, leader: HostId, tp: &TopicPartition, state: &TopicPartition) -> Option<Obstacle> {
-        match ShareStateWait::of(self.world.broker_on(leader)?, &self.world.split_partition(tp).1)? {
-            ShareStateWait::Coordinator(broker, connection) => {
-                let old = self.world.host_of_node(broker)?;
-                let reason = Reason::OldShareCoordinator { leader, old };
-                if let Some(hang) = self.dead_connection(leader, SimDuration::ZERO, BrokerWait { broker, connection }) {
-                    return Some(Obstacle { reason, ..hang });
-                }
-
-                // A coordinator that hasn't heard of its successor holds a write, because no follower fetches it.
-                let causes = self.why_uninformed(old).filter(|_| self.leader(state) != Some(old))?;
-                Some(Obstacle::possible(reason, causes).blaming(&self.origin(Origin::Leader(state.clone()))))
-            }
-            ShareStateWait::Backoff { until } => {
-                let replicas = self.registration(state)?.replicas.iter().map(|id| Origin::Isr(state.clone(), *id));
-                let causes = replicas.chain([Origin::Leader(state.clone())]).map(|it| self.origin(it)).collect();
-                Some(Obstacle::possible(Reason::ShareBackoff { leader }, causes).until(until))
-            }
-        }
     }
 
     fn owner_obstacle(
@@ -318,6 +273,7 @@ impl Inquiry<'_> {
             ClientWait::Application(Activity::Listener { .. }) => {
                 self.fetch_obstacle(host, consumer, wait, tp).map(|it| it.blaming(&readers.rebalance_causes))
             }
+            ClientWait::Application(_) => self.fetch_obstacle(host, consumer, wait, tp),
             _ => last_of([
                 self.fetch_obstacle(host, consumer, wait, tp),
                 self.validation_obstacle(readers, (host, consumer), tp),
@@ -367,7 +323,9 @@ impl Inquiry<'_> {
             return Some(obstacle.also_blaming(&cuts.collect::<Option<Causes>>().unwrap_or_default()));
         }
 
-        let lost: Option<Vec<Obstacle>> = working().map(|(host, _)| self.bootstrap_obstacle(host)).collect();
+        let lost: Option<Vec<Obstacle>> = working()
+            .map(|(host, _)| Some(self.bootstrap_obstacle(host)?.prolonged_by(&self.why_joining(host))))
+            .collect();
         if let Some(obstacle) = lost.and_then(|lost| lost.into_iter().reduce(Obstacle::and)) {
             return Some(obstacle);
         }
@@ -420,9 +378,11 @@ impl Inquiry<'_> {
         let in_group = in_group.filter(|it| !(is_unavailable && it.reason.is_clients_own()));
         let obstacle = last_of([storing, in_group])?;
 
-        // The partitions of a member that is dead or closing would be stuck without any rebalance.
+        // The partitions of a member that is dead or closing would be stuck without any rebalance. A group's only
+        // consumer had all of them, even if it has already left.
         let members = readers.info(self).into_iter().flat_map(|info| &info.members);
-        let mut owners = members.filter(|it| it.assigned.contains(tp)).filter_map(|it| readers.consumer_of(it));
+        let owners = members.filter(|it| it.assigned.contains(tp)).filter_map(|it| readers.consumer_of(it));
+        let mut owners = owners.chain(working().filter(|_| readers.consumers.len() == 1));
         let is_gone = |(host, consumer): (HostId, &Consumer)| match obstacle.reason {
             Reason::MemberSession { host: awaited, .. } => !self.world.is_working(host) || Some(host) == awaited,
             _ => consumer.is_closing(),
@@ -449,7 +409,7 @@ impl Inquiry<'_> {
             awaited.clone_from(&everyone);
         }
 
-        let reason = match (awaited.iter().find(|host| self.world.is_paused(**host)), readers.group) {
+        let reason = match (awaited.iter().chain(&everyone).find(|host| self.world.is_paused(**host)), readers.group) {
             (Some(client), _) => Reason::Frozen { client: *client },
             (None, None) => Reason::Down { client: *awaited.first()? },
             (None, Some(_)) => Reason::NoConsumers,
@@ -473,7 +433,8 @@ impl Inquiry<'_> {
             "PreparingRebalance" if info.gathers => {
                 let coordinator = self.world.broker(self.world.coordinator(readers.group?)?)?;
                 let delay = SimDuration::from_millis(coordinator.config().group.initial_rebalance_delay_ms as u64);
-                let gathering = Obstacle::certain(Reason::InitialDelay { delay }, Causes::default());
+                let joined = info.members.iter().filter_map(|it| Some(self.why_joining(readers.consumer_of(it)?.0)));
+                let gathering = Obstacle::certain(Reason::InitialDelay { delay }, joined.collect());
                 Some(gathering.until(info.rebalance.map(|it| it.until)))
             }
             "PreparingRebalance" => self.awaited_members(readers, info, &|member| !member.awaits_join),
@@ -580,7 +541,9 @@ impl Inquiry<'_> {
         let session = |causes: Causes| {
             // A coordinator doesn't know how much of a session had passed before it took over.
             let moved = offsets.clone().map(|tp| self.origin(Origin::Leader(tp)).since(&causes)).unwrap_or_default();
-            let moved = if causes.is_empty() || moved.overlaps(&causes) { Causes::default() } else { moved };
+            let is_restarted = member.session.is_some_and(|session| moved.latest() < Some(session.since));
+            let is_own = causes.is_empty() || moved.overlaps(&causes);
+            let moved = if is_restarted && !is_own { moved } else { Causes::default() };
 
             let timeout = member.session.map_or(SimDuration::ZERO, |it| it.until.since(it.since));
             let reason = Reason::MemberSession {
@@ -591,8 +554,10 @@ impl Inquiry<'_> {
                 is_static: member.instance.is_some(),
                 is_restarted: !moved.is_empty(),
             };
-            let first_deadline =
-                causes.latest().filter(|_| !moved.is_empty()).map(|silent_since| silent_since + timeout);
+
+            // Without that failover, a consumer that closed would have left the group instead.
+            let has_closed = !self.world.is_running(host) && !self.stays_member(host, consumer);
+            let first_deadline = causes.latest().filter(|_| !moved.is_empty() && !has_closed).map(|at| at + timeout);
             let obstacle = Obstacle::certain(reason, causes).until(member.session.map(|it| it.until));
             obstacle.prolonged_by(&moved).blocked_anyway_until(first_deadline)
         };
@@ -601,7 +566,14 @@ impl Inquiry<'_> {
         let is_leaving = consumer.is_closing() && self.world.is_working(host) && waiting.member_id().is_empty();
         let is_replaced = waiting.member_id() != &*member.id && !is_leaving;
         if is_replaced && self.world.is_working(host) && member.instance.is_some() {
-            return Some(self.joining_obstacle(host, consumer));
+            let joining = self.joining_obstacle(host, consumer);
+            if !waiting.is_stuck() || readers.consumers.len() == 1 {
+                return Some(joining);
+            }
+
+            // It kept sending heartbeats until its poll timed out, and it won't be back in time.
+            let expiry = waiting.poll_deadline().zip(member.session).map(|(at, session)| at + session.span());
+            return Some(session(joining.causes).blocked_anyway_until(expiry));
         }
         let exit = self.origin(Origin::Abandoned(member.id.clone()));
         if is_replaced && member.instance.is_none() && !exit.is_empty() {
@@ -656,7 +628,7 @@ impl Inquiry<'_> {
                         && due.since(self.now) + MAX_ROUND_TRIP > interval;
 
                 // A partition can wait for a member that only joined during this rebalance.
-                let newcomer = self.origin(Origin::Membership(host));
+                let newcomer = self.why_joining(host);
                 let heartbeat = (due > self.now && !is_sent)
                     .then(|| Obstacle::certain(reason, Causes::default()).prolonged_by(&newcomer).until(due));
                 heartbeat.or_else(|| self.coordinator_path(host, consumer, false))
@@ -688,46 +660,10 @@ impl Inquiry<'_> {
         obstacle.blaming(&troubles)
     }
 
-    fn offsets_partition(&self, group: &str) -> Option<TopicPartition> {
-        let (cluster, name) = self.world.split_name(group);
-        self.coordinator_partition(cluster, OFFSETS.name, name)
-    }
-
-    /// Returns what keeps a group's coordinator from working or, if it `has_to_write`, from storing anything.
-    pub(super) fn offsets_obstacle(&self, group: &str, has_to_write: bool) -> Option<Obstacle> {
-        let Some(tp) = self.offsets_partition(group) else {
-            return self.too_few_brokers(self.world.split_name(group).0, &OFFSETS);
-        };
-        let obstacle = if has_to_write { self.commit_obstacle(&tp) } else { self.leader_obstacle(&tp) };
-        obstacle.map(|obstacle| obstacle.via(&tp).only_aggravating())
-    }
-
-    /// Returns what keeps a consumer's requests from being answered by its group's coordinator.
-    pub(super) fn coordinator_path(&self, host: HostId, consumer: &Consumer, has_to_write: bool) -> Option<Obstacle> {
-        let group = qualified(self.world.prefix(self.world.cluster_of(host)), consumer.group()?);
-        let unavailable = self.offsets_obstacle(&group, has_to_write);
-        if unavailable.as_ref().is_some_and(|it| it.is_certain) {
-            return unavailable;
-        } else if let Some(obstacle) = self.bootstrap_obstacle(host) {
-            return Some(obstacle);
-        }
-
-        let waiting = WaitingReads(consumer);
-        let caller = Caller { host, config: &consumer.config().common, lookup: waiting.coordinator_source() };
-        let finding = || Obstacle::possible(Reason::FindingCoordinator { client: host }, Causes::default());
-        let Some(tp) = self.offsets_partition(&group) else { return Some(finding()) };
-        let coordinator = self.leader(&tp)?;
-
-        let own = self.unreachable(host, coordinator).or_else(|| match waiting.coordinator() {
-            Some(wait) if self.world.host_of_node(wait.broker) == Some(coordinator) => {
-                self.hang(caller, wait).or_else(|| self.broker_path(caller, wait, coordinator))
-            }
-            wait => {
-                let hang = wait.or(caller.lookup).and_then(|wait| self.hang(caller, wait));
-                Some(hang.unwrap_or_else(finding).blaming(&self.origin(Origin::Leader(tp.clone()))))
-            }
-        });
-        last_of([unavailable, own])
+    /// Returns the command that started or restarted a consumer, if there is one, and whatever delayed its join.
+    fn why_joining(&self, host: HostId) -> Causes {
+        let causes = self.origin(Origin::Membership(host));
+        if causes.iter().any(|action| action.host == Some(host)) { causes } else { Causes::default() }
     }
 
     /// Returns what has kept a consumer's heartbeats from its coordinator, or has made it leave.
@@ -743,7 +679,10 @@ impl Inquiry<'_> {
             true => Obstacle { causes: self.why_stopped(host), ..it },
             false => it,
         });
-        let path = || self.coordinator_path(host, consumer, false).filter(|it| !it.causes.is_empty());
+
+        // A stuck consumer is going to leave, whether or not it can reach its coordinator.
+        let can_stay = own.is_none() || !WaitingReads(consumer).is_stuck();
+        let path = || self.coordinator_path(host, consumer, false).filter(|it| can_stay && !it.causes.is_empty());
         self.stopped_member(host).or_else(|| last_of([own, path()]))
     }
 
@@ -754,8 +693,8 @@ impl Inquiry<'_> {
     /// If something has kept a new consumer from joining for long, it shares the blame for the rebalance that follows.
     pub(super) fn delayed_join(&self, host: HostId, consumer: &Consumer) -> Option<Obstacle> {
         let started = self.origin(Origin::Membership(host));
-        let is_late = self.world.is_working(host) && self.now.since(self.world.host(host).state_since) > MAX_BRIEF_WAIT;
-        if started.is_empty() || !is_late {
+        let is_late = self.now.since(self.world.host(host).state_since) > MAX_BRIEF_WAIT;
+        if started.is_empty() || !is_late || WaitingReads(consumer).is_stuck() {
             return None;
         }
 

@@ -1,7 +1,8 @@
 //! The commands, finished stalls, losses, and duplicates that episodes are made of. Only the latest are kept.
 
 use super::Client;
-use super::flow::Waits;
+use super::flow::{RECOVERY_TIME, Waits};
+use super::obstacle::Reason;
 use super::origins::{Action, Causes};
 use crate::base::reports::Harm;
 use crate::base::{EventId, OrdMap, SimDuration, SimTime, TopicPartition, Vector};
@@ -78,10 +79,19 @@ impl StoredStall {
         self.end.since(self.waits.start()) >= minimum
     }
 
+    /// Returns the reason for its longest wait, apart from the round trips that every recovery takes.
+    fn main_reason(&self) -> Option<&Reason> {
+        let waits = self.waits.spans().map(|(start, next, it)| (next.unwrap_or(self.end).since(start), &it.reason));
+        let notable = waits.filter(|(length, reason)| *length > RECOVERY_TIME && !reason.is_brief());
+        notable.max_by_key(|(length, _)| *length).map(|(_, reason)| reason)
+    }
+
+    /// Returns whether one list of waits can describe both stalls.
     pub(super) fn is_same(&self, other: &Self) -> bool {
         let is_close = |a: SimTime, b: SimTime| a.0.abs_diff(b.0) <= SAME_STALL_MARGIN.0;
         self.client == other.client
             && self.causes == other.causes
+            && self.main_reason() == other.main_reason()
             && is_close(self.first.0, other.first.0)
             && is_close(self.first.1, other.first.1)
     }

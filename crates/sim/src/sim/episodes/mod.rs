@@ -26,6 +26,7 @@ mod applications;
 mod blame;
 mod blockers;
 mod client_waits;
+mod coordinator_waits;
 mod decisions;
 mod exposure;
 mod flow;
@@ -281,13 +282,17 @@ impl World {
                     self.episodes.origins.set(Origin::Fencing(host), Causes::default());
                 }
             }
+            Fact::ControllerActive { .. } => {
+                let cluster = self.cluster_of(host);
+                self.episodes.origins.controller_since[cluster as usize] = now;
+                self.episodes.request_review(now);
+            }
             Fact::MemberJoined { group, .. } => {
                 self.episodes.clients.entry(Client::Group(group.clone())).or_default();
                 self.episodes.request_review(now);
             }
             Fact::BecameLeader { .. }
             | Fact::BrokerRegistered { .. }
-            | Fact::ControllerActive { .. }
             | Fact::ControllerInactive { .. }
             | Fact::CoordinatorLoaded { .. }
             | Fact::LogDirFailed { .. }

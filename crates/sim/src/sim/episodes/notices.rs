@@ -11,6 +11,7 @@ use crate::base::format::{count, format_config_duration};
 use crate::base::reports::{EpisodeSubject, Notice, NoticeKind, Setting, SettingOwner};
 use crate::base::{HostId, SimDuration, SimTime, SortedMap, TopicPartition};
 use crate::broker::{Broker, BrokerProcess};
+use crate::check::stranded_records;
 use crate::client::{Consumer, Producer, Reads, WaitingReads, WaitingWrites};
 use crate::controller::ControllerWaits;
 use crate::machine::{qualified, qualified_partition};
@@ -101,6 +102,16 @@ pub(super) fn find(world: &World) -> Vec<(Notice, Causes)> {
         add(EpisodeSubject::Host(id), &host.name, explanation);
     }
     notices
+}
+
+/// Explains the acknowledged records that are missing, but don't count as lost yet.
+pub(super) fn stranded(world: &World) -> Option<Notice> {
+    let records = Some(stranded_records(world.guarantee_state(), None)).filter(|records| *records > 0)?;
+    let text = format!(
+        "A new leader is missing {}. A record only counts as lost once no replica has it.",
+        count(records as i64, "acknowledged record")
+    );
+    Some(plain(NoticeKind::Waiting, text).about(EpisodeSubject::Quorum, "the cluster").0)
 }
 
 /// Like [`find`], but only for the processes that are waiting for a periodic timer. That's much cheaper.

@@ -138,6 +138,7 @@ pub(super) enum Reason {
     OldShareCoordinator {
         leader: HostId,
         old: HostId,
+        timeout: SimDuration,
     },
     ShareBackoff {
         leader: HostId,
@@ -405,6 +406,7 @@ impl Reason {
             | Self::ControllerSession { timeout, .. }
             | Self::OldSession { timeout, .. }
             | Self::RequestTimeout { timeout, .. }
+            | Self::OldShareCoordinator { timeout, .. }
             | Self::MemberSession { timeout, .. } => Some(timeout),
             _ => None,
         }
@@ -558,7 +560,8 @@ impl Obstacle {
         // Whatever can't stall anyone on its own isn't a redundant cause. Otherwise, a consumer closes in a moment.
         let is_closing = matches!(other.reason, Reason::Closing { .. });
         let needs_this = other.aggravating.overlaps(&self.causes) && other.blocked_anyway_until.is_none();
-        if other.needs(&self.causes) || needs_this || is_closing {
+        let includes_this = self.causes.is_part_of(&other.sufficient_causes());
+        if other.needs(&self.causes) || needs_this || includes_this || is_closing {
             return self.also_blaming(&other.redundant);
         }
 

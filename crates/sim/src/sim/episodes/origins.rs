@@ -46,6 +46,9 @@ pub(super) const MIN_ISR: &str = "min.insync.replicas";
 /// A stall that never ends can keep collecting causes, so only this many are kept.
 const MAX_CAUSES: usize = 64;
 
+/// How many of a partition's former leaders are kept. If every broker is fenced, each replica can lead in turn.
+const MAX_FORMER_LEADERS: usize = 8;
+
 impl Causes {
     pub(super) fn of(action: Arc<Action>) -> Self {
         Self(vec![action])
@@ -76,6 +79,12 @@ impl Causes {
 
     pub(super) fn remove(&mut self, other: &Self) {
         self.0.retain(|action| !other.0.contains(action));
+    }
+
+    /// Keeps the actions that `other` has too.
+    pub(super) fn among(mut self, other: &Self) -> Self {
+        self.0.retain(|action| other.0.contains(action));
+        self
     }
 
     /// Keeps the actions that aren't older than `other`.
@@ -222,12 +231,18 @@ pub(super) struct Origins {
     pub(super) quotas: OrdMap<Arc<str>, Quota>,
     /// Each topic's `min.insync.replicas` before a command last changed it.
     pub(super) earlier_min_isr: OrdMap<Arc<str>, usize>,
+    /// When each cluster's controller became active.
+    pub(super) controller_since: [SimTime; 2],
+    /// When each partition of `__consumer_offsets` last rejected a batch as too large.
+    pub(super) oversized_at: OrdMap<TopicPartition, SimTime>,
     /// What dropped or delayed a message on each connection.
     pub(super) connections: OrdMap<ConnId, Causes>,
     /// Each partition's current roles, to compare with its next change.
     pub(super) partitions: OrdMap<TopicPartition, Arc<Roles>>,
     /// When a command last gave each partition a different leader.
     pub(super) moved_at: OrdMap<TopicPartition, SimTime>,
+    /// Each partition's last few leaders, oldest first, with the times at which they were replaced.
+    former_leaders: OrdMap<TopicPartition, Vec<(i32, SimTime)>>,
     /// For a leader and a follower, the number of partitions in which that follower is out of sync.
     out_of_sync: OrdMap<(i32, i32), usize>,
 }
@@ -277,6 +292,11 @@ impl Origins {
         self.first_of([Origin::Quota(Some(client_id.into())), Origin::Quota(None)])
     }
 
+    /// Returns the broker that led a partition at some time, if it has been replaced since.
+    pub(super) fn former_leader(&self, tp: &TopicPartition, at: SimTime) -> Option<i32> {
+        self.former_leaders.get(tp)?.iter().find(|(_, until)| at < *until).map(|(id, _)| *id)
+    }
+
     /// Returns whether a partition is being reassigned.
     pub(super) fn is_moving(&self, tp: &TopicPartition) -> bool {
         self.partitions.get(tp).is_some_and(|roles| roles.is_moving)
@@ -318,6 +338,7 @@ impl Origins {
         for tp in Vec::from_iter(self.partitions.keys().filter(|tp| &*tp.topic == topic).cloned()) {
             self.set_roles(&tp, None);
             self.moved_at.remove(&tp);
+            self.former_leaders.remove(&tp);
         }
     }
 }
@@ -646,7 +667,11 @@ impl World {
             }
             self.episodes.origins.set(origin, causes);
         }
-        if let Some(causes) = unreplicated {
+        if let Some((id, causes)) = old_leader.zip(unreplicated) {
+            let now = self.now();
+            let former = self.episodes.origins.former_leaders.entry(tp.clone()).or_default();
+            former.drain(..former.len().saturating_sub(MAX_FORMER_LEADERS - 1));
+            former.push((id, now));
             self.episodes.origins.set(Origin::Unreplicated(tp.clone()), causes);
         }
     }

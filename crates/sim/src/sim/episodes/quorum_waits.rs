@@ -234,8 +234,10 @@ impl<'a> Inquiry<'a> {
         let cluster = self.world.cluster_of(broker);
         let session = self.session_expiry(broker).map(|it| it.blaming(&causes));
 
-        // A new KRaft controller starts every session over.
-        let failover = self.origin(Origin::Controller(cluster as usize)).since(&causes);
+        // A new KRaft controller starts every session over, even if its predecessor failed before the broker did.
+        let failover = self.origin(Origin::Controller(cluster as usize));
+        let is_restarted = causes.latest().is_some_and(|at| at < self.origins.controller_since[cluster as usize]);
+        let failover = if is_restarted { failover } else { failover.since(&causes) };
         let session = session.map(|it| match failover.is_empty() || self.world.spec_of(cluster).has_zookeeper() {
             true => it,
             false => it.prolonged_by(&failover).blocked_anyway_until(self.latest_fencing(broker, &causes)),

@@ -2,9 +2,10 @@
 
 use super::flow::RECOVERY_TIME;
 use super::history::{SAME_EPISODE_GAP, StoredHarm, StoredStall};
-use super::obstacle::{Obstacle, Reason};
+use super::inquiry::Inquiry;
+use super::obstacle::{GroupKind, Obstacle, Reason};
 use super::origins::Causes;
-use super::wording::{client_name, describe, describe_workload};
+use super::wording::{client_name, describe, describe_workload, marked_name};
 use super::{Client, MAX_BRIEF_WAIT};
 use crate::base::format::{count, format_seconds, plural};
 use crate::base::reports::{
@@ -86,7 +87,7 @@ fn report(world: &World, is_over: bool) -> EpisodeReport {
     let mut episodes: Vec<Episode> =
         drafts.all.into_iter().flatten().map(|draft| draft.finish(now, is_partial)).collect();
     episodes.order_by_key(|episode| episode.start);
-    let notices = notices.into_iter().map(|(notice, _)| notice).collect();
+    let notices = notices.into_iter().map(|(notice, _)| notice).chain(super::notices::stranded(world)).collect();
     let dropped_before = state.history.dropped_before.max(state.milestones.dropped_before);
     EpisodeReport { time: now, episodes, notices, dropped_before }
 }
@@ -107,8 +108,24 @@ fn stall_draft(world: &World, stored: &StoredStall, end: Option<SimTime>) -> (Si
             && wait_end.since(start) > MAX_BRIEF_WAIT
             && (has_expired || next.or(end).is_none())
     });
-    let details = Vec::from_iter(has_hung.then(|| OPEN_CONNECTION.to_owned()));
+    let details = has_hung.then(|| OPEN_CONNECTION.to_owned()).into_iter().chain(shared_group(world, stored)).collect();
     (stored.end, Draft { start: stall.start, causes, workloads, details, stalls: vec![stall], ..Draft::default() })
+}
+
+/// Explains a classic group's stall if it was caused by a member that reads other topics.
+fn shared_group(world: &World, stall: &StoredStall) -> Option<String> {
+    world.episodes.clients.get(&stall.client).filter(|state| state.protocol == Some(GroupKind::Classic))?;
+
+    let inquiry = Inquiry::new(world, &world.episodes.origins);
+    let hosts = stall.causes.iter().filter_map(|action| action.host);
+    hosts.filter(|host| world.episodes.readers.get(host) == Some(&stall.client)).find_map(|host| {
+        let topics = inquiry.topics_of(host, world.host(host).node.consumer()?);
+        let other = &stall.partitions.iter().find(|tp| !topics.contains(&tp.topic))?.topic;
+        let name = marked_name(world, host);
+        Some(format!(
+            "{name} doesn't read `{other}`, but it has the same `group.id`. A rebalance involves the whole group."
+        ))
+    })
 }
 
 pub(super) fn open_stalls(world: &World) -> Vec<StoredStall> {
@@ -297,7 +314,12 @@ impl Draft {
         }
 
         let length = |(first, end): &(&Stall, Option<SimTime>)| end.unwrap_or(now).since(first.start);
-        let outage = outages.iter().rev().max_by_key(|outage| outage.0.kind.weigh(length(outage)))?;
+        let longest = outages.iter().rev().max_by_key(|outage| outage.0.kind.weigh(length(outage)))?;
+
+        // If that outage is over, prefer an ongoing one that has already lasted clearly longer.
+        let is_left = |it: &&(&Stall, Option<SimTime>)| it.1.is_none() && length(it) > length(longest) + MAX_BRIEF_WAIT;
+        let outage = outages.iter().filter(is_left).max_by_key(|it| length(it)).filter(|_| longest.1.is_some());
+        let outage = outage.unwrap_or(longest);
 
         let (client, kind) = (outage.0.client_text(), outage.0.kind);
         let (verb, seconds) = (kind.verb(), format_seconds(length(outage).0, 1));

@@ -341,7 +341,8 @@ impl Episodes {
         state.rebalance_causes.add(&causes.into_iter().collect());
 
         // With the same members, it's about new partitions, or about a member that has trouble with its coordinator.
-        if !is_settled && state.rebalance_causes.is_empty() {
+        let is_rebalancing = info.state != "Stable" || working().any(|(_, it)| it.is_rebalancing());
+        if !is_settled && is_rebalancing && state.rebalance_causes.is_empty() {
             let topics = state.flows.keys().map(|tp| Origin::PartitionCount(tp.topic.clone()));
             let unsettled = working().filter(|(_, consumer)| !consumer.is_settled(world.now()));
             let origins = topics.chain(unsettled.map(|(host, _)| Origin::Membership(*host)));
@@ -363,8 +364,8 @@ impl Episodes {
     fn follow_troubles(&mut self, world: &World, readers: &Readers<'_>, state: &mut ClientState) -> SortedSet<HostId> {
         let inquiry = Inquiry::new(world, &self.origins);
         let simulated = readers.consumers.iter().map(|(host, consumer)| match consumer.membership() {
-            Some(_) => (*host, inquiry.membership_trouble(*host, consumer)),
-            None => (*host, inquiry.delayed_join(*host, consumer)),
+            None if world.is_working(*host) => (*host, inquiry.delayed_join(*host, consumer)),
+            _ => (*host, inquiry.membership_trouble(*host, consumer)),
         });
         let others = state.members.iter().filter(|_| state.is_opaque).filter_map(|member| member.host);
         let troubles = simulated.chain(others.map(|host| (host, inquiry.stopped_member(host))));

@@ -218,7 +218,7 @@ impl Sentences<'_> {
             Reason::Replication { leader, follower } => {
                 ("Replicating", format!("{} {waited} for {} to catch up.", node(leader), name(follower)))
             }
-            Reason::OldShareCoordinator { leader, old } => {
+            Reason::OldShareCoordinator { leader, old, .. } => {
                 ("Request timeout", format!("{} {waited} for its request to {} to time out.", node(leader), name(old)))
             }
             Reason::ShareBackoff { leader } => {

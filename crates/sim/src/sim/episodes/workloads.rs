@@ -1,9 +1,10 @@
 //! The causes that aren't commands: a process that exits after an error, and a consumer that takes too long to poll.
 
+use super::MAX_BRIEF_WAIT;
 use super::inquiry::Inquiry;
 use super::origins::{Action, Causes, Origin};
 use super::wording::capitalized_name;
-use crate::base::{EventId, HostId, SimTime};
+use crate::base::{EventId, HostId, SimTime, TopicPartition};
 use crate::client::{WaitingReads, last_exception};
 use crate::machine::qualified;
 use crate::sim::World;
@@ -11,6 +12,10 @@ use crate::sim::host::Node;
 use crate::wire::ErrorCode;
 use std::cmp::Ordering;
 use std::sync::Arc;
+
+/// Added to a consumer's error, because the coordinator only responds with `UNKNOWN_SERVER_ERROR`.
+const OVERSIZED_GROUP: &str = ". The coordinator couldn't write the group's metadata to `__consumer_offsets`, \
+                               because the batch was larger than `max.message.bytes`";
 
 impl World {
     /// Records a command that changes a consumer's processing time.
@@ -49,6 +54,12 @@ impl World {
         self.episodes.origins.set(Origin::Membership(host), causes);
     }
 
+    /// Records that a group coordinator's write was too large, to explain any consumer that fails as a result.
+    pub(in crate::sim) fn note_oversized_write(&mut self, tp: TopicPartition) {
+        let now = self.now();
+        self.episodes.origins.oversized_at.insert(tp, now);
+    }
+
     /// Blames a process's error if the process is exiting because of it. It has been running since `start`.
     pub(super) fn blame_own_exit(&mut self, event: EventId, host: HostId, start: SimTime) {
         let Some((at, error)) = self.episodes.errors.get(&host).cloned() else { return };
@@ -70,17 +81,24 @@ impl World {
         }
 
         // A server's error comes from whatever last broke its disk or stopped its process. A consumer's comes from an ACL,
-        // or from whatever has kept it from its coordinator.
+        // from a size limit, or from whatever has kept it from its coordinator.
+        let limit = Inquiry::new(self, &self.episodes.origins).size_limit(host);
         let earlier = match self.server_on(host) {
             Some(_) => self.episodes.origins.get(&origin),
             None => {
                 let membership = self.episodes.origins.get(&Origin::Membership(host));
                 let others = membership.iter().filter(|action| action.host.is_some_and(|it| it != host));
                 let denial = Inquiry::new(self, &self.episodes.origins).denial(host);
-                others.cloned().map(Causes::of).chain([denial]).collect()
+                others.cloned().map(Causes::of).chain([denial]).chain(limit.clone()).collect()
             }
         };
-        let text = format!("exited after an error: {}", error.trim_end_matches('.'));
+
+        let mut error = error.trim_end_matches('.').to_owned();
+        if limit.is_some() {
+            error += OVERSIZED_GROUP;
+            self.episodes.errors.insert(host, (at, error.as_str().into()));
+        }
+        let text = format!("exited after an error: {error}");
         let own = self.own_action(origin.clone(), host, event, &text);
         self.episodes.origins.set(origin, Causes::from_iter([earlier, own]));
     }
@@ -99,6 +117,18 @@ impl World {
 }
 
 impl Inquiry<'_> {
+    /// Returns what set the size limit, if a consumer has just failed because its group was too large to store.
+    fn size_limit(&self, host: HostId) -> Option<Causes> {
+        let consumer = self.world.host(host).node.consumer()?;
+        last_exception(consumer)
+            .filter(|it| it.error().is_none_or(|error| error == ErrorCode::UNKNOWN_SERVER_ERROR))?;
+
+        let tp =
+            self.offsets_partition(&qualified(self.world.prefix(self.world.cluster_of(host)), consumer.group()?))?;
+        let is_recent = self.now.since(*self.origins.oversized_at.get(&tp)?) <= MAX_BRIEF_WAIT;
+        is_recent.then(|| self.origins.rejection(&tp.topic, ErrorCode::MESSAGE_TOO_LARGE))
+    }
+
     /// Returns the ACL change that a consumer's last exception was about, if it was about one.
     fn denial(&self, host: HostId) -> Causes {
         let Some(consumer) = self.world.host(host).node.consumer() else { return Causes::default() };
