@@ -111,7 +111,9 @@ impl Wait<'_> {
     fn blame(self, cover: Option<Cover<'_>>, stall: SimDuration) -> Causes {
         let (obstacle, min_blamed) = (self.obstacle, self.min_blamed(stall));
         let mut causes = self.redundant_fault(stall);
-        if self.length() < min_blamed {
+
+        // A recovery takes a moment either way, so a tiny part of a long stall makes no difference.
+        if self.length() < min_blamed.max(SimDuration(stall.0 / 20).min(MAX_BRIEF_WAIT)) {
             return causes;
         }
 
@@ -175,7 +177,8 @@ impl Wait<'_> {
         let is_firm = (obstacle.is_certain || obstacle.until.is_some())
             && !obstacle.reason.is_brief()
             && self.length() > RECOVERY_TIME;
-        let Some(caused_at) = obstacle.causes.latest().filter(|_| is_firm) else { return self.start };
+        let commands = obstacle.causes.iter().filter(|cause| cause.is_command).map(|cause| cause.at);
+        let Some(caused_at) = commands.max().filter(|_| is_firm) else { return self.start };
 
         let is_long = self.length() > MAX_BRIEF_WAIT;
         let is_outlasted = !obstacle.aggravating.is_empty() && obstacle.blocked_anyway_until >= Some(self.end);

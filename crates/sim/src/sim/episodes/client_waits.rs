@@ -390,10 +390,15 @@ impl Inquiry<'_> {
             return wait.and_then(|wait| self.hang(caller, wait)).or(Some(finding));
         };
         let believed = wait.and_then(|wait| self.world.host_of_node(wait.broker));
+        let misled = || self.old_leader_obstacle(caller, wait?, believed?, tp);
 
-        let cut = self
-            .unreachable(client, leader)
-            .map(|cut| Obstacle { is_certain: !self.is_still_served(client, tp), ..self.only_if_exposed(cut, tp) });
+        let cut = self.unreachable(client, leader).map(|cut| {
+            let cut = Obstacle { is_certain: !self.is_still_served(client, tp), ..self.only_if_exposed(cut, tp) };
+
+            // It may be stuck on the old leader, without having tried the new one.
+            let stuck = wait.filter(|_| believed != Some(leader)).and_then(|it| self.hang(caller, it).or_else(misled));
+            stuck.iter().fold(cut, Obstacle::hiding)
+        });
         if let Some(obstacle) = cut.or_else(|| self.bootstrap_obstacle(client)) {
             return Some(obstacle);
         }
@@ -412,7 +417,6 @@ impl Inquiry<'_> {
             return Some(held);
         }
         let is_sent = wait.is_some_and(|wait| matches!(wait.connection, ConnectionWait::Response { .. }));
-        let misled = || self.old_leader_obstacle(caller, wait?, believed?, tp);
         let old = believed.filter(|old| is_sent && (self.why_uninformed(*old).is_none() || misled().is_none()));
         if let Some(slow) = old.and_then(|old| self.slowness(client, old)) {
             return Some(slow);

@@ -10,7 +10,7 @@ use super::roster::is_steady;
 use super::{MAX_BRIEF_WAIT, Member};
 use crate::base::{HostId, SimDuration, TopicPartition};
 use crate::client::waits::{Activity, ClientWait};
-use crate::client::{Consumer, Producer, WaitingReads};
+use crate::client::{Consumer, Producer, WaitingReads, WaitingWrites};
 use crate::sim::{GroupInfo, MemberInfo};
 use std::cell::OnceCell;
 use terrarium_protocol::network::ConnectionWait;
@@ -24,7 +24,7 @@ pub(super) struct Readers<'a> {
     pub(super) group: Option<&'a str>,
     /// Including those that have exited. It's empty if they aren't simulated consumers.
     pub(super) consumers: Vec<(HostId, &'a Consumer)>,
-    /// The group's members, if they aren't simulated consumers.
+    /// The group's members, as of the last time that it had a coordinator.
     pub(super) members: Vec<Member>,
     /// What started the rebalance that is moving the partition in question.
     pub(super) rebalance_causes: Causes,
@@ -167,7 +167,7 @@ impl Inquiry<'_> {
                 }
                 _ => it,
             });
-            Some(last_of([in_partition, unowned.map(absorb)])?.also_blaming(&self.absent_member(readers)))
+            Some(self.with_absent_members(last_of([in_partition, unowned.map(absorb)])?, readers))
         })?;
 
         if !obstacle.is_certain {
@@ -196,12 +196,18 @@ impl Inquiry<'_> {
         obstacle
     }
 
-    /// Returns what stopped any member that caused this rebalance without leaving the group. Its session keeps the others
+    /// Adds any member that caused this rebalance by stopping without leaving the group. Its session keeps the others
     /// from taking over, even once the group has a coordinator again.
-    fn absent_member(&self, readers: &Readers<'_>) -> Causes {
-        let members = readers.consumers.iter().filter(|(host, consumer)| self.stays_member(*host, consumer));
-        let outages = members.filter_map(|(host, _)| self.outage(*host));
-        outages.filter(|causes| causes.overlaps(&readers.rebalance_causes)).collect()
+    fn with_absent_members(&self, mut obstacle: Obstacle, readers: &Readers<'_>) -> Obstacle {
+        for (host, _) in readers.consumers.iter().filter(|(host, consumer)| self.stays_member(*host, consumer)) {
+            let Some(causes) = self.outage(*host).filter(|it| it.overlaps(&readers.rebalance_causes)) else { continue };
+
+            let member = readers.members.iter().find(|member| member.host == Some(*host));
+            let expiry = causes.latest().zip(member).map(|(at, member)| at + member.session_timeout);
+            let needs_coordinator = obstacle.via.is_some();
+            obstacle = obstacle.also_blaming(&causes).blocked_anyway_until(expiry.filter(|_| needs_coordinator));
+        }
+        obstacle
     }
 
     /// Returns whether a consumer that has stopped did so without asking to leave its group.
@@ -219,7 +225,8 @@ impl Inquiry<'_> {
     /// Returns the commands that have left a transaction open in a partition, or are about to.
     fn open_transactions(&self, tp: &TopicPartition) -> Causes {
         let local = self.world.split_partition(tp).1;
-        let is_writing = |it: &Producer| it.config().transactional_id.is_some() && it.queues().contains_key(&*local);
+        let is_writing =
+            |it: &Producer| it.config().transactional_id.is_some() && WaitingWrites(it).oldest_in(&local).is_some();
         let writers = self.world.producers().filter(|(_, producer)| is_writing(producer));
         let open = self.transaction_obstacle(tp, i64::MAX).map(|obstacle| obstacle.causes);
         writers.map(|(host, _)| self.origin(Origin::Application(host))).chain(open).collect()
@@ -344,7 +351,7 @@ impl Inquiry<'_> {
         let storing = storing.filter(|it| it.is_certain || matches!(it.reason, Reason::Slow { .. }));
         let joining = || {
             let paths = working().map(|(host, consumer)| self.joining_obstacle(host, consumer));
-            let obstacle = paths.min_by_key(|it| (it.is_certain, it.until))?;
+            let obstacle = paths.min_by_key(|it| (it.is_certain, it.until, it.blocked_anyway_until))?;
 
             if obstacle.reason.is_brief() || obstacle.causes.is_empty() {
                 return Some(obstacle);
@@ -660,10 +667,10 @@ impl Inquiry<'_> {
         obstacle.blaming(&troubles)
     }
 
-    /// Returns the command that started or restarted a consumer, if there is one, and whatever delayed its join.
+    /// Returns the command that started or restarted a consumer, until its group has settled.
     fn why_joining(&self, host: HostId) -> Causes {
         let causes = self.origin(Origin::Membership(host));
-        if causes.iter().any(|action| action.host == Some(host)) { causes } else { Causes::default() }
+        causes.iter().filter(|action| action.host == Some(host)).cloned().map(Causes::of).collect()
     }
 
     /// Returns what has kept a consumer's heartbeats from its coordinator, or has made it leave.

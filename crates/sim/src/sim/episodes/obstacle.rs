@@ -550,10 +550,10 @@ impl Obstacle {
     /// Records an obstacle that would block or slow the same path without this one.
     pub(super) fn hiding(mut self, other: &Self) -> Self {
         self.slowing.add(&other.slowing);
-        if !other.is_certain {
-            if other.is_slow() {
-                self.slowing.add(&other.causes);
-            }
+        if other.is_slow() {
+            self.slowing.add(&other.causes);
+            return self;
+        } else if !other.is_certain {
             return self;
         }
 
@@ -586,9 +586,9 @@ impl Obstacle {
         // Two followers can lead to the same wait. If fewer faults are enough for one of them, the rest change nothing.
         if self.is_certain && self.reason == other.reason && self.rank() == other.rank() {
             if self.causes.is_part_of(&other.causes) {
-                return self;
+                return self.blocked_anyway_until(other.blocked_anyway_until);
             } else if other.causes.is_part_of(&self.causes) {
-                return other;
+                return other.blocked_anyway_until(self.blocked_anyway_until);
             }
         }
 
@@ -598,7 +598,7 @@ impl Obstacle {
         match (last.is_certain, first.reason.is_brief() && !last.reason.is_brief()) {
             (true, _) => last.hiding(&first),
             (false, true) => last,
-            (false, false) => last.blaming(&first.causes),
+            (false, false) => last.blaming(&first.sufficient_causes()),
         }
     }
 

@@ -209,9 +209,7 @@ impl Episodes {
 
             if readers.group.is_some() {
                 self.follow_members(world, &readers, &mut state);
-                if state.is_opaque {
-                    readers.members = state.members.clone();
-                }
+                readers.members = state.members.clone();
             }
 
             let inquiry = Inquiry::new(world, &self.origins);
