@@ -353,6 +353,12 @@ fn a_wait_that_needed_the_stalls_main_cause_adds_no_other() {
     // A member restarts while a request is already hanging. That request determines when the stall ends.
     assert_eq!(blamed(236550, "g", 1, 45), ["pause broker 3"]);
 
+    // A consumer couldn't have reached the new leader, but it was still fetching from the old one.
+    assert_eq!(blamed(238349, "g", 1, 50), ["cut broker 3 controller 101"]);
+
+    // A frozen member's session wouldn't have expired yet, even with a coordinator.
+    assert_eq!(blamed(238143, "g", 1, 35), ["pause consumer c2"]);
+
     // A member closes while the others wait for their next metadata refresh.
     assert_eq!(blamed(233016, "g", 1, 45), ["cut broker 1 controller 101"]);
 }
@@ -367,6 +373,9 @@ fn a_fault_that_the_cluster_works_around_is_not_blamed() {
     assert_eq!(blamed(235861, "g", 2, 45), ["crash consumer c1"]);
     assert_eq!(blamed(236925, "g", 0, 43), ["tune consumer c1 --work 1h", "crash broker 4"]);
 
+    // A transaction timed out long before this rebalance.
+    assert_eq!(blamed(238668, "g", 0, 73), ["pause consumer c1"]);
+
     // A coordinator outage doesn't change when a stuck static member loses its partition.
     assert_eq!(blamed(235092, "g", 0, 50), ["tune consumer c1 --work 1h"]);
 }
@@ -376,6 +385,9 @@ fn a_fault_that_the_cluster_works_around_is_not_blamed() {
 fn every_fault_that_a_stall_needed_or_that_was_enough_is_blamed() {
     // A broker crashes again before its first session has expired.
     assert_eq!(blamed(236174, "p", 0, 27), ["crash broker 1", "crash broker 1"]);
+
+    // A second cut keeps a follower out of the ISR after the first one is healed.
+    assert_eq!(blamed(229938, "p", 2, 60), ["cut broker 1 controller 101", "cut broker 3 broker 1"]);
 
     // A static member without partitions closes, and the rebalance comes when its session expires.
     assert_eq!(blamed(237759, "g", 0, 66), ["close c3"]);
