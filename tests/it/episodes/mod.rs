@@ -394,6 +394,10 @@ fn every_fault_that_a_stall_needed_or_that_was_enough_is_blamed() {
 
     // A member's request to leave the group is lost when its coordinator stops.
     assert_eq!(blamed(235834, "g", 0, 40), ["stop broker 2", "close c1"]);
+    assert_eq!(blamed(241486, "g", 0, 40), ["restart broker 2", "restart consumer c2"]);
+
+    // A dropped fetch ends the stall when it times out, although other waits took up most of the time.
+    assert_eq!(blamed(240089, "g", 2, 45), ["drop next Fetch --client c1", "power-loss broker 1"]);
 
     // A member closes, and its partition goes to one whose request is hanging.
     assert_eq!(blamed(237717, "g", 3, 40), ["pause broker 3", "close c3"]);

@@ -45,9 +45,13 @@ impl Waits {
         // Follow the critical path back from the end.
         let mut cover: Option<Cover<'_>> = None;
         for wait in waits.iter().rev() {
-            let timer = decisive.filter(|timer| timer.start < wait.start);
-            let timer = timer.map(|timer| Cover { since: timer.start, obstacle: timer.obstacle });
-            causes.add(&wait.blame(timer.or(cover), length));
+            causes.add(&match decisive {
+                Some(timer) if timer.start == wait.start => Wait { end, ..*wait }.blame(None, length),
+                Some(timer) if timer.start < wait.start => {
+                    wait.blame(Some(Cover { since: timer.start, obstacle: timer.obstacle }), length)
+                }
+                _ => wait.blame(cover, length),
+            });
 
             let since = wait.in_the_way_since(end);
             if cover.is_none_or(|cover| since < cover.since) {

@@ -563,7 +563,9 @@ impl Inquiry<'_> {
             };
 
             // Without that failover, a consumer that closed would have left the group instead.
-            let has_closed = !self.world.is_running(host) && !self.stays_member(host, consumer);
+            let has_exited = !self.world.is_running(host) || waiting.member_id() != &*member.id;
+            let has_crashed = self.origin(Origin::Crash(host)).latest() >= causes.latest();
+            let has_closed = has_exited && !has_crashed && !self.stays_member(host, consumer);
             let first_deadline = causes.latest().filter(|_| !moved.is_empty() && !has_closed).map(|at| at + timeout);
             let obstacle = Obstacle::certain(reason, causes).until(member.session.map(|it| it.until));
             obstacle.prolonged_by(&moved).blocked_anyway_until(first_deadline)

@@ -121,6 +121,8 @@ impl FromIterator<Causes> for Causes {
 pub(in crate::sim) enum Origin {
     /// The process was stopped or frozen.
     Process(HostId),
+    /// The process crashed or lost power.
+    Crash(HostId),
     /// These are ordered pairs.
     Cut(HostId, HostId),
     SlowLink(HostId, HostId),
@@ -396,6 +398,9 @@ impl World {
                     Arc::make_mut(action).why_harmless = reason.map(Arc::from);
                 }
                 self.blame(Origin::Process(host));
+                if matches!(fault, Fault::Crash(_) | Fault::PowerLoss(_)) {
+                    self.blame(Origin::Crash(host));
+                }
             }
             Fault::Restart(host) if self.is_running(host) => self.blame(Origin::Process(host)),
             Fault::Cut { from, to, one_way } => {
