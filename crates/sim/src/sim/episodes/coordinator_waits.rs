@@ -10,9 +10,15 @@ use crate::broker::ShareStateWait;
 use crate::client::waits::{BrokerWait, ClientWait};
 use crate::client::{Consumer, WaitingReads};
 use crate::machine::qualified;
+use std::sync::Arc;
 use terrarium_protocol::network::ConnectionWait;
 
 impl Inquiry<'_> {
+    /// Returns a consumer's group, with its cluster's prefix.
+    pub(super) fn group_of(&self, host: HostId, consumer: &Consumer) -> Option<Arc<str>> {
+        Some(qualified(self.world.prefix(self.world.cluster_of(host)), consumer.group()?))
+    }
+
     pub(super) fn offsets_partition(&self, group: &str) -> Option<TopicPartition> {
         let (cluster, name) = self.world.split_name(group);
         self.coordinator_partition(cluster, OFFSETS.name, name)
@@ -40,7 +46,7 @@ impl Inquiry<'_> {
 
     /// Returns what keeps a consumer's requests from being answered by its group's coordinator.
     pub(super) fn coordinator_path(&self, host: HostId, consumer: &Consumer, has_to_write: bool) -> Option<Obstacle> {
-        let group = qualified(self.world.prefix(self.world.cluster_of(host)), consumer.group()?);
+        let group = self.group_of(host, consumer)?;
         let waiting = WaitingReads(consumer);
 
         // A fenced coordinator only serves the consumers that have already found it.

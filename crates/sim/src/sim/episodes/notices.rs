@@ -274,7 +274,7 @@ impl Inquiry<'_> {
             return Some(Explanation { kind: NoticeKind::Uncoordinated, ..self.waiting(&obstacle) });
         }
 
-        let group = consumer.group().map(|group| qualified(self.world.prefix(self.world.cluster_of(host)), group));
+        let group = self.group_of(host, consumer);
         if let Reads::All(_) | Reads::Partitions(_) = consumer.reads()
             && self.world.episodes.failed_commits.contains(&host)
             && self.world.group(group.as_deref()?).is_some_and(|info| !info.members.is_empty())

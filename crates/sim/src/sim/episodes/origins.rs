@@ -399,7 +399,7 @@ impl World {
                 }
                 self.blame(Origin::Process(host));
                 if matches!(fault, Fault::Crash(_) | Fault::PowerLoss(_)) {
-                    self.blame(Origin::Crash(host));
+                    self.blame_if_it_stalls(Origin::Crash(host));
                 }
             }
             Fault::Restart(host) if self.is_running(host) => self.blame(Origin::Process(host)),

@@ -123,8 +123,7 @@ impl Inquiry<'_> {
         last_exception(consumer)
             .filter(|it| it.error().is_none_or(|error| error == ErrorCode::UNKNOWN_SERVER_ERROR))?;
 
-        let tp =
-            self.offsets_partition(&qualified(self.world.prefix(self.world.cluster_of(host)), consumer.group()?))?;
+        let tp = self.offsets_partition(&self.group_of(host, consumer)?)?;
         let is_recent = self.now.since(*self.origins.oversized_at.get(&tp)?) <= MAX_BRIEF_WAIT;
         is_recent.then(|| self.origins.rejection(&tp.topic, ErrorCode::MESSAGE_TOO_LARGE))
     }
