@@ -37,7 +37,7 @@ const scenario = (title) => css(".dialog .scenario b", new RegExp(`^${title}$`))
 /**
  * Everything the walk can click: a name, a locator, and these options.
  *
- * - `via`: the move that leads to it, or several that do together. The default is the sandbox.
+ * - `via`: the move that leads to it, or several that do, in order. The default is the sandbox.
  * - `any`: click any of the matches instead of the first.
  * - `act`: what to do instead of a plain click.
  */
@@ -55,7 +55,7 @@ const MOVES = [
   ["lesson", css(".tube a"), { via: "course", any: true }],
   ["lesson: next", css(".lesson:is([data-state=set-up], [data-state=bet]) .big.primary"), { via: "lesson" }],
   ["lesson: predict", css(".lesson[data-state=bet] [role=radio]"), { via: "lesson: next" }],
-  ["lesson: next step", css(".lesson[data-state=run] .next-step"), { via: ["lesson: next", "lesson: predict"] }],
+  ["lesson: next step", css(".lesson[data-state=run] .next-step"), { via: ["lesson: predict", "lesson: next"] }],
   ["handout", button("Handout for module 1"), { via: "course" }],
   ["summary", css(".modules a", "Summary"), { via: "course" }],
   ["assessment", css(".course .after a"), { via: "course" }],
@@ -99,7 +99,7 @@ const MOVES = [
   // Episodes.
   ["episode on the scrubber", css(".episode-span button"), { via: "failover scenario", any: true }],
   ["all episodes", button("All episodes"), { via: "What happened" }],
-  ["episode", css(".entries button"), { via: ["all episodes", "episode on the scrubber"], any: true }],
+  ["episode", css(".entries button"), { via: ["episode on the scrubber", "all episodes"], any: true }],
   ["diagram row", css(".sequence [data-row] .time"), { via: "episode on the scrubber", any: true }],
   ["rerun", inDrawer(/^Try \d/), { via: "episode on the scrubber", act: rerunAndKeep }],
   // Dialogs.
@@ -111,8 +111,8 @@ const MOVES = [
   ["history check", inDrawer("Check the history"), { via: "all episodes" }],
   ["explorer", inDrawer("Find what breaks it"), { via: "all episodes" }],
   ["breakpoints", CLOCK, { act: choose("Breakpoints") }],
-  ["protocols", css(".groups button", "Compare protocols"), { via: ["groups", "first scenario"] }],
-  ["protocols: a member joins", inDrawer("A member joins"), { via: ["protocols", "first scenario"], act: compareProtocols }],
+  ["protocols", css(".groups button", "Compare protocols"), { via: ["first scenario", "groups"] }],
+  ["protocols: a member joins", inDrawer("A member joins"), { via: ["first scenario", "protocols"], act: compareProtocols }],
   ["what-if", inDrawer("Try another change"), { via: "What happened" }],
   ["branches", css(".frame:has(.branch-chip) .tempo-button"), { via: "branch", act: choose("Branches") }],
   ["new", tool("Add"), { act: choose("New…") }],
@@ -415,20 +415,29 @@ async function available(page) {
   return (await Promise.all(possible.map(look))).filter(({ count }) => count > 0);
 }
 
-/** Usually picks a move that is new, or that leads to a new one, so that the walk reaches everything soon. */
-function pick(moves, missing, draw) {
-  const wanted = new Set();
-  for (let name of missing) {
-    while (name && !moves.some(({ move }) => move.name === name)) {
-      const via = [MOVES.find((move) => move.name === name).via].flat();
-      name = via[draw(via.length)];
-    }
-    wanted.add(name);
-  }
+/**
+ * Usually picks a move that is new, or else the next one on the way to a new one, so that the walk reaches everything soon.
+ * `route` has the remaining moves of that way, and is updated.
+ */
+function pick(moves, missing, route, draw) {
+  const anyOf = (candidates) => candidates[draw(candidates.length)];
+  if (draw(10) === 0) return anyOf(moves);
+
   const untried = moves.filter(({ move }) => missing.has(move.name));
-  const useful = untried.length > 0 ? untried : moves.filter(({ move }) => wanted.has(move.name));
-  const candidates = useful.length > 0 && draw(10) > 0 ? useful : moves;
-  return candidates[draw(candidates.length)];
+  if (untried.length > 0) return anyOf(untried);
+
+  if (!missing.has(route.at(-1))) route.splice(0, route.length, anyOf([...missing]));
+  for (;;) {
+    const next = moves.find(({ move }) => move.name === route[0]);
+    if (next) {
+      route.shift();
+      return next;
+    }
+
+    const { via } = MOVES.find((move) => move.name === route[0]);
+    if (!via) return anyOf(moves);
+    route.unshift(...[via].flat());
+  }
 }
 
 /**
@@ -462,10 +471,10 @@ test(`a random walk by clicking always shows what a fresh load shows (seed ${SEE
       const fresh = await otherProfile.newPage();
       const draw = generator(SEED);
       const missing = new Set(MOVES.map(({ name }) => name));
-      const [path, known, left] = [[], new Map(), new Set()];
+      const [path, route, known, left] = [[], [], new Map(), new Set()];
       while (missing.size > 0) {
         assert.ok(path.length < MOST_CLICKS, `never reached: ${[...missing].join(", ")}\nafter: ${path.join(" > ")}`);
-        const { move, targets, count } = pick(await available(page), missing, draw);
+        const { move, targets, count } = pick(await available(page), missing, route, draw);
         const target = targets.nth(move.any ? draw(count) : 0);
         path.push(move.name);
         missing.delete(move.name);

@@ -68,7 +68,9 @@ fn run_files(project: &Project, tier: Tier, files: Vec<PathBuf>) -> Result<Outco
     pack::write(&scorm::files(project, &page)?, &built.join("scorm"))?;
     let address = server::start(server::listen(0)?, LiveSite::new(site, false))?;
     run(&mut project.build_terrarium())?;
-    let passes = |file: &PathBuf| {
+
+    // Returns a test file's output if it failed.
+    let failure = |file: &PathBuf| {
         let mut node = project.command("node");
         node.args(["--test", &timeout(tier)]).arg(file).env("TERRARIUM_TIER", tier.pick("ci", "full"));
         node.env("TERRARIUM_URL", &address).env("TERRARIUM_BUILT", &built);
@@ -76,19 +78,30 @@ fn run_files(project: &Project, tier: Tier, files: Vec<PathBuf>) -> Result<Outco
         let output = node.stderr(Stdio::inherit()).output();
         let text =
             output.as_ref().map_or_else(ToString::to_string, |it| String::from_utf8_lossy(&it.stdout).into_owned());
-        println!("-- {}\n{text}", file.display());
-        output.is_ok_and(|it| it.status.success())
+        let text = format!("-- {}\n{text}", file.display());
+        if !output.is_ok_and(|it| it.status.success()) {
+            return Some(text);
+        }
+        println!("{text}");
+        None
     };
+
     // Node would run the files in alphabetical order, which leaves a core idle during the walk.
     let next = AtomicUsize::new(0);
     let work = || {
-        Vec::from_iter(iter::from_fn(|| files.get(next.fetch_add(1, Ordering::Relaxed))).filter(|file| !passes(file)))
+        let queue = iter::from_fn(|| files.get(next.fetch_add(1, Ordering::Relaxed)));
+        Vec::from_iter(queue.filter_map(|file| Some((file, failure(file)?))))
     };
     let failed = thread::scope(|scope| {
         [(); CONCURRENCY].map(|()| scope.spawn(work)).map(|it| it.join().expect("a test runner panicked")).concat()
     });
+
+    // Failures come last, so that they're still there if only the end of a log is kept.
+    for (_, text) in &failed {
+        println!("{text}");
+    }
     if !failed.is_empty() {
-        bail!("browser tests failed in {:?}", Vec::from_iter(failed.iter().filter_map(|file| file.file_name())));
+        bail!("browser tests failed in {:?}", Vec::from_iter(failed.iter().filter_map(|(file, _)| file.file_name())));
     }
     Ok(test::passed())
 }
