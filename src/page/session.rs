@@ -254,10 +254,10 @@ impl Session {
             Notification::LessonDetails(details) => self.set_lesson_details(details),
             Notification::Ready => self.on_ready(),
             Notification::Lesson(lesson) => self.on_lesson(*lesson),
-            Notification::ScriptOutput(lines) => self.show_script_output(lines),
+            Notification::ScriptOutput(lines) => self.show_script_output(lines, false),
             // If only the worker has restarted, the terminal still has them.
             Notification::EarlierCommands(_) if !self.terminal_entries().is_empty() => {}
-            Notification::EarlierCommands(lines) => self.show_script_output(lines),
+            Notification::EarlierCommands(lines) => self.show_script_output(lines, true),
             Notification::DraftReport(report) => self.on_draft_report(*report),
             Notification::LessonCheckProgress { done, total, is_finished, problems } => {
                 self.on_lesson_check_progress(LessonCheckProgress { done, total, is_finished, problems })

@@ -85,6 +85,24 @@ test("Tab completes tools, flags and names", () =>
     assert.match(await answer(page, "billing"), /bill-1/);
   }, wide));
 
+test("a reload doesn't show the last command's error again, except in the terminal", () =>
+  withPage(async (page) => {
+    await opened(page);
+    await type(page, "kafka-topics.sh --describe --topic missing");
+    await answer(page, "--topic missing");
+    await page.getByLabel("Close the drawer").click();
+    await page.locator(".refusal").waitFor();
+
+    await page.evaluate(() => window.terrarium.save());
+    await page.reload();
+    await opened(page);
+    await page.getByRole("button", { name: "Terminal" }).click();
+    assert.match(await answer(page, "--topic missing"), /does not exist/);
+    await page.getByLabel("Close the drawer").click();
+    await drawer(page).waitFor({ state: "hidden" });
+    assert.equal(await page.locator(".refusal").count(), 0);
+  }, wide));
+
 test("command history works with the arrow keys and search, even after a reload", () =>
   withPage(async (page) => {
     await opened(page);

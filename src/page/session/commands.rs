@@ -31,6 +31,8 @@ pub(crate) struct TerminalEntry {
     pub(crate) output: String,
     /// The lines typed into the tool.
     pub(crate) input_lines: Vec<String>,
+    /// Whether it ran before the page was reloaded.
+    pub(crate) is_restored: bool,
 }
 
 /// How many commands the terminal keeps, with their output.
@@ -164,7 +166,11 @@ impl Session {
     }
 
     /// Lists what an opened script printed, as if its commands had been typed.
-    pub(super) fn show_script_output(&self, lines: Vec<(SimTime, String, Result<String, CommandRejection>)>) {
+    pub(super) fn show_script_output(
+        &self,
+        lines: Vec<(SimTime, String, Result<String, CommandRejection>)>,
+        is_restored: bool,
+    ) {
         let skipped = lines.len().saturating_sub(MAX_ENTRIES);
         for (at, line, result) in lines.into_iter().skip(skipped) {
             self.commands.push(TerminalEntry {
@@ -173,6 +179,7 @@ impl Session {
                 line,
                 at,
                 result: Some(result),
+                is_restored,
                 ..TerminalEntry::default()
             });
         }

@@ -316,6 +316,7 @@ pub(crate) fn error_bar(cluster: &Cluster) -> Html {
     let entries = cluster.session.terminal_entries();
     let shown = entries
         .last()
+        .filter(|entry| !entry.is_restored)
         .filter(|entry| cluster.prompt.dismissed_error != Some(entry.id) && cluster.route.tab != Tab::Terminal);
     let Some((line, rejection)) = shown.and_then(|entry| Some((&entry.line, entry.result.as_ref()?.as_ref().err()?)))
     else {
