@@ -269,7 +269,8 @@ fn whatever_is_idle_says_why() {
 #[test]
 fn a_slow_consumer_is_one_episode_with_its_workload_as_the_cause() {
     let slow = GROUP.replace("--group g", "--group g --work 500ms --command-property max.poll.interval.ms=10000");
-    let cause = "took longer than max.poll.interval.ms to process one poll's records, so it left the group";
+    let cause =
+        "took longer than max.poll.interval.ms to process one poll's records, so it left the group and couldn't commit";
     check_traffic(&format!("{slow}\nrun 80s"), &["processed again", cause, "max.poll.records", "!no command"]);
 }
 
@@ -371,6 +372,12 @@ fn a_poison_record_is_named() {
 
     let phrases = ["g can't read", "Cause: c exited after an error: the application fails on t-0"];
     check_traffic(&format!("consumer c --topic t --group g --poison bad\n{send}"), &phrases);
+}
+
+#[test]
+fn a_dead_brokers_replicas_are_not_rebuilt() {
+    check_traffic("run 5s\ncrash broker 3\nrun 15s", &["Broker 3 is down, and Kafka doesn't rebuild its replicas"]);
+    check_traffic("run 5s\ncrash broker 3\nrun 15s\nstart broker 3\nrun 5s", &["!rebuild"]);
 }
 
 #[test]

@@ -205,6 +205,27 @@ fn overlapping_faults_share_the_blame() {
         225071, // A share consumer's metadata request is stuck behind its acknowledgments for another partition.
         226265, // A former leader holds a share consumer's acknowledgments, because their coordinator is frozen.
         228754, // In ZooKeeper mode, every broker is down, so no process has the cluster's metadata.
+        235108, // A static member's join is held by a coordinator that hasn't heard of its successor.
+        236457, // Two sessions have the same deadline, but a repair saves one of them.
+        236698, // A share consumer crashes while a failover blocks every owner.
+        237040, // A slow disk fails one rebalance after another.
+        238006, // The controller freezes long after a partition has lost its last eligible replica.
+        238091, // A consumer's second crash starts a rebalance, and holds it up.
+        238143, // A member is briefly frozen while its group has no coordinator.
+        238334, // A share coordinator moves to one end of a slow link.
+        238900, // A broker resumes after its session has expired, and connects to a frozen ZooKeeper server.
+        239169, // A shutdown waits for the controller, and the minimum ISR is raised much later.
+        240152, // A busy consumer would otherwise be waiting for a broker without power.
+        240268, // A consumer is stuck, and the only other member has closed.
+        240456, // The meter doesn't wait for records that were lost with their leader,
+        240681, // or for a transaction's marker.
+        240498, // A consumer closes just before a new coordinator starts its session over.
+        240717, // A frozen producer would otherwise be waiting for a frozen broker.
+        241499, // A partition only shares a connection with a blocked one because of a failover.
+        241568, // A consumer has asked a frozen broker to check its position, and the leader changes again.
+        241572, // A broker is cut off from both the producer and the controller.
+        241589, // A share consumer's acknowledgments complete while it gets no records.
+        241881, // A partition moves to one end of a slow link.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }
@@ -234,6 +255,12 @@ fn a_share_consumer_finds_no_new_leader_while_its_acknowledgments_are_held() {
         stall_at(221196, "g", 2, 40).waits[0].text,
         "The group needed `__share_group_state-0`. The ISR had 1 replica, but 2 were required."
     );
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn a_client_that_was_frozen_during_an_election_has_to_catch_up() {
+    assert_eq!(blamed(238172, "p", 0, 60)[0], "pause producer p");
 }
 
 #[test]

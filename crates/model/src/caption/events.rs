@@ -444,7 +444,7 @@ fn new_assignment(context: &CaptionContext<'_>, mark: &Mark) -> Option<Caption> 
         tps => format!("{} is reading {}", name(&member.client), format_partitions(tps)),
     };
     let idle_reason = |member: &MemberInfo| {
-        situation::reason(context, &EpisodeSubject::Host(HostId(context.scene.consumer_of(member)?.1.host)))
+        situation::idle_reason(context, &EpisodeSubject::Host(HostId(context.scene.consumer_of(member)?.1.host)))
     };
     let group_headline = format!("Group {} has a *new assignment*.", name(id));
     let (headline, detail) = match &members[..] {

@@ -42,13 +42,19 @@ fn notice_text(notice: &Notice) -> String {
     detail(&notice.text, notice.setting.as_ref(), notice.remedy.as_deref())
 }
 
-/// Says why a subject is waiting or idle, if the world has reported that.
+/// Says why a subject is idle, if the world has reported that.
+pub(super) fn idle_reason(context: &CaptionContext<'_>, subject: &EpisodeSubject) -> Option<String> {
+    context.situation.notices_about(subject).next().map(notice_text)
+}
+
+/// Says what a subject is waiting for, if the world has reported that.
 pub(super) fn reason(context: &CaptionContext<'_>, subject: &EpisodeSubject) -> Option<String> {
     let stalled = || {
         let wait = context.situation.stalls.iter().find(|stall| stall.subject == *subject)?.waits.last()?;
         Some(detail(&wait.text, wait.setting.as_ref(), wait.remedy.as_deref()))
     };
-    context.situation.notices_about(subject).next().map(notice_text).or_else(stalled)
+    let notice = context.situation.notices_about(subject).find(|notice| notice.kind != NoticeKind::Idle);
+    notice.map(notice_text).or_else(stalled)
 }
 
 /// Returns the caption for the client that has been stalled longest. Producers come first.

@@ -2,9 +2,10 @@
 
 use super::case::{Case, SETTLED_AT};
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 use terrarium_base::reports::{EpisodeReport, Setting, StallKind};
 use terrarium_base::{SimDuration, SimTime, TopicPartition};
-use terrarium_protocol::machine::{Fact, SharePartitionEvent};
+use terrarium_protocol::machine::{Fact, SharePartitionEvent, ShareRecordEvent};
 use terrarium_sim::script::Script;
 use terrarium_sim::sim::episodes::keep_only_stalls;
 use terrarium_sim::sim::{TraceKind, World, episodes};
@@ -98,8 +99,8 @@ fn role(world: &World, target: &str) -> String {
 #[derive(Default)]
 struct Meter {
     deliveries: Deliveries,
-    /// When each batch was appended, by its last offset. A later leader's batch replaces a lost one.
-    appended: BTreeMap<(TopicPartition, i64), SimTime>,
+    /// When each batch was appended and which leader appended it, by its last offset.
+    appended: BTreeMap<(TopicPartition, i64), (SimTime, String)>,
     next_offsets: BTreeMap<TopicPartition, i64>,
     gaps: Vec<Gap>,
 }
@@ -108,33 +109,45 @@ impl Meter {
     fn observe(&mut self, fact: &Fact, now: SimTime, host: &str) {
         match fact {
             Fact::Appended { partition, base_offset, last_offset, .. } => {
-                let stale = self.appended.range((partition.clone(), *base_offset)..(partition.clone(), i64::MAX));
-                for key in Vec::from_iter(stale.map(|(key, _)| key.clone())) {
-                    self.appended.remove(&key);
-                }
-                self.appended.insert((partition.clone(), *last_offset), now);
+                self.forget(partition, *base_offset..=i64::MAX, |_| true);
+                self.appended.insert((partition.clone(), *last_offset), (now, host.to_owned()));
             }
+            // Nobody waits for a record that the next leader doesn't have.
+            Fact::BecameLeader { partition, start_offset, .. } => {
+                self.forget(partition, *start_offset..=i64::MAX, |_| true);
+            }
+            Fact::Truncated { partition, to, .. } => self.forget(partition, *to..=i64::MAX, |leader| leader == host),
             Fact::Acknowledged { partition, .. } if host == "producer p" => {
                 self.end_gap(StallKind::Writes, partition, now)
             }
-            Fact::Polled { partition, last_offset, .. }
-            | Fact::SharePartition { partition, event: SharePartitionEvent::Records { last_offset, .. }, .. }
-                if host.starts_with("consumer") =>
-            {
+            Fact::Polled { partition, last_offset, .. } if host.starts_with("consumer") => {
+                self.end_gap(StallKind::Reads, partition, now);
+                self.next_offsets.insert(partition.clone(), last_offset + 1);
+            }
+            Fact::SharePartition {
+                partition,
+                event: SharePartitionEvent::Records { last_offset, event: ShareRecordEvent::Delivered { .. }, .. },
+                ..
+            } => {
                 self.end_gap(StallKind::Reads, partition, now);
 
                 // A share group gets some records again, after later ones.
                 let next = self.next_offsets.entry(partition.clone()).or_default();
-                *next =
-                    if matches!(fact, Fact::Polled { .. }) { last_offset + 1 } else { (last_offset + 1).max(*next) };
+                *next = (last_offset + 1).max(*next);
             }
             // A transaction's marker isn't a record to wait for.
-            Fact::PassedOver { partition, last_offset, .. } if host.starts_with("consumer") => {
+            Fact::PassedOver { partition, first_offset, last_offset, .. } if host.starts_with("consumer") => {
                 self.end_gap(StallKind::Reads, partition, now);
-                self.next_offsets.insert(partition.clone(), last_offset + 1);
+                self.forget(partition, *first_offset..=*last_offset, |_| true);
             }
             _ => {}
         }
+    }
+
+    /// Forgets the batches that end at these offsets, if the leader that appended them matches.
+    fn forget(&mut self, partition: &TopicPartition, offsets: RangeInclusive<i64>, is_match: impl Fn(&str) -> bool) {
+        let keys = (partition.clone(), *offsets.start())..=(partition.clone(), *offsets.end());
+        self.appended.extract_if(keys, |_, (_, leader)| is_match(leader)).for_each(drop);
     }
 
     fn end_gap(&mut self, kind: StallKind, partition: &TopicPartition, now: SimTime) {
@@ -147,7 +160,7 @@ impl Meter {
         let mut unread = self.appended.range((partition.clone(), next)..(partition.clone(), i64::MAX));
         let start = match kind {
             StallKind::Writes => previous,
-            StallKind::Reads => unread.next().map_or(now, |(_, at)| previous.max(*at)),
+            StallKind::Reads => unread.next().map_or(now, |(_, (at, _))| previous.max(*at)),
         };
 
         if now.since(start) > LONG && now > SETTLED_AT {

@@ -46,8 +46,22 @@ impl<'a> WaitingReads<'a> {
             FetchState::Fetching if let Some((follower, _)) = position.read_replica => {
                 ClientWait::Follower(consumer.net.broker_wait(follower))
             }
+            // Even if the leader has changed again, it doesn't ask the new one until the old one has answered.
+            FetchState::AwaitValidation
+                if position.is_request_in_flight
+                    && let Some(wait) = self.validator(tp) =>
+            {
+                ClientWait::Leader(wait)
+            }
             FetchState::AwaitValidation | FetchState::Fetching => leader(position.leader),
         })
+    }
+
+    /// Returns the broker that it has asked to check its position in a partition.
+    fn validator(self, tp: &TopicPartition) -> Option<BrokerWait> {
+        self.0.net.lookup_source(
+            |context| matches!(context, ConsumerRequestContext::Validation { positions } if positions.contains_key(tp)),
+        )
     }
 
     /// Returns whether it has to check its position in a partition, which `poll` only does once it's in its group.

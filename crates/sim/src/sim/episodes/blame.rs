@@ -31,6 +31,15 @@ fn is_much_of(part: SimDuration, whole: SimDuration) -> bool {
     part.0 >= whole.0 * 2 / 5
 }
 
+/// Returns the causes of slow parts that keep holding a stall up, such as by failing one rebalance after another. None
+/// of their waits has to be long.
+fn repeated_delays(waits: &[Wait<'_>], stall: SimDuration) -> Causes {
+    let delays = || waits.iter().filter(|wait| wait.obstacle.is_slow() && wait.obstacle.is_certain);
+    let total = SimDuration(delays().map(|wait| wait.length().0).sum());
+    let is_substantial = delays().count() > 1 && total >= MIN_RECORD_WAIT.max(SimDuration(stall.0 / 10));
+    delays().filter(|_| is_substantial).map(|wait| wait.obstacle.causes.clone()).collect()
+}
+
 impl Waits {
     /// Returns what is to blame for a stall that lasts until `end`.
     pub(super) fn causes(&self, end: SimTime) -> Causes {
@@ -40,7 +49,9 @@ impl Waits {
         let mut causes = self.trigger(waits[0], length);
 
         // A timer that expires as the stall ends was in the way all along, even if other waits interrupted it.
-        let decisive = waits.iter().find(|wait| wait.lasts_until(end));
+        let timers = || waits.iter().filter(|wait| wait.lasts_until(end));
+        let decisive =
+            timers().next_back().and_then(|last| timers().find(|it| it.obstacle.reason == last.obstacle.reason));
 
         // Follow the critical path back from the end.
         let mut cover: Option<Cover<'_>> = None;
@@ -58,6 +69,8 @@ impl Waits {
                 cover = Some(Cover { since, obstacle: wait.obstacle });
             }
         }
+
+        causes.add(&repeated_delays(&waits, length));
 
         // If no wait stands out, take the first known cause. A client can report trouble a moment before that's known.
         if causes.is_empty() {

@@ -1,5 +1,6 @@
 //! Follows a producer's or a consumer's wait to the broker that it needs.
 
+use super::flow::Flow;
 use super::inquiry::{Inquiry, any_of};
 use super::obstacle::{Obstacle, Reason, last_of};
 use super::origins::{Causes, Origin};
@@ -85,7 +86,7 @@ impl Inquiry<'_> {
                 let reason =
                     if is_retry { Reason::Retrying { client: host } } else { Reason::Sending { client: host } };
                 let sending = Obstacle::possible(reason, Causes::default());
-                let held = self.held_request(producer, wait, &neighbors);
+                let held = self.held_request(producer, wait, &neighbors).map(|it| self.only_if_exposed(it, tp));
                 let path = [self.leader_path(caller, Some(wait), tp), held_lookup(Some(wait)), Some(sending)];
                 last_of([held].into_iter().chain(out_of_order).chain(path))
             }
@@ -422,7 +423,8 @@ impl Inquiry<'_> {
             return Some(slow);
         }
 
-        let moved = self.origin(Origin::Leader(tp.clone()));
+        let mut moved = self.origin(Origin::Leader(tp.clone()));
+        moved.add(&believed.and_then(|_| self.slept_through_election(client, tp)).unwrap_or_default());
         let lookup = || self.hang(caller, caller.lookup?).map(Obstacle::only_aggravating);
         let slow = |wait: Option<BrokerWait>| {
             let path = self.broker_path(caller, wait?, self.world.host_of_node(wait?.broker)?);
@@ -434,6 +436,33 @@ impl Inquiry<'_> {
         // A consumer always finds out, but a producer only does once it has something to send.
         let finding = Obstacle { is_certain: self.world.consumer_on(client).is_some(), ..finding };
         Some(obstacle.unwrap_or(finding).blaming(&moved))
+    }
+
+    /// Returns what froze a client, if that's why it missed a partition's latest election.
+    fn slept_through_election(&self, client: HostId, tp: &TopicPartition) -> Option<Causes> {
+        let (freeze, elected_at) = (self.why_stopped(client), *self.origins.moved_at.get(tp)?);
+        (freeze.latest()?..self.world.host(client).state_since).contains(&elected_at).then_some(freeze)
+    }
+
+    /// A client that is stopped or busy sends no requests, which can hide a fault that would have stalled it.
+    pub(super) fn with_avoided_hang(&self, obstacle: Obstacle, tp: &TopicPartition, flow: &Flow) -> Obstacle {
+        let is_busy = matches!(obstacle.reason, Reason::OtherWork { .. });
+        let client = flow.process.filter(|host| obstacle.is_certain && (is_busy || !self.world.is_working(*host)));
+        obstacle.also_blaming(&client.and_then(|client| self.avoided_hang(client, tp)).unwrap_or_default())
+    }
+
+    /// Returns the fault that a client's request to a partition's leader would be hanging on, if it were sending any.
+    fn avoided_hang(&self, client: HostId, tp: &TopicPartition) -> Option<Causes> {
+        let (node, local) = (&self.world.host(client).node, self.world.split_partition(tp).1);
+        let (leader, config) = match (node.producer(), node.consumer()) {
+            (Some(producer), _) => (WaitingWrites(producer).known_leader(&local)?, &producer.config().common),
+            (_, consumer) => (WaitingReads(consumer?).known_leader(&local)?, &consumer?.config().common),
+        };
+
+        let leader = self.world.host_of_node(leader)?;
+        let is_silent = self.world.is_paused(leader) || self.world.host(leader).is_powered_off;
+        let causes = any_of([is_silent.then(|| self.why_stopped(leader)), self.cut(client, leader)])?;
+        (self.now < causes.latest()? + config.request_timeout).then_some(causes)
     }
 
     /// A leader rejects a consumer's fetches while only one of them has heard of the partition's new epoch.
@@ -474,6 +503,10 @@ impl Inquiry<'_> {
     pub(super) fn unreachable(&self, client: HostId, broker: HostId) -> Option<Obstacle> {
         let cut = self.cut(client, broker)?;
         Some(match self.fencing(broker) {
+            // Whatever else keeps a running broker's heartbeats from the controller only makes the wait shorter.
+            Some(fencing) if self.world.is_working(broker) && !fencing.causes.overlaps(&cut) => {
+                Obstacle { causes: cut, aggravating: Causes::default(), ..fencing }
+            }
             Some(fencing) => fencing.blaming(&cut),
             None => Obstacle::certain(Reason::Cut { client, broker }, cut),
         })

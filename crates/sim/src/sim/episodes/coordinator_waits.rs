@@ -70,10 +70,18 @@ impl Inquiry<'_> {
             }
             wait => {
                 let hang = wait.or(caller.lookup).and_then(|wait| self.hang(caller, wait));
-                Some(hang.unwrap_or_else(finding).blaming(&self.origin(Origin::Leader(tp.clone()))))
+                let held = || self.old_coordinator_obstacle(wait.filter(|_| has_to_write)?, &tp);
+                Some(hang.or_else(held).unwrap_or_else(finding).blaming(&self.origin(Origin::Leader(tp.clone()))))
             }
         });
         last_of([unavailable, own])
+    }
+
+    /// A coordinator that hasn't heard of its successor holds a write until it times out, because no follower fetches it.
+    fn old_coordinator_obstacle(&self, wait: BrokerWait, offsets: &TopicPartition) -> Option<Obstacle> {
+        let is_asked = matches!(wait.connection, ConnectionWait::Response { .. });
+        let broker = self.world.host_of_node(wait.broker).filter(|old| is_asked && self.is_unaware(*old, offsets))?;
+        Some(Obstacle::possible(Reason::CutFromController { broker }, self.why_uninformed(broker)?).via(offsets))
     }
 
     /// Returns the partition that stores a share group's progress in `tp`.

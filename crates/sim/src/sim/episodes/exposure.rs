@@ -4,8 +4,10 @@ use super::MAX_BRIEF_WAIT;
 use super::flow::{Flow, RECOVERY_TIME};
 use super::inquiry::Inquiry;
 use super::obstacle::{Obstacle, Reason, SlowPart};
-use super::origins::{Causes, Origin};
-use crate::base::TopicPartition;
+use super::origins::{Action, Causes, Origin};
+use crate::base::{HostId, TopicPartition};
+use crate::broker::BrokerProcess;
+use std::sync::Arc;
 
 impl Inquiry<'_> {
     /// Adds whatever exposed a partition to an obstacle.
@@ -16,10 +18,26 @@ impl Inquiry<'_> {
 
         // Once the stall has started, an exposure only counts if it's also a cause of the first wait.
         let mut exposure = self.exposure(&obstacle, tp);
+        exposure.add(&self.late_shutdown(&obstacle.causes));
         if let Some(waits) = flow.waits().filter(|_| !is_starting) {
             exposure = exposure.among(&waits.all[0].1.causes);
         }
+        exposure.add(&self.recent_reset(&obstacle));
         obstacle.blaming(&exposure)
+    }
+
+    /// Returns what held up a shutdown that is among these causes, if that shutdown is only taking effect now.
+    fn late_shutdown(&self, causes: &Causes) -> Causes {
+        let is_now = |host: &HostId| {
+            let is_stopping = self.world.broker_on(*host).is_some_and(|it| it.process() > BrokerProcess::Running);
+            is_stopping || self.now.since(self.world.host(*host).state_since) <= MAX_BRIEF_WAIT
+        };
+        let holdup = |action: &Arc<Action>| {
+            let holdup = self.origin(Origin::LateShutdown(action.host.filter(is_now)?));
+            let is_same_stop = holdup.overlaps(&self.why_stopped(action.host?));
+            is_same_stop.then_some(holdup)
+        };
+        causes.iter().filter_map(holdup).collect()
     }
 
     /// If a partition was only exposed to an obstacle later, neither command could stall it without the other.
@@ -30,19 +48,27 @@ impl Inquiry<'_> {
     }
 
     fn exposure(&self, obstacle: &Obstacle, tp: &TopicPartition) -> Causes {
-        // A partition's roles have nothing to do with a coordinator's trouble.
-        let neighbor = obstacle.via.as_ref();
-        let is_own_topic = neighbor.is_none_or(|other| other.topic == tp.topic);
-        let Some(failed_at) = obstacle.causes.latest().filter(|_| is_own_topic) else { return Causes::default() };
+        // A partition's roles have nothing to do with a coordinator's trouble, but a coordinator can move to a slow part.
+        let (tp, neighbor) = match obstacle.via.as_ref() {
+            Some(other) if other.topic != tp.topic && obstacle.is_slow() => (other, None),
+            Some(other) if other.topic != tp.topic => return Causes::default(),
+            neighbor => (tp, neighbor),
+        };
+        let Some(failed_at) = obstacle.causes.latest() else { return Causes::default() };
         let Some(registration) = self.registration(tp) else { return Causes::default() };
         let is_involved = |id: i32| self.world.host_of_node(id).is_some_and(|host| obstacle.reason.involves(host));
 
-        // A delay comes and goes wherever the leader is, so an election only explains the stall that follows it.
-        let earliest = if obstacle.is_certain { failed_at } else { failed_at.max(self.now - MAX_BRIEF_WAIT) };
+        // A delay comes and goes wherever the leader is, so an election only explains the stall that follows it. But
+        // a slow link is only in the way while the leader is at one of its ends.
+        let former = self.origins.former_leader(tp, failed_at);
+        let is_new_link = matches!(obstacle.reason, Reason::Slow { part: SlowPart::Link(_), .. })
+            && former.is_some_and(|id| !is_involved(id));
+        let is_lasting = obstacle.is_certain || is_new_link;
+        let earliest = if is_lasting { failed_at } else { failed_at.max(self.now - MAX_BRIEF_WAIT) };
 
         // An election can choose the faulty broker, or make two partitions share a producer's connection.
         let mut causes = Causes::default();
-        let was_exposed = obstacle.is_certain && self.origins.former_leader(tp, failed_at) == Some(registration.leader);
+        let was_exposed = obstacle.is_certain && former == Some(registration.leader);
         if neighbor.is_some() || is_involved(registration.leader) && !was_exposed {
             let has_moved = |tp: &&TopicPartition| self.origins.moved_at.get(*tp).is_some_and(|at| *at >= earliest);
             let moved = [tp].into_iter().chain(neighbor).filter(has_moved);
@@ -56,14 +82,14 @@ impl Inquiry<'_> {
                 causes.add(&reassignment);
             }
         }
-
-        // After a reset, a new connection takes several round trips on the slow link.
-        if let Reason::Slow { part: SlowPart::Link(other), host } = obstacle.reason {
-            let reset = self.origin(Origin::reset(host, other));
-            if reset.latest() >= Some(earliest) {
-                causes.add(&reset);
-            }
-        }
         causes
+    }
+
+    /// Returns the reset that has just broken a connection on a slow link. A new one takes several round trips.
+    fn recent_reset(&self, obstacle: &Obstacle) -> Causes {
+        let Reason::Slow { part: SlowPart::Link(other), host } = obstacle.reason else { return Causes::default() };
+        let reset = self.origin(Origin::reset(host, other));
+        let earliest = obstacle.causes.latest().max(Some(self.now - MAX_BRIEF_WAIT));
+        if reset.latest() >= earliest { reset } else { Causes::default() }
     }
 }

@@ -148,10 +148,8 @@ impl Inquiry<'_> {
             blocked.push(obstacle);
         }
 
-        // Any owner in a share group could read, so whatever keeps each one from it shares the blame.
-        let stopped = self.stopped_share_owners(readers, tp);
         let blocked = blocked.into_iter().reduce(Obstacle::or);
-        let obstacle = blocked.map(|it| it.blaming(&stopped)).or_else(|| {
+        let obstacle = blocked.map(|it| self.with_stopped_owners(it, readers, tp)).or_else(|| {
             let unowned = self.assignment_obstacle(readers, tp, progress);
             let is_blocked = in_partition.as_ref().is_some_and(|it| it.is_certain);
             let unowned = unowned.filter(|it| !(is_blocked && it.reason.is_clients_own() && it.via.is_none()));
@@ -215,11 +213,17 @@ impl Inquiry<'_> {
         consumer.config().group_instance_id.is_some() || self.world.is_paused(host) || self.world.host(host).has_crashed
     }
 
-    fn stopped_share_owners(&self, readers: &Readers<'_>, tp: &TopicPartition) -> Causes {
-        let is_share = readers.consumers.iter().any(|(host, it)| it.is_share() && !self.world.is_working(*host));
-        let members = is_share.then(|| readers.info(self)).flatten().into_iter().flat_map(|info| &info.members);
+    /// Any owner in a share group could read, so whatever has stopped the others shares the blame. But a failover would
+    /// have blocked them too.
+    fn with_stopped_owners(&self, obstacle: Obstacle, readers: &Readers<'_>, tp: &TopicPartition) -> Obstacle {
+        let has_stopped = readers.consumers.iter().any(|(host, it)| it.is_share() && !self.world.is_working(*host));
+        if !has_stopped || obstacle.causes.overlaps(&self.origin(Origin::Leader(tp.clone()))) {
+            return obstacle;
+        }
+
+        let members = readers.info(self).into_iter().flat_map(|info| &info.members);
         let owners = members.filter(|member| member.assigned.contains(tp));
-        owners.filter_map(|member| self.outage(readers.consumer_of(member)?.0)).collect()
+        obstacle.blaming(&owners.filter_map(|member| self.outage(readers.consumer_of(member)?.0)).collect())
     }
 
     /// Returns the commands that have left a transaction open in a partition, or are about to.
@@ -399,6 +403,8 @@ impl Inquiry<'_> {
             false if let Some((host, consumer)) = owners.next().filter(|owner| is_gone(*owner)) => {
                 if consumer.is_closing() { self.closing_obstacle(obstacle, host, tp) } else { obstacle }
             }
+            // A fault that both started the rebalance and holds it up needs no other.
+            false if obstacle.sufficient_causes().is_part_of(&readers.rebalance_causes) => obstacle,
             // On its own, a rebalance would have been over in a moment.
             false if obstacle.aggravating.is_empty() => obstacle.prolonged_by(&readers.rebalance_causes),
             false => obstacle.blaming(&readers.rebalance_causes),
@@ -438,7 +444,8 @@ impl Inquiry<'_> {
     pub(super) fn rebalance_obstacle(&self, readers: &Readers<'_>, info: &GroupInfo) -> Option<Obstacle> {
         match info.state {
             "PreparingRebalance" if info.gathers => {
-                let coordinator = self.world.broker(self.world.coordinator(readers.group?)?)?;
+                let id = self.world.coordinator(readers.group?).or_else(|| self.fenced_coordinator(readers.group?))?;
+                let coordinator = self.world.broker(id)?;
                 let delay = SimDuration::from_millis(coordinator.config().group.initial_rebalance_delay_ms as u64);
                 let joined = info.members.iter().filter_map(|it| Some(self.why_joining(readers.consumer_of(it)?.0)));
                 let gathering = Obstacle::certain(Reason::InitialDelay { delay }, joined.collect());
@@ -547,7 +554,8 @@ impl Inquiry<'_> {
         let offsets = self.offsets_partition(readers.group?);
         let session = |causes: Causes| {
             // A coordinator doesn't know how much of a session had passed before it took over.
-            let moved = offsets.clone().map(|tp| self.origin(Origin::Leader(tp)).since(&causes)).unwrap_or_default();
+            let failover = offsets.clone().filter(|tp| self.origins.moved_at.get(tp).copied() >= causes.latest());
+            let moved = failover.map(|tp| self.origin(Origin::Leader(tp))).unwrap_or_default();
             let is_restarted = member.session.is_some_and(|session| moved.latest() < Some(session.since));
             let is_own = causes.is_empty() || moved.overlaps(&causes);
             let moved = if is_restarted && !is_own { moved } else { Causes::default() };

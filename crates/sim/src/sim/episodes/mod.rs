@@ -64,7 +64,7 @@ use crate::base::reports::{Harm, StallKind};
 use crate::base::{EventId, HostId, OrdMap, OrdSet, SimDuration, SimTime, SortedSet, TopicPartition};
 use crate::client::ApplicationKind;
 use crate::machine::reasons::POLL_TIMEOUT;
-use crate::machine::{Fact, SharePartitionEvent};
+use crate::machine::{Fact, SharePartitionEvent, ShareRecordEvent};
 use decisions::Decisions;
 use flow::{Flow, Waits};
 use history::History;
@@ -256,7 +256,8 @@ impl World {
             }
             Fact::SharePartition { group, partition, event } => {
                 self.note_redelivery(group, partition, event);
-                if let SharePartitionEvent::Records { last_offset, .. } = event
+                if let SharePartitionEvent::Records { last_offset, event: ShareRecordEvent::Delivered { .. }, .. } =
+                    event
                     && let Some(client) = self.episodes.readers.get(&host).cloned()
                 {
                     // A share group gets records out of order.

@@ -5,7 +5,7 @@ use super::inquiry::Inquiry;
 use super::obstacle::{Obstacle, Reason};
 use super::origins::{Causes, Origin};
 use super::roster::Roster;
-use super::wording::describe;
+use super::wording::{capitalized_name, describe};
 use super::{Client, MIN_RECORD_WAIT};
 use crate::base::format::{count, format_config_duration};
 use crate::base::reports::{EpisodeSubject, Notice, NoticeKind, Setting, SettingOwner};
@@ -90,6 +90,7 @@ pub(super) fn find(world: &World) -> Vec<(Notice, Causes)> {
                 inquiry
                     .missing_broker(id)
                     .or_else(halted)
+                    .or_else(|| inquiry.dead_broker(id).filter(|_| duties.contains_key(&server.id())))
                     .or_else(|| inquiry.idle_broker(id, server.broker()?, &duties))
             }
             Node::Consumer(consumer) if world.is_working(id) => inquiry.idle_consumer(id, consumer, &roster),
@@ -207,6 +208,15 @@ impl Inquiry<'_> {
         let has_session = matches!(obstacle.reason, Reason::BrokerSession { .. } | Reason::ZooKeeperSession { .. });
         let is_registered = self.world.episodes.decisions.state(super::decisions::State::OutOfService(host)).is_none();
         (self.world.is_working(host) || has_session || is_registered).then(|| self.waiting(&obstacle))
+    }
+
+    /// Explains a broker that has replicas, and that the cluster has given up on.
+    fn dead_broker(&self, host: HostId) -> Option<Explanation> {
+        let name = capitalized_name(self.world, host);
+        let text = format!("{name} is down, and Kafka doesn't rebuild its replicas on other brokers.");
+        let remedy = Some("Start it, or use `kafka-reassign-partitions.sh` to move them.".into());
+        let causes = self.why_stopped(host);
+        (!self.world.is_running(host)).then(|| Explanation { causes, remedy, ..plain(NoticeKind::Idle, text) })
     }
 
     fn idle_broker(&self, host: HostId, broker: &Broker, duties: &SortedMap<i32, Duties>) -> Option<Explanation> {

@@ -87,9 +87,11 @@ impl Causes {
         self
     }
 
-    /// Keeps the actions that aren't older than `other`.
+    /// Keeps the actions that aren't older than `other`. If that has commands, what they led to doesn't count.
     pub(super) fn since(mut self, other: &Self) -> Self {
-        self.0.retain(|action| other.0.iter().all(|it| it.at <= action.at));
+        let commands = other.0.iter().filter(|action| action.is_command);
+        let earliest = commands.map(|action| action.at).max().or_else(|| other.latest());
+        self.0.retain(|action| earliest <= Some(action.at));
         self
     }
 
@@ -123,6 +125,8 @@ pub(in crate::sim) enum Origin {
     Process(HostId),
     /// The process crashed or lost power.
     Crash(HostId),
+    /// The broker was told to stop, and had to wait for a controller.
+    LateShutdown(HostId),
     /// These are ordered pairs.
     Cut(HostId, HostId),
     SlowLink(HostId, HostId),
@@ -309,12 +313,12 @@ impl Origins {
         self.out_of_sync.get(&(leader, follower)).is_some_and(|count| *count > 0)
     }
 
-    /// If something has held up a broker's shutdown for long, it shares the blame for whatever follows.
+    /// If something has held up a broker's shutdown for long, it shares the blame for the stalls that start when it ends.
     pub(super) fn blame_held_up_shutdowns(&mut self, world: &World) {
         for (host, _) in world.brokers() {
             let Some(holdup) = Inquiry::new(world, self).unfinished_shutdown(host) else { continue };
             if holdup.causes.iter().all(|action| world.now().since(action.at) > MAX_BRIEF_WAIT) {
-                self.set(Origin::Process(host), holdup.causes);
+                self.set(Origin::LateShutdown(host), holdup.causes);
             }
         }
     }

@@ -144,8 +144,12 @@ impl Inquiry<'_> {
         candidates.order();
         candidates.dedup();
 
-        // Any replica could have prevented this by staying in sync.
-        let mut causes: Causes = replicas.iter().map(|id| self.why_out_of_sync(*id, None, tp)).collect();
+        // Any replica could have prevented this by staying in sync. What happens to it later only matters if it can lead.
+        let why_unable = |id: &i32| match self.origin(Origin::Isr(tp.clone(), *id)) {
+            removal if !removal.is_empty() && !candidates.contains(id) => removal,
+            _ => self.why_out_of_sync(*id, None, tp),
+        };
+        let mut causes: Causes = replicas.iter().map(why_unable).collect();
         causes.add(&self.origin(Origin::Leader(tp.clone())));
 
         let is_back = |host: &HostId| self.world.is_working(*host) && !self.world.is_log_offline(*host, tp);

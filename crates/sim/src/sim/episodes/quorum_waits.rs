@@ -179,7 +179,10 @@ impl<'a> Inquiry<'a> {
 
     /// Returns the causes if a broker that has missed one of the controller's decisions can't catch up.
     pub(super) fn why_uninformed(&self, broker: HostId) -> Option<Causes> {
-        self.missing_metadata(broker).or_else(|| Some(self.controller(self.world.cluster_of(broker)).err()?.causes))
+        // A broker whose session has expired gets no news until it has reached ZooKeeper and registered again.
+        let unregistered = || self.hung_zookeeper_connection(broker).filter(|_| self.session_expiry(broker).is_none());
+        let obstacle = || self.controller(self.world.cluster_of(broker)).err().or_else(unregistered);
+        self.missing_metadata(broker).or_else(|| Some(obstacle()?.causes))
     }
 
     /// Returns why a broker's session has just expired. Its heartbeats may only have been slow, or may have resumed.

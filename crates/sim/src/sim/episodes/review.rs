@@ -246,6 +246,7 @@ impl Episodes {
                 let has_traffic = roster.busy_topics.contains(&tp.topic);
                 let obstacle = inquiry.obstacle(&client, &readers, tp, flow, has_traffic);
                 let obstacle = obstacle.map(|it| inquiry.with_exposure(it, tp, flow));
+                let obstacle = obstacle.map(|it| inquiry.with_avoided_hang(it, tp, flow));
                 let obstacle = obstacle.map(|it| match it.reason {
                     Reason::Processing { .. } if !it.is_certain => it.blaming(&backlog),
                     _ if world.is_lean => it,
@@ -383,8 +384,10 @@ impl Episodes {
                 // A delay, such as finding a new coordinator, doesn't replace whatever happened before.
                 earlier
             } else if was_blocked {
-                // When one obstacle follows another, it may take both to outlast a session.
-                Causes::from_iter([earlier, trouble.causes.clone()])
+                // When one obstacle follows another, it may take both to outlast a session. One that came and went
+                // behind the current one adds nothing.
+                let before = earlier.iter().filter(|action| trouble.causes.latest().is_none_or(|at| action.at <= at));
+                before.cloned().map(Causes::of).chain([trouble.causes.clone()]).collect()
             } else {
                 trouble.causes.clone()
             };
