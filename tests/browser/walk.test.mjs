@@ -416,8 +416,8 @@ async function available(page) {
 }
 
 /**
- * Usually picks a move that is new, or else the next one on the way to a new one, so that the walk reaches everything soon.
- * `route` has the remaining moves of that way, and is updated.
+ * Usually picks an untried move, or else the next move on a route to one, so that the walk reaches everything soon.
+ * `route` contains the remaining moves, and is updated in place.
  */
 function pick(moves, missing, route, draw) {
   const anyOf = (candidates) => candidates[draw(candidates.length)];
@@ -435,7 +435,10 @@ function pick(moves, missing, route, draw) {
     }
 
     const { via } = MOVES.find((move) => move.name === route[0]);
-    if (!via) return anyOf(moves);
+    if (!via) {
+      route.length = 0;
+      return anyOf(moves);
+    }
     route.unshift(...[via].flat());
   }
 }

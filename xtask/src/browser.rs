@@ -80,6 +80,7 @@ fn run_files(project: &Project, tier: Tier, files: Vec<PathBuf>) -> Result<Outco
             output.as_ref().map_or_else(ToString::to_string, |it| String::from_utf8_lossy(&it.stdout).into_owned());
         let text = format!("-- {}\n{text}", file.display());
         if !output.is_ok_and(|it| it.status.success()) {
+            println!("-- {} failed", file.display());
             return Some(text);
         }
         println!("{text}");

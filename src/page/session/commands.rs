@@ -31,7 +31,7 @@ pub(crate) struct TerminalEntry {
     pub(crate) output: String,
     /// The lines typed into the tool.
     pub(crate) input_lines: Vec<String>,
-    /// Whether it ran before the page was reloaded.
+    /// Whether it was restored from a saved session.
     pub(crate) is_restored: bool,
 }
 

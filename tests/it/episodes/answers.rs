@@ -269,8 +269,7 @@ fn whatever_is_idle_says_why() {
 #[test]
 fn a_slow_consumer_is_one_episode_with_its_workload_as_the_cause() {
     let slow = GROUP.replace("--group g", "--group g --work 500ms --command-property max.poll.interval.ms=10000");
-    let cause =
-        "took longer than max.poll.interval.ms to process one poll's records, so it left the group and couldn't commit";
+    let cause = "took longer than max.poll.interval.ms to process one poll's records, so it left the group and could no longer commit them";
     check_traffic(&format!("{slow}\nrun 80s"), &["processed again", cause, "max.poll.records", "!no command"]);
 }
 
@@ -376,7 +375,7 @@ fn a_poison_record_is_named() {
 
 #[test]
 fn a_dead_brokers_replicas_are_not_rebuilt() {
-    check_traffic("run 5s\ncrash broker 3\nrun 15s", &["Broker 3 is down, and Kafka doesn't rebuild its replicas"]);
+    check_traffic("run 5s\ncrash broker 3\nrun 15s", &["Broker 3 is down, and Kafka doesn't rebuild"]);
     check_traffic("run 5s\ncrash broker 3\nrun 15s\nstart broker 3\nrun 5s", &["!rebuild"]);
 }
 
@@ -448,7 +447,7 @@ fn a_consumer_whose_partitions_get_no_records_says_why() {
 #[test]
 fn slow_processing_is_the_cause_of_a_consumers_stall() {
     let commands = "run 20s\nconsumer c --topic t --work 50ms --command-property auto.offset.reset=earliest\nrun 10s";
-    check_traffic(commands, &["Cause: c takes 50 ms to process a record", "max.poll.records", "!no command"]);
+    check_traffic(commands, &["Cause: c takes 50 ms to process a record", "!max.poll.records", "!no command"]);
 }
 
 #[test]
@@ -585,7 +584,7 @@ fn a_throttled_group_keeps_stalling_instead_of_being_stuck() {
 fn a_commit_between_polls_is_not_a_rebalance() {
     let consumer = "consumer c --topic t --group g --work 100ms --commit sync --command-property max.poll.records=10 \
                     --command-property auto.offset.reset=earliest";
-    let phrases = ["still processing the records from its last poll", "!getting their new assignment"];
+    let phrases = ["still processing the records that it had already fetched", "!getting their new assignment"];
     check_traffic(&format!("backlog t 300\n{consumer}\nrun 30s"), &phrases);
 }
 

@@ -1,6 +1,7 @@
 //! Tests episodes: the answers to known questions, the `why` command, and the swarm that checks explanations by replay.
 
 mod answers;
+mod background;
 mod harms;
 mod milestones;
 mod swarm;
@@ -217,15 +218,23 @@ fn overlapping_faults_share_the_blame() {
         239169, // A shutdown waits for the controller, and the minimum ISR is raised much later.
         240152, // A busy consumer would otherwise be waiting for a broker without power.
         240268, // A consumer is stuck, and the only other member has closed.
-        240456, // The meter doesn't wait for records that were lost with their leader,
-        240681, // or for a transaction's marker.
+        240456, // The meter doesn't wait for records that were lost with their leader.
         240498, // A consumer closes just before a new coordinator starts its session over.
+        240681, // The meter doesn't wait for a transaction marker.
         240717, // A frozen producer would otherwise be waiting for a frozen broker.
         241499, // A partition only shares a connection with a blocked one because of a failover.
         241568, // A consumer has asked a frozen broker to check its position, and the leader changes again.
         241572, // A broker is cut off from both the producer and the controller.
         241589, // A share consumer's acknowledgments complete while it gets no records.
         241881, // A partition moves to one end of a slow link.
+        242511, // A producer is cut off from the only replica, which is then fenced.
+        242551, // A consumer is cut off from its leader, and briefly from its coordinator.
+        242950, // A consumer restarts, and can't leave its group because the coordinator is restarting too.
+        243097, // A coordinator loses a share group's latest epoch in a power loss.
+        243145, // The controller removes a follower from the ISR, but can't tell the leader.
+        243207, // A member was busy long before a rebalance.
+        243233, // A frozen member is cut off from a coordinator that is about to be replaced.
+        243297, // A new ZooKeeper leader starts a frozen broker's session over.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }
@@ -261,6 +270,12 @@ fn a_share_consumer_finds_no_new_leader_while_its_acknowledgments_are_held() {
 #[ignore = "CI tier"]
 fn a_client_that_was_frozen_during_an_election_has_to_catch_up() {
     assert_eq!(blamed(238172, "p", 0, 60)[0], "pause producer p");
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn a_slow_link_is_not_blamed_on_an_earlier_delayed_request() {
+    assert!(!blamed(242571, "p", 1, 39).iter().any(|command| command.starts_with("delay")));
 }
 
 #[test]

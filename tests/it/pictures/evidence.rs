@@ -372,7 +372,7 @@ fn the_caption_names_the_brokers_whose_return_elects_a_leader() {
         (&other_returns, "The controller is waiting for broker 2.", "start broker 2"),
     ] {
         let player = default_sandbox_after(faults);
-        assert_eq!(current_caption(&player).detail, format!("No running replica can lead safely. {detail}"));
+        assert_eq!(current_caption(&player).detail, format!("No running replica is known to be in sync. {detail}"));
         let fixed = default_sandbox_after(&format!("{faults}{fix}\nrun 15s\n"));
         let mut orders = fixed.scene().partitions.iter().filter(|(tp, _)| &*tp.topic == "orders");
         assert!(orders.all(|(_, partition)| partition.leader.is_some()), "{detail}");

@@ -204,7 +204,7 @@ pub struct Notice {
 pub enum NoticeKind {
     /// It's waiting for another machine, or another machine is waiting for it.
     Waiting,
-    /// A broker leads nothing, or a member has no partitions.
+    /// A broker is down or leads nothing, or a member has no partitions.
     Idle,
     /// A client doesn't know about a new topic or partition.
     Unaware,

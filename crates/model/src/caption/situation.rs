@@ -42,7 +42,7 @@ fn notice_text(notice: &Notice) -> String {
     detail(&notice.text, notice.setting.as_ref(), notice.remedy.as_deref())
 }
 
-/// Says why a subject is idle, if the world has reported that.
+/// Says why a member has no partitions, if the world has reported anything about it.
 pub(super) fn idle_reason(context: &CaptionContext<'_>, subject: &EpisodeSubject) -> Option<String> {
     context.situation.notices_about(subject).next().map(notice_text)
 }

@@ -112,7 +112,7 @@ impl Meter {
                 self.forget(partition, *base_offset..=i64::MAX, |_| true);
                 self.appended.insert((partition.clone(), *last_offset), (now, host.to_owned()));
             }
-            // Nobody waits for a record that the next leader doesn't have.
+            // No consumer waits for a record that the new leader doesn't have.
             Fact::BecameLeader { partition, start_offset, .. } => {
                 self.forget(partition, *start_offset..=i64::MAX, |_| true);
             }

@@ -46,7 +46,7 @@ impl<'a> WaitingReads<'a> {
             FetchState::Fetching if let Some((follower, _)) = position.read_replica => {
                 ClientWait::Follower(consumer.net.broker_wait(follower))
             }
-            // Even if the leader has changed again, it doesn't ask the new one until the old one has answered.
+            // Even if the leader has changed again, the consumer waits for the old leader's response before asking again.
             FetchState::AwaitValidation
                 if position.is_request_in_flight
                     && let Some(wait) = self.validator(tp) =>
@@ -57,7 +57,7 @@ impl<'a> WaitingReads<'a> {
         })
     }
 
-    /// Returns the broker that it has asked to check its position in a partition.
+    /// Returns the broker that the consumer has asked to validate its position in a partition.
     fn validator(self, tp: &TopicPartition) -> Option<BrokerWait> {
         self.0.net.lookup_source(
             |context| matches!(context, ConsumerRequestContext::Validation { positions } if positions.contains_key(tp)),

@@ -51,8 +51,14 @@ impl Runner {
         }
         // The lines above only list the running clients, and don't say what any of them is waiting for.
         for notice in situation(world).notices {
-            let is_client = matches!(notice.subject, EpisodeSubject::Host(host) if world.broker_on(host).is_none());
-            if notice.kind != NoticeKind::Waiting && is_client || matches!(notice.subject, EpisodeSubject::Group(_)) {
+            let is_broker = |host| world.brokers().any(|(broker, _)| broker == host);
+            let is_listed = match notice.subject {
+                EpisodeSubject::Group(_) => true,
+                EpisodeSubject::Host(host) if is_broker(host) => notice.kind == NoticeKind::Exited,
+                EpisodeSubject::Host(_) => notice.kind != NoticeKind::Waiting,
+                _ => false,
+            };
+            if is_listed {
                 push_line(&mut text, format_args!("{} · {}", notice.name, notice_text(&notice, world.now())));
             }
         }

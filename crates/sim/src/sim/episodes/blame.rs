@@ -10,7 +10,8 @@ use super::review::SLOW_TICK;
 use super::{MAX_BRIEF_WAIT, MIN_RECORD_WAIT};
 use crate::base::{SimDuration, SimTime};
 
-/// A slow disk or link only holds records up for a few seconds at a time, so it can't account for much of a longer stall.
+/// A slow disk or link only holds records up for a few seconds at a time, so one of its delays can't account for much of a
+/// longer stall.
 const MAX_SLOWED_STALL: SimDuration = SimDuration::from_secs(8);
 
 #[derive(Clone, Copy)]
@@ -31,13 +32,16 @@ fn is_much_of(part: SimDuration, whole: SimDuration) -> bool {
     part.0 >= whole.0 * 2 / 5
 }
 
-/// Returns the causes of slow parts that keep holding a stall up, such as by failing one rebalance after another. None
-/// of their waits has to be long.
+/// Returns the causes of slow parts that repeatedly prolong a stall, such as by making one rebalance after another fail.
+/// No single wait has to be long.
 fn repeated_delays(waits: &[Wait<'_>], stall: SimDuration) -> Causes {
     let delays = || waits.iter().filter(|wait| wait.obstacle.is_slow() && wait.obstacle.is_certain);
-    let total = SimDuration(delays().map(|wait| wait.length().0).sum());
-    let is_substantial = delays().count() > 1 && total >= MIN_RECORD_WAIT.max(SimDuration(stall.0 / 10));
-    delays().filter(|_| is_substantial).map(|wait| wait.obstacle.causes.clone()).collect()
+    let is_substantial = |delay: &&Wait<'_>| {
+        let same = || delays().filter(|other| other.obstacle.reason == delay.obstacle.reason);
+        let total = SimDuration(same().map(|wait| wait.length().0).sum());
+        same().count() > 1 && total >= MIN_RECORD_WAIT.max(SimDuration(stall.0 / 10))
+    };
+    delays().filter(is_substantial).map(|wait| wait.obstacle.causes.clone()).collect()
 }
 
 impl Waits {

@@ -233,6 +233,16 @@ impl Inquiry<'_> {
         let is_blocked = in_partition.as_ref().is_some_and(|it| it.is_certain) && !self.is_still_served(client, tp);
         let in_partition = in_partition.map(|it| Obstacle { is_certain: is_blocked, ..it });
         let obstacle = match (in_partition, own) {
+            // If none of its addresses leads to a broker, nothing in the cluster makes a difference.
+            (_, Some(own)) if matches!(own.reason, Reason::Bootstrap { .. }) && own.causes.is_empty() => own,
+            // A fenced leader keeps serving the clients that can reach it.
+            (Some(Obstacle { reason: Reason::CutFromController { broker }, .. }), _)
+                if self.leader(tp).is_none()
+                    && self.is_unaware(broker, tp)
+                    && let Some(cut) = self.cut(client, broker) =>
+            {
+                Obstacle::certain(Reason::Cut { client, broker }, cut)
+            }
             (Some(blocked), Some(own)) if is_blocked && own.reason.is_clients_own() => {
                 match blocked.needs(&own.causes) {
                     true => blocked.hiding(&own).only_with(&own.causes),
@@ -424,7 +434,11 @@ impl Inquiry<'_> {
         }
 
         let mut moved = self.origin(Origin::Leader(tp.clone()));
-        moved.add(&believed.and_then(|_| self.slept_through_election(client, tp)).unwrap_or_default());
+        if believed.is_some()
+            && let Some(freeze) = self.missed_election(client, tp)
+        {
+            moved.add(&freeze);
+        }
         let lookup = || self.hang(caller, caller.lookup?).map(Obstacle::only_aggravating);
         let slow = |wait: Option<BrokerWait>| {
             let path = self.broker_path(caller, wait?, self.world.host_of_node(wait?.broker)?);
@@ -438,8 +452,8 @@ impl Inquiry<'_> {
         Some(obstacle.unwrap_or(finding).blaming(&moved))
     }
 
-    /// Returns what froze a client, if that's why it missed a partition's latest election.
-    fn slept_through_election(&self, client: HostId, tp: &TopicPartition) -> Option<Causes> {
+    /// Returns what stopped or froze a client, if a partition's latest election happened in the meantime.
+    fn missed_election(&self, client: HostId, tp: &TopicPartition) -> Option<Causes> {
         let (freeze, elected_at) = (self.why_stopped(client), *self.origins.moved_at.get(tp)?);
         (freeze.latest()?..self.world.host(client).state_since).contains(&elected_at).then_some(freeze)
     }
@@ -460,8 +474,8 @@ impl Inquiry<'_> {
         };
 
         let leader = self.world.host_of_node(leader)?;
-        let is_silent = self.world.is_paused(leader) || self.world.host(leader).is_powered_off;
-        let causes = any_of([is_silent.then(|| self.why_stopped(leader)), self.cut(client, leader)])?;
+        let is_unresponsive = self.world.is_paused(leader) || self.world.host(leader).is_powered_off;
+        let causes = any_of([is_unresponsive.then(|| self.why_stopped(leader)), self.cut(client, leader)])?;
         (self.now < causes.latest()? + config.request_timeout).then_some(causes)
     }
 
@@ -503,7 +517,7 @@ impl Inquiry<'_> {
     pub(super) fn unreachable(&self, client: HostId, broker: HostId) -> Option<Obstacle> {
         let cut = self.cut(client, broker)?;
         Some(match self.fencing(broker) {
-            // Whatever else keeps a running broker's heartbeats from the controller only makes the wait shorter.
+            // If another fault blocks a running broker's heartbeats, that only shortens the wait.
             Some(fencing) if self.world.is_working(broker) && !fencing.causes.overlaps(&cut) => {
                 Obstacle { causes: cut, aggravating: Causes::default(), ..fencing }
             }
@@ -603,7 +617,11 @@ impl Inquiry<'_> {
             let ConnectionWait::Response { conn, .. } = wait.connection else { return None };
             let (causes, connection) = (self.connection_fault(conn)?, self.world.connections.get(conn)?);
             let mut fronts = [Side::Client, Side::Server].into_iter().filter_map(|side| connection.front(side));
-            fronts.any(|front| front.arrives > self.now + MAX_USUAL_LATENCY).then_some(causes)
+
+            // A connection outlives its fault, and a slow link holds up every message.
+            let link = connection.server.and_then(|broker| self.world.links.get(&(client, broker)));
+            let usual = MAX_USUAL_LATENCY + link.and_then(|link| link.limits.latency).unwrap_or_default();
+            fronts.any(|front| front.arrives > self.now + usual).then_some(causes)
         };
         let recent = || {
             let (fired_at, broker) = *self.origins.request_faults.get(&client)?;

@@ -77,10 +77,10 @@ impl Inquiry<'_> {
         last_of([unavailable, own])
     }
 
-    /// A coordinator that hasn't heard of its successor holds a write until it times out, because no follower fetches it.
+    /// A coordinator that doesn't know that it has been replaced holds each write, because no follower fetches from it.
     fn old_coordinator_obstacle(&self, wait: BrokerWait, offsets: &TopicPartition) -> Option<Obstacle> {
-        let is_asked = matches!(wait.connection, ConnectionWait::Response { .. });
-        let broker = self.world.host_of_node(wait.broker).filter(|old| is_asked && self.is_unaware(*old, offsets))?;
+        let is_sent = matches!(wait.connection, ConnectionWait::Response { .. });
+        let broker = self.world.host_of_node(wait.broker).filter(|old| is_sent && self.is_unaware(*old, offsets))?;
         Some(Obstacle::possible(Reason::CutFromController { broker }, self.why_uninformed(broker)?).via(offsets))
     }
 

@@ -4,10 +4,9 @@ use super::MAX_BRIEF_WAIT;
 use super::flow::{Flow, RECOVERY_TIME};
 use super::inquiry::Inquiry;
 use super::obstacle::{Obstacle, Reason, SlowPart};
-use super::origins::{Action, Causes, Origin};
+use super::origins::{Causes, Origin};
 use crate::base::{HostId, TopicPartition};
 use crate::broker::BrokerProcess;
-use std::sync::Arc;
 
 impl Inquiry<'_> {
     /// Adds whatever exposed a partition to an obstacle.
@@ -28,16 +27,14 @@ impl Inquiry<'_> {
 
     /// Returns what held up a shutdown that is among these causes, if that shutdown is only taking effect now.
     fn late_shutdown(&self, causes: &Causes) -> Causes {
-        let is_now = |host: &HostId| {
-            let is_stopping = self.world.broker_on(*host).is_some_and(|it| it.process() > BrokerProcess::Running);
-            is_stopping || self.now.since(self.world.host(*host).state_since) <= MAX_BRIEF_WAIT
+        let holdup = |host: HostId| {
+            let is_stopping = self.world.broker_on(host).is_some_and(|it| it.process() > BrokerProcess::Running);
+            let is_now = is_stopping || self.now.since(self.world.host(host).state_since) <= MAX_BRIEF_WAIT;
+            let stop = is_now.then(|| self.why_stopped(host)).filter(|stop| stop.overlaps(causes))?;
+            Some(self.origin(Origin::LateShutdown(host))).filter(|holdup| holdup.overlaps(&stop))
         };
-        let holdup = |action: &Arc<Action>| {
-            let holdup = self.origin(Origin::LateShutdown(action.host.filter(is_now)?));
-            let is_same_stop = holdup.overlaps(&self.why_stopped(action.host?));
-            is_same_stop.then_some(holdup)
-        };
-        causes.iter().filter_map(holdup).collect()
+        let brokers = self.world.brokers().take_while(|_| !causes.is_empty());
+        brokers.filter_map(|(host, _)| holdup(host)).collect()
     }
 
     /// If a partition was only exposed to an obstacle later, neither command could stall it without the other.
@@ -48,7 +45,7 @@ impl Inquiry<'_> {
     }
 
     fn exposure(&self, obstacle: &Obstacle, tp: &TopicPartition) -> Causes {
-        // A partition's roles have nothing to do with a coordinator's trouble, but a coordinator can move to a slow part.
+        // A partition's roles don't affect its coordinator, but the coordinator can move to a slow broker or link.
         let (tp, neighbor) = match obstacle.via.as_ref() {
             Some(other) if other.topic != tp.topic && obstacle.is_slow() => (other, None),
             Some(other) if other.topic != tp.topic => return Causes::default(),
@@ -61,9 +58,9 @@ impl Inquiry<'_> {
         // A delay comes and goes wherever the leader is, so an election only explains the stall that follows it. But
         // a slow link is only in the way while the leader is at one of its ends.
         let former = self.origins.former_leader(tp, failed_at);
-        let is_new_link = matches!(obstacle.reason, Reason::Slow { part: SlowPart::Link(_), .. })
+        let has_moved_to_link = matches!(obstacle.reason, Reason::Slow { part: SlowPart::Link(_), .. })
             && former.is_some_and(|id| !is_involved(id));
-        let is_lasting = obstacle.is_certain || is_new_link;
+        let is_lasting = obstacle.is_certain || has_moved_to_link;
         let earliest = if is_lasting { failed_at } else { failed_at.max(self.now - MAX_BRIEF_WAIT) };
 
         // An election can choose the faulty broker, or make two partitions share a producer's connection.
@@ -85,7 +82,7 @@ impl Inquiry<'_> {
         causes
     }
 
-    /// Returns the reset that has just broken a connection on a slow link. A new one takes several round trips.
+    /// Returns the reset that has just broken a connection on a slow link. Reconnecting takes several round trips.
     fn recent_reset(&self, obstacle: &Obstacle) -> Causes {
         let Reason::Slow { part: SlowPart::Link(other), host } = obstacle.reason else { return Causes::default() };
         let reset = self.origin(Origin::reset(host, other));

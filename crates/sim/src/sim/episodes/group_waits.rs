@@ -213,8 +213,8 @@ impl Inquiry<'_> {
         consumer.config().group_instance_id.is_some() || self.world.is_paused(host) || self.world.host(host).has_crashed
     }
 
-    /// Any owner in a share group could read, so whatever has stopped the others shares the blame. But a failover would
-    /// have blocked them too.
+    /// Any owner in a share group could read, so whatever has stopped the others shares the blame, unless a failover
+    /// would have blocked them anyway.
     fn with_stopped_owners(&self, obstacle: Obstacle, readers: &Readers<'_>, tp: &TopicPartition) -> Obstacle {
         let has_stopped = readers.consumers.iter().any(|(host, it)| it.is_share() && !self.world.is_working(*host));
         if !has_stopped || obstacle.causes.overlaps(&self.origin(Origin::Leader(tp.clone()))) {
@@ -300,6 +300,10 @@ impl Inquiry<'_> {
         let is_sooner = |it: &Obstacle| it.until.is_some_and(|until| own.until.is_none_or(|own| until < own));
         let is_removal = |it: &Obstacle| matches!(it.reason, Reason::MemberSession { .. } | Reason::BusyMember { .. });
         Some(match member.filter(|it| is_removal(it) && is_sooner(it)) {
+            // If another fault blocks its heartbeats, that only shortens the wait.
+            Some(removal) if !own.causes.is_empty() && !removal.causes.overlaps(&own.causes) => {
+                Obstacle { causes: own.causes, aggravating: own.aggravating, ..removal }
+            }
             Some(removal) => removal.blaming(&own.causes),
             None => own,
         })
@@ -403,7 +407,7 @@ impl Inquiry<'_> {
             false if let Some((host, consumer)) = owners.next().filter(|owner| is_gone(*owner)) => {
                 if consumer.is_closing() { self.closing_obstacle(obstacle, host, tp) } else { obstacle }
             }
-            // A fault that both started the rebalance and holds it up needs no other.
+            // If one fault both started the rebalance and is holding it up, the other causes aren't to blame.
             false if obstacle.sufficient_causes().is_part_of(&readers.rebalance_causes) => obstacle,
             // On its own, a rebalance would have been over in a moment.
             false if obstacle.aggravating.is_empty() => obstacle.prolonged_by(&readers.rebalance_causes),
@@ -493,7 +497,9 @@ impl Inquiry<'_> {
                 // Without this rebalance, a member that doesn't have the partition couldn't hold it up.
                 let others = info.members.iter().filter(|member| !member.assigned.contains(tp));
                 for (host, _) in others.filter_map(|member| readers.consumer_of(member)) {
-                    obstacle.redundant.remove(&self.origin(Origin::Membership(host)));
+                    let trouble = self.origin(Origin::Membership(host));
+                    obstacle.blocked_anyway_until.take_if(|_| obstacle.redundant.overlaps(&trouble));
+                    obstacle.redundant.remove(&trouble);
                 }
                 Some(obstacle)
             }
@@ -600,7 +606,11 @@ impl Inquiry<'_> {
         let abandoned = is_replaced.then(|| self.origin(Origin::Membership(host)));
         let coordinator = offsets.as_ref().and_then(|tp| self.leader(tp));
         match (any_of([self.outage(host), abandoned]), coordinator.and_then(|it| self.cut(host, it))) {
-            (Some(causes), cut) => return Some(session(causes).also_blaming(&cut.unwrap_or_default())),
+            (Some(causes), cut) => {
+                // A cut only outlasts a session if the coordinator isn't about to be replaced.
+                let cut = cut.filter(|_| coordinator.is_some_and(|it| self.silence(it).is_none()));
+                return Some(session(causes).also_blaming(&cut.unwrap_or_default()));
+            }
             (None, Some(cut)) => return Some(session(cut)),
             (None, None) => {}
         }
@@ -700,7 +710,8 @@ impl Inquiry<'_> {
         // A stuck consumer is going to leave, whether or not it can reach its coordinator.
         let can_stay = own.is_none() || !WaitingReads(consumer).is_stuck();
         let path = || self.coordinator_path(host, consumer, false).filter(|it| can_stay && !it.causes.is_empty());
-        self.stopped_member(host).or_else(|| last_of([own, path()]))
+        let told = if consumer.is_closing() { self.why_stopped(host) } else { Causes::default() };
+        self.stopped_member(host).or_else(|| Some(last_of([own, path()])?.blaming(&told)))
     }
 
     pub(super) fn stopped_member(&self, host: HostId) -> Option<Obstacle> {

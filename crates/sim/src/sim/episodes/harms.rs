@@ -1,12 +1,14 @@
 //! Finds the causes of the records that were lost, failed, skipped, or processed again, and of broken guarantees.
 
+use super::flow::{Flow, Waits};
 use super::history::StoredHarm;
 use super::inquiry::Inquiry;
-use super::obstacle::GroupKind;
+use super::obstacle::{GroupKind, Reason};
 use super::origins::{Causes, Origin, Origins};
 use super::wording::marked_name;
-use super::{Client, ClientState, Episodes, MIN_RECORD_WAIT, Member};
-use crate::base::reports::{Harm, Loss};
+use super::{Client, ClientState, Episodes, MAX_BRIEF_WAIT, MIN_RECORD_WAIT, Member};
+use crate::base::format::format_seconds;
+use crate::base::reports::{Allowance, Harm, Loss};
 use crate::base::{HostId, TopicPartition, member_name};
 use crate::check::{GUARANTEES, Guarantee, skipped_at_start, skipped_uncommitted};
 use crate::machine::{Fact, PositionFrom, SharePartitionEvent, ShareRecordEvent};
@@ -16,6 +18,11 @@ use std::sync::Arc;
 
 const RESUMED_AT_COMMIT: &str =
     "A partition's new owner starts at the committed offset, so it repeats anything processed after that.";
+
+const RESUMED_BY_POLICY: &str =
+    "Without a valid committed offset, a partition's owner starts wherever `auto.offset.reset` says.";
+
+const ACKNOWLEDGED_EARLY: &str = " The leader acknowledged those records before its followers had copied them.";
 
 /// A change of a group's position that may have skipped or repeated records.
 #[derive(Clone, Debug, Default)]
@@ -56,7 +63,7 @@ impl World {
         let reset = (from == PositionFrom::Policy).then(|| self.explain_reset((host, &client), tp, previous, offset));
 
         if let Some(state) = self.episodes.clients.get_mut(&client) {
-            state.has_resumed_at_commit = from == PositionFrom::Committed;
+            state.resumed_from = Some(from);
             state.jump = Some(reset.or(state.jump.take()).unwrap_or_default());
         }
     }
@@ -179,6 +186,28 @@ impl Origins {
     }
 }
 
+impl ClientState {
+    /// Explains a rebalance that has ended, if it waited for a member that kept processing records, which isn't a stall.
+    pub(super) fn explain_slow_rebalance(&self, world: &World) -> Option<StoredHarm> {
+        let (waits, Some(end)) = self.rebalance_waits.as_ref()? else { return None };
+        let busy_member = |waits: &Waits| {
+            let busy = waits.spans().filter_map(|(start, next, obstacle)| match obstacle.reason {
+                Reason::BusyMember { member, .. } => Some((next.unwrap_or(*end).since(start), member)),
+                _ => None,
+            });
+            busy.max().filter(|(length, _)| *length > MAX_BRIEF_WAIT).map(|(_, member)| member)
+        };
+
+        let is_reported = self.flows.values().filter_map(Flow::waits).any(|stall| busy_member(stall).is_some());
+        let member = marked_name(world, busy_member(waits).filter(|_| !is_reported)?);
+        let detail = format!(
+            "The rebalance took {}. It waited for {member} to poll, which can take up to `max.poll.interval.ms`.",
+            format_seconds(end.since(waits.start()).0, 1),
+        );
+        Some(StoredHarm::new(*end, self.rebalance_causes.clone(), Harm::default(), Some(detail)))
+    }
+}
+
 impl Episodes {
     /// Explains a consumer that has joined its group while its previous process is still a member.
     pub(super) fn note_second_membership(&mut self, world: &World, host: HostId) {
@@ -229,7 +258,10 @@ impl Episodes {
 
         let inquiry = Inquiry::new(world, &self.origins);
         let causes = losses.iter().map(|loss| inquiry.loss_causes(&loss.partition)).collect();
-        let detail = losses.first().map(|loss| format!("The loss in `{}` was {}.", loss.partition, loss.cause()));
+        let detail = losses.first().map(|loss| {
+            let how = if loss.causes == [Allowance::AcksOne] { ACKNOWLEDGED_EARLY } else { "" };
+            format!("The loss in `{}` was {}.{how}", loss.partition, loss.cause())
+        });
         let harm = Harm { lost: lost * world.traffic_scale(), ..Harm::default() };
         self.history.add_harm(StoredHarm::new(world.now(), causes, harm, detail));
     }
@@ -310,8 +342,11 @@ impl Episodes {
                 let name = marked_name(world, zombie?);
                 Some(format!("{name} was removed from the group, but kept processing its old partitions."))
             });
-            let is_uncommitted = harm.duplicates > 0 && state.has_resumed_at_commit && !is_share;
-            let detail = detail.or_else(|| is_uncommitted.then(|| RESUMED_AT_COMMIT.into()));
+            let detail = detail.or_else(|| match state.resumed_from.filter(|_| harm.duplicates > 0 && !is_share)? {
+                PositionFrom::Committed => Some(RESUMED_AT_COMMIT.into()),
+                PositionFrom::Policy => Some(RESUMED_BY_POLICY.into()),
+                _ => None,
+            });
             self.history.add_harm(StoredHarm::new(world.now(), causes, harm, detail));
         }
     }

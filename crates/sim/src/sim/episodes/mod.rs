@@ -64,7 +64,7 @@ use crate::base::reports::{Harm, StallKind};
 use crate::base::{EventId, HostId, OrdMap, OrdSet, SimDuration, SimTime, SortedSet, TopicPartition};
 use crate::client::ApplicationKind;
 use crate::machine::reasons::POLL_TIMEOUT;
-use crate::machine::{Fact, SharePartitionEvent, ShareRecordEvent};
+use crate::machine::{Fact, PositionFrom, SharePartitionEvent, ShareRecordEvent};
 use decisions::Decisions;
 use flow::{Flow, Waits};
 use history::History;
@@ -143,8 +143,8 @@ struct ClientState {
     /// The group's harm that the history has accounted for, and the change of position that it hasn't.
     counted: Harm,
     jump: Option<harms::Jump>,
-    /// Whether its latest position came from its committed offset.
-    has_resumed_at_commit: bool,
+    /// Where its latest position came from.
+    resumed_from: Option<PositionFrom>,
     /// What last made a share group's records available again, or made real consumers fetch theirs again.
     redelivery: harms::Jump,
     /// When a review first found it.

@@ -90,7 +90,7 @@ pub(super) fn find(world: &World) -> Vec<(Notice, Causes)> {
                 inquiry
                     .missing_broker(id)
                     .or_else(halted)
-                    .or_else(|| inquiry.dead_broker(id).filter(|_| duties.contains_key(&server.id())))
+                    .or_else(|| inquiry.dead_broker(id, server.id()).filter(|_| duties.contains_key(&server.id())))
                     .or_else(|| inquiry.idle_broker(id, server.broker()?, &duties))
             }
             Node::Consumer(consumer) if world.is_working(id) => inquiry.idle_consumer(id, consumer, &roster),
@@ -210,13 +210,22 @@ impl Inquiry<'_> {
         (self.world.is_working(host) || has_session || is_registered).then(|| self.waiting(&obstacle))
     }
 
-    /// Explains a broker that has replicas, and that the cluster has given up on.
-    fn dead_broker(&self, host: HostId) -> Option<Explanation> {
+    /// Explains a broker that is down and no longer in service.
+    fn dead_broker(&self, host: HostId, id: i32) -> Option<Explanation> {
+        if self.world.is_running(host) {
+            return None;
+        }
         let name = capitalized_name(self.world, host);
-        let text = format!("{name} is down, and Kafka doesn't rebuild its replicas on other brokers.");
-        let remedy = Some("Start it, or use `kafka-reassign-partitions.sh` to move them.".into());
-        let causes = self.why_stopped(host);
-        (!self.world.is_running(host)).then(|| Explanation { causes, remedy, ..plain(NoticeKind::Idle, text) })
+        let text = format!("{name} is down, and Kafka doesn't rebuild that broker's replicas elsewhere.");
+
+        // A reassignment copies from the leader.
+        let mut partitions = self.origins.partitions.values().filter(|roles| roles.replicas().contains(&id));
+        let remedy = match partitions.all(|roles| roles.leader.is_some()) {
+            true => "Start the broker, or move its replicas with `kafka-reassign-partitions.sh`.",
+            false => "Start the broker.",
+        };
+        let (remedy, causes) = (Some(remedy.into()), self.why_stopped(host));
+        Some(Explanation { causes, remedy, ..plain(NoticeKind::Idle, text) })
     }
 
     fn idle_broker(&self, host: HostId, broker: &Broker, duties: &SortedMap<i32, Duties>) -> Option<Explanation> {
@@ -241,7 +250,7 @@ impl Inquiry<'_> {
         if duties.leads {
             return None;
         } else if !duties.is_preferred {
-            return Some(idle("It isn't the preferred leader of any of your partitions."));
+            return Some(idle("It leads none of your partitions, and isn't the preferred leader of any."));
         }
 
         let example = duties.example.and_then(|index| self.origins.partitions.keys().nth(index));
@@ -331,6 +340,9 @@ impl Inquiry<'_> {
                 )),
                 ..idle(text)
             }
+        } else if members == 1 {
+            // Its assignment is on the way.
+            return None;
         } else {
             idle(format!("The {} assignor gave every partition to the other members.", info.protocol?))
         })

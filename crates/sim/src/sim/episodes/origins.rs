@@ -87,11 +87,17 @@ impl Causes {
         self
     }
 
-    /// Keeps the actions that aren't older than `other`. If that has commands, what they led to doesn't count.
+    /// Keeps the actions that aren't older than the latest command in `other`, or else than its latest action.
     pub(super) fn since(mut self, other: &Self) -> Self {
         let commands = other.0.iter().filter(|action| action.is_command);
         let earliest = commands.map(|action| action.at).max().or_else(|| other.latest());
         self.0.retain(|action| earliest <= Some(action.at));
+        self
+    }
+
+    /// Keeps the actions that aren't newer than the latest one in `other`, if it has any.
+    pub(super) fn until(mut self, other: &Self) -> Self {
+        self.0.retain(|action| other.latest().is_none_or(|latest| action.at <= latest));
         self
     }
 
@@ -313,7 +319,8 @@ impl Origins {
         self.out_of_sync.get(&(leader, follower)).is_some_and(|count| *count > 0)
     }
 
-    /// If something has held up a broker's shutdown for long, it shares the blame for the stalls that start when it ends.
+    /// If something has held up a broker's shutdown for a long time, it shares the blame for the stalls that start
+    /// when the shutdown takes effect.
     pub(super) fn blame_held_up_shutdowns(&mut self, world: &World) {
         for (host, _) in world.brokers() {
             let Some(holdup) = Inquiry::new(world, self).unfinished_shutdown(host) else { continue };

@@ -144,7 +144,7 @@ impl Inquiry<'_> {
         candidates.order();
         candidates.dedup();
 
-        // Any replica could have prevented this by staying in sync. What happens to it later only matters if it can lead.
+        // Any replica could have prevented this by staying in sync. A later fault only matters if it could be elected.
         let why_unable = |id: &i32| match self.origin(Origin::Isr(tp.clone(), *id)) {
             removal if !removal.is_empty() && !candidates.contains(id) => removal,
             _ => self.why_out_of_sync(*id, None, tp),
@@ -300,7 +300,10 @@ impl Inquiry<'_> {
         let removal = self.through_controller(leader, Reason::IsrChange { leader }, causes.clone());
         if self.missing_metadata(leader).is_some() {
             let removed_at = self.fencing(follower).map_or(wait.removal_at, |fencing| fencing.until);
-            let removed_at = removed_at.filter(|_| !self.has_left_isr_to_stop(follower, tp));
+
+            // If the controller has already removed the follower, the leader only waits because it doesn't know that.
+            let removed_at =
+                removed_at.filter(|_| self.registration(tp).is_some_and(|it| it.isr.contains(&wait.follower)));
             return Some(removal.only_with(&causes).blocked_anyway_until(removed_at));
         }
         let is_controller_ready = |at: &SimTime| match removal.reason {

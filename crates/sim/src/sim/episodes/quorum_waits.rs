@@ -1,6 +1,7 @@
 //! The end of most chains: the controller or ZooKeeper, waiting for a broker's session to expire or for its own election.
 #![allow(clippy::result_large_err, reason = "a review looks for the controller once, and caches the result")]
 
+use super::MAX_BRIEF_WAIT;
 use super::inquiry::{Inquiry, any_of};
 use super::obstacle::{Obstacle, Reason};
 use super::origins::{Causes, Origin};
@@ -179,7 +180,7 @@ impl<'a> Inquiry<'a> {
 
     /// Returns the causes if a broker that has missed one of the controller's decisions can't catch up.
     pub(super) fn why_uninformed(&self, broker: HostId) -> Option<Causes> {
-        // A broker whose session has expired gets no news until it has reached ZooKeeper and registered again.
+        // A broker whose session has expired gets no metadata until it reconnects to ZooKeeper and registers again.
         let unregistered = || self.hung_zookeeper_connection(broker).filter(|_| self.session_expiry(broker).is_none());
         let obstacle = || self.controller(self.world.cluster_of(broker)).err().or_else(unregistered);
         self.missing_metadata(broker).or_else(|| Some(obstacle()?.causes))
@@ -241,8 +242,9 @@ impl<'a> Inquiry<'a> {
         let failover = self.origin(Origin::Controller(cluster as usize));
         let is_restarted = causes.latest().is_some_and(|at| at < self.origins.controller_since[cluster as usize]);
         let failover = if is_restarted { failover } else { failover.since(&causes) };
-        let session = session.map(|it| match failover.is_empty() || self.world.spec_of(cluster).has_zookeeper() {
-            true => it,
+        let session = session.map(|it| match self.world.spec_of(cluster).has_zookeeper() {
+            true => self.with_ensemble_failover(it, cluster),
+            false if failover.is_empty() => it,
             false => it.prolonged_by(&failover).blocked_anyway_until(self.latest_fencing(broker, &causes)),
         });
 
@@ -254,6 +256,19 @@ impl<'a> Inquiry<'a> {
             }
             (Ok(_), None) => Obstacle::certain(Reason::ElectionCommit, causes),
         })
+    }
+
+    /// In ZooKeeper mode, a new controller doesn't affect any session, but a new ZooKeeper leader starts each one over.
+    fn with_ensemble_failover(&self, session: Obstacle, cluster: Cluster) -> Obstacle {
+        let first_deadline = session.causes.latest().zip(session.reason.timeout()).map(|(at, timeout)| at + timeout);
+
+        // ZooKeeper rounds a deadline up to its next tick.
+        if first_deadline.is_none_or(|first| session.until <= Some(first + MAX_BRIEF_WAIT)) {
+            return session;
+        }
+        let outages: Causes = self.voters(cluster).into_iter().map(|server| self.why_stopped(server)).collect();
+        let latest = outages.clone().since(&outages).since(&session.causes);
+        session.prolonged_by(&latest).blocked_anyway_until(first_deadline.filter(|_| !latest.is_empty()))
     }
 
     /// Returns the time by which a working controller would have fenced a broker that failed without warning. A missing

@@ -5,7 +5,7 @@ use super::history::{SAME_EPISODE_GAP, StoredHarm, StoredStall};
 use super::inquiry::Inquiry;
 use super::obstacle::{GroupKind, Obstacle, Reason};
 use super::origins::Causes;
-use super::wording::{client_name, describe, describe_workload, marked_name};
+use super::wording::{background, client_name, describe, describe_workload, marked_name};
 use super::{Client, MAX_BRIEF_WAIT};
 use crate::base::format::{count, format_seconds, plural};
 use crate::base::reports::{
@@ -108,7 +108,11 @@ fn stall_draft(world: &World, stored: &StoredStall, end: Option<SimTime>) -> (Si
             && wait_end.since(start) > MAX_BRIEF_WAIT
             && (has_expired || next.or(end).is_none())
     });
-    let details = has_hung.then(|| OPEN_CONNECTION.to_owned()).into_iter().chain(shared_group(world, stored)).collect();
+
+    let longest = stored.waits.spans().max_by_key(|(start, next, _)| next.unwrap_or(stored.end).since(*start));
+    let rule = longest.and_then(|(.., obstacle)| background(world, stall.kind, obstacle));
+    let rules = has_hung.then_some(OPEN_CONNECTION).into_iter().chain(rule).map(String::from);
+    let details = rules.chain(shared_group(world, stored)).collect();
     (stored.end, Draft { start: stall.start, causes, workloads, details, stalls: vec![stall], ..Draft::default() })
 }
 
@@ -331,8 +335,8 @@ impl Draft {
         };
         let parts = || self.stalls.iter().filter(is_part);
         let first_partition = &outage.0.partitions[0];
-        if parts().filter(|it| it.partitions.contains(first_partition)).count() >= MIN_REPEATS {
-            let longest = format_seconds(parts().map(|it| it.length(now).0).max()?, 1);
+        let longest = format_seconds(parts().map(|it| it.length(now).0).max()?, 1);
+        if parts().filter(|it| it.partitions.contains(first_partition)).count() >= MIN_REPEATS && longest != seconds {
             let kept = if outage.1.is_some() { "kept" } else { "has kept" };
             return Some(format!("{client} {kept} stalling for {seconds}, for up to {longest} at a time."));
         }

@@ -222,7 +222,11 @@ impl Episodes {
                 state.follow_holdup(last_of(holdups).map(|it| it.causes), now);
                 state.follow_revocations(&inquiry);
             }
+            let has_ended = rebalance.is_none() && matches!(state.rebalance_waits, Some((_, None)));
             state.follow_rebalance(rebalance, self.schedule.changed_at.unwrap_or(now));
+            if has_ended && let Some(note) = state.explain_slow_rebalance(world) {
+                self.history.add_harm(note);
+            }
 
             let partitions = inquiry.partitions_of(&client, &readers, &state);
             for (tp, flow) in state.flows.iter_mut().filter(|(tp, _)| !partitions.contains(*tp)) {
@@ -320,13 +324,18 @@ impl Episodes {
         }
 
         let working = || readers.consumers.iter().filter(|(host, _)| world.is_working(*host));
+
+        // A coordinator that has lost its latest records is about to fence the members that it told about them.
+        let is_ahead = |consumer: &Consumer| consumer.membership().is_some_and(|(_, epoch)| epoch > info.generation);
+
         // A cooperative group is stable between the rebalance that revokes partitions and the one that assigns them.
+        // So is a share group until its partitions' state has been initialized.
         let assigned = info.members.iter().map(|member| member.assigned.len()).sum();
         let is_settled = info.state == "Stable"
             && info.members.iter().all(|it| it.target.as_ref().is_none_or(|(epoch, _)| *epoch >= info.generation))
             && assigned >= state.settled_partitions.min(state.flows.len())
-            && working().all(|(_, it)| it.is_settled(world.now()) && !it.is_closing());
-        if is_settled && state.protocol == Some(GroupKind::Classic) {
+            && working().all(|(_, it)| it.is_settled(world.now()) && !it.is_closing() && !is_ahead(it));
+        if is_settled && state.protocol != Some(GroupKind::Consumer) {
             state.settled_partitions = assigned;
         }
 
@@ -340,10 +349,10 @@ impl Episodes {
         state.rebalance_causes.add(&causes.into_iter().collect());
 
         // With the same members, it's about new partitions, or about a member that has trouble with its coordinator.
-        let is_rebalancing = info.state != "Stable" || working().any(|(_, it)| it.is_rebalancing());
+        let is_rebalancing = info.state != "Stable" || working().any(|(_, it)| it.is_rebalancing() || is_ahead(it));
         if !is_settled && is_rebalancing && state.rebalance_causes.is_empty() {
             let topics = state.flows.keys().map(|tp| Origin::PartitionCount(tp.topic.clone()));
-            let unsettled = working().filter(|(_, consumer)| !consumer.is_settled(world.now()));
+            let unsettled = working().filter(|(_, it)| !it.is_settled(world.now()) || is_ahead(it));
             let origins = topics.chain(unsettled.map(|(host, _)| Origin::Membership(*host)));
             state.rebalance_causes = origins.map(|origin| self.origins.get(&origin)).collect();
         }
@@ -351,7 +360,12 @@ impl Episodes {
         // Whatever brought the members into the group has played out, unless a restart has left an old member behind.
         let mut hosts = SortedSet::new();
         troubled.extend(members.iter().filter_map(|member| member.host).filter(|host| !hosts.insert(*host)));
-        for host in hosts.into_iter().filter(|host| is_settled && !troubled.contains(host)) {
+        let was_settled = |host: &HostId| {
+            let is_known = |member: &Member| member.host != Some(*host) || find(&state.members, &member.id).is_some();
+            let is_calm = world.consumer_on(*host).is_some_and(|it| it.is_settled(world.now()));
+            state.is_settled && is_calm && members.iter().all(is_known)
+        };
+        for host in hosts.into_iter().filter(|host| (is_settled || was_settled(host)) && !troubled.contains(host)) {
             self.origins.set(Origin::Membership(host), Causes::default());
         }
         state.is_settled = is_settled;
@@ -384,10 +398,9 @@ impl Episodes {
                 // A delay, such as finding a new coordinator, doesn't replace whatever happened before.
                 earlier
             } else if was_blocked {
-                // When one obstacle follows another, it may take both to outlast a session. One that came and went
-                // behind the current one adds nothing.
-                let before = earlier.iter().filter(|action| trouble.causes.latest().is_none_or(|at| action.at <= at));
-                before.cloned().map(Causes::of).chain([trouble.causes.clone()]).collect()
+                // When one obstacle follows another, it may take both to outlast a session. A fault that started and
+                // ended during the current one adds nothing.
+                Causes::from_iter([earlier.until(&trouble.causes), trouble.causes.clone()])
             } else {
                 trouble.causes.clone()
             };

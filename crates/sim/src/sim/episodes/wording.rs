@@ -1,8 +1,9 @@
 //! Puts each wait into words, with the setting that controls it and whatever would end it.
 
 use super::obstacle::{FollowerState, GroupKind, InternalTopic, Obstacle, Reason, SlowPart, TRANSACTION_STATE};
+use super::origins::Origin;
 use crate::base::format::{count, format_config_duration, serial_list};
-use crate::base::reports::{Setting, SettingOwner, StallWait};
+use crate::base::reports::{Setting, SettingOwner, StallKind, StallWait};
 use crate::base::{HostId, SimDuration, SimTime};
 use crate::sim::{World, client_of};
 
@@ -37,6 +38,25 @@ pub(super) fn describe_workload(world: &World, reason: &Reason) -> Option<String
         }
         _ => None,
     }
+}
+
+/// Returns the behavior of Kafka that leads to a wait, if the wait's own sentence leaves that out.
+pub(super) fn background(world: &World, kind: StallKind, obstacle: &Obstacle) -> Option<&'static str> {
+    let has_crashed = |host: HostId| world.episodes.origins.get(&Origin::Crash(host)).overlaps(&obstacle.causes);
+    Some(match obstacle.reason {
+        Reason::MemberSession { is_static: true, .. } => {
+            "A static member avoids a rebalance if it's back before its session expires."
+        }
+        Reason::MemberSession { host: Some(host), .. } if has_crashed(host) => {
+            "A consumer that crashes can't leave its group. One that is closed leaves right away."
+        }
+        Reason::BelowMinIsr { .. } | Reason::LaggingFollower { .. }
+            if kind == StallKind::Writes && obstacle.via.is_none() =>
+        {
+            "With `acks=all`, a write needs every replica in the ISR, and at least `min.insync.replicas` of them."
+        }
+        _ => return None,
+    })
 }
 
 /// Describes the wait for an obstacle. Without an end, it's described as ongoing.
@@ -139,8 +159,7 @@ impl Sentences<'_> {
             Reason::NoLeader { candidates, needs_all } => (
                 "No leader",
                 format!(
-                    "No running replica {} lead safely. The controller {waited} for {}.",
-                    tense("could", "can"),
+                    "No running replica {was} known to be in sync. The controller {waited} for {}.",
                     brokers(candidates, *needs_all)
                 ),
             ),
@@ -344,9 +363,10 @@ impl Sentences<'_> {
                 "Filling a fetch",
                 format!("The leader {waited} for enough records to meet {}'s `fetch.min.bytes`.", name(client)),
             ),
-            Reason::Processing { client, .. } => {
-                ("Busy consumer", format!("{} {was} still processing the records from its last poll.", name(client)))
-            }
+            Reason::Processing { client, .. } => (
+                "Busy consumer",
+                format!("{} {was} still processing the records that it {had} already fetched.", name(client)),
+            ),
             Reason::OtherWork { client } => ("Busy consumer", format!("{} {was} too busy to poll.", name(client))),
             Reason::FailingRecord { client, partition, offset } => (
                 "Failing record",
@@ -508,10 +528,15 @@ fn setting(world: &World, reason: &Reason, length: Option<SimDuration>) -> Optio
             timer("metadata.max.age.ms", owner(client), age, &[10_000])
         }
         Reason::FetchMinBytes { wait, .. } => timer("fetch.max.wait.ms", Consumer, wait, &[500]),
-        Reason::Processing { max_poll_records, per_record, .. } => {
-            // Ten slow records would still keep it from polling for a long time.
-            let sizes: &[i64] = if per_record.as_millis() <= 200 { &[10, 1] } else { &[1] };
-            number("max.poll.records", Consumer, *max_poll_records as i64, sizes)
+        // A consumer finishes one partition's fetched records before it starts on the next, however many polls that
+        // takes. So smaller polls only help a member that would miss its poll deadline.
+        Reason::Processing { client, max_poll_records, per_record } => {
+            let consumer = world.host(*client).node.consumer()?;
+            let is_in_time = |records: i64| *per_record * records as u64 <= consumer.config().max_poll_interval;
+            let sizes = Vec::from_iter([10, 1].into_iter().filter(|size| is_in_time(*size)));
+
+            let setting = number("max.poll.records", Consumer, *max_poll_records as i64, &sizes)?;
+            (consumer.group().is_some() && !consumer.is_share() && !is_in_time(setting.value)).then_some(setting)
         }
         Reason::TooFewBrokers { topic, factor } => number(topic.replication_setting, Cluster, *factor as i64, &[1]),
         Reason::InitialDelay { delay } => timer("group.initial.rebalance.delay.ms", Cluster, delay, &[0]),
@@ -552,7 +577,7 @@ fn remedy(world: &World, reason: &Reason) -> Option<String> {
             )
         }
         Reason::BelowMinIsr { .. } => {
-            "Bring back the missing replicas, or risk losses with a lower `min.insync.replicas`.".into()
+            "Bring back the missing replicas, or risk data loss with a lower `min.insync.replicas`.".into()
         }
         Reason::Cut { .. } | Reason::CutFromController { .. } | Reason::Slow { part: SlowPart::Link(_), .. } => {
             "Heal the link.".into()

@@ -49,7 +49,7 @@ impl World {
         }
 
         let text = "took longer than `max.poll.interval.ms` to process one poll's records, so it left the group and \
-                    couldn't commit";
+                    could no longer commit them";
         let causes = Causes::from_iter([earlier, self.own_action(Origin::Workload(host), host, event, text)]);
         self.episodes.origins.set(Origin::Workload(host), causes.clone());
         self.episodes.origins.set(Origin::Membership(host), causes);
