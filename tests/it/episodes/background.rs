@@ -25,6 +25,13 @@ fn a_write_with_acks_all_needs_the_whole_isr() {
 }
 
 #[test]
+fn a_wait_that_outlasts_its_setting_says_why() {
+    check_traffic(GROUP, &["the coordinator extends it", "6.0 s"]);
+    check_traffic("consumer c --topic t --group g\nrun 12s", &["3.0 s", "!extends"]);
+    check_traffic("run 15s\ncut broker 1 broker 3\nrun 50s", &["1.5 times replica.lag.time.max.ms"]);
+}
+
+#[test]
 fn a_rebalance_waits_for_a_member_that_keeps_processing() {
     let slow = "consumer c --count 2 --topic t --group g --work 30s --command-property max.poll.records=1";
     let commands = format!("{slow}\nrun 15s\nconsumer c3 --topic t --group g\nrun 60s");

@@ -109,8 +109,9 @@ fn stall_draft(world: &World, stored: &StoredStall, end: Option<SimTime>) -> (Si
             && (has_expired || next.or(end).is_none())
     });
 
-    let longest = stored.waits.spans().max_by_key(|(start, next, _)| next.unwrap_or(stored.end).since(*start));
-    let rule = longest.and_then(|(.., obstacle)| background(world, stall.kind, obstacle));
+    let lengths = stored.waits.spans().map(|(start, next, it)| (next.unwrap_or(stored.end).since(start), it));
+    let longest = lengths.max_by_key(|(length, _)| *length);
+    let rule = longest.and_then(|(length, obstacle)| background(world, stall.kind, obstacle, length));
     let rules = has_hung.then_some(OPEN_CONNECTION).into_iter().chain(rule).map(String::from);
     let details = rules.chain(shared_group(world, stored)).collect();
     (stored.end, Draft { start: stall.start, causes, workloads, details, stalls: vec![stall], ..Draft::default() })

@@ -41,9 +41,22 @@ pub(super) fn describe_workload(world: &World, reason: &Reason) -> Option<String
 }
 
 /// Returns the behavior of Kafka that leads to a wait, if the wait's own sentence leaves that out.
-pub(super) fn background(world: &World, kind: StallKind, obstacle: &Obstacle) -> Option<&'static str> {
+pub(super) fn background(
+    world: &World,
+    kind: StallKind,
+    obstacle: &Obstacle,
+    length: SimDuration,
+) -> Option<&'static str> {
     let has_crashed = |host: HostId| world.episodes.origins.get(&Origin::Crash(host)).overlaps(&obstacle.causes);
     Some(match obstacle.reason {
+        // These two can last longer than their settings suggest.
+        Reason::InitialDelay { delay } if length > delay + StallWait::SHORT => {
+            "If another member joins during the initial delay, the coordinator extends it."
+        }
+        Reason::LaggingFollower { timeout, .. } if length > timeout + StallWait::SHORT => {
+            "A leader only checks its followers periodically, so removing one can take 1.5 times `replica.lag.time.max.ms`."
+        }
+
         Reason::MemberSession { is_static: true, .. } => {
             "A static member avoids a rebalance if it's back before its session expires."
         }
