@@ -6,7 +6,7 @@ const EARLIEST: &str = "--command-property auto.offset.reset=earliest";
 
 #[test]
 fn a_crashed_consumer_cannot_leave_its_group() {
-    check_traffic(&format!("{GROUP}\ncrash consumer c1\nrun 50s"), &["One that is closed leaves right away."]);
+    check_traffic(&format!("{GROUP}\ncrash consumer c1\nrun 50s"), &["One that calls close() leaves right away."]);
     check_traffic(&format!("{GROUP}\npause consumer c1\nrun 50s"), &["session to expire", "!crashes"]);
 }
 
@@ -21,7 +21,40 @@ fn a_static_member_can_avoid_a_rebalance() {
 
 #[test]
 fn a_write_with_acks_all_needs_the_whole_isr() {
-    check_traffic("run 5s\ncut broker 1 broker 3\nrun 20s", &["a write needs every replica in the ISR"]);
+    let rule = "a write waits for every replica in the ISR";
+    check_traffic("run 5s\ncut broker 1 broker 3\nrun 20s", &[rule]);
+    check_traffic("run 5s\ncrash broker 3\nrun 20s", &[rule]);
+
+    let alone = "kafka-topics.sh --create --topic t --replica-assignment 1:2:3\nproducer p --topic t --rate 10/s";
+    check(&format!("{CLUSTER}\n{alone}\nrun 5s\ncrash broker 1\nrun 20s"), &["heartbeat", "!acks=all"]);
+}
+
+#[test]
+fn a_missing_majority_or_replica_says_how_many_it_takes() {
+    let faults = "run 5s\ncrash controller 101\ncrash controller 102\ncrash broker 1\nrun 30s";
+    check_traffic(faults, &["Three controllers keep a majority after one failure"]);
+
+    let cluster = format!("{CLUSTER} --set offsets.topic.replication.factor=1{TRAFFIC}");
+    let commands = "consumer c --topic t --group g --commit sync\nrun 12s\ncrash coordinator(g)\nrun 40s";
+    check(&format!("{cluster}\n{commands}"), &["offsets.topic.replication.factor sets how many replicas"]);
+}
+
+#[test]
+fn an_unclean_election_makes_a_consumer_go_back() {
+    let topic = "kafka-topics.sh --create --topic t --replica-assignment 1:2";
+    let clients = "producer p --topic t --rate 5/s\nconsumer c --topic t --group g";
+    let faults = "run 15s\nstop broker 2\nrun 20s\ncrash broker 1\nrun 12s\nstart broker 2\nrun 20s";
+    let script = |config: &str| format!("{CLUSTER}\n{topic} {config}\n{clients}\n{faults}");
+
+    check(&script(""), &["broker 2: It isn't in sync, so it can't safely lead t-0."]);
+    check(&script("--config unclean.leader.election.enable=true"), &["c used the leader epoch to detect that t-0"]);
+}
+
+#[test]
+fn a_busy_member_that_is_removed_is_not_processing_records() {
+    let group = GROUP.replace("--group g", "--group g --command-property max.poll.interval.ms=10000");
+    let commands = format!("{group}\nbusy c1 40s\nconsumer c3 --topic t --group g\nrun 20s");
+    check_traffic(&commands, &["processed again", "misses max.poll.interval.ms", "!kept processing"]);
 }
 
 #[test]

@@ -11,13 +11,15 @@ use crate::base::format::format_seconds;
 use crate::base::reports::{Allowance, Harm, Loss};
 use crate::base::{HostId, TopicPartition, member_name};
 use crate::check::{GUARANTEES, Guarantee, skipped_at_start, skipped_uncommitted};
+use crate::client::WaitingReads;
+use crate::client::waits::Activity;
 use crate::machine::{Fact, PositionFrom, SharePartitionEvent, ShareRecordEvent};
 use crate::sim::World;
 use crate::wire::{ErrorCode, ErrorHandling};
 use std::sync::Arc;
 
-const RESUMED_AT_COMMIT: &str =
-    "A partition's new owner starts at the committed offset, so it repeats anything processed after that.";
+const RESUMED_AT_COMMIT: &str = "A partition's new owner starts at the committed offset, so it repeats anything processed after that. Committing \
+     more often means fewer repeats, but a crash can still cause some.";
 
 const RESUMED_BY_POLICY: &str =
     "Without a valid committed offset, a partition's owner starts wherever `auto.offset.reset` says.";
@@ -61,6 +63,16 @@ impl World {
         let flow = self.episodes.clients.get_mut(&client).and_then(|state| state.flows.get_mut(tp));
         let previous = flow.and_then(|flow| flow.next_offset.replace(offset));
         let reset = (from == PositionFrom::Policy).then(|| self.explain_reset((host, &client), tp, previous, offset));
+
+        if let Some(previous) = previous.filter(|_| from == PositionFrom::Truncation) {
+            let detail = format!(
+                "{} used the leader epoch to detect that `{tp}` was truncated, and went back from offset {previous} to \
+                 {offset}.",
+                marked_name(self, host)
+            );
+            let causes = Inquiry::new(self, &self.episodes.origins).loss_causes(tp);
+            self.episodes.history.add_harm(StoredHarm::new(self.now(), causes, Harm::default(), Some(detail)));
+        }
 
         if let Some(state) = self.episodes.clients.get_mut(&client) {
             state.resumed_from = Some(from);
@@ -339,7 +351,8 @@ impl Episodes {
             let causes = causes.or_else(|| (!is_share).then(position)).unwrap_or_default();
 
             let detail = detail.or_else(|| {
-                let name = marked_name(world, zombie?);
+                let is_busy = |it| matches!(WaitingReads(it).activity(world.now()), Some(Activity::OtherWork { .. }));
+                let name = marked_name(world, zombie.filter(|host| !world.consumer_on(*host).is_some_and(is_busy))?);
                 Some(format!("{name} was removed from the group, but kept processing its old partitions."))
             });
             let detail = detail.or_else(|| match state.resumed_from.filter(|_| harm.duplicates > 0 && !is_share)? {

@@ -18,11 +18,12 @@
 //! | `history` | Keeps the finished stalls, in bounded memory |
 //! | `decisions` | Records what led to each election, fencing, and rebalance |
 //! | `milestones` | Finds the decisions and the messages that determined a stall's length |
-//! | `report`, `wording` | Group stalls into episodes, and put them into words |
+//! | `report`, `wording`, `background` | Group stalls into episodes, and put them into words |
 //! | `notices`, `idle` | Explain whatever is waiting, idle, or dead, and record how long a timer kept it idle |
 //! | `questions`, `blockers` | Answer questions about one event or subject, and about an experiment's stuck records |
 
 mod applications;
+mod background;
 mod blame;
 mod blockers;
 mod client_waits;

@@ -3,7 +3,7 @@
 
 use super::inquiry::Inquiry;
 use super::obstacle::{Obstacle, Reason};
-use super::origins::{Causes, Origin};
+use super::origins::{Causes, Origin, Roles};
 use super::roster::Roster;
 use super::wording::{capitalized_name, describe};
 use super::{Client, MIN_RECORD_WAIT};
@@ -247,8 +247,15 @@ impl Inquiry<'_> {
                 ..idle("It has no replicas of your topics, and Kafka never moves any automatically.")
             });
         };
+        let is_ineligible = |roles: &Roles| {
+            roles.leader.is_none()
+                && roles.out_of_sync().any(|id| id == broker.id())
+                && !roles.registration.elr.contains(&broker.id())
+        };
         if duties.leads {
             return None;
+        } else if let Some((tp, _)) = self.origins.partitions.iter().find(|(_, roles)| is_ineligible(roles)) {
+            return Some(plain(NoticeKind::Idle, format!("It isn't in sync, so it can't safely lead `{tp}`.")));
         } else if !duties.is_preferred {
             return Some(idle("It leads none of your partitions, and isn't the preferred leader of any."));
         }

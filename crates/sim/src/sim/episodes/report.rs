@@ -5,7 +5,7 @@ use super::history::{SAME_EPISODE_GAP, StoredHarm, StoredStall};
 use super::inquiry::Inquiry;
 use super::obstacle::{GroupKind, Obstacle, Reason};
 use super::origins::Causes;
-use super::wording::{background, client_name, describe, describe_workload, marked_name};
+use super::wording::{client_name, describe, describe_workload, marked_name};
 use super::{Client, MAX_BRIEF_WAIT};
 use crate::base::format::{count, format_seconds, plural};
 use crate::base::reports::{
@@ -109,9 +109,7 @@ fn stall_draft(world: &World, stored: &StoredStall, end: Option<SimTime>) -> (Si
             && (has_expired || next.or(end).is_none())
     });
 
-    let lengths = stored.waits.spans().map(|(start, next, it)| (next.unwrap_or(stored.end).since(start), it));
-    let longest = lengths.max_by_key(|(length, _)| *length);
-    let rule = longest.and_then(|(length, obstacle)| background(world, stall.kind, obstacle, length));
+    let rule = Inquiry::new(world, &world.episodes.origins).background(stored);
     let rules = has_hung.then_some(OPEN_CONNECTION).into_iter().chain(rule).map(String::from);
     let details = rules.chain(shared_group(world, stored)).collect();
     (stored.end, Draft { start: stall.start, causes, workloads, details, stalls: vec![stall], ..Draft::default() })
@@ -128,7 +126,8 @@ fn shared_group(world: &World, stall: &StoredStall) -> Option<String> {
         let other = &stall.partitions.iter().find(|tp| !topics.contains(&tp.topic))?.topic;
         let name = marked_name(world, host);
         Some(format!(
-            "{name} doesn't read `{other}`, but it has the same `group.id`. A rebalance involves the whole group."
+            "{name} doesn't read `{other}`, but it has the same `group.id`. A rebalance involves the whole group. Give \
+             each application its own `group.id`."
         ))
     })
 }

@@ -1,9 +1,8 @@
 //! Puts each wait into words, with the setting that controls it and whatever would end it.
 
 use super::obstacle::{FollowerState, GroupKind, InternalTopic, Obstacle, Reason, SlowPart, TRANSACTION_STATE};
-use super::origins::Origin;
 use crate::base::format::{count, format_config_duration, serial_list};
-use crate::base::reports::{Setting, SettingOwner, StallKind, StallWait};
+use crate::base::reports::{Setting, SettingOwner, StallWait};
 use crate::base::{HostId, SimDuration, SimTime};
 use crate::sim::{World, client_of};
 
@@ -38,38 +37,6 @@ pub(super) fn describe_workload(world: &World, reason: &Reason) -> Option<String
         }
         _ => None,
     }
-}
-
-/// Returns the behavior of Kafka that leads to a wait, if the wait's own sentence leaves that out.
-pub(super) fn background(
-    world: &World,
-    kind: StallKind,
-    obstacle: &Obstacle,
-    length: SimDuration,
-) -> Option<&'static str> {
-    let has_crashed = |host: HostId| world.episodes.origins.get(&Origin::Crash(host)).overlaps(&obstacle.causes);
-    Some(match obstacle.reason {
-        // These two can last longer than their settings suggest.
-        Reason::InitialDelay { delay } if length > delay + StallWait::SHORT => {
-            "If another member joins during the initial delay, the coordinator extends it."
-        }
-        Reason::LaggingFollower { timeout, .. } if length > timeout + StallWait::SHORT => {
-            "A leader only checks its followers periodically, so removing one can take 1.5 times `replica.lag.time.max.ms`."
-        }
-
-        Reason::MemberSession { is_static: true, .. } => {
-            "A static member avoids a rebalance if it's back before its session expires."
-        }
-        Reason::MemberSession { host: Some(host), .. } if has_crashed(host) => {
-            "A consumer that crashes can't leave its group. One that is closed leaves right away."
-        }
-        Reason::BelowMinIsr { .. } | Reason::LaggingFollower { .. }
-            if kind == StallKind::Writes && obstacle.via.is_none() =>
-        {
-            "With `acks=all`, a write needs every replica in the ISR, and at least `min.insync.replicas` of them."
-        }
-        _ => return None,
-    })
 }
 
 /// Describes the wait for an obstacle. Without an end, it's described as ongoing.
