@@ -235,6 +235,13 @@ fn overlapping_faults_share_the_blame() {
         243207, // A member was busy long before a rebalance.
         243233, // A frozen member is cut off from a coordinator that is about to be replaced.
         243297, // A new ZooKeeper leader starts a frozen broker's session over.
+        244211, // A broker resumes without a controller, and answers a request that had been hanging.
+        244253, // A frozen producer would still be waiting for a broker whose power is back.
+        244355, // A share consumer has crashed long before its partition's leader loses power.
+        244367, // The controller crashes while a commit is waiting for a lagging follower anyway.
+        244906, // A broker resumes, and asks a frozen controller for its metadata.
+        245419, // A coordinator resumes, and finds that a member's session has expired.
+        245752, // A tool retries the request that raises the minimum ISR.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }

@@ -65,7 +65,7 @@ impl Waits {
                 Some(timer) if timer.start < wait.start => {
                     wait.blame(Some(Cover { since: timer.start, obstacle: timer.obstacle }), length)
                 }
-                _ => wait.blame(cover, length),
+                _ => wait.blame(cover.filter(|cover| !wait.outlasts(cover.obstacle)), length),
             });
 
             let since = wait.in_the_way_since(end);
@@ -126,6 +126,13 @@ impl Wait<'_> {
     fn lasts_until(self, stall_end: SimTime) -> bool {
         let deadline = self.obstacle.until.filter(|deadline| deadline.since(self.start) > MAX_BRIEF_WAIT);
         deadline.is_some_and(|deadline| deadline <= stall_end && stall_end.since(deadline) <= RECOVERY_TIME)
+    }
+
+    /// Returns whether this wait's obstacle would still be in the way without a later one's aggravating causes.
+    fn outlasts(self, later: &Obstacle) -> bool {
+        !later.aggravating.is_empty()
+            && self.obstacle.until.is_some()
+            && self.obstacle.until == later.blocked_anyway_until
     }
 
     /// Returns the causes that this wait adds to a stall of this length.

@@ -474,15 +474,20 @@ impl Inquiry<'_> {
         };
 
         let leader = self.world.host_of_node(leader)?;
-        let is_unresponsive = self.world.is_paused(leader) || self.world.host(leader).is_powered_off;
-        let causes = any_of([is_unresponsive.then(|| self.why_stopped(leader)), self.cut(client, leader)])?;
-        (self.now < causes.latest()? + config.request_timeout).then_some(causes)
+        let frozen = self.world.is_paused(leader).then(|| self.why_stopped(leader));
+        let faults = [frozen, Some(self.origin(Origin::PowerLoss(leader))), self.cut(client, leader)];
+        let is_pending = |fault: &Causes| fault.latest().is_some_and(|at| self.now < at + config.request_timeout);
+        Some(faults.into_iter().flatten().filter(is_pending).collect())
     }
 
     /// A leader rejects a consumer's fetches while only one of them has heard of the partition's new epoch.
     fn epoch_mismatch(&self, client: HostId, leader: HostId, tp: &TopicPartition) -> Option<Obstacle> {
         let consumer = self.world.consumer_on(client)?;
-        if let Some(causes) = self.missed_epoch(leader, tp) {
+        let lost = || {
+            let hang = self.has_old_epoch(leader, tp).then(|| self.hung_quorum_lookup(leader))??;
+            Some(Causes::from_iter([hang, self.origin(Origin::Leader(tp.clone()))]))
+        };
+        if let Some(causes) = self.missed_epoch(leader, tp).or_else(lost) {
             return Some(Obstacle::possible(Reason::CutFromController { broker: leader }, causes));
         }
 

@@ -49,6 +49,8 @@ struct OpenStall {
 pub(super) struct Waits {
     pub(super) all: Vec<(SimTime, Obstacle)>,
     pub(super) redundant: Vec<RedundantCause>,
+    /// Since when the last wait has had a cause that it doesn't count yet.
+    new_cause_since: Option<SimTime>,
 }
 
 /// Something that would have blocked the same path, behind the wait that did.
@@ -81,7 +83,7 @@ impl Waits {
     }
 
     pub(super) fn new(start: SimTime, obstacle: Obstacle) -> Self {
-        let mut waits = Self { all: Vec::new(), redundant: Vec::new() };
+        let mut waits = Self { all: Vec::new(), redundant: Vec::new(), new_cause_since: None };
         waits.add_redundant(start, &obstacle);
         waits.all.push((start, obstacle));
         waits
@@ -134,9 +136,17 @@ impl Waits {
             last.slowing.add(&obstacle.slowing);
 
             // A cause that comes later changes nothing if the timer was going to expire at the same time without it.
-            // But a request can be held by one fault, and then by another.
-            let is_late = since.since(*start) > RECOVERY_TIME && last.causes.is_part_of(&obstacle.causes);
-            if !(is_late && has_same_deadline) || matches!(last.reason, Reason::RequestTimeout { .. }) {
+            // But a request can be held by one fault, and then for a while by another.
+            let is_late = since.since(*start) > RECOVERY_TIME && has_same_deadline;
+            let is_new = obstacle.causes.iter().any(|cause| !last.causes.iter().any(|known| known == cause));
+            let new_since = self.new_cause_since.take().unwrap_or(since);
+            self.new_cause_since = (is_late && is_new).then_some(new_since);
+
+            let counts = match last.reason {
+                Reason::RequestTimeout { .. } => !is_late || since.since(new_since) >= MIN_RECORD_WAIT,
+                _ => !(is_late && last.causes.is_part_of(&obstacle.causes)),
+            };
+            if counts {
                 last.causes.add(&obstacle.causes);
                 last.aggravating.add(&obstacle.aggravating);
             }

@@ -8,7 +8,7 @@ use super::obstacle::{GroupKind, Obstacle, Reason, last_of};
 use super::origins::{Causes, Origin};
 use super::roster::is_steady;
 use super::{MAX_BRIEF_WAIT, Member};
-use crate::base::{HostId, SimDuration, TopicPartition};
+use crate::base::{HostId, SimDuration, SimTime, TopicPartition};
 use crate::client::waits::{Activity, ClientWait};
 use crate::client::{Consumer, Producer, WaitingReads, WaitingWrites};
 use crate::sim::{GroupInfo, MemberInfo};
@@ -148,25 +148,27 @@ impl Inquiry<'_> {
             blocked.push(obstacle);
         }
 
+        let is_blocked = in_partition.as_ref().is_some_and(|it| it.is_certain);
         let blocked = blocked.into_iter().reduce(Obstacle::or);
-        let obstacle = blocked.map(|it| self.with_stopped_owners(it, readers, tp)).or_else(|| {
-            let unowned = self.assignment_obstacle(readers, tp, progress);
-            let is_blocked = in_partition.as_ref().is_some_and(|it| it.is_certain);
-            let unowned = unowned.filter(|it| !(is_blocked && it.reason.is_clients_own() && it.via.is_none()));
+        let obstacle = blocked
+            .map(|it| if is_blocked { it } else { self.with_stopped_owners(it, readers, tp) })
+            .or_else(|| {
+                let unowned = self.assignment_obstacle(readers, tp, progress);
+                let unowned = unowned.filter(|it| !(is_blocked && it.reason.is_clients_own() && it.via.is_none()));
 
-            // A fenced leader would have kept serving the previous owner, but a new owner can't find that broker.
-            let would_serve = |broker| {
-                self.is_unaware(broker, tp)
-                    && readers.consumers.iter().all(|(host, _)| self.cut(*host, broker).is_none())
-            };
-            let in_partition = in_partition.clone().map(|it| match it.reason {
-                Reason::CutFromController { broker } if self.leader(tp).is_none() && would_serve(broker) => {
-                    it.only_aggravating().blaming(&readers.rebalance_causes)
-                }
-                _ => it,
-            });
-            Some(self.with_absent_members(last_of([in_partition, unowned.map(absorb)])?, readers))
-        })?;
+                // A fenced leader would have kept serving the previous owner, but a new owner can't find that broker.
+                let would_serve = |broker| {
+                    self.is_unaware(broker, tp)
+                        && readers.consumers.iter().all(|(host, _)| self.cut(*host, broker).is_none())
+                };
+                let in_partition = in_partition.clone().map(|it| match it.reason {
+                    Reason::CutFromController { broker } if self.leader(tp).is_none() && would_serve(broker) => {
+                        it.only_aggravating().blaming(&readers.rebalance_causes)
+                    }
+                    _ => it,
+                });
+                Some(self.with_absent_members(last_of([in_partition, unowned.map(absorb)])?, readers))
+            })?;
 
         if !obstacle.is_certain {
             return Some(obstacle);
@@ -560,7 +562,11 @@ impl Inquiry<'_> {
         let offsets = self.offsets_partition(readers.group?);
         let session = |causes: Causes| {
             // A coordinator doesn't know how much of a session had passed before it took over.
-            let failover = offsets.clone().filter(|tp| self.origins.moved_at.get(tp).copied() >= causes.latest());
+            let is_decisive = |moved_at: &SimTime| {
+                let is_unrenewed = member.session.is_some_and(|it| it.since.since(*moved_at) <= RECOVERY_TIME);
+                is_unrenewed || Some(*moved_at) >= causes.latest()
+            };
+            let failover = offsets.clone().filter(|tp| self.origins.moved_at.get(tp).is_some_and(is_decisive));
             let moved = failover.map(|tp| self.origin(Origin::Leader(tp))).unwrap_or_default();
             let is_restarted = member.session.is_some_and(|session| moved.latest() < Some(session.since));
             let is_own = causes.is_empty() || moved.overlaps(&causes);

@@ -131,6 +131,8 @@ pub(in crate::sim) enum Origin {
     Process(HostId),
     /// The process crashed or lost power.
     Crash(HostId),
+    /// The machine lost power, so its peers never heard that their connections were gone.
+    PowerLoss(HostId),
     /// The broker was told to stop, and had to wait for a controller.
     LateShutdown(HostId),
     /// These are ordered pairs.
@@ -412,6 +414,9 @@ impl World {
                 if matches!(fault, Fault::Crash(_) | Fault::PowerLoss(_)) {
                     self.blame_if_it_stalls(Origin::Crash(host));
                 }
+                if matches!(fault, Fault::PowerLoss(_)) {
+                    self.blame_if_it_stalls(Origin::PowerLoss(host));
+                }
             }
             Fault::Restart(host) if self.is_running(host) => self.blame(Origin::Process(host)),
             Fault::Cut { from, to, one_way } => {
@@ -615,7 +620,13 @@ impl World {
         let now = self.now();
         for origin in origins {
             let is_min_isr = matches!(&origin, Origin::Config(name, _) if &**name == MIN_ISR);
-            if is_min_isr && let Origin::Config(_, topic) = &origin {
+
+            // If the tool has to retry, its first request may already have changed the value.
+            let is_retry = self.episodes.origins.get(&origin) == Causes::of(action.clone());
+            if is_min_isr
+                && !is_retry
+                && let Origin::Config(_, topic) = &origin
+            {
                 let firsts = self.all_partitions().into_iter().filter(|tp| tp.partition == 0);
                 let changed = firsts.filter(|tp| topic.as_ref().is_none_or(|topic| *topic == tp.topic));
                 let values =

@@ -226,6 +226,16 @@ impl<'a> Inquiry<'a> {
         hang.filter(|_| is_connecting).map(Obstacle::only_aggravating)
     }
 
+    /// Returns the causes if a broker is looking for the active controller, and has asked one that won't respond.
+    pub(super) fn hung_quorum_lookup(&self, broker: HostId) -> Option<Causes> {
+        let raft = self.world.server_on(broker)?.raft()?;
+        self.voters(self.world.cluster_of(broker)).into_iter().find_map(|voter| {
+            let id = self.world.server_on(voter)?.id();
+            let wait = BrokerWait { broker: id, connection: quorum_connection_wait(raft, id) };
+            Some(self.dead_connection(broker, SimDuration::ZERO, wait)?.causes)
+        })
+    }
+
     /// Returns what is wrong with any of a cluster's controllers or ZooKeeper servers.
     pub(super) fn quorum_trouble(&self, cluster: Cluster) -> Causes {
         let voters = self.voters(cluster);

@@ -328,11 +328,15 @@ impl Episodes {
         // A coordinator that has lost its latest records is about to fence the members that it told about them.
         let is_ahead = |consumer: &Consumer| consumer.membership().is_some_and(|(_, epoch)| epoch > info.generation);
 
+        // One that has just resumed is about to remove the members whose sessions expired while it was frozen.
+        let has_overdue_session = info.members.iter().any(|it| it.session.is_some_and(|it| it.until <= world.now()));
+
         // A cooperative group is stable between the rebalance that revokes partitions and the one that assigns them.
         // So is a share group until its partitions' state has been initialized.
         let assigned = info.members.iter().map(|member| member.assigned.len()).sum();
         let is_settled = info.state == "Stable"
             && info.members.iter().all(|it| it.target.as_ref().is_none_or(|(epoch, _)| *epoch >= info.generation))
+            && !has_overdue_session
             && assigned >= state.settled_partitions.min(state.flows.len())
             && working().all(|(_, it)| it.is_settled(world.now()) && !it.is_closing() && !is_ahead(it));
         if is_settled && state.protocol != Some(GroupKind::Consumer) {
@@ -363,7 +367,7 @@ impl Episodes {
         let was_settled = |host: &HostId| {
             let is_known = |member: &Member| member.host != Some(*host) || find(&state.members, &member.id).is_some();
             let is_calm = world.consumer_on(*host).is_some_and(|it| it.is_settled(world.now()));
-            state.is_settled && is_calm && members.iter().all(is_known)
+            state.is_settled && is_calm && !has_overdue_session && members.iter().all(is_known)
         };
         for host in hosts.into_iter().filter(|host| (is_settled || was_settled(host)) && !troubled.contains(host)) {
             self.origins.set(Origin::Membership(host), Causes::default());
