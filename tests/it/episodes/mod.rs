@@ -242,6 +242,12 @@ fn overlapping_faults_share_the_blame() {
         244906, // A broker resumes, and asks a frozen controller for its metadata.
         245419, // A coordinator resumes, and finds that a member's session has expired.
         245752, // A tool retries the request that raises the minimum ISR.
+        246531, // Share consumers stop asking a fenced leader that is still accepting records.
+        246683, // A slow link only holds up the end of a rebalance.
+        246817, // A broker can't catch up until a controller has let it register.
+        246971, // In ZooKeeper mode, a follower restarts while there's no controller.
+        247077, // A broker restarts, and exits because it can't reach ZooKeeper.
+        247834, // A broker crashes while ZooKeeper is down, which starts its session over.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }

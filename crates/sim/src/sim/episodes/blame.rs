@@ -149,6 +149,12 @@ impl Wait<'_> {
         let cover = cover.filter(|cover| cover.since < self.end);
         let hidden_until = obstacle.blocked_anyway_until.unwrap_or(self.start).clamp(self.start, self.end);
         let added = cover.map_or(self.end, |cover| cover.since).since(hidden_until);
+
+        // A later wait can look as if it had been in the way all along, although it had to follow this one. So if the
+        // aggravating causes account for much of the stall, that counts.
+        let prolonged = self.end.since(hidden_until);
+        let is_prolonged = !obstacle.aggravating.is_empty() && obstacle.blocked_anyway_until.is_some();
+        let added = if is_prolonged && is_much_of(prolonged, stall) { prolonged } else { added };
         let is_quick_close = matches!(obstacle.reason, Reason::Closing { .. }) && self.length() < MIN_RECORD_WAIT;
 
         // Otherwise, it depends on what its causes would have done on their own.
@@ -204,6 +210,7 @@ impl Wait<'_> {
         let obstacle = self.obstacle;
         let is_firm = (obstacle.is_certain || obstacle.until.is_some())
             && !obstacle.reason.is_brief()
+            && !obstacle.is_slow()
             && self.length() > RECOVERY_TIME;
         let commands = obstacle.causes.iter().filter(|cause| cause.is_command).map(|cause| cause.at);
         let Some(caused_at) = commands.max().filter(|_| is_firm) else { return self.start };

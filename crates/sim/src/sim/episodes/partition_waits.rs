@@ -287,6 +287,7 @@ impl Inquiry<'_> {
                         .blaming(&slow.map(|it| it.causes).unwrap_or_default())
                 }
                 _ if let Some(obstacle) = self.unfinished_shutdown(follower) => obstacle,
+                _ if let Some(obstacle) = self.unassigned_follower(follower, tp) => obstacle,
                 _ => Obstacle::possible(Reason::Replication { leader, follower }, Causes::default()),
             };
             return wait.is_behind.then_some(obstacle);
@@ -365,6 +366,13 @@ impl Inquiry<'_> {
         self.world.broker_on(broker).filter(|it| it.process() > BrokerProcess::Running)?;
         let no_controller = self.controller(self.world.cluster_of(broker)).err()?;
         Some(Obstacle { is_certain: false, ..no_controller.blaming(&self.why_stopped(broker)) })
+    }
+
+    /// In ZooKeeper mode, a broker that has restarted doesn't fetch until a controller has told it which leader to follow.
+    fn unassigned_follower(&self, broker: HostId, tp: &TopicPartition) -> Option<Obstacle> {
+        self.world.broker_on(broker).filter(|it| it.partition(&self.world.split_partition(tp).1).is_none())?;
+        let no_controller = self.controller(self.world.cluster_of(broker)).err()?;
+        Some(no_controller.blaming(&self.why_stopped(broker)))
     }
 
     /// Returns a leader's own timeout, if it has sent an ISR change to a controller that will never respond.

@@ -270,14 +270,15 @@ impl<'a> Inquiry<'a> {
 
     /// In ZooKeeper mode, a new controller doesn't affect any session, but a new ZooKeeper leader starts each one over.
     fn with_ensemble_failover(&self, session: Obstacle, cluster: Cluster) -> Obstacle {
-        let first_deadline = session.causes.latest().zip(session.reason.timeout()).map(|(at, timeout)| at + timeout);
+        let failed_at = session.causes.iter().filter(|cause| cause.is_command).map(|cause| cause.at).max();
+        let first_deadline = failed_at.zip(session.reason.timeout()).map(|(at, timeout)| at + timeout);
 
         // ZooKeeper rounds a deadline up to its next tick.
         if first_deadline.is_none_or(|first| session.until <= Some(first + MAX_BRIEF_WAIT)) {
             return session;
         }
         let outages: Causes = self.voters(cluster).into_iter().map(|server| self.why_stopped(server)).collect();
-        let latest = outages.clone().since(&outages).since(&session.causes);
+        let latest = outages.clone().since(&outages);
         session.prolonged_by(&latest).blocked_anyway_until(first_deadline.filter(|_| !latest.is_empty()))
     }
 

@@ -596,7 +596,9 @@ impl Inquiry<'_> {
     }
 
     fn has_unread(&self, tp: &TopicPartition, next_offset: Option<i64>) -> bool {
-        let log = self.registration(tp).and_then(|registration| self.world.replica(registration.leader, tp));
+        // A fenced leader can keep accepting records for a partition that has no other replica.
+        let holder = self.registration(tp).map(|it| if let [only] = it.replicas[..] { only } else { it.leader });
+        let log = holder.and_then(|id| self.world.replica(id, tp));
         log.is_some_and(|log| log.log_end_offset() > next_offset.unwrap_or(0).max(log.log_start_offset()))
     }
 }

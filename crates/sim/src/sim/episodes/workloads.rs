@@ -81,11 +81,15 @@ impl World {
             return;
         }
 
-        // A server's error comes from whatever last broke its disk or stopped its process. A consumer's comes from an ACL,
-        // from a size limit, or from whatever has kept it from its coordinator.
+        // A server's error comes from whatever broke its disk, or else stopped its process or kept it from registering.
+        // A consumer's comes from an ACL, from a size limit, or from whatever has kept it from its coordinator.
         let limit = Inquiry::new(self, &self.episodes.origins).size_limit(host);
         let earlier = match self.server_on(host) {
-            Some(_) => self.episodes.origins.get(&origin),
+            Some(_) if self.has_failed_disk(host) => self.episodes.origins.get(&origin),
+            Some(_) => {
+                let registration = Inquiry::new(self, &self.episodes.origins).fencing(host).map(|it| it.causes);
+                [self.episodes.origins.get(&origin)].into_iter().chain(registration).collect()
+            }
             None => {
                 let membership = self.episodes.origins.get(&Origin::Membership(host));
                 let others = membership.iter().filter(|action| action.host.is_some_and(|it| it != host));
