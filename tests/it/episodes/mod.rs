@@ -273,10 +273,17 @@ fn blamed(seed: u64, client: &str, partition: i32, seconds: u64) -> Vec<String> 
 #[test]
 #[ignore = "CI tier"]
 fn a_share_consumer_finds_no_new_leader_while_its_acknowledgments_are_held() {
-    assert_eq!(
-        stall_at(221196, "g", 2, 40).waits[0].text,
-        "The group needed `__share_group_state-0`. The ISR had 1 replica, but 2 were required."
-    );
+    let waits = stall_at(221196, "g", 2, 40).waits;
+    let wait = waits.iter().rfind(|wait| wait.start <= SimTime(40_000_000)).unwrap();
+    assert_eq!(wait.text, "The group needed `__share_group_state-0`. The ISR had 1 replica, but 2 were required.");
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn a_failed_acknowledgment_does_not_end_a_stall() {
+    // The member's request times out at 53 s, but it has been told to restart, and has no coordinator to leave.
+    assert_eq!(stall_at(236550, "g", 1, 45).end, None);
+    assert_eq!(blamed(236550, "g", 1, 45), ["pause broker 3", "restart consumer c1"]);
 }
 
 #[test]
@@ -404,9 +411,6 @@ fn a_wait_that_needed_the_stalls_main_cause_adds_no_other() {
 
     // The only consumer was slow to close, but nothing would have replaced it.
     assert_eq!(blamed(235016, "g", 2, 40), ["close c1"]);
-
-    // A member restarts while a request is already hanging. That request determines when the stall ends.
-    assert_eq!(blamed(236550, "g", 1, 45), ["pause broker 3"]);
 
     // A consumer couldn't have reached the new leader, but it was still fetching from the old one.
     assert_eq!(blamed(238349, "g", 1, 50), ["cut broker 3 controller 101"]);
