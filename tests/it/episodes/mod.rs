@@ -248,6 +248,16 @@ fn overlapping_faults_share_the_blame() {
         246971, // In ZooKeeper mode, a follower restarts while there's no controller.
         247077, // A broker restarts, and exits because it can't reach ZooKeeper.
         247834, // A broker crashes while ZooKeeper is down, which starts its session over.
+        245918, // A dropped request's timeout makes a producer ask for metadata.
+        246204, // Both consumers close while their coordinator can't commit.
+        246494, // A second broker is cut off before the first one has been fenced.
+        248253, // A producer is cut off from the next leader, which only matters once the ISR has recovered.
+        248532, // ZooKeeper is down for so long that a producer's request hangs twice.
+        248733, // A restart only interrupts a stuck consumer for a moment.
+        249099, // A broker that can't get metadata keeps naming the old coordinator.
+        249536, // A leader can't reach the transaction coordinator.
+        249958, // A disk fails under a partition that only shares a connection because of a failover.
+        249970, // A reset closes a producer's bootstrap connection first.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }

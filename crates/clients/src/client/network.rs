@@ -286,7 +286,12 @@ impl<T: Clone> NetworkClient<T> {
                     let endpoint = &self.config.bootstrap[(-1 - node) as usize];
                     log!(ctx, Warn, logger, "Bootstrap broker {} disconnected", Value::node(node, endpoint, None));
                 }
-                self.metadata.request_refresh_after(RefreshTrigger::Disconnect(node));
+
+                // A bootstrap server's ID doesn't say which broker it is.
+                match node < 0 {
+                    true => self.metadata.request_refresh(),
+                    false => self.metadata.request_refresh_after(RefreshTrigger::Disconnect(node)),
+                }
                 None
             }
         };

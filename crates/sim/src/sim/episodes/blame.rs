@@ -44,6 +44,28 @@ fn repeated_delays(waits: &[Wait<'_>], stall: SimDuration) -> Causes {
     delays().filter(is_substantial).map(|wait| wait.obstacle.causes.clone()).collect()
 }
 
+/// Returns the causes of the long waits that a stall had to get through to last as long as it did. Without one of them,
+/// it would have ended early, unless a later wait's obstacle was certainly in the way by then.
+fn early_causes(waits: &[Wait<'_>], stall: SimDuration, mut covered_from: SimTime) -> Causes {
+    let end = waits[0].start + stall;
+    let mut causes = Causes::default();
+
+    for wait in waits.iter().rev() {
+        let open_from = wait.hidden_until();
+        let is_long = wait.end.min(covered_from).since(open_from) > MAX_BRIEF_WAIT.max(wait.min_blamed(stall));
+        if is_long && is_much_of(end.since(open_from), stall) {
+            causes.add(&wait.obstacle.causes);
+        }
+
+        // A short wait without a timer may only be the recovery from an earlier one.
+        let is_main = is_much_of(wait.length(), stall) && wait.obstacle.aggravating.is_empty();
+        if is_main || wait.obstacle.reason.timeout().is_some() && !wait.is_outlasted() {
+            covered_from = covered_from.min(wait.in_the_way_since(end));
+        }
+    }
+    causes
+}
+
 impl Waits {
     /// Returns what is to blame for a stall that lasts until `end`.
     pub(super) fn causes(&self, end: SimTime) -> Causes {
@@ -74,6 +96,7 @@ impl Waits {
             }
         }
 
+        causes.add(&early_causes(&waits, length, decisive.map_or(end, |timer| timer.start)));
         causes.add(&repeated_delays(&waits, length));
 
         // If no wait stands out, take the first known cause. A client can report trouble a moment before that's known.
@@ -106,7 +129,7 @@ impl Waits {
     /// Returns whether a wait that soon follows would have started a stall without the causes of the `first`.
     fn is_overtaken(&self, first: &Obstacle) -> bool {
         let mut following = self.all.iter().skip(1).take_while(|(since, _)| since.since(self.start()) <= RECOVERY_TIME);
-        let is_needed = self.all.iter().any(|(_, later)| later.needs(&first.causes));
+        let is_needed = self.all.iter().skip(1).any(|(_, later)| later.needs(&first.causes));
         !is_needed
             && following.any(|(_, next)| {
                 // Only a recent fault counts, because an older one hasn't caused a stall on its own.
@@ -120,6 +143,16 @@ impl Waits {
 impl Wait<'_> {
     fn length(self) -> SimDuration {
         self.end.since(self.start)
+    }
+
+    /// Returns how long another obstacle would have blocked the path during this wait.
+    fn hidden_until(self) -> SimTime {
+        self.obstacle.blocked_anyway_until.unwrap_or(self.start).clamp(self.start, self.end)
+    }
+
+    /// Returns whether the path would have been blocked for all of this wait, even without its aggravating causes.
+    fn is_outlasted(self) -> bool {
+        !self.obstacle.aggravating.is_empty() && self.obstacle.blocked_anyway_until >= Some(self.end)
     }
 
     /// Returns whether it has a long timer that expires just before `stall_end`.
@@ -147,14 +180,8 @@ impl Wait<'_> {
 
         // It only adds the time in which nothing else was in the way.
         let cover = cover.filter(|cover| cover.since < self.end);
-        let hidden_until = obstacle.blocked_anyway_until.unwrap_or(self.start).clamp(self.start, self.end);
+        let hidden_until = self.hidden_until();
         let added = cover.map_or(self.end, |cover| cover.since).since(hidden_until);
-
-        // A later wait can look as if it had been in the way all along, although it had to follow this one. So if the
-        // aggravating causes account for much of the stall, that counts.
-        let prolonged = self.end.since(hidden_until);
-        let is_prolonged = !obstacle.aggravating.is_empty() && obstacle.blocked_anyway_until.is_some();
-        let added = if is_prolonged && is_much_of(prolonged, stall) { prolonged } else { added };
         let is_quick_close = matches!(obstacle.reason, Reason::Closing { .. }) && self.length() < MIN_RECORD_WAIT;
 
         // Otherwise, it depends on what its causes would have done on their own.
@@ -216,12 +243,11 @@ impl Wait<'_> {
         let Some(caused_at) = commands.max().filter(|_| is_firm) else { return self.start };
 
         let is_long = self.length() > MAX_BRIEF_WAIT;
-        let is_outlasted = !obstacle.aggravating.is_empty() && obstacle.blocked_anyway_until >= Some(self.end);
         let is_cut_short = |deadline: &SimTime| self.end < stall_end && stall_end + RECOVERY_TIME < *deadline;
         let deadline = obstacle.deadline().filter(|deadline| !is_cut_short(deadline));
 
         let since = match (deadline, obstacle.reason.timeout()) {
-            _ if is_long && is_outlasted => obstacle.sufficient_causes().latest().unwrap_or(self.start),
+            _ if is_long && self.is_outlasted() => obstacle.sufficient_causes().latest().unwrap_or(self.start),
             // A timer that started later, such as for a retry, might not have started without the earlier waits.
             (Some(deadline), Some(timeout)) if deadline - timeout <= caused_at + MAX_BRIEF_WAIT => {
                 caused_at.max(deadline - timeout)

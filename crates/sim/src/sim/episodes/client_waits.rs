@@ -108,7 +108,9 @@ impl Inquiry<'_> {
 
         // A transaction's calls need its coordinator. So does its first write to a partition, but the later ones don't.
         let coordinator = producer.config().transactional_id.as_deref().and_then(|id| {
-            let obstacle = self.transaction_state_obstacle(self.world.cluster_of(host), id)?;
+            let Some(obstacle) = self.transaction_state_obstacle(self.world.cluster_of(host), id) else {
+                return self.transaction_link_obstacle(id, tp);
+            };
             Some(Obstacle { is_certain: obstacle.is_certain && waiting.blocking_call().is_some(), ..obstacle })
         });
         let obstacle = self.with_partition(in_partition(tp), last_of([own, rejected, coordinator]), host, tp)?;
@@ -146,7 +148,14 @@ impl Inquiry<'_> {
     fn why_disconnected(&self, client: HostId, broker: HostId) -> Causes {
         let reset = Origin::reset(client, broker);
         let links = [reset, Origin::Cut(client, broker), Origin::Cut(broker, client)].map(|origin| self.origin(origin));
-        links.into_iter().chain([self.why_stopped(broker)]).max_by_key(Causes::latest).unwrap_or_default()
+        let was_hit = self.origins.request_faults.get(&client).is_some_and(|(_, target)| *target == Some(broker));
+        let request = was_hit.then(|| self.origin(Origin::Requests(client)));
+        links
+            .into_iter()
+            .chain(request)
+            .chain([self.why_stopped(broker)])
+            .max_by_key(Causes::latest)
+            .unwrap_or_default()
     }
 
     /// Returns the other partitions for which a producer has batches in flight to a broker.
@@ -242,6 +251,14 @@ impl Inquiry<'_> {
                     && let Some(cut) = self.cut(client, broker) =>
             {
                 Obstacle::certain(Reason::Cut { client, broker }, cut)
+            }
+            // Without the fault that has moved it, the partition wouldn't share a connection with the one in the way.
+            (Some(blocked), Some(Obstacle { via: Some(other), .. }))
+                if is_blocked
+                    && other.topic == tp.topic
+                    && blocked.causes.overlaps(&self.origin(Origin::Leader(tp.clone()))) =>
+            {
+                blocked
             }
             (Some(blocked), Some(own)) if is_blocked && own.reason.is_clients_own() => {
                 match blocked.needs(&own.causes) {
@@ -499,7 +516,7 @@ impl Inquiry<'_> {
     }
 
     /// Returns a partition as a broker describes it in its Metadata responses.
-    fn cached_registration(&self, broker: HostId, tp: &TopicPartition) -> Option<&PartitionRegistration> {
+    pub(super) fn cached_registration(&self, broker: HostId, tp: &TopicPartition) -> Option<&PartitionRegistration> {
         let local = self.world.split_partition(tp).1;
         let topic = self.world.broker_on(broker)?.metadata_image().topics().by_name(&local.topic)?;
         topic.partitions.get(&tp.partition).map(|partition| &**partition)

@@ -71,7 +71,8 @@ impl Inquiry<'_> {
             wait => {
                 let hang = wait.or(caller.lookup).and_then(|wait| self.hang(caller, wait));
                 let held = || self.old_coordinator_obstacle(wait.filter(|_| has_to_write)?, &tp);
-                Some(hang.or_else(held).unwrap_or_else(finding).blaming(&self.origin(Origin::Leader(tp.clone()))))
+                let hang = hang.or_else(held).or_else(|| self.stale_coordinator_lookup(&tp));
+                Some(hang.unwrap_or_else(finding).blaming(&self.origin(Origin::Leader(tp.clone()))))
             }
         });
         last_of([unavailable, own])
@@ -82,6 +83,16 @@ impl Inquiry<'_> {
         let is_sent = matches!(wait.connection, ConnectionWait::Response { .. });
         let broker = self.world.host_of_node(wait.broker).filter(|old| is_sent && self.is_unaware(*old, offsets))?;
         Some(Obstacle::possible(Reason::CutFromController { broker }, self.why_uninformed(broker)?).via(offsets))
+    }
+
+    /// A broker that is waiting for a controller's metadata keeps sending consumers to the old coordinator.
+    fn stale_coordinator_lookup(&self, offsets: &TopicPartition) -> Option<Obstacle> {
+        let leader = self.registration(offsets)?.leader;
+        let is_stale =
+            |broker: &HostId| self.cached_registration(*broker, offsets).is_some_and(|it| it.leader != leader);
+        let brokers = self.world.brokers().map(|(host, _)| host).filter(|host| self.world.is_working(*host));
+        let hang = brokers.filter(is_stale).find_map(|broker| self.hung_metadata_fetch(broker))?;
+        Some(Obstacle { is_certain: false, ..hang.via(offsets) })
     }
 
     /// Returns the partition that stores a share group's progress in `tp`.

@@ -545,6 +545,13 @@ impl Inquiry<'_> {
         Some(self.commit_obstacle(&state).filter(|it| !it.reason.is_brief())?.via(&state))
     }
 
+    /// Before a leader appends a transaction's first record, it has to add the partition at the coordinator.
+    pub(super) fn transaction_link_obstacle(&self, id: &str, tp: &TopicPartition) -> Option<Obstacle> {
+        let state = self.coordinator_partition(self.world.split_partition(tp).0, TRANSACTION_STATE.name, id)?;
+        let cut = self.unreachable(self.leader(tp)?, self.leader(&state)?)?;
+        Some(Obstacle { is_certain: false, ..cut.via(&state) })
+    }
+
     /// Returns the open transaction that keeps a `read_committed` consumer from reading past `offset`.
     pub(super) fn transaction_obstacle(&self, tp: &TopicPartition, offset: i64) -> Option<Obstacle> {
         let log = self.world.replica(self.registration(tp)?.leader, tp)?;

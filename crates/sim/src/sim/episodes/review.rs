@@ -395,7 +395,8 @@ impl Episodes {
             // Once a member has been removed, a new fault can't be why.
             let is_member = state.members.iter().any(|member| member.host == Some(*host));
             let is_same_trouble = is_member || trouble.causes.is_part_of(&earlier);
-            let was_blocked = is_same_trouble && previously_blocked.contains(host) && world.is_working(*host);
+            let has_failed = world.is_paused(*host) || world.host(*host).has_crashed;
+            let was_blocked = is_same_trouble && previously_blocked.contains(host) && !has_failed;
             let is_brief = trouble.reason.is_brief() || trouble.is_slow();
 
             let causes = if is_brief && !earlier.is_empty() {
@@ -422,7 +423,12 @@ impl Episodes {
         for member in members {
             let Some(host) = member.host.filter(|host| !world.is_running(*host)) else { continue };
             let Some(consumer) = world.host(host).node.consumer() else { continue };
-            let exit = Inquiry::new(world, &self.origins).why_stopped(host);
+            let mut exit = Inquiry::new(world, &self.origins).why_stopped(host);
+
+            // One that closed would have left the group, if nothing had kept it from its coordinator.
+            if !world.host(host).has_crashed && consumer.config().group_instance_id.is_none() {
+                exit.add(&self.origins.get(&Origin::Membership(host)));
+            }
 
             if WaitingReads(consumer).member_id() == &*member.id {
                 self.origins.set(Origin::Abandoned(member.id.clone()), exit);
