@@ -258,6 +258,11 @@ fn overlapping_faults_share_the_blame() {
         249536, // A leader can't reach the transaction coordinator.
         249958, // A disk fails under a partition that only shares a connection because of a failover.
         249970, // A reset closes a producer's bootstrap connection first.
+        252613, // In ZooKeeper mode, a follower stops, so a consumer has to validate its position during a rebalance.
+        252956, // The only consumer is stuck, so it doesn't matter that its coordinator moves.
+        253225, // A leader is cut off from its share coordinator, with or without a controller.
+        253234, // A ZooKeeper follower crashes, which starts no session over.
+        253522, // A fenced leader keeps serving a producer, and keeps throttling it.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }

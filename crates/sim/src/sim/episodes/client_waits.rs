@@ -239,7 +239,9 @@ impl Inquiry<'_> {
         client: HostId,
         tp: &TopicPartition,
     ) -> Option<Obstacle> {
-        let is_blocked = in_partition.as_ref().is_some_and(|it| it.is_certain) && !self.is_still_served(client, tp);
+        let is_certain = in_partition.as_ref().is_some_and(|it| it.is_certain);
+        let is_served = is_certain && self.is_still_served(client, tp);
+        let is_blocked = is_certain && !is_served;
         let in_partition = in_partition.map(|it| Obstacle { is_certain: is_blocked, ..it });
         let obstacle = match (in_partition, own) {
             // If none of its addresses leads to a broker, nothing in the cluster makes a difference.
@@ -266,6 +268,8 @@ impl Inquiry<'_> {
                     false => blocked.hiding(&own),
                 }
             }
+            // A former leader that keeps serving isn't what holds the client up.
+            (Some(_), Some(own)) if is_served && !own.reason.is_brief() => own,
             (in_partition, own) => last_of([in_partition, own])?,
         };
 
@@ -415,7 +419,7 @@ impl Inquiry<'_> {
         let client = caller.host;
         let finding = Obstacle::possible(Reason::FindingLeader { client }, Causes::default());
         let Some(leader) = self.leader(tp) else {
-            return wait.and_then(|wait| self.hang(caller, wait)).or(Some(finding));
+            return wait.and_then(|wait| self.hang(caller, wait).or(self.throttling(caller, wait))).or(Some(finding));
         };
         let believed = wait.and_then(|wait| self.world.host_of_node(wait.broker));
         let misled = || self.old_leader_obstacle(caller, wait?, believed?, tp);

@@ -106,11 +106,17 @@ impl Inquiry<'_> {
     /// Returns what keeps a leader from storing a share group's progress.
     pub(super) fn share_state_obstacle(&self, readers: &Readers<'_>, tp: &TopicPartition) -> Option<Obstacle> {
         let state = self.share_state_partition(readers, tp)?;
-        let obstacle = self.commit_obstacle(&state).filter(|it| !it.reason.is_brief()).or_else(|| {
-            let (leader, coordinator) = (self.leader(tp)?, self.leader(&state)?);
-            let cut = self.unreachable(leader, coordinator);
-            cut.or_else(|| self.share_call_obstacle(leader, tp, &state)).or_else(|| self.slowness(leader, coordinator))
-        });
+        let link = || {
+            let leader = self.leader(tp)?;
+            let cut = self.leader(&state).and_then(|coordinator| self.unreachable(leader, coordinator));
+            cut.or_else(|| self.share_call_obstacle(leader, tp, &state))
+        };
+        let obstacle = match self.commit_obstacle(&state).filter(|it| !it.reason.is_brief()) {
+            // Even with a controller, the leader would be waiting for the coordinator that it has asked.
+            Some(blocked) if !blocked.aggravating.is_empty() => Some(link().iter().fold(blocked, Obstacle::hiding)),
+            Some(blocked) => Some(blocked),
+            None => link().or_else(|| self.slowness(self.leader(tp)?, self.leader(&state)?)),
+        };
         obstacle.map(|obstacle| obstacle.via(&state))
     }
 

@@ -135,18 +135,16 @@ impl Waits {
             };
             last.slowing.add(&obstacle.slowing);
 
-            // A cause that comes later changes nothing if the timer was going to expire at the same time without it.
-            // But a request can be held by one fault, and then for a while by another.
-            let is_late = since.since(*start) > RECOVERY_TIME && has_same_deadline;
+            // A cause that comes later only counts right away if it has changed the deadline. Otherwise, it has to last.
+            let is_late = since.since(*start) > RECOVERY_TIME && (has_same_deadline || obstacle.until.is_none());
             let is_new = obstacle.causes.iter().any(|cause| !last.causes.iter().any(|known| known == cause));
             let new_since = self.new_cause_since.take().unwrap_or(since);
             self.new_cause_since = (is_late && is_new).then_some(new_since);
 
-            let counts = match last.reason {
-                Reason::RequestTimeout { .. } => !is_late || since.since(new_since) >= MIN_RECORD_WAIT,
-                _ => !(is_late && last.causes.is_part_of(&obstacle.causes)),
-            };
-            if counts {
+            // Adding to a timer's causes changes nothing, but a request can be held by one fault and then by another.
+            let is_request = matches!(last.reason, Reason::RequestTimeout { .. });
+            let is_moot = has_same_deadline && last.causes.is_part_of(&obstacle.causes) && !is_request;
+            if !is_late || !is_moot && since.since(new_since) >= MIN_RECORD_WAIT {
                 last.causes.add(&obstacle.causes);
                 last.aggravating.add(&obstacle.aggravating);
             }

@@ -325,7 +325,10 @@ impl Inquiry<'_> {
         let rebalance = readers.info(self).and_then(|info| self.rebalance_obstacle(readers, info));
         let rebalance = rebalance.filter(|_| consumer.is_rebalancing()).map(|it| it.blaming(&readers.rebalance_causes));
         let obstacle = last_of([self.coordinator_path(host, consumer, false), rebalance])?;
-        let moved = self.origin(Origin::Leader(tp.clone()));
+        let mut moved = self.origin(Origin::Leader(tp.clone()));
+        if moved.is_empty() {
+            moved = self.why_epoch_changed(tp, &obstacle.causes);
+        }
         (!obstacle.reason.is_brief()).then(|| obstacle.only_aggravating().blaming(&moved))
     }
 
@@ -394,6 +397,17 @@ impl Inquiry<'_> {
         let is_unavailable = storing.as_ref().is_some_and(|it| it.is_certain);
         let in_group = in_group.filter(|it| !(is_unavailable && it.reason.is_clients_own()));
         let obstacle = last_of([storing, in_group])?;
+
+        // If every consumer is stuck on a record, it makes no difference what else the group is waiting for.
+        let stuck_until = |(host, consumer): &(HostId, &Consumer)| match WaitingReads(consumer).activity(self.now) {
+            Some(Activity::Processing { until })
+                if self.world.is_working(*host) && WaitingReads(consumer).is_stuck() =>
+            {
+                Some(until)
+            }
+            _ => None,
+        };
+        let obstacle = obstacle.blocked_anyway_until(readers.consumers.iter().map(stuck_until).min().flatten());
 
         // The partitions of a member that is dead or closing would be stuck without any rebalance. A group's only
         // consumer had all of them, even if it has already left.
@@ -651,7 +665,7 @@ impl Inquiry<'_> {
             }
             Some(activity) => Some(self.activity_obstacle(host, consumer, activity)),
             None if consumer.is_rebalancing() => {
-                last_of([self.coordinator_path(host, consumer, true), self.hung_assignor(host, consumer)])
+                last_of([self.coordinator_path(host, consumer, true), self.assignor_obstacle(host, consumer)])
             }
             None => {
                 let (due, interval) = waiting.next_heartbeat()?;
@@ -669,12 +683,13 @@ impl Inquiry<'_> {
         }
     }
 
-    /// Returns a group leader's own timeout, if the metadata that it needs for the assignment will never come.
-    fn hung_assignor(&self, host: HostId, consumer: &Consumer) -> Option<Obstacle> {
+    /// Returns what is holding up the metadata that a group's leader needs for the assignment.
+    fn assignor_obstacle(&self, host: HostId, consumer: &Consumer) -> Option<Obstacle> {
         let waiting = WaitingReads(consumer);
         let lookup = waiting.is_about_to_assign().then(|| waiting.metadata_source())??;
         let caller = Caller { host, config: &consumer.config().common, lookup: Some(lookup) };
-        self.hang(caller, lookup).map(Obstacle::only_aggravating)
+        let slow = || self.slowness(host, self.world.host_of_node(lookup.broker)?);
+        self.hang(caller, lookup).or_else(slow).map(Obstacle::only_aggravating)
     }
 
     /// Returns what keeps a consumer that isn't a member from joining.

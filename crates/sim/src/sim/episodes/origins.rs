@@ -165,6 +165,8 @@ pub(in crate::sim) enum Origin {
     LaterExits(Arc<str>),
     /// The active controller of the cluster with this index was lost.
     Controller(usize),
+    /// The ZooKeeper ensemble lost its leader.
+    Ensemble,
     Leader(TopicPartition),
     /// This broker left the partition's ISR.
     Isr(TopicPartition, i32),
@@ -247,6 +249,8 @@ pub(super) struct Origins {
     pub(super) earlier_min_isr: OrdMap<Arc<str>, usize>,
     /// When each cluster's controller became active.
     pub(super) controller_since: [SimTime; 2],
+    /// When a review last found the ZooKeeper ensemble without a leader.
+    pub(super) ensemble_down_at: Option<SimTime>,
     /// When each partition of `__consumer_offsets` last rejected a batch as too large.
     pub(super) oversized_at: OrdMap<TopicPartition, SimTime>,
     /// What dropped or delayed a message on each connection.

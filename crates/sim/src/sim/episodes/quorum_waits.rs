@@ -1,7 +1,6 @@
 //! The end of most chains: the controller or ZooKeeper, waiting for a broker's session to expire or for its own election.
 #![allow(clippy::result_large_err, reason = "a review looks for the controller once, and caches the result")]
 
-use super::MAX_BRIEF_WAIT;
 use super::inquiry::{Inquiry, any_of};
 use super::obstacle::{Obstacle, Reason};
 use super::origins::{Causes, Origin};
@@ -96,6 +95,12 @@ impl<'a> Inquiry<'a> {
             Some((leader, _)) => Ok(leader),
             None => Err(self.election(&servers, Reason::ZooKeeperElection, Reason::NoEnsemble, cluster)),
         }
+    }
+
+    /// Returns the causes if a cluster's ZooKeeper ensemble has no leader.
+    pub(super) fn ensemble_outage(&self, cluster: Cluster) -> Option<Causes> {
+        let is_down = self.world.spec_of(cluster).has_zookeeper() && self.ensemble_leader(cluster).is_err();
+        is_down.then(|| self.quorum_trouble(cluster))
     }
 
     /// In ZooKeeper mode, a broker is the controller for as long as its session lasts.
@@ -253,7 +258,7 @@ impl<'a> Inquiry<'a> {
         let is_restarted = causes.latest().is_some_and(|at| at < self.origins.controller_since[cluster as usize]);
         let failover = if is_restarted { failover } else { failover.since(&causes) };
         let session = session.map(|it| match self.world.spec_of(cluster).has_zookeeper() {
-            true => self.with_ensemble_failover(it, cluster),
+            true => self.with_ensemble_failover(it),
             false if failover.is_empty() => it,
             false => it.prolonged_by(&failover).blocked_anyway_until(self.latest_fencing(broker, &causes)),
         });
@@ -269,17 +274,12 @@ impl<'a> Inquiry<'a> {
     }
 
     /// In ZooKeeper mode, a new controller doesn't affect any session, but a new ZooKeeper leader starts each one over.
-    fn with_ensemble_failover(&self, session: Obstacle, cluster: Cluster) -> Obstacle {
+    fn with_ensemble_failover(&self, session: Obstacle) -> Obstacle {
         let failed_at = session.causes.iter().filter(|cause| cause.is_command).map(|cause| cause.at).max();
-        let first_deadline = failed_at.zip(session.reason.timeout()).map(|(at, timeout)| at + timeout);
+        let Some(failed_at) = failed_at.filter(|at| self.origins.ensemble_down_at >= Some(*at)) else { return session };
 
-        // ZooKeeper rounds a deadline up to its next tick.
-        if first_deadline.is_none_or(|first| session.until <= Some(first + MAX_BRIEF_WAIT)) {
-            return session;
-        }
-        let outages: Causes = self.voters(cluster).into_iter().map(|server| self.why_stopped(server)).collect();
-        let latest = outages.clone().since(&outages);
-        session.prolonged_by(&latest).blocked_anyway_until(first_deadline.filter(|_| !latest.is_empty()))
+        let first_deadline = session.reason.timeout().map(|timeout| failed_at + timeout);
+        session.prolonged_by(&self.origin(Origin::Ensemble)).blocked_anyway_until(first_deadline)
     }
 
     /// Returns the time by which a working controller would have fenced a broker that failed without warning. A missing
@@ -292,10 +292,13 @@ impl<'a> Inquiry<'a> {
 
         let is_sudden = self.world.is_paused(broker) || self.world.host(broker).has_crashed;
         let failed_at = causes.iter().next().filter(|_| is_sudden)?.at;
+        Some(failed_at + self.session_timeout(broker)?)
+    }
 
+    pub(super) fn session_timeout(&self, broker: HostId) -> Option<SimDuration> {
         let has_zookeeper = self.world.spec_of(self.world.cluster_of(broker)).has_zookeeper();
         let setting = if has_zookeeper { "zookeeper.session.timeout.ms" } else { "broker.session.timeout.ms" };
-        Some(failed_at + ConfigLayers::file(self.world.server_on(broker)?.file()).millis(setting))
+        Some(ConfigLayers::file(self.world.server_on(broker)?.file()).millis(setting))
     }
 
     /// Returns the wait for the session that a broker is registered with to expire.

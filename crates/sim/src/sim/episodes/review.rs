@@ -168,6 +168,13 @@ impl Episodes {
             let (current, known) = (inquiry.controller(cluster).ok(), self.controllers[cluster as usize]);
             let trouble = known.filter(|_| current != known).map(|host| inquiry.controller_trouble(host));
 
+            if let Some(causes) = current.is_none().then(|| inquiry.ensemble_outage(cluster)).flatten() {
+                self.origins.ensemble_down_at = Some(world.now());
+                if !causes.is_empty() {
+                    self.origins.set(Origin::Ensemble, causes);
+                }
+            }
+
             // The trouble can be over before a new controller has taken over, so it's only replaced by more trouble.
             let lost_at = &mut self.controller_lost_at[cluster as usize];
             if let Some(causes) = trouble.filter(|causes| !causes.is_empty() || lost_at.is_none()) {

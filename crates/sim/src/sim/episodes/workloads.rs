@@ -87,8 +87,9 @@ impl World {
         let earlier = match self.server_on(host) {
             Some(_) if self.has_failed_disk(host) => self.episodes.origins.get(&origin),
             Some(_) => {
-                let registration = Inquiry::new(self, &self.episodes.origins).fencing(host).map(|it| it.causes);
-                [self.episodes.origins.get(&origin)].into_iter().chain(registration).collect()
+                let mut causes = self.episodes.origins.get(&origin);
+                causes.add(&Inquiry::new(self, &self.episodes.origins).why_unregistered(host, start));
+                causes
             }
             None => {
                 let membership = self.episodes.origins.get(&Origin::Membership(host));
@@ -122,6 +123,14 @@ impl World {
 }
 
 impl Inquiry<'_> {
+    /// Returns what kept a broker that started at this time from registering, unless its old session would have anyway.
+    fn why_unregistered(&self, host: HostId, start: SimTime) -> Causes {
+        let crash = self.origin(Origin::Crash(host)).among(&self.origin(Origin::Process(host)));
+        let is_too_soon =
+            crash.latest().zip(self.session_timeout(host)).is_some_and(|(at, timeout)| start < at + timeout);
+        self.fencing(host).filter(|_| !is_too_soon).map(|obstacle| obstacle.causes).unwrap_or_default()
+    }
+
     /// Returns what set the size limit, if a consumer has just failed because its group was too large to store.
     fn size_limit(&self, host: HostId) -> Option<Causes> {
         let consumer = self.world.host(host).node.consumer()?;
