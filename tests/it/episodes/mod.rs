@@ -263,6 +263,13 @@ fn overlapping_faults_share_the_blame() {
         253225, // A leader is cut off from its share coordinator, with or without a controller.
         253234, // A ZooKeeper follower crashes, which starts no session over.
         253522, // A fenced leader keeps serving a producer, and keeps throttling it.
+        255061, // A frozen follower doesn't fetch, so it doesn't matter that a reassignment has changed the epoch.
+        203509, // Nor does it matter to a frozen leader.
+        234589, // Nor to a broker that loses its session.
+        255631, // A reassignment adds a crashed broker to a partition that is only stuck behind another one.
+        225248, // A reassignment has to wait for a controller.
+        229925, // A reassignment has to wait for a new replica that has lost power.
+        232407, // A reassignment moves a partition that a cut link would have blocked anyway.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }

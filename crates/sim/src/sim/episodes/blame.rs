@@ -19,6 +19,8 @@ struct Wait<'a> {
     start: SimTime,
     end: SimTime,
     obstacle: &'a Obstacle,
+    /// Even without its aggravating causes, the path would be blocked until this time.
+    blocked_anyway_until: Option<SimTime>,
 }
 
 /// A later wait's obstacle, and since when it has been in the way.
@@ -70,8 +72,10 @@ impl Waits {
     /// Returns what is to blame for a stall that lasts until `end`.
     pub(super) fn causes(&self, end: SimTime) -> Causes {
         let length = end.since(self.start());
-        let waits = self.spans().map(|(start, next, obstacle)| Wait { start, end: next.unwrap_or(end), obstacle });
-        let waits = Vec::from_iter(waits);
+        let waits = Vec::from_iter(self.spans().map(|(start, next, obstacle)| {
+            let blocked_anyway_until = obstacle.blocked_anyway_until.max(self.replaced_timer(obstacle));
+            Wait { start, end: next.unwrap_or(end), obstacle, blocked_anyway_until }
+        }));
         let mut causes = self.trigger(waits[0], length);
 
         // A timer that expires as the stall ends was in the way all along, even if other waits interrupted it.
@@ -111,6 +115,13 @@ impl Waits {
         lasting.map(|cause| Causes::of(cause.action.clone())).chain([causes]).collect()
     }
 
+    /// Returns when the first wait would have ended, if another command has only exposed the path to the same fault again.
+    fn replaced_timer(&self, later: &Obstacle) -> Option<SimTime> {
+        let first = &self.all[0].1;
+        let is_same_fault = first.causes.is_part_of(&later.causes) && later.causes == later.aggravating;
+        first.until.filter(|_| first.is_certain && is_same_fault && first.reason == later.reason)
+    }
+
     /// Returns the causes of the `first` wait, unless the stall would have started without them.
     fn trigger(&self, first: Wait<'_>, stall: SimDuration) -> Causes {
         let obstacle = first.obstacle;
@@ -147,12 +158,12 @@ impl Wait<'_> {
 
     /// Returns how long another obstacle would have blocked the path during this wait.
     fn hidden_until(self) -> SimTime {
-        self.obstacle.blocked_anyway_until.unwrap_or(self.start).clamp(self.start, self.end)
+        self.blocked_anyway_until.unwrap_or(self.start).clamp(self.start, self.end)
     }
 
     /// Returns whether the path would have been blocked for all of this wait, even without its aggravating causes.
     fn is_outlasted(self) -> bool {
-        !self.obstacle.aggravating.is_empty() && self.obstacle.blocked_anyway_until >= Some(self.end)
+        !self.obstacle.aggravating.is_empty() && self.blocked_anyway_until >= Some(self.end)
     }
 
     /// Returns whether it has a long timer that expires just before `stall_end`.

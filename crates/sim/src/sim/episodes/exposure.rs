@@ -5,7 +5,7 @@ use super::flow::{Flow, RECOVERY_TIME};
 use super::inquiry::Inquiry;
 use super::obstacle::{Obstacle, Reason, SlowPart};
 use super::origins::{Causes, Origin};
-use crate::base::{HostId, TopicPartition};
+use crate::base::{HostId, SimTime, TopicPartition};
 use crate::broker::BrokerProcess;
 
 impl Inquiry<'_> {
@@ -35,6 +35,21 @@ impl Inquiry<'_> {
         };
         let brokers = self.world.brokers().take_while(|_| !causes.is_empty());
         brokers.filter_map(|(host, _)| holdup(host)).collect()
+    }
+
+    /// Returns what held up a reassignment that is only finishing now. It needed a controller and each of its new replicas.
+    pub(super) fn late_reassignment(&self, tp: &TopicPartition, replicas: &[i32]) -> Causes {
+        let started_at = self.origin(Origin::Reassignment(tp.clone())).latest().unwrap_or(self.now);
+        let is_late = |back_at: SimTime| back_at.since(started_at) > MAX_BRIEF_WAIT;
+
+        let added = replicas.iter().filter(|id| !self.origin(Origin::Replica(tp.clone(), **id)).is_empty());
+        let hosts = added.filter_map(|id| self.world.host_of_node(*id));
+        let outages = hosts.filter(|host| is_late(self.world.host(*host).state_since));
+
+        let cluster = self.world.split_partition(tp).0 as usize;
+        let failover =
+            is_late(self.origins.controller_since[cluster]).then(|| self.origin(Origin::Controller(cluster)));
+        outages.map(|host| self.why_stopped(host)).chain(failover).collect()
     }
 
     /// If a partition was only exposed to an obstacle later, neither command could stall it without the other.
@@ -72,9 +87,10 @@ impl Inquiry<'_> {
             causes = moved.map(|tp| self.origin(Origin::Leader(tp.clone()))).collect();
         }
 
-        // A reassignment can give that broker a replica.
-        for id in registration.replicas.iter().filter(|id| is_involved(**id)) {
-            let reassignment = self.origin(Origin::Replica(tp.clone(), *id));
+        // A reassignment can give that broker a replica of the partition that's in the way.
+        let blocked = neighbor.unwrap_or(tp);
+        for id in self.registration(blocked).into_iter().flat_map(|it| &it.replicas).filter(|id| is_involved(**id)) {
+            let reassignment = self.origin(Origin::Replica(blocked.clone(), *id));
             if obstacle.causes.iter().any(|fault| reassignment.latest() >= Some(fault.at)) {
                 causes.add(&reassignment);
             }

@@ -680,7 +680,9 @@ impl World {
 
             // A reassignment also decides which replica a later election prefers.
             let origins = [outage, election, Some(Origin::Reassignment(tp.clone()))].into_iter().flatten();
-            changes.insert(0, (Origin::Leader(tp.clone()), origins.map(|origin| inquiry.origin(origin)).collect()));
+            let holdup = old.is_moving.then(|| inquiry.late_reassignment(tp, roles.replicas()));
+            let causes = origins.map(|origin| inquiry.origin(origin)).chain(holdup).collect();
+            changes.insert(0, (Origin::Leader(tp.clone()), causes));
         }
         for id in roles.replicas().iter().filter(|id| !old.replicas().contains(id)) {
             changes.push((Origin::Replica(tp.clone(), *id), inquiry.origin(Origin::Reassignment(tp.clone()))));

@@ -401,8 +401,17 @@ impl Inquiry<'_> {
         is_stopping && !isr.iter().any(|id| self.world.host_of_node(*id) == Some(follower))
     }
 
-    /// Returns the causes if a follower can't fetch from its leader at all.
+    /// Returns the causes if a follower can't get any records from its leader.
     fn follower_trouble(&self, follower: HostId, leader: HostId, tp: &TopicPartition) -> Option<Causes> {
+        let unable = self.fetch_trouble(follower, leader, tp);
+
+        // A follower that can't get metadata keeps fetching with the old epoch, unless the same fault stops its fetches.
+        let missed = self.missed_epoch(follower, tp);
+        any_of([missed.filter(|missed| !unable.as_ref().is_some_and(|it| it.overlaps(missed))), unable])
+    }
+
+    /// Returns the causes if a follower can't fetch from its leader at all.
+    fn fetch_trouble(&self, follower: HostId, leader: HostId, tp: &TopicPartition) -> Option<Causes> {
         let id = self.world.server_on(follower)?.id();
         let broker = self.world.broker_on(follower);
         let is_starting =
@@ -419,8 +428,6 @@ impl Inquiry<'_> {
             self.cut(leader, follower),
             self.world.is_log_offline(follower, tp).then(|| self.origin(Origin::BrokenDisk(follower))),
             is_held_back.then(|| self.origin(Origin::Isr(tp.clone(), id))),
-            // A follower that can't get metadata keeps fetching with the old epoch.
-            self.missed_epoch(follower, tp),
         ])
     }
 
@@ -429,9 +436,10 @@ impl Inquiry<'_> {
         replica.zip(self.registration(tp)).is_some_and(|(it, now)| it.metadata.leader_epoch < now.leader_epoch)
     }
 
-    /// Returns the causes if a replica can't hear of a new epoch. A leader rejects any fetch with a different epoch.
+    /// Returns the causes if a working replica can't hear of a new epoch. A leader rejects a fetch with any other epoch.
     pub(super) fn missed_epoch(&self, broker: HostId, tp: &TopicPartition) -> Option<Causes> {
-        let uninformed = self.has_old_epoch(broker, tp).then(|| self.missing_metadata(broker))??;
+        let is_outdated = self.world.is_working(broker) && self.has_old_epoch(broker, tp);
+        let uninformed = is_outdated.then(|| self.missing_metadata(broker))??;
         Some(Causes::from_iter([self.why_epoch_changed(tp, &uninformed), uninformed]))
     }
 
@@ -461,12 +469,19 @@ impl Inquiry<'_> {
     pub(super) fn replica_trouble(&self, host: HostId, leader: Option<HostId>, tp: &TopicPartition) -> Causes {
         let is_leaving = self.world.broker_on(host).is_some_and(|it| it.process() != BrokerProcess::Running);
         let leader = leader.filter(|leader| *leader != host);
+
+        // A broker whose heartbeats are lost is removed no matter which epoch it has.
+        let silence = self.silence(host);
+        let as_follower = leader.and_then(|leader| match silence {
+            Some(_) => self.fetch_trouble(host, leader, tp),
+            None => self.follower_trouble(host, leader, tp),
+        });
         let trouble = any_of([
-            self.silence(host),
+            silence,
             Some(self.origin(Origin::Fencing(host))).filter(|causes| !causes.is_empty()),
             is_leaving.then(|| self.why_stopped(host)),
             self.world.is_log_offline(host, tp).then(|| self.origin(Origin::BrokenDisk(host))),
-            leader.and_then(|leader| self.follower_trouble(host, leader, tp)),
+            as_follower,
         ]);
 
         let peer = leader.or_else(|| self.controller(self.world.cluster_of(host)).ok());
