@@ -270,6 +270,8 @@ fn overlapping_faults_share_the_blame() {
         225248, // A reassignment has to wait for a controller.
         229925, // A reassignment has to wait for a new replica that has lost power.
         232407, // A reassignment moves a partition that a cut link would have blocked anyway.
+        254612, // A rebalance has to wait for its coordinator, and then for a heartbeat.
+        254681, // A join has to wait until the coordinator can store it.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }

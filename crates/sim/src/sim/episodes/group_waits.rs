@@ -635,7 +635,9 @@ impl Inquiry<'_> {
             (None, None) => {}
         }
 
-        let path = self.coordinator_path(host, consumer, false);
+        // The coordinator stores a new member before it responds to its join.
+        let is_joining = protocol == GroupKind::Consumer && consumer.membership().is_none_or(|(_, epoch)| epoch == 0);
+        let path = self.coordinator_path(host, consumer, is_joining);
         let is_path_clear = path.as_ref().is_none_or(|it| it.reason.is_brief());
         if let Some(path) = path.filter(|it| it.is_certain) {
             let expires_first = path.until.zip(member.session).is_some_and(|(until, it)| it.until < until);
@@ -643,7 +645,6 @@ impl Inquiry<'_> {
         }
 
         // A rejected heartbeat doesn't restart the session, so a member that can't get past its join looks silent.
-        let is_joining = protocol == GroupKind::Consumer && consumer.membership().is_none_or(|(_, epoch)| epoch == 0);
         let silence = member.session.filter(|it| self.now.since(it.since) > MAX_ROUND_TRIP);
         if let Some(session) = silence.filter(|_| is_joining && is_path_clear && !consumer.is_closing()) {
             let reason = Reason::FencedJoin { member: host, timeout: session.span() };

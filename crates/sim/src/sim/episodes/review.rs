@@ -224,9 +224,7 @@ impl Episodes {
             if let Some(group) = readers.group {
                 let is_rebalancing = !state.is_settled && (rebalance.is_some() || readers.info(&inquiry).is_none());
                 let outage = is_rebalancing.then(|| inquiry.offsets_obstacle(group, true)).flatten();
-                let holdups =
-                    [outage, rebalance.clone()].map(|it| it.filter(|it| it.is_certain && !it.causes.is_empty()));
-                state.follow_holdup(last_of(holdups).map(|it| it.causes), now);
+                state.follow_holdup([outage, rebalance.clone()], now);
                 state.follow_revocations(&inquiry);
             }
             let has_ended = rebalance.is_none() && matches!(state.rebalance_waits, Some((_, None)));
@@ -465,7 +463,13 @@ impl ClientState {
     }
 
     /// Whatever holds up a rebalance for long is why the rest of it happens when it does.
-    fn follow_holdup(&mut self, holdup: Option<Causes>, now: SimTime) {
+    fn follow_holdup(&mut self, obstacles: [Option<Obstacle>; 2], now: SimTime) {
+        // Every rebalance waits for the next heartbeats, so that doesn't count.
+        let is_holdup = |it: &Obstacle| {
+            it.is_certain && !it.causes.is_empty() && !matches!(it.reason, Reason::NextHeartbeat { .. })
+        };
+        let holdup = last_of(obstacles.map(|it| it.filter(is_holdup))).map(|it| it.causes);
+
         match (holdup, self.holdup.take()) {
             (Some(causes), known) => {
                 self.holdup = known.filter(|(_, known)| known.overlaps(&causes)).or(Some((now, causes)));
