@@ -272,6 +272,9 @@ fn overlapping_faults_share_the_blame() {
         232407, // A reassignment moves a partition that a cut link would have blocked anyway.
         254612, // A rebalance has to wait for its coordinator, and then for a heartbeat.
         254681, // A join has to wait until the coordinator can store it.
+        257493, // A restart moves a partition behind two others that a cut link is blocking.
+        257753, // A consumer closes without reaching its coordinator, so it stays a member.
+        257974, // A producer is frozen for longer than its request would have hung.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }

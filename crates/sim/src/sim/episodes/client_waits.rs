@@ -441,7 +441,11 @@ impl Inquiry<'_> {
 
         // The client doesn't know about the election yet.
         if let Some(hang) = wait.and_then(|wait| self.hang(caller, wait)) {
-            return Some(hang);
+            // If it hadn't been frozen, its request would have timed out by now.
+            let timed_out_at = hang.causes.latest().map(|at| at + caller.config.request_timeout);
+            let is_late = timed_out_at.is_some_and(|at| at <= self.world.host(client).state_since);
+            let freeze = self.missed_election(client, tp).filter(|_| is_late);
+            return Some(hang.blaming(&freeze.unwrap_or_default()));
         }
 
         // An injected fault, a quota, or a slow link holds up its request no matter who leads by now.

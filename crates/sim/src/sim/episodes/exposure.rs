@@ -56,7 +56,13 @@ impl Inquiry<'_> {
     pub(super) fn only_if_exposed(&self, obstacle: Obstacle, tp: &TopicPartition) -> Obstacle {
         let mut exposure = self.exposure(&obstacle, tp);
         exposure.remove(&obstacle.causes);
-        if exposure.is_empty() { obstacle } else { obstacle.blaming(&exposure).only_aggravating() }
+        if exposure.is_empty() {
+            return obstacle;
+        }
+
+        // Whatever is hidden behind the obstacle needs that exposure too.
+        let blocked_anyway_until = obstacle.blocked_anyway_until.filter(|_| !obstacle.aggravating.is_empty());
+        Obstacle { blocked_anyway_until, ..obstacle.blaming(&exposure).only_aggravating() }
     }
 
     fn exposure(&self, obstacle: &Obstacle, tp: &TopicPartition) -> Causes {

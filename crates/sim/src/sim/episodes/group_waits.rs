@@ -624,6 +624,7 @@ impl Inquiry<'_> {
             return Some(session(exit).also_blaming(&self.origin(Origin::LaterExits(member.id.clone()))));
         }
         let abandoned = is_replaced.then(|| self.origin(Origin::Membership(host)));
+        let abandoned = abandoned.or(Some(exit).filter(|exit| !exit.is_empty()));
         let coordinator = offsets.as_ref().and_then(|tp| self.leader(tp));
         match (any_of([self.outage(host), abandoned]), coordinator.and_then(|it| self.cut(host, it))) {
             (Some(causes), cut) => {

@@ -451,8 +451,11 @@ impl Inquiry<'_> {
         let removals = removed.map(|id| self.origin(Origin::Isr(tp.clone(), *id)));
 
         let reassignment = self.origin(Origin::Reassignment(tp.clone()));
-        let is_moving = self.origins.is_moving(tp);
-        removals.chain([if is_moving { reassignment } else { reassignment.since(fault) }]).collect()
+        let reassignment = if self.origins.is_moving(tp) { reassignment } else { reassignment.since(fault) };
+
+        let has_moved = self.origins.moved_at.get(tp).is_some_and(|at| Some(*at) >= fault.latest());
+        let election = has_moved.then(|| self.origin(Origin::Leader(tp.clone())));
+        removals.chain([reassignment]).chain(election).collect()
     }
 
     /// Returns what is slowing down the news of a partition's epoch on its way to a replica.

@@ -386,7 +386,7 @@ impl Episodes {
     fn follow_troubles(&mut self, world: &World, readers: &Readers<'_>, state: &mut ClientState) -> SortedSet<HostId> {
         let inquiry = Inquiry::new(world, &self.origins);
         let simulated = readers.consumers.iter().map(|(host, consumer)| match consumer.membership() {
-            None if world.is_working(*host) => (*host, inquiry.delayed_join(*host, consumer)),
+            None if world.is_working(*host) && !consumer.is_closing() => (*host, inquiry.delayed_join(*host, consumer)),
             _ => (*host, inquiry.membership_trouble(*host, consumer)),
         });
         let others = state.members.iter().filter(|_| state.is_opaque).filter_map(|member| member.host);
