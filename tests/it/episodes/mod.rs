@@ -275,6 +275,9 @@ fn overlapping_faults_share_the_blame() {
         257493, // A restart moves a partition behind two others that a cut link is blocking.
         257753, // A consumer closes without reaching its coordinator, so it stays a member.
         257974, // A producer is frozen for longer than its request would have hung.
+        258978, // A power loss delays a new member, and then holds up the rebalance that this member started.
+        259039, // An injected delay has to wait until a frozen broker lets the producer send again.
+        259185, // A consumer only gets stuck once a stall is over, and it has a record to process.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }

@@ -22,7 +22,22 @@ impl Inquiry<'_> {
             exposure = exposure.among(&waits.all[0].1.causes);
         }
         exposure.add(&self.recent_reset(&obstacle));
+        exposure.add(&self.late_record(&obstacle, flow).unwrap_or_default());
         obstacle.blaming(&exposure)
+    }
+
+    /// Some commands only take effect with the next record. Returns the causes of a stall that has just held that record
+    /// up for so long that the effect would have been over by now.
+    fn late_record(&self, obstacle: &Obstacle, flow: &Flow) -> Option<Causes> {
+        let effect = match obstacle.reason {
+            Reason::BusyMember { timeout, .. } => timeout,
+            Reason::Processing { .. } | Reason::InjectedFault { .. } => MAX_BRIEF_WAIT,
+            _ => return None,
+        };
+
+        let (start, end, causes) = flow.last_stall.as_ref().filter(|_| flow.waits().is_none())?;
+        let delay = end.since(obstacle.causes.latest()?.max(*start));
+        (delay > effect && self.now.since(*end) <= MAX_BRIEF_WAIT).then(|| causes.clone())
     }
 
     /// Returns what held up a shutdown that is among these causes, if that shutdown is only taking effect now.

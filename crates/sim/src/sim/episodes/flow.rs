@@ -33,6 +33,8 @@ pub(super) struct Flow {
     /// What the waiting records are held up by, until they have waited long enough for a stall.
     delay: Option<Box<Obstacle>>,
     stall: Option<Box<OpenStall>>,
+    /// The start, the end, and the causes of its last long stall.
+    pub(super) last_stall: Option<(SimTime, SimTime, Causes)>,
 }
 
 #[derive(Clone, Debug)]
@@ -210,6 +212,9 @@ impl Flow {
         let mut waits = self.stall.take()?.waits;
         let start = waits.start();
         waits.all.retain(|(since, _)| *since < at || *since == start);
+        if at.since(start) > MAX_BRIEF_WAIT {
+            self.last_stall = Some((start, at, waits.causes(at)));
+        }
         Some((waits, at.max(start)))
     }
 

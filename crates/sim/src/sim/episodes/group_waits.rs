@@ -28,6 +28,8 @@ pub(super) struct Readers<'a> {
     pub(super) members: Vec<Member>,
     /// What started the rebalance that is moving the partition in question.
     pub(super) rebalance_causes: Causes,
+    /// Those of these causes that have only made the rebalance later.
+    pub(super) rebalance_delays: Causes,
     /// The group as its coordinator has it.
     pub(super) info: OnceCell<Option<GroupInfo>>,
 }
@@ -418,13 +420,18 @@ impl Inquiry<'_> {
             Reason::MemberSession { host: awaited, .. } => !self.world.is_working(host) || Some(host) == awaited,
             _ => consumer.is_closing(),
         };
+        let mut triggers = readers.rebalance_causes.clone();
+        triggers.remove(&readers.rebalance_delays);
+        let has_started_it =
+            |causes: Causes| causes.is_part_of(&readers.rebalance_causes) && causes.overlaps(&triggers);
+
         let obstacle = match obstacle.causes.is_empty() {
             true => obstacle.blaming(&readers.rebalance_causes),
             false if let Some((host, consumer)) = owners.next().filter(|owner| is_gone(*owner)) => {
                 if consumer.is_closing() { self.closing_obstacle(obstacle, host, tp) } else { obstacle }
             }
             // If one fault both started the rebalance and is holding it up, the other causes aren't to blame.
-            false if obstacle.sufficient_causes().is_part_of(&readers.rebalance_causes) => obstacle,
+            false if has_started_it(obstacle.sufficient_causes()) => obstacle,
             // On its own, a rebalance would have been over in a moment.
             false if obstacle.aggravating.is_empty() => obstacle.prolonged_by(&readers.rebalance_causes),
             false => obstacle.blaming(&readers.rebalance_causes),
@@ -714,6 +721,13 @@ impl Inquiry<'_> {
     fn why_joining(&self, host: HostId) -> Causes {
         let causes = self.origin(Origin::Membership(host));
         causes.iter().filter(|action| action.host == Some(host)).cloned().map(Causes::of).collect()
+    }
+
+    /// Returns what has delayed the join of a consumer that a command started or restarted.
+    pub(super) fn join_delays(&self, host: HostId) -> Causes {
+        let (mut causes, started) = (self.origin(Origin::Membership(host)), self.why_joining(host));
+        causes.remove(&started);
+        if started.is_empty() { Causes::default() } else { causes }
     }
 
     /// Returns what has kept a consumer's heartbeats from its coordinator, or has made it leave.

@@ -135,6 +135,8 @@ struct ClientState {
     is_settled: bool,
     /// Since when a member or the coordinator has held up that rebalance, and why.
     holdup: Option<(SimTime, Causes)>,
+    /// Those of its causes that have only made it later.
+    rebalance_delays: Causes,
     /// What started the last rebalance before that one that had a cause.
     earlier_causes: Causes,
     /// How many partitions its members had when it was last settled.

@@ -217,6 +217,7 @@ impl Episodes {
             if readers.group.is_some() {
                 self.follow_members(world, &readers, &mut state);
                 readers.members = state.members.clone();
+                readers.rebalance_delays = state.rebalance_delays.clone();
             }
 
             let inquiry = Inquiry::new(world, &self.origins);
@@ -349,13 +350,22 @@ impl Episodes {
         }
 
         if state.is_settled && !(is_settled && causes.is_empty()) {
+            state.rebalance_delays = Causes::default();
             let finished = std::mem::take(&mut state.rebalance_causes);
             if !finished.is_empty() {
                 state.earlier_causes = finished;
             }
             self.origins.set(Origin::Rewind(readers.group.unwrap_or_default().into()), Causes::default());
         }
-        state.rebalance_causes.add(&causes.into_iter().collect());
+
+        let inquiry = Inquiry::new(world, &self.origins);
+        let joined = members.iter().filter(|it| find(&state.members, &it.id).is_none());
+        let delays: Causes = joined.filter_map(|member| Some(inquiry.join_delays(member.host?))).collect();
+        let mut triggers: Causes = causes.into_iter().collect();
+        triggers.remove(&delays);
+        state.add_rebalance_delays(delays);
+        state.rebalance_causes.add(&triggers);
+        state.rebalance_delays.remove(&triggers);
 
         // With the same members, it's about new partitions, or about a member that has trouble with its coordinator.
         let is_rebalancing = info.state != "Stable" || working().any(|(_, it)| it.is_rebalancing() || is_ahead(it));
@@ -475,10 +485,16 @@ impl ClientState {
                 self.holdup = known.filter(|(_, known)| known.overlaps(&causes)).or(Some((now, causes)));
             }
             (None, Some((since, causes))) if !self.is_settled && now.since(since) > MAX_BRIEF_WAIT => {
-                self.rebalance_causes.add(&causes);
+                self.add_rebalance_delays(causes);
             }
             (None, _) => {}
         }
+    }
+
+    fn add_rebalance_delays(&mut self, mut delays: Causes) {
+        delays.remove(&self.rebalance_causes);
+        self.rebalance_causes.add(&delays);
+        self.rebalance_delays.add(&delays);
     }
 
     /// Updates what each partition's move would be blamed on. Once it has stalled, later changes can only prolong that.

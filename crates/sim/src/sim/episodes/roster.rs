@@ -2,13 +2,11 @@
 
 use super::Client;
 use super::group_waits::Readers;
-use super::origins::Causes;
 use crate::base::{HostId, SortedMap, SortedSet};
 use crate::client::{Consumer, Producer, Reads};
 use crate::machine::qualified;
 use crate::sim::World;
 use crate::sim::host::Node;
-use std::cell::OnceCell;
 use std::sync::Arc;
 
 /// The simulated clients, as one review finds them.
@@ -51,7 +49,8 @@ impl<'a> Roster<'a> {
     {
         let group = if let Client::Group(group) = client { Some(&**group) } else { None };
         let consumers = self.consumers.get(client).cloned().unwrap_or_default();
-        Readers { group, consumers, members: Vec::new(), rebalance_causes: Causes::default(), info: OnceCell::new() }
+        let (members, rebalance_causes, rebalance_delays, info) = Default::default();
+        Readers { group, consumers, members, rebalance_causes, rebalance_delays, info }
     }
 }
 
