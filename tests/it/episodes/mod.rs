@@ -277,7 +277,9 @@ fn overlapping_faults_share_the_blame() {
         257974, // A producer is frozen for longer than its request would have hung.
         258978, // A power loss delays a new member, and then holds up the rebalance that this member started.
         259039, // An injected delay has to wait until a frozen broker lets the producer send again.
-        259185, // A consumer only gets stuck once a stall is over, and it has a record to process.
+        250625, // A consumer only gets stuck once a stall is over, and it has a record to process.
+        260202, // An election only moves a partition from one blocked connection to another.
+        260478, // A transaction starts late, but it would still have been open.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }

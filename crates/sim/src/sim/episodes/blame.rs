@@ -19,8 +19,6 @@ struct Wait<'a> {
     start: SimTime,
     end: SimTime,
     obstacle: &'a Obstacle,
-    /// Even without its aggravating causes, the path would be blocked until this time.
-    blocked_anyway_until: Option<SimTime>,
 }
 
 /// A later wait's obstacle, and since when it has been in the way.
@@ -72,9 +70,11 @@ impl Waits {
     /// Returns what is to blame for a stall that lasts until `end`.
     pub(super) fn causes(&self, end: SimTime) -> Causes {
         let length = end.since(self.start());
-        let waits = Vec::from_iter(self.spans().map(|(start, next, obstacle)| {
-            let blocked_anyway_until = obstacle.blocked_anyway_until.max(self.replaced_timer(obstacle));
-            Wait { start, end: next.unwrap_or(end), obstacle, blocked_anyway_until }
+        let moved = Vec::from_iter((0..self.all.len()).map(|index| self.without_move(index)));
+        let waits = Vec::from_iter(self.spans().zip(&moved).map(|((start, next, obstacle), moved)| Wait {
+            start,
+            end: next.unwrap_or(end),
+            obstacle: moved.as_deref().unwrap_or(obstacle),
         }));
         let mut causes = self.trigger(waits[0], length);
 
@@ -115,11 +115,26 @@ impl Waits {
         lasting.map(|cause| Causes::of(cause.action.clone())).chain([causes]).collect()
     }
 
-    /// Returns when the first wait would have ended, if another command has only exposed the path to the same fault again.
-    fn replaced_timer(&self, later: &Obstacle) -> Option<SimTime> {
-        let first = &self.all[0].1;
-        let is_same_fault = first.causes.is_part_of(&later.causes) && later.causes == later.aggravating;
-        first.until.filter(|_| first.is_certain && is_same_fault && first.reason == later.reason)
+    /// A move can take a partition from one obstacle straight to another of the same fault. That move isn't to blame, so
+    /// this returns the later obstacle with the earlier one's causes.
+    fn without_move(&self, index: usize) -> Option<Box<Obstacle>> {
+        let (start, later) = &self.all[index];
+        if later.via.is_none() || later.causes.is_empty() || later.causes != later.aggravating {
+            return None;
+        }
+
+        let previous = self.all[..index].iter().rposition(|(_, it)| it.is_certain && !it.reason.is_brief())?;
+        let (earlier, ended_at) = (&self.all[previous].1, self.all[previous + 1].0);
+        let was_cut_short = start.since(ended_at) <= RECOVERY_TIME && earlier.until.is_none_or(|until| *start < until);
+
+        let has_moved = previous + 1 < index;
+        (has_moved && was_cut_short && earlier.causes.overlaps(&later.causes)).then(|| {
+            Box::new(Obstacle {
+                causes: earlier.causes.clone(),
+                aggravating: earlier.aggravating.clone(),
+                ..later.clone()
+            })
+        })
     }
 
     /// Returns the causes of the `first` wait, unless the stall would have started without them.
@@ -158,12 +173,12 @@ impl Wait<'_> {
 
     /// Returns how long another obstacle would have blocked the path during this wait.
     fn hidden_until(self) -> SimTime {
-        self.blocked_anyway_until.unwrap_or(self.start).clamp(self.start, self.end)
+        self.obstacle.blocked_anyway_until.unwrap_or(self.start).clamp(self.start, self.end)
     }
 
     /// Returns whether the path would have been blocked for all of this wait, even without its aggravating causes.
     fn is_outlasted(self) -> bool {
-        !self.obstacle.aggravating.is_empty() && self.blocked_anyway_until >= Some(self.end)
+        !self.obstacle.aggravating.is_empty() && self.obstacle.blocked_anyway_until >= Some(self.end)
     }
 
     /// Returns whether it has a long timer that expires just before `stall_end`.

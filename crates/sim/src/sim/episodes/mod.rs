@@ -192,9 +192,14 @@ impl World {
             *retried = (now, Causes::from_iter([retried.1.clone(), stall.0.causes(now)]));
         }
 
-        // If a command has left a transaction open, only this delay has kept it from timing out by now.
+        // If a command has left a transaction open, only this delay has kept it from being aborted by now.
         let config = self.producer_on(host).map(|it| it.config()).filter(|config| config.transactional_id.is_some());
-        if config.is_some_and(|config| now.since(start).as_millis() as i64 >= config.transaction_timeout_ms.into()) {
+        let check_interval = || {
+            let mut brokers = self.brokers().filter_map(|(_, server)| server.broker());
+            brokers.next().map(|it| it.config().transactions.timeout_check_interval).unwrap_or_default()
+        };
+        let timeout = config.map(|config| SimDuration::from_millis(config.transaction_timeout_ms as u64));
+        if timeout.is_some_and(|timeout| now.since(start) >= timeout + check_interval()) {
             let told = self.episodes.origins.get(&Origin::Application(host));
             if !told.is_empty() {
                 self.episodes.origins.set(Origin::Application(host), Causes::from_iter([told, stall.0.causes(now)]));
