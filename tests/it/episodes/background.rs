@@ -1,6 +1,7 @@
 //! Tests that `why` names the behavior of Kafka that leads to a stall or to harm, and only suggests what would help.
 
 use super::answers::{CLUSTER, GROUP, TRAFFIC, check, check_traffic};
+use terrarium_sim::script::Script;
 
 const EARLIEST: &str = "--command-property auto.offset.reset=earliest";
 
@@ -26,17 +27,20 @@ fn a_write_with_acks_all_needs_the_whole_isr() {
     check_traffic("run 5s\ncrash broker 3\nrun 20s", &[rule]);
 
     let alone = "kafka-topics.sh --create --topic t --replica-assignment 1:2:3\nproducer p --topic t --rate 10/s";
-    check(&format!("{CLUSTER}\n{alone}\nrun 5s\ncrash broker 1\nrun 20s"), &["heartbeat", "!acks=all"]);
+    check(
+        &format!("{CLUSTER}\n{alone}\nrun 5s\ncrash broker 1\nrun 20s"),
+        &["Clients then refresh their metadata", "heartbeat", "!acks=all"],
+    );
 }
 
 #[test]
 fn a_missing_majority_or_replica_says_how_many_it_takes() {
     let faults = "run 5s\ncrash controller 101\ncrash controller 102\ncrash broker 1\nrun 30s";
-    check_traffic(faults, &["Three controllers keep a majority after one failure"]);
+    check_traffic(faults, &["so three tolerate one failure"]);
 
     let cluster = format!("{CLUSTER} --set offsets.topic.replication.factor=1{TRAFFIC}");
     let commands = "consumer c --topic t --group g --commit sync\nrun 12s\ncrash coordinator(g)\nrun 40s";
-    check(&format!("{cluster}\n{commands}"), &["offsets.topic.replication.factor sets how many replicas"]);
+    check(&format!("{cluster}\n{commands}"), &["has only one replica. offsets.topic.replication.factor sets"]);
 }
 
 #[test]
@@ -79,6 +83,12 @@ fn smaller_polls_are_only_suggested_to_a_member_that_would_miss_its_deadline() {
     let slow = format!("backlog t 600\nconsumer c --topic t --group g --work 150ms {EARLIEST}");
     check_traffic(&format!("{slow}\nrun 60s"), &["already fetched", "!max.poll.records is"]);
 
+    // Its polls would miss the deadline if they were full, but they only return a few records.
+    let clients =
+        "producer p --topic t --rate 1/s --keys uniform:100\nconsumer c --topic t --group g --work 4s\nrun 40s";
+    let topic = "kafka-topics.sh --create --topic t --partitions 2";
+    check(&format!("{CLUSTER}\n{topic}\n{clients}"), &["already fetched", "!max.poll.records is"]);
+
     let impatient = format!("{slow} --command-property max.poll.interval.ms=10000\nrun 60s");
     check_traffic(&impatient, &["already fetched. max.poll.records is 500. Lowering it to 10"]);
 }
@@ -100,5 +110,60 @@ fn a_leader_acknowledges_a_write_with_acks_1_before_it_is_copied() {
 #[test]
 fn a_failover_makes_no_difference_to_a_client_with_a_wrong_address() {
     let producer = format!("{CLUSTER}{TRAFFIC} --command-property bootstrap.servers=nowhere:9092");
-    check(&format!("{producer}\nrun 5s\ncrash broker 1\nrun 20s"), &["bootstrap.servers", "!heartbeat"]);
+    check(
+        &format!("{producer}\nrun 5s\ncrash broker 1\nrun 20s"),
+        &["A running client already knows", "bootstrap.servers", "!heartbeat"],
+    );
+}
+
+#[test]
+fn a_classic_member_of_a_consumer_group_has_its_own_heartbeat_interval() {
+    let first = "consumer c1 --topic t --group g --command-property group.protocol=consumer";
+    let commands = format!("{first}\nrun 20s\nconsumer c2 --topic t --group g\nrun 20s");
+    check_traffic(&commands, &["c2 didn't learn", "heartbeat. heartbeat.interval.ms is 3000"]);
+}
+
+#[test]
+fn a_static_member_keeps_its_assignment_when_it_restarts_with_another_topic() {
+    let other = "kafka-topics.sh --create --topic u\nproducer q --topic u --rate 5/s";
+    let member = |n: u32| format!("consumer c{n} --topic t --group g --command-property group.instance.id=i{n}");
+    let commands = format!("{other}\n{}\n{}\nrun 20s\nrestart consumer c2 --topic t,u\nrun 30s", member(1), member(2));
+    check_traffic(&commands, &["g can't read", "restart consumer c2", "gets its old assignment back", "!--create"]);
+}
+
+#[test]
+fn a_consumer_that_assigns_its_own_partitions_shares_them_with_its_group() {
+    let commands = format!("{GROUP}\nconsumer a --assign t-0 --group g\nrun 12s");
+    check_traffic(&commands, &["processed again", "also gives them to one of its members", "!auto.offset.reset"]);
+}
+
+#[test]
+fn a_cause_names_its_clients_if_it_does_not_affect_all_of_them() {
+    let commands = format!("{GROUP}\ncrash broker 3\ncrash consumer c1\nrun 5s");
+    check_traffic(&commands, &["p can't write", "crash broker 3\n", "crash consumer c1 (affects g)"]);
+}
+
+#[test]
+fn the_stalls_that_are_not_listed_are_summed_up() {
+    let commands = format!("{GROUP}\ncrash consumer c1\nrun 2s\nrestart consumer c1\nrun 55s");
+    check_traffic(&commands, &["session to expire", "g had 1 other stall on t-1: ", ", between "]);
+}
+
+#[test]
+fn partitions_that_stall_one_after_another_are_not_one_long_wait() {
+    let flags = format!("--work 1s --commit sync --command-property max.poll.interval.ms=10000 {EARLIEST}");
+    let topic = "kafka-topics.sh --create --topic t --partitions 3\nproducer p --topic t --rate 10/s --keys uniform:20";
+    let script = format!("{CLUSTER}\n{topic}\nconsumer c --count 2 --topic t --group g {flags}\nrun 150s");
+    check(&script, &["g has kept stalling for", "!can't read"]);
+}
+
+#[test]
+fn a_group_without_a_coordinator_is_not_missing() {
+    let cluster = format!("{CLUSTER} --set offsets.topic.replication.factor=1{TRAFFIC}");
+    let script = format!("{cluster}\n{GROUP}\ncrash coordinator(g)\nrun 20s\nshow lag(g)");
+    let mut runner = Script::parse(&script).unwrap().into_runner(1);
+    runner.finish();
+
+    let error = format!("{:?}", runner.stopped());
+    assert!(error.contains("because it has no coordinator"), "{error}");
 }

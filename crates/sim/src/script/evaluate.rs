@@ -639,6 +639,12 @@ fn no_such_client(world: &World, name: &str) -> String {
 }
 
 fn no_such_group(world: &World, name: &str) -> String {
+    // Only a coordinator knows of a group.
+    let has_consumers = world.consumers().any(|(_, consumer)| consumer.group() == Some(name));
+    if has_consumers && world.coordinator(name).is_none() {
+        return format!("there is no group {name} that a broker can describe, because it has no coordinator");
+    }
+
     let groups: Vec<String> = world.groups().iter().map(|group| group.id.to_string()).collect();
     no_such("group", name, &groups)
 }

@@ -100,7 +100,13 @@ fn episode_text(episode: &Episode, now: SimTime, bar: Bar<'_>) -> String {
 
     let mut text = format!("{}\n", plain_text(&episode.summary));
     for cause in episode.causes.iter().take(MAX_LISTED) {
-        let _ = writeln!(text, "  Cause at {}: {}", seconds(cause.at.0), cause.command);
+        // An episode can join the stalls of several clients, and the headline only names one of them.
+        let caused = episode.stalls.iter().filter(|stall| stall.causes.contains(cause));
+        let clients = SortedSet::from_iter(caused.map(|stall| stall.client.as_str()));
+        let is_partial = !clients.is_empty() && episode.stalls.iter().any(|it| !clients.contains(&it.client.as_str()));
+        let names = is_partial.then(|| shortened_list(clients.into_iter().map(str::to_owned).collect()));
+        let scope = names.map(|names| format!(" (affects {names})")).unwrap_or_default();
+        let _ = writeln!(text, "  Cause at {}: {}{scope}", seconds(cause.at.0), cause.command);
     }
     for workload in episode.workloads.iter().take(MAX_LISTED) {
         let _ = writeln!(text, "  Cause: {}", plain_text(workload));
@@ -139,13 +145,28 @@ fn episode_text(episode: &Episode, now: SimTime, bar: Bar<'_>) -> String {
     for stall in &longest {
         text += &stall_text(stall, now, bar);
     }
-    if episode.stalls.len() > longest.len() {
-        let others = episode.stalls.iter().filter(|stall| !longest.iter().any(|listed| std::ptr::eq(*listed, *stall)));
-        let clients = SortedSet::from_iter(others.map(|stall| stall.client.as_str()));
-        let others = count((episode.stalls.len() - longest.len()) as i64, "other stall");
-        text += &format!("  {} had {others}.\n", shortened_list(clients.into_iter().map(str::to_owned).collect()));
-    }
-    text
+    let others = episode.stalls.iter().filter(|stall| !longest.iter().any(|listed| std::ptr::eq(*listed, *stall)));
+    text + &others_text(&Vec::from_iter(others), now).unwrap_or_default()
+}
+
+/// Sums up the stalls that aren't listed. They can start before the listed ones, or end after them.
+fn others_text(stalls: &[&Stall], now: SimTime) -> Option<String> {
+    let longest = stalls.iter().map(|stall| stall.length(now)).max()?;
+    let start = stalls.iter().map(|stall| stall.start).min()?;
+    let end = stalls.iter().map(|stall| stall.end.unwrap_or(now)).max()?;
+
+    let clients = SortedSet::from_iter(stalls.iter().map(|stall| stall.client.clone()));
+    let partitions = SortedSet::from_iter(stalls.iter().flat_map(|stall| &stall.partitions));
+    Some(format!(
+        "  {} had {} on {}: {}{}, between {} and {}.\n",
+        shortened_list(clients.into_iter().collect()),
+        count(stalls.len() as i64, "other stall"),
+        shortened_list(partitions.into_iter().map(ToString::to_string).collect()),
+        if stalls.len() > 1 { "up to " } else { "" },
+        seconds(longest.0),
+        seconds(start.0),
+        seconds(end.0),
+    ))
 }
 
 fn shortened_list(mut names: Vec<String>) -> String {

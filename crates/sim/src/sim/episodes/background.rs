@@ -13,6 +13,7 @@ impl Inquiry<'_> {
         let lengths = stall.waits.spans().map(|(start, next, it)| (next.unwrap_or(stall.end).since(start), it));
         let (length, obstacle) = lengths.max_by_key(|(length, _)| *length)?;
         let has_crashed = |host: HostId| self.origin(Origin::Crash(host)).overlaps(&obstacle.causes);
+        let is_static = |host| self.world.consumer_on(host).is_some_and(|it| it.config().group_instance_id.is_some());
 
         Some(match obstacle.reason {
             // These two can last longer than their settings suggest.
@@ -36,26 +37,45 @@ impl Inquiry<'_> {
                  processed again."
             }
             Reason::OnlyReplica { .. } if obstacle.via.as_ref().is_some_and(|tp| tp.topic.ends_with(OFFSETS.name)) => {
-                "`offsets.topic.replication.factor` sets how many replicas `__consumer_offsets` is created with."
+                "`__consumer_offsets` has only one replica. `offsets.topic.replication.factor` sets how many it's \
+                 created with."
             }
-            Reason::NoQuorum => "Three controllers keep a majority after one failure, but two don't.",
+            Reason::NoQuorum => {
+                "A majority of the controllers must be up, so three tolerate one failure, and two none."
+            }
+            Reason::Bootstrap { .. } => {
+                "A client only needs `bootstrap.servers` to start. A running client already knows the other brokers."
+            }
+            Reason::Unassigned if obstacle.causes.iter().filter_map(|it| it.host).any(is_static) => {
+                "A static member that restarts gets its old assignment back, even if it subscribes to other topics."
+            }
             _ if self.is_waiting_for_replicas(stall, obstacle) => {
                 "With `acks=all`, a write waits for every replica in the ISR, which must have at least \
                  `min.insync.replicas` members."
+            }
+            Reason::BrokerSession { broker, .. } | Reason::ZooKeeperSession { broker, .. }
+                if has_crashed(broker)
+                    && obstacle.via.is_none()
+                    && self.leaders(stall).any(|it| it == Some(broker)) =>
+            {
+                "A leader that crashes is only replaced once its session has expired. Clients then refresh their \
+                 metadata to find the new one."
             }
             _ => return None,
         })
     }
 
+    /// Returns the leader that each of a stall's partitions had when it started.
+    fn leaders(&self, stall: &StoredStall) -> impl Iterator<Item = Option<HostId>> {
+        stall.partitions.iter().map(|tp| {
+            let former = self.origins.former_leader(tp, stall.waits.start());
+            former.map_or_else(|| self.leader(tp), |id| self.world.host_of_node(id))
+        })
+    }
+
     /// Returns whether a producer's writes are only held up by their partitions' followers.
     fn is_waiting_for_replicas(&self, stall: &StoredStall, obstacle: &Obstacle) -> bool {
-        let is_follower = |broker: HostId| {
-            stall.partitions.iter().all(|tp| {
-                let former = self.origins.former_leader(tp, stall.waits.start());
-                let leader = former.map_or_else(|| self.leader(tp), |id| self.world.host_of_node(id));
-                leader.is_some_and(|leader| leader != broker)
-            })
-        };
+        let is_follower = |broker: HostId| self.leaders(stall).all(|leader| leader.is_some_and(|it| it != broker));
         let needs_followers = match obstacle.reason {
             Reason::BelowMinIsr { .. } | Reason::LaggingFollower { .. } => true,
             Reason::BrokerSession { broker, .. } | Reason::ZooKeeperSession { broker, .. } => is_follower(broker),

@@ -10,7 +10,7 @@ use super::roster::is_steady;
 use super::{MAX_BRIEF_WAIT, Member};
 use crate::base::{HostId, SimDuration, SimTime, TopicPartition};
 use crate::client::waits::{Activity, ClientWait};
-use crate::client::{Consumer, Producer, WaitingReads, WaitingWrites};
+use crate::client::{Consumer, GroupProtocol, Producer, WaitingReads, WaitingWrites};
 use crate::sim::{GroupInfo, MemberInfo};
 use std::cell::OnceCell;
 use terrarium_protocol::network::ConnectionWait;
@@ -384,9 +384,7 @@ impl Inquiry<'_> {
                 None => {
                     let leader = info.members.iter().find(|it| Some(&it.id) == info.leader.as_ref());
                     let is_outside = working().any(|(_, it)| it.membership().is_none());
-                    let causes = Some(readers.rebalance_causes.clone()).filter(|causes| !causes.is_empty());
-                    let unassigned =
-                        Obstacle::possible(Reason::Unassigned, causes.unwrap_or_else(|| self.why_added(tp)));
+                    let unassigned = Obstacle::possible(Reason::Unassigned, self.why_unassigned(readers, tp));
                     let idle = leader.and_then(|it| readers.consumer_of(it)).and_then(unaware);
                     match idle {
                         None if is_outside => joining(),
@@ -437,6 +435,20 @@ impl Inquiry<'_> {
             false => obstacle.blaming(&readers.rebalance_causes),
         };
         Some(Obstacle { is_certain: true, ..obstacle })
+    }
+
+    /// Returns why a stable group has left a partition out of its assignment.
+    fn why_unassigned(&self, readers: &Readers<'_>, tp: &TopicPartition) -> Causes {
+        let added = self.why_added(tp);
+        let subscribers = readers.consumers.iter().filter(|(host, it)| self.topics_of(*host, it).contains(&tp.topic));
+
+        // A static member's restart doesn't start a rebalance, even if it now subscribes to another topic.
+        let restart = |(host, consumer): &(HostId, &Consumer)| {
+            consumer.config().group_instance_id.as_ref()?;
+            Some(self.why_stopped(*host).since(&added)).filter(|causes| !causes.is_empty())
+        };
+        let restarts = subscribers.map(restart).collect::<Option<Causes>>().unwrap_or_default();
+        [restarts, readers.rebalance_causes.clone()].into_iter().find(|causes| !causes.is_empty()).unwrap_or(added)
     }
 
     /// Returns the obstacle if every consumer is down or frozen.
@@ -499,7 +511,12 @@ impl Inquiry<'_> {
     }
 
     /// Returns which members the coordinator is waiting for, or `None` if it has no plans for the partition.
-    fn members_obstacle(&self, readers: &Readers<'_>, info: &GroupInfo, tp: &TopicPartition) -> Option<Obstacle> {
+    pub(super) fn members_obstacle(
+        &self,
+        readers: &Readers<'_>,
+        info: &GroupInfo,
+        tp: &TopicPartition,
+    ) -> Option<Obstacle> {
         let rejoining = Some(Obstacle::possible(Reason::Rejoining, Causes::default()));
         let waiting_for = |is_awaited: &dyn Fn(&MemberInfo) -> bool| self.awaited_members(readers, info, is_awaited);
         let is_target = |member: &MemberInfo| member.target.as_ref().is_some_and(|(_, target)| target.contains(tp));
@@ -575,9 +592,14 @@ impl Inquiry<'_> {
         info: &GroupInfo,
         member: &MemberInfo,
     ) -> Option<Obstacle> {
-        let protocol = readers.kind(info);
         let Some((host, consumer)) = readers.consumer_of(member) else {
             return Some(Obstacle::certain(Reason::MissingMember { member: member.client.clone() }, Causes::default()));
+        };
+
+        // A classic member of a consumer group keeps its own timeouts.
+        let protocol = match readers.kind(info) {
+            GroupKind::Consumer if consumer.config().group_protocol == GroupProtocol::Classic => GroupKind::Classic,
+            kind => kind,
         };
         let waiting = WaitingReads(consumer);
         let offsets = self.offsets_partition(readers.group?);
@@ -765,32 +787,5 @@ impl Inquiry<'_> {
 
         let path = self.coordinator_path(host, consumer, true).filter(|it| it.is_certain && !it.reason.is_brief())?;
         Some(path.blaming(&started))
-    }
-
-    /// Returns the wait for a member that isn't a simulated consumer, if it has a partition and its heartbeats have stopped.
-    fn silent_owner(&self, readers: &Readers<'_>, tp: &TopicPartition) -> Option<Obstacle> {
-        let info = readers.info(self)?;
-        let owner = info.members.iter().find(|member| member.assigned.contains(tp))?;
-        let host = readers.members.iter().find(|member| member.id == owner.id)?.host?;
-
-        let (member, session) = (self.world.host_name(host).rsplit(' ').next()?.into(), owner.session?);
-        let (protocol, is_static) = (readers.kind(info), owner.instance.is_some());
-        let reason = Reason::MemberSession {
-            member,
-            host: Some(host),
-            timeout: session.span(),
-            protocol,
-            is_static,
-            is_restarted: false,
-        };
-        Some(Obstacle::certain(reason, self.outage(host)?).until(session.until))
-    }
-
-    /// Returns what a coordinator can see of a rebalance among members that aren't simulated consumers.
-    fn visible_rebalance(&self, readers: &Readers<'_>, tp: &TopicPartition) -> Option<Obstacle> {
-        let info = readers.info(self).filter(|info| info.state != "Stable" && !info.members.is_empty())?;
-        let is_moving = !info.is_of_consumers || !info.members.iter().any(|member| member.assigned.contains(tp));
-        let obstacle = self.members_obstacle(readers, info, tp).filter(|_| is_moving)?;
-        Some(Obstacle { is_certain: true, ..obstacle.blaming(&readers.rebalance_causes) })
     }
 }

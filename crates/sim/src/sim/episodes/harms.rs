@@ -11,15 +11,16 @@ use crate::base::format::format_seconds;
 use crate::base::reports::{Allowance, Harm, Loss};
 use crate::base::{HostId, TopicPartition, member_name};
 use crate::check::{GUARANTEES, Guarantee, skipped_at_start, skipped_uncommitted};
-use crate::client::WaitingReads;
 use crate::client::waits::Activity;
+use crate::client::{Consumer, Reads, WaitingReads};
 use crate::machine::{Fact, PositionFrom, SharePartitionEvent, ShareRecordEvent};
 use crate::sim::World;
 use crate::wire::{ErrorCode, ErrorHandling};
 use std::sync::Arc;
 
 const RESUMED_AT_COMMIT: &str = "A partition's new owner starts at the committed offset, so it repeats anything processed after that. Committing \
-     more often means fewer repeats, but a crash can still cause some.";
+     when partitions are revoked avoids that in a rebalance, but not after a crash, so an application has to tolerate \
+     repeats.";
 
 const RESUMED_BY_POLICY: &str =
     "Without a valid committed offset, a partition's owner starts wherever `auto.offset.reset` says.";
@@ -106,8 +107,8 @@ impl World {
 
         if let Some((previous, log)) = previous.zip(log).filter(|(previous, log)| *previous > log.log_end_offset()) {
             let detail = format!(
-                "{name} was at offset {previous} in `{tp}`, but the leader's log ended at {}. It couldn't find where the log \
-                 was truncated, so `auto.offset.reset` moved it to {offset}.",
+                "{name} was at offset {previous} in `{tp}`, but the leader's log ended at {}. It had no leader epoch \
+                 that showed where the log was truncated, so `auto.offset.reset` moved it to {offset}.",
                 log.log_end_offset()
             );
             let causes = inquiry.loss_causes(tp);
@@ -354,6 +355,16 @@ impl Episodes {
                 let is_busy = |it| matches!(WaitingReads(it).activity(world.now()), Some(Activity::OtherWork { .. }));
                 let name = marked_name(world, zombie.filter(|host| !world.consumer_on(*host).is_some_and(is_busy))?);
                 Some(format!("{name} was removed from the group, but kept processing its old partitions."))
+            });
+            let detail = detail.or_else(|| {
+                let inquiry = Inquiry::new(world, &self.origins);
+                let is_outsider = |(host, consumer): &(HostId, &Consumer)| {
+                    matches!(consumer.reads(), Reads::All(_) | Reads::Partitions(_))
+                        && inquiry.group_of(*host, consumer).is_some_and(|it| it == *group)
+                };
+                let is_shared = harm.duplicates > 0 && !state.members.is_empty();
+                let name = marked_name(world, world.consumers().filter(|_| is_shared).find(is_outsider)?.0);
+                Some(format!("{name} assigns its own partitions, so the group also gives them to one of its members."))
             });
             let detail = detail.or_else(|| match state.resumed_from.filter(|_| harm.duplicates > 0 && !is_share)? {
                 PositionFrom::Committed => Some(RESUMED_AT_COMMIT.into()),

@@ -1,8 +1,12 @@
-//! Explains what the wire shows of real clients: a write that got through, a retry, and records fetched again.
+//! Explains what the wire shows of real clients: a write that got through, a retry, a member that its group is waiting
+//! for, and records fetched again.
 
 use super::Client;
+use super::group_waits::Readers;
 use super::harms::Jump;
 use super::history::StoredHarm;
+use super::inquiry::Inquiry;
+use super::obstacle::{Obstacle, Reason};
 use super::origins::{Causes, Origin};
 use crate::base::reports::Harm;
 use crate::base::{HostId, SimTime, TopicPartition};
@@ -110,5 +114,34 @@ impl World {
         let harm = Harm { refetched: records, ..Harm::default() };
         self.episodes.history.add_harm(StoredHarm::new(self.now(), causes.unwrap_or_default(), harm, detail));
         self.episodes.schedule.count += 1;
+    }
+}
+
+impl Inquiry<'_> {
+    /// Returns the wait for a member that isn't a simulated consumer, if it has a partition and its heartbeats have stopped.
+    pub(super) fn silent_owner(&self, readers: &Readers<'_>, tp: &TopicPartition) -> Option<Obstacle> {
+        let info = readers.info(self)?;
+        let owner = info.members.iter().find(|member| member.assigned.contains(tp))?;
+        let host = readers.members.iter().find(|member| member.id == owner.id)?.host?;
+
+        let (member, session) = (self.world.host_name(host).rsplit(' ').next()?.into(), owner.session?);
+        let (protocol, is_static) = (readers.kind(info), owner.instance.is_some());
+        let reason = Reason::MemberSession {
+            member,
+            host: Some(host),
+            timeout: session.span(),
+            protocol,
+            is_static,
+            is_restarted: false,
+        };
+        Some(Obstacle::certain(reason, self.outage(host)?).until(session.until))
+    }
+
+    /// Returns what a coordinator can see of a rebalance among members that aren't simulated consumers.
+    pub(super) fn visible_rebalance(&self, readers: &Readers<'_>, tp: &TopicPartition) -> Option<Obstacle> {
+        let info = readers.info(self).filter(|info| info.state != "Stable" && !info.members.is_empty())?;
+        let is_moving = !info.is_of_consumers || !info.members.iter().any(|member| member.assigned.contains(tp));
+        let obstacle = self.members_obstacle(readers, info, tp).filter(|_| is_moving)?;
+        Some(Obstacle { is_certain: true, ..obstacle.blaming(&readers.rebalance_causes) })
     }
 }

@@ -335,8 +335,13 @@ impl Draft {
         };
         let parts = || self.stalls.iter().filter(is_part);
         let first_partition = &outage.0.partitions[0];
-        let longest = format_seconds(parts().map(|it| it.length(now).0).max()?, 1);
-        if parts().filter(|it| it.partitions.contains(first_partition)).count() >= MIN_REPEATS && longest != seconds {
+        let longest = parts().map(|it| it.length(now).0).max()?;
+        let is_repeating = parts().filter(|it| it.partitions.contains(first_partition)).count() >= MIN_REPEATS;
+
+        // The same goes for partitions that stall one after another.
+        let is_alternating = parts().count() >= MIN_REPEATS && longest * 3 < length(outage).0 * 2;
+        let longest = format_seconds(longest, 1);
+        if (is_repeating || is_alternating) && longest != seconds {
             let kept = if outage.1.is_some() { "kept" } else { "has kept" };
             return Some(format!("{client} {kept} stalling for {seconds}, for up to {longest} at a time."));
         }

@@ -54,7 +54,8 @@ pub(super) fn describe(world: &World, obstacle: &Obstacle, start: SimTime, end: 
     }
 
     // A busy member usually finishes long before its timer expires, and then only a much lower value helps.
-    let expected_end = obstacle.until.filter(|_| matches!(obstacle.reason, Reason::BusyMember { .. }));
+    let expected_end =
+        obstacle.until.filter(|_| matches!(obstacle.reason, Reason::BusyMember { .. } | Reason::Processing { .. }));
     let setting = setting(world, &obstacle.reason, end.or(expected_end).map(|end| end.since(start)));
 
     // A client often restarts an expired timer just before it recovers, so use the deadline that expired.
@@ -516,7 +517,9 @@ fn setting(world: &World, reason: &Reason, length: Option<SimDuration>) -> Optio
             let sizes = Vec::from_iter([10, 1].into_iter().filter(|size| is_in_time(*size)));
 
             let setting = number("max.poll.records", Consumer, *max_poll_records as i64, &sizes)?;
-            (consumer.group().is_some() && !consumer.is_share() && !is_in_time(setting.value)).then_some(setting)
+            let is_late =
+                !is_in_time(setting.value) && length.is_none_or(|it| it > consumer.config().max_poll_interval);
+            (consumer.group().is_some() && !consumer.is_share() && is_late).then_some(setting)
         }
         Reason::TooFewBrokers { topic, factor } => number(topic.replication_setting, Cluster, *factor as i64, &[1]),
         Reason::InitialDelay { delay } => timer("group.initial.rebalance.delay.ms", Cluster, delay, &[0]),
