@@ -36,7 +36,7 @@ fn a_write_with_acks_all_needs_the_whole_isr() {
 #[test]
 fn a_missing_majority_or_replica_says_how_many_it_takes() {
     let faults = "run 5s\ncrash controller 101\ncrash controller 102\ncrash broker 1\nrun 30s";
-    check_traffic(faults, &["so three tolerate one failure"]);
+    check_traffic(faults, &["so three can survive one failure"]);
 
     let cluster = format!("{CLUSTER} --set offsets.topic.replication.factor=1{TRAFFIC}");
     let commands = "consumer c --topic t --group g --commit sync\nrun 12s\ncrash coordinator(g)\nrun 40s";
@@ -91,6 +91,9 @@ fn smaller_polls_are_only_suggested_to_a_member_that_would_miss_its_deadline() {
 
     let impatient = format!("{slow} --command-property max.poll.interval.ms=10000\nrun 60s");
     check_traffic(&impatient, &["already fetched. max.poll.records is 500. Lowering it to 10"]);
+
+    // Ten records would take all of the interval.
+    check_traffic(&impatient.replace("150ms", "1s"), &["max.poll.records is 500. Lowering it to 1 "]);
 }
 
 #[test]
@@ -134,7 +137,7 @@ fn a_static_member_keeps_its_assignment_when_it_restarts_with_another_topic() {
 #[test]
 fn a_consumer_that_assigns_its_own_partitions_shares_them_with_its_group() {
     let commands = format!("{GROUP}\nconsumer a --assign t-0 --group g\nrun 12s");
-    check_traffic(&commands, &["processed again", "also gives them to one of its members", "!auto.offset.reset"]);
+    check_traffic(&commands, &["processed again", "assigns the same partitions to its members", "!auto.offset.reset"]);
 }
 
 #[test]

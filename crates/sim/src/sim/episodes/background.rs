@@ -41,25 +41,25 @@ impl Inquiry<'_> {
                  created with."
             }
             Reason::NoQuorum => {
-                "A majority of the controllers must be up, so three tolerate one failure, and two none."
+                "A majority of the controllers must be up, so three can survive one failure, but two can't survive any."
             }
             Reason::Bootstrap { .. } => {
                 "A client only needs `bootstrap.servers` to start. A running client already knows the other brokers."
             }
             Reason::Unassigned if obstacle.causes.iter().filter_map(|it| it.host).any(is_static) => {
-                "A static member that restarts gets its old assignment back, even if it subscribes to other topics."
+                "A static member that restarts gets its old assignment back, even if its subscription has changed."
             }
             _ if self.is_waiting_for_replicas(stall, obstacle) => {
                 "With `acks=all`, a write waits for every replica in the ISR, which must have at least \
-                 `min.insync.replicas` members."
+                 `min.insync.replicas` members. Three replicas with a minimum of two can survive one failure."
             }
             Reason::BrokerSession { broker, .. } | Reason::ZooKeeperSession { broker, .. }
                 if has_crashed(broker)
                     && obstacle.via.is_none()
                     && self.leaders(stall).any(|it| it == Some(broker)) =>
             {
-                "A leader that crashes is only replaced once its session has expired. Clients then refresh their \
-                 metadata to find the new one."
+                "The controller doesn't replace a crashed leader until that broker's session expires. Clients then \
+                 refresh their metadata to find the new leader."
             }
             _ => return None,
         })

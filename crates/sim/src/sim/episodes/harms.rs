@@ -364,7 +364,7 @@ impl Episodes {
                 };
                 let is_shared = harm.duplicates > 0 && !state.members.is_empty();
                 let name = marked_name(world, world.consumers().filter(|_| is_shared).find(is_outsider)?.0);
-                Some(format!("{name} assigns its own partitions, so the group also gives them to one of its members."))
+                Some(format!("{name} uses `assign()`, so the group assigns the same partitions to its members."))
             });
             let detail = detail.or_else(|| match state.resumed_from.filter(|_| harm.duplicates > 0 && !is_share)? {
                 PositionFrom::Committed => Some(RESUMED_AT_COMMIT.into()),

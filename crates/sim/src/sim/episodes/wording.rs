@@ -513,7 +513,7 @@ fn setting(world: &World, reason: &Reason, length: Option<SimDuration>) -> Optio
         // takes. So smaller polls only help a member that would miss its poll deadline.
         Reason::Processing { client, max_poll_records, per_record } => {
             let consumer = world.host(*client).node.consumer()?;
-            let is_in_time = |records: i64| *per_record * records as u64 <= consumer.config().max_poll_interval;
+            let is_in_time = |records: i64| consumer.config().max_poll_interval > *per_record * records as u64;
             let sizes = Vec::from_iter([10, 1].into_iter().filter(|size| is_in_time(*size)));
 
             let setting = number("max.poll.records", Consumer, *max_poll_records as i64, &sizes)?;
