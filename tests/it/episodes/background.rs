@@ -1,6 +1,7 @@
 //! Tests that `why` names the behavior of Kafka that leads to a stall or to harm, and only suggests what would help.
 
 use super::answers::{CLUSTER, GROUP, TRAFFIC, check, check_traffic};
+use crate::cli::terrarium;
 use terrarium_sim::script::Script;
 
 const EARLIEST: &str = "--command-property auto.offset.reset=earliest";
@@ -132,6 +133,9 @@ fn a_static_member_keeps_its_assignment_when_it_restarts_with_another_topic() {
     let member = |n: u32| format!("consumer c{n} --topic t --group g --command-property group.instance.id=i{n}");
     let commands = format!("{other}\n{}\n{}\nrun 20s\nrestart consumer c2 --topic t,u\nrun 30s", member(1), member(2));
     check_traffic(&commands, &["g can't read", "restart consumer c2", "gets its old assignment back", "!--create"]);
+
+    let status = terrarium(&["run", "-"], &format!("{CLUSTER}{TRAFFIC}\n{commands}\nstatus")).out;
+    assert!(status.contains("group g · u-0: The group's assignment doesn't include the partition."), "{status}");
 }
 
 #[test]

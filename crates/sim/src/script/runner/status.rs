@@ -1,7 +1,7 @@
 //! The `status` command, which prints an overview of the simulation.
 
 use super::Runner;
-use super::why::notice_text;
+use super::why::{notice_text, shortened_list, wait_text};
 use crate::base::reports::{EpisodeSubject, NoticeKind};
 use crate::base::syntax::source::quoted;
 use crate::base::{Sort, SortedSet, TopicPartition, natural_order};
@@ -50,7 +50,8 @@ impl Runner {
             push_line(&mut text, format_args!("consumer {} · {} delivered", consumer.name(), consumer.delivered()));
         }
         // The lines above only list the running clients, and don't say what any of them is waiting for.
-        for notice in situation(world).notices {
+        let situation = situation(world);
+        for notice in &situation.notices {
             let is_broker = |host| world.brokers().any(|(broker, _)| broker == host);
             let is_listed = match notice.subject {
                 EpisodeSubject::Group(_) => true,
@@ -59,8 +60,15 @@ impl Runner {
                 _ => false,
             };
             if is_listed {
-                push_line(&mut text, format_args!("{} · {}", notice.name, notice_text(&notice, world.now())));
+                push_line(&mut text, format_args!("{} · {}", notice.name, notice_text(notice, world.now())));
             }
+        }
+
+        // A group can be stalled while none of its members is waiting for anything.
+        for stall in situation.stalls.iter().filter(|stall| situation.notices_about(&stall.subject).next().is_none()) {
+            let (EpisodeSubject::Group(group), Some(wait)) = (&stall.subject, stall.waits.last()) else { continue };
+            let partitions = shortened_list(stall.partitions.iter().map(ToString::to_string).collect());
+            push_line(&mut text, format_args!("group {group} · {partitions}: {}", wait_text(wait, world.now())));
         }
         for (host, program) in world.programs() {
             push_line(&mut text, format_args!("program {} · {}", program.name(), world.host_state(host)));

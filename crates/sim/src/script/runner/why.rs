@@ -169,7 +169,7 @@ fn others_text(stalls: &[&Stall], now: SimTime) -> Option<String> {
     ))
 }
 
-fn shortened_list(mut names: Vec<String>) -> String {
+pub(super) fn shortened_list(mut names: Vec<String>) -> String {
     if names.len() > MAX_LISTED {
         let rest = names.split_off(MAX_LISTED);
         names.push(format!("{} more", rest.len()));
@@ -212,7 +212,7 @@ fn stall_text(stall: &Stall, now: SimTime, bar: Bar<'_>) -> String {
     text
 }
 
-fn wait_text(wait: &StallWait, now: SimTime) -> String {
+pub(super) fn wait_text(wait: &StallWait, now: SimTime) -> String {
     let mut text = wait.text.clone();
     if let Some(setting) = &wait.setting {
         let _ = write!(text, " {} is {}.", setting.name, setting.value);
