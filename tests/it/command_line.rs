@@ -156,9 +156,10 @@ fn a_failed_test_gets_its_episodes_and_its_recording_keeps_the_message() {
     fs::write(&file, session.to_save()).unwrap();
 
     let text = terrarium(&["explain-failure", file.to_str().unwrap()], "test_orders: 3 != 4").out;
-    let [episode, wait] = Vec::from_iter(text.lines())[..] else { panic!("{text}") };
+    let [episode, wait, detail] = Vec::from_iter(text.lines())[..] else { panic!("{text}") };
     assert!(episode.contains("after `crash broker 1`: checkout couldn't write"), "{episode}");
     assert!(wait.contains("broker.session.timeout.ms"), "{wait}");
+    assert!(detail.contains("replace a crashed leader"), "{detail}");
 
     let recording = fs::read(&file).unwrap();
     assert_eq!(failure_message(&recording).as_deref(), Some("test_orders: 3 != 4"));
