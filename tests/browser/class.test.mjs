@@ -627,6 +627,9 @@ test("notes take the focus, and a handout with a custom lesson explains its QR c
       await page.locator("[aria-label='Speaker notes']:focus").waitFor();
       await page.getByText("Your own lessons don’t fit in a small QR code.").waitFor();
       await button(page, "Preview and print").click();
+
+      // The handout keeps changing until its lessons are drawn.
+      await button(page, "Print").and(page.locator(":enabled")).waitFor({ timeout: 60_000 });
       await page.setViewportSize(phone.viewport);
       const [title, code] = await Promise.all(["h1", ".qr"].map((part) => page.locator(`.side header ${part}`).first().boundingBox()));
       assert.ok(title.width > 250, `the title is ${title.width} px wide`);
