@@ -480,7 +480,7 @@ fn a_failover_repeats_records_but_does_not_skip_the_processed_ones() {
 fn records_that_a_dead_consumer_polled_are_still_waiting() {
     assert_verdict(
         &compare_setting_from_start(scenario("poison-pill", ""), billing(), "session.timeout.ms", "45000"),
-        "`billing` stalled for 11..15 s with `session.timeout.ms=6000` and stalled for at least 48..63 s with `session.timeout.ms=45000`.",
+        "`billing` stalled for 13..17 s with `session.timeout.ms=6000` and stalled for at least 48..63 s with `session.timeout.ms=45000`.",
         "",
     );
 }

@@ -89,7 +89,7 @@ fn a_restarted_consumer_waits_for_its_old_session() {
 #[test]
 fn a_slow_consumer_falls_behind_without_stalling() {
     let commands = format!("{GROUP}\ntune consumer c1 --work 5s\nrun 40s");
-    check_traffic(&commands, &["--work 5s", "c1 has fallen behind.", "unprocessed records, and each takes 5 s."]);
+    check_traffic(&commands, &["c1 has fallen behind.", "--work 5s", "unprocessed records, and each takes 5 s."]);
     check_traffic(&commands.replace("--work 5s", "--work 5ms"), &["--work 5ms", "No client has stalled", "!behind"]);
 }
 
@@ -577,7 +577,10 @@ fn a_slightly_slow_disk_is_not_a_cause_of_a_rebalance() {
 fn a_throttled_group_keeps_stalling_instead_of_being_stuck() {
     let quota = "kafka-configs.sh --alter --client c1 --add-config consumer_byte_rate=1024";
     let commands = format!("consumer c1 --topic t --group g\nrun 8s\n{quota}\nrun 60s");
-    check(&format!("{CLUSTER}{TRAFFIC} --value-size 1000\n{commands}"), &["g has kept stalling for", "!This ends in"]);
+    check(
+        &format!("{CLUSTER}{TRAFFIC} --value-size 1000\n{commands}"),
+        &["g has kept stalling for", "!This wait ends in"],
+    );
 }
 
 #[test]
@@ -645,7 +648,7 @@ consumer c --assign t-0
 run 3s
 stop broker 1
 run 2s";
-    check(script, &["Broker 1 was shutting down", "!starting"]);
+    check(script, &["The only replica is on broker 1", "!starting"]);
 }
 
 #[test]

@@ -59,7 +59,7 @@ fn an_unclean_election_makes_a_consumer_go_back() {
 fn a_busy_member_that_is_removed_is_not_processing_records() {
     let group = GROUP.replace("--group g", "--group g --command-property max.poll.interval.ms=10000");
     let commands = format!("{group}\nbusy c1 40s\nconsumer c3 --topic t --group g\nrun 20s");
-    check_traffic(&commands, &["processed again", "misses max.poll.interval.ms", "!kept processing"]);
+    check_traffic(&commands, &["processed again", "poll within max.poll.interval.ms", "!kept processing"]);
 }
 
 #[test]
@@ -141,7 +141,7 @@ fn a_static_member_keeps_its_assignment_when_it_restarts_with_another_topic() {
 #[test]
 fn a_consumer_that_assigns_its_own_partitions_shares_them_with_its_group() {
     let commands = format!("{GROUP}\nconsumer a --assign t-0 --group g\nrun 12s");
-    check_traffic(&commands, &["processed again", "assigns the same partitions to its members", "!auto.offset.reset"]);
+    check_traffic(&commands, &["processed again", "the group has also given to a member", "!auto.offset.reset"]);
 }
 
 #[test]
@@ -173,4 +173,44 @@ fn a_group_without_a_coordinator_is_not_missing() {
 
     let error = format!("{:?}", runner.stopped());
     assert!(error.contains("because it has no coordinator"), "{error}");
+}
+
+#[test]
+fn a_rebalance_starts_over_if_its_assignment_is_not_stored() {
+    let script = "cluster --brokers 2 --set offsets.topic.replication.factor=2 --set offsets.topic.num.partitions=1 \
+                  --set replica.lag.time.max.ms=600000
+kafka-topics.sh --create --topic t --partitions 2
+consumer c1 --topic t --group g --commit never
+run 10s
+cut broker 1 broker 2
+consumer c2 --topic t --group g --commit never
+run 30s";
+    check(
+        script,
+        &["g can't read", "cut broker 1 broker 2", "the rebalance starts over", "needs __consumer_offsets-0"],
+    );
+}
+
+#[test]
+fn a_group_that_has_died_stays_stalled_without_any_traffic() {
+    let script = "cluster --brokers 1
+kafka-topics.sh --create --topic t --partitions 6
+consumer c1 --topic t --group g
+run 10s
+kafka-configs.sh --alter --entity-type topics --entity-name __consumer_offsets --add-config max.message.bytes=450
+consumer more --count 3 --topic t --group g
+run 10s";
+    let causes = ["max.message.bytes=450", "consumer more-1", "exited after an error", "The same goes for"];
+    check(script, &[&["g can't read"], &causes[..], &["None of the group's consumers", "!No client"]].concat());
+}
+
+#[test]
+fn a_harmless_command_is_not_called_a_cause() {
+    check_traffic("run 3s\ncrash controller 101\nrun 8s", &["Command at", "No client has stalled.", "!Cause"]);
+}
+
+#[test]
+fn a_busy_member_that_has_heard_of_a_rebalance_is_not_waiting_for_a_heartbeat() {
+    let commands = format!("{GROUP}\ntune consumer c1 --work 19s\nrun 1s\nconsumer c3 --topic t --group g\nrun 60s");
+    check_traffic(&commands, &["which was too busy to poll", "!c1 didn't learn"]);
 }

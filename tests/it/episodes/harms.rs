@@ -41,7 +41,22 @@ fn failed_sends_belong_to_the_stall_that_outlasted_them() {
     let producer = "producer q --topic t --rate 5/s --command-property delivery.timeout.ms=5000 \
                     --command-property request.timeout.ms=2000";
     let commands = format!("{producer}\nrun 3s\nstop broker 2\nstop broker 3\nrun 12s");
-    check_traffic(&commands, &["failed to send", "stop broker 3", "q ran out of time", "!no command"]);
+    let phrases = ["failed to send", "stop broker 3", "q ran out of time (delivery.timeout.ms).", "!no command"];
+    check_traffic(&commands, &phrases);
+}
+
+#[test]
+fn failed_sends_name_the_limit_that_they_reached() {
+    let outage = "run 3s\nstop broker 2\nstop broker 3\nrun 12s";
+    check_traffic(
+        &format!("producer q --topic t --rate 5/s --command-property retries=1\n{outage}"),
+        &["q got NOT_ENOUGH_REPLICAS, and had no retries left.", "!ran out of time"],
+    );
+    check_traffic(
+        "producer q --topic t --rate 5/s --command-property max.block.ms=1000 --command-property buffer.memory=32768\n\
+         run 3s\ncut producer q broker 1\ncut producer q broker 2\ntune producer q --rate 2000/s\nrun 8s",
+        &["q ran out of time (max.block.ms).", "!delivery.timeout.ms"],
+    );
 }
 
 #[test]

@@ -55,7 +55,7 @@ fn an_unfinished_stall_says_what_would_end_it() {
 
     let text = terrarium(&["why", "-", "--until", "12s"], LEADER_CRASH).out;
     assert!(
-        text.starts_with("p can't write. The wait has lasted 2.0 s so far.") && text.contains("This ends in"),
+        text.starts_with("p can't write. The wait has lasted 2.0 s so far.") && text.contains("This wait ends in"),
         "{text}"
     );
 }
@@ -280,6 +280,15 @@ fn overlapping_faults_share_the_blame() {
         250625, // A consumer only gets stuck once a stall is over, and it has a record to process.
         260202, // An election only moves a partition from one blocked connection to another.
         260478, // A transaction starts late, but it would still have been open.
+        260665, // A bootstrap connection closes, so a producer learns of a new leader while its old request hangs.
+        262681, // So does a reset, while the same broker is below the minimum ISR.
+        262675, // A partition moves to a member that still has the old leader in its metadata.
+        262931, // A link is only cut while a request to a powerless broker is hanging anyway.
+        263926, // A member was briefly busy when its rack was cut off.
+        263950, // A controller resumes, and elects a broker that can't register yet.
+        257479, // A retry waits for an earlier batch that an injected fault has delayed.
+        258343, // A consumer can't learn of a new epoch, because the controller crashed before telling every broker.
+        259756, // It can't either while its request for metadata hangs.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }

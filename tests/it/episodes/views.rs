@@ -243,7 +243,7 @@ fn a_static_members_restart_only_pauses_its_own_partitions() {
 fn a_harmless_fault_says_why_it_was() {
     let active = starter("first").open().watch.session().world().active_controller().unwrap();
     let (_, view) = after("first", &format!("crash controller {}", if active == 101 { 102 } else { 101 }), 3);
-    assert_eq!(view.facts, ["It was a standby, and 2 of 3 controllers are still a majority."]);
+    assert_eq!(view.background, ["It was a standby, and 2 of 3 controllers are still a majority."]);
 }
 
 #[test]
@@ -261,10 +261,7 @@ fn a_headline_and_a_comparison_only_count_the_long_wait() {
     let (mut branches, view) = after("first", "crash consumer bill-2", 60);
     let outage = &view.outages[0];
     assert_eq!(outage.sample.len(), 1, "{}", outage.headline);
-    assert!(
-        outage.notes.iter().any(|note| note.starts_with("Its other partitions paused for at most 0.")),
-        "{outage:?}"
-    );
+    assert!(outage.notes.iter().any(|note| note.contains("’s other partitions paused for at most 0.")), "{outage:?}");
 
     // Both runs start with the group's first join, which the comparison leaves out.
     let (knob, _) =
@@ -380,10 +377,7 @@ fn a_headline_only_names_the_partitions_that_waited_that_long() {
     let view = latest(&branches);
     let outage = &view.outages[0];
     assert!(outage.headline.starts_with("`billing` couldn’t read P2 for *9"), "{outage:?}");
-    assert!(
-        outage.notes.iter().any(|note| note.starts_with("Its other partitions paused for at most 4")),
-        "{outage:?}"
-    );
+    assert!(outage.notes.iter().any(|note| note.contains("’s other partitions paused for at most 4")), "{outage:?}");
 }
 
 #[test]
@@ -464,4 +458,53 @@ run 5s",
     let (producer, acks) = &view.hasty_producers[0];
     let result = rerun(&mut branches, &view, &Knob::acks(producer, *acks).choices[2]);
     assert_eq!(result.headline(None), format!("The rerun lost *no records* instead of {}.", view.harm.lost));
+}
+
+#[test]
+fn the_list_and_a_detour_give_the_same_headline_as_the_episode() {
+    for command in ["crash leader(orders-1)", "crash consumer bill-2"] {
+        let (branches, view) = after("first", command, 55);
+        let headline = view.outages[0].headline.replace('*', "");
+        assert!(view.entry.summary.starts_with(&headline), "{headline}: {}", view.entry.summary);
+
+        let outcome = activity(branches.open(), branches.open().end()).outcome.unwrap().text;
+        assert!(outcome.starts_with(&headline), "{headline}: {outcome}");
+    }
+}
+
+#[test]
+fn a_headline_names_its_topic_if_there_are_several() {
+    let (mut branches, view) = after("first", "crash consumer bill-2", 5);
+    assert_eq!(view.outages[0].symptom, "`billing` can’t read P2.");
+
+    act(&mut branches, "kafka-topics.sh --create --topic audit", 2);
+    assert_eq!(latest(&branches).outages[0].symptom, "`billing` can’t read P2 of `orders`.");
+}
+
+#[test]
+fn a_groups_startup_is_not_blamed_once_it_has_caught_up() {
+    let (_, view) = after("first", "restart consumer bill-1 --work 5s", 30);
+    let commands = Vec::from_iter(view.commands.iter().map(|cause| &*cause.command));
+    assert_eq!(commands, ["restart consumer bill-1 --work 5s"]);
+}
+
+#[test]
+fn a_partition_that_waits_for_a_follower_is_listed_as_stalled() {
+    let (branches, view) = after("first", "crash leader(orders-0)", 4);
+    let (crashed_at, end) = (view.commands[0].at, branches.open().end());
+
+    let stalled = list(&branches, end, end, None).stalled;
+    assert_eq!(stalled.len(), 3, "{stalled:?}");
+    for (tp, periods) in stalled {
+        assert!(matches!(periods[..], [(from, to)] if from >= crashed_at && to == end), "{tp}: {periods:?}");
+    }
+}
+
+#[test]
+fn a_harmless_command_does_not_deny_the_stall_of_another() {
+    let mut branches = starter("first");
+    let active = branches.open().watch.session().world().active_controller().unwrap();
+    act(&mut branches, "crash leader(orders-0)", 1);
+    act(&mut branches, &format!("crash controller {}", if active == 101 { 102 } else { 101 }), 15);
+    assert_eq!(latest(&branches).entry.summary, "This change hasn’t stalled any client.");
 }

@@ -506,7 +506,7 @@ fn a_producer_that_has_gone_idle_is_not_writing() {
 producer checkout --topic orders\nrun 30s\n";
     let burst = "send checkout value=tea\n".repeat(20);
     for (commands, is_writing) in
-        [("run 3s", true), ("run 15s", false), ("run 15s\nsend checkout value=jam\nrun 3s", true)]
+        [("run 800ms", true), ("run 3s", false), ("run 15s\nsend checkout value=jam\nrun 800ms", true)]
     {
         let (player, _) = play_to_end(&format!("{setup}{burst}{commands}\n"), 1);
         let text = caption_text(&player);

@@ -124,7 +124,7 @@ test("options configure the cluster, and any text survives quoting", async (t) =
   const { stdout } = await kafka.command("kafka-topics.sh --describe --topic orders");
   assert.match(stdout, /PartitionCount: 4\tReplicationFactor: 2\t.*cleanup.policy=compact,delete/);
   assert.match((await kafka.command("status")).stdout, /controller 103/);
-  assert.match((await kafka.command("crash controller 103\nwhy")).stdout, /No client has stalled\.\n.*: crash controller 103\n.*still a majority/);
+  assert.match((await kafka.command("crash controller 103\nwhy")).stdout, /: crash controller 103\n *No client has stalled\.\n.*still a majority/);
   await kafka.command("start controller 103\nrun 10s");
   const broker = await kafka.command("kafka-configs.sh --describe --all --broker 2");
   for (const config of [`broker.rack=${rack} `, "log.retention.hours=24 ", "group.initial.rebalance.delay.ms=0 "]) {

@@ -2,7 +2,7 @@
 //!
 //! In their sentences, backticks mark the names of clients, partitions, and settings.
 
-use crate::format::format_config_duration;
+use crate::format::{count, format_config_duration, serial_list};
 use crate::{EventId, HostId, SimDuration, SimTime, Sort, TopicPartition};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -63,6 +63,8 @@ pub struct Episode {
     pub harm: Harm,
     /// Sentences that say how the harm came about.
     pub details: Vec<String>,
+    /// Whether no client stalled or fell behind, and nothing went wrong with any record.
+    pub is_harmless: bool,
 }
 
 /// The numbers of records that something went wrong with.
@@ -230,6 +232,13 @@ impl Situation {
     }
 }
 
+impl Notice {
+    /// Returns whether its text says who it's about, so that it needs no label.
+    pub fn starts_with_name(&self) -> bool {
+        self.text.to_lowercase().strip_prefix(&self.name).is_some_and(|rest| rest.starts_with(' '))
+    }
+}
+
 impl StallKind {
     pub fn name(self) -> &'static str {
         match self {
@@ -286,6 +295,29 @@ impl Exchange {
     }
 }
 
+impl Harm {
+    pub fn loss_sentence(&self) -> Option<String> {
+        records_sentence(self.lost, "acknowledged record", "were lost")
+    }
+
+    /// Returns a sentence for each of the other things that happened to any records.
+    pub fn other_sentences(&self) -> impl Iterator<Item = String> + use<> {
+        let fates = [
+            (self.failed, "failed to send"),
+            (self.skipped, "were skipped"),
+            (self.duplicates, "were processed again"),
+            (self.duplicate_writes, "were written twice"),
+            (self.refetched, "were fetched again"),
+        ];
+        fates.into_iter().filter_map(|(number, fate)| records_sentence(number, "record", fate))
+    }
+}
+
+fn records_sentence(number: u64, noun: &str, fate: &str) -> Option<String> {
+    let fate = if number == 1 { fate.replace("were", "was") } else { fate.into() };
+    (number > 0).then(|| format!("{} {fate}.", count(number as i64, noun)))
+}
+
 impl std::ops::AddAssign for Harm {
     fn add_assign(&mut self, other: Self) {
         self.lost += other.lost;
@@ -318,6 +350,28 @@ impl Setting {
     }
 }
 
+/// Merges sentences that differ only in their leading name: keeps the first, and lists the other names after it.
+pub fn without_repeats(sentences: &[String]) -> impl Iterator<Item = String> {
+    fn split(sentence: &str) -> Option<(&str, &str)> {
+        sentence.strip_prefix('`')?.split_once('`')
+    }
+
+    let mut groups: Vec<(&String, Vec<String>)> = Vec::new();
+    for sentence in sentences {
+        let parts = split(sentence);
+        let is_same = |first: &str| split(first).zip(parts).is_some_and(|(first, it)| first.1 == it.1);
+        match groups.iter_mut().find(|(first, _)| is_same(first)) {
+            Some((_, others)) => others.extend(parts.map(|(name, _)| format!("`{name}`"))),
+            None => groups.push((sentence, Vec::new())),
+        }
+    }
+
+    groups.into_iter().map(|(first, others)| match others.is_empty() {
+        true => first.clone(),
+        false => format!("{first} The same goes for {}.", serial_list(others, "and")),
+    })
+}
+
 /// Joins each run of waits that are too short to list separately.
 pub fn merge_short_waits(waits: &[StallWait]) -> Vec<StallWait> {
     let is_short = |wait: &StallWait| wait.end.is_some_and(|end| end.since(wait.start) < StallWait::SHORT);
@@ -328,7 +382,7 @@ pub fn merge_short_waits(waits: &[StallWait]) -> Vec<StallWait> {
             labels.dedup();
             let text = match labels.len() {
                 1 => first.text.clone(),
-                _ => format!("Several short waits ({}).", labels.join(", ")),
+                _ => format!("Several short waits: {}.", serial_list(labels, "and")),
             };
             StallWait {
                 end: last.end,

@@ -287,10 +287,10 @@ impl<T: Clone> NetworkClient<T> {
                     log!(ctx, Warn, logger, "Bootstrap broker {} disconnected", Value::node(node, endpoint, None));
                 }
 
-                // A bootstrap server's ID doesn't say which broker it is.
-                match node < 0 {
-                    true => self.metadata.request_refresh(),
-                    false => self.metadata.request_refresh_after(RefreshTrigger::Disconnect(node)),
+                let bootstrap = usize::try_from(-1 - node).ok().and_then(|index| self.config.bootstrap.get(index));
+                match bootstrap.or_else(|| self.metadata.brokers().get(&node)).cloned() {
+                    Some(address) => self.metadata.request_refresh_after(RefreshTrigger::Disconnect(address)),
+                    None => self.metadata.request_refresh(),
                 }
                 None
             }

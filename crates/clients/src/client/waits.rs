@@ -57,8 +57,8 @@ pub struct BrokerWait {
 /// What made a client refresh its metadata before `metadata.max.age.ms` was up.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RefreshTrigger {
-    /// Its connection to this broker closed or timed out.
-    Disconnect(i32),
+    /// Its connection to this address closed or timed out. A bootstrap server has no broker ID.
+    Disconnect(Endpoint),
     /// A response had an error for this partition.
     PartitionError(TopicPartition),
 }

@@ -19,7 +19,7 @@ pub use crate::base::format::markup::{Span as CaptionSpan, names};
 pub use captioner::Captioner;
 pub use challenge::latest_event;
 pub(crate) use phrases::is_internal;
-pub use phrases::name;
+pub use phrases::{format_partitions, name};
 pub use situation::notice_about;
 pub use steady_state::subject_summary;
 pub use why::WhyTarget;

@@ -18,7 +18,7 @@ pub fn name(name: impl Display) -> String {
 }
 
 /// `` `orders-0` ``, `` `orders-0` and `orders-2` ``, `5 partitions`.
-pub(super) fn format_partitions(tps: &[TopicPartition]) -> String {
+pub fn format_partitions(tps: &[TopicPartition]) -> String {
     match tps {
         [tp] => name(tp),
         [first, second] => format!("{} and {}", name(first), name(second)),

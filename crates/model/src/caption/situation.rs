@@ -106,11 +106,22 @@ pub(super) fn quiet_problem(context: &CaptionContext<'_>) -> Option<StateCaption
         _ => None,
     });
 
-    // Most small clusters have a broker that only follows, so that alone isn't worth a caption.
+    // Most small clusters have a broker that only follows, so that alone isn't worth a caption. A new one is.
+    let is_new = |notice: &Notice| {
+        let scene = context.scene;
+        let started_at = |host: u32| scene.hosts.get(&host).map(|host| host.since);
+        let first_start = scene.brokers.values().filter_map(|broker| started_at(broker.host)).min();
+        scene.brokers.iter().any(|(id, broker)| {
+            notice.subject == EpisodeSubject::Host(HostId(broker.host))
+                && started_at(broker.host) > first_start
+                && scene.partitions.values().all(|partition| !partition.replicas.contains(id))
+        })
+    };
     problem.or_else(|| {
         notice_caption(context, |notice| match notice.kind {
             NoticeKind::Idle if !is_broker(notice) => Some((CaptionWeight::Calm, "has *nothing to read*")),
             NoticeKind::Idle if notice.deadline.is_some() => Some((CaptionWeight::Calm, "is *only a follower*")),
+            NoticeKind::Idle if is_new(notice) => Some((CaptionWeight::Calm, "has *no replicas*")),
             _ => None,
         })
     })

@@ -18,7 +18,15 @@ const MAX_CAPTIONED_POLL_TIMEOUT: SimDuration = SimDuration::from_secs(60);
 pub(super) fn wait_caption(context: &CaptionContext<'_>) -> Option<StateCaption> {
     let describe = |wait: &Wait| {
         let (caption, subject) = describe_wait(context, wait)?;
-        Some((Caption { wait: Some(wait.clone()), ..caption }, subject))
+
+        // A rebalance usually ends long before its timeout, so the countdown is for whatever it's waiting for.
+        let until = match wait.kind {
+            WaitKind::Rebalance { .. } => {
+                context.situation.notices_about(&subject).next().and_then(|notice| notice.deadline.or(wait.until))
+            }
+            _ => wait.until,
+        };
+        Some((Caption { wait: Some(Wait { until, ..wait.clone() }), ..caption }, subject))
     };
 
     // A stalled client matters more than a replica or a broker that is only on its way back.

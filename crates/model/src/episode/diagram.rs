@@ -20,6 +20,9 @@ pub trait Names {
 
     fn api(&self, key: i16) -> String;
 
+    /// Returns whether a partition's number is enough to identify it.
+    fn has_one_topic(&self) -> bool;
+
     /// Returns a word or two for what a command did to its host.
     fn effect(&self, cause: &EpisodeCause) -> String;
 }

@@ -13,12 +13,12 @@ mod spans;
 
 pub use diagram::{Actor, Arrow, Diagram, Names, Row, RowKind};
 pub use knobs::{Knob, KnobChoice};
-pub use outage::{Outage, Segment, SegmentKind, outages};
+pub use outage::{Outage, Segment, SegmentKind, main_outage, outages};
 pub use protocols::{GroupRun, Lane, Owners, ProtocolComparison};
 pub use rerun::RerunResult;
 pub use spans::{Span, spans};
 
-use crate::base::reports::{Episode, EpisodeCause, Harm, Notice};
+use crate::base::reports::{Episode, EpisodeCause, Harm, Notice, without_repeats};
 use crate::base::{EventId, SimTime, TopicPartition};
 use crate::scene::Tone;
 use serde::{Deserialize, Serialize};
@@ -54,6 +54,8 @@ pub struct EpisodeList {
     pub open: Option<EpisodeView>,
     /// Whatever is waiting, idle, or dead at that time.
     pub notices: Vec<Notice>,
+    /// The latest periods in which a client was stalled in each partition.
+    pub stalled: Vec<(TopicPartition, Vec<(SimTime, SimTime)>)>,
     /// Episodes before this time are missing or incomplete.
     pub dropped_before: Option<SimTime>,
 }
@@ -80,6 +82,8 @@ pub struct EpisodeView {
     pub commands: Vec<EpisodeCause>,
     /// Sentences about its records and its workloads.
     pub facts: Vec<String>,
+    /// Sentences about the behavior of Kafka that led to it.
+    pub background: Vec<String>,
     pub harm: Harm,
     /// The most important first.
     pub outages: Vec<Outage>,
@@ -115,49 +119,15 @@ pub struct DivergedLogs {
     pub acknowledged: u64,
 }
 
-/// Returns the sentences about an episode's records. It always says whether any were lost.
+/// Returns the sentences about an episode's workloads and records. It always says whether any records were lost.
 pub fn facts(episode: &Episode) -> Vec<String> {
-    let Harm { lost, failed, skipped, duplicates, duplicate_writes, refetched } = episode.harm;
-    let fates = [
-        (failed, "failed to send"),
-        (skipped, "were skipped"),
-        (duplicates, "were processed again"),
-        (duplicate_writes, "were written twice"),
-        (refetched, "were fetched again"),
-    ];
-    let sentence = |(number, fate): (u64, &str)| match number {
-        0 => None,
-        1 => Some(format!("1 record {}.", fate.replace("were", "was"))),
-        _ => Some(format!("{} {fate}.", crate::text::count(number as i64, "record"))),
-    };
-
-    let none_lost = (lost == 0 && !episode.stalls.is_empty()).then(|| "No acknowledged records were lost.".into());
-    let counts = fates.into_iter().filter_map(sentence).filter(|_| !episode.stalls.is_empty() || lost > 0);
-    without_repeats(&episode.workloads)
-        .chain(counts)
-        .chain(none_lost)
-        .chain(without_repeats(&episode.details))
-        .collect()
+    let (has_stalls, has_loss) = (!episode.stalls.is_empty(), episode.harm.lost > 0);
+    let none_lost = (has_stalls && !has_loss).then(|| "No acknowledged records were lost.".into());
+    let counts = episode.harm.other_sentences().filter(|_| has_stalls || has_loss);
+    without_repeats(&episode.workloads).chain(counts).chain(none_lost).collect()
 }
 
-/// Merges sentences that differ only in their leading name: keeps the first, and lists the other names after it.
-fn without_repeats(sentences: &[String]) -> impl Iterator<Item = String> {
-    fn split(sentence: &str) -> Option<(&str, &str)> {
-        sentence.strip_prefix('`')?.split_once('`')
-    }
-
-    let mut groups: Vec<(&String, Vec<String>)> = Vec::new();
-    for sentence in sentences {
-        let parts = split(sentence);
-        let is_same = |first: &str| split(first).zip(parts).is_some_and(|(first, it)| first.1 == it.1);
-        match groups.iter_mut().find(|(first, _)| is_same(first)) {
-            Some((_, others)) => others.extend(parts.map(|(name, _)| format!("`{name}`"))),
-            None => groups.push((sentence, Vec::new())),
-        }
-    }
-
-    groups.into_iter().map(|(first, others)| match others.is_empty() {
-        true => first.clone(),
-        false => format!("{first} The same goes for {}.", crate::base::format::list(others, "and")),
-    })
+/// Returns the sentences about the behavior of Kafka that led to an episode.
+pub fn background(episode: &Episode) -> Vec<String> {
+    without_repeats(&episode.details).collect()
 }

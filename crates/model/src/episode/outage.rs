@@ -33,6 +33,8 @@ pub struct Outage {
     pub client: String,
     pub subject: EpisodeSubject,
     pub headline: String,
+    /// Like the headline while it lasts, without a length that keeps changing.
+    pub symptom: String,
     /// For example, `P0–P2`.
     pub partitions: String,
     /// Its first few partitions. An idle time has none.
@@ -111,6 +113,7 @@ impl Outage {
             kind: if is_producer { StallKind::Writes } else { StallKind::Reads },
             client: name.into(),
             subject,
+            symptom: notice.text.clone(),
             headline,
             partitions: if is_broker { "leads nothing" } else { "new partition" }.into(),
             sample: Vec::new(),
@@ -158,12 +161,11 @@ impl Outage {
 
 /// Returns each client's longest outage: producers first, and then those with the most partitions.
 pub fn outages(episode: &Episode, now: SimTime, names: &dyn Names) -> Vec<Outage> {
-    let by_client = episode.stalls.chunk_by(|a, b| (a.kind, &a.client) == (b.kind, &b.client));
-    let mut all = Vec::from_iter(by_client.map(|stalls| runs(stalls, now)));
-    all.order_by_key(|runs| (runs[0][0].kind, Reverse(partitions(runs[0]).len())));
-
     let outage = |runs: Vec<&[Stall]>| {
-        let mut outage = outage(episode, runs[0], now, names);
+        let (mut outage, run) = outage(episode, runs[0], now, names);
+        let story = with_beginning(last_to_end(run), &run[0]);
+        outage.diagram = Diagram::new(&episode.causes, &story, &outage.segments, names);
+
         let others = runs[1..].iter().filter(|run| run_length(run, now) >= MIN_MENTIONED).take(MAX_MENTIONED);
         outage.notes.extend(others.map(|run| {
             let (length, start) = (format_seconds(run_length(run, now).0, 1), format_seconds(run[0].start.0, 1));
@@ -171,7 +173,20 @@ pub fn outages(episode: &Episode, now: SimTime, names: &dyn Names) -> Vec<Outage
         }));
         outage
     };
-    all.into_iter().take(MAX_OUTAGES).map(outage).collect()
+    runs_by_client(episode, now).map(outage).collect()
+}
+
+/// Returns the outage that an episode opens with, without its diagram. A client that's stuck comes first.
+pub fn main_outage(episode: &Episode, now: SimTime, names: &dyn Names) -> Option<Outage> {
+    let outages = runs_by_client(episode, now).map(|runs| outage(episode, runs[0], now, names).0);
+    outages.min_by_key(|outage| !outage.is_stuck())
+}
+
+fn runs_by_client(episode: &Episode, now: SimTime) -> impl Iterator<Item = Vec<&[Stall]>> {
+    let by_client = episode.stalls.chunk_by(|a, b| (a.kind, &a.client) == (b.kind, &b.client));
+    let mut all = Vec::from_iter(by_client.map(|stalls| runs(stalls, now)));
+    all.order_by_key(|runs| (runs[0][0].kind, Reverse(partitions(runs[0]).len())));
+    all.into_iter().take(MAX_OUTAGES)
 }
 
 fn run_length(run: &[Stall], now: SimTime) -> SimDuration {
@@ -199,7 +214,8 @@ fn last_to_end(stalls: &[Stall]) -> &Stall {
     stalls.iter().rev().max_by_key(|stall| (stall.end.is_none(), stall.end)).expect("a run has a stall")
 }
 
-fn outage(episode: &Episode, mut run: &[Stall], now: SimTime, names: &dyn Names) -> Outage {
+/// Returns a run's outage without its diagram, and the stalls that it describes.
+fn outage<'a>(episode: &Episode, mut run: &'a [Stall], now: SimTime, names: &dyn Names) -> (Outage, &'a [Stall]) {
     let mut notes = Vec::new();
     let repeats = run.iter().filter(|stall| stall.partitions.contains(&run[0].partitions[0])).count();
     if repeats >= MIN_REPEATS {
@@ -225,15 +241,18 @@ fn outage(episode: &Episode, mut run: &[Stall], now: SimTime, names: &dyn Names)
     if let Some(pause) = paused.iter().filter(|stall| !is_named(stall)).map(|stall| stall.length(now)).max() {
         let pause = format_seconds(pause.0.next_multiple_of(100_000), 1);
         let paused = if last.end.is_some() { "paused" } else { "have been paused" };
-        notes.push(format!("Its other partitions {paused} for at most {pause}."));
+        notes.push(format!("{}’s other partitions {paused} for at most {pause}.", last.client_text()));
     }
 
     // A group's other members keep reading, and without other clients, there's no tile to name the partitions.
     let is_alone = episode.stalls.iter().all(|stall| (stall.kind, &stall.client) == (last.kind, &last.client));
     let partition_names = partitions_text(&affected);
+    let topic = &affected[0].partitions[0].topic;
+    let needs_topic = !names.has_one_topic() && partitions(&affected).iter().all(|tp| tp.topic == *topic);
+    let object = partition_names.replace(',', " and") + &if needs_topic { format!(" of `{topic}`") } else { "".into() };
     let verb = match last.kind {
-        StallKind::Reads => format!("read {partition_names}"),
-        StallKind::Writes if is_alone => format!("write to {partition_names}"),
+        StallKind::Reads => format!("read {object}"),
+        StallKind::Writes if is_alone => format!("write to {object}"),
         StallKind::Writes => "write".into(),
     };
 
@@ -244,21 +263,22 @@ fn outage(episode: &Episode, mut run: &[Stall], now: SimTime, names: &dyn Names)
         None => format!("{client} still can’t {verb} after *{seconds}*."),
     };
 
-    let segments = segments(consecutive_waits(run, now), now);
-    Outage {
+    let outage = Outage {
         kind: last.kind,
         client: last.client.clone(),
         subject: last.subject.clone(),
         headline,
+        symptom: format!("{client} can’t {verb}."),
         partitions: partition_names,
         sample: partitions(&affected).into_iter().take(SAMPLE_SIZE).cloned().collect(),
         start,
         end: last.end,
         length,
-        diagram: Diagram::new(&episode.causes, &with_beginning(last, &run[0]), &segments, names),
-        segments,
+        segments: segments(consecutive_waits(run, now), now),
+        diagram: Diagram::default(),
         notes,
-    }
+    };
+    (outage, run)
 }
 
 /// Adds what happened to the first stall before the last one started, such as the crash that led to a rebalance.

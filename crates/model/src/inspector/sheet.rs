@@ -8,7 +8,7 @@ use crate::base::reports::MemberInfo;
 use crate::base::{Sort, TopicPartition};
 use crate::scene::{
     Arrival, BrokerPhase, GroupState, GroupView, Health, LinkView, PacketView, PartitionView, Process, ReplicaStatus,
-    Role, Scene, SetConfig, Tone, lag_text, records_text, replica_words,
+    Role, Scene, SetConfig, Tone, is_member_down, lag_text, records_text, replica_words,
 };
 use crate::stage::{Selection, process_word};
 use crate::text::capitalize;
@@ -246,6 +246,9 @@ fn group_sheet(scene: &Scene, id: &str, now: f64) -> Sheet {
         }
         GroupState::CompletingRebalance => {
             "All members have joined. The group leader sends the assignment in its SyncGroup request."
+        }
+        GroupState::Stable if view.members.iter().any(|member| is_member_down(scene, member)) => {
+            "A member isn’t running, but the group stays stable until that member’s session expires."
         }
         GroupState::Stable => "Every member has its assignment.",
         GroupState::Assigning => {

@@ -417,10 +417,16 @@ pub(super) fn draw_truncation_total(sketch: &mut Sketch, view: &View, layout: &L
     let rows = bars().filter(|bar| partitions.iter().any(|tp| tp.topic == bar.partition.tp.topic));
     let rows = Vec::from_iter(rows.map(|bar| bar.body.middle()));
     let room = (area.w - panel.id_strip_width - 16.0 - text.width()).max(0.0);
+
+    // Of the other places, the closest to its own log bar is the least likely to be mistaken for another one's.
+    let mut others = [area.middle(), area.y + 1.0, area.bottom() - 6.0];
+    if is_ambiguous && let Some(row) = rows.first() {
+        others.order_by_key(|y| (y - row).abs() as u64);
+    }
     let mut places = Vec::new();
     for step in 0..=6_u8 {
         let x = area.right() - 16.0 - room * f64::from(step) / 6.0;
-        for y in rows.iter().copied().chain([area.middle(), area.y + 1.0, area.bottom() - 6.0]) {
+        for y in rows.iter().copied().chain(others) {
             places.push(((x, y), Align::Right));
         }
     }

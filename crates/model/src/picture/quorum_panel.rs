@@ -115,9 +115,14 @@ impl QuorumPanel {
         let room = chips.fold(card.right() - 10.0, f64::min) - x;
         let (name, term) =
             if scene.ensemble.is_some() { ("ZooKeeper", "ZooKeeper") } else { ("Controller", "controller") };
+        let has_standbys = scene.ensemble.is_none() && scene.controllers.len() > 1;
         let title = match leader.filter(|_| view.has_numbers() && scene.ensemble.is_none()) {
             Some(voter) if view.is_phone => format!("Controller {}", voter.id),
             Some(voter) => format!("Controller {} · epoch {}", voter.id, scene.quorum_of(voter.id).epoch),
+            // Explanations name the active controller.
+            None if let Some(voter) = leader.filter(|_| has_standbys && !view.is_guided()) => {
+                format!("Controller {}", voter.id)
+            }
             None => name.to_owned(),
         };
         let title = Text::new(title, Rank::Essential).with_fallback(name).bold("ink").size(if card.h > 50.0 {

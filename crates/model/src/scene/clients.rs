@@ -25,11 +25,11 @@ pub struct ProducerView {
 }
 
 impl ProducerView {
-    /// Returns whether the producer has nothing to send and hasn't written for `IDLE_AFTER`.
+    /// Returns whether the producer has nothing to send and hasn't written for longer than it might pause.
     pub(crate) fn is_idle(&self, scene: &Scene, now: SimTime) -> bool {
-        const IDLE_AFTER: SimDuration = SimDuration::from_secs(10);
-        let produced_at = scene.clients.get(&self.host).and_then(|client| client.produced_at);
-        self.pending == 0 && produced_at.is_some_and(|at| at + IDLE_AFTER < now)
+        let Some(client) = scene.clients.get(&self.host) else { return false };
+        let pause = SimDuration::from_secs(if client.sends_on_command { 1 } else { 10 });
+        self.pending == 0 && client.produced_at.is_some_and(|at| at + pause < now)
     }
 }
 

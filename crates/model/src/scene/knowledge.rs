@@ -58,6 +58,8 @@ pub struct ClientKnowledge {
     pub used: Vec<(TopicPartition, bool)>,
     /// When it last sent a Produce request.
     pub produced_at: Option<SimTime>,
+    /// Whether it's a simulated producer that only sends when a command tells it to.
+    pub sends_on_command: bool,
     /// The first broker addresses that were advertised to it.
     pub addresses: Vec<String>,
     /// How long the application takes to process a record.

@@ -51,6 +51,7 @@ pub use shares::{ShareRun, ShareState, ShareView};
 pub use signal::{Channel, MAX_DRAWN_BATCH_RECORDS, PartitionSignal, Signal};
 pub use status_text::{Tone, partition_words, replica_sentence, replica_word, replica_words};
 pub use token::{Shape, Token, key_label, user_value_label};
+pub(crate) use waits::is_member_down;
 pub use waits::{Wait, WaitKind, waits};
 pub use zookeeper::{
     BROKERS_ZNODE, CONTROLLER_ZNODE, EnsembleView, Race, ZnodeChange, ZnodeView, ZnodeWrite, ZooKeeperRole,

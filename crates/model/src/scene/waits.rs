@@ -237,7 +237,7 @@ fn member_waits<'a>(
 }
 
 /// Returns whether a member is a simulated consumer that's no longer running.
-fn is_member_down(scene: &Scene, member: &MemberInfo) -> bool {
+pub(crate) fn is_member_down(scene: &Scene, member: &MemberInfo) -> bool {
     if let Some((_, consumer)) = scene.consumer_of(member) {
         return scene.hosts.get(&consumer.host).is_some_and(|host| host.process != Process::Running);
     }

@@ -1,5 +1,6 @@
 //! Answers the questions that the sandbox's suggestions ask.
 
+use super::episodes::Reader;
 use crate::base::format::format_seconds;
 use crate::base::reports::{Allowance, ElectionTrigger, ElectionWinner, EpisodeReport, EpisodeSubject, StallWait};
 use crate::base::{EventId, SimTime, SortedMap, SortedSet, TopicPartition};
@@ -17,19 +18,22 @@ use terrarium_model::text::{count, curl_apostrophes, format_duration, format_ids
 use terrarium_model::timeline::{Leadership, Mark, MarkKind};
 
 /// Sums up the episode of the user's latest action that has one.
-pub(super) fn outcome(report: &EpisodeReport, actions: &[UserAction]) -> Option<Answer> {
+pub(super) fn outcome(track: &Track, report: &EpisodeReport, actions: &[UserAction]) -> Option<Answer> {
     let episode = actions.iter().rev().find_map(|action| {
         let is_cause = |at: SimTime, command: &str| at == action.at && command == action.line.trim();
         report.episodes.iter().rfind(|episode| episode.causes.iter().any(|it| is_cause(it.at, &it.command)))
     })?;
 
-    // An unfinished stall's length is left out, because a screen reader would announce each change.
-    let Some(stall) = episode.main_stall(report.time) else {
-        return Some(Answer { since: episode.start, text: curl_apostrophes(&episode.summary) });
+    let reader = Reader::new(track, track.watch.full_session().world(), report);
+    let Some(outage) = reader.main_outage(episode) else {
+        return Some(Answer { since: episode.start, text: reader.summary(episode) });
     };
-    let (summary, wait) = match stall.end {
-        None => (format!("{} can't {}.", stall.client_text(), stall.kind.verb()), stall.waits.last()?),
-        Some(_) => (episode.summary.clone(), stall.waits.iter().max_by_key(|wait| wait.length(report.time))?),
+
+    // An unfinished outage's length is left out, because a screen reader would announce each change.
+    let mut waits = outage.segments.iter().map(|segment| &segment.wait);
+    let (summary, wait) = match outage.end {
+        None => (outage.symptom.clone(), waits.next_back()?),
+        Some(_) => (reader.summary(episode), waits.max_by_key(|wait| wait.length(report.time))?),
     };
     let setting = wait.setting.as_ref().map(|it| format!(" `{}` is {}.", it.name, it.value_text()));
     let text = format!("{summary} {}{}", wait.text, setting.unwrap_or_default());

@@ -3,7 +3,7 @@
 use crate::api_label;
 use crate::base::format::{format_seconds, list as list_of};
 use crate::base::reports::{Episode, EpisodeCause, EpisodeReport, EpisodeSubject, NoticeKind, StallKind};
-use crate::base::{EventId, HostId, SimDuration, SimTime, Sort};
+use crate::base::{EventId, HostId, SimDuration, SimTime, Sort, SortedMap, TopicPartition};
 use crate::branches::{Branches, Track};
 use crate::history::WatchExt;
 use crate::observe::cells_between;
@@ -13,7 +13,7 @@ use crate::sim::{World, client_of};
 use terrarium_model::activity::UserAction;
 use terrarium_model::episode::{
     Actor, DivergedLogs, EpisodeEntry, EpisodeKey, EpisodeList, EpisodeView, GroupRun, Names, Outage, Owners,
-    RerunResult, facts, outages,
+    RerunResult, background, facts, main_outage, outages,
 };
 use terrarium_model::scene::{Cell, Tone, is_system_topic};
 use terrarium_model::text::{capitalize, curl_apostrophes};
@@ -69,8 +69,29 @@ pub fn list(branches: &Branches, end: SimTime, playhead: SimTime, chosen: Option
         entries: shown.iter().map(|episode| reader.entry(episode)).collect(),
         open: open.map(|episode| reader.view(episode)),
         notices: report.notices.clone(),
+        stalled: stalled_periods(&shown, report.time),
         dropped_before: report.dropped_before,
     }
+}
+
+/// Returns when each partition had a stalled client. Overlapping stalls share a period.
+fn stalled_periods(episodes: &[&Episode], now: SimTime) -> Vec<(TopicPartition, Vec<(SimTime, SimTime)>)> {
+    let mut stalls = Vec::from_iter(episodes.iter().flat_map(|episode| &episode.stalls));
+    stalls.order_by_key(|stall| stall.start);
+
+    let mut by_partition: SortedMap<TopicPartition, Vec<(SimTime, SimTime)>> = SortedMap::new();
+    for stall in stalls {
+        let end = stall.end.unwrap_or(now);
+        for tp in &stall.partitions {
+            let periods = by_partition.entry(tp.clone()).or_default();
+            match periods.last_mut().filter(|last| stall.start <= last.1) {
+                Some(last) => last.1 = last.1.max(end),
+                None => periods.push((stall.start, end)),
+            }
+            periods.drain(..periods.len().saturating_sub(MAX_ENTRIES));
+        }
+    }
+    by_partition.into_iter().collect()
 }
 
 /// Returns when a session's script had started everything, and before anything went wrong.
@@ -230,7 +251,7 @@ fn comes_first(idle: &Outage, episode: &Episode) -> bool {
 }
 
 /// Reads a report together with its branch's history.
-struct Reader<'a> {
+pub(super) struct Reader<'a> {
     track: &'a Track,
     world: &'a World,
     report: &'a EpisodeReport,
@@ -240,7 +261,7 @@ struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    fn new(track: &'a Track, world: &'a World, report: &'a EpisodeReport) -> Self {
+    pub(super) fn new(track: &'a Track, world: &'a World, report: &'a EpisodeReport) -> Self {
         // A broker is idle because it once crashed, but that only shows after the command that started it again.
         let with_episode = |idle: &'a IdleTime| {
             let is_related = |cause: &EpisodeCause| {
@@ -323,9 +344,34 @@ impl<'a> Reader<'a> {
             last_cause_at: episode.causes.last().map_or(episode.start, |cause| cause.at),
             name: name.into(),
             tone,
-            summary: idle.map_or_else(|| curl_apostrophes(&episode.summary), |idle| idle.headline.replace('*', "")),
+            summary: idle.map_or_else(|| self.summary(episode), |idle| idle.headline.replace('*', "")),
             causes: self.causes_text(episode),
         }
+    }
+
+    /// Returns the outage that an episode opens with.
+    pub(super) fn main_outage(&self, episode: &Episode) -> Option<Outage> {
+        main_outage(episode, self.report.time, self)
+    }
+
+    /// Sums up an episode, with the same client and the same length as its headline.
+    pub(super) fn summary(&self, episode: &Episode) -> String {
+        let Some(outage) = self.main_outage(episode) else {
+            // Another command that ran at the same time may have stalled some.
+            let is_concurrent = |other: &Episode| {
+                other.start <= episode.start
+                    && other.stalls.iter().any(|it| it.end.is_none_or(|end| episode.start < end))
+            };
+            return match episode.is_harmless && self.report.episodes.iter().any(is_concurrent) {
+                true => "This change hasn’t stalled any client.".into(),
+                false => curl_apostrophes(&episode.summary),
+            };
+        };
+
+        let headline = outage.headline.replace('*', "");
+        let sentences =
+            episode.harm.loss_sentence().into_iter().chain([headline]).chain(episode.harm.other_sentences());
+        Vec::from_iter(sentences).join(" ")
     }
 
     /// Names an episode after the kind of host that its first cause hit.
@@ -390,6 +436,7 @@ impl<'a> Reader<'a> {
             entry: self.entry(episode),
             commands: episode.causes.clone(),
             facts: facts(episode).iter().map(|fact| curl_apostrophes(fact)).collect(),
+            background: background(episode).iter().map(|sentence| curl_apostrophes(sentence)).collect(),
             harm: episode.harm,
             outages,
             loss,
@@ -417,6 +464,10 @@ impl Names for Reader<'_> {
 
     fn api(&self, key: i16) -> String {
         api_label(key).unwrap_or_else(|| format!("API {key}"))
+    }
+
+    fn has_one_topic(&self) -> bool {
+        self.track.watch.stage_scene().topics.keys().filter(|topic| !is_system_topic(topic)).count() <= 1
     }
 
     fn effect(&self, cause: &EpisodeCause) -> String {

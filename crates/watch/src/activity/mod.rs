@@ -49,7 +49,7 @@ pub fn activity(track: &Track, now: SimTime) -> Activity {
     }
 
     let report = track.watch.at_moment(now, |world, _| episodes(world));
-    activity.outcome = answers::outcome(&report, &activity.actions);
+    activity.outcome = answers::outcome(track, &report, &activity.actions);
     activity.takeover = crash_times.into_iter().rev().find_map(|at| answers::takeover(track, at, now));
     if let Some((name, group, at)) = newest_consumer {
         (activity.rebalance, activity.joining) = answers::rebalance(track, &report, name, &group, at, now);

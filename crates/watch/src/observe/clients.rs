@@ -351,6 +351,7 @@ impl Observer {
             is_failure_old: producer.is_some_and(|it| last_failure(it).1 >= MAX_RECENT_RECORDS as u64),
             used: history.used_partitions.clone(),
             produced_at: history.produced_at,
+            sends_on_command: producer.is_some_and(|it| it.workload().is_none()),
             work: consumer.map(|it| it.config().application.work).unwrap_or_default(),
             transactional_id: producer.and_then(|it| it.config().transactional_id.clone()),
             can_fail: consumer.is_some_and(|it| it.config().application.fail_on.is_some()),

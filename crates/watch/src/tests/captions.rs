@@ -573,3 +573,38 @@ fn caption_markup_marks_names_and_emphasis() {
     ];
     assert_eq!(spans, expected);
 }
+
+#[test]
+fn a_late_heartbeat_is_explained_by_the_fault_that_holds_it_up() {
+    let setup = GROUP_SETUP.replace("session.timeout.ms=10000", "session.timeout.ms=45000");
+    let page = Page::new(&format!("{setup}power-loss coordinator(billing)\nrun 18s\n"));
+    let (caption, why) = (page.captioner.caption().plain(), page.why().unwrap());
+    assert!(caption.contains("heartbeat is late") && caption.contains("request.timeout.ms is 30 s"), "{caption}");
+    assert!(why.starts_with("You cut power to broker") && !why.contains("You started"), "{why}");
+}
+
+#[test]
+fn a_rebalance_is_explained_by_the_member_that_holds_it_up() {
+    let commands = "tune consumer c1 --work 30s\nrun 4s\nconsumer c3 --topic orders --group billing\nrun 10s\n";
+    let page = Page::new(&format!("{GROUP_SETUP}{commands}"));
+    let why = page.why().unwrap();
+    assert!(why.contains("You started c3") && why.contains("waiting for c1, which is too busy to poll"), "{why}");
+
+    // The countdown is for that member's records, and not for the rebalance's timeout.
+    let until = page.captioner.caption().wait.as_ref().and_then(|wait| wait.until).unwrap();
+    assert!(until.since(page.watch.position().at).0 < 20_000_000, "{until}");
+}
+
+#[test]
+fn a_new_broker_says_why_it_has_nothing_to_do() {
+    let page = Page::new(&format!("{ORDERS_SETUP}broker 4\nrun 10s\n"));
+    let caption = page.captioner.caption().plain();
+    assert!(caption.starts_with("Broker 4 has no replicas.") && caption.contains("kafka-reassign"), "{caption}");
+}
+
+#[test]
+fn one_send_does_not_keep_a_producer_writing() {
+    let setup =
+        "cluster --brokers 1\nkafka-topics.sh --create --topic a\nproducer p --topic a\nsend p value=x\nrun 4s\n";
+    assert!(Page::new(setup).captioner.caption().plain().starts_with("No producer is writing to a."));
+}

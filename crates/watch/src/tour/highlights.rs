@@ -2,10 +2,14 @@
 
 use super::key_frames::event_key_frame;
 use super::roster::is_in_cast;
+use crate::base::reports::{NoticeKind, Situation, StallKind};
 use crate::base::{SimDuration, SimTime, Sort, TopicPartition};
+use crate::sim::World;
+use crate::sim::episodes::situation;
 use std::sync::Arc;
+use terrarium_model::caption::format_partitions;
 use terrarium_model::scene::Tone;
-use terrarium_model::text::format_duration;
+use terrarium_model::text::{capitalize, curl_apostrophes, format_duration};
 use terrarium_model::tour::{Cast, MAX_STEPS, TourStep};
 
 /// The most highlights that are kept for one run, and for one kind of event.
@@ -24,6 +28,38 @@ const TAIL_HOPS: u64 = 8;
 
 /// The longest second line, in bytes.
 pub(super) const MAX_DETAIL_LEN: usize = 100;
+
+/// What a closing step says.
+pub(super) enum Ending {
+    /// A lesson's result.
+    Result(String),
+    /// A client is still stalled, or a process has exited.
+    Trouble {
+        caption: String,
+        detail: String,
+    },
+    Quiet,
+}
+
+impl Ending {
+    /// Returns the ending of a script that isn't a lesson.
+    pub(super) fn of(world: &World) -> Self {
+        let Situation { stalls, notices } = situation(world);
+        let exit = notices
+            .iter()
+            .find(|notice| notice.kind == NoticeKind::Exited)
+            .map(|notice| (format!("{} has *stopped running*.", capitalize(&notice.name)), &notice.text));
+        let stall = || {
+            let stall = stalls.iter().min_by_key(|stall| (stall.kind, stall.start))?;
+            let partitions = format_partitions(&stall.partitions);
+            let problem = if stall.kind == StallKind::Writes { "*can’t write* to" } else { "*can’t read*" };
+            Some((format!("{} still {problem} {partitions}.", stall.client_text()), &stall.waits.last()?.text))
+        };
+        let trouble =
+            |(caption, detail): (String, &String)| Self::Trouble { caption, detail: curl_apostrophes(detail) };
+        exit.or_else(stall).map_or(Self::Quiet, trouble)
+    }
+}
 
 /// A kind of event that can become a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -213,13 +249,13 @@ impl Highlights {
 
     /// Picks the steps. There's at least one, and the last one's key frame is `end`.
     ///
-    /// `result` is the caption for a closing step, which is added if nothing that was picked happens near the end.
+    /// A closing step is added if the run ends in trouble, or if nothing that was picked happens near the end.
     pub(super) fn pick_steps(
         &self,
         cast: &Cast,
         (start, end): (SimTime, SimTime),
         hop: SimDuration,
-        result: Option<String>,
+        ending: Ending,
     ) -> Vec<TourStep> {
         let mut remaining = self.candidates(cast, hop);
         let mut picked: Vec<Highlight> = Vec::new();
@@ -244,17 +280,20 @@ impl Highlights {
                 break;
             }
         }
-        let needs_closing = !ends_near(&picked);
+        let is_troubled = matches!(ending, Ending::Trouble { .. });
+        let needs_closing = !ends_near(&picked) || is_troubled && picked.len() < MAX_STEPS;
         picked.order_by_key(|it| (it.step.from, it.step.key));
         let mut steps: Vec<TourStep> = picked.into_iter().map(|it| it.step).collect();
         if needs_closing {
             let since = steps.last().map_or(start, |step| step.from);
             let later = format_duration(end.since(since));
-            let (caption, detail) = match result {
-                Some(result) => (result, format!("The run ends here, {later} after the previous step.")),
-                None => (format!("The run ends *{later} later*."), String::new()),
+            let (caption, detail) = match ending {
+                Ending::Result(result) => (result, format!("The run ends here, {later} after the previous step.")),
+                Ending::Trouble { caption, detail } => (caption, detail),
+                Ending::Quiet => (format!("The run ends *{later} later*."), String::new()),
             };
-            let closing = Highlight::new(HighlightKind::Command, "The result", caption).detail(detail).step;
+            let closing = Highlight::new(HighlightKind::Command, "The result", caption).detail(detail);
+            let closing = if is_troubled { closing.tone(Tone::Warn) } else { closing }.step;
             steps.push(TourStep { from: (end - hop).max(since), ..closing });
         }
         if let Some(last) = steps.last_mut() {

@@ -3,7 +3,7 @@
 //! The work for each turn is small and the memory is bounded, because every script that is opened passes through here.
 
 use super::derived_cast::LessonContext;
-use super::highlights::{Highlight, HighlightKind, Highlights};
+use super::highlights::{Ending, Highlight, HighlightKind, Highlights};
 use super::key_frames::{event_key_frame, message_key_frame, space_out_steps};
 use super::plan::{Plan, Step};
 use super::roster::Roster;
@@ -331,8 +331,11 @@ impl Recorder {
             }
             None if self.lesson.is_none() && self.highlights.is_empty() => return None,
             None => {
-                let result = self.lesson.as_ref().and_then(|lesson| lesson.result_caption(&cast, world));
-                (self.highlights.pick_steps(&cast, (self.start?, self.end?), hop, result), self.start?)
+                let ending = match &self.lesson {
+                    Some(lesson) => lesson.result_caption(&cast, world).map_or(Ending::Quiet, Ending::Result),
+                    None => Ending::of(world),
+                };
+                (self.highlights.pick_steps(&cast, (self.start?, self.end?), hop, ending), self.start?)
             }
         };
         let is_complete =

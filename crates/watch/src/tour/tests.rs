@@ -307,3 +307,19 @@ fn the_player_follows_the_pace_and_shows_every_slow_flight() {
     assert!(stepped < 1.0, "a single step doesn't wait for the caption to be read: {stepped}");
     assert_eq!(SimTime(playback.player().now() as u64), tour.steps[2].key);
 }
+
+#[test]
+fn a_run_that_ends_in_a_stall_says_so() {
+    let watch = watch(
+        "cluster --brokers 3 --controllers 1
+         kafka-topics.sh --create --topic orders --replica-assignment 1:2:3
+         producer shop --topic orders --rate 5/s
+         run 10s
+         crash broker 1
+         start broker 1
+         run 4s",
+    );
+    let last = watch.tour().expect("a broker crashes").steps.last().unwrap();
+    assert_eq!(last.caption, "`shop` still *can’t write* to `orders-0`.");
+    assert_eq!(last.detail, "Broker 1 can’t register until its previous session expires.");
+}

@@ -78,9 +78,22 @@ impl Explainer<'_> {
             Statement::Fault(fault) => describe_fault(fault, &|named| self.host_name(self.host_of(named, id))),
             Statement::Change(command) => describe_command(command).unwrap_or_else(|| quote_line(line)),
             Statement::Tool(tool) if tool.tool == "kafka-leader-election" => "requested a leader election".into(),
+            Statement::Tool(tool)
+                if tool.tool == "kafka-configs"
+                    && let Some(text) = describe_configs(line) =>
+            {
+                text
+            }
             _ => quote_line(line),
         }
     }
+}
+
+/// Describes a line that sets configs. They come last in it, where a quotation would be cut off.
+fn describe_configs(line: &str) -> Option<String> {
+    let value_of = |flags: &[&str]| line.split_whitespace().skip_while(|word| !flags.contains(word)).nth(1);
+    let entity = value_of(&["--entity-name", "--topic", "--client", "--user"]).map(|name| format!(" for {name}"));
+    Some(format!("set {}{}", value_of(&["--add-config"])?, entity.unwrap_or_default()))
 }
 
 /// Quotes a line that needs no description.

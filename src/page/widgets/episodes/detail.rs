@@ -1,7 +1,7 @@
 //! One episode: its headline, a tile for each client, and the chosen client's waits or lost records.
 
 use super::{EpisodeAction, diagram, list, waits};
-use crate::base::format::count;
+use crate::base::format::{count, format_seconds};
 use crate::base::reports::{EpisodeSubject, Harm};
 use crate::browser::download;
 use crate::browser::icons::icon;
@@ -22,7 +22,13 @@ pub(super) fn detail(cluster: &Cluster, list: &EpisodeList, view: &EpisodeView) 
     };
 
     let notes = outage.into_iter().flat_map(|outage| outage.notes.clone());
-    let facts = Vec::from_iter(answers(cluster, view).into_iter().chain(notes).chain(view.facts.clone())).join(" ");
+    let is_rewound = view.is_ongoing() && list::is_rewound(cluster, list);
+    let when = is_rewound.then(|| format!("That’s as of {}, after the playhead.", format_seconds(list.time.0, 1)));
+    let facts = when.into_iter().chain(answers(cluster, view)).chain(notes).chain(view.facts.clone());
+
+    // An outage's waits are the answer, so they come before any background.
+    let background = view.background.iter().filter(|_| outage.is_none()).cloned();
+    let facts = Vec::from_iter(facts.chain(background)).join(" ");
     let is_latest = list.entries.last().is_some_and(|entry| entry.key == view.entry.key);
     html! {
         <>
@@ -124,6 +130,7 @@ fn outage_detail(cluster: &Cluster, list: &EpisodeList, view: &EpisodeView, outa
             }
             { protocols(cluster, outage) }
             { diagram::diagram(cluster, view.entry.key, &outage.diagram) }
+            if !view.background.is_empty() { <p class="facts">{ plain_prose(&view.background.join(" ")) }</p> }
         </>
     }
 }

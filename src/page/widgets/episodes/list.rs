@@ -110,7 +110,9 @@ fn notice_text(notice: &Notice) -> Html {
 
     // A partition's name keeps its case.
     let name = if notice.name.contains(' ') { capitalize(&notice.name) } else { notice.name.clone() };
-    html! { <p><b>{ name }{ ": " }</b>{ plain_prose(&curl_apostrophes(&text)) }</p> }
+    html! {
+        <p>if !notice.starts_with_name() { <b>{ name }{ ": " }</b> }{ plain_prose(&curl_apostrophes(&text)) }</p>
+    }
 }
 
 pub(super) fn try_another(cluster: &Cluster) -> Html {
@@ -135,6 +137,11 @@ pub(super) fn why(cluster: &Cluster) -> Option<Html> {
     })
 }
 
+/// Returns whether the stage shows an earlier time than the list does.
+pub(super) fn is_rewound(cluster: &Cluster, list: &EpisodeList) -> bool {
+    cluster.session.playhead() + 1e6 < list.time.0 as f64
+}
+
 /// Renders whatever is waiting, idle, or dead at the end of the history.
 pub(super) fn notices(cluster: &Cluster, list: &EpisodeList) -> Html {
     let item = |notice: &Notice| {
@@ -145,8 +152,7 @@ pub(super) fn notices(cluster: &Cluster, list: &EpisodeList) -> Html {
             </li>
         }
     };
-    let is_rewound = cluster.session.playhead() + 1e6 < list.time.0 as f64;
-    let when = if is_rewound { format!("at {}", format_seconds(list.time.0, 1)) } else { "now".into() };
+    let when = if is_rewound(cluster, list) { format!("at {}", format_seconds(list.time.0, 1)) } else { "now".into() };
     let others = list.notices.len().saturating_sub(MAX_NOTICES);
     html! {
         if !list.notices.is_empty() {

@@ -5,6 +5,7 @@ use crate::base::{SimTime, TopicPartition};
 use crate::browser::icons::icon;
 use crate::session::actions::PlaybackAction;
 use crate::widgets::cluster::{Action, Cluster, Sender};
+use terrarium_model::episode::EpisodeList;
 use terrarium_model::playback::{Piece, Player};
 use terrarium_model::scene::Health;
 use terrarium_model::timeline::{
@@ -162,7 +163,7 @@ pub(crate) fn icon_and_shape(kind: MarkKind) -> (&'static str, &'static str) {
 }
 
 /// Renders a lane for each partition and each group member.
-pub(crate) fn lanes(layout: Option<&TimelineLayout>) -> Html {
+pub(crate) fn lanes(layout: Option<&TimelineLayout>, episodes: &EpisodeList) -> Html {
     let Some((view, now, history_end)) = layout else { return Html::default() };
     let (now, history_end) = (*now, *history_end);
     if view.timeline.lanes.is_empty() {
@@ -170,12 +171,15 @@ pub(crate) fn lanes(layout: Option<&TimelineLayout>) -> Html {
     }
     html! {
         <div class="lanes">
-            { for view.timeline.lanes.iter().map(lane) }
+            { for view.timeline.lanes.iter().map(|it| lane(it, view, episodes)) }
             { for view.timeline.members.iter().map(member) }
             <div class="over" aria-hidden="true">
                 <i class="veil" style={span_style(now, history_end)}></i>
                 <i class="head" style={position_style(now)}></i>
             </div>
+            if !episodes.stalled.is_empty() {
+                <p class="q">{ "An orange line above a lane means that a client was stalled in that partition." }</p>
+            }
             if view.timeline.more > 0 {
                 <p class="q">
                     { format!("Showing the partitions that changed most, with {} more hidden.", view.timeline.more) }
@@ -185,7 +189,15 @@ pub(crate) fn lanes(layout: Option<&TimelineLayout>) -> Html {
     }
 }
 
-fn lane(lane: &Lane) -> Html {
+fn lane(lane: &Lane, view: &ZoomedTimeline, episodes: &EpisodeList) -> Html {
+    // A partition can have a healthy leader and still be stuck, such as while it waits for a follower.
+    let stall = |(start, end): &(SimTime, SimTime)| {
+        let style = span_style(view.position(start.0 as f64), view.position(end.0 as f64));
+        let title = format!("A client was stalled from {} to {}", format_seconds(start.0, 1), format_seconds(end.0, 1));
+        html! { <span class="stall" {style} {title}></span> }
+    };
+    let stalls = episodes.stalled.iter().filter(|(tp, _)| *tp == lane.tp).flat_map(|(_, periods)| periods);
+
     let p = lane.tp.partition;
     html! {
         <div class="lane" key={lane.tp.to_string()}>
@@ -193,7 +205,7 @@ fn lane(lane: &Lane) -> Html {
                 <span class={format!("part p{}", p.rem_euclid(8))}>{ format!("P{p}") }</span>
                 <span>{ &*lane.tp.topic }</span>
             </span>
-            <div class="spans">{ for lane.spans.iter().map(span) }</div>
+            <div class="spans">{ for lane.spans.iter().map(span) }{ for stalls.map(stall) }</div>
         </div>
     }
 }

@@ -27,7 +27,7 @@ pub(super) fn tracks(cluster: &Cluster) -> Html {
             { timeline::timeline_scrubber(cluster, layout) }
             { branches::lines(cluster, layout) }
             <div>{ charts }</div>
-            { timeline::lanes(layout) }
+            { timeline::lanes(layout, &cluster.episode_list()) }
             { lag::lag(cluster) }
         </>
     }

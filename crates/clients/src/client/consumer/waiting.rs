@@ -75,6 +75,12 @@ impl<'a> WaitingReads<'a> {
             && consumer.subscription.get(tp).is_some_and(|it| matches!(it.state, FetchState::AwaitValidation))
     }
 
+    /// Returns whether it has heard of a rebalance. A classic member only acts on that in its next poll.
+    pub fn knows_of_rebalance(self) -> bool {
+        let classic = self.0.membership.as_ref().and_then(Membership::classic);
+        self.0.is_rebalancing() || classic.is_some_and(|member| member.rejoin_needed)
+    }
+
     /// Returns whether it leads a classic group, and is waiting for metadata to compute the assignment.
     pub fn is_about_to_assign(self) -> bool {
         let member = self.0.membership.as_ref().and_then(Membership::classic);
@@ -158,6 +164,11 @@ impl<'a> WaitingReads<'a> {
     /// Returns a partition's leader, according to its metadata.
     pub fn known_leader(self, tp: &TopicPartition) -> Option<i32> {
         self.0.net.metadata().leader(&tp.topic, tp.partition).map(|(leader, _)| leader)
+    }
+
+    /// Returns a partition's leader epoch, according to its metadata.
+    pub fn known_epoch(self, tp: &TopicPartition) -> Option<i32> {
+        self.0.net.metadata().leader(&tp.topic, tp.partition).map(|(_, epoch)| epoch).filter(|epoch| *epoch >= 0)
     }
 
     /// Returns the broker that it's asking for metadata.

@@ -103,6 +103,8 @@ pub struct Producer {
     slowest_ack: SimDuration,
     failed: u64,
     last_error: Option<String>,
+    /// The setting whose limit last made a record fail.
+    exceeded_limit: Option<&'static str>,
     /// The key of the last record that failed, and the value of `acked` at that time.
     last_failure: (Option<Bytes>, u64),
     /// The send results, if the application wants them.
@@ -216,6 +218,7 @@ impl Producer {
             slowest_ack: SimDuration::ZERO,
             failed: 0,
             last_error: None,
+            exceeded_limit: None,
             last_failure: (None, 0),
             outcomes: None,
             closing: false,

@@ -180,6 +180,7 @@ impl Producer {
                 batch.partition,
                 ctx.now().since(batch.created_at).as_millis()
             );
+            self.exceeded_limit = Some("delivery.timeout.ms");
             let batch = self.fail_batch(*id, ErrorCode::REQUEST_TIMED_OUT, message, false, ctx);
             if let (Some(manager), Some(batch)) = (&mut self.manager, batch.filter(|batch| batch.attempts > 0)) {
                 // The batch may have been appended, so send nothing new until that's known.
@@ -310,14 +311,18 @@ impl Producer {
                 self.handle_acknowledgment(sent, response, ctx);
             } else if let Some(batch) = self.accumulator.batches.find(sent.id) {
                 // If the retries ran out, a leader may still have the batch.
-                let adjust_sequences = batch.attempts < self.config.retries;
+                let has_retries = batch.attempts < self.config.retries;
+                let is_expired = ctx.now().since(batch.created_at) >= self.config.delivery_timeout();
+                self.exceeded_limit =
+                    is_expired.then_some("delivery.timeout.ms").or((!has_retries).then_some("retries"));
+
                 let message = match error {
                     ErrorCode::TOPIC_AUTHORIZATION_FAILED => {
                         exceptions::topic_authorization_message(&sent.partition.topic)
                     }
                     _ => response.message.clone().unwrap_or_else(|| error_message(error)),
                 };
-                self.fail_batch(sent.id, error, message, adjust_sequences, ctx);
+                self.fail_batch(sent.id, error, message, has_retries, ctx);
             }
 
             // The leader may have moved, so refresh the metadata whether or not this batch is retried.

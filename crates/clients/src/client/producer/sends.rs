@@ -219,6 +219,7 @@ impl Producer {
             manager.handle_send_error(error, &message);
         }
         let SendCall { topic, record, since, .. } = send;
+        self.exceeded_limit = (ctx.now().since(*since) >= self.config.max_block).then_some("max.block.ms");
         ctx.measure(Measurement::Stalled(ctx.now().since(*since)));
         let result = Err((error, message.clone()));
         self.report_outcome(|| Outcome {

@@ -76,6 +76,11 @@ impl<'a> WaitingWrites<'a> {
         }
     }
 
+    /// Returns the setting whose limit made its latest records fail, if one did.
+    pub fn exceeded_limit(self) -> Option<&'static str> {
+        self.0.exceeded_limit
+    }
+
     pub fn is_throttled(self) -> bool {
         self.0.net.broker_waits().any(|wait| matches!(wait.connection, ConnectionWait::Throttle { .. }))
     }

@@ -2,7 +2,8 @@
 
 use crate::base::format::{count, format_seconds, serial_list};
 use crate::base::reports::{
-    Episode, EpisodeReport, Harm, Notice, NoticeKind, Stall, StallKind, StallWait, merge_short_waits, plain_text,
+    Episode, EpisodeReport, EpisodeSubject, Harm, Notice, NoticeKind, Stall, StallKind, StallWait, merge_short_waits,
+    plain_text, without_repeats,
 };
 use crate::base::{SimTime, Sort, SortedSet};
 use std::cmp::Reverse;
@@ -68,8 +69,17 @@ pub fn why_text_with_bars(report: &EpisodeReport, bar: Bar<'_>) -> String {
         matches!(notice.kind, NoticeKind::Waiting | NoticeKind::Uncoordinated)
             && named.iter().any(|wait| wait.text.ends_with(&notice.text))
     };
-    let notices = report.notices.iter().filter(|notice| !is_named(notice));
-    let notices = String::from_iter(notices.map(|it| format!("  {}: {}\n", it.name, notice_text(it, report.time))));
+
+    // Neither is a member's wait, if its consumer has a notice that says the same.
+    let is_repeated = |notice: &Notice| {
+        matches!(notice.subject, EpisodeSubject::Member(..))
+            && report.notices.iter().any(|it| it.kind == NoticeKind::Uncoordinated && it.text == notice.text)
+    };
+    let notices = report.notices.iter().filter(|notice| !is_named(notice) && !is_repeated(notice));
+    let notices = String::from_iter(notices.map(|notice| {
+        let text = notice_text(notice, report.time);
+        if notice.starts_with_name() { format!("  {text}\n") } else { format!("  {}: {text}\n", notice.name) }
+    }));
     if !notices.is_empty() {
         paragraphs.push(format!("At {}:\n{notices}", seconds(report.time.0)));
     }
@@ -91,11 +101,11 @@ fn seconds(micros: u64) -> String {
 
 fn episode_text(episode: &Episode, now: SimTime, bar: Bar<'_>) -> String {
     if let [cause] = &episode.causes[..]
-        && episode.stalls.is_empty()
-        && episode.harm == Harm::default()
-        && episode.details.is_empty()
+        && episode.is_harmless
     {
-        return format!("Command at {}: {}\n  {}\n", seconds(cause.at.0), cause.command, episode.summary);
+        let sentences = [&episode.summary].into_iter().chain(&episode.details);
+        let sentences = String::from_iter(sentences.map(|sentence| format!("  {}\n", plain_text(sentence))));
+        return format!("Command at {}: {}\n{sentences}", seconds(cause.at.0), cause.command);
     }
 
     let mut text = format!("{}\n", plain_text(&episode.summary));
@@ -106,10 +116,11 @@ fn episode_text(episode: &Episode, now: SimTime, bar: Bar<'_>) -> String {
         let is_partial = !clients.is_empty() && episode.stalls.iter().any(|it| !clients.contains(&it.client.as_str()));
         let names = is_partial.then(|| shortened_list(clients.into_iter().map(str::to_owned).collect()));
         let scope = names.map(|names| format!(" (affects {names})")).unwrap_or_default();
-        let _ = writeln!(text, "  Cause at {}: {}{scope}", seconds(cause.at.0), cause.command);
+        let noun = if episode.is_harmless { "Command" } else { "Cause" };
+        let _ = writeln!(text, "  {noun} at {}: {}{scope}", seconds(cause.at.0), cause.command);
     }
-    for workload in episode.workloads.iter().take(MAX_LISTED) {
-        let _ = writeln!(text, "  Cause: {}", plain_text(workload));
+    for workload in without_repeats(&episode.workloads).take(MAX_LISTED) {
+        let _ = writeln!(text, "  Cause: {}", plain_text(&workload));
     }
     match episode.causes.len() {
         0 if episode.workloads.is_empty() => {
@@ -222,7 +233,7 @@ pub(super) fn wait_text(wait: &StallWait, now: SimTime) -> String {
         }
     }
     if let Some(deadline) = wait.deadline.filter(|deadline| wait.end.is_none() && *deadline > now) {
-        let _ = write!(text, " This ends in {}.", seconds(deadline.since(now).0));
+        let _ = write!(text, " This wait ends in {}.", seconds(deadline.since(now).0));
     }
     text.extend(wait.remedy.iter().map(|remedy| format!(" {remedy}")));
     plain_text(&text)

@@ -33,8 +33,8 @@ impl Inquiry<'_> {
                 "A consumer that crashes can't leave its group. One that calls `close()` leaves right away."
             }
             Reason::BusyMember { .. } => {
-                "A member that misses `max.poll.interval.ms` leaves the group, and its uncommitted records are \
-                 processed again."
+                "If a member doesn't poll within `max.poll.interval.ms`, it leaves the group, and its uncommitted \
+                 records are processed again."
             }
             Reason::OnlyReplica { .. } if obstacle.via.as_ref().is_some_and(|tp| tp.topic.ends_with(OFFSETS.name)) => {
                 "`__consumer_offsets` has only one replica. `offsets.topic.replication.factor` sets how many it's \
@@ -51,7 +51,8 @@ impl Inquiry<'_> {
             }
             _ if self.is_waiting_for_replicas(stall, obstacle) => {
                 "With `acks=all`, a write waits for every replica in the ISR, which must have at least \
-                 `min.insync.replicas` members. Three replicas with a minimum of two can survive one failure."
+                 `min.insync.replicas` members. For example, three replicas with a minimum of two can survive one \
+                 failure."
             }
             Reason::BrokerSession { broker, .. } | Reason::ZooKeeperSession { broker, .. }
                 if has_crashed(broker)

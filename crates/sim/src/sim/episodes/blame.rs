@@ -66,6 +66,20 @@ fn early_causes(waits: &[Wait<'_>], stall: SimDuration, mut covered_from: SimTim
     causes
 }
 
+/// Returns the causes of the waits during which a client sent a request that later hung. Without them, it would have
+/// known better than to send it.
+fn misdirections(waits: &[Wait<'_>], stall: SimDuration) -> Causes {
+    let hangs = waits.iter().filter(|wait| {
+        matches!(wait.obstacle.reason, Reason::RequestTimeout { .. }) && wait.length() >= SimDuration(stall.0 / 4)
+    });
+    let sent_during = |hang: &Wait<'_>| {
+        let sent_at = hang.obstacle.deadline()? - hang.obstacle.reason.timeout()?;
+        let wait = waits.iter().rfind(|wait| wait.start < hang.start && wait.start <= sent_at)?;
+        (sent_at.since(waits[0].start) > MAX_BRIEF_WAIT).then(|| wait.obstacle.causes.clone())
+    };
+    hangs.filter_map(sent_during).collect()
+}
+
 impl Waits {
     /// Returns what is to blame for a stall that lasts until `end`.
     pub(super) fn causes(&self, end: SimTime) -> Causes {
@@ -102,6 +116,7 @@ impl Waits {
 
         causes.add(&early_causes(&waits, length, decisive.map_or(end, |timer| timer.start)));
         causes.add(&repeated_delays(&waits, length));
+        causes.add(&misdirections(&waits, length));
 
         // If no wait stands out, take the first known cause. A client can report trouble a moment before that's known.
         if causes.is_empty() {
@@ -213,7 +228,7 @@ impl Wait<'_> {
         // Otherwise, it depends on what its causes would have done on their own.
         let is_enough = match cover {
             _ if !obstacle.aggravating.is_empty() => is_much_of(hidden_until.since(self.start), stall),
-            Some(_) => self.length() > MAX_BRIEF_WAIT || is_much_of(self.length(), stall),
+            Some(_) => obstacle.is_certain && self.length() > MAX_BRIEF_WAIT || is_much_of(self.length(), stall),
             None => true,
         };
 

@@ -76,7 +76,8 @@ impl Inquiry<'_> {
                     let local = self.world.split_partition(other).1;
                     let ClientWait::Leader(old) = waiting.partition(&local) else { return None };
                     let misled = || self.old_leader_obstacle(caller, old, self.world.host_of_node(old.broker)?, other);
-                    let hang = self.hang(caller, old).or_else(misled).filter(|_| waiting.has_retry_queued(&local))?;
+                    let hang = self.hang(caller, old).or_else(misled).or_else(|| self.injected_fault(host, old));
+                    let hang = hang.filter(|_| waiting.has_retry_queued(&local))?;
                     let trigger = waiting.leader_trigger(&local);
                     let news = trigger.map(|it| self.why_refreshed(host, &other.topic, it)).unwrap_or_default();
                     Some(Obstacle { is_certain: false, ..hang.blaming(&news).via(other) })
@@ -126,16 +127,9 @@ impl Inquiry<'_> {
     /// Returns what made a producer ask for metadata. While its request hangs, nothing else tells it of a new leader.
     fn why_refreshed(&self, client: HostId, topic: &Arc<str>, trigger: &RefreshTrigger) -> Causes {
         match trigger {
-            RefreshTrigger::Disconnect(id) => {
-                let Some(broker) = self.world.host_of_node(*id) else { return Causes::default() };
-
-                // A write also times out if the broker can't replicate it.
-                let led = self.partitions(topic.clone()).filter(|tp| self.leader(tp) == Some(broker));
-                let held = led.filter_map(|tp| self.replication_obstacle(&tp)).filter(|it| it.is_certain);
-                let troubles = [self.outage(broker), self.cut(client, broker)];
-                any_of(troubles)
-                    .or_else(|| any_of(held.map(|it| Some(it.causes))))
-                    .unwrap_or_else(|| self.why_disconnected(client, broker))
+            RefreshTrigger::Disconnect(address) => {
+                let broker = self.world.host_at(client, address);
+                broker.map(|broker| self.why_disconnected(client, broker, topic)).unwrap_or_default()
             }
             RefreshTrigger::PartitionError(local) => {
                 let tp = qualified_partition(self.world.prefix(self.world.cluster_of(client)), local);
@@ -144,18 +138,21 @@ impl Inquiry<'_> {
         }
     }
 
-    /// Returns the last fault that broke a client's connection to a broker, although nothing is wrong now.
-    fn why_disconnected(&self, client: HostId, broker: HostId) -> Causes {
-        let reset = Origin::reset(client, broker);
-        let links = [reset, Origin::Cut(client, broker), Origin::Cut(broker, client)].map(|origin| self.origin(origin));
+    /// Returns the last fault that could have broken a producer's connection to a broker, or made a request time out.
+    fn why_disconnected(&self, client: HostId, broker: HostId, topic: &Arc<str>) -> Causes {
+        if let Some(causes) = any_of([self.outage(broker), self.cut(client, broker)]) {
+            return causes;
+        }
+
+        // A write also times out if the broker can't replicate it.
+        let led = self.partitions(topic.clone()).filter(|tp| self.leader(tp) == Some(broker));
+        let held = led.filter_map(|tp| self.replication_obstacle(&tp)).filter(|it| it.is_certain).map(|it| it.causes);
+
         let was_hit = self.origins.request_faults.get(&client).is_some_and(|(_, target)| *target == Some(broker));
-        let request = was_hit.then(|| self.origin(Origin::Requests(client)));
-        links
-            .into_iter()
-            .chain(request)
-            .chain([self.why_stopped(broker)])
-            .max_by_key(Causes::latest)
-            .unwrap_or_default()
+        let links = [Origin::reset(client, broker), Origin::Cut(client, broker), Origin::Cut(broker, client)];
+        let faults = links.into_iter().chain(was_hit.then_some(Origin::Requests(client))).map(|it| self.origin(it));
+        let stops = [broker, client].map(|host| self.why_stopped(host));
+        [held.collect()].into_iter().chain(faults).chain(stops).max_by_key(Causes::latest).unwrap_or_default()
     }
 
     /// Returns the other partitions for which a producer has batches in flight to a broker.
@@ -435,7 +432,7 @@ impl Inquiry<'_> {
             return Some(obstacle);
         }
         if let Some(wait) = wait.filter(|_| believed == Some(leader)) {
-            let path = || last_of([self.broker_path(caller, wait, leader), self.epoch_mismatch(client, leader, tp)]);
+            let path = || last_of([self.broker_path(caller, wait, leader), self.epoch_mismatch(caller, leader, tp)]);
             return self.hang(caller, wait).or_else(path);
         }
 
@@ -506,8 +503,8 @@ impl Inquiry<'_> {
     }
 
     /// A leader rejects a consumer's fetches while only one of them has heard of the partition's new epoch.
-    fn epoch_mismatch(&self, client: HostId, leader: HostId, tp: &TopicPartition) -> Option<Obstacle> {
-        let consumer = self.world.consumer_on(client)?;
+    fn epoch_mismatch(&self, caller: Caller<'_>, leader: HostId, tp: &TopicPartition) -> Option<Obstacle> {
+        let (client, consumer) = (caller.host, self.world.consumer_on(caller.host)?);
         let lost = || {
             let hang = self.has_old_epoch(leader, tp).then(|| self.hung_quorum_lookup(leader))??;
             Some(Causes::from_iter([hang, self.origin(Origin::Leader(tp.clone()))]))
@@ -516,11 +513,19 @@ impl Inquiry<'_> {
             return Some(Obstacle::possible(Reason::CutFromController { broker: leader }, causes));
         }
 
-        let informant = self.world.host_of_node(WaitingReads(consumer).informant()?)?;
-        let slow = self.slowness(informant, self.controller(self.world.cluster_of(informant)).ok()?)?;
-        let is_stale = self.cached_registration(informant, tp)?.leader_epoch < self.registration(tp)?.leader_epoch;
-        let change = is_stale.then(|| self.why_epoch_changed(tp, &slow.causes))?;
-        Some(slow.blaming(&change))
+        let local = self.world.split_partition(tp).1;
+        let known_epoch = WaitingReads(consumer).known_epoch(&local)?;
+        self.world.broker_on(leader)?.partition(&local).filter(|it| known_epoch < it.metadata.leader_epoch)?;
+
+        // Either its request for metadata is stuck, or the broker that it asks hasn't heard.
+        let broker = self.world.host_of_node(WaitingReads(consumer).informant()?)?;
+        let slow = || self.slowness(broker, self.controller(self.world.cluster_of(broker)).ok()?);
+        let stale = || Some(Obstacle::possible(Reason::StaleMetadata { client, broker }, self.why_uninformed(broker)?));
+        let lookup = || Some(Obstacle { is_certain: false, ..self.hang(caller, caller.lookup?)? });
+        let obstacle = slow().or_else(stale).or_else(lookup)?;
+
+        let change = self.why_epoch_changed(tp, &obstacle.causes);
+        Some(obstacle.blaming(&change))
     }
 
     /// Returns a partition as a broker describes it in its Metadata responses.

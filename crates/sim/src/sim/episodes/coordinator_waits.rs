@@ -5,13 +5,17 @@ use super::group_waits::Readers;
 use super::inquiry::Inquiry;
 use super::obstacle::{OFFSETS, Obstacle, Reason, last_of};
 use super::origins::{Causes, Origin};
-use crate::base::{HostId, TopicPartition, uuid_text};
+use crate::base::{HostId, SimDuration, TopicPartition, uuid_text};
 use crate::broker::ShareStateWait;
 use crate::client::waits::{BrokerWait, ClientWait};
 use crate::client::{Consumer, WaitingReads};
 use crate::machine::qualified;
+use crate::sim::MemberInfo;
 use std::sync::Arc;
 use terrarium_protocol::network::ConnectionWait;
+
+/// On a healthy network, a heartbeat is never this late.
+const MIN_HEARTBEAT_DELAY: SimDuration = SimDuration::from_millis(250);
 
 impl Inquiry<'_> {
     /// Returns a consumer's group, with its cluster's prefix.
@@ -76,6 +80,18 @@ impl Inquiry<'_> {
             }
         });
         last_of([unavailable, own])
+    }
+
+    /// Returns what is holding up a member's heartbeat, if it's overdue. It can be queued behind a commit.
+    pub(super) fn late_heartbeat(
+        &self,
+        (host, consumer): (HostId, &Consumer),
+        member: &MemberInfo,
+    ) -> Option<Obstacle> {
+        let due_at = member.session?.since + WaitingReads(consumer).heartbeat_interval();
+        let path =
+            (self.now.since(due_at) > MIN_HEARTBEAT_DELAY).then(|| self.coordinator_path(host, consumer, true))?;
+        path.filter(|it| !it.causes.is_empty())
     }
 
     /// A coordinator that doesn't know that it has been replaced holds each write, because no follower fetches from it.

@@ -6,7 +6,6 @@ use super::inquiry::Inquiry;
 use super::obstacle::{Obstacle, Reason, SlowPart};
 use super::origins::{Causes, Origin};
 use crate::base::{HostId, SimTime, TopicPartition};
-use crate::broker::BrokerProcess;
 
 impl Inquiry<'_> {
     /// Adds whatever exposed a partition to an obstacle.
@@ -43,8 +42,7 @@ impl Inquiry<'_> {
     /// Returns what held up a shutdown that is among these causes, if that shutdown is only taking effect now.
     fn late_shutdown(&self, causes: &Causes) -> Causes {
         let holdup = |host: HostId| {
-            let is_stopping = self.world.broker_on(host).is_some_and(|it| it.process() > BrokerProcess::Running);
-            let is_now = is_stopping || self.now.since(self.world.host(host).state_since) <= MAX_BRIEF_WAIT;
+            let is_now = self.is_stopping(host) || self.now.since(self.world.host(host).state_since) <= MAX_BRIEF_WAIT;
             let stop = is_now.then(|| self.why_stopped(host)).filter(|stop| stop.overlaps(causes))?;
             Some(self.origin(Origin::LateShutdown(host))).filter(|holdup| holdup.overlaps(&stop))
         };

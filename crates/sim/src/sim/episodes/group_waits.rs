@@ -338,7 +338,10 @@ impl Inquiry<'_> {
     fn assignment_obstacle(&self, readers: &Readers<'_>, tp: &TopicPartition, progress: Progress) -> Option<Obstacle> {
         let working = || readers.consumers.iter().copied().filter(|(host, _)| self.world.is_working(*host));
         if working().next().is_none() {
-            let obstacle = Obstacle { is_certain: progress.has_traffic, ..self.stopped_readers(readers, tp)? };
+            // Stopping the consumers of an idle topic is routine, but an exit after an error isn't.
+            let obstacle = self.stopped_readers(readers, tp)?;
+            let has_failed = obstacle.causes.iter().any(|cause| !cause.is_command);
+            let obstacle = Obstacle { is_certain: progress.has_traffic || has_failed, ..obstacle };
 
             // They might not get anywhere even if they were running.
             let cuts = readers.consumers.iter().map(|(host, _)| self.cut(*host, self.leader(tp)?));
@@ -683,7 +686,7 @@ impl Inquiry<'_> {
         }
 
         // A member that will be done before its next heartbeat isn't holding anything up. A share consumer never is.
-        let heartbeat_at = waiting.next_heartbeat().map(|(due, _)| due).filter(|_| !consumer.is_rebalancing());
+        let heartbeat_at = waiting.next_heartbeat().map(|(due, _)| due).filter(|_| !waiting.knows_of_rebalance());
         let is_in_the_way = |activity: &Activity| match activity {
             Activity::Processing { until } => !consumer.is_share() && heartbeat_at.is_none_or(|due| due < *until),
             _ => true,

@@ -12,8 +12,8 @@ use crate::base::reports::{Allowance, Harm, Loss};
 use crate::base::{HostId, TopicPartition, member_name};
 use crate::check::{GUARANTEES, Guarantee, skipped_at_start, skipped_uncommitted};
 use crate::client::waits::Activity;
-use crate::client::{Consumer, Reads, WaitingReads};
-use crate::machine::{Fact, PositionFrom, SharePartitionEvent, ShareRecordEvent};
+use crate::client::{Consumer, Reads, WaitingReads, WaitingWrites};
+use crate::machine::{Fact, PositionFrom, SharePartitionEvent, ShareRecordEvent, qualified_partition};
 use crate::sim::World;
 use crate::wire::{ErrorCode, ErrorHandling};
 use std::sync::Arc;
@@ -42,16 +42,20 @@ impl World {
         let stalls = flows.filter(|(tp, _)| tp.topic == *topic).filter_map(|(_, flow)| flow.waits());
 
         let name = marked_name(self, host);
-        let (causes, detail) = match error.treatment() {
+        let causes = match error.treatment() {
             // A transaction fails if its consumer has been removed from its group.
             _ if matches!(error, ErrorCode::UNKNOWN_MEMBER_ID | ErrorCode::ILLEGAL_GENERATION) => {
-                (self.episodes.origins.get(&Origin::Membership(host)), format!("{name} got `{error}`."))
+                self.episodes.origins.get(&Origin::Membership(host))
             }
-            ErrorHandling::Fatal => (self.episodes.origins.rejection(topic, error), format!("{name} got `{error}`.")),
-            _ => (
-                stalls.map(|waits| waits.causes(self.now())).collect(),
-                format!("{name} ran out of time or retries (`delivery.timeout.ms`, `max.block.ms`, and `retries`)."),
-            ),
+            ErrorHandling::Fatal => self.episodes.origins.rejection(topic, error),
+            _ => stalls.map(|waits| waits.causes(self.now())).collect(),
+        };
+
+        let producer = self.host(host).node.producer().filter(|_| error.treatment() != ErrorHandling::Fatal);
+        let detail = match producer.and_then(|producer| WaitingWrites(producer).exceeded_limit()) {
+            Some("retries") => format!("{name} got `{error}`, and had no `retries` left."),
+            Some(timeout) => format!("{name} ran out of time (`{timeout}`)."),
+            None => format!("{name} got `{error}`."),
         };
         let harm = Harm { failed: u64::from(records) * self.traffic_scale(), ..Harm::default() };
         let stored = StoredHarm::new(self.now(), causes, harm, Some(detail));
@@ -152,6 +156,18 @@ impl World {
         if let Some(state) = self.episodes.clients.get_mut(&Client::Group(group.clone())) {
             state.redelivery = Jump { causes, detail };
         }
+    }
+
+    /// Notes that a group is rebalancing again, because its coordinator couldn't store the last assignment.
+    pub(super) fn note_unstored_assignment(&mut self, group: &str) {
+        let obstacle = Inquiry::new(self, &self.episodes.origins).offsets_obstacle(group, true);
+        let Some(obstacle) = obstacle.filter(|it| !it.reason.is_brief()) else { return };
+
+        let detail = format!(
+            "The coordinator has to store each of `{group}`'s assignments. Whenever that write fails or times out \
+             (`offsets.commit.timeout.ms`), the rebalance starts over."
+        );
+        self.episodes.history.add_harm(StoredHarm::new(self.now(), obstacle.causes, Harm::default(), Some(detail)));
     }
 
     /// Blames a newly broken guarantee on whatever disturbed the partition or group that `fact` is about.
@@ -359,12 +375,19 @@ impl Episodes {
             let detail = detail.or_else(|| {
                 let inquiry = Inquiry::new(world, &self.origins);
                 let is_outsider = |(host, consumer): &(HostId, &Consumer)| {
+                    let prefix = world.prefix(world.cluster_of(*host));
                     matches!(consumer.reads(), Reads::All(_) | Reads::Partitions(_))
                         && inquiry.group_of(*host, consumer).is_some_and(|it| it == *group)
+                        && consumer
+                            .assigned()
+                            .iter()
+                            .any(|tp| state.flows.contains_key(&qualified_partition(prefix, tp)))
                 };
                 let is_shared = harm.duplicates > 0 && !state.members.is_empty();
                 let name = marked_name(world, world.consumers().filter(|_| is_shared).find(is_outsider)?.0);
-                Some(format!("{name} uses `assign()`, so the group assigns the same partitions to its members."))
+                Some(format!(
+                    "{name} uses `assign()`, so it reads partitions that the group has also given to a member."
+                ))
             });
             let detail = detail.or_else(|| match state.resumed_from.filter(|_| harm.duplicates > 0 && !is_share)? {
                 PositionFrom::Committed => Some(RESUMED_AT_COMMIT.into()),

@@ -22,14 +22,16 @@ pub(super) struct Inquiry<'a> {
     pub(super) controllers: [OnceCell<Result<HostId, Obstacle>>; 2],
     /// A partition can hold up its neighbors, so each of them asks about it.
     pub(super) replication: RefCell<SortedMap<TopicPartition, Option<Obstacle>>>,
+    /// Each of a broker's replicas asks whether that broker is getting metadata.
+    pub(super) missing_metadata: RefCell<SortedMap<HostId, Option<Causes>>>,
     /// By follower and leader.
     pub(super) replica_fetches: OnceCell<SortedMap<(HostId, HostId), Exchange>>,
 }
 
 impl<'a> Inquiry<'a> {
     pub(super) fn new(world: &'a World, origins: &'a Origins) -> Self {
-        let (metadata, controllers, replication, replica_fetches) = Default::default();
-        Self { world, now: world.now(), origins, metadata, controllers, replication, replica_fetches }
+        let (metadata, controllers, replication, missing_metadata, replica_fetches) = Default::default();
+        Self { world, now: world.now(), origins, metadata, controllers, replication, missing_metadata, replica_fetches }
     }
 
     pub(super) fn origin(&self, origin: Origin) -> Causes {

@@ -64,7 +64,7 @@ use super::{Annotation, World};
 use crate::base::reports::{Harm, StallKind};
 use crate::base::{EventId, HostId, OrdMap, OrdSet, SimDuration, SimTime, SortedSet, TopicPartition};
 use crate::client::ApplicationKind;
-use crate::machine::reasons::POLL_TIMEOUT;
+use crate::machine::reasons::{ASSIGNMENT_NOT_STORED, POLL_TIMEOUT};
 use crate::machine::{Fact, PositionFrom, SharePartitionEvent, ShareRecordEvent};
 use decisions::Decisions;
 use flow::{Flow, Waits};
@@ -300,6 +300,12 @@ impl World {
                 self.episodes.clients.entry(Client::Group(group.clone())).or_default();
                 self.episodes.request_review(now);
             }
+            Fact::GroupRebalancing { group, reason, .. } => {
+                if reason.contains(ASSIGNMENT_NOT_STORED) {
+                    self.note_unstored_assignment(group);
+                }
+                self.episodes.request_review(now);
+            }
             Fact::BecameLeader { .. }
             | Fact::BrokerRegistered { .. }
             | Fact::ControllerInactive { .. }
@@ -307,7 +313,6 @@ impl World {
             | Fact::LogDirFailed { .. }
             | Fact::MemberRemoved { .. }
             | Fact::MemberReplaced { .. }
-            | Fact::GroupRebalancing { .. }
             | Fact::GroupGeneration { .. }
             | Fact::GroupAssigned { .. }
             | Fact::GroupTargeted { .. }

@@ -76,6 +76,7 @@ pub(super) fn find(world: &World) -> Vec<(Notice, Causes)> {
         for member in info.members.iter().filter(|member| !member.awaits_join) {
             let obstacle = inquiry.member_obstacle(&readers, info, member);
             let session = obstacle.filter(|it| matches!(it.reason, Reason::MemberSession { .. }));
+            let session = session.or_else(|| inquiry.late_heartbeat(readers.consumer_of(member)?, member));
             let name = super::member_program(world, &member.id).unwrap_or_else(|| member.client.clone());
             let subject = EpisodeSubject::Member(group.clone(), name);
             add(subject, &format!("group {group}"), session.map(|it| inquiry.waiting(&it)));

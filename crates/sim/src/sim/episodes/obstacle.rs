@@ -389,6 +389,7 @@ impl Reason {
         match *self {
             Self::BrokerSession { broker, .. }
             | Self::ZooKeeperSession { broker, .. }
+            | Self::OldSession { broker, .. }
             | Self::CutFromController { broker }
             | Self::Cut { broker, .. }
             | Self::RequestTimeout { broker: Some(broker), .. }

@@ -95,9 +95,9 @@ impl Causes {
         self
     }
 
-    /// Keeps the actions that aren't newer than the latest one in `other`, if it has any.
-    pub(super) fn until(mut self, other: &Self) -> Self {
-        self.0.retain(|action| other.latest().is_none_or(|latest| action.at <= latest));
+    /// Keeps the actions that are older than the latest one in `other`, if it has any.
+    pub(super) fn before(mut self, other: &Self) -> Self {
+        self.0.retain(|action| other.latest().is_none_or(|latest| action.at < latest));
         self
     }
 

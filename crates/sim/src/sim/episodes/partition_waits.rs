@@ -34,18 +34,16 @@ impl Inquiry<'_> {
         (!knows).then(|| {
             let reason = match broker.process() {
                 BrokerProcess::Running => Reason::LeaderMetadata { broker: leader },
-                _ => self.startup_or_shutdown(leader),
+                _ if self.is_stopping(leader) => Reason::BrokerShutdown { broker: leader },
+                _ => Reason::BrokerStartup { broker: leader },
             };
             self.through_controller(leader, reason, self.origin(Origin::Leader(tp.clone())))
         })
     }
 
-    /// Returns the reason for a broker whose process is up, but not in service.
-    fn startup_or_shutdown(&self, broker: HostId) -> Reason {
-        match self.world.broker_on(broker).is_some_and(|it| it.process() > BrokerProcess::Running) {
-            true => Reason::BrokerShutdown { broker },
-            false => Reason::BrokerStartup { broker },
-        }
+    /// Returns whether a broker has started to shut down, and its process is still up.
+    pub(super) fn is_stopping(&self, broker: HostId) -> bool {
+        self.world.broker_on(broker).is_some_and(|it| it.process() > BrokerProcess::Running)
     }
 
     /// Returns what keeps a partition from committing new records, starting with its leader.
@@ -152,11 +150,13 @@ impl Inquiry<'_> {
         let mut causes: Causes = replicas.iter().map(why_unable).collect();
         causes.add(&self.origin(Origin::Leader(tp.clone())));
 
-        let is_back = |host: &HostId| self.world.is_working(*host) && !self.world.is_log_offline(*host, tp);
+        let is_back = |host: &HostId| {
+            self.world.is_working(*host) && !self.is_stopping(*host) && !self.world.is_log_offline(*host, tp)
+        };
         let back = |ids: &[i32]| ids.iter().filter_map(|id| self.world.host_of_node(*id)).find(is_back);
         if let Some(broker) = back(&candidates) {
             let is_starting = self.world.broker_on(broker).is_some_and(|it| it.process() != BrokerProcess::Running);
-            let step = if is_starting { self.startup_or_shutdown(broker) } else { Reason::ElectionCommit };
+            let step = if is_starting { Reason::BrokerStartup { broker } } else { Reason::ElectionCommit };
             return match (self.controller(self.world.cluster_of(broker)), self.silence(broker)) {
                 (Err(no_controller), _) => no_controller.blaming(&causes),
                 (Ok(_), Some(silence)) if !is_starting => {
@@ -274,23 +274,7 @@ impl Inquiry<'_> {
         let follower = self.world.host_of_node(wait.follower)?;
         let rejected = || self.missed_epoch(leader, tp).filter(|_| !self.has_old_epoch(follower, tp));
         let Some(causes) = self.follower_trouble(follower, leader, tp).or_else(rejected) else {
-            // A follower that is catching up is what uses up a limited bandwidth.
-            let is_running = self.world.broker_on(follower).is_some_and(|it| it.process() == BrokerProcess::Running);
-            let is_busy = is_running && self.origins.is_catching_up(self.registration(tp)?.leader, wait.follower);
-            let obstacle = match self.slowness(leader, follower) {
-                _ if let Some(slow) = self.slow_epoch(leader, tp).or_else(|| self.slow_epoch(follower, tp)) => slow,
-                Some(slow) if !is_busy || !matches!(slow.reason, Reason::Slow { part: SlowPart::Bandwidth, .. }) => {
-                    slow
-                }
-                slow if is_busy => {
-                    Obstacle::possible(Reason::BusyFollower { leader, follower }, self.why_stopped(follower))
-                        .blaming(&slow.map(|it| it.causes).unwrap_or_default())
-                }
-                _ if let Some(obstacle) = self.unfinished_shutdown(follower) => obstacle,
-                _ if let Some(obstacle) = self.unassigned_follower(follower, tp) => obstacle,
-                _ => Obstacle::possible(Reason::Replication { leader, follower }, Causes::default()),
-            };
-            return wait.is_behind.then_some(obstacle);
+            return wait.is_behind.then(|| self.follower_delay(tp, leader, wait))?;
         };
 
         if wait.is_rejoining {
@@ -343,6 +327,26 @@ impl Inquiry<'_> {
         })
     }
 
+    /// Returns what is delaying a follower that can fetch, but hasn't caught up yet.
+    fn follower_delay(&self, tp: &TopicPartition, leader: HostId, wait: &FollowerWait) -> Option<Obstacle> {
+        let follower = self.world.host_of_node(wait.follower)?;
+
+        // A follower that is catching up is what uses up a limited bandwidth.
+        let is_running = self.world.broker_on(follower).is_some_and(|it| it.process() == BrokerProcess::Running);
+        let is_busy = is_running && self.origins.is_catching_up(self.registration(tp)?.leader, wait.follower);
+        Some(match self.slowness(leader, follower) {
+            _ if let Some(slow) = self.slow_epoch(leader, tp).or_else(|| self.slow_epoch(follower, tp)) => slow,
+            Some(slow) if !is_busy || !matches!(slow.reason, Reason::Slow { part: SlowPart::Bandwidth, .. }) => slow,
+            slow if is_busy => {
+                Obstacle::possible(Reason::BusyFollower { leader, follower }, self.why_stopped(follower))
+                    .blaming(&slow.map(|it| it.causes).unwrap_or_default())
+            }
+            _ if let Some(obstacle) = self.unfinished_shutdown(follower) => obstacle,
+            _ if let Some(obstacle) = self.unassigned_follower(follower, tp) => obstacle,
+            _ => Obstacle::possible(Reason::Replication { leader, follower }, Causes::default()),
+        })
+    }
+
     /// The high watermark also waits for a follower that was about to rejoin the ISR, until it's fenced or too far behind.
     fn rejoining_obstacle(
         &self,
@@ -363,7 +367,7 @@ impl Inquiry<'_> {
 
     /// A broker that is shutting down may have stopped fetching, but only a controller can remove it from the ISRs.
     pub(super) fn unfinished_shutdown(&self, broker: HostId) -> Option<Obstacle> {
-        self.world.broker_on(broker).filter(|it| it.process() > BrokerProcess::Running)?;
+        self.is_stopping(broker).then_some(())?;
         let no_controller = self.controller(self.world.cluster_of(broker)).err()?;
         Some(Obstacle { is_certain: false, ..no_controller.blaming(&self.why_stopped(broker)) })
     }
@@ -396,9 +400,8 @@ impl Inquiry<'_> {
 
     /// A broker that is shutting down stops fetching once the controller has removed it, whether or not the leader knows.
     fn has_left_isr_to_stop(&self, follower: HostId, tp: &TopicPartition) -> bool {
-        let is_stopping = self.world.broker_on(follower).is_some_and(|it| it.process() > BrokerProcess::Running);
-        let isr = self.registration(tp).map_or(&[][..], |registration| &registration.isr);
-        is_stopping && !isr.iter().any(|id| self.world.host_of_node(*id) == Some(follower))
+        let isr = || self.registration(tp).map_or(&[][..], |registration| &registration.isr);
+        self.is_stopping(follower) && !isr().iter().any(|id| self.world.host_of_node(*id) == Some(follower))
     }
 
     /// Returns the causes if a follower can't get any records from its leader.
@@ -438,8 +441,8 @@ impl Inquiry<'_> {
 
     /// Returns the causes if a working replica can't hear of a new epoch. A leader rejects a fetch with any other epoch.
     pub(super) fn missed_epoch(&self, broker: HostId, tp: &TopicPartition) -> Option<Causes> {
-        let is_outdated = self.world.is_working(broker) && self.has_old_epoch(broker, tp);
-        let uninformed = is_outdated.then(|| self.missing_metadata(broker))??;
+        let is_outdated = || self.world.is_working(broker) && self.has_old_epoch(broker, tp);
+        let uninformed = self.missing_metadata(broker).filter(|_| is_outdated())?;
         Some(Causes::from_iter([self.why_epoch_changed(tp, &uninformed), uninformed]))
     }
 
@@ -461,7 +464,7 @@ impl Inquiry<'_> {
     /// Returns what is slowing down the news of a partition's epoch on its way to a replica.
     fn slow_epoch(&self, broker: HostId, tp: &TopicPartition) -> Option<Obstacle> {
         let controller = self.controller(self.world.cluster_of(broker)).ok()?;
-        let slow = self.has_old_epoch(broker, tp).then(|| self.slowness(broker, controller))??;
+        let slow = self.slowness(broker, controller).filter(|_| self.has_old_epoch(broker, tp))?;
 
         let is_moving = self.origins.is_moving(tp);
         let change = if is_moving { Origin::Reassignment(tp.clone()) } else { Origin::Leader(tp.clone()) };

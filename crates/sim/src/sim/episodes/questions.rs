@@ -7,7 +7,7 @@ use super::obstacle::Obstacle;
 use super::report::{open_stalls, to_stall};
 use super::wording::describe;
 use super::{MIN_RECORD_WAIT, notices};
-use crate::base::reports::{EpisodeSubject, Grounds, Situation, StallWait};
+use crate::base::reports::{EpisodeSubject, Grounds, Situation, Stall, StallWait};
 use crate::base::{EventId, HostId, TopicPartition};
 use crate::sim::World;
 use std::sync::Arc;
@@ -56,8 +56,15 @@ pub fn grounds(world: &World, event: EventId) -> Grounds {
 
 /// Returns what led to a subject's current state. The last wait is the one that is still going on, if there is one.
 pub fn state_grounds(world: &World, subject: &EpisodeSubject) -> Grounds {
+    let notice = notices::find(world).into_iter().find(|(notice, _)| notice.subject == *subject);
+
+    // A group's partitions can be waiting for different things, and then its rebalance matters most.
+    let is_about_notice = |stall: &Stall| {
+        notice.as_ref().zip(stall.waits.last()).is_some_and(|((notice, _), wait)| wait.text == notice.text)
+    };
     let stalls = open_stalls(world).into_iter().map(|stored| to_stall(world, &stored, None));
-    if let Some(stall) = stalls.filter(|stall| stall.subject == *subject).min_by_key(|stall| stall.start) {
+    let own = stalls.filter(|stall| stall.subject == *subject);
+    if let Some(stall) = own.min_by_key(|stall| (!is_about_notice(stall), stall.start)) {
         return Grounds {
             events: stall.causes.iter().map(|it| it.event).collect(),
             waits: stall.waits,
@@ -82,7 +89,7 @@ pub fn state_grounds(world: &World, subject: &EpisodeSubject) -> Grounds {
         EpisodeSubject::Member(..) => {}
     }
 
-    for (notice, causes) in notices::find(world).into_iter().filter(|(notice, _)| notice.subject == *subject).take(1) {
+    if let Some((notice, causes)) = notice {
         grounds.events.extend(causes.events());
         grounds.waits.push(StallWait {
             start: causes.iter().last().map_or(world.now(), |action| action.at),

@@ -180,7 +180,13 @@ impl<'a> Inquiry<'a> {
 
     /// Returns the causes if a broker can't learn of the controller's decisions.
     pub(super) fn missing_metadata(&self, broker: HostId) -> Option<Causes> {
-        self.silence(broker).or_else(|| self.cut(broker, self.controller(self.world.cluster_of(broker)).ok()?))
+        if let Some(known) = self.missing_metadata.borrow().get(&broker) {
+            return known.clone();
+        }
+        let cut = || self.cut(broker, self.controller(self.world.cluster_of(broker)).ok()?);
+        let causes = self.silence(broker).or_else(cut);
+        self.missing_metadata.borrow_mut().insert(broker, causes.clone());
+        causes
     }
 
     /// Returns the causes if a broker that has missed one of the controller's decisions can't catch up.

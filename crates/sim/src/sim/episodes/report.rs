@@ -7,7 +7,7 @@ use super::obstacle::{GroupKind, Obstacle, Reason};
 use super::origins::Causes;
 use super::wording::{client_name, describe, describe_workload, marked_name};
 use super::{Client, MAX_BRIEF_WAIT};
-use crate::base::format::{count, format_seconds, plural};
+use crate::base::format::format_seconds;
 use crate::base::reports::{
     Episode, EpisodeCause, EpisodeReport, EpisodeSubject, Harm, NoticeKind, Stall, StallKind, StallWait,
 };
@@ -269,27 +269,16 @@ impl Draft {
             sentences.dedup();
         }
 
-        let records = |number: u64, noun: &str, fate: &str| {
-            let were = plural(number as i64, "was", "were");
-            (number > 0).then(|| format!("{} {}.", count(number as i64, noun), fate.replace("were", were)))
-        };
-        let sentences = [
-            records(self.harm.lost, "acknowledged record", "were lost"),
-            self.headline(now),
-            records(self.harm.failed, "record", "failed to send"),
-            records(self.harm.skipped, "record", "were skipped"),
-            records(self.harm.duplicates, "record", "were processed again"),
-            records(self.harm.duplicate_writes, "record", "were written twice"),
-            records(self.harm.refetched, "record", "were fetched again"),
-        ];
-        let mut sentences = Vec::from_iter(sentences.into_iter().flatten());
+        let mut sentences = Vec::from_iter(self.harm.loss_sentence().into_iter().chain(self.headline(now)));
+        sentences.extend(self.harm.other_sentences());
         sentences.extend(self.broken.iter().map(|title| format!("A guarantee was broken: “{title}.”")));
         sentences.extend(match &self.lagging[..] {
             [] => None,
             [name] => Some(format!("{} has fallen behind.", name.trim_start_matches("consumer "))),
             names => Some(format!("{} consumers have fallen behind.", names.len())),
         });
-        if sentences.is_empty() {
+        let is_harmless = sentences.is_empty();
+        if is_harmless {
             let qualifier = if is_partial { ", as far as the brokers can see" } else { "" };
             sentences.push(format!("No client has stalled{qualifier}."));
             self.details
@@ -299,7 +288,8 @@ impl Draft {
         let Self { start, causes, workloads, stalls, harm, details, .. } = self;
         let actions = causes.iter().filter(|action| !action.is_command).map(|it| it.line.to_string());
         let workloads = actions.chain(workloads).collect();
-        Episode { summary: sentences.join(" "), start, causes: to_causes(&causes), workloads, stalls, harm, details }
+        let (summary, causes) = (sentences.join(" "), to_causes(&causes));
+        Episode { summary, start, causes, workloads, stalls, harm, details, is_harmless }
     }
 
     /// Describes the longest outage. One lasts until the client's last affected partition has recovered.

@@ -242,7 +242,7 @@ impl Episodes {
             }
             state.flows.retain(|tp, _| partitions.contains(tp));
 
-            let backlog = state.follow_backlog(now);
+            let backlog = state.follow_backlog(&readers, now);
             for tp in &partitions {
                 let flow = state.flows.entry(tp.clone()).or_insert_with(|| inquiry.new_flow(&client, tp));
                 if self.schedule.changed_at.is_none() && flow.is_flowing(now) {
@@ -314,16 +314,17 @@ impl Episodes {
         self.blame_abandoned_members(world, &members);
 
         let left = state.members.iter().filter(|it| find(&members, &it.id).is_none());
-        let changed = left.chain(members.iter().filter(|it| find(&state.members, &it.id).is_none()));
+        let joined = Vec::from_iter(members.iter().filter(|it| find(&state.members, &it.id).is_none()));
+        let changed = left.chain(joined.iter().copied());
         let causes = Vec::from_iter(changed.map(|member| {
             self.origins.take(&Origin::LaterExits(member.id.clone()));
             let abandoned = self.origins.take(&Origin::Abandoned(member.id.clone()));
             abandoned.or_else(|| Some(self.origins.get(&Origin::Membership(member.host?)))).unwrap_or_default()
         }));
 
-        for joined in members.iter().filter(|it| find(&state.members, &it.id).is_none()) {
-            let Some(host) = joined.host else { continue };
-            if members.iter().any(|old| old.id != joined.id && old.host == joined.host) {
+        for member in &joined {
+            let Some(host) = member.host else { continue };
+            if members.iter().any(|old| old.id != member.id && old.host == member.host) {
                 self.note_second_membership(world, host);
             }
             self.note_shared_instance_id(world, host, &state.members);
@@ -359,8 +360,7 @@ impl Episodes {
         }
 
         let inquiry = Inquiry::new(world, &self.origins);
-        let joined = members.iter().filter(|it| find(&state.members, &it.id).is_none());
-        let delays: Causes = joined.filter_map(|member| Some(inquiry.join_delays(member.host?))).collect();
+        let delays: Causes = joined.iter().filter_map(|member| Some(inquiry.join_delays(member.host?))).collect();
         let mut triggers: Causes = causes.into_iter().collect();
         triggers.remove(&delays);
         state.add_rebalance_delays(delays);
@@ -420,7 +420,7 @@ impl Episodes {
             } else if was_blocked {
                 // When one obstacle follows another, it may take both to outlast a session. A fault that started and
                 // ended during the current one adds nothing.
-                Causes::from_iter([earlier.until(&trouble.causes), trouble.causes.clone()])
+                Causes::from_iter([earlier.before(&trouble.causes), trouble.causes.clone()])
             } else {
                 trouble.causes.clone()
             };
@@ -457,9 +457,12 @@ impl Episodes {
 
 impl ClientState {
     /// Returns the causes of the stall that records piled up in. Working through them can stall one partition after another.
-    fn follow_backlog(&mut self, now: SimTime) -> Causes {
+    fn follow_backlog(&mut self, readers: &Readers<'_>, now: SimTime) -> Causes {
+        let has_caught_up = self.flows.values().all(|flow| flow.waits().is_none())
+            && readers.consumers.iter().all(|(_, consumer)| WaitingReads(consumer).unfinished() == 0);
+
         let (causes, seen_at) = &mut self.backlog;
-        if now.since(*seen_at) > ALERT_TIME {
+        if has_caught_up || now.since(*seen_at) > ALERT_TIME {
             *causes = Causes::default();
         }
 

@@ -578,7 +578,7 @@ fn remedy(world: &World, reason: &Reason) -> Option<String> {
         Reason::Throttled { .. } => "Raise the quota, or reduce the client's traffic.".into(),
         Reason::NoConsumers => "Start a consumer.".into(),
         Reason::TooFewBrokers { .. } => "Add brokers, or lower that setting.".into(),
-        Reason::Unassigned => "Start a rebalance, such as by adding a member.".into(),
+        Reason::Unassigned => "Start a rebalance, for example by adding a member.".into(),
         _ => return None,
     })
 }

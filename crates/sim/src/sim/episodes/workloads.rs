@@ -95,7 +95,11 @@ impl World {
                 let membership = self.episodes.origins.get(&Origin::Membership(host));
                 let others = membership.iter().filter(|action| action.host.is_some_and(|it| it != host));
                 let denial = Inquiry::new(self, &self.episodes.origins).denial(host);
-                others.cloned().map(Causes::of).chain([denial]).chain(limit.clone()).collect()
+
+                // It also takes whatever has made the group outgrow that limit.
+                let group = self.episodes.readers.get(&host).and_then(|group| self.episodes.clients.get(group));
+                let growth = group.filter(|_| limit.is_some()).map(|group| group.rebalance_causes.clone());
+                others.cloned().map(Causes::of).chain([denial]).chain(limit.clone()).chain(growth).collect()
             }
         };
 
