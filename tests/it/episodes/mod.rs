@@ -289,6 +289,7 @@ fn overlapping_faults_share_the_blame() {
         257479, // A retry waits for an earlier batch that an injected fault has delayed.
         258343, // A consumer can't learn of a new epoch, because the controller crashed before telling every broker.
         259756, // It can't either while its request for metadata hangs.
+        265587, // A stuck consumer can't hand over its partitions without a coordinator.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }
@@ -309,6 +310,18 @@ fn stall_at(seed: u64, client: &str, partition: i32, seconds: u64) -> Stall {
 
 fn blamed(seed: u64, client: &str, partition: i32, seconds: u64) -> Vec<String> {
     stall_at(seed, client, partition, seconds).causes.iter().map(|cause| cause.command.to_string()).collect()
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn a_retry_waits_for_an_earlier_batch_that_shares_a_request_with_a_blocked_partition() {
+    assert_eq!(blamed(264086, "p", 1, 30), ["cut broker 2 broker 3", "crash broker 1"]);
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn a_member_that_resumes_too_late_is_blamed_for_its_removal() {
+    assert_eq!(blamed(264747, "g", 1, 84), ["pause consumer c2"]);
 }
 
 #[test]

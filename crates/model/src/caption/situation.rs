@@ -121,7 +121,7 @@ pub(super) fn quiet_problem(context: &CaptionContext<'_>) -> Option<StateCaption
         notice_caption(context, |notice| match notice.kind {
             NoticeKind::Idle if !is_broker(notice) => Some((CaptionWeight::Calm, "has *nothing to read*")),
             NoticeKind::Idle if notice.deadline.is_some() => Some((CaptionWeight::Calm, "is *only a follower*")),
-            NoticeKind::Idle if is_new(notice) => Some((CaptionWeight::Calm, "has *no replicas*")),
+            NoticeKind::Idle if is_new(notice) => Some((CaptionWeight::Calm, "is *idle*")),
             _ => None,
         })
     })

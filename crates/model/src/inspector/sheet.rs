@@ -438,7 +438,8 @@ fn controller_sheet(scene: &Scene, id: i32, now: f64) -> Sheet {
                 (
                     vec![
                         other.to_string(),
-                        controller.role.to_string(),
+                        process_word(scene.controller_process(*other))
+                            .map_or_else(|| controller.role.to_string(), str::to_owned),
                         controller.epoch.to_string(),
                         controller.leo.to_string(),
                     ],

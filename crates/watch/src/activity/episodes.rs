@@ -240,6 +240,7 @@ pub fn diverged_logs(track: &Track, event: EventId) -> Option<DivergedLogs> {
         partition: tp.clone(),
         brokers: [old, new],
         diverges_at,
+        first_lost: from,
         rows,
         acknowledged: loss.records,
     })

@@ -599,7 +599,10 @@ fn a_rebalance_is_explained_by_the_member_that_holds_it_up() {
 fn a_new_broker_says_why_it_has_nothing_to_do() {
     let page = Page::new(&format!("{ORDERS_SETUP}broker 4\nrun 10s\n"));
     let caption = page.captioner.caption().plain();
-    assert!(caption.starts_with("Broker 4 has no replicas.") && caption.contains("kafka-reassign"), "{caption}");
+    assert!(
+        caption.starts_with("Broker 4 is idle. It has no replicas") && caption.contains("kafka-reassign"),
+        "{caption}"
+    );
 }
 
 #[test]

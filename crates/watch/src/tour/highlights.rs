@@ -259,7 +259,9 @@ impl Highlights {
     ) -> Vec<TourStep> {
         let mut remaining = self.candidates(cast, hop);
         let mut picked: Vec<Highlight> = Vec::new();
-        let ends_near = |picked: &[Highlight]| picked.iter().any(|it| end.since(it.step.from) <= hop * TAIL_HOPS);
+        let is_troubled = matches!(ending, Ending::Trouble { .. });
+        let ends_near =
+            |picked: &[Highlight]| !is_troubled && picked.iter().any(|it| end.since(it.step.from) <= hop * TAIL_HOPS);
         loop {
             let score = |highlight: &Highlight| {
                 let same_kind = picked.iter().filter(|old| old.kind == highlight.kind);
@@ -280,8 +282,7 @@ impl Highlights {
                 break;
             }
         }
-        let is_troubled = matches!(ending, Ending::Trouble { .. });
-        let needs_closing = !ends_near(&picked) || is_troubled && picked.len() < MAX_STEPS;
+        let needs_closing = !ends_near(&picked);
         picked.order_by_key(|it| (it.step.from, it.step.key));
         let mut steps: Vec<TourStep> = picked.into_iter().map(|it| it.step).collect();
         if needs_closing {

@@ -323,3 +323,20 @@ fn a_run_that_ends_in_a_stall_says_so() {
     assert_eq!(last.caption, "`shop` still *can’t write* to `orders-0`.");
     assert_eq!(last.detail, "Broker 1 can’t register until its previous session expires.");
 }
+
+#[test]
+fn a_busy_run_keeps_its_last_step_for_a_consumer_that_has_exited() {
+    let watch = watch(
+        "cluster --brokers 1
+         kafka-topics.sh --create --topic orders --partitions 6
+         consumer c1 --topic orders --group billing
+         run 10s
+         kafka-configs.sh --alter --topic __consumer_offsets --add-config max.message.bytes=450
+         consumer more --count 3 --topic orders --group billing
+         run 10s
+         logs broker 1 --since 10s",
+    );
+    let tour = watch.tour().expect("the consumers exit");
+    assert_ordered(tour);
+    assert_eq!(tour.steps.last().unwrap().caption, "Consumer c1 has *stopped running*.");
+}

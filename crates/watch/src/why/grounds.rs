@@ -29,7 +29,7 @@ impl Explainer<'_> {
             let at = causes.last().map_or(wait.start, |last| last.at.max(wait.start));
             let mut text = curl_apostrophes(&plain_text(&wait.text));
             let left = wait.deadline.filter(|deadline| *deadline > world.now()).map(|it| it.since(world.now()));
-            text.extend(left.map(|left| format!(" This wait ends in {}.", format_seconds(left.0, 1))));
+            text.extend(left.map(|left| format!(" Time left: {}.", format_seconds(left.0, 1))));
             text.extend(wait.remedy.iter().map(|remedy| format!(" {}", plain_text(remedy))));
             causes.push(Cause { setting: setting_of(&wait), ..Cause::new(id, at, CauseKind::Event, text) });
         }

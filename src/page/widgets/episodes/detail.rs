@@ -16,14 +16,15 @@ pub(super) fn detail(cluster: &Cluster, list: &EpisodeList, view: &EpisodeView) 
     let outage = chosen_outage(cluster, view);
     let others = list::unfinished(cluster, list, view.entry.key);
     let is_harmless = view.outages.is_empty() && view.harm == Harm::default();
+    let is_rewound = outage.is_some_and(|it| it.end.is_none()) && list::is_rewound(cluster, list);
     let headline = match others {
         Some(_) if is_harmless => "This change hasn’t stalled any client.".into(),
+        _ if is_rewound => format!("At {}: {}", format_seconds(list.time.0, 1), headline(view, outage)),
         _ => headline(view, outage),
     };
 
     let notes = outage.into_iter().flat_map(|outage| outage.notes.clone());
-    let is_rewound = view.is_ongoing() && list::is_rewound(cluster, list);
-    let when = is_rewound.then(|| format!("That’s as of {}, after the playhead.", format_seconds(list.time.0, 1)));
+    let when = is_rewound.then(|| "The stage shows an earlier time.".to_owned());
     let facts = when.into_iter().chain(answers(cluster, view)).chain(notes).chain(view.facts.clone());
 
     // An outage's waits are the answer, so they come before any background.
@@ -180,8 +181,11 @@ pub(super) fn lost_records(cluster: &Cluster, view: &EpisodeView) -> Option<Html
 fn diverged_logs(logs: &DivergedLogs) -> Html {
     let row = |(offset, [old, new]): &(i64, [Option<LoggedRecord>; 2])| {
         let is_lost = *offset >= logs.diverges_at && old != new;
+
+        // A record that was never acknowledged is truncated too, but its producer can still resend it.
+        let fate = if *offset < logs.first_lost { "truncated" } else { "lost" };
         let cell = |record: &Option<LoggedRecord>, is_lost: bool| match record {
-            Some((text, _)) if is_lost => html! { <td class="lost"><span><b>{ text }</b>{ "lost" }</span></td> },
+            Some((text, _)) if is_lost => html! { <td class="lost"><span><b>{ text }</b>{ fate }</span></td> },
             Some((text, epoch)) => html! { <td><span><b>{ text }</b>{ format!("epoch {epoch}") }</span></td> },
             None => html! { <td class="q">{ "No record yet" }</td> },
         };

@@ -180,7 +180,7 @@ fn countdown_ring(wait: &Wait, now: f64, size: f64) -> Html {
         >
             <circle cx="20" cy="20" r="17" />
             <circle class="part" cx="20" cy="20" r="17" stroke-dasharray={dash_array} transform="rotate(-90 20 20)" />
-            <text x="20" y="25.2" text-anchor="middle">{ format!("{seconds:.0}") }</text>
+            <text x="20" y="25.2" text-anchor="middle">{ seconds.ceil().to_string() }</text>
         </svg>
     }
 }

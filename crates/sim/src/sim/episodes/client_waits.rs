@@ -72,16 +72,8 @@ impl Inquiry<'_> {
 
                 // The sender stops at a retry that has to wait for an earlier batch, still in flight to the old leader.
                 let is_idle = matches!(wait.connection, ConnectionWait::Nothing { .. });
-                let out_of_order = neighbors.iter().filter(|_| is_idle).map(|other| {
-                    let local = self.world.split_partition(other).1;
-                    let ClientWait::Leader(old) = waiting.partition(&local) else { return None };
-                    let misled = || self.old_leader_obstacle(caller, old, self.world.host_of_node(old.broker)?, other);
-                    let hang = self.hang(caller, old).or_else(misled).or_else(|| self.injected_fault(host, old));
-                    let hang = hang.filter(|_| waiting.has_retry_queued(&local))?;
-                    let trigger = waiting.leader_trigger(&local);
-                    let news = trigger.map(|it| self.why_refreshed(host, &other.topic, it)).unwrap_or_default();
-                    Some(Obstacle { is_certain: false, ..hang.blaming(&news).via(other) })
-                });
+                let earlier = neighbors.iter().filter(|_| is_idle);
+                let out_of_order = earlier.map(|other| self.earlier_batch_obstacle(caller, producer, other));
 
                 let is_retry = waiting.oldest_in(&local).is_some_and(|(_, is_retry)| is_retry);
                 let reason =
@@ -122,6 +114,22 @@ impl Inquiry<'_> {
             true => obstacle.also_blaming(&self.origins.quota(self.client_id(caller))),
             false => obstacle,
         })
+    }
+
+    /// Returns what is holding up a partition's earlier batch, if a retry is waiting for it.
+    fn earlier_batch_obstacle(&self, caller: Caller<'_>, producer: &Producer, tp: &TopicPartition) -> Option<Obstacle> {
+        let (waiting, local) = (WaitingWrites(producer), self.world.split_partition(tp).1);
+        let ClientWait::Leader(old) = waiting.has_retry_queued(&local).then(|| waiting.partition(&local))? else {
+            return None;
+        };
+
+        let misled = || self.old_leader_obstacle(caller, old, self.world.host_of_node(old.broker)?, tp);
+        let held = || self.held_request(producer, old, &self.neighbors(caller.host, producer, old, tp));
+        let delayed = || self.injected_fault(caller.host, old);
+        let obstacle = self.hang(caller, old).or_else(misled).or_else(delayed).or_else(held)?;
+
+        let news = waiting.leader_trigger(&local).map(|trigger| self.why_refreshed(caller.host, &tp.topic, trigger));
+        Some(Obstacle { is_certain: false, ..obstacle.blaming(&news.unwrap_or_default()).via(tp) })
     }
 
     /// Returns what made a producer ask for metadata. While its request hangs, nothing else tells it of a new leader.

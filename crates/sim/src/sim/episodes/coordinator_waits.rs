@@ -82,6 +82,19 @@ impl Inquiry<'_> {
         last_of([unavailable, own])
     }
 
+    /// Returns the coordinator's outage, if that's all that keeps a stuck consumer's partitions from another member.
+    pub(super) fn blocked_handover(
+        &self,
+        consumer: &Consumer,
+        readers: &Readers<'_>,
+        own: &Obstacle,
+    ) -> Option<Obstacle> {
+        let waiting = WaitingReads(consumer);
+        waiting.poll_deadline().filter(|deadline| waiting.is_stuck() && *deadline <= self.now)?;
+        let outage = self.offsets_obstacle(readers.group?, true).filter(|it| it.is_certain)?;
+        Some(outage.blaming(&own.causes))
+    }
+
     /// Returns what is holding up a member's heartbeat, if it's overdue. It can be queued behind a commit.
     pub(super) fn late_heartbeat(
         &self,

@@ -309,6 +309,7 @@ impl Inquiry<'_> {
                 Obstacle { causes: own.causes, aggravating: own.aggravating, ..removal }
             }
             Some(removal) => removal.blaming(&own.causes),
+            None if has_successor => self.blocked_handover(consumer, readers, &own).unwrap_or(own),
             None => own,
         })
     }
@@ -340,8 +341,8 @@ impl Inquiry<'_> {
         if working().next().is_none() {
             // Stopping the consumers of an idle topic is routine, but an exit after an error isn't.
             let obstacle = self.stopped_readers(readers, tp)?;
-            let has_failed = obstacle.causes.iter().any(|cause| !cause.is_command);
-            let obstacle = Obstacle { is_certain: progress.has_traffic || has_failed, ..obstacle };
+            let is_certain = progress.has_traffic || obstacle.causes.has_own_action();
+            let obstacle = Obstacle { is_certain, ..obstacle };
 
             // They might not get anywhere even if they were running.
             let cuts = readers.consumers.iter().map(|(host, _)| self.cut(*host, self.leader(tp)?));

@@ -110,6 +110,11 @@ impl Causes {
         self.0.iter().filter(|action| action.is_command).map(|action| action.event)
     }
 
+    /// Returns whether a process did something without being told to, such as exiting after an error.
+    pub(super) fn has_own_action(&self) -> bool {
+        self.0.iter().any(|action| !action.is_command)
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

@@ -379,6 +379,11 @@ impl Episodes {
         // Whatever brought the members into the group has played out, unless a restart has left an old member behind.
         let mut hosts = SortedSet::new();
         troubled.extend(members.iter().filter_map(|member| member.host).filter(|host| !hosts.insert(*host)));
+
+        // A member that has just resumed can still be removed, until its next heartbeat arrives.
+        let unheard = members.iter().zip(&info.members).filter_map(|(member, it)| Some((member.host?, it.session?)));
+        troubled.extend(unheard.filter(|(host, session)| session.since < world.host(*host).state_since).map(|it| it.0));
+
         let was_settled = |host: &HostId| {
             let is_known = |member: &Member| member.host != Some(*host) || find(&state.members, &member.id).is_some();
             let is_calm = world.consumer_on(*host).is_some_and(|it| it.is_settled(world.now()));

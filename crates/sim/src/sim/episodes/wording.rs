@@ -70,7 +70,7 @@ pub(super) fn describe(world: &World, obstacle: &Obstacle, start: SimTime, end: 
         // One throttle follows another.
         deadline: deadline.filter(|_| !matches!(obstacle.reason, Reason::Throttled { .. })),
         setting,
-        remedy: remedy(world, &obstacle.reason).filter(|_| end.is_none()),
+        remedy: remedy(world, obstacle).filter(|_| end.is_none()),
     }
 }
 
@@ -545,9 +545,9 @@ fn setting(world: &World, reason: &Reason, length: Option<SimDuration>) -> Optio
 }
 
 /// Returns what an operator can do about a wait that no timer ends.
-fn remedy(world: &World, reason: &Reason) -> Option<String> {
+fn remedy(world: &World, obstacle: &Obstacle) -> Option<String> {
     let name = |host: &HostId| marked_name(world, *host);
-    Some(match reason {
+    Some(match &obstacle.reason {
         Reason::NoQuorum => "Bring back a majority of the controllers.".into(),
         Reason::NoEnsemble => "Bring back a majority of the ZooKeeper servers.".into(),
         Reason::NoBrokers { .. } => "Bring back the brokers.".into(),
@@ -576,6 +576,7 @@ fn remedy(world: &World, reason: &Reason) -> Option<String> {
         Reason::PausedPartition { client } => format!("Make {} resume the partition.", name(client)),
         Reason::FailedPartition { client } => format!("Fix the cause of the exception, and restart {}.", name(client)),
         Reason::Throttled { .. } => "Raise the quota, or reduce the client's traffic.".into(),
+        Reason::NoConsumers if obstacle.causes.has_own_action() => "Fix the error, and then start a consumer.".into(),
         Reason::NoConsumers => "Start a consumer.".into(),
         Reason::TooFewBrokers { .. } => "Add brokers, or lower that setting.".into(),
         Reason::Unassigned => "Start a rebalance, for example by adding a member.".into(),
