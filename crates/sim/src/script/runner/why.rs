@@ -102,6 +102,7 @@ fn seconds(micros: u64) -> String {
 fn episode_text(episode: &Episode, now: SimTime, bar: Bar<'_>) -> String {
     if let [cause] = &episode.causes[..]
         && episode.is_harmless
+        && episode.workloads.is_empty()
     {
         let sentences = [&episode.summary].into_iter().chain(&episode.details);
         let sentences = String::from_iter(sentences.map(|sentence| format!("  {}\n", plain_text(sentence))));

@@ -85,12 +85,16 @@ impl Inquiry<'_> {
     /// Returns the coordinator's outage, if that's all that keeps a stuck consumer's partitions from another member.
     pub(super) fn blocked_handover(
         &self,
-        consumer: &Consumer,
+        (host, consumer): (HostId, &Consumer),
         readers: &Readers<'_>,
         own: &Obstacle,
     ) -> Option<Obstacle> {
+        // A static member doesn't leave after its poll deadline, so it keeps its partitions for another session.
+        let member = readers.members.iter().find(|member| member.host == Some(host));
+        let session = member.filter(|_| consumer.config().group_instance_id.is_some()).map(|it| it.session_timeout);
         let waiting = WaitingReads(consumer);
-        waiting.poll_deadline().filter(|deadline| waiting.is_stuck() && *deadline <= self.now)?;
+        waiting.poll_deadline().filter(|at| waiting.is_stuck() && *at + session.unwrap_or_default() <= self.now)?;
+
         let outage = self.offsets_obstacle(readers.group?, true).filter(|it| it.is_certain)?;
         Some(outage.blaming(&own.causes))
     }

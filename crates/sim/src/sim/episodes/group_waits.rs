@@ -309,7 +309,7 @@ impl Inquiry<'_> {
                 Obstacle { causes: own.causes, aggravating: own.aggravating, ..removal }
             }
             Some(removal) => removal.blaming(&own.causes),
-            None if has_successor => self.blocked_handover(consumer, readers, &own).unwrap_or(own),
+            None if has_successor => self.blocked_handover((host, consumer), readers, &own).unwrap_or(own),
             None => own,
         })
     }
