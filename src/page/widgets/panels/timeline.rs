@@ -178,7 +178,7 @@ pub(crate) fn lanes(layout: Option<&TimelineLayout>, episodes: &EpisodeList) -> 
                 <i class="head" style={position_style(now)}></i>
             </div>
             if !episodes.stalled.is_empty() {
-                <p class="q">{ "An orange line above a lane means that a client couldn’t read or write that partition." }</p>
+                <p class="q">{ "An orange line means that a client couldn’t read or write that partition." }</p>
             }
             if view.timeline.more > 0 {
                 <p class="q">
