@@ -289,6 +289,7 @@ fn overlapping_faults_share_the_blame() {
         257479, // A retry waits for an earlier batch that an injected fault has delayed.
         258343, // A consumer can't learn of a new epoch, because the controller crashed before telling every broker.
         259756, // It can't either while its request for metadata hangs.
+        103,    // A restarted member joins a group that an outage has emptied anyway.
         265587, // A stuck consumer can't hand over its partitions without a coordinator.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");

@@ -491,7 +491,11 @@ impl Inquiry<'_> {
                 let coordinator = self.world.broker(id)?;
                 let delay = SimDuration::from_millis(coordinator.config().group.initial_rebalance_delay_ms as u64);
                 let joined = info.members.iter().filter_map(|it| Some(self.why_joining(readers.consumer_of(it)?.0)));
-                let gathering = Obstacle::certain(Reason::InitialDelay { delay }, joined.collect());
+
+                // If something else has removed the partition's owner, that owner would start this delay on its own.
+                let trigger = &readers.rebalance_causes;
+                let joined = Some(joined.collect()).filter(|it| trigger.is_empty() || trigger.overlaps(it));
+                let gathering = Obstacle::certain(Reason::InitialDelay { delay }, joined.unwrap_or_default());
                 Some(gathering.until(info.rebalance.map(|it| it.until)))
             }
             "PreparingRebalance" => self.awaited_members(readers, info, &|member| !member.awaits_join),
