@@ -357,7 +357,7 @@ fn broker_sheet(scene: &Scene, id: i32, now: f64) -> Sheet {
     } else if view.fenced {
         out.state.get_or_insert(("Fenced".into(), Tone::Warn));
         out.add_row_with_tone("Registration", "fenced", Tone::Warn);
-        out.add_row("Fenced at", format_seconds(view.fenced_since.0, 3));
+        out.add_row("Fenced at", view.fenced_since);
     } else {
         out.add_row("Registration", "in service");
     }
@@ -556,9 +556,9 @@ fn packet_sheet(scene: &Scene, packet: &PacketView) -> Sheet {
         out.add_row("Correlation ID", packet.correlation_id);
     }
     out.add_row("Bytes", packet.size);
-    out.add_row("Sent at", format_seconds(packet.sent.0, 3));
+    out.add_row("Sent at", packet.sent);
     match Arrival::of(packet) {
-        Arrival::At(at) => out.add_row("Arrives at", format_seconds(at.0, 3)),
+        Arrival::At(at) => out.add_row("Arrives at", at),
         Arrival::Waiting => out.add_row("Arrives at", "waiting"),
         Arrival::Lost => {
             out.state = Some(("Lost".into(), Tone::Bad));

@@ -90,7 +90,7 @@ fn lines(cluster: &Cluster, rows: &[LogRow], [start_note, end_note]: [&str; 2]) 
             format!("{} {}", line.at.0, rows[..index].iter().rev().take_while(|row| row.line.at == line.at).count());
         html! {
             <li {key} {class}>
-                { line_button(line, format!("{:.3}", line.at.0 as f64 / 1e6), is_selected, onclick) }
+                { line_button(line, line.at.to_string().replace(" s", ""), is_selected, onclick) }
                 if is_selected { { explanation(row) } }
             </li>
         }

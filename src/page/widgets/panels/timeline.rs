@@ -116,7 +116,7 @@ fn timeline_marker(sender: &Sender, marks: &MarkGroup, now: f64) -> Html {
     let seek = sender.callback(move |_| PlaybackAction::Seek(moment));
     let count_prefix =
         if marks.count > 1 { format!("{} events, the most serious at ", marks.count) } else { String::new() };
-    let label = format!("{count_prefix}{}: {}", format_seconds(moment.0, 3), marks.text);
+    let label = format!("{count_prefix}{moment}: {}", marks.text);
     let ahead = (marks.x > now).then_some("ahead");
     html! {
         <button
