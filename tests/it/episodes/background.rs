@@ -201,7 +201,8 @@ kafka-configs.sh --alter --entity-type topics --entity-name __consumer_offsets -
 consumer more --count 3 --topic t --group g
 run 10s";
     let causes = ["max.message.bytes=450", "consumer more-1", "exited after an error", "The same goes for"];
-    check(script, &[&["g can't read"], &causes[..], &["Fix the error", "!No client"]].concat());
+    let wait = ["None of the group's consumers", "Fix the error", "!No client"];
+    check(script, &[&["g can't read"], &causes[..], &wait].concat());
 }
 
 #[test]

@@ -192,7 +192,7 @@ impl Inquiry<'_> {
 
     fn own_exit(&self, host: HostId) -> Option<Explanation> {
         let causes = self.why_stopped(host);
-        let (_, error) = self.world.episodes.errors.get(&host).filter(|_| causes.iter().any(|it| !it.is_command))?;
+        let (_, error) = self.world.episodes.errors.get(&host).filter(|_| causes.has_own_action())?;
         let text = format!("It exited after an error: {}.", error.trim_end_matches('.'));
         Some(Explanation { causes, ..plain(NoticeKind::Exited, text) })
     }
