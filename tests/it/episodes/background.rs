@@ -45,6 +45,15 @@ fn a_missing_majority_or_replica_says_how_many_it_takes() {
 }
 
 #[test]
+fn a_split_vote_waits_for_the_election_timeout() {
+    // On a slow network, both voters ask for votes before either hears from the other.
+    let cluster = CLUSTER.replace("datacenter", "teaching");
+    let timers =
+        ["quorum.fetch.timeout.ms is 2000", "split the vote", "quorum.election.timeout.ms is 1000", "heartbeat"];
+    check(&format!("{cluster}{TRAFFIC}\nrun 20s\ncrash controller()\ncrash broker 1\nrun 30s"), &timers);
+}
+
+#[test]
 fn an_unclean_election_makes_a_consumer_go_back() {
     let topic = "kafka-topics.sh --create --topic t --replica-assignment 1:2";
     let clients = "producer p --topic t --rate 5/s\nconsumer c --topic t --group g";

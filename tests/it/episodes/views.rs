@@ -438,6 +438,30 @@ fn a_loss_shows_the_new_leaders_records_even_if_it_gets_a_backlog() {
 }
 
 #[test]
+fn a_loss_only_marks_the_acknowledged_records_as_lost() {
+    let mut branches = start(
+        "cluster --brokers 2 --controllers 1 --network datacenter
+kafka-topics.sh --create --topic t --replica-assignment 1:2
+producer hasty --topic t --command-property acks=1
+producer safe --topic t --command-property acks=all
+send hasty value=first
+send safe value=second
+run 5s",
+    );
+    act(&mut branches, "cut broker 1 broker 2", 1);
+    for line in ["send hasty value=acked", "send safe value=waiting", "send hasty value=acked"] {
+        act(&mut branches, line, 1);
+    }
+    act(&mut branches, "crash broker 1", 15);
+    act(&mut branches, "send hasty value=new", 1);
+
+    let logs = diverged_logs(branches.open(), latest(&branches).loss.unwrap()).expect("both logs");
+    let old = Vec::from_iter(logs.rows.iter().map(|(offset, [old, _])| (&*old.as_ref().unwrap().0, *offset)));
+    assert_eq!(old[1..], [("acked", 2), ("waiting", 3), ("acked", 4)]);
+    assert_eq!(logs.lost, [2, 4]);
+}
+
+#[test]
 fn a_loss_shows_both_logs_and_acks_all_prevents_it() {
     let mut branches = start(
         "cluster --brokers 2 --controllers 1 --network datacenter

@@ -61,6 +61,8 @@ pub struct Episode {
     pub workloads: Vec<String>,
     pub stalls: Vec<Stall>,
     pub harm: Harm,
+    /// The summary's last sentences, about the records, the guarantees, and the consumers that have fallen behind.
+    pub aftermath: Vec<String>,
     /// Sentences that say how the harm came about.
     pub details: Vec<String>,
     /// Whether no client stalled or fell behind, and nothing went wrong with any record.

@@ -19,7 +19,7 @@ const FREQUENT_CHECKS: &str =
     "More frequent checks shorten the wait, but they add work for the broker or the controller.";
 
 /// The end of each setting's name, its default, and its trade-off. The first match counts.
-const TRADE_OFFS: [(&str, i64, &str); 22] = [
+const TRADE_OFFS: [(&str, i64, &str); 23] = [
     ("broker.session.timeout.ms", 9_000, SHORT_SESSION),
     ("zookeeper.session.timeout.ms", 18_000, SHORT_SESSION),
     ("session.timeout.ms", 45_000, SHORT_SESSION),
@@ -29,6 +29,11 @@ const TRADE_OFFS: [(&str, i64, &str); 22] = [
         "quorum.fetch.timeout.ms",
         2_000,
         "A shorter timeout replaces a dead controller sooner, but a slow link can then start needless elections.",
+    ),
+    (
+        "quorum.election.timeout.ms",
+        1_000,
+        "A shorter timeout repeats a split vote sooner, but on a slow link, an election can time out before its votes arrive.",
     ),
     (
         "unclean.leader.election.interval.ms",

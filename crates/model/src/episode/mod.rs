@@ -113,8 +113,8 @@ pub struct DivergedLogs {
     pub brokers: [i32; 2],
     /// The first offset at which the logs can differ.
     pub diverges_at: i64,
-    /// The first offset whose record had been acknowledged.
-    pub first_lost: i64,
+    /// The offsets in `rows` whose old records had been acknowledged.
+    pub lost: Vec<i64>,
     /// Each offset, with each broker's record.
     pub rows: Vec<(i64, [Option<LoggedRecord>; 2])>,
     /// How many of the old leader's records had been acknowledged.

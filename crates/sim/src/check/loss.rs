@@ -9,9 +9,9 @@
 
 use super::window::Span;
 use super::{Evidence, Guarantees};
-use crate::base::EventId;
 pub(super) use crate::base::reports::due_to;
 pub use crate::base::reports::{Allowance, Loss};
+use crate::base::{EventId, TopicPartition};
 use std::ops::Range;
 
 /// Records that a follower removed to match its leader.
@@ -60,6 +60,11 @@ pub(super) fn removed_by(loss: &Loss, truncation: &Truncation) -> u64 {
 }
 
 impl Guarantees {
+    /// Returns `true` if a record that the leader doesn't have was acknowledged.
+    pub(crate) fn was_acknowledged(&self, tp: &TopicPartition, offset: i64, epoch: i32) -> bool {
+        self.partitions.get(tp).is_some_and(|check| check.was_acknowledged(offset, epoch))
+    }
+
     /// Returns how many acknowledged records only the `stopped` brokers have. They don't count as lost, because those
     /// brokers may come back.
     pub(crate) fn records_only_on(&self, stopped: &[i32], running: &[i32], evidence: &dyn Evidence) -> u64 {

@@ -274,6 +274,13 @@ impl PartitionCheck {
         self.acked.contains_key(&(base_offset, crc)) || self.window.is_acknowledged(base_offset)
     }
 
+    /// Returns `true` if the record that a former leader wrote at `offset` in `epoch` was acknowledged.
+    pub(super) fn was_acknowledged(&self, offset: i64, epoch: i32) -> bool {
+        let missing = self.missing.values().map(|missing| &missing.span);
+        let mut spans = self.lost.values().map(|(span, _)| span).chain(missing).chain(self.acked.values());
+        spans.any(|span| span.acked.records() > 0 && span.contains(offset, epoch))
+    }
+
     fn check_single_leader(&mut self, broker: i32, epoch: i32, ctx: &mut CheckContext<'_>) {
         match self.leaders.iter().find(|(known, _)| *known == epoch) {
             Some((_, leader)) if *leader != broker => {

@@ -70,6 +70,12 @@ impl Span {
         }
     }
 
+    /// Offsets are reused after a loss, so it takes the epoch too to identify a record.
+    pub(super) fn contains(&self, offset: i64, epoch: i32) -> bool {
+        (self.base..=self.last).contains(&offset)
+            && (self.epoch..=self.max_epoch.unwrap_or(self.epoch)).contains(&epoch)
+    }
+
     /// Merges this span with the one that directly follows it.
     fn merge(&self, next: &Self) -> Self {
         Self {

@@ -21,7 +21,7 @@ const METADATA_TOPIC_ID: Uuid = Uuid::from_u128(1);
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct DiskQueue {
-    free_at: SimTime,
+    pub(super) free_at: SimTime,
     /// The message that the disk is working on, and when it will be done.
     current: Option<(EventId, SimTime)>,
 }

@@ -8,7 +8,7 @@ use crate::branches::{Branches, Track};
 use crate::history::WatchExt;
 use crate::observe::cells_between;
 use crate::session::{Session, limits};
-use crate::sim::episodes::{IdleTime, episodes, idle_times, situation};
+use crate::sim::episodes::{IdleTime, episodes, idle_times, situation, was_acknowledged};
 use crate::sim::{World, client_of};
 use terrarium_model::activity::UserAction;
 use terrarium_model::episode::{
@@ -234,13 +234,18 @@ pub fn diverged_logs(track: &Track, event: EventId) -> Option<DivergedLogs> {
     let offsets = (diverges_at - 1).max(0)..loss.offsets.end.min(diverges_at + MAX_DIVERGED_ROWS);
     let rows = Vec::from_iter(offsets.map(|offset| (offset, [record(&old_cells, offset), record(&new_cells, offset)])));
 
+    let lost = rows.iter().filter_map(|(offset, [old, _])| {
+        was_acknowledged(track.watch.session().world(), tp, *offset, old.as_ref()?.1).then_some(*offset)
+    });
+    let lost = lost.collect();
+
     // A power loss or a failed disk can take the old leader's records too.
     let is_complete = rows.iter().all(|(_, [old, _])| old.is_some());
     is_complete.then(|| DivergedLogs {
         partition: tp.clone(),
         brokers: [old, new],
         diverges_at,
-        first_lost: from,
+        lost,
         rows,
         acknowledged: loss.records,
     })
@@ -370,8 +375,7 @@ impl<'a> Reader<'a> {
         };
 
         let headline = outage.headline.replace('*', "");
-        let sentences =
-            episode.harm.loss_sentence().into_iter().chain([headline]).chain(episode.harm.other_sentences());
+        let sentences = episode.harm.loss_sentence().into_iter().chain([headline]).chain(episode.aftermath.clone());
         Vec::from_iter(sentences).join(" ")
     }
 

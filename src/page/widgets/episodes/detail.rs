@@ -183,7 +183,7 @@ fn diverged_logs(logs: &DivergedLogs) -> Html {
         let is_lost = *offset >= logs.diverges_at && old != new;
 
         // A record that was never acknowledged is truncated too, but its producer can still resend it.
-        let fate = if *offset < logs.first_lost { "truncated" } else { "lost" };
+        let fate = if logs.lost.contains(offset) { "lost" } else { "truncated" };
         let cell = |record: &Option<LoggedRecord>, is_lost: bool| match record {
             Some((text, _)) if is_lost => html! { <td class="lost"><span><b>{ text }</b>{ fate }</span></td> },
             Some((text, epoch)) => html! { <td><span><b>{ text }</b>{ format!("epoch {epoch}") }</span></td> },

@@ -3,7 +3,7 @@
 use super::EpisodeAction;
 use super::waits::time_left;
 use crate::base::SimTime;
-use crate::base::format::format_seconds;
+use crate::base::format::{format_seconds, serial_list};
 use crate::base::reports::{EpisodeSubject, Notice, NoticeKind};
 use crate::browser::icons::icon;
 use crate::widgets::cluster::{Action, Cluster};
@@ -144,21 +144,28 @@ pub(super) fn is_rewound(cluster: &Cluster, list: &EpisodeList) -> bool {
 
 /// Renders whatever is waiting, idle, or dead at the end of the history.
 pub(super) fn notices(cluster: &Cluster, list: &EpisodeList) -> Html {
-    let item = |notice: &Notice| {
+    let item = |same: &&[Notice]| {
+        let mut notice = same[0].clone();
+        if same.len() > 1 {
+            notice.text += &format!(" The same goes for {}.", serial_list(same[1..].iter().map(|it| &it.name), "and"));
+        }
         html! {
             <li>
-                { notice_text(notice) }
+                { notice_text(&notice) }
                 { notice.deadline.and_then(|deadline| skip_button(cluster, deadline, list.time)) }
             </li>
         }
     };
     let when = if is_rewound(cluster, list) { format!("at {}", format_seconds(list.time.0, 1)) } else { "now".into() };
-    let others = list.notices.len().saturating_sub(MAX_NOTICES);
+
+    // One error can make all of a group's consumers exit.
+    let notices = Vec::from_iter(list.notices.chunk_by(|a, b| a.kind == NoticeKind::Exited && a.text == b.text));
+    let others = notices.len().saturating_sub(MAX_NOTICES);
     html! {
         if !list.notices.is_empty() {
             <section class="notices">
                 <h3>{ "Waiting or idle " }{ when }</h3>
-                <ul>{ for list.notices.iter().take(MAX_NOTICES).map(item) }</ul>
+                <ul>{ for notices.iter().take(MAX_NOTICES).map(item) }</ul>
                 { leadership_buttons(cluster) }
                 if others > 0 {
                     <p class="q">{ format!("And {others} more. Click anything to see why it’s waiting.") }</p>

@@ -118,7 +118,7 @@ pub(crate) fn tone_class(tone: Tone) -> &'static str {
     }
 }
 
-/// The sandbox's caption, with `status` at its end. Its height is fixed, so the stage doesn't move when the text
+/// The sandbox's caption, with `status` at its end. It has room for two lines, so the stage rarely moves when the text
 /// changes.
 pub(crate) fn caption(cluster: &Cluster, status: Html) -> Html {
     let mut caption = current(cluster);
@@ -142,7 +142,7 @@ pub(crate) fn caption(cluster: &Cluster, status: Html) -> Html {
             aria-label="Caption"
         >
             if let Some(wait) = wait { { countdown_ring(wait, now, 32.0) } }
-            <p title={caption.detail.replace(['`', '*'], "")}>
+            <p>
                 <b>{ render_caption(&caption.headline) }</b>{ " " }
                 <span>{ render_caption(&caption.detail) }</span>
             </p>

@@ -97,6 +97,7 @@ impl World {
             | Reason::ZooKeeperSession { .. }
             | Reason::ControllerSession { .. }
             | Reason::ControllerElection { .. }
+            | Reason::SplitVote { .. }
             | Reason::NoBrokers { .. }
             | Reason::ZooKeeperElection
             | Reason::ZooKeeperConnection { .. }

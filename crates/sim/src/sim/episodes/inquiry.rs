@@ -97,10 +97,16 @@ impl<'a> Inquiry<'a> {
         let link =
             (is_limited || is_draining).then(|| slow(SlowPart::Link(b), a, Origin::SlowLink(a.min(b), a.max(b))));
 
+        let disk = |id| {
+            let backlog = self.origins.disk_backlogs.get(&id).filter(|(_, until)| self.now < *until);
+            backlog
+                .iter()
+                .fold(slow(SlowPart::Disk, id, Origin::SlowDisk(id)), |it, (causes, _)| it.prolonged_by(causes))
+        };
         let hosts = [a, b].into_iter().flat_map(|id| {
             let host = self.world.host(id);
             [
-                (host.slow_disk > 1).then(|| slow(SlowPart::Disk, id, Origin::SlowDisk(id))),
+                (host.slow_disk > 1).then(|| disk(id)),
                 self.world.interfaces.contains_key(&id).then(|| slow(SlowPart::Bandwidth, id, Origin::Bandwidth(id))),
             ]
         });

@@ -37,6 +37,7 @@ mod harms;
 mod history;
 mod idle;
 mod inquiry;
+mod member_waits;
 mod milestones;
 mod notices;
 mod obstacle;
@@ -55,6 +56,7 @@ pub use idle::{IdleTime, idle_times};
 pub(super) use origins::Origin;
 pub use questions::{
     change_count, grounds, keep_only_stalls, member_program, partition_wait, replica_wait, situation, state_grounds,
+    was_acknowledged,
 };
 pub(super) use real_clients::Caller;
 pub use report::{episodes, episodes_in_past_tense};
@@ -274,6 +276,9 @@ impl World {
                     self.on_delivery(host, client, partition, next_offset);
                 }
             }
+            Fact::Replicated { partition, .. } if self.host(host).slow_disk > 1 => {
+                self.blame_disk_backlog(host, partition)
+            }
             Fact::OffsetReset { partition, offset, from } => {
                 self.note_jump(host, partition, *offset, *from);
                 self.episodes.request_review(now);
@@ -296,6 +301,7 @@ impl World {
                 self.episodes.origins.controller_since[cluster as usize] = now;
                 self.episodes.request_review(now);
             }
+            Fact::QuorumRole { role, .. } if &**role == "Candidate" => self.episodes.request_review(now),
             Fact::MemberJoined { group, .. } => {
                 self.episodes.clients.entry(Client::Group(group.clone())).or_default();
                 self.episodes.request_review(now);

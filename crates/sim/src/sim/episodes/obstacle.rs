@@ -53,6 +53,10 @@ pub(super) enum Reason {
     ControllerElection {
         timeout: Option<SimDuration>,
     },
+    /// Several candidates have each voted for themselves.
+    SplitVote {
+        timeout: SimDuration,
+    },
     ZooKeeperElection,
     /// The controller's ZooKeeper server has stopped responding.
     ZooKeeperConnection {
@@ -418,6 +422,7 @@ impl Reason {
             self,
             Self::ControllerSession { .. }
                 | Self::ControllerElection { .. }
+                | Self::SplitVote { .. }
                 | Self::ZooKeeperElection
                 | Self::ZooKeeperConnection { .. }
                 | Self::NoQuorum

@@ -3,9 +3,10 @@
 //! A command is recorded where it takes effect. A repair, such as `start` or `heal`, is never recorded: whatever it takes
 //! to recover is still the fault's doing.
 
+use super::flow::RECOVERY_TIME;
 use super::inquiry::Inquiry;
 use super::obstacle::{Quota, Reason};
-use super::{Client, MAX_BRIEF_WAIT};
+use super::{Client, MAX_BRIEF_WAIT, MIN_RECORD_WAIT};
 use crate::base::reports::ElectionTrigger;
 use crate::base::{ConnId, Countdown, EventId, HostId, OrdMap, SimDuration, SimTime, TopicPartition};
 use crate::cluster::{LEADER_NONE, PartitionRegistration, ResourceType};
@@ -246,6 +247,8 @@ pub(super) struct Origins {
     pub(super) request_faults: OrdMap<HostId, (SimTime, Option<HostId>)>,
     /// For each link that was slow until it was healed, when its last slow message arrives.
     pub(super) slow_until: OrdMap<(HostId, HostId), SimTime>,
+    /// What gave each slow disk a backlog to write, and when the disk will be done with it.
+    pub(super) disk_backlogs: OrdMap<HostId, (Causes, SimTime)>,
     /// The producers whose latest records failed, with their errors.
     pub(super) failed_sends: OrdMap<HostId, ErrorCode>,
     /// The quota that last throttled each client ID.
@@ -254,6 +257,8 @@ pub(super) struct Origins {
     pub(super) earlier_min_isr: OrdMap<Arc<str>, usize>,
     /// When each cluster's controller became active.
     pub(super) controller_since: [SimTime; 2],
+    /// When the vote split, for each cluster that has been electing a controller since then.
+    pub(super) vote_split_at: [Option<SimTime>; 2],
     /// When a review last found the ZooKeeper ensemble without a leader.
     pub(super) ensemble_down_at: Option<SimTime>,
     /// When each partition of `__consumer_offsets` last rejected a batch as too large.
@@ -471,6 +476,22 @@ impl World {
         self.episodes.origins.slow_until.insert((from, to), until);
     }
 
+    /// A follower has just appended records. If its disk needs a long time for them, this blames whatever made it fetch them.
+    pub(super) fn blame_disk_backlog(&mut self, host: HostId, tp: &TopicPartition) {
+        let free_at = self.host(host).disk_queue.free_at;
+        let is_busy = free_at.since(self.now()) >= MIN_RECORD_WAIT;
+        let Some(id) = self.server_on(host).filter(|_| is_busy).map(|server| server.id()) else { return };
+
+        let origins = &mut self.episodes.origins;
+        let mut causes = origins.get(&Origin::Replica(tp.clone(), id));
+        if origins.partitions.get(tp).is_some_and(|roles| !roles.isr().contains(&id)) {
+            causes.add(&origins.get(&Origin::Isr(tp.clone(), id)));
+        }
+        if !causes.is_empty() {
+            origins.disk_backlogs.insert(host, (causes, free_at));
+        }
+    }
+
     pub(super) fn has_failed_disk(&self, host: HostId) -> bool {
         let disk = &self.host(host).disk;
         (0..disk.dirs().len()).any(|dir| disk.is_offline(dir))
@@ -672,7 +693,12 @@ impl World {
 
         let (mut changes, mut unreplicated) = (Vec::new(), None);
         if let Some(host) = old_host.filter(|_| old_leader != leader) {
-            changes.push((Origin::Leader(tp.clone()), inquiry.replica_trouble(host, None, tp)));
+            // If two brokers are fenced together, the second one can be elected first. It never gets to lead.
+            let elected_at = self.episodes.origins.moved_at.get(tp);
+            let has_led = self.is_working(host) || elected_at.is_none_or(|at| self.now().since(*at) > RECOVERY_TIME);
+            if has_led {
+                changes.push((Origin::Leader(tp.clone()), inquiry.replica_trouble(host, None, tp)));
+            }
 
             let followers = old.replicas().iter().filter_map(|id| self.host_of_node(*id)).filter(|it| *it != host);
             let cut_off = followers.map(|follower| inquiry.replica_trouble(follower, Some(host), tp));

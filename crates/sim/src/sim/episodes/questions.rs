@@ -159,6 +159,11 @@ pub fn replica_wait(world: &World, tp: &TopicPartition, broker: i32) -> Option<S
     Some(in_past_tense(world, &obstacle))
 }
 
+/// Returns whether a record that only a former leader has was acknowledged, so that its producer won't send it again.
+pub fn was_acknowledged(world: &World, tp: &TopicPartition, offset: i64, epoch: i32) -> bool {
+    world.guarantee_state().was_acknowledged(tp, offset, epoch)
+}
+
 fn in_past_tense(world: &World, obstacle: &Obstacle) -> StallWait {
     describe(world, obstacle, world.now(), Some(world.now()))
 }

@@ -8,7 +8,7 @@ use crate::base::{HostId, SimDuration, SimTime};
 use crate::broker::{ConfigLayers, heartbeat_wait};
 use crate::client::waits::BrokerWait;
 use crate::controller::{ControllerWaits, QuorumController, is_shutting_down};
-use crate::quorum::quorum_connection_wait;
+use crate::quorum::{Role, quorum_connection_wait};
 use crate::server::zookeeper_wait;
 use crate::sim::Cluster;
 use terrarium_protocol::network::ConnectionWait;
@@ -43,12 +43,20 @@ impl<'a> Inquiry<'a> {
         let is_active = |host: &HostId| self.quorum_controller_on(*host).is_some_and(QuorumController::is_active);
         match voters.iter().copied().filter(is_active).find(|host| self.has_majority(*host, &voters)) {
             Some(active) => Ok(active),
-            None => {
-                let raft = voters.iter().find_map(|host| self.world.server_on(*host)?.raft());
-                let electing =
-                    Reason::ControllerElection { timeout: raft.map(|it| it.replica().config().fetch_timeout) };
-                Err(self.election(&voters, electing, Reason::NoQuorum, cluster))
-            }
+            None => Err(self.election(&voters, self.quorum_election(&voters, cluster), Reason::NoQuorum, cluster)),
+        }
+    }
+
+    /// The voters first wait for their fetches to time out. If they then split the vote, they wait for the election to.
+    fn quorum_election(&self, voters: &[HostId], cluster: Cluster) -> Reason {
+        let replica = |host: &HostId| Some(self.world.server_on(*host)?.raft()?.replica());
+        let electable = || voters.iter().filter(|host| self.has_majority(**host, voters)).filter_map(replica);
+        let candidates = electable().filter(|it| it.role() == Role::Candidate).count();
+        let is_split = candidates > 1 || self.origins.vote_split_at[cluster as usize].is_some();
+
+        match electable().next().map(|it| it.config()) {
+            Some(config) if is_split => Reason::SplitVote { timeout: config.election_timeout },
+            config => Reason::ControllerElection { timeout: config.map(|it| it.fetch_timeout) },
         }
     }
 

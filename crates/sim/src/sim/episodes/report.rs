@@ -111,8 +111,8 @@ fn stall_draft(world: &World, stored: &StoredStall, end: Option<SimTime>) -> (Si
 
     let rule = Inquiry::new(world, &world.episodes.origins).background(stored);
     let rules = has_hung.then_some(OPEN_CONNECTION).into_iter().chain(rule).map(String::from);
-    let details = rules.chain(shared_group(world, stored)).collect();
-    (stored.end, Draft { start: stall.start, causes, workloads, details, stalls: vec![stall], ..Draft::default() })
+    let rules = rules.chain(shared_group(world, stored)).collect();
+    (stored.end, Draft { start: stall.start, causes, workloads, rules, stalls: vec![stall], ..Draft::default() })
 }
 
 /// Explains a classic group's stall if it was caused by a member that reads other topics.
@@ -218,7 +218,10 @@ struct Draft {
     broken: Vec<&'static str>,
     /// The consumers that are far behind now.
     lagging: Vec<String>,
+    /// How the harm came about.
     details: Vec<String>,
+    /// The behavior of Kafka that led to the stalls.
+    rules: Vec<String>,
 }
 
 impl Drafts {
@@ -254,6 +257,7 @@ impl Drafts {
             merged.stalls.extend(other.stalls);
             merged.harm += other.harm;
             merged.details.extend(other.details);
+            merged.rules.extend(other.rules);
         }
         self.all[index] = Some(merged);
     }
@@ -264,19 +268,22 @@ impl Draft {
     fn finish(mut self, now: SimTime, is_partial: bool) -> Episode {
         self.stalls.order_by_key(|stall| (stall.kind, stall.client.clone(), stall.start));
 
-        for sentences in [&mut self.details, &mut self.workloads] {
+        for sentences in [&mut self.details, &mut self.rules, &mut self.workloads] {
             sentences.order();
             sentences.dedup();
         }
+        self.details.append(&mut self.rules);
 
-        let mut sentences = Vec::from_iter(self.harm.loss_sentence().into_iter().chain(self.headline(now)));
-        sentences.extend(self.harm.other_sentences());
-        sentences.extend(self.broken.iter().map(|title| format!("A guarantee was broken: “{title}.”")));
-        sentences.extend(match &self.lagging[..] {
+        let mut aftermath = Vec::from_iter(self.harm.other_sentences());
+        aftermath.extend(self.broken.iter().map(|title| format!("A guarantee was broken: “{title}.”")));
+        aftermath.extend(match &self.lagging[..] {
             [] => None,
             [name] => Some(format!("{} has fallen behind.", name.trim_start_matches("consumer "))),
             names => Some(format!("{} consumers have fallen behind.", names.len())),
         });
+
+        let opening = self.harm.loss_sentence().into_iter().chain(self.headline(now));
+        let mut sentences = Vec::from_iter(opening.chain(aftermath.clone()));
         let is_harmless = sentences.is_empty();
         if is_harmless {
             let qualifier = if is_partial { ", as far as the brokers can see" } else { "" };
@@ -289,7 +296,7 @@ impl Draft {
         let actions = causes.iter().filter(|action| !action.is_command).map(|it| it.line.to_string());
         let workloads = actions.chain(workloads).collect();
         let (summary, causes) = (sentences.join(" "), to_causes(&causes));
-        Episode { summary, start, causes, workloads, stalls, harm, details, is_harmless }
+        Episode { summary, start, causes, workloads, stalls, harm, aftermath, details, is_harmless }
     }
 
     /// Describes the longest outage. One lasts until the client's last affected partition has recovered.

@@ -167,6 +167,7 @@ impl Episodes {
             let inquiry = Inquiry::new(world, &self.origins);
             let (current, known) = (inquiry.controller(cluster).ok(), self.controllers[cluster as usize]);
             let trouble = known.filter(|_| current != known).map(|host| inquiry.controller_trouble(host));
+            let is_split = inquiry.controller(cluster).is_err_and(|it| matches!(it.reason, Reason::SplitVote { .. }));
 
             if let Some(causes) = current.is_none().then(|| inquiry.ensemble_outage(cluster)).flatten() {
                 self.origins.ensemble_down_at = Some(world.now());
@@ -183,6 +184,9 @@ impl Episodes {
             let since = self.schedule.changed_at.unwrap_or(world.now());
             *lost_at = (current.is_none() && known.is_some()).then(|| lost_at.unwrap_or(since));
             self.controllers[cluster as usize] = current.or(known);
+
+            let split_at = &mut self.origins.vote_split_at[cluster as usize];
+            *split_at = is_split.then(|| split_at.unwrap_or(since));
         }
     }
 

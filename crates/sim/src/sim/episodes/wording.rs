@@ -106,6 +106,13 @@ impl Sentences<'_> {
             Reason::ControllerElection { .. } => {
                 ("Electing a controller", format!("The cluster {waited} for a new active controller."))
             }
+            Reason::SplitVote { .. } => (
+                "Split vote",
+                format!(
+                    "The controllers split the vote, so they {} for another election.",
+                    tense("waited", "are waiting")
+                ),
+            ),
             Reason::ZooKeeperElection => {
                 ("Electing a ZooKeeper leader", format!("The ZooKeeper ensemble {waited} for a new leader."))
             }
@@ -483,6 +490,9 @@ fn setting(world: &World, reason: &Reason, length: Option<SimDuration>) -> Optio
         }
         Reason::ControllerElection { timeout: Some(timeout) } => {
             timer("controller.quorum.fetch.timeout.ms", Cluster, timeout, &[2_000, 1_000])
+        }
+        Reason::SplitVote { timeout } => {
+            timer("controller.quorum.election.timeout.ms", Cluster, timeout, &[1_000, 500])
         }
         Reason::UncleanElection { interval } => {
             timer("unclean.leader.election.interval.ms", Cluster, interval, &[10_000])

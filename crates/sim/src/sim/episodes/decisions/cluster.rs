@@ -1,6 +1,6 @@
 //! The grounds for the decisions of controllers, brokers, and ZooKeeper.
 
-use super::super::obstacle::Reason;
+use super::super::obstacle::{Obstacle, Reason};
 use super::super::origins::{Origin, Roles};
 use super::{Basis, Decision, Recorder, State};
 use crate::base::{EventId, HostId, SimTime, TopicPartition};
@@ -156,8 +156,19 @@ impl Recorder<'_> {
         let Some(lost_at) = self.controller_lost_at[cluster as usize] else { return Basis::of(causes.events()) };
         causes.add(&self.inquiry.origin(Origin::Controller(cluster as usize)));
 
-        let timeout = world.server_on(winner).and_then(|it| it.raft()).map(|it| it.replica().config().fetch_timeout);
-        Basis::expiry(Reason::ControllerElection { timeout }, causes, lost_at, now).and(repairs)
+        let config = world.server_on(winner).and_then(|it| it.raft()).map(|it| it.replica().config());
+        let split_at = self.inquiry.origins.vote_split_at[cluster as usize];
+        let detection = Reason::ControllerElection { timeout: config.map(|it| it.fetch_timeout) };
+        let mut basis = Basis::expiry(detection, causes.clone(), lost_at, split_at.unwrap_or(now));
+
+        if let Some((at, config)) = split_at.zip(config) {
+            basis.waits.push((
+                Obstacle::certain(Reason::SplitVote { timeout: config.election_timeout }, causes),
+                at,
+                now,
+            ));
+        }
+        basis.and(repairs)
     }
 
     /// Returns what has brought back the voters of a host's cluster since an event.
