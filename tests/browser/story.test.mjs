@@ -113,3 +113,17 @@ run 15s
     assert.match(found[1], /^The coordinator waited for c2’s session to expire \([\d.]+ s\)\. session\.timeout\.ms=10000$/);
     assert.equal(found.at(-1), "c1 is assigned orders-0 and orders-1.");
   }, wide));
+
+test("a caption is whole next to the inspector, and a long one doesn't move the stage", () =>
+  withPage(async (page) => {
+    await begun(page, ORDERS);
+    await openTab(page, "Inspect");
+    const stage = await page.locator(".glass").boundingBox();
+
+    await causes(page, [["crash leader(orders-0)", 4]]);
+    assert.match(await told(page), /waiting for broker 2’s heartbeat\. broker\.session\.timeout\.ms is 9 s\.$/);
+    const [strip, sentence] = [await page.locator(".story").boundingBox(), await page.locator(".story p > span").boundingBox()];
+    assert.ok(sentence.width > 200 && sentence.x + sentence.width <= strip.x + strip.width, JSON.stringify(sentence));
+    assert.ok(sentence.y + sentence.height <= strip.y + strip.height, JSON.stringify(sentence));
+    assert.deepEqual(await page.locator(".glass").boundingBox(), stage);
+  }, { viewport: { width: 1280, height: 720 } }));
