@@ -293,9 +293,10 @@ fn overlapping_faults_share_the_blame() {
         265587, // A stuck consumer can't hand over its partitions without a coordinator.
         259791, // A restarted consumer waits for a frozen coordinator before it can close.
         261952, // Two brokers are fenced together, and the second one is elected in between.
-        266877, // The same happens to a whole partition's replicas.
         236768, // A reassignment gives a slow disk more to write.
         244473, // A slow disk only stalls a producer while it's writing a new replica.
+        266249, // A failover makes a slow disk fsync a new leader epoch.
+        263881, // A producer is throttled, but its slow link would stall it anyway.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }

@@ -637,10 +637,13 @@ impl Inquiry<'_> {
         let is_connecting =
             matches!(wait.connection, ConnectionWait::Backoff { .. } | ConnectionWait::Handshake { .. });
         let own = is_connecting.then(|| Obstacle::possible(Reason::Reconnecting { client }, Causes::default()));
-        self.throttling(caller, wait).or_else(|| {
-            let wrong_address = self.wrong_address(client, wait.broker, broker);
-            last_of([own, wrong_address, self.injected_fault(client, wait), self.slowness(client, broker)])
-        })
+        let slow = self.slowness(client, broker);
+        match self.throttling(caller, wait) {
+            Some(throttled) => Some(slow.iter().fold(throttled, Obstacle::hiding)),
+            None => {
+                last_of([own, self.wrong_address(client, wait.broker, broker), self.injected_fault(client, wait), slow])
+            }
+        }
     }
 
     fn throttling(&self, caller: Caller<'_>, wait: BrokerWait) -> Option<Obstacle> {

@@ -1,11 +1,37 @@
 //! Finds the command that exposed a partition to an earlier fault, such as by moving it to a broker that had crashed.
 
-use super::MAX_BRIEF_WAIT;
 use super::flow::{Flow, RECOVERY_TIME};
 use super::inquiry::Inquiry;
 use super::obstacle::{Obstacle, Reason, SlowPart};
 use super::origins::{Causes, Origin};
+use super::{MAX_BRIEF_WAIT, MIN_RECORD_WAIT};
 use crate::base::{HostId, SimTime, TopicPartition};
+use crate::sim::World;
+
+impl World {
+    /// If a slow disk needs a long time for the records that were just appended at `offset`, this records why.
+    pub(super) fn blame_disk_work(&mut self, host: HostId, tp: &TopicPartition, offset: i64) {
+        let free_at = self.host(host).disk_queue.free_at;
+        let is_busy = free_at.since(self.now()) >= MIN_RECORD_WAIT;
+        let Some(id) = self.server_on(host).filter(|_| is_busy).map(|server| server.id()) else { return };
+
+        // The first record of a leader epoch needs an fsync, and a follower that is catching up writes a lot.
+        let epoch_at = |offset| Some(self.replica(id, tp)?.batch_at(offset)?.leader_epoch);
+        let is_new_epoch = epoch_at(offset - 1) != epoch_at(offset);
+        let origins = &mut self.episodes.origins;
+        let is_catching_up = origins.partitions.get(tp).is_some_and(|roles| !roles.isr().contains(&id));
+
+        let extra_work = [
+            Some(Origin::Replica(tp.clone(), id)),
+            is_new_epoch.then(|| Origin::Leader(tp.clone())),
+            is_catching_up.then(|| Origin::Isr(tp.clone(), id)),
+        ];
+        let causes: Causes = extra_work.iter().flatten().map(|origin| origins.get(origin)).collect();
+        if !causes.is_empty() {
+            origins.disk_work.insert(host, (causes, free_at));
+        }
+    }
+}
 
 impl Inquiry<'_> {
     /// Adds whatever exposed a partition to an obstacle.

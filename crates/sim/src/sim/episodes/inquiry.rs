@@ -98,10 +98,9 @@ impl<'a> Inquiry<'a> {
             (is_limited || is_draining).then(|| slow(SlowPart::Link(b), a, Origin::SlowLink(a.min(b), a.max(b))));
 
         let disk = |id| {
-            let backlog = self.origins.disk_backlogs.get(&id).filter(|(_, until)| self.now < *until);
-            backlog
-                .iter()
-                .fold(slow(SlowPart::Disk, id, Origin::SlowDisk(id)), |it, (causes, _)| it.prolonged_by(causes))
+            let extra_work = self.origins.disk_work.get(&id).filter(|(_, until)| self.now < *until);
+            let causes = extra_work.map(|(causes, _)| causes.clone()).unwrap_or_default();
+            slow(SlowPart::Disk, id, Origin::SlowDisk(id)).prolonged_by(&causes)
         };
         let hosts = [a, b].into_iter().flat_map(|id| {
             let host = self.world.host(id);

@@ -276,8 +276,10 @@ impl World {
                     self.on_delivery(host, client, partition, next_offset);
                 }
             }
-            Fact::Replicated { partition, .. } if self.host(host).slow_disk > 1 => {
-                self.blame_disk_backlog(host, partition)
+            Fact::Appended { partition, base_offset, .. } | Fact::Replicated { partition, base_offset, .. }
+                if self.host(host).slow_disk > 1 =>
+            {
+                self.blame_disk_work(host, partition, *base_offset);
             }
             Fact::OffsetReset { partition, offset, from } => {
                 self.note_jump(host, partition, *offset, *from);

@@ -6,7 +6,7 @@
 use super::flow::RECOVERY_TIME;
 use super::inquiry::Inquiry;
 use super::obstacle::{Quota, Reason};
-use super::{Client, MAX_BRIEF_WAIT, MIN_RECORD_WAIT};
+use super::{Client, MAX_BRIEF_WAIT};
 use crate::base::reports::ElectionTrigger;
 use crate::base::{ConnId, Countdown, EventId, HostId, OrdMap, SimDuration, SimTime, TopicPartition};
 use crate::cluster::{LEADER_NONE, PartitionRegistration, ResourceType};
@@ -247,8 +247,8 @@ pub(super) struct Origins {
     pub(super) request_faults: OrdMap<HostId, (SimTime, Option<HostId>)>,
     /// For each link that was slow until it was healed, when its last slow message arrives.
     pub(super) slow_until: OrdMap<(HostId, HostId), SimTime>,
-    /// What gave each slow disk a backlog to write, and when the disk will be done with it.
-    pub(super) disk_backlogs: OrdMap<HostId, (Causes, SimTime)>,
+    /// What last gave each slow disk extra work, and when the disk will be done with it.
+    pub(super) disk_work: OrdMap<HostId, (Causes, SimTime)>,
     /// The producers whose latest records failed, with their errors.
     pub(super) failed_sends: OrdMap<HostId, ErrorCode>,
     /// The quota that last throttled each client ID.
@@ -474,22 +474,6 @@ impl World {
     pub(in crate::sim) fn remember_slow_link(&mut self, from: HostId, to: HostId, latency: SimDuration) {
         let until = self.now() + latency;
         self.episodes.origins.slow_until.insert((from, to), until);
-    }
-
-    /// A follower has just appended records. If its disk needs a long time for them, this blames whatever made it fetch them.
-    pub(super) fn blame_disk_backlog(&mut self, host: HostId, tp: &TopicPartition) {
-        let free_at = self.host(host).disk_queue.free_at;
-        let is_busy = free_at.since(self.now()) >= MIN_RECORD_WAIT;
-        let Some(id) = self.server_on(host).filter(|_| is_busy).map(|server| server.id()) else { return };
-
-        let origins = &mut self.episodes.origins;
-        let mut causes = origins.get(&Origin::Replica(tp.clone(), id));
-        if origins.partitions.get(tp).is_some_and(|roles| !roles.isr().contains(&id)) {
-            causes.add(&origins.get(&Origin::Isr(tp.clone(), id)));
-        }
-        if !causes.is_empty() {
-            origins.disk_backlogs.insert(host, (causes, free_at));
-        }
     }
 
     pub(super) fn has_failed_disk(&self, host: HostId) -> bool {
