@@ -9,6 +9,19 @@ use crate::base::{HostId, SimTime, TopicPartition};
 use crate::sim::World;
 
 impl World {
+    /// Records what has moved these partitions to a consumer from another one.
+    pub(super) fn blame_handover(&mut self, host: HostId, added: &[TopicPartition]) {
+        let now = self.now();
+        let client = self.episodes.readers.get(&host);
+        let Some(state) = client.and_then(|client| self.episodes.clients.get_mut(client)) else { return };
+
+        for tp in added {
+            if let Some(flow) = state.flows.get_mut(tp).filter(|flow| flow.process.is_some_and(|owner| owner != host)) {
+                flow.handover = Some(Box::new((host, now, state.rebalance_causes.clone())));
+            }
+        }
+    }
+
     /// If a slow disk needs a long time for the records that were just appended at `offset`, this records why.
     pub(super) fn blame_disk_work(&mut self, host: HostId, tp: &TopicPartition, offset: i64) {
         let free_at = self.host(host).disk_queue.free_at;
@@ -33,6 +46,20 @@ impl World {
     }
 }
 
+impl Flow {
+    /// Returns what gave the partition to a consumer that was already stuck or busy.
+    fn bad_handover(&self, obstacle: &Obstacle) -> Option<Causes> {
+        let (owner, moved_at, causes) = self.handover.as_deref()?;
+        let (Reason::BusyMember { member: host, .. }
+        | Reason::Processing { client: host, .. }
+        | Reason::OtherWork { client: host }) = obstacle.reason
+        else {
+            return None;
+        };
+        (host == *owner && obstacle.causes.latest()? <= *moved_at).then(|| causes.clone())
+    }
+}
+
 impl Inquiry<'_> {
     /// Adds whatever exposed a partition to an obstacle.
     pub(super) fn with_exposure(&self, obstacle: Obstacle, tp: &TopicPartition, flow: &Flow) -> Obstacle {
@@ -43,12 +70,24 @@ impl Inquiry<'_> {
         // Once the stall has started, an exposure only counts if it's also a cause of the first wait.
         let mut exposure = self.exposure(&obstacle, tp);
         exposure.add(&self.late_shutdown(&obstacle.causes));
+        exposure.add(&flow.bad_handover(&obstacle).unwrap_or_default());
         if let Some(waits) = flow.waits().filter(|_| !is_starting) {
             exposure = exposure.among(&waits.all[0].1.causes);
         }
         exposure.add(&self.recent_reset(&obstacle));
+        exposure.add(&self.slow_successor(&obstacle, tp, flow).unwrap_or_default());
         exposure.add(&self.late_record(&obstacle, flow).unwrap_or_default());
         obstacle.blaming(&exposure)
+    }
+
+    /// A producer that doesn't wait for followers only notices a slow disk once that broker leads. Returns what made it lead.
+    fn slow_successor(&self, obstacle: &Obstacle, tp: &TopicPartition, flow: &Flow) -> Option<Causes> {
+        let Reason::Slow { part: SlowPart::Disk, host } = obstacle.reason else { return None };
+        self.world.producer_on(flow.process?).filter(|producer| producer.config().acks != -1)?;
+
+        let former = self.origins.former_leader(tp, self.origin(Origin::SlowDisk(host)).latest()?)?;
+        let has_taken_over = self.leader(tp) == Some(host) && self.world.host_of_node(former) != Some(host);
+        has_taken_over.then(|| self.origin(Origin::Leader(tp.clone())))
     }
 
     /// Some commands only take effect with the next record. Returns the causes of a stall that has just held that record
@@ -105,9 +144,14 @@ impl Inquiry<'_> {
     }
 
     fn exposure(&self, obstacle: &Obstacle, tp: &TopicPartition) -> Causes {
-        // A partition's roles don't affect its coordinator, but the coordinator can move to a slow broker or link.
+        let is_bad_link = matches!(
+            obstacle.reason,
+            Reason::Cut { .. } | Reason::LaggingFollower { .. } | Reason::Slow { part: SlowPart::Link(_), .. }
+        );
+
+        // A partition's roles don't affect its coordinator, but the coordinator can move to a slow broker or a bad link.
         let (tp, neighbor) = match obstacle.via.as_ref() {
-            Some(other) if other.topic != tp.topic && obstacle.is_slow() => (other, None),
+            Some(other) if other.topic != tp.topic && (obstacle.is_slow() || is_bad_link) => (other, None),
             Some(other) if other.topic != tp.topic => return Causes::default(),
             neighbor => (tp, neighbor),
         };
@@ -116,10 +160,9 @@ impl Inquiry<'_> {
         let is_involved = |id: i32| self.world.host_of_node(id).is_some_and(|host| obstacle.reason.involves(host));
 
         // A delay comes and goes wherever the leader is, so an election only explains the stall that follows it. But
-        // a slow link is only in the way while the leader is at one of its ends.
+        // a bad link is only in the way while the leader is at one of its ends.
         let former = self.origins.former_leader(tp, failed_at);
-        let has_moved_to_link = matches!(obstacle.reason, Reason::Slow { part: SlowPart::Link(_), .. })
-            && former.is_some_and(|id| !is_involved(id));
+        let has_moved_to_link = is_bad_link && former.is_some_and(|id| !is_involved(id));
         let is_lasting = obstacle.is_certain || has_moved_to_link;
         let earliest = if is_lasting { failed_at } else { failed_at.max(self.now - MAX_BRIEF_WAIT) };
 

@@ -303,6 +303,10 @@ impl World {
                 self.episodes.origins.controller_since[cluster as usize] = now;
                 self.episodes.request_review(now);
             }
+            Fact::PartitionsAssigned { added, .. } => {
+                self.blame_handover(host, added);
+                self.episodes.request_review(now);
+            }
             Fact::QuorumRole { role, .. } if &**role == "Candidate" => self.episodes.request_review(now),
             Fact::MemberJoined { group, .. } => {
                 self.episodes.clients.entry(Client::Group(group.clone())).or_default();
@@ -324,7 +328,6 @@ impl World {
             | Fact::GroupGeneration { .. }
             | Fact::GroupAssigned { .. }
             | Fact::GroupTargeted { .. }
-            | Fact::PartitionsAssigned { .. }
             | Fact::PartitionsRevoked { .. }
             | Fact::PartitionsLost { .. }
             | Fact::ShareAssigned { .. } => self.episodes.request_review(now),

@@ -47,7 +47,7 @@ impl<'a> Inquiry<'a> {
         }
     }
 
-    /// The voters first wait for their fetches to time out. If they then split the vote, they wait for the election to.
+    /// The voters first wait for their fetches to time out. A split vote then lasts until the election times out too.
     fn quorum_election(&self, voters: &[HostId], cluster: Cluster) -> Reason {
         let replica = |host: &HostId| Some(self.world.server_on(*host)?.raft()?.replica());
         let electable = || voters.iter().filter(|host| self.has_majority(**host, voters)).filter_map(replica);
