@@ -305,11 +305,9 @@ fn overlapping_faults_share_the_blame() {
 
 #[test]
 fn a_move_to_a_faulty_process_shares_the_blame() {
-    let causes = |stall: Stall| Vec::from_iter(stall.causes.into_iter().map(|cause| cause.command));
-
     // A failover gives an `acks=1` producer a slow leader, and a rebalance gives a partition to a stuck consumer.
-    assert_eq!(causes(stall_at(269891, "p", 0, 80)), ["slow disk broker 4 x5000", "pause broker 3"]);
-    assert_eq!(causes(stall_at(269614, "g", 1, 40)), ["tune consumer c1 --work 1h", "restart consumer c3"]);
+    assert_eq!(blamed(269891, "p", 0, 80), ["slow disk broker 4 x5000", "pause broker 3"]);
+    assert_eq!(blamed(269614, "g", 1, 40), ["tune consumer c1 --work 1h", "restart consumer c3"]);
 }
 
 /// Returns a client's stall in a partition of a seed's case, at a time in seconds.
