@@ -53,9 +53,10 @@ impl Inquiry<'_> {
         let group = self.group_of(host, consumer)?;
         let waiting = WaitingReads(consumer);
 
-        // A fenced coordinator only serves the consumers that have already found it.
-        let fenced =
-            self.fenced_coordinator(&group).filter(|id| waiting.coordinator().is_some_and(|it| it.broker == *id));
+        // A fenced coordinator only serves the consumers that have already found it, and can reach it.
+        let is_reachable = |id: i32| self.world.host_of_node(id).is_some_and(|broker| self.cut(host, broker).is_none());
+        let is_found = |id: i32| waiting.coordinator().is_some_and(|it| it.broker == id);
+        let fenced = self.fenced_coordinator(&group).filter(|id| is_found(*id) && is_reachable(*id));
         let unavailable = self.offsets_outage(&group, has_to_write).filter(|_| fenced.is_none());
         if unavailable.as_ref().is_some_and(|it| it.is_certain) {
             return unavailable;
