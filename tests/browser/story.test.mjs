@@ -114,7 +114,7 @@ run 15s
     assert.equal(found.at(-1), "c1 is assigned orders-0 and orders-1.");
   }, wide));
 
-test("a caption is whole next to the inspector, and a long one doesn't move the stage", () =>
+test("a caption isn't cut off next to the inspector, and a long one doesn't move the stage", () =>
   withPage(async (page) => {
     await begun(page, ORDERS);
     await openTab(page, "Inspect");

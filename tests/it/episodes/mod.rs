@@ -300,7 +300,7 @@ fn overlapping_faults_share_the_blame() {
         268879, // A crash moves the share coordinator to a broker that the leader can't reach.
         269746, // Another moves it to a broker that can't reach its follower.
         269512, // A fenced coordinator keeps its group, but a restarted consumer can't reach it.
-        270078, // Neither can the share consumer that would take over.
+        270078, // The share consumer that would take over can't reach a fenced coordinator.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }

@@ -33,7 +33,7 @@ const TRADE_OFFS: [(&str, i64, &str); 23] = [
     (
         "quorum.election.timeout.ms",
         1_000,
-        "A shorter timeout repeats a split vote sooner, but on a slow link, an election can time out before its votes arrive.",
+        "A shorter timeout retries sooner after a split vote, but on a slow link, an election can time out before the votes arrive.",
     ),
     (
         "unclean.leader.election.interval.ms",

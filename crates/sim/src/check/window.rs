@@ -70,7 +70,7 @@ impl Span {
         }
     }
 
-    /// Offsets are reused after a loss, so it takes the epoch too to identify a record.
+    /// Offsets are reused after a loss, so a record is identified by its offset and its epoch.
     pub(super) fn contains(&self, offset: i64, epoch: i32) -> bool {
         (self.base..=self.last).contains(&offset)
             && (self.epoch..=self.max_epoch.unwrap_or(self.epoch)).contains(&epoch)

@@ -95,11 +95,27 @@ pub(super) fn side_effects(list: &EpisodeList) -> Html {
             || matches!(it.subject, EpisodeSubject::Group(_))
     };
     let items = Vec::from_iter(
-        list.notices.iter().filter(is_listed).take(MAX_NOTICES).map(|it| html! { <li>{ notice_text(it) }</li> }),
+        distinct_notices(list)
+            .iter()
+            .filter(is_listed)
+            .take(MAX_NOTICES)
+            .map(|it| html! { <li>{ notice_text(it) }</li> }),
     );
     html! {
         if !items.is_empty() { <section class="notices"><h3>{ "Also happening" }</h3><ul>{ for items }</ul></section> }
     }
+}
+
+/// Returns the notices, with a single one for the consumers that exited after the same error.
+fn distinct_notices(list: &EpisodeList) -> Vec<Notice> {
+    let merge = |same: &[Notice]| {
+        let (mut first, others) = (same[0].clone(), same[1..].iter().map(|it| &it.name));
+        if same.len() > 1 {
+            first.text += &format!(" The same goes for {}.", serial_list(others, "and"));
+        }
+        first
+    };
+    list.notices.chunk_by(|a, b| a.kind == NoticeKind::Exited && a.text == b.text).map(merge).collect()
 }
 
 fn notice_text(notice: &Notice) -> Html {
@@ -144,22 +160,16 @@ pub(super) fn is_rewound(cluster: &Cluster, list: &EpisodeList) -> bool {
 
 /// Renders whatever is waiting, idle, or dead at the end of the history.
 pub(super) fn notices(cluster: &Cluster, list: &EpisodeList) -> Html {
-    let item = |same: &&[Notice]| {
-        let mut notice = same[0].clone();
-        if same.len() > 1 {
-            notice.text += &format!(" The same goes for {}.", serial_list(same[1..].iter().map(|it| &it.name), "and"));
-        }
+    let item = |notice: &Notice| {
         html! {
             <li>
-                { notice_text(&notice) }
+                { notice_text(notice) }
                 { notice.deadline.and_then(|deadline| skip_button(cluster, deadline, list.time)) }
             </li>
         }
     };
     let when = if is_rewound(cluster, list) { format!("at {}", format_seconds(list.time.0, 1)) } else { "now".into() };
-
-    // One error can make all of a group's consumers exit.
-    let notices = Vec::from_iter(list.notices.chunk_by(|a, b| a.kind == NoticeKind::Exited && a.text == b.text));
+    let notices = distinct_notices(list);
     let others = notices.len().saturating_sub(MAX_NOTICES);
     html! {
         if !list.notices.is_empty() {

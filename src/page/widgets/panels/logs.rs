@@ -88,9 +88,10 @@ fn lines(cluster: &Cluster, rows: &[LogRow], [start_note, end_note]: [&str; 2]) 
         // The key keeps the focus on a line when others come and go.
         let key =
             format!("{} {}", line.at.0, rows[..index].iter().rev().take_while(|row| row.line.at == line.at).count());
+        let time = format!("{}.{:03}", line.at.0 / 1_000_000, line.at.0 / 1_000 % 1_000);
         html! {
             <li {key} {class}>
-                { line_button(line, format!("{}.{:03}", line.at.0 / 1_000_000, line.at.0 / 1_000 % 1_000), is_selected, onclick) }
+                { line_button(line, time, is_selected, onclick) }
                 if is_selected { { explanation(row) } }
             </li>
         }

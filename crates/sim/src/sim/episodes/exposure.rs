@@ -9,7 +9,7 @@ use crate::base::{HostId, SimTime, TopicPartition};
 use crate::sim::World;
 
 impl World {
-    /// Records what has moved these partitions to a consumer from another one.
+    /// Records what moved these partitions from another consumer to this one.
     pub(super) fn blame_handover(&mut self, host: HostId, added: &[TopicPartition]) {
         let now = self.now();
         let client = self.episodes.readers.get(&host);
@@ -22,7 +22,7 @@ impl World {
         }
     }
 
-    /// If a slow disk needs a long time for the records that were just appended at `offset`, this records why.
+    /// Records why a slow disk has extra work, if the append at `offset` leaves it with a long queue.
     pub(super) fn blame_disk_work(&mut self, host: HostId, tp: &TopicPartition, offset: i64) {
         let free_at = self.host(host).disk_queue.free_at;
         let is_busy = free_at.since(self.now()) >= MIN_RECORD_WAIT;
@@ -34,8 +34,12 @@ impl World {
         let origins = &mut self.episodes.origins;
         let is_catching_up = origins.partitions.get(tp).is_some_and(|roles| !roles.isr().contains(&id));
 
+        // A replica that was already there when the disk slowed down is part of the usual work.
+        let replica = Origin::Replica(tp.clone(), id);
+        let is_added = origins.get(&replica).latest() >= origins.get(&Origin::SlowDisk(host)).latest();
+
         let extra_work = [
-            Some(Origin::Replica(tp.clone(), id)),
+            (is_added || is_catching_up).then_some(replica),
             is_new_epoch.then(|| Origin::Leader(tp.clone())),
             is_catching_up.then(|| Origin::Isr(tp.clone(), id)),
         ];
@@ -80,7 +84,7 @@ impl Inquiry<'_> {
         obstacle.blaming(&exposure)
     }
 
-    /// A producer that doesn't wait for followers only notices a slow disk once that broker leads. Returns what made it lead.
+    /// Returns what made a broker with a slow disk the leader. As a follower, it only delays producers with `acks=all`.
     fn slow_successor(&self, obstacle: &Obstacle, tp: &TopicPartition, flow: &Flow) -> Option<Causes> {
         let Reason::Slow { part: SlowPart::Disk, host } = obstacle.reason else { return None };
         self.world.producer_on(flow.process?).filter(|producer| producer.config().acks != -1)?;

@@ -30,7 +30,7 @@ pub(super) struct Flow {
     pub(super) process: Option<HostId>,
     /// What took the partition from that process, until its group has settled again.
     pub(super) revoked_by: Causes,
-    /// The consumer that it last moved to, with the time and the causes of that move.
+    /// The consumer that the partition last moved to, with the time and the causes of that move.
     pub(super) handover: Option<Box<(HostId, SimTime, Causes)>>,
     /// What the waiting records are held up by, until they have waited long enough for a stall.
     delay: Option<Box<Obstacle>>,

@@ -257,7 +257,7 @@ pub(super) struct Origins {
     pub(super) earlier_min_isr: OrdMap<Arc<str>, usize>,
     /// When each cluster's controller became active.
     pub(super) controller_since: [SimTime; 2],
-    /// When the vote split, for each cluster that has been electing a controller since then.
+    /// When each cluster's vote split, if it still has no active controller.
     pub(super) vote_split_at: [Option<SimTime>; 2],
     /// When a review last found the ZooKeeper ensemble without a leader.
     pub(super) ensemble_down_at: Option<SimTime>,
@@ -677,7 +677,7 @@ impl World {
 
         let (mut changes, mut unreplicated) = (Vec::new(), None);
         if let Some(host) = old_host.filter(|_| old_leader != leader) {
-            // If two brokers are fenced together, the second one can be elected first. It never gets to lead.
+            // If two brokers are fenced together, one can be elected just before it's fenced. It never gets to lead.
             let elected_at = self.episodes.origins.moved_at.get(tp);
             let has_led = self.is_working(host) || elected_at.is_none_or(|at| self.now().since(*at) > RECOVERY_TIME);
             if has_led {

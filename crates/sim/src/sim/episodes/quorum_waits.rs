@@ -51,8 +51,13 @@ impl<'a> Inquiry<'a> {
     fn quorum_election(&self, voters: &[HostId], cluster: Cluster) -> Reason {
         let replica = |host: &HostId| Some(self.world.server_on(*host)?.raft()?.replica());
         let electable = || voters.iter().filter(|host| self.has_majority(**host, voters)).filter_map(replica);
-        let candidates = electable().filter(|it| it.role() == Role::Candidate).count();
-        let is_split = candidates > 1 || self.origins.vote_split_at[cluster as usize].is_some();
+
+        // Each candidate votes for itself, which can leave too few other votes for any of them to win.
+        let epoch = electable().map(|it| it.epoch()).max();
+        let candidates = electable().filter(|it| it.role() == Role::Candidate && Some(it.epoch()) == epoch).count();
+        let most_votes = electable().count() + 1 - candidates;
+        let is_split =
+            candidates > 1 && most_votes * 2 <= voters.len() || self.origins.vote_split_at[cluster as usize].is_some();
 
         match electable().next().map(|it| it.config()) {
             Some(config) if is_split => Reason::SplitVote { timeout: config.election_timeout },
