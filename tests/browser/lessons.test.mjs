@@ -359,6 +359,9 @@ test("every lesson works on small phones, and its solution solves its challenge 
         };
         await context.test(`lesson ${id} works on a small phone`, async () => {
           await heading(page, titleOf(id)).waitFor();
+
+          // The lesson replaces its preview once the engine has arrived, which could interrupt a key press.
+          await page.locator(".lesson canvas[role=listbox]").waitFor({ state: "attached" });
           await toExplanation(page);
           await hasRoom(".lesson-body");
           await button(page, "Start the challenge").click();
