@@ -269,6 +269,8 @@ impl Inquiry<'_> {
             }
             (Some(blocked), Some(own)) if is_blocked && own.reason.is_clients_own() => {
                 match blocked.needs(&own.causes) {
+                    // Without the other faults, the broker that it's waiting for wouldn't have been elected.
+                    true if self.was_led_elsewhere(tp, &own) => blocked,
                     true => blocked.hiding(&own).only_with(&own.causes),
                     false => blocked.hiding(&own),
                 }
@@ -525,12 +527,12 @@ impl Inquiry<'_> {
         let known_epoch = WaitingReads(consumer).known_epoch(&local)?;
         self.world.broker_on(leader)?.partition(&local).filter(|it| known_epoch < it.metadata.leader_epoch)?;
 
-        // Either its request for metadata is stuck, or the broker that it asks hasn't heard.
+        // Either the broker that it asks hasn't heard, or its own requests are stuck or slow.
         let broker = self.world.host_of_node(WaitingReads(consumer).informant()?)?;
         let slow = || self.slowness(broker, self.controller(self.world.cluster_of(broker)).ok()?);
         let stale = || Some(Obstacle::possible(Reason::StaleMetadata { client, broker }, self.why_uninformed(broker)?));
         let lookup = || Some(Obstacle { is_certain: false, ..self.hang(caller, caller.lookup?)? });
-        let obstacle = slow().or_else(stale).or_else(lookup)?;
+        let obstacle = slow().or_else(stale).or_else(lookup).or_else(|| self.slowness(client, leader))?;
 
         let change = self.why_epoch_changed(tp, &obstacle.causes);
         Some(obstacle.blaming(&change))

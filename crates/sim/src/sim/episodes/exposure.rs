@@ -2,7 +2,7 @@
 
 use super::flow::{Flow, RECOVERY_TIME};
 use super::inquiry::Inquiry;
-use super::obstacle::{Obstacle, Reason, SlowPart};
+use super::obstacle::{Obstacle, Reason, SlowPart, TRANSACTION_STATE};
 use super::origins::{Causes, Origin};
 use super::{MAX_BRIEF_WAIT, MIN_RECORD_WAIT};
 use crate::base::{HostId, SimTime, TopicPartition};
@@ -31,7 +31,7 @@ impl World {
         // The first record of a leader epoch needs an fsync, and a follower that is catching up writes a lot.
         let epoch_at = |offset| Some(self.replica(id, tp)?.batch_at(offset)?.leader_epoch);
         let is_new_epoch = epoch_at(offset - 1) != epoch_at(offset);
-        let origins = &mut self.episodes.origins;
+        let origins = &self.episodes.origins;
         let is_catching_up = origins.partitions.get(tp).is_some_and(|roles| !roles.isr().contains(&id));
 
         // A replica that was already there when the disk slowed down is part of the usual work.
@@ -43,9 +43,15 @@ impl World {
             is_new_epoch.then(|| Origin::Leader(tp.clone())),
             is_catching_up.then(|| Origin::Isr(tp.clone(), id)),
         ];
-        let causes: Causes = extra_work.iter().flatten().map(|origin| origins.get(origin)).collect();
+
+        // Only transactions write to the transaction log.
+        let is_transaction_log = self.split_name(&tp.topic).1 == TRANSACTION_STATE.name;
+        let writers = self.producers().filter(|(_, it)| is_transaction_log && it.config().transactional_id.is_some());
+        let extra_work = extra_work.into_iter().flatten().chain(writers.map(|(host, _)| Origin::Application(host)));
+
+        let causes: Causes = extra_work.map(|origin| origins.get(&origin)).collect();
         if !causes.is_empty() {
-            origins.disk_work.insert(host, (causes, free_at));
+            self.episodes.origins.disk_work.insert(host, (causes, free_at));
         }
     }
 }
@@ -147,7 +153,13 @@ impl Inquiry<'_> {
         Obstacle { blocked_anyway_until, ..obstacle.blaming(&exposure).only_aggravating() }
     }
 
-    fn exposure(&self, obstacle: &Obstacle, tp: &TopicPartition) -> Causes {
+    /// Returns whether a broker that an obstacle doesn't involve led a partition when that obstacle appeared.
+    pub(super) fn was_led_elsewhere(&self, tp: &TopicPartition, obstacle: &Obstacle) -> bool {
+        let former = obstacle.causes.latest().and_then(|at| self.origins.former_leader(tp, at));
+        former.is_some_and(|id| !self.world.host_of_node(id).is_some_and(|host| obstacle.reason.involves(host)))
+    }
+
+    pub(super) fn exposure(&self, obstacle: &Obstacle, tp: &TopicPartition) -> Causes {
         let is_bad_link = matches!(
             obstacle.reason,
             Reason::Cut { .. } | Reason::LaggingFollower { .. } | Reason::Slow { part: SlowPart::Link(_), .. }
@@ -166,7 +178,7 @@ impl Inquiry<'_> {
         // A delay comes and goes wherever the leader is, so an election only explains the stall that follows it. But
         // a bad link is only in the way while the leader is at one of its ends.
         let former = self.origins.former_leader(tp, failed_at);
-        let has_moved_to_link = is_bad_link && former.is_some_and(|id| !is_involved(id));
+        let has_moved_to_link = is_bad_link && self.was_led_elsewhere(tp, obstacle);
         let is_lasting = obstacle.is_certain || has_moved_to_link;
         let earliest = if is_lasting { failed_at } else { failed_at.max(self.now - MAX_BRIEF_WAIT) };
 

@@ -176,6 +176,8 @@ impl Inquiry<'_> {
         let hidden = [self.high_watermark_obstacle(tp, caught_up), share_state].into_iter().flatten();
         let obstacle = hidden.fold(obstacle, |obstacle, hidden| match hidden.reason == obstacle.reason {
             true => obstacle.also_blaming(&hidden.redundant),
+            // It's only on the path because of the same failover.
+            false if hidden.is_slow() && self.exposure(&hidden, tp).overlaps(&obstacle.causes) => obstacle,
             false => obstacle.hiding(&hidden),
         });
         let transactions = if reads_committed { self.open_transactions(tp) } else { Causes::default() };
@@ -201,8 +203,9 @@ impl Inquiry<'_> {
 
             let member = readers.members.iter().find(|member| member.host == Some(*host));
             let expiry = causes.latest().zip(member).map(|(at, member)| at + member.session_timeout);
-            let needs_coordinator = obstacle.via.is_some();
-            obstacle = obstacle.also_blaming(&causes).blocked_anyway_until(expiry.filter(|_| needs_coordinator));
+            let is_handover =
+                obstacle.via.is_some() || obstacle.sufficient_causes() == causes && !obstacle.aggravating.is_empty();
+            obstacle = obstacle.also_blaming(&causes).blocked_anyway_until(expiry.filter(|_| is_handover));
         }
         obstacle
     }
@@ -369,7 +372,16 @@ impl Inquiry<'_> {
             // Any of the consumers that have stopped since then could have taken over.
             let stopped: Causes = readers.consumers.iter().filter_map(|(host, _)| self.outage(*host)).collect();
             let stopped = stopped.since(&obstacle.causes);
-            Some(obstacle.prolonged_by(&stopped))
+
+            // But if one of them had the partition, then another consumer's trouble only matters because of that.
+            Some(
+                match stopped.overlaps(&readers.rebalance_causes)
+                    && !obstacle.causes.overlaps(&readers.rebalance_causes)
+                {
+                    true => obstacle.only_aggravating().blaming(&stopped),
+                    false => obstacle.prolonged_by(&stopped),
+                },
+            )
         };
         let in_group = match readers.info(self).filter(|info| !info.members.is_empty()) {
             None => joining(),

@@ -567,7 +567,7 @@ impl Obstacle {
         let is_closing = matches!(other.reason, Reason::Closing { .. });
         let needs_this = other.aggravating.overlaps(&self.causes) && other.blocked_anyway_until.is_none();
         let includes_this = self.causes.is_part_of(&other.sufficient_causes());
-        if other.needs(&self.causes) || needs_this || includes_this || is_closing {
+        if other.needs(&self.sufficient_causes()) || needs_this || includes_this || is_closing {
             return self.also_blaming(&other.redundant);
         }
 
