@@ -301,6 +301,11 @@ fn overlapping_faults_share_the_blame() {
         269746, // Another moves it to a broker that can't reach its follower.
         269512, // A fenced coordinator keeps its group, but a restarted consumer can't reach it.
         270078, // The share consumer that would take over can't reach a fenced coordinator.
+        268551, // A stuck consumer only matters to another one's partition because that one is frozen.
+        268608, // A slow link is only on the path of a leader that the consumer hasn't heard of.
+        268982, // A transaction gives a slow disk a new log to write.
+        269817, // A frozen broker is only elected because two others have crashed.
+        269905, // A follower's restart makes a consumer check its position over a slow link.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }

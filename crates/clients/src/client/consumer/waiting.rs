@@ -72,7 +72,12 @@ impl<'a> WaitingReads<'a> {
         };
         consumer.subscription.has_auto_assigned_partitions()
             && consumer.membership.as_ref().and_then(Membership::classic).is_some_and(is_outside)
-            && consumer.subscription.get(tp).is_some_and(|it| matches!(it.state, FetchState::AwaitValidation))
+            && self.is_validating(tp)
+    }
+
+    /// Returns whether it has to check its position against a partition's new leader epoch before it can fetch.
+    pub fn is_validating(self, tp: &TopicPartition) -> bool {
+        self.0.subscription.get(tp).is_some_and(|it| matches!(it.state, FetchState::AwaitValidation))
     }
 
     /// Returns whether it has heard of a rebalance. A classic member only acts on that in its next poll.

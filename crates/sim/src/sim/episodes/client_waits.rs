@@ -275,6 +275,7 @@ impl Inquiry<'_> {
                     false => blocked.hiding(&own),
                 }
             }
+            (Some(slow), Some(own)) if own.is_certain && self.is_slow_after(&slow, &own, tp) => own,
             // A former leader that keeps serving isn't what holds the client up.
             (Some(_), Some(own)) if is_served && !own.reason.is_brief() => own,
             (in_partition, own) => last_of([in_partition, own])?,
@@ -344,7 +345,18 @@ impl Inquiry<'_> {
         };
 
         match wait {
-            ClientWait::Leader(wait) => last_of([self.leader_path(caller, Some(*wait), tp), Some(waiting())]),
+            ClientWait::Leader(wait) => {
+                // After an epoch change, a consumer needs more round trips, which only matter if they're slow.
+                let is_validating = WaitingReads(consumer).is_validating(&self.world.split_partition(tp).1);
+                let path = self.leader_path(caller, Some(*wait), tp).map(|it| match is_validating && it.is_slow() {
+                    true => {
+                        let change = self.origin(Origin::Epoch(tp.clone())).since(&it.causes);
+                        it.prolonged_by(&change)
+                    }
+                    false => it,
+                });
+                last_of([path, Some(waiting())])
+            }
             ClientWait::Follower(wait) => {
                 let follower = self.world.host_of_node(wait.broker)?;
                 let leader = self.leader(tp)?;
@@ -527,12 +539,12 @@ impl Inquiry<'_> {
         let known_epoch = WaitingReads(consumer).known_epoch(&local)?;
         self.world.broker_on(leader)?.partition(&local).filter(|it| known_epoch < it.metadata.leader_epoch)?;
 
-        // Either the broker that it asks hasn't heard, or its own requests are stuck or slow.
+        // Either its request for metadata is stuck, or the broker that it asks hasn't heard.
         let broker = self.world.host_of_node(WaitingReads(consumer).informant()?)?;
         let slow = || self.slowness(broker, self.controller(self.world.cluster_of(broker)).ok()?);
         let stale = || Some(Obstacle::possible(Reason::StaleMetadata { client, broker }, self.why_uninformed(broker)?));
         let lookup = || Some(Obstacle { is_certain: false, ..self.hang(caller, caller.lookup?)? });
-        let obstacle = slow().or_else(stale).or_else(lookup).or_else(|| self.slowness(client, leader))?;
+        let obstacle = slow().or_else(stale).or_else(lookup)?;
 
         let change = self.why_epoch_changed(tp, &obstacle.causes);
         Some(obstacle.blaming(&change))

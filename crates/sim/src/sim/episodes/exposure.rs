@@ -159,7 +159,12 @@ impl Inquiry<'_> {
         former.is_some_and(|id| !self.world.host_of_node(id).is_some_and(|host| obstacle.reason.involves(host)))
     }
 
-    pub(super) fn exposure(&self, obstacle: &Obstacle, tp: &TopicPartition) -> Causes {
+    /// Returns whether a delay is only on a partition's path because of the failover that led to an obstacle.
+    pub(super) fn is_slow_after(&self, delay: &Obstacle, obstacle: &Obstacle, tp: &TopicPartition) -> bool {
+        delay.is_slow() && self.exposure(delay, tp).overlaps(&obstacle.causes)
+    }
+
+    fn exposure(&self, obstacle: &Obstacle, tp: &TopicPartition) -> Causes {
         let is_bad_link = matches!(
             obstacle.reason,
             Reason::Cut { .. } | Reason::LaggingFollower { .. } | Reason::Slow { part: SlowPart::Link(_), .. }

@@ -176,8 +176,7 @@ impl Inquiry<'_> {
         let hidden = [self.high_watermark_obstacle(tp, caught_up), share_state].into_iter().flatten();
         let obstacle = hidden.fold(obstacle, |obstacle, hidden| match hidden.reason == obstacle.reason {
             true => obstacle.also_blaming(&hidden.redundant),
-            // It's only on the path because of the same failover.
-            false if hidden.is_slow() && self.exposure(&hidden, tp).overlaps(&obstacle.causes) => obstacle,
+            false if self.is_slow_after(&hidden, &obstacle, tp) => obstacle,
             false => obstacle.hiding(&hidden),
         });
         let transactions = if reads_committed { self.open_transactions(tp) } else { Causes::default() };
@@ -374,14 +373,11 @@ impl Inquiry<'_> {
             let stopped = stopped.since(&obstacle.causes);
 
             // But if one of them had the partition, then another consumer's trouble only matters because of that.
-            Some(
-                match stopped.overlaps(&readers.rebalance_causes)
-                    && !obstacle.causes.overlaps(&readers.rebalance_causes)
-                {
-                    true => obstacle.only_aggravating().blaming(&stopped),
-                    false => obstacle.prolonged_by(&stopped),
-                },
-            )
+            let revoked_by = &readers.rebalance_causes;
+            Some(match stopped.overlaps(revoked_by) && !obstacle.causes.overlaps(revoked_by) {
+                true => obstacle.only_aggravating().blaming(&stopped),
+                false => obstacle.prolonged_by(&stopped),
+            })
         };
         let in_group = match readers.info(self).filter(|info| !info.members.is_empty()) {
             None => joining(),

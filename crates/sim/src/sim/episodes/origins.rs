@@ -174,6 +174,8 @@ pub(in crate::sim) enum Origin {
     /// The ZooKeeper ensemble lost its leader.
     Ensemble,
     Leader(TopicPartition),
+    /// The partition got a new leader epoch. In ZooKeeper mode, removing a follower is enough for that.
+    Epoch(TopicPartition),
     /// This broker left the partition's ISR.
     Isr(TopicPartition, i32),
     /// The followers couldn't fetch from the partition's previous leader.
@@ -705,6 +707,9 @@ impl World {
         for id in old_isr.iter().filter(|id| !isr.contains(id)) {
             let trouble = self.host_of_node(*id).map(|host| inquiry.replica_trouble(host, old_host, tp));
             changes.push((Origin::Isr(tp.clone(), *id), trouble.unwrap_or_default()));
+        }
+        if old.registration.leader_epoch != roles.registration.leader_epoch {
+            changes.push((Origin::Epoch(tp.clone()), changes.iter().map(|(_, causes)| causes.clone()).collect()));
         }
 
         // A change with no cause only undoes an earlier failover, so that failover keeps the blame.
