@@ -306,6 +306,7 @@ fn overlapping_faults_share_the_blame() {
         268982, // A transaction gives a slow disk a new log to write.
         269817, // A frozen broker is only elected because two others have crashed.
         269905, // A follower's restart makes a consumer check its position over a slow link.
+        273857, // After a power loss, a coordinator has forgotten that a member released a partition.
     ];
     assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
 }

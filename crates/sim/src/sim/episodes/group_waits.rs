@@ -586,7 +586,9 @@ impl Inquiry<'_> {
     fn still_holds(&self, readers: &Readers<'_>, member: &MemberInfo, tp: &TopicPartition) -> bool {
         let local = self.world.split_partition(tp).1;
         readers.consumer_of(member).is_none_or(|(_, consumer)| {
+            // If their epochs differ, the coordinator can't know whether the member has released the partition.
             WaitingReads(consumer).member_id() != &*member.id
+                || consumer.membership().map(|(_, epoch)| epoch) != member.target.as_ref().map(|(epoch, _)| *epoch)
                 || WaitingReads(consumer).partition(&local, self.now).is_some()
         })
     }
