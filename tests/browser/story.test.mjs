@@ -108,7 +108,11 @@ run 15s
     await openTab(page, "What happened");
     await page.locator(".why-now", { hasText: "c2 is not responding." }).getByRole("button", { name: "Why?" }).click();
     await page.getByRole("heading", { name: /billing/ }).waitFor();
-    const found = await causes(page, [["show time()", 17]]);
+
+    // The list is already open, so it can still show the unfinished wait for a moment.
+    await page.evaluate(() => window.terrarium.advance(17));
+    await page.locator(".insp .causes li", { hasText: "is assigned" }).first().waitFor();
+    const found = await causes(page, []);
     assert.equal(found[0], "You crashed c2.");
     assert.match(found[1], /^The coordinator waited for c2’s session to expire \([\d.]+ s\)\. session\.timeout\.ms=10000$/);
     assert.equal(found.at(-1), "c1 is assigned orders-0 and orders-1.");
