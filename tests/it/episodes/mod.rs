@@ -312,6 +312,40 @@ fn overlapping_faults_share_the_blame() {
 }
 
 #[test]
+#[ignore = "CI tier"]
+fn a_fault_that_only_matters_after_another_is_blamed_if_it_prolongs_the_stall() {
+    let seeds = [
+        272033, // A partition moves twice before a producer asks for metadata.
+        272086, // A restart moves a partition to a consumer whose coordinator is frozen.
+        272194, // A leader is fenced while a dead member's session runs out, and until the next heartbeat.
+        272263, // A new coordinator restarts the session of a member that a crash has left behind.
+        272353, // A share coordinator is below the minimum ISR, but the leader couldn't reach it anyway.
+        272542, // A consumer crashes and restarts while its group has no coordinator.
+        272594, // A consumer only tries to reconnect to a powerless broker because no other can lead.
+        272645, // A reassignment starts a new epoch, and the coordinator can't store it.
+        272678, // A restarted share consumer doesn't have to wait for its old session.
+        272747, // A consumer keeps connecting to a powerless broker because its request for metadata hangs.
+        272874, // An injected fault delays a request to a fenced leader that keeps serving.
+        272907, // A partition falls below the minimum ISR while a share group can't save its progress.
+        272967, // A broker's stop elects one that has just lost power.
+        273046, // A new leader can't reach the controller, but it would have too few followers anyway.
+        273057, // A reassignment makes a slow disk read for a new follower.
+        273599, // A cut is only on a share coordinator's path after a crash, which lasts as long.
+        273682, // A producer's request hangs on the old leader for as long as the new ones have trouble.
+        273943, // The minimum ISR is raised while a consumer is still fetching from the old leader.
+        273978, // A producer only hears that its leader is fenced once another broker is back.
+        268158, // A coordinator holds a heartbeat until it can store the new assignment.
+    ];
+    assert_eq!(check_seeds(seeds.into_iter()).exceptions, "");
+}
+
+#[test]
+#[ignore = "CI tier"]
+fn a_delay_that_ends_just_as_records_are_overdue_is_still_the_cause() {
+    assert_eq!(blamed(273599, "g", 0, 69), ["cut broker 2 broker 3", "crash broker 1"]);
+}
+
+#[test]
 fn a_move_to_a_faulty_process_shares_the_blame() {
     // A failover gives an `acks=1` producer a slow leader, and a rebalance gives a partition to a stuck consumer.
     assert_eq!(blamed(269891, "p", 0, 80), ["slow disk broker 4 x5000", "pause broker 3"]);

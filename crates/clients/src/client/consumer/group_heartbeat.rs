@@ -63,7 +63,7 @@ pub(super) struct GroupHeartbeat {
     pub(super) interval: SimDuration,
     pub(super) due: SimTime,
     not_before: SimTime,
-    in_flight: bool,
+    pub(super) in_flight: bool,
     sent_fields: SentHeartbeatFields,
 }
 

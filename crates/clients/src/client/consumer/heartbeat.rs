@@ -27,7 +27,7 @@ use crate::wire::{ApiKey, ErrorCode, RequestKind};
 pub(super) struct Heartbeat {
     /// When the next heartbeat is due.
     pub(super) due: SimTime,
-    in_flight: bool,
+    pub(super) in_flight: bool,
     failures: u32,
     /// The coordinator is presumed dead if it hasn't responded by this time.
     pub(super) session_deadline: SimTime,

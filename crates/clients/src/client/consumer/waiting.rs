@@ -216,6 +216,14 @@ impl<'a> WaitingReads<'a> {
         interval.filter(|interval| *interval > SimDuration::ZERO).unwrap_or(self.0.config.heartbeat_interval)
     }
 
+    /// Returns whether it's waiting for the response to a heartbeat.
+    pub fn has_heartbeat_in_flight(self) -> bool {
+        self.0.membership.as_ref().is_some_and(|membership| match &membership.protocol {
+            Protocol::Classic(member) => member.heartbeat.in_flight,
+            Protocol::Consumer(member) => member.heartbeat.in_flight,
+        })
+    }
+
     /// Returns when its next heartbeat is due, and the interval between heartbeats.
     pub fn next_heartbeat(self) -> Option<(SimTime, SimDuration)> {
         Some(match &self.0.membership.as_ref()?.protocol {

@@ -4,7 +4,7 @@ use super::flow::Flow;
 use super::inquiry::{Inquiry, any_of};
 use super::obstacle::{Obstacle, Reason, last_of};
 use super::origins::{Causes, Origin};
-use crate::base::{HostId, SimDuration, TopicPartition};
+use crate::base::{HostId, SimDuration, SimTime, TopicPartition};
 use crate::broker::{BrokerProcess, LeaderWait, is_holding_produce};
 use crate::client::waits::{Activity, Addresses, BrokerWait, ClientWait, RefreshTrigger};
 use crate::client::{CommonClientConfigs, Consumer, Producer, WaitingReads, WaitingWrites};
@@ -128,12 +128,13 @@ impl Inquiry<'_> {
         let delayed = || self.injected_fault(caller.host, old);
         let obstacle = self.hang(caller, old).or_else(misled).or_else(delayed).or_else(held)?;
 
-        let news = waiting.leader_trigger(&local).map(|trigger| self.why_refreshed(caller.host, &tp.topic, trigger));
+        let stuck_at = obstacle.causes.latest().unwrap_or(self.now);
+        let news = waiting.leader_trigger(&local).map(|it| self.why_refreshed(caller.host, &tp.topic, it, stuck_at));
         Some(Obstacle { is_certain: false, ..obstacle.blaming(&news.unwrap_or_default()).via(tp) })
     }
 
-    /// Returns what made a producer ask for metadata. While its request hangs, nothing else tells it of a new leader.
-    fn why_refreshed(&self, client: HostId, topic: &Arc<str>, trigger: &RefreshTrigger) -> Causes {
+    /// Returns what made a producer ask for metadata. While its request is stuck, nothing else tells it of a new leader.
+    fn why_refreshed(&self, client: HostId, topic: &Arc<str>, trigger: &RefreshTrigger, stuck_at: SimTime) -> Causes {
         match trigger {
             RefreshTrigger::Disconnect(address) => {
                 let broker = self.world.host_at(client, address);
@@ -141,7 +142,7 @@ impl Inquiry<'_> {
             }
             RefreshTrigger::PartitionError(local) => {
                 let tp = qualified_partition(self.world.prefix(self.world.cluster_of(client)), local);
-                self.origin(Origin::Leader(tp))
+                Causes::from_iter([self.origins.why_replaced(&tp, stuck_at), self.origin(Origin::Leader(tp))])
             }
         }
     }
@@ -268,14 +269,9 @@ impl Inquiry<'_> {
                 blocked
             }
             (Some(blocked), Some(own)) if is_blocked && own.reason.is_clients_own() => {
-                match blocked.needs(&own.causes) {
-                    // Without the other faults, the broker that it's waiting for wouldn't have been elected.
-                    true if self.was_led_elsewhere(tp, &own) => blocked,
-                    true => blocked.hiding(&own).only_with(&own.causes),
-                    false => blocked.hiding(&own),
-                }
+                self.before_clients_wait(blocked, &own, tp)
             }
-            (Some(slow), Some(own)) if own.is_certain && self.is_slow_after(&slow, &own, tp) => own,
+            (Some(slow), Some(own)) if own.is_certain && slow.is_slow() && self.is_exposed_by(&slow, &own, tp) => own,
             // A former leader that keeps serving isn't what holds the client up.
             (Some(_), Some(own)) if is_served && !own.reason.is_brief() => own,
             (in_partition, own) => last_of([in_partition, own])?,
@@ -286,6 +282,22 @@ impl Inquiry<'_> {
             Some(self.only_if_exposed(cut, tp).sufficient_causes())
         });
         Some(obstacle.also_blaming(&cut.unwrap_or_default()))
+    }
+
+    /// Combines what is blocking a partition with a client's `own` wait, which doesn't count until that's over.
+    fn before_clients_wait(&self, blocked: Obstacle, own: &Obstacle, tp: &TopicPartition) -> Obstacle {
+        let is_connecting = matches!(own.reason, Reason::ConnectTimeout { .. });
+        let is_hang = is_connecting || matches!(own.reason, Reason::RequestTimeout { .. });
+        let is_new_leaders_trouble =
+            || self.leader(tp).is_some_and(|leader| !own.reason.involves(leader)) && self.leader_obstacle(tp).is_some();
+
+        match self.replaced_leader(tp, own).filter(|_| is_hang).map(|former| own.reason.involves(former)) {
+            // Without the other faults, that broker wouldn't have been elected, or the client would have left it by now.
+            Some(was_leader) if (!was_leader || is_connecting) && blocked.needs(&own.causes) => blocked,
+            // Without the fault that it's waiting for, the partition wouldn't have moved.
+            Some(true) if is_new_leaders_trouble() => blocked.hiding(own).blaming(&own.causes).only_with(&own.causes),
+            _ => blocked.in_front_of(own),
+        }
     }
 
     /// Returns whether a partition's former leader keeps serving a client, because it can't hear that it was replaced.
@@ -437,8 +449,11 @@ impl Inquiry<'_> {
     fn leader_path(&self, caller: Caller<'_>, wait: Option<BrokerWait>, tp: &TopicPartition) -> Option<Obstacle> {
         let client = caller.host;
         let finding = Obstacle::possible(Reason::FindingLeader { client }, Causes::default());
+
+        // An injected fault or a quota holds up its request no matter who leads by now.
+        let held = || wait.and_then(|wait| self.injected_fault(client, wait).or(self.throttling(caller, wait)));
         let Some(leader) = self.leader(tp) else {
-            return wait.and_then(|wait| self.hang(caller, wait).or(self.throttling(caller, wait))).or(Some(finding));
+            return wait.and_then(|wait| self.hang(caller, wait)).or_else(held).or(Some(finding));
         };
         let believed = wait.and_then(|wait| self.world.host_of_node(wait.broker));
         let misled = || self.old_leader_obstacle(caller, wait?, believed?, tp);
@@ -458,19 +473,27 @@ impl Inquiry<'_> {
             return self.hang(caller, wait).or_else(path);
         }
 
-        // The client doesn't know about the election yet.
-        if let Some(hang) = wait.and_then(|wait| self.hang(caller, wait)) {
+        // The client doesn't know about the election yet. Finding out would end its attempt to connect.
+        let lookup = || self.hang(caller, caller.lookup?).map(Obstacle::only_aggravating);
+        let is_waiting_for_news = |wait: &BrokerWait| {
+            let is_connecting = matches!(wait.connection, ConnectionWait::Handshake { .. });
+            is_connecting && caller.lookup.is_some_and(|it| it.broker != wait.broker) && lookup().is_some()
+        };
+        if let Some(hang) = wait.filter(|it| !is_waiting_for_news(it)).and_then(|wait| self.hang(caller, wait)) {
             // If it hadn't been frozen, its request would have timed out by now.
             let timed_out_at = hang.causes.latest().map(|at| at + caller.config.request_timeout);
             let is_late = timed_out_at.is_some_and(|at| at <= self.world.host(client).state_since);
             let freeze = self.missed_election(client, tp).filter(|_| is_late);
-            return Some(hang.blaming(&freeze.unwrap_or_default()));
-        }
 
-        // An injected fault, a quota, or a slow link holds up its request no matter who leads by now.
-        if let Some(held) = wait.and_then(|wait| self.injected_fault(client, wait).or(self.throttling(caller, wait))) {
+            // That broker may only have been elected after it failed.
+            let failed_at = hang.causes.latest().filter(|_| self.was_led_elsewhere(tp, &hang));
+            let election = failed_at.map(|at| self.origins.why_replaced(tp, at));
+            return Some(hang.blaming(&freeze.into_iter().chain(election).collect()));
+        } else if let Some(held) = held() {
             return Some(held);
         }
+
+        // A request that it has already sent to the old leader can be slow.
         let is_sent = wait.is_some_and(|wait| matches!(wait.connection, ConnectionWait::Response { .. }));
         let old = believed.filter(|old| is_sent && (self.why_uninformed(*old).is_none() || misled().is_none()));
         if let Some(slow) = old.and_then(|old| self.slowness(client, old)) {
@@ -483,7 +506,6 @@ impl Inquiry<'_> {
         {
             moved.add(&freeze);
         }
-        let lookup = || self.hang(caller, caller.lookup?).map(Obstacle::only_aggravating);
         let slow = |wait: Option<BrokerWait>| {
             let path = self.broker_path(caller, wait?, self.world.host_of_node(wait?.broker)?);
             path.filter(|it| !it.reason.is_brief())

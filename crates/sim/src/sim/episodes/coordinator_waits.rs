@@ -146,9 +146,8 @@ impl Inquiry<'_> {
             cut.or_else(|| self.share_call_obstacle(leader, tp, &state))
         };
         let obstacle = match self.commit_obstacle(&state).filter(|it| !it.reason.is_brief()) {
-            // Even with a controller, the leader would be waiting for the coordinator that it has asked.
-            Some(blocked) if !blocked.aggravating.is_empty() => Some(link().iter().fold(blocked, Obstacle::hiding)),
-            Some(blocked) => Some(blocked),
+            // Even without that, the leader could be waiting for the coordinator that it has asked.
+            Some(blocked) => Some(link().iter().fold(blocked, Obstacle::in_front_of)),
             None => link().or_else(|| self.slowness(self.leader(tp)?, self.leader(&state)?)),
         };
         obstacle.map(|obstacle| obstacle.via(&state))

@@ -125,6 +125,13 @@ impl Inquiry<'_> {
         brokers.filter_map(|(host, _)| holdup(host)).collect()
     }
 
+    /// Returns why a broker is a follower, if a reassignment that is still in progress has added it.
+    pub(super) fn why_adding(&self, tp: &TopicPartition, follower: i32) -> Causes {
+        let added = self.origins.is_moving(tp).then(|| self.origin(Origin::Replica(tp.clone(), follower)));
+        let added = added.unwrap_or_default().among(&self.origin(Origin::Reassignment(tp.clone())));
+        if added.is_empty() { added } else { Causes::from_iter([added, self.late_reassignment(tp, &[follower])]) }
+    }
+
     /// Returns what held up a reassignment that is only finishing now. It needed a controller and each of its new replicas.
     pub(super) fn late_reassignment(&self, tp: &TopicPartition, replicas: &[i32]) -> Causes {
         let started_at = self.origin(Origin::Reassignment(tp.clone())).latest().unwrap_or(self.now);
@@ -155,13 +162,21 @@ impl Inquiry<'_> {
 
     /// Returns whether a broker that an obstacle doesn't involve led a partition when that obstacle appeared.
     pub(super) fn was_led_elsewhere(&self, tp: &TopicPartition, obstacle: &Obstacle) -> bool {
-        let former = obstacle.causes.latest().and_then(|at| self.origins.former_leader(tp, at));
-        former.is_some_and(|id| !self.world.host_of_node(id).is_some_and(|host| obstacle.reason.involves(host)))
+        self.replaced_leader(tp, obstacle).is_some_and(|former| !obstacle.reason.involves(former))
     }
 
-    /// Returns whether a delay is only on a partition's path because of the failover that led to an obstacle.
-    pub(super) fn is_slow_after(&self, delay: &Obstacle, obstacle: &Obstacle, tp: &TopicPartition) -> bool {
-        delay.is_slow() && self.exposure(delay, tp).overlaps(&obstacle.causes)
+    /// Returns the broker that led a partition when an obstacle appeared, if it has been replaced since.
+    pub(super) fn replaced_leader(&self, tp: &TopicPartition, obstacle: &Obstacle) -> Option<HostId> {
+        self.world.host_of_node(self.origins.former_leader(tp, obstacle.causes.latest()?)?)
+    }
+
+    /// Returns whether something is only on a partition's path because of the failover that led to an obstacle.
+    pub(super) fn is_exposed_by(&self, hidden: &Obstacle, obstacle: &Obstacle, tp: &TopicPartition) -> bool {
+        let mut exposure = self.exposure(hidden, tp);
+        if !hidden.is_slow() {
+            exposure.remove(&hidden.causes);
+        }
+        exposure.overlaps(&obstacle.causes)
     }
 
     fn exposure(&self, obstacle: &Obstacle, tp: &TopicPartition) -> Causes {

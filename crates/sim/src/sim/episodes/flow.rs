@@ -133,8 +133,9 @@ impl Waits {
             }
 
             // Whatever appears behind this obstacle later wouldn't have blocked the path in the meantime.
+            let is_continuous = last.blocked_anyway_until.is_some_and(|known| since.since(known) <= RECOVERY_TIME);
             last.blocked_anyway_until = match obstacle.blocked_anyway_until {
-                Some(until) if since.since(*start) <= MAX_BRIEF_WAIT => Some(until),
+                Some(until) if is_continuous || since.since(*start) <= MAX_BRIEF_WAIT => Some(until),
                 until => last.blocked_anyway_until.map(|known| known.min(until.unwrap_or(since))),
             };
             last.slowing.add(&obstacle.slowing);
@@ -230,8 +231,12 @@ impl Flow {
         let delay = self.delay.take();
         let waiting_since = self.waiting_since.map(|since| since.max(self.flowed_at));
 
-        let waits = match (delay.zip(waiting_since), self.overdue_since(now)) {
-            (Some((delay, start)), _) if obstacle.is_certain && start < since => {
+        // By the time that records are overdue, whatever held them up may just have ended.
+        let overdue_since = self.overdue_since(now);
+        let follows_delay = obstacle.is_certain || overdue_since.is_some() && obstacle.causes.is_empty();
+
+        let waits = match (delay.zip(waiting_since), overdue_since) {
+            (Some((delay, start)), _) if follows_delay && start < since => {
                 let mut waits = Waits::new(start, *delay);
                 waits.add(since, obstacle);
                 waits

@@ -49,6 +49,10 @@ impl<'a> Readers<'a> {
             .or_else(|| find(&|it| it.config().common.client_id.as_deref().unwrap_or(it.name()) == &*member.client))
     }
 
+    fn reads_committed(&self) -> bool {
+        self.consumers.iter().any(|(_, consumer)| consumer.reads_committed())
+    }
+
     pub(super) fn kind(&self, info: &GroupInfo) -> GroupKind {
         match self.consumers.first() {
             Some((_, consumer)) if consumer.is_share() => GroupKind::Share,
@@ -82,10 +86,9 @@ impl Inquiry<'_> {
         progress: Progress,
     ) -> Option<Obstacle> {
         let local = self.world.split_partition(tp).1;
-        let reads_committed = readers.consumers.iter().any(|(_, it)| it.reads_committed());
         let share_state = self.share_state_obstacle(readers, tp);
         let in_partition = self.read_leader_obstacle(tp).or_else(|| {
-            let transaction = reads_committed.then(|| self.transaction_obstacle(tp, progress.next_offset));
+            let transaction = readers.reads_committed().then(|| self.transaction_obstacle(tp, progress.next_offset));
 
             // A leader keeps delivering until too much of a share group's progress is unsaved.
             let share_state = share_state.clone().map(|it| Obstacle { is_certain: false, ..it });
@@ -140,7 +143,7 @@ impl Inquiry<'_> {
 
             let obstacle = self.with_partition(in_partition.clone(), own, host, tp)?;
             if !obstacle.is_certain {
-                return Some(obstacle);
+                return Some(self.with_hidden(obstacle, share_state, readers, tp, progress));
             }
             blocked.push(obstacle);
         }
@@ -167,20 +170,34 @@ impl Inquiry<'_> {
                 Some(self.with_absent_members(last_of([in_partition, unowned.map(absorb)])?, readers))
             })?;
 
-        if !obstacle.is_certain {
-            return Some(obstacle);
+        Some(self.with_hidden(obstacle, share_state, readers, tp, progress))
+    }
+
+    /// Adds what the readers would be waiting for if they were caught up.
+    fn with_hidden(
+        &self,
+        obstacle: Obstacle,
+        share_state: Option<Obstacle>,
+        readers: &Readers<'_>,
+        tp: &TopicPartition,
+        progress: Progress,
+    ) -> Obstacle {
+        let is_saving = share_state.as_ref().is_some_and(|it| it.is_certain && it.reason == obstacle.reason);
+        if !obstacle.is_certain && !is_saving {
+            return obstacle;
         }
 
-        // Consumers that were caught up would be waiting for these instead.
         let caught_up = Progress { next_offset: i64::MAX, ..progress };
         let hidden = [self.high_watermark_obstacle(tp, caught_up), share_state].into_iter().flatten();
         let obstacle = hidden.fold(obstacle, |obstacle, hidden| match hidden.reason == obstacle.reason {
             true => obstacle.also_blaming(&hidden.redundant),
-            false if self.is_slow_after(&hidden, &obstacle, tp) => obstacle,
+            false if self.is_exposed_by(&hidden, &obstacle, tp) => obstacle,
             false => obstacle.hiding(&hidden),
         });
-        let transactions = if reads_committed { self.open_transactions(tp) } else { Causes::default() };
-        Some(obstacle.also_blaming(&followers()).also_blaming(&transactions))
+
+        let followers = progress.has_traffic.then(|| self.isr_outages(tp));
+        let transactions = readers.reads_committed().then(|| self.open_transactions(tp));
+        obstacle.also_blaming(&followers.into_iter().chain(transactions).collect())
     }
 
     /// A consumer's last fetch from a partition's leader would be hanging even if it weren't closing.
@@ -197,10 +214,12 @@ impl Inquiry<'_> {
     /// Adds any member that caused this rebalance by stopping without leaving the group. Its session keeps the others
     /// from taking over, even once the group has a coordinator again.
     fn with_absent_members(&self, mut obstacle: Obstacle, readers: &Readers<'_>) -> Obstacle {
-        for (host, _) in readers.consumers.iter().filter(|(host, consumer)| self.stays_member(*host, consumer)) {
-            let Some(causes) = self.outage(*host).filter(|it| it.overlaps(&readers.rebalance_causes)) else { continue };
+        for (host, consumer) in &readers.consumers {
+            let absence = self.absence(readers, (*host, consumer));
+            let Some((causes, member)) = absence.filter(|(it, _)| it.overlaps(&readers.rebalance_causes)) else {
+                continue;
+            };
 
-            let member = readers.members.iter().find(|member| member.host == Some(*host));
             let expiry = causes.latest().zip(member).map(|(at, member)| at + member.session_timeout);
             let is_handover =
                 obstacle.via.is_some() || obstacle.sufficient_causes() == causes && !obstacle.aggravating.is_empty();

@@ -1,19 +1,18 @@
 //! Follows a coordinator's wait for one member of a group: for its session, its next heartbeat, or its join.
 
-use super::MAX_BRIEF_WAIT;
 use super::client_waits::Caller;
 use super::flow::RECOVERY_TIME;
 use super::group_waits::Readers;
 use super::inquiry::{Inquiry, any_of};
 use super::obstacle::{GroupKind, Obstacle, Reason, last_of};
 use super::origins::{Causes, Origin};
+use super::{MAX_BRIEF_WAIT, Member};
 use crate::base::{HostId, SimDuration, SimTime};
 use crate::client::waits::Activity;
 use crate::client::{Consumer, GroupProtocol, WaitingReads};
 use crate::sim::{GroupInfo, MemberInfo};
-use terrarium_protocol::network::ConnectionWait;
 
-/// A request that was sent with the latest heartbeat, and is still in flight this soon after it, is that heartbeat.
+/// On a healthy network, a request gets its response within this time.
 const MAX_ROUND_TRIP: SimDuration = SimDuration::from_millis(500);
 
 impl Inquiry<'_> {
@@ -138,21 +137,39 @@ impl Inquiry<'_> {
             None => {
                 let (due, interval) = waiting.next_heartbeat()?;
                 let reason = Reason::NextHeartbeat { member: host, interval, protocol };
-                let is_sent =
-                    waiting.coordinator().is_some_and(|it| matches!(it.connection, ConnectionWait::Response { .. }))
-                        && due.since(self.now) + MAX_ROUND_TRIP > interval;
+                let is_sent = waiting.has_heartbeat_in_flight();
 
                 // A partition can wait for a member that only joined during this rebalance.
                 let newcomer = self.why_joining(host);
                 let heartbeat = (due > self.now && !is_sent)
                     .then(|| Obstacle::certain(reason, Causes::default()).prolonged_by(&newcomer).until(due));
-                heartbeat.or_else(|| self.coordinator_path(host, consumer, false))
+
+                // If the coordinator computes the assignment, it stores that before it responds.
+                heartbeat.or_else(|| self.coordinator_path(host, consumer, is_sent && protocol != GroupKind::Classic))
             }
         }
     }
 
+    /// Returns what has stopped a consumer without ending its session, and the member that has that session.
+    pub(super) fn absence<'r>(
+        &self,
+        readers: &'r Readers<'_>,
+        (host, consumer): (HostId, &Consumer),
+    ) -> Option<(Causes, Option<&'r Member>)> {
+        let mut members = readers.members.iter().filter(|member| member.host == Some(host));
+        if let Some(outage) = self.outage(host) {
+            return self.stays_member(host, consumer).then(|| (outage, members.next()));
+        }
+
+        // After a restart, a static member replaces the old one, and a share consumer can read next to it.
+        let has_to_wait = consumer.config().group_instance_id.is_none() && !consumer.is_share();
+        let crash = has_to_wait.then(|| self.origin(Origin::Crash(host)))?;
+        let abandoned = members.find(|member| self.origin(Origin::Abandoned(member.id.clone())).overlaps(&crash))?;
+        Some((crash, Some(abandoned)))
+    }
+
     /// Returns whether a consumer that has stopped did so without asking to leave its group.
-    pub(super) fn stays_member(&self, host: HostId, consumer: &Consumer) -> bool {
+    fn stays_member(&self, host: HostId, consumer: &Consumer) -> bool {
         consumer.config().group_instance_id.is_some() || self.world.is_paused(host) || self.world.host(host).has_crashed
     }
 

@@ -397,6 +397,7 @@ impl Reason {
             | Self::CutFromController { broker }
             | Self::Cut { broker, .. }
             | Self::RequestTimeout { broker: Some(broker), .. }
+            | Self::ConnectTimeout { broker: Some(broker), .. }
             | Self::LaggingFollower { leader: broker, .. } => broker == id,
             Self::Slow { part, host } => host == id || part == SlowPart::Link(id),
             _ => false,
@@ -576,6 +577,11 @@ impl Obstacle {
         }
 
         self.also_blaming(&other.sufficient_causes()).also_blaming(&other.redundant)
+    }
+
+    /// Like [`Self::hiding`]. If it needs one of the other's causes, the rest of its own can only make the stall longer.
+    pub(super) fn in_front_of(self, other: &Self) -> Self {
+        if self.needs(&other.causes) { self.hiding(other).only_with(&other.causes) } else { self.hiding(other) }
     }
 
     pub(super) fn also_blaming(mut self, causes: &Causes) -> Self {

@@ -271,8 +271,10 @@ pub(super) struct Origins {
     pub(super) partitions: OrdMap<TopicPartition, Arc<Roles>>,
     /// When a command last gave each partition a different leader.
     pub(super) moved_at: OrdMap<TopicPartition, SimTime>,
-    /// Each partition's last few leaders, oldest first, with the times at which they were replaced.
-    former_leaders: OrdMap<TopicPartition, Vec<(i32, SimTime)>>,
+    /// When a reassignment last added or removed one of each partition's replicas.
+    reassigned_at: OrdMap<TopicPartition, SimTime>,
+    /// Each partition's last few leaders, oldest first, with when and why they were replaced.
+    former_leaders: OrdMap<TopicPartition, Vec<(i32, SimTime, Causes)>>,
     /// For a leader and a follower, the number of partitions in which that follower is out of sync.
     out_of_sync: OrdMap<(i32, i32), usize>,
 }
@@ -324,7 +326,22 @@ impl Origins {
 
     /// Returns the broker that led a partition at some time, if it has been replaced since.
     pub(super) fn former_leader(&self, tp: &TopicPartition, at: SimTime) -> Option<i32> {
-        self.former_leaders.get(tp)?.iter().find(|(_, until)| at < *until).map(|(id, _)| *id)
+        self.first_replaced_after(tp, at).map(|(id, ..)| *id)
+    }
+
+    /// Returns what replaced the broker that led a partition at some time.
+    pub(super) fn why_replaced(&self, tp: &TopicPartition, at: SimTime) -> Causes {
+        self.first_replaced_after(tp, at).map(|(.., causes)| causes.clone()).unwrap_or_default()
+    }
+
+    fn first_replaced_after(&self, tp: &TopicPartition, at: SimTime) -> Option<&(i32, SimTime, Causes)> {
+        self.former_leaders.get(tp)?.iter().find(|(_, until, _)| at < *until)
+    }
+
+    /// Returns a partition's reassignment, if it has added or removed a replica since some time.
+    pub(super) fn reassignment_since(&self, tp: &TopicPartition, since: SimTime) -> Causes {
+        let is_recent = self.reassigned_at.get(tp).is_some_and(|at| *at >= since);
+        if is_recent { self.get(&Origin::Reassignment(tp.clone())) } else { Causes::default() }
     }
 
     /// Returns whether a partition is being reassigned.
@@ -369,6 +386,7 @@ impl Origins {
         for tp in Vec::from_iter(self.partitions.keys().filter(|tp| &*tp.topic == topic).cloned()) {
             self.set_roles(&tp, None);
             self.moved_at.remove(&tp);
+            self.reassigned_at.remove(&tp);
             self.former_leaders.remove(&tp);
         }
     }
@@ -673,6 +691,11 @@ impl World {
         let is_requested = self.is_requested_election(event);
         let roles = Arc::new(roles);
         let Some(old) = self.episodes.origins.set_roles(tp, Some(roles.clone())) else { return };
+        if old.replicas() != roles.replicas() {
+            let now = self.now();
+            self.episodes.origins.reassigned_at.insert(tp.clone(), now);
+        }
+
         let (old_leader, old_isr, leader, isr) = (old.leader, old.isr(), roles.leader, roles.isr());
         let inquiry = Inquiry::new(self, &self.episodes.origins);
         let old_host = old_leader.and_then(|id| self.host_of_node(id));
@@ -721,10 +744,10 @@ impl World {
             self.episodes.origins.set(origin, causes);
         }
         if let Some((id, causes)) = old_leader.zip(unreplicated) {
-            let now = self.now();
+            let (now, move_causes) = (self.now(), self.episodes.origins.get(&Origin::Leader(tp.clone())));
             let former = self.episodes.origins.former_leaders.entry(tp.clone()).or_default();
             former.drain(..former.len().saturating_sub(MAX_FORMER_LEADERS - 1));
-            former.push((id, now));
+            former.push((id, now, move_causes));
             self.episodes.origins.set(Origin::Unreplicated(tp.clone()), causes);
         }
     }

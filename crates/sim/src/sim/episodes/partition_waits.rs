@@ -112,7 +112,7 @@ impl Inquiry<'_> {
         let obstacle = self.fencing(broker).unwrap_or_else(|| match self.controller(self.world.cluster_of(broker)) {
             Err(no_controller) => no_controller,
             Ok(controller) => match self.cut(broker, controller) {
-                Some(cut) => Obstacle::certain(Reason::CutFromController { broker }, cut),
+                Some(cut) => Obstacle::certain(Reason::CutFromController { broker }, cut).only_aggravating(),
                 None => match self.slowness(broker, controller) {
                     Some(slow) => Obstacle { is_certain: true, ..slow },
                     None if matches!(step, Reason::LeaderMetadata { .. })
@@ -194,7 +194,14 @@ impl Inquiry<'_> {
             let causes = self.origin(Origin::Leader(other));
             if has_leader { causes.since(silence) } else { causes }
         };
-        self.partitions(tp.topic.clone()).map(trouble).collect()
+
+        // Only another broker can tell them, so they don't find out while all the others are down.
+        let others =
+            self.world.brokers().map(|(host, _)| host).filter(|it| *it != broker && self.world.is_working(*it));
+        let was_down =
+            |host| (Some(self.world.host(host).state_since) > silence.latest()).then(|| self.why_stopped(host));
+        let outages = others.map(was_down).collect::<Option<Causes>>();
+        self.partitions(tp.topic.clone()).map(trouble).chain(outages).collect()
     }
 
     fn next_unclean_election(&self, replica: HostId, tp: &TopicPartition) -> Option<(SimTime, SimDuration)> {
@@ -336,7 +343,9 @@ impl Inquiry<'_> {
         let is_busy = is_running && self.origins.is_catching_up(self.registration(tp)?.leader, wait.follower);
         Some(match self.slowness(leader, follower) {
             _ if let Some(slow) = self.slow_epoch(leader, tp).or_else(|| self.slow_epoch(follower, tp)) => slow,
-            Some(slow) if !is_busy || !matches!(slow.reason, Reason::Slow { part: SlowPart::Bandwidth, .. }) => slow,
+            Some(slow) if !is_busy || !matches!(slow.reason, Reason::Slow { part: SlowPart::Bandwidth, .. }) => {
+                slow.prolonged_by(&self.why_adding(tp, wait.follower))
+            }
             slow if is_busy => {
                 Obstacle::possible(Reason::BusyFollower { leader, follower }, self.why_stopped(follower))
                     .blaming(&slow.map(|it| it.causes).unwrap_or_default())

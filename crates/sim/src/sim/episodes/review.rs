@@ -300,7 +300,10 @@ impl Episodes {
     /// Blames a group's rebalance on whatever made its members come or go.
     fn follow_members(&mut self, world: &World, readers: &Readers<'_>, state: &mut ClientState) {
         let mut troubled = self.follow_troubles(world, readers, state);
-        let Some(info) = readers.info(&Inquiry::new(world, &self.origins)) else { return };
+        let Some(info) = readers.info(&Inquiry::new(world, &self.origins)) else {
+            // The next coordinator will load the same members.
+            return self.blame_abandoned_members(world, &state.members);
+        };
         let find = |members: &[Member], id: &str| members.binary_search_by(|known| (*known.id).cmp(id)).ok();
         let members = info.members.iter().map(|member| {
             let known = find(&state.members, &member.id).map(|index| &state.members[index]);
@@ -378,6 +381,13 @@ impl Episodes {
             let unsettled = working().filter(|(_, it)| !it.is_settled(world.now()) || is_ahead(it));
             let origins = topics.chain(unsettled.map(|(host, _)| Origin::Membership(*host)));
             state.rebalance_causes = origins.map(|origin| self.origins.get(&origin)).collect();
+
+            // A change of a partition's racks starts a new epoch, and a member that misses it is fenced within a session.
+            let session = members.iter().map(|member| member.session_timeout).max();
+            if let Some(session) = session.filter(|_| state.rebalance_causes.is_empty() && info.is_of_consumers) {
+                let moves = state.flows.keys().map(|tp| self.origins.reassignment_since(tp, world.now() - session));
+                state.rebalance_causes = moves.collect();
+            }
         }
 
         // Whatever brought the members into the group has played out, unless a restart has left an old member behind.
@@ -517,6 +527,12 @@ impl ClientState {
                 || world.consumer_on(*host).is_some_and(|it| it.is_closing() || it.membership().is_none())
         };
 
+        // A consumer stops reading as soon as it's told to close, even if something keeps it from leaving.
+        let why_left = |host: HostId| match world.consumer_on(host) {
+            Some(consumer) if world.is_working(host) && consumer.is_closing() => inquiry.why_stopped(host),
+            _ => inquiry.origin(Origin::Membership(host)),
+        };
+
         for (_, flow) in self.flows.iter_mut() {
             if self.is_settled {
                 flow.revoked_by = Causes::default();
@@ -525,7 +541,7 @@ impl ClientState {
 
             // A group can look settled without its member, such as while it has no coordinator.
             if flow.waits().is_none() || flow.revoked_by.is_empty() {
-                let own = flow.process.filter(has_left).map(|host| inquiry.origin(Origin::Membership(host)));
+                let own = flow.process.filter(has_left).map(why_left);
                 let rebalance = || (!self.is_settled).then(|| self.rebalance_causes.clone());
                 flow.revoked_by = own.filter(|it| !it.is_empty()).or_else(rebalance).unwrap_or_default();
             }
