@@ -132,7 +132,7 @@ impl Waits {
                 last.message = obstacle.message.or(last.message.take());
             }
 
-            // Whatever appears behind this obstacle later wouldn't have blocked the path in the meantime.
+            // One hidden obstacle can follow another, but after a gap, the path would have been open in the meantime.
             let is_continuous = last.blocked_anyway_until.is_some_and(|known| since.since(known) <= RECOVERY_TIME);
             last.blocked_anyway_until = match obstacle.blocked_anyway_until {
                 Some(until) if is_continuous || since.since(*start) <= MAX_BRIEF_WAIT => Some(until),

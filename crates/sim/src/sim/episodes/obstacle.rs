@@ -579,7 +579,7 @@ impl Obstacle {
         self.also_blaming(&other.sufficient_causes()).also_blaming(&other.redundant)
     }
 
-    /// Like [`Self::hiding`]. If it needs one of the other's causes, the rest of its own can only make the stall longer.
+    /// Like [`Self::hiding`]. If it needs one of the other's causes, its remaining causes only prolong the stall.
     pub(super) fn in_front_of(self, other: &Self) -> Self {
         if self.needs(&other.causes) { self.hiding(other).only_with(&other.causes) } else { self.hiding(other) }
     }
